@@ -24,8 +24,9 @@ use crate::world::{probe::lanes::Lanes, timeline::Timeline};
 const COUNT_AHEAD: Dur = Dur::secs(2);
 /// The record reaches at least this far beyond the present.
 const LOOK_AHEAD: Dur = Dur::ms(300);
-/// How often to check whether a command has finished.
+/// The least and the most time between two checks of whether a command has finished.
 const COMMAND_STEP: Dur = Dur::ms(1);
+const CHECK_PERIOD: Dur = Dur::ms(20);
 
 pub struct Branch {
     /// The name that the user has given the branch.
@@ -85,47 +86,58 @@ impl Branch {
 
     /// Returns the name of the branch, which is empty for the original run.
     pub fn name(&self, lang: Lang) -> String {
-        let from_action = || {
-            let parted = self.forked_at?;
-            let (_, action) = self.actions().iter().find(|(at, _)| *at > parted)?;
-            Some(steps::branch_name(action, self.relative(parted), lang))
-        };
-        self.name.clone().or_else(from_action).unwrap_or_default()
+        self.name.clone().or_else(|| self.default_name(lang)).unwrap_or_default()
+    }
+
+    fn default_name(&self, lang: Lang) -> Option<String> {
+        let forked_at = self.forked_at?;
+        let (_, action) = self.actions().iter().find(|(at, _)| *at > forked_at)?;
+        Some(steps::branch_name(action, self.relative(forked_at), lang))
     }
 
     /// Returns the timeline that is at the time of the last seek.
     pub fn current_timeline(&self) -> &Timeline {
         self.seek_timeline.as_ref().unwrap_or(&self.ahead)
     }
+
     pub fn timeline(&self) -> &Timeline {
         &self.ahead
     }
+
     pub fn lanes(&self) -> &Lanes {
         &self.lanes
     }
+
     pub fn actions(&self) -> &[(SimTime, Action)] {
         self.ahead.actions()
     }
+
     pub fn is_cluster(&self) -> bool {
         self.ahead.world().is_cluster()
     }
+
     pub fn is_formed(&self) -> bool {
         self.ahead.formed_at().is_some()
     }
+
     pub fn formed_at(&self) -> SimTime {
         self.ahead.formed_at().unwrap_or_default()
     }
+
     /// Converts a time to microseconds since the deployment was formed.
     pub fn relative(&self, t: SimTime) -> i64 {
         t.0 as i64 - self.formed_at().0 as i64
     }
+
     pub fn absolute(&self, relative: i64) -> SimTime {
         SimTime(self.formed_at().0.saturating_add_signed(relative))
     }
+
     /// Returns the time up to which the run has been simulated.
     pub fn simulated_to(&self) -> SimTime {
         self.ahead.known_to()
     }
+
     pub fn is_simulated_to(&self, end: SimTime) -> bool {
         self.is_formed() && self.simulated_to() >= end
     }
@@ -223,14 +235,14 @@ impl Branch {
     }
 
     /// Returns the moment for which the branch has been prepared.
-    pub fn moment(&self, lang: Lang, on_screen: Dur) -> stage::RunMoment<'_> {
+    pub fn moment(&self, lang: Lang, message_time: Dur) -> stage::RunMoment<'_> {
         let timeline = self.current_timeline();
         stage::RunMoment {
             timeline,
             lanes: &self.lanes,
             accounts: &self.accounts,
             lang,
-            message_time: on_screen,
+            message_time,
         }
     }
 
@@ -254,7 +266,7 @@ impl Branch {
             details.failovers = panels::votes::failovers(timeline, lang);
         }
         let view = timeline.world().view_in(Observer::Truth, lang);
-        let moment = panels::PanelContext {
+        let context = panels::PanelContext {
             timeline,
             accounts: &self.accounts,
             view: &view,
@@ -262,7 +274,7 @@ impl Branch {
             node,
             lang,
         };
-        json!(panels::content(panel).map_or(Vec::new(), |content| content(&moment)))
+        json!(panels::content(panel).map_or(Vec::new(), |content| content(&context)))
     }
 
     /// Returns the console's lines up to time `t`, each with whether the user has typed it.
@@ -300,7 +312,7 @@ impl Branch {
         while self.ahead.now() < end && needs_time(&mut advice, &self.ahead) {
             // A check reads all events since the command, so it waits for news.
             let seen = news(&self.ahead);
-            let latest = end.min(self.ahead.now() + Dur::ms(20));
+            let latest = end.min(self.ahead.now() + CHECK_PERIOD);
             while self.ahead.now() < latest && news(&self.ahead) == seen {
                 self.ahead.seek(self.ahead.now() + COMMAND_STEP);
             }
@@ -313,9 +325,9 @@ impl Branch {
         self.count_to(t);
         let ledger = if self.accounts.clients() > 0 { self.accounts.at(t) } else { None };
         let writes =
-            ledger.map(|l| json!({"acked": l.acked, "lost": l.lost, "refused": l.refused}));
+            ledger.map(|it| json!({"acked": it.acked, "lost": it.lost, "refused": it.refused}));
         let takeovers = self.accounts.takeovers(t).iter();
-        let takeovers = takeovers.map(|o| json!({"from": o.from, "by": o.by}));
+        let takeovers = takeovers.map(|it| json!({"from": it.from, "by": it.by}));
         json!({
             "name": self.name(lang),
             "writes": writes,

@@ -15,6 +15,7 @@ mod frame;
 mod lesson;
 #[cfg(not(target_family = "wasm"))]
 pub mod page;
+mod prompt;
 #[cfg(not(target_family = "wasm"))]
 mod recording;
 #[cfg(test)]
@@ -31,26 +32,19 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use self::{branch::Branch, frame::ViewOptions};
-use crate::base::{Dur, Error, Lang, SimTime, error, tr};
-use crate::player::adviser::{self, AdviceQuestion, Consultation};
+use crate::base::{Dur, Error, Lang, SimTime, tr};
+use crate::player::adviser::Consultation;
 use crate::player::coach::Coach;
 use crate::player::connection::PromptConnection;
-use crate::player::console::{self, Request};
 use crate::player::path::{self, LessonPath};
-use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::player::save::{Run, try_text_of};
 use crate::player::speed::Speed;
-use crate::player::{branches, checks, files, launch, panels, steps, words};
-use crate::rerun::OneByOne;
+use crate::player::{console, panels, steps, words};
 use crate::scenario::lesson::{course, panel::Panel, recover, staging::Staging};
 use crate::scenario::vary::{Setting, varied_text};
 use crate::scenario::{self, Loaded, Scenario, Source};
 use crate::trace::{Level, MODEL};
 use crate::world::plan::{Action, Plan};
-
-/// The run continues for at least this long after an action, plus twice the failure detection
-/// timeout.
-const TIME_AFTER_ACTION: Dur = Dur::secs(10);
 
 /// The number of events that a request for work simulates, unless it names one.
 const DEFAULT_EVENTS: u64 = 10_000;
@@ -169,14 +163,7 @@ impl Session {
             "beliefs" => Ok(json!(frame::beliefs(self.branch_mut().seek(t).world()))),
             "totals" => Ok(self.branches.iter_mut().map(|b| b.totals(t, lang)).collect()),
             "outage" => Ok(self.branch_mut().totals(t, lang)),
-            "line" => {
-                let greeting = self.add_nodes_of(line)?;
-                let mut result = self.run_line(t, line, selected)?;
-                if let Some(greeting) = greeting {
-                    result["added"] = json!({"note": greeting, "text": self.source.text});
-                }
-                Ok(result)
-            }
+            "line" => self.enter_line(t, line, selected),
             "complete" => {
                 let all = console::completions(line, &self.plan);
                 Ok(json!({"line": console::complete(line, &self.plan), "all": all}))
@@ -219,9 +206,11 @@ impl Session {
     fn branch(&self) -> &Branch {
         &self.branches[self.current]
     }
+
     fn branch_mut(&mut self) -> &mut Branch {
         &mut self.branches[self.current]
     }
+
     fn end_time(&self) -> SimTime {
         self.branch().formed_at() + self.end
     }
@@ -264,9 +253,17 @@ impl Session {
 
     /// Returns the name, title and description of each text panel that applies to the deployment.
     fn panels(&self) -> Value {
-        let text = |p: &&Panel| panels::content(**p).is_some() && p.suits(&self.plan);
-        let one = |p: &Panel| json!([p.name(), p.title().get(self.lang), p.what().get(self.lang)]);
-        Panel::ALL.iter().filter(text).map(one).collect()
+        let mut entries = Vec::new();
+        for panel in Panel::ALL {
+            if panels::content(panel).is_some() && panel.suits(&self.plan) {
+                entries.push(json!([
+                    panel.name(),
+                    panel.title().get(self.lang),
+                    panel.what().get(self.lang)
+                ]));
+            }
+        }
+        entries.into()
     }
 
     /// Simulates about `events` events of the current branch or, once that is complete, of another
@@ -288,128 +285,6 @@ impl Session {
         Ok(json!({"formed": formed, "known": known, "done": done, "counted": counted}))
     }
 
-    /// Adds the nodes that a line starts, if the run lacks them. Returns a note about them.
-    fn add_nodes_of(&mut self, line: &str) -> Result<Option<String>, Error> {
-        // A lesson runs plans of its own.
-        if self.path.is_some() || !self.branch().is_formed() {
-            return Ok(None);
-        }
-        let nodes = launch::new_nodes(line, &self.plan)?;
-        let Some(first) = nodes.first() else { return Ok(None) };
-        Loaded { scenario: self.scenario, staging: self.staging, source: self.source } =
-            launch::with_nodes(&self.source, &nodes, line)?;
-        self.plan = Arc::clone(&self.scenario.plan);
-        self.consultation = None;
-        for branch in &mut self.branches {
-            branch.add_nodes(&self.plan);
-        }
-        Ok(Some(first.greeting(&self.plan, self.lang)))
-    }
-
-    /// Runs a console line at time `t` of the run.
-    fn run_line(&mut self, t: SimTime, line: &str, selected: usize) -> Result<Value, Error> {
-        let lang = self.lang;
-        if adviser::is_request(line) {
-            return self.advise(t);
-        }
-        if Coach::understands(line) {
-            return self.ask_coach(t, line);
-        }
-        if let Some(listing) = files::list(line, self.branch_mut().seek(t).world(), lang) {
-            return Ok(json!({"print": listing?.join("\n")}));
-        }
-        if let Some(connection) = PromptConnection::opened_by(line, &self.plan) {
-            self.connection = connection;
-            let greeting = connection.greeting(&self.plan, lang);
-            return Ok(json!({"print": greeting, "select": connection.node}));
-        }
-        match self.connection.parse(line, &self.plan, selected)? {
-            Request::Do(actions) => {
-                let checked =
-                    checks::check_faults(self.branch_mut().seek(t).world(), actions, lang)?;
-                if checked.actions.is_empty() {
-                    return Err(Error::new(checked.needless.join(" ")));
-                }
-                self.follow_advice();
-                self.coach.close_review();
-                self.act(t, checked.actions)?;
-                let limit = if self.path.is_some() { MAX_WAIT_IN_LESSON } else { MAX_WAIT };
-                // The page has yet to play this time, so only a copy of the advice runs ahead.
-                let consultation = self.consultation.clone();
-                let branch = self.branch_mut();
-                let done = branch.finish_command(limit, consultation);
-                let done = branch.relative(done);
-                self.end = self.end.max(Dur(done as u64));
-                Ok(json!({"info": self.info(), "done": done}))
-            }
-            Request::GoTo(time) => Ok(json!({"go": console::parse_time(&time)?})),
-            Request::Slot(slot) => Ok(json!({"slot": console::parse_slot(&slot)?})),
-            Request::Name(name) => {
-                self.branch_mut().name = Some(name);
-                Ok(json!({"info": self.info()}))
-            }
-            Request::Save(file) => Ok(json!({"save": file})),
-            Request::Steps => {
-                let branch = self.branch();
-                let toml = |(at, action): &(SimTime, Action)| {
-                    steps::toml(&self.plan, at.since(branch.formed_at()), action)
-                };
-                Ok(json!({"print": branch.actions().iter().map(toml).collect::<String>().trim()}))
-            }
-            Request::Help => {
-                let help = console::help(self.branch().is_cluster(), lang);
-                Ok(json!({"print": help.join("\n")}))
-            }
-            Request::When { .. } => {
-                Err(error!("`when` works only in the terminal", "`when` 只能在终端播放器里用"))
-            }
-        }
-    }
-
-    /// Rehearses remedies from time `t`. The frames from then on have the advice.
-    fn advise(&mut self, t: SimTime) -> Result<Value, Error> {
-        let is_lesson = self.path.is_some();
-        let timeline = self.branches[self.current].seek(t);
-        let question = AdviceQuestion::new(timeline, is_lesson).map_err(Error::new)?;
-        if !self.consultation.as_ref().is_some_and(|known| known.is_for(timeline)) {
-            self.consultation = question.rehearse(&OneByOne);
-        }
-        Ok(json!({}))
-    }
-
-    /// Brings the advice up to the time of the last seek.
-    fn follow_advice(&mut self) {
-        adviser::follow(&mut self.consultation, self.branches[self.current].current_timeline());
-    }
-
-    /// Applies actions at time `t`, in a new branch if one is needed. See
-    /// [`branches::needs_new_branch`].
-    fn act(&mut self, t: SimTime, actions: Vec<Action>) -> Result<(), Error> {
-        let branch = self.branch();
-        if !branch.is_formed() {
-            return Err(error!("Wait until the cluster is formed.", "请等集群组建完成。"));
-        }
-        if branches::needs_new_branch(branch.timeline(), t, &actions) {
-            let new = branch.fork(t);
-            let parent = self.current;
-            let dropped = branches::add(&mut self.branches, &mut self.current, new);
-            self.branch_mut().parent = Some(parent);
-            if let Some(gone) = dropped {
-                for branch in &mut self.branches {
-                    branch.parent =
-                        branch.parent.filter(|i| *i != gone).map(|i| i - usize::from(i > gone));
-                }
-            }
-        }
-        let branch = self.branch_mut();
-        branch.act(t, actions);
-        let end = branch.simulated_to().since(branch.formed_at()) + TIME_AFTER_ACTION;
-        let timeout =
-            settings(&self.plan).as_object().and_then(|all| all.values().find_map(Value::as_u64));
-        self.end = self.end.max(end + Dur::ms(2 * timeout.unwrap_or(0)));
-        Ok(())
-    }
-
     /// Serialises the current branch as a scenario file.
     fn save(&self) -> Result<Value, Error> {
         let branch = self.branch();
@@ -427,8 +302,8 @@ impl Session {
             end: self.end,
         };
         // Inline any files that the scenario refers to, because they are not saved with it.
-        let names = scenario::named(&self.source).is_ok_and(|files| !files.is_empty());
-        let whole = if names { scenario::write(&self.scenario).ok() } else { None };
+        let has_files = scenario::named(&self.source).is_ok_and(|files| !files.is_empty());
+        let whole = if has_files { scenario::write(&self.scenario).ok() } else { None };
         let text = whole.unwrap_or_else(|| self.source.text.clone());
         let text =
             try_text_of(&run, &text, &self.source.dir, scenario::Directives::Known, self.lang)?;

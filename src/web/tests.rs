@@ -22,6 +22,16 @@ fn ask(session: &mut Session, question: Value) -> Value {
     session.ask(&question).unwrap_or_else(|why| panic!("{question}: {why}"))
 }
 
+fn formed(name: &str) -> Session {
+    let mut session = open(name);
+    form(&mut session);
+    session
+}
+
+fn form(session: &mut Session) {
+    while ask(session, json!({"do": "work", "events": 1000}))["formed"] != true {}
+}
+
 /// Simulates the run to completion.
 fn finish(session: &mut Session) {
     while ask(session, json!({"do": "work", "events": 20_000}))["counted"] != true {}
@@ -50,7 +60,7 @@ fn role<'a>(frame: &'a Value, name: &str) -> &'a Value {
 /// Follows a move of a lesson as the page does, and returns the time at which it ends.
 fn follow(session: &mut Session, moved: &Value) -> u64 {
     let to = moved["to"].as_u64().expect("a time");
-    while ask(session, json!({"do": "work", "events": 1000}))["formed"] != true {}
+    form(session);
     if moved["from"] != to {
         ask(session, json!({"do": "press", "t": to}));
     }
@@ -73,8 +83,7 @@ fn warns_about_a_link_that_another_model_made() {
 
 #[test]
 fn ticks_off_the_steps_of_a_rehearsed_plan() {
-    let mut session = open("cluster/sandbox");
-    while ask(&mut session, json!({"do": "work", "events": 1000}))["formed"] != true {}
+    let mut session = formed("cluster/sandbox");
     let mut t = 3_000_000;
     ask(&mut session, json!({"do": "line", "t": 1_000_000, "line": "kill n5 n6"}));
     assert_eq!(see(&mut session, t)["hasTrouble"], true);
@@ -98,8 +107,7 @@ fn ticks_off_the_steps_of_a_rehearsed_plan() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn repeats_a_changed_run_from_its_actions() {
-    let mut session = open("cluster/sandbox");
-    while ask(&mut session, json!({"do": "work", "events": 1000}))["formed"] != true {}
+    let mut session = formed("cluster/sandbox");
     assert_eq!(ask(&mut session, json!({"do": "work", "events": 1000}))["done"], false);
     // The page can show the start of the run while the rest is still being simulated.
     let before = see(&mut session, 1_000_000);

@@ -6,8 +6,8 @@ use std::fmt::Write as _;
 
 use serde_json::json;
 
-use super::captions::{SANDBOXES, caption, formed};
-use super::{ask, items, see};
+use super::captions::{CLUSTER_SANDBOX, SENTINEL_SANDBOX, caption};
+use super::{ask, formed, items, see};
 use crate::base::{Dur, Lang};
 
 /// Types the lines of a story, which `;` separates, and returns what the stage then says. A number
@@ -61,7 +61,7 @@ fn replies_are_explained() {
         "kill n4; n4> PING",
         "redis-cli --cluster del-node n1 n2",
     ];
-    insta::assert_snapshot!(answers(SANDBOXES[0], &stories, Lang::En));
+    insta::assert_snapshot!(answers(CLUSTER_SANDBOX, &stories, Lang::En));
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn changes_are_named() {
         "n4> CLUSTER FAILOVER; 1",
         "kill n3; 12; start-empty n3; 2",
     ];
-    insta::assert_snapshot!(answers(SANDBOXES[0], &stories, Lang::En));
+    insta::assert_snapshot!(answers(CLUSTER_SANDBOX, &stories, Lang::En));
 }
 
 #[test]
@@ -98,7 +98,7 @@ fn faults_are_named_with_what_they_leave_unprotected() {
         "n1> CLUSTER DELSLOTS 100; 7",
         "n4> CONFIG SET min-replicas-to-write 1",
     ];
-    insta::assert_snapshot!(answers(SANDBOXES[0], &stories, Lang::En));
+    insta::assert_snapshot!(answers(CLUSTER_SANDBOX, &stories, Lang::En));
 }
 
 const UNDER_SENTINELS: [&str; 11] = [
@@ -117,12 +117,14 @@ const UNDER_SENTINELS: [&str; 11] = [
 
 #[test]
 fn sentinels_get_the_same_answers() {
-    insta::assert_snapshot!(answers(SANDBOXES[1], &UNDER_SENTINELS, Lang::En));
+    insta::assert_snapshot!(answers(SENTINEL_SANDBOX, &UNDER_SENTINELS, Lang::En));
 }
 
 #[test]
 fn answers_exist_in_chinese() {
     let stories = ["n1> SET foo bar", "n4> CLUSTER REPLICATE n4", "n5> CLUSTER REPLICATE n1; 1"];
-    let of_cluster = answers(SANDBOXES[0], &stories, Lang::Zh);
-    insta::assert_snapshot!(of_cluster + &answers(SANDBOXES[1], &UNDER_SENTINELS[..5], Lang::Zh));
+    let of_cluster = answers(CLUSTER_SANDBOX, &stories, Lang::Zh);
+    insta::assert_snapshot!(
+        of_cluster + &answers(SENTINEL_SANDBOX, &UNDER_SENTINELS[..5], Lang::Zh)
+    );
 }

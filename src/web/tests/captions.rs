@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::{ask, finish, items, open, see};
+use super::{ask, finish, formed, items, open, see};
 use crate::base::{Dur, Id, Rng, SimTime, sweep};
 use crate::check::{Ledger, recovery::time_limit};
 use crate::redis::bus::time::Mstime;
@@ -17,7 +17,9 @@ use crate::web::{Session, recording};
 use crate::world::World;
 use crate::world::probe::view::Opinion;
 
-pub(super) const SANDBOXES: [&str; 2] = ["cluster/sandbox", "sentinel/sandbox"];
+pub(super) const CLUSTER_SANDBOX: &str = "cluster/sandbox";
+pub(super) const SENTINEL_SANDBOX: &str = "sentinel/sandbox";
+const SANDBOXES: [&str; 2] = [CLUSTER_SANDBOX, SENTINEL_SANDBOX];
 /// What a caption says only while all slots are served.
 const ALL_CLEAR: [&str; 3] = ["succeeded again", "still succeed", "imulated Redis"];
 /// For this long, a loss has only just happened.
@@ -245,12 +247,6 @@ impl Look {
     }
 }
 
-pub(super) fn formed(name: &str) -> Session {
-    let mut session = open(name);
-    while ask(&mut session, json!({"do": "work", "events": 1000}))["formed"] != true {}
-    session
-}
-
 /// Takes a few random actions in a sandbox, and looks twice after each.
 fn play(seed: u64) -> (Session, Vec<Look>) {
     let mut rng = Rng::named(seed, "captions");
@@ -326,7 +322,7 @@ fn the_mark_of_a_master_foretells_what_killing_it_does() {
 
 #[test]
 fn a_replica_that_a_sentinel_promotes_is_not_called_a_stray_master() {
-    let mut session = formed(SANDBOXES[1]);
+    let mut session = formed(SENTINEL_SANDBOX);
     let line = "s1> SENTINEL FAILOVER mymaster";
     ask(&mut session, json!({"do": "line", "t": Dur::secs(2).0, "line": line}));
     let mut captions = String::new();
@@ -343,7 +339,7 @@ fn the_judge_notices_the_caption_of_another_moment() {
     let kinds = ["does not name Cause", "the loss", "at risk", "two masters", "not so now"];
     let mut looks = Vec::new();
     for line in ["cut n1 s1 app", "kill n1", "n1> FLUSHALL"] {
-        let mut session = formed(SANDBOXES[1]);
+        let mut session = formed(SENTINEL_SANDBOX);
         ask(&mut session, json!({"do": "line", "t": 1_000_000, "line": line}));
         looks.extend([3, 12].map(|seconds| Look::at(&mut session, Dur::secs(seconds).0, "")));
     }

@@ -2,20 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::{ask, items, open, see};
+use super::{ask, form, formed, items, see};
 use crate::web::Session;
 
 const SECOND: u64 = 1_000_000;
-
-fn formed(name: &str) -> Session {
-    let mut session = open(name);
-    form(&mut session);
-    session
-}
-
-fn form(session: &mut Session) {
-    while ask(session, json!({"do": "work", "events": 1000}))["formed"] != true {}
-}
 
 fn enter(session: &mut Session, t: u64, line: &str) -> Value {
     ask(session, json!({"do": "line", "t": t, "line": line}))
