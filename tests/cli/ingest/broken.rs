@@ -6,14 +6,15 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::Value;
 use slotscope::base::{Dur, Id};
 use slotscope::hunt::{Hunt, WINDOW};
 use slotscope::redis::rules::Version;
 use slotscope::resp::Value as Reply;
 use slotscope::scenario::{self, Scenario};
 use slotscope::trace::log::Logger;
-use slotscope::trace::sentinel::{Detail, Kind};
+use slotscope::trace::sentinel::Kind;
 use slotscope::trace::{Fact, FailoverKind, HostId, Level, LogLevel};
 use slotscope::world::World;
 use slotscope::world::plan::{Action, Step};
@@ -32,24 +33,42 @@ fn has_sentinels(seed: u64) -> bool {
 
 /// Returns a scenario with random faults that nobody heals, and with time for their effects.
 fn settled(seed: u64) -> Scenario {
-    let disk = if seed.is_multiple_of(2) { "save = \"\"" } else { "appendonly = \"yes\"" };
+    let disk = if seed.is_multiple_of(2) { "save = ''" } else { "appendonly = 'yes'" };
     let deployment = if has_sentinels(seed) {
         format!(
-            "[replication]\nreplicas = 2\nips = \"10.0.0.N\"\n\
-             config = {{ {disk}, repl-diskless-sync-delay = 0 }}\n\
-             [sentinel]\nsentinels = 3\nips = \"10.0.1.N\"\n\
-             down-after-milliseconds = 2000\nfailover-timeout = 10000"
+            r#"
+[replication]
+replicas = 2
+ips = "10.0.0.N"
+config = {{ {disk}, repl-diskless-sync-delay = 0 }}
+[sentinel]
+sentinels = 3
+ips = "10.0.1.N"
+down-after-milliseconds = 2000
+failover-timeout = 10000
+"#
         )
     } else {
         format!(
-            "[cluster]\nform = \"nodes.conf\"\nmasters = 3\nreplicas-per-master = {}\n\
-             config = {{ {disk}, repl-diskless-sync-delay = 0, cluster-node-timeout = 2000 }}",
+            r#"
+[cluster]
+form = "nodes.conf"
+masters = 3
+replicas-per-master = {}
+config = {{ {disk}, repl-diskless-sync-delay = 0, cluster-node-timeout = 2000 }}
+"#,
             seed % 3 + 1
         )
     };
     let text = format!(
-        "title = \"t\"\nend = \"10s\"\n{deployment}\n\
-         [[step]]\nat = \"{CALM_SECS}s\"\ndo.command = {{ node = \"n1\", run = \"PING\" }}\n"
+        r#"
+title = "t"
+end = "10s"
+{deployment}
+[[step]]
+at = "{CALM_SECS}s"
+do.command = {{ node = "n1", run = "PING" }}
+"#
     );
     let mut base = scenario::parse("s", &text, Path::new("")).expect("a scenario");
     Arc::make_mut(&mut base.plan)
@@ -92,28 +111,37 @@ fn count_if_several(voters: usize) -> Option<usize> {
     (voters > 1).then_some(voters)
 }
 
-/// Returns the old master, the winner, the votes and the command of each promotion in a cluster.
-fn cluster_failovers(world: &World) -> Vec<Value> {
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+struct Failover {
+    master: Option<String>,
+    winner: String,
+    votes: Option<usize>,
+    /// The option of CLUSTER FAILOVER.
+    option: Option<String>,
+}
+
+fn cluster_failovers(world: &World) -> Vec<Failover> {
     let events = &world.trace.events;
-    let name = |host: HostId| world.names.host_name(host);
+    let name = |host: HostId| world.names.host_name(host).to_string();
     let mut all = Vec::new();
     for (i, event) in events.iter().enumerate() {
         let Fact::Promoted { from } = event.fact else { continue };
-        let earlier = || events[..i].iter().rev().filter(|e| e.host == event.host);
-        let kind = earlier().find_map(|e| match e.fact {
+        let earlier = || events[..i].iter().rev().filter(|other| other.host == event.host);
+        let kind = earlier().find_map(|other| match other.fact {
             Fact::TakingOver => Some(None),
             Fact::ElectionWon { kind } => Some(Some(kind)),
             _ => None,
         });
         let elected = kind.expect("a reason");
         // A forced failover can win with the votes of an earlier one, without asking again.
-        let mut since_last = earlier().take_while(|e| !matches!(e.fact, Fact::Promoted { .. }));
-        let epoch = since_last.find_map(|e| match e.fact {
+        let mut since_last =
+            earlier().take_while(|other| !matches!(other.fact, Fact::Promoted { .. }));
+        let epoch = since_last.find_map(|other| match other.fact {
             Fact::ElectionStarted { epoch, .. } => elected.and(Some(epoch)),
             _ => None,
         });
-        let voters = events.iter().filter(|e| {
-            matches!(e.fact, Fact::VoteGranted { to, epoch: its }
+        let voters = events.iter().filter(|other| {
+            matches!(other.fact, Fact::VoteGranted { to, epoch: its }
                 if Some(its) == epoch && world.names.owner(to) == Some(event.host))
         });
         let option = match elected {
@@ -121,31 +149,42 @@ fn cluster_failovers(world: &World) -> Vec<Value> {
             Some(FailoverKind::Forced) => Some("FORCE"),
             Some(_) => None,
         };
-        let old = world.names.owner(from).map(name);
-        all.push(json!([old, name(event.host), count_if_several(voters.count()), option]));
+        all.push(Failover {
+            master: world.names.owner(from).map(name),
+            winner: name(event.host),
+            votes: count_if_several(voters.count()),
+            option: option.map(String::from),
+        });
     }
     all
 }
 
 /// Like [`cluster_failovers`], with addresses instead of names.
-fn sentinel_failovers(world: &World) -> Vec<Value> {
+fn sentinel_failovers(world: &World) -> Vec<Failover> {
+    let mut hosts = Vec::new();
     let mut events = Vec::new();
     for event in &world.trace.events {
-        if let Fact::Sentinel(its) = &event.fact {
-            events.push((event.host, its));
+        if let Fact::Sentinel(fact) = &event.fact {
+            hosts.push(event.host);
+            events.push(fact);
         }
     }
     let mut all = Vec::new();
-    for (i, (leader, event)) in events.iter().enumerate() {
+    for (i, event) in events.iter().enumerate() {
         let (Kind::Promoted, Some(about)) = (event.event, &event.about) else { continue };
-        let is_own = |at: usize, kind: Kind| events[at].0 == *leader && events[at].1.event == kind;
+        let is_own = |at: usize, kind: Kind| hosts[at] == hosts[i] && events[at].event == kind;
         let began = (0..i).rfind(|&at| is_own(at, Kind::TryFailover)).expect("an attempt");
-        let own_vote = (began..i).find(|&at| is_own(at, Kind::Vote)).map(|at| &events[at].1.detail);
-        let is_for_it = |detail: &Detail| Some(detail) == own_vote;
-        let voters = events.iter().filter(|(_, e)| is_for_it(&e.detail)).map(|(host, _)| host);
-        let votes = count_if_several(voters.collect::<BTreeSet<_>>().len());
+        let own_vote = (began..i).find(|&at| is_own(at, Kind::Vote)).map(|at| &events[at].detail);
+        let mut voters = BTreeSet::new();
+        for (host, other) in hosts.iter().zip(&events) {
+            if Some(&other.detail) == own_vote {
+                voters.insert(host);
+            }
+        }
+        let votes = count_if_several(voters.len());
         let old = format!("{} ({}:{})", about.group, about.master.ip, about.master.port);
-        all.push(json!([old, format!("{}:{}", about.at.ip, about.at.port), votes, null]));
+        let winner = format!("{}:{}", about.at.ip, about.at.port);
+        all.push(Failover { master: Some(old), winner, votes, option: None });
     }
     all
 }
@@ -181,19 +220,13 @@ fn is_writable(world: &mut World) -> Option<bool> {
     Some(true)
 }
 
-fn sorted(failovers: Vec<Value>) -> Vec<String> {
-    let mut texts: Vec<String> = failovers.iter().map(Value::to_string).collect();
-    texts.sort();
-    texts
-}
-
 /// Returns the failovers in `ingest`'s answer. Of `ADDRESS (NAME)`, it keeps the address.
-fn found(answer: &Value) -> Vec<Value> {
+fn found(answer: &Value) -> Vec<Failover> {
     let mut all = Vec::new();
     for outage in answer["outages"].as_array().expect("outages") {
         if let Some(winner) = outage["winner"].as_str() {
-            let winner = winner.split(" (").next();
-            all.push(json!([outage["master"], winner, outage["votes"], outage["option"]]));
+            let winner = winner.split(" (").next().expect("a first part").to_string();
+            all.push(Failover { winner, ..Failover::deserialize(outage).expect("a failover") });
         }
     }
     all
@@ -217,14 +250,15 @@ fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict()
             let args = ["ingest", "--format", "json", "--node-timeout", &timeout];
             let read = output(Command::new(optimised()).args(args).arg(folder.path()));
             let answer: Value = serde_json::from_str(&read.out).expect(&read.err);
-            let real = if world.plan.has_sentinels() {
+            let mut real = if world.plan.has_sentinels() {
                 sentinel_failovers(&world)
             } else {
                 cluster_failovers(&world)
             };
             failovers += real.len();
-            let real = sorted(real);
-            let found = sorted(found(&answer));
+            let mut found = found(&answer);
+            real.sort();
+            found.sort();
             let said = if is_settled { answer["verdict"]["writable"].as_bool() } else { None };
             let truth = is_writable(&mut world);
             decided += u64::from(said.is_some());

@@ -3,9 +3,11 @@
 use slotscope::ingest::{Known, Log, ingest};
 use slotscope::trace::text::headline;
 
+use super::with_ids;
+
 /// Versions that write the line, the line, and its meaning.
 const LINES: &[(&str, &str, &str)] = &[
-    // ---- processes
+    // processes
     ("all", "User requested shutdown...", "is asked to shut down"),
     (
         "valkey 9",
@@ -30,7 +32,7 @@ const LINES: &[(&str, &str, &str)] = &[
         "Unable to perform auto failover on shutdown since there are legacy replicas.",
         "has no replica that could be told to take over",
     ),
-    // ---- the state of the cluster
+    // the state of the cluster
     (
         "valkey 8.1",
         "Cluster is currently down: At least one hash slot is not served by any available node. \
@@ -42,7 +44,7 @@ const LINES: &[(&str, &str, &str)] = &[
         "Cluster is currently down: I am part of a minority partition.",
         "refuses commands: it cannot reach a majority of the masters",
     ),
-    // ---- elections
+    // elections
     (
         "valkey 9.1",
         "Myself become the best ranked replica, initiate the election immediately.",
@@ -82,7 +84,7 @@ const LINES: &[(&str, &str, &str)] = &[
         "configEpoch collision with node {b} (10.0.0.2:6379). configEpoch set to 9",
         "takes configEpoch 9, because n2 had the same one",
     ),
-    // ---- roles
+    // roles
     (
         "redis 7.2",
         "I'm a sub-replica! Reconfiguring myself as a replica of grandmaster {b} ()",
@@ -137,7 +139,7 @@ const LINES: &[(&str, &str, &str)] = &[
         "Reconfiguring node {b} (10.0.0.2:6379) as primary for shard {c}",
         "sees n2 as a master",
     ),
-    // ---- FAILOVER of servers without a cluster
+    // FAILOVER of servers without a cluster
     (
         "redis 6.2",
         "FAILOVER to 10.0.0.2:6379 aborted: Replica never caught up before timeout",
@@ -158,7 +160,7 @@ const LINES: &[(&str, &str, &str)] = &[
         "Stop replication and turning myself into empty primary (request from 'id=3').",
         "is told to be a master",
     ),
-    // ---- sentinels
+    // sentinels
     ("all", "-script-error /etc/notify.sh 0 1", "sees a script fail: /etc/notify.sh returned 1"),
     (
         "all",
@@ -195,23 +197,19 @@ const LINES: &[(&str, &str, &str)] = &[
     ("all", "Sentinel CRASH because of SENTINEL simulate-failure", "crashes, as it was told to"),
 ];
 
+fn log(name: &str, id: &str, line: &str) -> Log {
+    let start = format!("9:M 20 Dec 2026 10:00:00.000 * Node configuration loaded, I'm {id}");
+    let text = format!("{start}\n9:M 20 Dec 2026 10:00:01.000 * {line}\n");
+    Log { name: name.into(), text: with_ids(text) }
+}
+
 #[test]
 fn knows_the_lines_of_newer_servers() {
-    let log = |name: &str, id: &str, line: &str| {
-        let line = ["a", "b", "c", "d"]
-            .iter()
-            .fold(line.to_string(), |l, c| l.replace(&format!("{{{c}}}"), &c.repeat(40)));
-        let begin = format!(
-            "9:M 20 Dec 2026 10:00:00.000 * Node configuration loaded, I'm {}\n",
-            id.repeat(40)
-        );
-        Log { name: name.into(), text: format!("{begin}9:M 20 Dec 2026 10:00:01.000 * {line}\n") }
-    };
     for (version, line, meaning) in LINES {
-        let logs = [log("n1", "a", "x"), log("n2", "b", "x"), log("n3", "c", line)];
+        let logs = [log("n1", "{a}", "x"), log("n2", "{b}", "x"), log("n3", "{c}", line)];
         let all = ingest(&logs, &Known::default()).expect("logs");
-        let said: Vec<String> =
-            all.trace.events.iter().map(|e| headline(&e.fact, &all.names)).collect();
-        assert!(said.iter().any(|said| said == meaning), "{version}: {line}\n{said:?}");
+        let found: Vec<String> =
+            all.trace.events.iter().map(|event| headline(&event.fact, &all.names)).collect();
+        assert!(found.iter().any(|text| text == meaning), "{version}: {line}\n{found:?}");
     }
 }

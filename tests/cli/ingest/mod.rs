@@ -3,19 +3,13 @@
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
 mod broken;
-mod evidence;
 mod formats;
-mod harms;
-mod incidents;
-mod lasting;
 mod lines;
 mod simulated;
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
-use slotscope::base::Dur;
 use slotscope::explain::failovers;
 use slotscope::ingest::{
     ALWAYS, Blow, Fault, Ingested, Known, Log, LogFile, MAX_EVENTS, ingest, ingest_files, sentinel,
@@ -25,7 +19,28 @@ use slotscope::trace::ndjson;
 use slotscope::trace::read::clock;
 
 use crate::support::memory;
-use crate::support::program::{program, slotscope};
+use crate::support::program::program;
+use crate::support::transcript::transcripts;
+
+transcripts![
+    cluster_evidence,
+    cluster_incidents,
+    cluster_outages,
+    cluster_phases,
+    commands,
+    disks,
+    lost_data,
+    mistakes,
+    sentinel_causes,
+    sentinel_evidence,
+    sentinel_failovers,
+    sentinel_incidents,
+    sentinel_phases,
+    sentinel_trouble,
+    sources,
+    starts,
+    syncs
+];
 
 /// Logs have whole milliseconds, and the recorder's clock differs slightly.
 const CLOSE_MS: f64 = 5.0;
@@ -42,15 +57,6 @@ fn logs(folder: &Path, names: &[&str]) -> Vec<Log> {
     names.iter().map(read).collect()
 }
 
-/// Returns the table of phases in a report: each name, and its length in milliseconds.
-fn phases(report: &str) -> BTreeMap<String, u64> {
-    let row = |line: &str| {
-        let mut cells = line.strip_prefix("  ")?.split("  ").filter(|cell| !cell.is_empty());
-        Some((cells.next()?.to_string(), Dur::parse(cells.next()?).ok()?.0 / 1000))
-    };
-    report.lines().filter_map(row).collect()
-}
-
 fn json(path: &Path) -> Value {
     serde_json::from_str(&std::fs::read_to_string(path).expect("a file")).expect("JSON")
 }
@@ -65,41 +71,48 @@ fn phases_of_a_cluster_failover_match_the_recording() {
     let all = ingest(&logs, &known).expect("logs");
     assert_eq!(all.notes, [""; 0], "whose log is whose");
     let found = failovers(&all.trace, &all.names, &all.plan);
-    let f = found.first().expect("a failover");
-    let name = |h| all.names.host_name(h).to_string();
-    assert_eq!((name(f.victim), f.winner.map(name)), ("n1".to_string(), Some("n5".to_string())));
+    let failover = found.first().expect("a failover");
+    assert_eq!(all.names.host_name(failover.victim), "n1");
+    assert_eq!(all.names.host_name(failover.winner.expect("a winner")), "n5");
     let recorded = &json(&folder("S1_nt2000.json"))["trials"][0]["metrics"];
     let mut compared = 0;
-    for (name, at) in f.times.moments() {
+    for (name, at) in failover.times.moments() {
         // Measured by clients and polls, so not in any log.
         if ["slots_served", "views_converged"].contains(&name) {
             continue;
         }
-        let ours = f.since(at.unwrap_or_else(|| panic!("no {name}"))) as f64 / 1000.0;
+        let ours = failover.since(at.unwrap_or_else(|| panic!("no {name}"))) as f64 / 1000.0;
         let theirs = recorded[name].as_f64().expect("a number");
         assert!((ours - theirs).abs() <= CLOSE_MS, "{name}: {ours} here, {theirs} recorded");
         compared += 1;
     }
     assert_eq!(compared, 9);
-    assert_eq!(f.times.announced_delay_ms, Some(833));
-    let phases: Vec<&str> = f.phases.iter().map(|p| p.name).collect();
+    assert_eq!(failover.times.announced_delay_ms, Some(833));
+    let phases: Vec<&str> = failover.phases.iter().map(|phase| phase.name).collect();
     assert_eq!(phases[..4], ["silence", "agreement", "election delay", "votes"]);
 }
 
-/// Returns the logs of a master and its two replicas. Each line is given as seconds after 10:00 on
-/// 20 December 2026, and text.
-fn shard(of_replicas: [&[(&str, &str)]; 2]) -> Vec<Log> {
-    let log = |(i, lines): (usize, &[(&str, &str)])| {
-        let id = ["a", "b", "c"][i].repeat(40);
-        let mut text =
-            format!("9:M 20 Dec 2026 10:00:00.000 * No cluster configuration found, I'm {id}\n");
-        for (time, said) in lines {
-            let said = said.replace("{a}", &"a".repeat(40)).replace("{b}", &"b".repeat(40));
-            text += &format!("9:S 20 Dec 2026 10:00:{time} * {said}\n");
-        }
-        Log { name: format!("n{}", i + 1), text }
-    };
-    [&[][..]].into_iter().chain(of_replicas).enumerate().map(log).collect()
+/// Returns the logs of the master n1 and its replicas n2 and n3, whose ids are `{a}` to `{c}`. Each
+/// line of a replica is given as seconds after 10:00, and text.
+fn shard(n2: &[(&str, &str)], n3: &[(&str, &str)]) -> [Log; 3] {
+    [node_log("n1", "{a}", &[]), node_log("n2", "{b}", n2), node_log("n3", "{c}", n3)]
+}
+
+fn node_log(name: &str, id: &str, lines: &[(&str, &str)]) -> Log {
+    let mut text =
+        format!("9:M 20 Dec 2026 10:00:00.000 * No cluster configuration found, I'm {id}\n");
+    for (time, message) in lines {
+        text += &format!("9:S 20 Dec 2026 10:00:{time} * {message}\n");
+    }
+    Log { name: name.into(), text: with_ids(text) }
+}
+
+/// Expands `{a}` to `{d}` to node ids.
+fn with_ids(mut text: String) -> String {
+    for letter in ["a", "b", "c", "d"] {
+        text = text.replace(&format!("{{{letter}}}"), &letter.repeat(40));
+    }
+    text
 }
 
 /// Valkey logs immediately why a replica waits, even if its sibling has won by then.
@@ -126,7 +139,7 @@ fn a_waiting_replica_does_not_count_as_a_failover() {
             "Currently unable to failover: Waiting the delay before I can start a new failover.",
         ),
     ];
-    let all = ingest(&shard([&winner, &sibling]), &Known::default()).expect("logs");
+    let all = ingest(&shard(&winner, &sibling), &Known::default()).expect("logs");
     assert_eq!(failovers(&all.trace, &all.names, &all.plan).len(), 1);
 }
 
@@ -138,17 +151,15 @@ fn a_forced_failover_replaces_the_master_that_the_replica_followed() {
         ("05.080", "Starting a failover election for epoch 10."),
         ("05.082", "Failover election won: I'm the new master."),
     ];
-    for (masters, victims) in
-        [(vec![("n2".to_string(), "n1".to_string())], vec!["n1"]), (vec![], vec![])]
-    {
-        let known = Known { masters, ..Known::default() };
-        let all = ingest(&shard([&forced, &[]]), &known).expect("logs");
-        let found = failovers(&all.trace, &all.names, &all.plan);
-        assert_eq!(
-            found.iter().map(|f| all.names.host_name(f.victim)).collect::<Vec<_>>(),
-            victims
-        );
-    }
+    let logs = shard(&forced, &[]);
+    let all = ingest(&logs, &Known::default()).expect("logs");
+    assert!(failovers(&all.trace, &all.names, &all.plan).is_empty(), "no line names the master");
+
+    let known = Known { masters: vec![("n2".into(), "n1".into())], ..Known::default() };
+    let all = ingest(&logs, &known).expect("logs");
+    let found = failovers(&all.trace, &all.names, &all.plan);
+    assert_eq!(found.len(), 1);
+    assert_eq!(all.names.host_name(found[0].victim), "n1");
 }
 
 #[test]
@@ -168,50 +179,13 @@ fn phases_of_a_sentinel_failover_match_the_recording() {
         compared += 1;
     }
     assert!(compared >= 12, "{compared}");
-    let sum: f64 = story.phases.iter().map(|p| p.to - p.from).sum();
+    let sum: f64 = story.phases.iter().map(|phase| phase.to - phase.from).sum();
     let end = trial["metrics"]["leader_failover_end"].as_f64().expect("a number");
     // The leader's own suspicion comes after the first one, and no time is counted twice.
     assert!((sum - end).abs() <= CLOSE_MS, "{sum} {end}");
-    let names: Vec<&str> = story.phases.iter().map(|p| p.name).collect();
+    let names: Vec<&str> = story.phases.iter().map(|phase| phase.name).collect();
     let released = "silence agreement start votes choice order promotion re-pointing";
     assert_eq!(names.join(" "), released);
-}
-
-#[test]
-fn prints_the_phases_and_rejects_other_files() {
-    let dir = folder("example_S1_nt2000");
-    let paths: Vec<String> =
-        (1..=6).map(|k| dir.join(format!("n{k}.log")).display().to_string()).collect();
-    let mut words: Vec<&str> = vec!["ingest"];
-    words.extend(paths.iter().map(String::as_str));
-    let with = |more: &[&'static str]| {
-        let mut all = words.clone();
-        all.extend(more);
-        slotscope(&all)
-    };
-    let (code, text) =
-        with(&["--brief", "--fault", "n1=23 Nov 2026 09:48:33.119", "--node-timeout", "2s"]);
-    assert!(code == Some(0) && text.contains("n5 replaced n1 after 3.95 s."), "{text}");
-    assert!(text.contains("silence") && text.contains("2.23 s"), "{text}");
-    assert!(text.lines().count() <= 24 && !text.contains("Timeline"), "{text}");
-    let (_, text) = with(&["-v"]);
-    for part in ["n5 waits 833 ms before asking for votes (500 fixed + 333 random)", "Timeline"] {
-        assert!(text.contains(part), "{text}");
-    }
-    assert!(!with(&["-v", "--brief"]).1.contains("Timeline"));
-    assert_eq!(with(&["--format", "json"]), with(&["--format", "json", "--lang", "zh"]));
-    let toml = Path::new(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml").display().to_string();
-    for (more, says) in [
-        (&["--fault", "n9=23 Nov 2026 09:48:33.119"][..], "n9"),
-        (&["--fault", "n1=yesterday"][..], "is not a time as in Redis's logs"),
-        (&["--node", "n1=abc"][..], "40 lower-case hex digits"),
-        (&["no-such.log"][..], "no-such.log"),
-    ] {
-        let (code, text) = with(more);
-        assert!(code == Some(2) && text.contains(says), "{more:?}: {text}");
-    }
-    let (code, text) = slotscope(["ingest", &toml]);
-    assert!(code == Some(2) && text.contains("this is not a Redis log"), "{text}");
 }
 
 fn trace(all: &Ingested) -> String {
@@ -274,21 +248,13 @@ fn memory_does_not_grow_with_the_length_of_the_log() {
     long_log(&path, LOG);
     let ingest = |more: &[&str]| memory::run(program(["ingest"]).arg(&path).args(more));
     let output = ingest(&["--brief"]);
-    assert!(output.code == Some(0) && output.text.contains(" replaced "), "{}", output.text);
+    assert_eq!(output.code, Some(0), "{}", output.text);
+    assert!(output.text.contains(" replaced "), "{}", output.text);
     assert!(output.peak < LOG as u64, "{} MiB for {} MiB of log", output.peak >> 20, LOG >> 20);
     // Time ranges can be selected.
     let output = ingest(&["--to", "23 Nov 2026 09:40:00"]);
-    assert!(
-        output.code == Some(0) && output.text.contains("No failover in these logs"),
-        "{}",
-        output.text
-    );
-    let output = ingest(&["--from", "yesterday"]);
-    assert!(
-        output.code == Some(2) && output.text.contains("is not a time as in Redis's logs"),
-        "{}",
-        output.text
-    );
+    assert_eq!(output.code, Some(0), "{}", output.text);
+    assert!(output.text.contains("No failover in these logs"), "{}", output.text);
 }
 
 #[test]

@@ -1,12 +1,13 @@
 //! `ingest` with the logs of simulated runs, whose true course is known, and with damaged files.
 
+use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::Path;
 
 use flate2::{Compression, write::GzEncoder};
 use serde_json::Value;
+use slotscope::base::Dur;
 
-use super::phases;
 use crate::support::program::{Output, output, program};
 use crate::support::sweep;
 
@@ -23,9 +24,18 @@ fn counts_the_votes_of_the_run() {
         let masters = [3, 5][seed % 2];
         let victim = seed % masters + 1;
         let scenario = format!(
-            "title = \"t\"\nend = \"6s\"\nseed = {seed}\n[cluster]\nform = \"nodes.conf\"\n\
-             masters = {masters}\nconfig = {{ cluster-node-timeout = 1000, loglevel = \"notice\", \
-             repl-diskless-sync-delay = 0 }}\n[[step]]\nat = \"1s\"\ndo.kill = \"n{victim}\"\n"
+            r#"
+title = "t"
+end = "6s"
+seed = {seed}
+[cluster]
+form = "nodes.conf"
+masters = {masters}
+config = {{ cluster-node-timeout = 1000, loglevel = "notice", repl-diskless-sync-delay = 0 }}
+[[step]]
+at = "1s"
+do.kill = "n{victim}"
+"#
         );
         std::fs::write(folder.join("s.toml"), scenario).expect("written");
         let logs = format!("logs-{seed}");
@@ -46,28 +56,55 @@ fn counts_the_votes_of_the_run() {
     }
 }
 
+/// Returns the table of phases in a report: each name, and its length in milliseconds.
+fn phases(report: &str) -> BTreeMap<String, u64> {
+    let row = |line: &str| {
+        let mut cells = line.strip_prefix("  ")?.split("  ").filter(|cell| !cell.is_empty());
+        Some((cells.next()?.to_string(), Dur::parse(cells.next()?).ok()?.0 / 1000))
+    };
+    report.lines().filter_map(row).collect()
+}
+
+const CLUSTER: &str = r#"
+[cluster]
+form = "nodes.conf"
+config = { cluster-node-timeout = 1000, repl-diskless-sync-delay = 0, loglevel = "debug" }
+"#;
+
+const SENTINELS: &str = "
+[sentinel]
+down-after-milliseconds = 1000
+failover-timeout = 3000
+[replication]
+replicas = 2
+config = { repl-diskless-sync-delay = 0 }
+";
+
 #[test]
 fn logs_have_the_same_phases_as_their_run() {
     // Logs have whole milliseconds, and reports have three digits.
     const CLOSE_MS: u64 = 12;
-    let config = "config = { cluster-node-timeout = 1000, repl-diskless-sync-delay = 0, \
-                  loglevel = \"debug\" }";
-    let cluster = format!("[cluster]\nform = \"nodes.conf\"\n{config}");
-    let sentinel = "[sentinel]\ndown-after-milliseconds = 1000\nfailover-timeout = 3000\n\
-                    [replication]\nreplicas = 2\nconfig = { repl-diskless-sync-delay = 0 }";
-    let kill = "do.kill = \"n1\"";
-    let command = "do.command = { node = \"n4\", run = \"CLUSTER FAILOVER\" }";
+    let kill = "do.kill = 'n1'";
+    let command = "do.command = { node = 'n4', run = 'CLUSTER FAILOVER' }";
     for (deployment, action, expected) in [
-        (&*cluster, kill, &["silence", "agreement", "election delay", "votes"][..]),
-        (&*cluster, command, &["request", "offset", "votes"]),
-        (sentinel, kill, &["silence", "agreement", "votes", "selection", "promotion"]),
+        (CLUSTER, kill, &["silence", "agreement", "election delay", "votes"][..]),
+        (CLUSTER, command, &["request", "offset", "votes"]),
+        (SENTINELS, kill, &["silence", "agreement", "votes", "selection", "promotion"]),
     ] {
         let folder = tempfile::tempdir().expect("a folder");
         let folder = folder.path();
         // On a slow network, most phases are long enough to be compared.
         let scenario = format!(
-            "title = \"t\"\nend = \"12s\"\n{deployment}\n[network]\nlatency = \"20ms\"\n\
-             [[step]]\nat = \"2s\"\n{action}\n"
+            r#"
+title = "t"
+end = "12s"
+{deployment}
+[network]
+latency = "20ms"
+[[step]]
+at = "2s"
+{action}
+"#
         );
         std::fs::write(folder.join("s.toml"), scenario).expect("written");
         in_folder(folder, &["run", "s.toml", "--log", "logs"]);
