@@ -412,7 +412,8 @@ fn read_save(words: &[&str], old: &str) -> Result<String, String> {
             parse_c_integer(seconds).filter(|&seconds| seconds >= 1).ok_or_else(invalid)?;
         let changes =
             parse_c_integer(changes).filter(|&changes| changes >= 0).ok_or_else(invalid)?;
-        points.push(format!("{seconds} {}", changes as i32));
+        // Redis keeps an `int`. If that overflows to a negative number, it works like zero.
+        points.push(format!("{seconds} {}", (changes as i32).max(0)));
     }
     Ok(points.join(" "))
 }

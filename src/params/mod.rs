@@ -698,6 +698,8 @@ mod tests {
         assert_eq!(config.value("slowlog-max-len").as_deref(), Some("7"));
         config.config_set(&["save", ""], SetContext::default()).unwrap();
         assert_eq!(config.save, []);
+        config.config_set(&["save", "1 3000000000"], SetContext::default()).unwrap();
+        assert_eq!(config.save, [SavePoint { seconds: 1, changes: 0 }]);
         assert_eq!(config.changed().len(), 6);
         assert_eq!(Config::default().changed(), []);
     }
