@@ -4,7 +4,7 @@
 use std::fs;
 use std::process::{Command, Stdio};
 
-use super::incidents::folder;
+use super::incidents::read;
 use crate::support::program::{Output, output, program};
 use crate::support::skip;
 
@@ -29,6 +29,10 @@ esac
 
 /// The master and two of three sentinels are down, and the plan is SENTINEL FAILOVER.
 const NO_QUORUM: &str = "sentinel/no-quorum.txt";
+const FAILOVER: &str = "sentinel failover shop[eu]";
+/// The fields of INFO after a dump, in place of the name of another field.
+const SAVED: &str =
+    "rdb_last_bgsave_status:ok\nrdb_bgsave_in_progress:0\naof_rewrite_in_progress:0\naof_enabled";
 
 struct Outage {
     folder: tempfile::TempDir,
@@ -37,8 +41,7 @@ struct Outage {
 
 impl Outage {
     fn new(incident: &str) -> Outage {
-        let text = fs::read_to_string(folder().join(incident)).expect("a file");
-        let replies = text.replace("carts", "shop[eu]");
+        let replies = read(incident).replace("carts", "shop[eu]");
         let outage = Outage { folder: tempfile::tempdir().expect("a folder"), replies };
         outage.write("cli", CLI);
         outage.write("replies.txt", &outage.replies);
@@ -51,13 +54,8 @@ impl Outage {
         fs::write(self.folder.path().join(name), text).expect("a file");
     }
 
-    /// Runs the script with these answers. Returns its output, and how many failovers it ordered.
-    fn run(
-        &self,
-        arguments: &[&str],
-        variables: &[(&str, &str)],
-        answers: &str,
-    ) -> (Output, usize) {
+    /// Runs the script with these answers. It must stop with an error.
+    fn run(&self, arguments: &[&str], variables: &[(&str, &str)], answers: &str) -> Output {
         self.write("commands", "");
         self.write("answers", answers);
         let answers = fs::File::open(self.folder.path().join("answers")).expect("a file");
@@ -71,7 +69,7 @@ impl Outage {
         command.envs([("WANTED", ""), ("FAILOVER", "OK")]).envs(variables.iter().copied());
         let printed = output(&mut command);
         assert_eq!(printed.code, Some(1), "{}", printed.text());
-        (printed, self.count("sentinel failover shop[eu]"))
+        printed
     }
 
     /// Returns how often the last run has sent a command.
@@ -86,35 +84,36 @@ fn the_script_stops_before_it_can_do_harm() {
     let outage = Outage::new(NO_QUORUM);
     let no_copy = ["--no-copy"];
 
-    let (printed, failovers) = outage.run(&no_copy, &[("WANTED", "secret")], "");
+    let printed = outage.run(&no_copy, &[("WANTED", "secret")], "");
     printed.has(&["Cannot log in to 10.40.2.", "NOAUTH", "Nothing has been changed"]);
-    assert_eq!(failovers, 0);
+    assert_eq!(outage.count(FAILOVER), 0);
 
     // The operator claims to have copied the files, and then a dump, but the folders stay empty.
     outage.write("replies.txt", &outage.replies.replace("aof_enabled", SAVED));
     for (answers, dumps) in [("none\nnone\n\n", 0), ("none\nnone\nnone\n\n", 1)] {
-        let (printed, failovers) = outage.run(&[], &[], answers);
+        let printed = outage.run(&[], &[], answers);
         printed.has(&["> Copy ", "That folder has no complete copy", "Stopped in step 1"]);
-        assert_eq!((outage.count("bgsave"), failovers), (dumps, 0));
+        assert_eq!(outage.count("bgsave"), dumps);
+        assert_eq!(outage.count(FAILOVER), 0);
     }
 
     outage.write("replies.txt", &outage.replies.replacen("role:slave", "role:master", 1));
-    let (printed, failovers) = outage.run(&no_copy, &[], "");
+    let printed = outage.run(&no_copy, &[], "");
     printed.has(&["The state has changed", "role:slave", "Nothing has been changed"]);
-    assert_eq!(failovers, 0);
+    assert_eq!(outage.count(FAILOVER), 0);
     outage.write("replies.txt", &outage.replies);
 
-    let (printed, failovers) = outage.run(&no_copy, &[("FAILOVER", "(error) NOPERM no")], "");
+    let printed = outage.run(&no_copy, &[("FAILOVER", "(error) NOPERM no")], "");
     printed.has(&["The command failed on 10.40.2.23:26379: (error) NOPERM", "Stopped in step 2"]);
-    assert_eq!(failovers, 1);
+    assert_eq!(outage.count(FAILOVER), 1);
 
     // The failover is accepted, but no replica ever becomes a master.
     let login = [("WANTED", "secret"), ("REDISCLI_AUTH", "secret"), ("REDIS_USER", "ops")];
-    let (printed, failovers) = outage.run(&no_copy, &login, "");
+    let printed = outage.run(&no_copy, &login, "");
     printed.has(&["Wait until one of", "has not happened within 2 s", "Stopped in step 2"]);
     printed.has(&["slotscope what-if redis://10.40.2.11:6379 redis://"]);
     printed.lacks(&["> Start", "secret"]);
-    assert_eq!(failovers, 1);
+    assert_eq!(outage.count(FAILOVER), 1);
 }
 
 #[test]
@@ -124,12 +123,12 @@ fn the_script_says_why_it_cannot_save_and_gets_around_a_refusal() {
     let idle = outage.replies.replace("aof_enabled", SAVED);
 
     outage.write("replies.txt", &idle.replace("bgsave_status:ok", "bgsave_status:err"));
-    let (printed, _) = outage.run(&[], &[], no_files);
+    let printed = outage.run(&[], &[], no_files);
     printed.has(&["BGSAVE failed on 10.40.2.", "> Free disk space"]);
     printed.lacks(&["The state has changed"]);
 
     outage.write("replies.txt", &idle);
-    let (printed, _) = outage.run(&[], &[("BGSAVE", "(error) MASTERDOWN")], no_files);
+    let printed = outage.run(&[], &[("BGSAVE", "(error) MASTERDOWN")], no_files);
     printed.has(&["from the host of 10.40.2."]);
     let lifted = "stale-data yes\nbgsave\nconfig set replica-serve-stale-data no";
     assert_eq!(outage.count(lifted), 1);
@@ -165,13 +164,13 @@ fn the_script_does_not_start_a_master_without_files_unasked() {
     let warning = "10.20.0.1:6379 would start empty";
     let next_prompt = "> Copy the data files of 10.20.0.4";
 
-    let (printed, _) = outage.run(&[], &[], "1\nnone\nno\n");
+    let printed = outage.run(&[], &[], "1\nnone\nno\n");
     printed.has(&[warning, "promote a replica", "Stopped in step 1"]);
     printed.lacks(&[next_prompt]);
-    outage.run(&[], &[], "1\nnone\nlose\n").0.has(&[warning, next_prompt]);
+    outage.run(&[], &[], "1\nnone\nlose\n").has(&[warning, next_prompt]);
 
     // The other plan keeps the data of the replica.
-    let (printed, _) = outage.run(&[], &[], "2\nnone\n");
+    let printed = outage.run(&[], &[], "2\nnone\n");
     printed.has(&[next_prompt]);
     printed.lacks(&[warning]);
 }
@@ -183,10 +182,6 @@ fn the_script_expects_no_role_of_replicas_that_a_sentinel_chooses_from() {
     let (_, steps) = script.split_once("\n    fail_over ").expect("a failover");
     assert!(steps.contains("manually") && !steps.contains("expect_role"), "{steps}");
 }
-
-/// The fields of INFO after a dump, in place of the name of another field.
-const SAVED: &str =
-    "rdb_last_bgsave_status:ok\nrdb_bgsave_in_progress:0\naof_rewrite_in_progress:0\naof_enabled";
 
 #[test]
 fn shellcheck_accepts_the_script() {
