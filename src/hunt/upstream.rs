@@ -100,7 +100,11 @@ impl fmt::Display for Precedent {
         let link = self.link;
         f.write_str(&match self.fixed_in {
             Some(version) => {
-                let version = version.release();
+                let version = if version.is_unstable() {
+                    version.name()
+                } else {
+                    version.release().to_string()
+                };
                 tr!("like {link}, fixed in {version}", "类似 {link}，已在 {version} 中修复")
             }
             None if link == BOOK => {

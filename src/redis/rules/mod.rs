@@ -145,10 +145,15 @@ impl Version {
         })
     }
 
+    /// Returns whether this is a development branch, which has no number.
+    pub(crate) fn is_unstable(self) -> bool {
+        self.0.number == UNSTABLE
+    }
+
     /// Returns the name used in scenarios: `redis-7.2` for the latest known release of a series,
     /// otherwise `redis-7.2.3`.
     pub fn name(self) -> String {
-        if self.0.number == UNSTABLE {
+        if self.is_unstable() {
             return format!("{}-unstable", self.0.server());
         }
         let Release { number: [major, minor, patch], .. } = self.0;
