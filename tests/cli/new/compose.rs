@@ -8,16 +8,22 @@ use super::{assert_rejected, hosts, printed, run_in, run_with};
 use crate::support::program::{Output, in_inputs, output, program};
 
 const SENTINEL: &str = include_str!("../../fixtures/inputs/new/sentinel.yaml");
-pub(super) const CARTS: &str = include_str!("../../fixtures/inputs/new/carts.yaml");
+const CARTS: &str = include_str!("../../fixtures/inputs/new/carts.yaml");
 
-pub(super) fn from(compose: &str) -> Output {
+fn from(compose: &str) -> Output {
     run_with(&[("compose.yaml", compose)], "new --from compose.yaml")
 }
 
 /// Translates one service that runs a script.
 fn from_script(script: &str) -> Output {
-    let compose = "services:\n  all:\n    image: redis:7.0\n    command: bash /start.sh\n    \
-                   environment: [ROLE=replica]\n    volumes: [./start.sh:/start.sh]\n";
+    let compose = "
+services:
+  all:
+    image: redis:7.0
+    command: bash /start.sh
+    environment: [ROLE=replica]
+    volumes: [./start.sh:/start.sh]
+";
     run_with(&[("compose.yaml", compose), ("start.sh", script)], "new --from compose.yaml")
 }
 
@@ -64,14 +70,21 @@ fn reads_a_pasted_file() {
 
 #[test]
 fn follows_a_replaced_entrypoint_into_supervisord() {
+    let compose = "
+services:
+  all: { build: . }
+  tool: { image: redis, command: top }
+";
+    let entrypoint = r#"
+for n in {1..6}; do
+  echo "[program:r$n]\ncommand=redis-server --port 700$n --cluster-enabled yes"
+done > /s.conf
+supervisord -c /s.conf
+"#;
     let files = [
-        ("c.yml", "services:\n  all: { build: . }\n  tool: { image: redis, command: top }\n"),
+        ("c.yml", compose),
         ("dockerfile", "FROM redis:7.2\nCOPY docker-entrypoint.sh /usr/local/bin/\n"),
-        (
-            "docker-entrypoint.sh",
-            "for n in {1..6}; do\n  echo \"[program:r$n]\\ncommand=redis-server --port 700$n \
-             --cluster-enabled yes\"\ndone > /s.conf\nsupervisord -c /s.conf\n",
-        ),
+        ("docker-entrypoint.sh", entrypoint),
     ];
     let output = run_with(&files, "new --from c.yml");
     output.has(&["What tool would do."]);
@@ -117,54 +130,46 @@ fn dot_env_may_have_any_line_ends() {
 
 #[test]
 fn knows_the_variables_of_bitnami_images() {
-    let scenario = printed(&from(
-        "services:\n  \
-         one: { image: 'bitnami/valkey:8.0', environment: [VALKEY_AOF_ENABLED=no] }\n  \
-         two:\n    image: bitnami/valkey:8.0\n    \
-         environment: { VALKEY_REPLICATION_MODE: replica, VALKEY_PRIMARY_HOST: one }\n    \
-         command: /opt/bitnami/scripts/valkey/run.sh --repl-timeout 7\n  \
-         watch:\n    image: bitnami/valkey-sentinel:8.0\n    scale: 3\n    \
-         environment: [VALKEY_PRIMARY_HOST=one]\n",
-    ));
+    let compose = "
+services:
+  one: { image: 'bitnami/valkey:8.0', environment: [VALKEY_AOF_ENABLED=no] }
+  two:
+    image: bitnami/valkey:8.0
+    environment: { VALKEY_REPLICATION_MODE: replica, VALKEY_PRIMARY_HOST: one }
+    command: /opt/bitnami/scripts/valkey/run.sh --repl-timeout 7
+  watch:
+    image: bitnami/valkey-sentinel:8.0
+    scale: 3
+    environment: [VALKEY_PRIMARY_HOST=one]
+";
+    let scenario = printed(&from(compose));
     assert_eq!(values(&scenario, "appendonly"), ["no", "yes"]);
     assert_eq!(values(&scenario, "save"), ["", ""]);
     assert_eq!(values(&scenario, "repl-timeout"), ["60", "7"]);
     assert_eq!(monitor(&scenario).down_after_ms, 60_000);
 
-    let node = |name: &str, more: &str| {
-        format!("  {name}: {{ image: bitnami/redis-cluster:7.2, environment: [{more}] }}\n")
-    };
-    let creator = "REDIS_CLUSTER_CREATOR=yes, REDIS_CLUSTER_REPLICAS=0, REDIS_NODES=c b a";
-    let compose = format!("services:\n{}{}{}", node("a", ""), node("b", ""), node("c", creator));
-    assert_eq!(hosts(&printed(&from(&compose))), ["c", "b", "a"]);
-}
-
-#[test]
-fn says_which_variables_of_bitnami_images_do_not_work() {
-    let compose = |replica: &str, sentinel: &str| {
-        format!(
-            "services:\n  one: {{ image: bitnami/redis:7.4 }}\n  two:\n    image: bitnami/redis:7.4\n    \
-             environment: [REDIS_REPLICATION_MODE=slave, REDIS_MASTER_HOST=one]\n    {replica}\n  \
-             watch:\n    image: bitnami/redis-sentinel:7.4\n    scale: 3\n    \
-             environment: [REDIS_MASTER_HOST=one, {sentinel}]\n"
-        )
-    };
-    from(&compose("", "REDIS_SENTINEL_RESOLVE_HOSTNAMES=no")).has(&["resolve-hostnames"]);
-    from(&compose("", "REDIS_SENTINEL_MASTER_REBOOT_DOWN_AFTER_PERIOD=3000"))
-        .has(&["`master-reboot-down-after-period`"]);
-    let mounted = compose("volumes: [./r.conf:/opt/bitnami/redis/mounted-etc/redis.conf]", "A=b");
-    run_with(&[("c.yaml", &mounted), ("r.conf", "appendonly yes")], "new --from c.yaml")
-        .has(&["two has a mounted configuration file"]);
+    let compose = "
+services:
+  a: { image: bitnami/redis-cluster:7.2, environment: [] }
+  b: { image: bitnami/redis-cluster:7.2, environment: [] }
+  c:
+    image: bitnami/redis-cluster:7.2
+    environment: [REDIS_CLUSTER_CREATOR=yes, REDIS_CLUSTER_REPLICAS=0, REDIS_NODES=c b a]
+";
+    assert_eq!(hosts(&printed(&from(compose))), ["c", "b", "a"]);
 }
 
 #[test]
 fn the_official_image_of_valkey_appends_its_extra_flags() {
-    let scenario = printed(&from(
-        "services:\n  \
-         one: { image: valkey/valkey, environment: [VALKEY_EXTRA_FLAGS=--appendonly yes] }\n  \
-         two:\n    image: valkey/valkey\n    command: valkey-server --repl-timeout 7\n    \
-         environment: [VALKEY_EXTRA_FLAGS=--replicaof one 6379]\n",
-    ));
+    let compose = "
+services:
+  one: { image: valkey/valkey, environment: [VALKEY_EXTRA_FLAGS=--appendonly yes] }
+  two:
+    image: valkey/valkey
+    command: valkey-server --repl-timeout 7
+    environment: [VALKEY_EXTRA_FLAGS=--replicaof one 6379]
+";
+    let scenario = printed(&from(compose));
     assert_eq!(values(&scenario, "appendonly"), ["yes", "no"]);
     assert_eq!(values(&scenario, "repl-timeout"), ["60", "7"]);
 }
@@ -174,15 +179,23 @@ fn finds_the_nodes_of_a_cluster_by_name_address_and_published_port() {
     let mut nodes = String::from("services:\n");
     for n in 1..=7 {
         nodes += &format!(
-            "  r{n}:\n    image: redis:7.0\n    command: redis-server --cluster-enabled yes\n    \
-             ports: ['700{n}:6379']\n    networks: {{ net: {{ ipv4_address: 10.0.0.{n} }} }}\n"
+            "
+  r{n}:
+    image: redis:7.0
+    command: redis-server --cluster-enabled yes
+    ports: ['700{n}:6379']
+    networks: {{ net: {{ ipv4_address: 10.0.0.{n} }} }}
+"
         );
     }
     for address in ["rN:6379", "10.0.0.N:6379", "${MY_HOST_IP}:700N", "$$(dig +short rN):6379"] {
         let all = [6, 5, 4, 3, 2, 1].map(|n| address.replace('N', &n.to_string())).join(" ");
         let output = from(&format!(
-            "{nodes}  init:\n    image: redis:7.0\n    command: sh -c 'yes yes | redis-cli \
-             --cluster create {all} --cluster-replicas 1'\n"
+            "
+{nodes}  init:
+    image: redis:7.0
+    command: sh -c 'yes yes | redis-cli --cluster create {all} --cluster-replicas 1'
+"
         ));
         output.has(&["The servers of r7.", "masters = 3"]);
         assert_eq!(hosts(&printed(&output)), ["r6", "r5", "r4", "r3", "r2", "r1"], "{address}");
@@ -190,22 +203,6 @@ fn finds_the_nodes_of_a_cluster_by_name_address_and_published_port() {
     let output = from(&nodes);
     output.has(&["The cluster has 3 masters. The file does not say how it is created."]);
     assert_eq!(printed(&output).plan.nodes.len(), 7);
-}
-
-#[test]
-fn selects_one_of_several_deployments() {
-    let compose = format!(
-        "{SENTINEL}  cluster:\n    image: grokzen/redis-cluster:6.2.14\n    \
-         environment: {{ MASTERS: 4 }}\n"
-    );
-    let output = from(&compose);
-    output.has(&["masters = 4", "cluster-node-timeout = 5000", "--service selects"]);
-    let with = |service: &str| {
-        run_with(&[("c.yml", &compose)], &format!("new --from c.yml --service {service}"))
-    };
-    with("far").has(&["sentinels = 3", "The servers of cluster."]);
-    assert_rejected(&with("sentinal"), &["did you mean `sentinel`?"]);
-    assert_rejected(&with("web"), &["`web` belongs to no cluster"]);
 }
 
 #[test]
@@ -237,60 +234,26 @@ fn follows_the_usual_forms_of_shell_scripts() {
 }
 
 #[test]
-fn executes_nothing_and_says_what_it_does_not_know() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let trace = dir.path().join("trace");
-    let output = from_script(&format!(
-        "touch {0}; echo x > {0}\nredis-server &\n\
-         redis-server --port 1 --replicaof localhost 6379 --repl-timeout $(touch {0}; date) \
-         --hz $NOT_SET_HERE --repl-backlog-ttl soon --repl-timeuot 5\nredis-cli config set hz 1\n",
-        trace.display()
-    ));
-    assert!(!trace.exists());
-    output.has(&[
-        "`repl-timeout`, because the value of `$(...)` is not known",
-        "`hz`, because the value of `${NOT_SET_HERE}` is not known",
-        "`repl-backlog-ttl`, because its value `soon` is not valid",
-        "Did you mean `repl-timeout`?",
-        "Parts of the scripts of all",
-        "warning: there are no sentinels",
-    ]);
-}
-
-#[test]
 fn names_missing_files() {
-    let service = |name: &str| {
-        format!(
-            "  {name}:\n    image: redis:5\n    command: redis-server /etc/r.conf\n    \
-             volumes: [./{name}.conf:/etc/r.conf]\n"
-        )
-    };
-    let compose = format!(
-        "services:\n{}{}  sentinel:\n    build: watch\n",
-        service("redis-master"),
-        service("redis-replica")
-    );
-    let output = from(&compose);
+    let servers = "
+services:
+  redis-master:
+    image: redis:5
+    command: redis-server /etc/r.conf
+    volumes: [./redis-master.conf:/etc/r.conf]
+  redis-replica:
+    image: redis:5
+    command: redis-server /etc/r.conf
+    volumes: [./redis-replica.conf:/etc/r.conf]
+";
+    let output = from(&format!("{servers}  sentinel: {{ build: watch }}"));
     output.has(&["Not found: redis-master.conf, redis-replica.conf and watch/Dockerfile"]);
     output.has(&["named like replicas", "Their settings are not known", "behaves like redis-6.2"]);
     assert_eq!(hosts(&printed(&output)), ["redis-master", "redis-replica", "sentinel"]);
-    let output = from(&format!("services:\n{}{}", service("a"), service("b")));
-    assert_rejected(&output, &["unknown without a.conf and b.conf"]);
-}
 
-#[test]
-fn gives_a_reason_if_there_is_nothing_to_simulate() {
-    for (services, reason) in [
-        ("  web: { image: nginx }", "no service in compose.yaml starts Redis or Valkey"),
-        ("  db: { image: redis }", "no cluster and no master with replicas, only db"),
-        ("  redis: { image: mine/ha }", "cannot tell which servers the service `redis`"),
-        ("db:\nimage: redis", "`services` in compose.yaml is empty"),
-        ("  s: { image: bitnami/redis-sentinel }", "monitor `redis:6379`, which is no server"),
-        ("  db:\n    image: redis\n   ports: []", "compose.yaml:4:4: invalid YAML"),
-        ("  db: { extends: db }", "`db` extends itself"),
-    ] {
-        assert_rejected(&from(&format!("services:\n{services}\n")), &[reason]);
-    }
+    // These names say nothing about the roles.
+    let output = from(&servers.replace("redis-master", "a").replace("redis-replica", "b"));
+    assert_rejected(&output, &["unknown without a.conf and b.conf"]);
 }
 
 #[test]

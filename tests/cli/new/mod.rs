@@ -1,8 +1,6 @@
 //! `slotscope new` and `slotscope scenarios`.
 
 mod compose;
-mod kubernetes;
-mod mistakes;
 mod replies;
 mod scenarios;
 mod schema;
@@ -16,6 +14,9 @@ use slotscope::{explain, trace::Level};
 
 use crate::support::program::{Output, output, program};
 use crate::support::sweep;
+use crate::support::transcript::transcripts;
+
+transcripts![incomplete, kubernetes, left_out, options, rejected_lines, wrong_values];
 
 fn run_in(dir: &Path, command: &str) -> Output {
     output(program(command.split(' ')).current_dir(dir))
@@ -104,36 +105,6 @@ fn only_comments_and_the_title_depend_on_the_language() {
     assert_eq!(values("en")["sentinel"]["quorum"], 3.into());
 }
 
-#[test]
-fn replaces_a_file_only_when_forced() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let path = dir.path().join("a.toml");
-    let text = || fs::read_to_string(&path).expect("a file");
-    let mine = "services:\n  all:\n    image: grokzen/redis-cluster\n";
-    fs::write(&path, mine).expect("written");
-    assert_rejected(&run_in(dir.path(), "new a.toml"), &["a.toml already exists", "--force"]);
-    assert_rejected(&run_in(dir.path(), "new a.toml --force --from ./a.toml"), &["is an input"]);
-    assert_eq!(text(), mine);
-    assert_eq!(run_in(dir.path(), "new a.toml --force").code, Some(0));
-    assert!(text().starts_with("title = "));
-}
-
-#[test]
-fn says_when_no_failover_is_possible() {
-    for (options, why) in [
-        ("--replicas 0", "n1 has no replica"),
-        ("--masters 2", "needs at least 3"),
-        ("--sentinels 2 --quorum 3", "cannot reach a quorum of 3"),
-    ] {
-        run_with(&[], &format!("new a.toml -q {options}")).has(&["warning: ", why]);
-    }
-    assert_rejected(
-        &run_with(&[], "new --wait 2"),
-        &["never be confirmed by a master with 1 replica"],
-    );
-    assert_rejected(&run_with(&[], "new --masters 1001"), &["2,002 nodes are too many"]);
-}
-
 /// Returns a line of CLUSTER NODES. `master` is 0 for a master.
 fn node_line(number: u32, flags: &str, master: u32, slots: &str) -> String {
     let master = if master == 0 { "-".into() } else { format!("{master:040x}") };
@@ -159,17 +130,11 @@ fn translates_a_cluster_whose_masters_have_different_numbers_of_replicas() {
     let scenario = printed(&output);
     assert_eq!(hosts(&scenario), [4, 5, 2, 1, 8, 3, 6].map(|n| format!("10.0.0.{n}")));
     // Only the second replica of n1 may take over.
-    let proof = "[[step]]\nat = \"60s\"\nexpect.failover = { of = \"n1\", by = \"n7\" }\n";
+    let proof = r#"
+[[step]]
+at = "60s"
+expect.failover = { of = "n1", by = "n7" }
+"#;
     let scenario = printed(&Output { out: output.out + proof, ..output });
     assert!(scenario.run(1, Level::Headline).ok());
-}
-
-#[test]
-fn rejects_other_texts_at_once() {
-    for text in ["", "port 7000\n", "title = \"t\"\n"] {
-        let output = run_with(&[("in", text)], "new --from in");
-        assert_rejected(&output, &["neither a compose file nor the output of CLUSTER NODES"]);
-    }
-    let cut_off = node_line(1, "myself,master", 0, "0-100");
-    assert_rejected(&run_with(&[("in", &cut_off)], "new --from in"), &["16,283 slots"]);
 }

@@ -1,7 +1,7 @@
 //! `slotscope new --from` with the replies that `what-if` reads.
 
 use super::compose::{monitor, values};
-use super::{assert_rejected, hosts, printed, run_with};
+use super::{hosts, printed, run_with};
 use crate::support::program::in_inputs;
 
 const CLUSTER: &str = include_str!("../../fixtures/inputs/new/replies.txt");
@@ -52,10 +52,3 @@ fn translates_the_replies_of_a_sentinel() {
     }
 }
 
-#[test]
-fn says_that_replies_are_incomplete() {
-    let output = in_inputs("what-if", &["new", "--from", "cut-off.txt"]);
-    assert_rejected(&output, &["the text is incomplete"]);
-    let (start, _) = CLUSTER.split_once("3000").expect("a timeout");
-    run_with(&[("in", start)], "new --from in").has(&["warning: The text may be incomplete"]);
-}

@@ -71,12 +71,25 @@ fn accepts_every_built_in_scenario() {
 
 #[test]
 fn rejects_the_mistakes_that_the_parser_rejects() {
-    let right = "title = \"t\"\nbreaks = [\"views-converge\"]\n\
-        [cluster]\nmasters = 3\nform = \"nodes.conf\"\nversion = \"redis-7.2.3\"\n\
-        config = { cluster-node-timeout = \"5s\", appendonly = true, slave-priority = 1 }\n\
-        rules = { \"election.delay\" = \"scaled\" }\n[network]\npreset = \"multi-az\"\n\
-        [[client]]\nkind = \"app\"\nlibrary = \"jedis\"\nwait = { replicas = 1 }\n\
-        [[step]]\nafter = { what = \"promoted\", delay = \"1s\" }\ndo = { kill = [\"n2\"] }\n";
+    let right = r#"
+title = "t"
+breaks = ["views-converge"]
+[cluster]
+masters = 3
+form = "nodes.conf"
+version = "redis-7.2.3"
+config = { cluster-node-timeout = "5s", appendonly = true, slave-priority = 1 }
+rules = { "election.delay" = "scaled" }
+[network]
+preset = "multi-az"
+[[client]]
+kind = "app"
+library = "jedis"
+wait = { replicas = 1 }
+[[step]]
+after = { what = "promoted", delay = "1s" }
+do = { kill = ["n2"] }
+"#;
     let validator = Validator::new();
     let verdicts = |text: &str| {
         [validator.accepts(text), slotscope::scenario::parse("t", text, Path::new("")).is_ok()]
