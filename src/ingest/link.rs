@@ -120,7 +120,7 @@ impl MasterContact {
                 "主节点以 {code} 拒绝了 {name}。"
             ));
         }
-        let time = Dur(last - first).rounded();
+        let time = distance(*first, *last).rounded();
         Some(tr!(
             "The master rejected {name} with {code} for {time}.",
             "主节点以 {code} 拒绝 {name}，持续了 {time}。"
