@@ -61,8 +61,8 @@ impl Stage {
     /// Returns `None` if the replies show no flag or no time.
     pub fn of(picture: &Picture, master: usize) -> Option<Stage> {
         let node = &picture.nodes[master];
-        node.hearsay.flag.and(node.hearsay.silent_for)?;
-        Some(match (node.hearsay.is_marked_down, picture.ask_again.is_some()) {
+        node.peer_view.flag.and(node.peer_view.silent_for)?;
+        Some(match (node.peer_view.is_marked_down, picture.ask_again.is_some()) {
             (false, true) => Stage::JustSuspected,
             // Nobody reaches a master that does not reply to the operator either.
             (false, false) if node.was_asked => return None,
@@ -122,14 +122,15 @@ fn describe_loss(picture: &Picture, presence: Presence, masters: &[usize]) -> St
     } else {
         tr!("the master{s} {names}", "主节点 {names}")
     };
-    let time = nodes.clone().map(|node| node.hearsay.silent_for).min().flatten().map(roughly);
+    let time = nodes.clone().map(|node| node.peer_view.silent_for).min().flatten().map(roughly);
     let has = if masters.len() == 1 { "has" } else { "have" };
     let witnesses = picture.names(&picture.indices_where(|node| node.is_witness));
-    let is_hearsay = nodes.clone().any(|node| !node.was_asked && !node.hearsay.is_marked_down);
+    let is_second_hand =
+        nodes.clone().any(|node| !node.was_asked && !node.peer_view.is_marked_down);
     match (presence, time) {
         (Presence::Stopped, _) => tr!("{subject} {is} down", "{subject} 没有运行"),
         (Presence::Frozen, _) => tr!("{subject} {is} frozen", "{subject} 卡住了"),
-        (_, Some(time)) if is_hearsay && !witnesses.is_empty() => tr!(
+        (_, Some(time)) if is_second_hand && !witnesses.is_empty() => tr!(
             "{subject} {has} not replied to {witnesses} for {time}",
             "{subject} 没有回复 {witnesses}，已有 {time}"
         ),
@@ -235,13 +236,13 @@ impl Voters {
     fn describe(self, picture: &Picture) -> String {
         let Voters { running, all, needed } = self;
         let is_cluster = picture.is_cluster();
-        let is_hearsay = picture.nodes.iter().any(|node| !node.is_running() && !node.was_asked);
+        let is_second_hand = picture.nodes.iter().any(|node| !node.is_running() && !node.was_asked);
         match running {
             0 if is_cluster && all == 1 => tr!(
                 "no other master has slots, so nobody can vote",
                 "其他主节点都没有槽，所以没有节点能投票"
             ),
-            _ if is_hearsay && needed <= all => {
+            _ if is_second_hand && needed <= all => {
                 let voters = if is_cluster {
                     tr!("masters", "主节点")
                 } else {

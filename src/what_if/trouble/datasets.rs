@@ -18,13 +18,13 @@ impl Picture {
         }
         if !had.is_running() {
             // A replica has only what its master sent, unless the master has restarted since.
-            let Some(unheard) = had.hearsay.unheard else { return false };
+            let Some(unheard) = had.peer_view.unheard else { return false };
             let is_same_process = if has.is_running() {
                 has.seconds("uptime_in_seconds") > Some(unheard + SLACK)
             } else {
-                has.hearsay.unheard.is_some_and(|silence| unheard <= silence + SLACK)
+                has.peer_view.unheard.is_some_and(|silence| unheard <= silence + SLACK)
             };
-            return had.hearsay.was_following && had.master == Some(holder) && is_same_process;
+            return had.peer_view.was_following && had.master == Some(holder) && is_same_process;
         }
         if !has.is_running() {
             // A replica that has had no link to its master may have the writes of an earlier one.
@@ -58,7 +58,7 @@ impl Picture {
     /// Returns whether a running server had lost the master of its shard before that went silent.
     fn is_stale(&self, server: usize) -> bool {
         let node = &self.nodes[server];
-        let silence = node.master.and_then(|master| self.nodes[master].hearsay.unheard);
+        let silence = node.master.and_then(|master| self.nodes[master].peer_view.unheard);
         if node.is_master() {
             // An earlier master that has started since then has only its old files.
             let times = node.seconds("uptime_in_seconds").zip(silence);
@@ -94,7 +94,7 @@ impl Picture {
             let mut silent = self.replicas(master);
             silent.retain(|&replica| !self.nodes[replica].is_running());
             rivals.extend(
-                silent.into_iter().min_by_key(|&replica| self.nodes[replica].hearsay.unheard),
+                silent.into_iter().min_by_key(|&replica| self.nodes[replica].peer_view.unheard),
             );
         }
         [vec![master], rivals].concat()

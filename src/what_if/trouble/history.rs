@@ -271,9 +271,10 @@ impl HistoryWriter<'_> {
     /// Carries out the faults. A master can only have been marked as down while enough others ran.
     fn inject_faults(&mut self) {
         let picture = self.picture;
-        let is_unmarked = |node: &PicturedNode| node.heads_shard() && !node.hearsay.is_marked_down;
+        let is_unmarked =
+            |node: &PicturedNode| node.heads_shard() && !node.peer_view.is_marked_down;
         let mut later = picture.indices_where(|node| !node.is_running() && is_unmarked(node));
-        if !picture.nodes.iter().any(|node| node.heads_shard() && node.hearsay.is_marked_down) {
+        if !picture.nodes.iter().any(|node| node.heads_shard() && node.peer_view.is_marked_down) {
             later.clear();
         }
         let mut first = picture.indices_where(|node| !node.is_running());

@@ -49,13 +49,13 @@ pub(super) struct PicturedNode {
     pub fields: Fields,
     /// Whether it may be frozen, and will only copy the data of a running master when it is back.
     pub is_dispensable: bool,
-    pub hearsay: Hearsay,
+    pub peer_view: PeerView,
     pub faults: Faults,
 }
 
 /// What the other processes say about a process.
 #[derive(Clone, Default)]
-pub(super) struct Hearsay {
+pub(super) struct PeerView {
     /// For how long no other process has heard from it, if it is silent and that is known.
     pub unheard: Option<Dur>,
     /// Whether the others last saw it follow [`PicturedNode::master`].
@@ -172,7 +172,7 @@ impl PicturedNode {
             tag: None,
             fields: Fields::new(),
             is_dispensable: false,
-            hearsay: Hearsay::default(),
+            peer_view: PeerView::default(),
             faults: Faults::default(),
         }
     }
@@ -213,7 +213,7 @@ impl PicturedNode {
 
     /// Returns whether only a failed connection shows that it belongs to a cluster.
     pub fn has_unknown_role(&self) -> bool {
-        self.hearsay.is_unlisted && self.entry.address.is_some() && !self.is_running()
+        self.peer_view.is_unlisted && self.entry.address.is_some() && !self.is_running()
     }
 
     pub fn is_running(&self) -> bool {

@@ -186,7 +186,7 @@ impl Picture {
         if !node.is_running() || node.is_master() {
             return None;
         }
-        node.hearsay.listed_master.or_else(|| self.followed(replica))
+        node.peer_view.listed_master.or_else(|| self.followed(replica))
     }
 
     /// Returns whether a replica replicates another running replica.

@@ -41,12 +41,12 @@ pub(super) fn rows(picture: &Picture) -> Vec<ProcessRow> {
         let node = &picture.nodes[i];
         let trouble = trouble(node);
         let has_data = node.is_running() && !node.is_sentinel();
-        let upstream = picture.upstream(i).or(node.hearsay.listed_master);
+        let upstream = picture.upstream(i).or(node.peer_view.listed_master);
         rows.push(ProcessRow {
             name: node.entry.name.clone(),
             role: role(picture, node),
             upstream: upstream.map(|master| picture.names(&[master])),
-            seen: if node.was_asked { None } else { hearsay(picture, node) },
+            seen: if node.was_asked { None } else { peer_view(picture, node) },
             is_well: trouble.is_none(),
             matters: node.is_sentinel()
                 || picture.is_troubled(node.master.unwrap_or(i))
@@ -117,7 +117,7 @@ fn role(picture: &Picture, node: &PicturedNode) -> String {
     let is_replica = match node.field("role") {
         Some(role) => role != "master",
         None if !picture.is_cluster() => node.master.is_some(),
-        None => node.claims.is_empty() && node.hearsay.was_following,
+        None => node.claims.is_empty() && node.peer_view.was_following,
     };
     if node.is_sentinel() {
         tr!("sentinel", "哨兵")
@@ -153,19 +153,19 @@ fn trouble(node: &PicturedNode) -> Option<String> {
 }
 
 /// Returns what the tables or the sentinels say about a process.
-fn hearsay(picture: &Picture, node: &PicturedNode) -> Option<String> {
+fn peer_view(picture: &Picture, node: &PicturedNode) -> Option<String> {
     if node.is_running() {
         return match trouble(node) {
             None if node.is_witness => Some(tr!("replied", "已回复")),
-            None if node.hearsay.flag.is_some() && !picture.is_cluster() => {
-                node.hearsay.flag.map(String::from)
+            None if node.peer_view.flag.is_some() && !picture.is_cluster() => {
+                node.peer_view.flag.map(String::from)
             }
-            None if node.hearsay.is_connected => Some(tr!("connected", "已连接")),
+            None if node.peer_view.is_connected => Some(tr!("connected", "已连接")),
             _ => None,
         };
     }
-    let flag = node.hearsay.flag?;
-    Some(match node.hearsay.silent_for {
+    let flag = node.peer_view.flag?;
+    Some(match node.peer_view.silent_for {
         Some(time) => tr!("{flag}, silent for {}", "{flag}，已有 {} 没有回复", roughly(time)),
         None => flag.into(),
     })

@@ -107,7 +107,7 @@ fn accepts_writes(node: &PicturedNode) -> Option<bool> {
         || Symptom::of(&node.fields).is_some();
     match node.presence {
         Presence::Stopped | Presence::Frozen | Presence::Gone => Some(false),
-        Presence::Unreachable | Presence::Silent => node.hearsay.is_marked_down.then_some(false),
+        Presence::Unreachable | Presence::Silent => node.peer_view.is_marked_down.then_some(false),
         Presence::Running if refuses => Some(false),
         Presence::Running if node.faults.may_be_paused || node.lacks_hostname() => None,
         Presence::Running => (node.was_asked && !node.has_disk_error()).then_some(true),

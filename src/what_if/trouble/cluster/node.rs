@@ -7,7 +7,7 @@ use crate::base::{Dur, tr};
 use crate::redis_output::{NodeFlags, NodeLine};
 use crate::what_if::evidence::{Address, Evidence};
 use crate::what_if::trouble::Assumptions;
-use crate::what_if::trouble::node::{Hearsay, PicturedNode, Presence};
+use crate::what_if::trouble::node::{PeerView, PicturedNode, Presence};
 
 pub(super) fn all(
     roster: &ClusterRoster<'_>,
@@ -66,7 +66,7 @@ fn node(
         }
     }
     node.claims = roster.best_line(i).map(slots_of).unwrap_or_default();
-    node.hearsay = hearsay(roster, i);
+    node.peer_view = peer_view(roster, i);
     node.faults.sees_cluster_down = match node.field("cluster_state") {
         Some(state) => state != "ok",
         None => roster.views.iter().any(|view| view.owner == Some(i) && is_down(view, &node)),
@@ -91,37 +91,37 @@ fn node(
     node
 }
 
-fn hearsay(roster: &ClusterRoster<'_>, member: usize) -> Hearsay {
+fn peer_view(roster: &ClusterRoster<'_>, member: usize) -> PeerView {
     let lines = || roster.lines(member);
     let master = roster.best_line(member).and_then(|line| line.master);
-    let mut hearsay = Hearsay {
+    let mut peer_view = PeerView {
         is_unlisted: lines().next().is_none(),
         was_following: master.is_some(),
         listed_master: master.and_then(|id| roster.find(id)),
         unheard: lines().filter_map(|(view, line)| view.time_since_pong(line)).min(),
-        ..Hearsay::default()
+        ..PeerView::default()
     };
     for (view, line) in lines() {
         if view.gets_replies_from(line) {
-            hearsay.is_connected |= view.has_links;
+            peer_view.is_connected |= view.has_links;
             continue;
         }
         if line.flags.has(NodeFlags::FAIL) {
-            hearsay.is_marked_down = true;
-            hearsay.flag = Some("fail");
+            peer_view.is_marked_down = true;
+            peer_view.flag = Some("fail");
         } else if line.flags.has(NodeFlags::PFAIL) {
-            hearsay.flag.get_or_insert("fail?");
+            peer_view.flag.get_or_insert("fail?");
         }
         let silence = view.silence(line);
         // A table only shows the present time while some node still replies.
         let mut others = view.table.nodes.iter().filter(|it| !it.flags.has(NodeFlags::MYSELF));
         let is_timed = others.any(|other| view.gets_replies_from(other));
         if view.has_links && is_timed && silence >= Dur::secs(1) {
-            hearsay.silent_for =
-                Some(hearsay.silent_for.map_or(silence, |known| known.min(silence)));
+            peer_view.silent_for =
+                Some(peer_view.silent_for.map_or(silence, |known| known.min(silence)));
         }
     }
-    hearsay
+    peer_view
 }
 
 /// Returns whether the majority has marked a member as failed, and does not need its data.

@@ -115,7 +115,7 @@ fn twins(picture: &Picture) -> Vec<usize> {
     let has_strangers = picture.nodes.iter().any(|node| node.may_be_server);
     if has_strangers
         && ids.len() == 1
-        && picture.nodes.iter().any(|node| node.hearsay.was_following)
+        && picture.nodes.iter().any(|node| node.peer_view.was_following)
     {
         return picture.indices_where(PicturedNode::is_sentinel);
     }

@@ -23,11 +23,11 @@ pub(super) fn node(i: usize, roster: &SentinelRoster<'_>, assumed: &Assumptions)
     let newest =
         records().filter(|record| gets_replies(record)).min_by_key(|r| number(r, "info-refresh"));
     node.fields = newest.map(info_in).unwrap_or_default();
-    node.hearsay.is_connected = records().any(gets_replies);
+    node.peer_view.is_connected = records().any(gets_replies);
     let is_set = |flag: &&str| records().any(|record| has_flag(record, flag));
-    node.hearsay.flag = ["o_down", "s_down"].into_iter().find(is_set);
+    node.peer_view.flag = ["o_down", "s_down"].into_iter().find(is_set);
     let silence = records().map(|record| time(record, "last-ok-ping-reply")).min();
-    node.hearsay.silent_for = silence.filter(|&silence| silence >= Dur::secs(1));
+    node.peer_view.silent_for = silence.filter(|&silence| silence >= Dur::secs(1));
     let own = roster.owners.iter().position(|&owner| owner == i).map(|view| &roster.views[view]);
     for witness in &roster.evidence.witnesses {
         let is_there = witness.address.is_some() && witness.address == roster.addresses[i];
@@ -61,9 +61,9 @@ fn add_role(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
     if roster.views.iter().any(is_named) {
         node.claims = SlotSet::from_range(0..=SLOTS - 1);
     }
-    node.hearsay.is_marked_down = records().any(|record| has_flag(record, "o_down"));
-    node.hearsay.unheard = records().map(|record| time(record, "last-ping-reply")).min();
-    node.hearsay.was_following = records().any(|record| {
+    node.peer_view.is_marked_down = records().any(|record| has_flag(record, "o_down"));
+    node.peer_view.unheard = records().map(|record| time(record, "last-ping-reply")).min();
+    node.peer_view.was_following = records().any(|record| {
         address(record, "master-host", "master-port")
             .is_some_and(|at| Some(at) == roster.addresses[MASTER])
     });
