@@ -72,9 +72,9 @@ impl Sample {
         let mut rng = Rng::named(SEED, &text);
         for (start, _) in sweep::every(4, text.match_indices('«')) {
             for garbling in sweep::every(2, GARBLINGS.repeat(rounds)) {
-                let (garbled, c) = garble(&text, start, garbling, &mut rng);
+                let (garbled, character) = garble(&text, start, garbling, &mut rng);
                 let got = self.run(dir.path(), &garbled);
-                let is_named = got.text().contains(&format!("U+{:04X} (", u32::from(c)));
+                let is_named = got.text().contains(&format!("U+{:04X} (", u32::from(character)));
                 let is_reported = is_named && (self.has_keys || got.code == Some(2));
                 // A byte order mark at the start of a file is not part of a key.
                 let may_be_clean = !self.has_keys || garbled.contains("\0\u{feff}");
@@ -83,7 +83,7 @@ impl Sample {
                 let is_right = is_reported || is_clean_but_noted || may_be_clean && is_clean(&got);
                 assert!(
                     is_right,
-                    "{c:?} in {garbled:?}:\n{}\nclean:\n{}",
+                    "{character:?} in {garbled:?}:\n{}\nclean:\n{}",
                     got.text(),
                     clean.text()
                 );
@@ -115,22 +115,22 @@ fn garble(text: &str, start: usize, garbling: Garbling, rng: &mut Rng) -> (Strin
     match garbling {
         Garbling::Add(choices) => {
             let choices: Vec<char> = choices.chars().collect();
-            let c = choices[pick(choices.len())];
-            text.insert([start, end][pick(2)], c);
-            (text, c)
+            let character = choices[pick(choices.len())];
+            text.insert([start, end][pick(2)], character);
+            (text, character)
         }
         Garbling::Widen => {
             let around = start.saturating_sub(1)..(end + '»'.len_utf8() + 1).min(text.len());
             let can_widen = |&at: &usize| matches!(text.as_bytes()[at], b' '..=b'{' | b'}');
             let places: Vec<usize> = around.filter(can_widen).collect();
             let at = places[pick(places.len())];
-            let c = match text.as_bytes()[at] {
+            let character = match text.as_bytes()[at] {
                 b' ' => '\u{3000}',
                 b'"' => ['“', '”'][pick(2)],
                 ascii => char::from_u32(0xfee0 + u32::from(ascii)).expect("a full-width form"),
             };
-            text.replace_range(at..=at, &c.to_string());
-            (text, c)
+            text.replace_range(at..=at, &character.to_string());
+            (text, character)
         }
     }
 }
@@ -183,23 +183,46 @@ fn reads_or_names_lookalikes_in_replies_of_sentinels() {
 
 #[test]
 fn reads_or_names_lookalikes_in_scenarios() {
-    let text = "title = \"测试：一\"\nend = \"1500ms\"\n[«cluster»]\nform = \"«nodes.conf»\"\n\
-        «hosts» = [\"«h1»\", \"h2\", \"h3\", \"«h1»\"]\nzones = [\"一区1\", \"二区\", \"«一区1»\"]\n\
-        config = { \"«cluster-node-timeout»\" = 500, cluster-announce-hostname = \"«db»\" }\n\
-        [[node]]\nname = \"«n2»\"\nrack = \"«r1»\"\n\
-        [[client]]\nname = \"«shop»\"\nkind = \"app\"\nrate = 1\nhost = \"«h2»\"\n\
-        [[step]]\nat = \"«1s»\"\ndo.kill = [\"«host:h1»\", \"zone:一区1\"]\n\
-        [[step]]\nat = \"1s\"\n\
-        do.command = { node = \"«n2»\", run = \"«CLUSTER» «FORGET» «{n5.id}»\" }\n\
-        expect.role = { \"«n2»\" = \"«master»\" }\n";
+    let text = r#"
+title = "测试：一"
+end = "1500ms"
+[«cluster»]
+form = "«nodes.conf»"
+«hosts» = ["«h1»", "h2", "h3", "«h1»"]
+zones = ["一区1", "二区", "«一区1»"]
+config = { "«cluster-node-timeout»" = 500, cluster-announce-hostname = "«db»" }
+[[node]]
+name = "«n2»"
+rack = "«r1»"
+[[client]]
+name = "«shop»"
+kind = "app"
+rate = 1
+host = "«h2»"
+[[step]]
+at = "«1s»"
+do.kill = ["«host:h1»", "zone:一区1"]
+[[step]]
+at = "1s"
+do.command = { node = "«n2»", run = "«CLUSTER» «FORGET» «{n5.id}»" }
+expect.role = { "«n2»" = "«master»" }
+"#;
     Sample::new("run s.toml", &[("s.toml", text)]).check();
 }
 
 #[test]
 fn reads_or_names_lookalikes_in_configuration_files() {
-    let scenario = "title = \"t\"\nend = \"1s\"\n[replication]\nips = \"10.0.0.N\"\n\
-        hosts = [\"db1\", \"db2\"]\nconf-files = [\"«1.conf»\", \"2.conf\"]\n\
-        [sentinel]\nconf-files = [\"s.conf\"]\nform = \"replicas\"\n";
+    let scenario = r#"
+title = "t"
+end = "1s"
+[replication]
+ips = "10.0.0.N"
+hosts = ["db1", "db2"]
+conf-files = ["«1.conf»", "2.conf"]
+[sentinel]
+conf-files = ["s.conf"]
+form = "replicas"
+"#;
     let sentinel = "sentinel resolve-hostnames yes\n«sentinel» «monitor» «cache» «db1» 6379 1\n\
                     sentinel failover-timeout «cache» 10000\n";
     let files = [
@@ -214,9 +237,14 @@ fn reads_or_names_lookalikes_in_configuration_files() {
 
 #[test]
 fn reads_or_names_lookalikes_in_the_sources_of_new() {
-    let compose = "services:\n  db«1»:\n    image: redis:7.0\n  db2:\n    image: «redis»:7.0\n    \
-                   command: redis-server /r.conf --replicaof «db1» «6379»\n    \
-                   volumes: [\"«./r.conf»:/r.conf\"]\n";
+    let compose = r#"services:
+  db«1»:
+    image: redis:7.0
+  db2:
+    image: «redis»:7.0
+    command: redis-server /r.conf --replicaof «db1» «6379»
+    volumes: ["«./r.conf»:/r.conf"]
+"#;
     let files = [("c.yml", compose), ("r.conf", "«repl-timeout» «7»\n")];
     Sample::new("new --from c.yml", &files).check();
     Sample::new("new --from nodes", &[("nodes", &marked(NODES, &["10.0.0.2"]))]).check();
@@ -248,8 +276,16 @@ fn reads_or_names_lookalikes_in_known_violations() {
 
 #[test]
 fn reads_or_names_lookalikes_in_options() {
-    let scenario = "title = \"t\"\nend = \"2s\"\n[cluster]\nform = \"nodes.conf\"\n\
-                    hosts = [\"h1\", \"h2\"]\n[[step]]\nat = \"1s\"\ndo.kill = \"host:h1\"\n";
+    let scenario = r#"
+title = "t"
+end = "2s"
+[cluster]
+form = "nodes.conf"
+hosts = ["h1", "h2"]
+[[step]]
+at = "1s"
+do.kill = "host:h1"
+"#;
     let log = "1:M 20 Dec 2026 10:00:05.000 # Cluster state changed: fail\n";
     let files = [("s.toml", scenario), ("nodes", NODES), ("n1.log", log)];
     for command in [
