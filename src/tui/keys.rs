@@ -447,7 +447,7 @@ pub fn reference_markdown() -> String {
     let mut out = String::from(
         "# Keyboard shortcuts\n\n\
          The stage of a sandbox or a scenario has a prompt. What you type there is a \
-         [command](../scenarios.md#from-the-player), and the clock keeps running.\n\n\
+         [command](player.md#the-console), and the clock keeps running.\n\n\
          | at the prompt | action |\n| --- | --- |\n\
          | space, enter, tab, arrows, ? | the shortcuts below, while the line is empty |\n\
          | ↑ | the previous command, once there is one |\n\
