@@ -8,14 +8,15 @@ use tempfile::TempDir;
 use super::SMALL;
 use crate::support::program::{Output, output, program};
 
-const SESSION: &str = "[[client]]\nkind = 'outside'\nsession = 'session'\n";
+const APP: &str = "client = [{ kind = 'app' }]";
+const SESSION: &str = "client = [{ kind = 'outside', session = 'session' }]";
 
 fn folder() -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     let path = |name: &str| folder.path().join(name);
     fs::write(path("s.toml"), SMALL).expect("a file");
-    fs::write(path("app.toml"), format!("{SMALL}[[client]]\nkind = 'app'\n")).expect("a file");
-    fs::write(path("replay.toml"), format!("{SMALL}{SESSION}")).expect("a file");
+    fs::write(path("app.toml"), format!("{APP}{SMALL}")).expect("a file");
+    fs::write(path("replay.toml"), format!("{SESSION}{SMALL}")).expect("a file");
     fs::write(path("session"), "# slotscope session 1\n0.000001 1 > ping\n").expect("a file");
     symlink("a", path("to-a")).expect("a link");
     symlink(".", path("here")).expect("a link");

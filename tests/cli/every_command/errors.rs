@@ -9,11 +9,31 @@ use unicode_width::UnicodeWidthStr as _;
 use crate::support::english::english_in;
 use crate::support::program::{Output, output, program};
 
-const CLUSTER: &str = "title = 't'\n[cluster]\n";
-const SENTINELS: &str = "title = 't'\n[replication]\n[sentinel]\n";
-const CLIENT: &str = "title = 't'\n[cluster]\n[[client]]\nkind = 'app'\n";
-const STEP: &str = "title = 't'\n[cluster]\n[[step]]\nat = '1s'\n";
-const CONF_FILE: &str = "title = 't'\n[replication]\nconf-files = ";
+const CLUSTER: &str = "
+title = 't'
+[cluster]
+";
+const SENTINELS: &str = "
+title = 't'
+[replication]
+[sentinel]
+";
+const CLIENT: &str = "
+title = 't'
+[cluster]
+[[client]]
+kind = 'app'
+";
+const STEP: &str = "
+title = 't'
+[cluster]
+[[step]]
+at = '1s'
+";
+const CONF_FILE: &str = "
+title = 't'
+[replication]
+conf-files = ";
 
 const FILES: [(&str, &str); 6] = [
     ("value.conf", "appendonly maybe\n"),
@@ -91,7 +111,13 @@ const BROKEN: &[(&str, &str, &str)] = &[
     ("", "1:M 20 Dec 2026 10:00:00.000 * Ready", "`slotscope ingest`"),
 ];
 
-const COMPOSE: &str = "services:\n  redis:\n    image: redis\n    ports:\n      - 6379:6379\n";
+const COMPOSE: &str = "
+services:
+  redis:
+    image: redis
+    ports:
+      - 6379:6379
+";
 const NODES: &str = "1111111111111111111111111111111111111111 10.0.0.1:7000@17000 myself,master - \
                      0 0 1 connected 0-16383\n";
 
@@ -149,38 +175,17 @@ fn all_commands_show_an_error_alike() {
 }
 
 #[test]
-fn a_flood_of_errors_fits_one_screen() {
-    let dir = tempfile::tempdir().expect("a folder");
-    for (count, last) in [(5, "1 more error not shown"), (300, "at least 46 more errors not shown")]
-    {
-        let keys: String = (0..count).map(|i| format!("master{i} = 1\n")).collect();
-        let output = on_text(dir.path(), &format!("{CLUSTER}{keys}"), &["run"], "80");
-        assert!(output.err.lines().count() <= 24, "{}", output.err);
-        assert_eq!(output.err.matches("unknown key").count(), 4, "{}", output.err);
-        assert!(output.err.ends_with(&format!("error: {last}\n")), "{}", output.err);
-    }
-}
-
-#[test]
-fn other_text_is_not_read_as_cluster_nodes() {
-    let dir = tempfile::tempdir().expect("a folder");
-    for (text, error) in [
-        ("a note\nof two lines\n", "error: s.toml: this is not the output of CLUSTER NODES\n"),
-        (COMPOSE, "error: s.toml: this is YAML, not the reply of a running node or sentinel\n"),
-    ] {
-        let output = on_text(dir.path(), &text.repeat(10), &["what-if"], "120");
-        assert!(output.err.starts_with(error), "{}", output.err);
-        assert!(output.err.lines().count() <= 3, "{}", output.err);
-    }
-}
-
-#[test]
 fn a_duration_means_the_same_as_its_number() {
     let plan = |node_timeout: &str, repl_timeout: &str, down_after: &str| {
         let text = format!(
-            "title = 't'\n[replication]\nconfig.cluster-node-timeout = {node_timeout}\n\
-             config.repl-timeout = {repl_timeout}\n[sentinel]\n\
-             down-after-milliseconds = {down_after}\n"
+            "
+title = 't'
+[replication]
+config.cluster-node-timeout = {node_timeout}
+config.repl-timeout = {repl_timeout}
+[sentinel]
+down-after-milliseconds = {down_after}
+"
         );
         let read = scenario::parse("t", &text, Path::new(""));
         format!("{:?}", read.unwrap_or_else(|e| panic!("{e}")).plan)

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-use super::SMALL;
+use super::{SMALL, WITH_CONF};
 use crate::support::program::{output, program};
 
 /// Each command names one of its inputs as its last word.
@@ -42,7 +42,7 @@ fn folder_with_inputs() -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     for (name, text) in [
         ("s.toml", SMALL),
-        ("conf.toml", "title = 't'\nend = '1s'\n[replication]\nconf-files = ['redis.conf']\n"),
+        ("conf.toml", WITH_CONF),
         ("redis.conf", "include included.conf\n"),
         ("included.conf", "port 7000\n"),
         ("known.txt", "# none yet\n"),

@@ -1,11 +1,10 @@
-//! Bad input gives one clear error with its position and exit code 2, never a panic.
+//! What all commands have in common: their errors, help, input and output.
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
 mod destinations;
 mod errors;
 mod files;
-mod ignored;
 mod inputs;
 mod interrupted;
 mod pipes;
@@ -20,6 +19,9 @@ use std::time::{Duration, Instant};
 use slotscope::trace::MODEL;
 
 use crate::support::program::{output, program};
+use crate::support::transcript::transcripts;
+
+transcripts![floods, ignored, names, positions];
 
 /// Maximum time to reject any file.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -50,12 +52,33 @@ fn scenario(dir: &Path, name: &str, text: &str) -> PathBuf {
     path
 }
 
-const THREE: &str = "title = \"t\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n";
+const THREE: &str = r#"
+title = "t"
+[cluster]
+masters = 3
+replicas-per-master = 1
+"#;
 
 /// An eight-second run in which a master is killed and replaced.
-const SMALL: &str = "title = \"t\"\nend = \"8s\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
-                     1\nform = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000 \
-                     }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
+const SMALL: &str = r#"
+title = "t"
+end = "8s"
+[cluster]
+masters = 3
+replicas-per-master = 1
+form = "nodes.conf"
+config = { cluster-node-timeout = 1000 }
+[[step]]
+at = "1s"
+do.kill = "n1"
+"#;
+
+const WITH_CONF: &str = "
+title = 't'
+end = '1s'
+[replication]
+conf-files = ['redis.conf']
+";
 
 #[test]
 fn a_run_that_another_model_saved_has_a_note() {
@@ -72,142 +95,11 @@ fn a_run_that_another_model_saved_has_a_note() {
 }
 
 #[test]
-fn names_the_version_whose_rules_apply() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let text = SMALL.replace("[cluster]", "[cluster]\nversion = \"redis-8.2.3\"");
-    let path = scenario(dir.path(), "new", &text);
-    for command in ["run", "explain"] {
-        let output = output(program([OsStr::new(command), path.as_os_str()]).arg("-v"));
-        assert!(output.out.contains("t (Redis 8.2, seed 1)\n"), "{command}: {}", output.out);
-    }
-}
-
-#[test]
-fn a_scenario_is_not_its_own_configuration_file() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let text = "title = \"t\"\n[cluster]\nreplicas-per-master = 0\nconf-files = [\"own.toml\", \
-                \"own.toml\", \"own.toml\"]\n";
-    assert_rejected(&scenario(dir.path(), "own", text), &["own.toml:1:1: Bad directive"]);
-}
-
-#[test]
-fn suggests_play_for_a_scenario_without_a_command() {
-    for name in ["05-by-hand", "scenarios/cluster/chapter-cluster.toml"] {
-        let (code, text) = slotscope(&[name]);
-        assert_eq!(code, Some(2), "{text}");
-        assert!(text.contains(&format!("slotscope play {name}")), "{text}");
-    }
-    assert!(!slotscope(&["paly"]).1.contains("is a scenario"));
-}
-
-/// Lessons can be opened by number, with or without `play`. A file with that name takes precedence.
-#[test]
-fn a_number_opens_a_lesson() {
-    for (words, expected) in [
-        (&["20"][..], "`play` needs a terminal"),
-        (&["play", "20"], "`play` needs a terminal"),
-        (&["--lang", "zh", "20", "--seed", "4"], "`play` 需要终端"),
-    ] {
-        let (code, text) = slotscope(words);
-        assert!(code == Some(2) && text.contains(expected), "{words:?}: {text}");
-    }
-    for words in [&["99"][..], &["play", "99"]] {
-        assert!(slotscope(words).1.contains("the lessons are numbered 1 to 23"), "{words:?}");
-    }
-    let (code, text) = slotscope(&["nonsense"]);
-    assert!(code == Some(2) && text.contains("`slotscope` opens the player"), "{text}");
-    let dir = tempfile::tempdir().expect("a folder");
-    std::fs::write(dir.path().join("20"), "nonsense").expect("a file");
-    let output = output(program(["20"]).current_dir(dir.path()));
-    assert!(output.err.contains("20:1"), "{output:?}");
-}
-
-#[test]
-fn suggests_similar_names() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let file = scenario(dir.path(), "mine", THREE).display().to_string();
-    for (words, suggestion) in [
-        (&["exprt", "sandbox"][..], "did you mean `export`?"),
-        (&["chapter-clustr"], "slotscope play chapter-cluster"),
-        (&["run", "sandbxo"], "did you mean `sandbox`?"),
-        (&["run", &file.replace("mine", "mnie")], &format!("did you mean `{file}`?")),
-    ] {
-        let (code, text) = slotscope(words);
-        assert!(code == Some(2) && text.contains(suggestion), "{words:?}: {text}");
-    }
-}
-
-#[test]
-fn accepts_the_language_before_and_after_a_command() {
-    let title = |words: &[&str]| {
-        let output = output(&mut program(words));
-        output.out.lines().next().unwrap_or_default().to_string()
-    };
-    let expected = title(&["run", "chapter-cluster", "--lang", "zh"]);
-    assert!(expected.starts_with("主节点"), "{expected}");
-    assert_eq!(title(&["--lang", "zh", "run", "chapter-cluster"]), expected);
-    assert_eq!(title(&["--lang", "en", "run", "--lang", "zh", "chapter-cluster"]), expected);
-}
-
-#[test]
 fn help_lists_each_command_in_one_line() {
     let help = output(program(["--help"]).env_remove("COLUMNS")).out;
     let commands = help.split_once("Options:").expect("options").0;
     assert!(!commands.contains("\n   "), "a description is wrapped:\n{help}");
     assert!(help.contains("Real clients:\n  serve ") && !help.contains("  shot "), "{help}");
-}
-
-#[test]
-fn shows_the_position_of_errors_in_scenarios() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let cases: [(&str, String, &[&str]); 8] = [
-        ("syntax", format!("{THREE}[[step\n"), &["syntax.toml:5"]),
-        ("unknown-key", format!("{THREE}mastres = 4\n"), &["unknown-key.toml:5", "mastres"]),
-        (
-            "unknown-node",
-            format!("{THREE}[[step]]\nat = \"1s\"\ndo.kill = \"n77\"\n"),
-            &["unknown-node.toml:7", "n77"],
-        ),
-        (
-            "backwards",
-            format!(
-                "{THREE}[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n[[step]]\nat = \"2s\"\ndo.kill = \
-                 \"n2\"\n"
-            ),
-            &["backwards.toml:9"],
-        ),
-        (
-            "negative-rate",
-            format!("{THREE}[[client]]\nkind = \"cluster-writer\"\nname = \"a\"\nrate = -3\n"),
-            &["negative-rate.toml:8"],
-        ),
-        ("nobody", "title = \"t\"\n[cluster]\nmasters = 0\n".to_string(), &["nobody.toml:3"]),
-        ("crowd", "title = \"t\"\n[cluster]\nmasters = 5000\n".to_string(), &["crowd.toml:3"]),
-        (
-            "negative-time",
-            format!("{THREE}[[step]]\nat = \"-2s\"\ndo.kill = \"n1\"\n"),
-            &["negative-time.toml:6"],
-        ),
-    ];
-    for (name, text, words) in cases {
-        assert_rejected(&scenario(dir.path(), name, &text), words);
-    }
-}
-
-#[test]
-fn rejects_two_nodes_on_one_port() {
-    let dir = tempfile::tempdir().expect("a folder");
-    for n in 1..=3 {
-        let port = if n == 3 { 7001 } else { 7000 + n };
-        std::fs::write(
-            dir.path().join(format!("{n}.conf")),
-            format!("port {port}\ncluster-enabled yes\n"),
-        )
-        .expect("a file");
-    }
-    let text = "title = \"t\"\n[cluster]\nmasters = 3\nconf-files = [\"1.conf\", \"2.conf\", \
-                \"3.conf\"]\n";
-    assert_rejected(&scenario(dir.path(), "ports", text), &["7001"]);
 }
 
 #[test]

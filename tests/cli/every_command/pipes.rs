@@ -8,13 +8,22 @@ use std::process::{Command, Stdio};
 
 use slotscope::fidelity::wall_clock::servers::Ports;
 
+use super::WITH_CONF;
 use crate::support::program::{PROGRAM, interrupt, output, program};
 
 /// The run ends before the failover, so its result shows whether `end` was read.
-const CUT_SHORT: &str = "title = 't'\nend = '2s'\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
-                         form = 'nodes.conf'\nconfig = { cluster-node-timeout = 1500 }\n\
-                         [[step]]\nat = '1s'\ndo.kill = 'n1'\n";
-const WITH_CONF: &str = "title = 't'\nend = '1s'\n[replication]\nconf-files = ['redis.conf']\n";
+const CUT_SHORT: &str = "
+title = 't'
+end = '2s'
+[cluster]
+masters = 3
+replicas-per-master = 1
+form = 'nodes.conf'
+config = { cluster-node-timeout = 1500 }
+[[step]]
+at = '1s'
+do.kill = 'n1'
+";
 const LESSON: &str = include_str!("../../../scenarios/lessons/06-hash-slots.toml");
 
 /// A command, its scenario, the rest of its arguments, and its exit code.
@@ -47,32 +56,36 @@ const SAMPLES: [(&str, &str, &str, i32); 22] = [
 /// The commands that read no scenario file.
 const OTHERS: [&str; 6] = ["new", "scenarios", "lab merge", "ingest", "slot", "install-shims"];
 
-/// A path, and the shell command that feeds `text` to it and runs the program.
-type Feed = (&'static str, &'static str);
+struct Feed {
+    path: &'static str,
+    /// Feeds the file `text` to the path, and runs the program.
+    script: &'static str,
+}
 
 /// Each file, with the pipes that have the same stem. All paths are equally long, so that tables
 /// and sizes are equal too. The time limit ends a program that opens a named pipe again.
 /// Without `--foreground`, `timeout` passes on Ctrl-C twice, which changes the exit code.
 const FEEDS: [(Feed, &[Feed]); 2] = [
     (
-        ("stdin.toml", r#"cp text stdin.toml; exec "$@""#),
+        Feed { path: "stdin.toml", script: r#"cp text stdin.toml; exec "$@""# },
         &[
-            ("/dev/stdin", r#"exec "$@" < <(cat text)"#),
-            (
-                "stdin.fifo",
-                r#"mkfifo stdin.fifo; timeout 600 cp text stdin.fifo &
+            Feed { path: "/dev/stdin", script: r#"exec "$@" < <(cat text)"# },
+            Feed {
+                path: "stdin.fifo",
+                script: r#"mkfifo stdin.fifo; timeout 600 cp text stdin.fifo &
                    exec timeout --foreground 600 "$@""#,
-            ),
+            },
         ],
     ),
     (
-        ("63.regular", r#"cp text 63.regular; exec "$@""#),
-        &[("/dev/fd/63", r#"exec "$@" 63< <(cat text)"#)],
+        Feed { path: "63.regular", script: r#"cp text 63.regular; exec "$@""# },
+        &[Feed { path: "/dev/fd/63", script: r#"exec "$@" 63< <(cat text)"# }],
     ),
 ];
 
 /// Runs a command, and returns its exit code, its output and the files that it has written.
-fn results(name: &str, text: &str, rest: &str, (path, script): Feed) -> BTreeMap<String, String> {
+fn results(name: &str, text: &str, rest: &str, feed: &Feed) -> BTreeMap<String, String> {
+    let Feed { path, script } = *feed;
     let dir = tempfile::tempdir().expect("a folder");
     for (file, text) in [("text", text), ("other.toml", CUT_SHORT), ("redis.conf", "port 7000\n")] {
         fs::write(dir.path().join(file), text).expect("a file");
@@ -130,11 +143,11 @@ fn a_pipe_gives_the_same_result_as_a_file() {
     for (name, text, rest, code) in SAMPLES {
         let rest = rest.replace("PORT", &row[0].to_string());
         for (file, pipes) in FEEDS {
-            let wanted = results(name, text, &rest, file);
+            let wanted = results(name, text, &rest, &file);
             let printed = &wanted["output"];
             assert_eq!(wanted["exit code"], format!("Some({code})"), "{name} {rest}: {printed}");
-            for &pipe in pipes {
-                assert_eq!(results(name, text, &rest, pipe), wanted, "{name} {} {rest}", pipe.0);
+            for pipe in pipes {
+                assert_eq!(results(name, text, &rest, pipe), wanted, "{name} {} {rest}", pipe.path);
             }
         }
     }
@@ -148,6 +161,6 @@ fn every_command_has_a_sample_or_reads_no_scenario() {
         commands.insert(name.to_string());
         commands.extend(command.get_subcommands().map(|sub| format!("{name} {}", sub.get_name())));
     }
-    let listed = SAMPLES.iter().map(|sample| sample.0).chain(OTHERS);
+    let listed = SAMPLES.iter().map(|&(name, ..)| name).chain(OTHERS);
     assert_eq!(commands, listed.map(String::from).collect());
 }

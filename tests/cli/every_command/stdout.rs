@@ -85,17 +85,16 @@ fn a_closed_stdout_does_not_change_the_exit_code() {
         let (code, printed) = with_closed_stdout(&words);
         assert!(code == Some(0) && printed.is_empty(), "{words:?}: {code:?}: {printed}");
     }
-    let wrong =
-        file(dir.path(), "wrong", &format!("{THREE}[[step]]\nat = \"1s\"\ndo.kill = \"n77\"\n"));
-    let refused = with_closed_stdout(&["run", wrong.to_str().expect("a path")]);
-    assert!(refused.0 == Some(2) && refused.1.contains("wrong.toml:7"), "{refused:?}");
-    let text =
-        format!("{THREE}[[step]]\nat = \"1s\"\nexpect.cluster-state = {{ all = \"fail\" }}\n");
-    let failing = file(dir.path(), "failing", &text);
-    assert_eq!(
-        with_closed_stdout(&["run", failing.to_str().expect("a path")]),
-        (Some(1), String::new())
-    );
+
+    let with_step = |action: &str| {
+        let text = [THREE.trim(), "[[step]]", "at = '1s'", action].join("\n");
+        let path = file(dir.path(), "step", &text);
+        with_closed_stdout(&[OsStr::new("run"), path.as_os_str()])
+    };
+    let (code, printed) = with_step("do.kill = 'n77'");
+    assert_eq!(code, Some(2), "{printed}");
+    assert!(printed.contains("step.toml:7"), "{printed}");
+    assert_eq!(with_step("expect.cluster-state.all = 'fail'"), (Some(1), String::new()));
 }
 
 /// Escape sequences, written for TOML, that set the window title, clear the screen and reverse the
@@ -107,10 +106,22 @@ fn escapes_control_characters_in_scenarios() {
     let dir = tempfile::tempdir().expect("a folder");
     let path = dir.path().join("hostile\u{1b}[2J.toml");
     let text = format!(
-        "title = \"{ESCAPES}\"\nteaches = [\"{ESCAPES}\"]\nend = \"12s\"\n[cluster]\nhosts = \
-         [\"{ESCAPES}\"]\n[[step]]\nat = \"1s\"\nsay = \"{ESCAPES}\"\n[[step]]\nat = \"2s\"\ndo.kill = \
-         \"n1\"\n[[step]]\nat = \"3s\"\ndo.command = {{ node = \"n2\", run = \"ECHO '{ESCAPES}'\" \
-         }}\n"
+        r#"
+title = "{ESCAPES}"
+teaches = ["{ESCAPES}"]
+end = "12s"
+[cluster]
+hosts = ["{ESCAPES}"]
+[[step]]
+at = "1s"
+say = "{ESCAPES}"
+[[step]]
+at = "2s"
+do.kill = "n1"
+[[step]]
+at = "3s"
+do.command = {{ node = "n2", run = "ECHO '{ESCAPES}'" }}
+"#
     );
     std::fs::write(&path, &text).expect("a file");
     let file = path.to_str().expect("a path");
