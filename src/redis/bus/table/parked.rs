@@ -13,7 +13,7 @@ pub(in crate::redis::bus) struct ParkedNodes {
 
 impl NodeTable {
     /// Returns whether there is an outbound link, even one that is still connecting.
-    pub fn has_link(&self, node: Node) -> bool {
+    pub(crate) fn has_link(&self, node: Node) -> bool {
         self.summary(node).has_link || self.parked.connecting.contains(node)
     }
 
