@@ -27,6 +27,18 @@ pub(super) fn assert_nothing_is_skipped(served: &Served) {
     assert!(skipped < 5.0, "{skipped} s were skipped");
 }
 
+/// Waits for up to 30 s of real time.
+pub(super) fn assert_n4_soon_replaces_n1(served: &Served) {
+    let master = || text(&served.send_control("master-of hello"));
+    for _ in 0..300 {
+        if master() != "n1" {
+            break;
+        }
+        sleep(Duration::from_millis(100));
+    }
+    assert_eq!(master(), "n4");
+}
+
 #[test]
 fn a_failover_is_skipped_once_no_client_waits_at_a_healthy_node() {
     // In real time, the failover would take longer than this test waits for it.
@@ -40,12 +52,7 @@ fn a_failover_is_skipped_once_no_client_waits_at_a_healthy_node() {
     assert_nothing_is_skipped(&served);
 
     drop(consumer);
-    for _ in 0..300 {
-        if text(&served.send_control("master-of hello")) == "n1" {
-            sleep(Duration::from_millis(100));
-        }
-    }
-    assert_eq!(text(&served.send_control("master-of hello")), "n4");
+    assert_n4_soon_replaces_n1(&served);
     sleep(Duration::from_millis(100));
     assert_nothing_is_skipped(&served);
 }

@@ -32,11 +32,8 @@ impl Listener {
         loop {
             if let Some(reply) = self.replies.next_reply().expect("valid replies") {
                 let shown = reply.to_string();
-                let is_number = |word: &str| word.trim_end_matches(')').parse::<u8>().is_ok();
-                let is_label =
-                    |word: &str| word == "(integer)" || word.ends_with(')') && is_number(word);
-                let is_value = |word: &&str| !is_label(word);
-                return Vec::from_iter(shown.split_whitespace().filter(is_value)).join(" ");
+                let values = shown.split_whitespace().filter(|word| !is_label(word));
+                return Vec::from_iter(values).join(" ");
             }
             let mut bytes = [0; 4096];
             let count = self.stream.read(&mut bytes).expect("a message");
@@ -46,6 +43,11 @@ impl Listener {
             self.replies.feed(&bytes[..count]);
         }
     }
+}
+
+/// Whether redis-cli prints this word before a value, as it does with `2)` and `(integer)`.
+fn is_label(word: &str) -> bool {
+    word == "(integer)" || word.strip_suffix(')').is_some_and(|index| index.parse::<u8>().is_ok())
 }
 
 #[test]

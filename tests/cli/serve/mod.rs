@@ -39,8 +39,12 @@ impl Served {
     fn with(words: &[&str], node_words: impl Fn(u16) -> Vec<String>) -> Served {
         let ports = Ports::free(40).expect("free ports");
         // The nodes use the first ports, the control port is the last one.
-        let row =
-            ports.0.windows(12).find(|w| w[11] - w[0] == 11).expect("free ports in a row").to_vec();
+        let row = ports
+            .0
+            .windows(12)
+            .find(|row| row[11] - row[0] == 11)
+            .expect("free ports in a row")
+            .to_vec();
         let port = row[0];
         let control = row[11];
         let stderr = tempfile::NamedTempFile::new().expect("a file");
@@ -98,8 +102,7 @@ fn a_failover_takes_seconds_and_loses_nothing() {
     let cluster = redis::cluster::ClusterClient::new(seeds).expect("a client");
     let mut app = cluster.get_connection().expect("it finds the cluster");
     for i in 0..100 {
-        let _: () =
-            redis::cmd("SET").arg(format!("key:{i}")).arg(i).query(&mut app).expect("a write");
+        redis::cmd("SET").arg(format!("key:{i}")).arg(i).exec(&mut app).expect("a write");
     }
 
     served.send_control("kill n1");
@@ -172,7 +175,8 @@ fn options_choose_the_version_and_directives() {
         let output =
             output(&mut program(["serve", "--port", "0", "--control", "0", "--config", directive]));
         let wanted = format!("the simulator does not support {why}");
-        assert!(output.code == Some(2) && output.text().contains(&wanted), "{}", output.text());
+        assert_eq!(output.code, Some(2), "{}", output.text());
+        assert!(output.text().contains(&wanted), "{}", output.text());
     }
 }
 
@@ -226,7 +230,14 @@ fn a_scenario_without_a_date_starts_now() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("one.toml");
     let served = Served::with(&[], |port| {
-        let text = format!("title = \"one\"\n[replication]\nreplicas = 0\nbase-port = {port}\n");
+        let text = format!(
+            r#"
+title = "one"
+[replication]
+replicas = 0
+base-port = {port}
+"#
+        );
         std::fs::write(&file, text).expect("a file");
         vec![file.display().to_string()]
     });
@@ -261,14 +272,12 @@ fn sentinels_return_reachable_addresses() {
     // Control commands work on a replica's port, even though it drops its clients when it is
     // promoted.
     let mut replica = served.connect(at("n2")).expect("it answers");
-    let _: () =
-        redis::cmd("SLOTSCOPE").arg("KILL").arg("n1").query(&mut replica).expect("it is done");
-    let _: () =
-        redis::cmd("SLOTSCOPE").arg("STEP").arg("120s").query(&mut replica).expect("it has passed");
+    redis::cmd("SLOTSCOPE").arg("KILL").arg("n1").exec(&mut replica).expect("it is done");
+    redis::cmd("SLOTSCOPE").arg("STEP").arg("120s").exec(&mut replica).expect("it has passed");
     let (_, port) = master();
     assert_ne!(port, at("n1"));
     let mut new = served.connect(port).expect("the new master answers");
-    let _: () = redis::cmd("SET").arg("a").arg(1).query(&mut new).expect("it takes writes");
+    redis::cmd("SET").arg("a").arg(1).exec(&mut new).expect("it takes writes");
 }
 
 #[test]

@@ -6,8 +6,16 @@ use super::{Served, text};
 fn a_scenario_is_served_twice_and_its_sessions_keep_their_ports() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("mine.toml");
-    let scenario = "title = \"t\"\n[replication]\nreplicas = 2\n[sentinel]\nsentinels = 3\n\
-                    [[node]]\nname = \"n2\"\nconfig = { port = 6400 }\n";
+    let scenario = r#"
+title = "t"
+[replication]
+replicas = 2
+[sentinel]
+sentinels = 3
+[[node]]
+name = "n2"
+config = { port = 6400 }
+"#;
     std::fs::write(&file, scenario).expect("it is written");
     let words = [file.to_str().expect("UTF-8")];
 

@@ -27,6 +27,10 @@ impl Installation {
         Installation { dir, ports: Ports::free(12).expect("free ports") }
     }
 
+    fn port(&self) -> u16 {
+        self.ports.0[0]
+    }
+
     fn path(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
     }
@@ -81,24 +85,30 @@ fn universe_of(dir: &Path) -> Option<u32> {
 
 #[test]
 fn a_program_has_a_unix_socket_and_a_logo_with_its_pid() {
-    let place = Installation::new();
+    let shims = Installation::new();
     let conf = format!(
-        "port {}\nunixsocket socket\nalways-show-logo yes\nenable-debug-command yes\nlogfile log\n",
-        place.ports.0[0]
+        "
+port {}
+unixsocket socket
+always-show-logo yes
+enable-debug-command yes
+logfile log
+",
+        shims.port()
     );
-    fs::write(place.path("a.conf"), conf).expect("a file");
-    let mut program = place.run("redis-server", &["a.conf"]);
-    let client = Client::open(format!("unix://{}", place.path("socket").display())).expect("a URL");
+    fs::write(shims.path("a.conf"), conf).expect("a file");
+    let mut program = shims.run("redis-server", &["a.conf"]);
+    let client = Client::open(format!("unix://{}", shims.path("socket").display())).expect("a URL");
     poll_until("the socket answers", || {
         let mut conn = client.get_connection().ok()?;
         redis::cmd("DEBUG").arg(&["LOG", "hello"]).exec(&mut conn).ok()
     });
     signal(&program, "-TERM");
     assert_eq!(program.wait().expect("it ends").code(), Some(0));
-    let log = fs::read_to_string(place.path("log")).expect("its log");
+    let log = fs::read_to_string(shims.path("log")).expect("its log");
     assert!(log.contains(&format!(" PID: {}\n", program.id())), "{log}");
     assert!(log.contains("# DEBUG LOG: hello\n"), "{log}");
-    assert!(!place.path("socket").exists());
+    assert!(!shims.path("socket").exists());
 }
 
 #[test]
@@ -107,14 +117,19 @@ fn a_client_on_ipv6_is_told_the_ipv6_address_as_it_was_written() {
         eprintln!("skipped: this machine has no IPv6");
         return;
     }
-    let place = Installation::new();
-    let port = place.ports.0[0];
+    let shims = Installation::new();
+    let port = shims.port();
     let conf = format!(
-        "port {port}\nbind 127.0.0.1 ::1\ncluster-enabled yes\n\
-         cluster-announce-client-ipv4 192.0.2.1\ncluster-announce-client-ipv6 2001:db8::0\n"
+        "
+port {port}
+bind 127.0.0.1 ::1
+cluster-enabled yes
+cluster-announce-client-ipv4 192.0.2.1
+cluster-announce-client-ipv6 2001:db8::0
+"
     );
-    fs::write(place.path("a.conf"), conf).expect("a file");
-    let mut command = place.command("redis-server", &["a.conf"]);
+    fs::write(shims.path("a.conf"), conf).expect("a file");
+    let mut command = shims.command("redis-server", &["a.conf"]);
     let mut program = command.env("SLOTSCOPE_VERSION", "valkey-8.1").spawn().expect("it starts");
     for (host, told) in [("127.0.0.1", "192.0.2.1"), ("::1", "2001:db8::0")] {
         let client = Client::open((host, port)).expect("an address");
@@ -128,9 +143,9 @@ fn a_client_on_ipv6_is_told_the_ipv6_address_as_it_was_written() {
 
 #[test]
 fn a_stopped_program_answers_no_request_that_follows_the_signal() {
-    let place = Installation::new();
-    let port = place.ports.0[0];
-    let mut program = place.run("redis-server", &["--port", &port.to_string()]);
+    let shims = Installation::new();
+    let port = shims.port();
+    let mut program = shims.run("redis-server", &["--port", &port.to_string()]);
     let mut conn = poll_until("it answers", || connect_to(port).ok());
     conn.set_read_timeout(Some(Duration::from_millis(300))).expect("a timeout");
     signal(&program, "-STOP");
@@ -144,12 +159,12 @@ fn a_stopped_program_answers_no_request_that_follows_the_signal() {
 
 #[test]
 fn data_survives_every_kind_of_exit() {
-    let place = Installation::new();
-    let port = place.ports.0[0];
-    fs::write(place.path("a.conf"), format!("# mine\nport {port}\nappendonly yes\nlogfile log\n"))
+    let shims = Installation::new();
+    let port = shims.port();
+    fs::write(shims.path("a.conf"), format!("# mine\nport {port}\nappendonly yes\nlogfile log\n"))
         .expect("a file");
     let begin = || {
-        let program = place.run("redis-server", &["a.conf", "--maxmemory", "100mb"]);
+        let program = shims.run("redis-server", &["a.conf", "--maxmemory", "100mb"]);
         let conn = poll_until("it answers", || connect_to(port).ok());
         (program, conn)
     };
@@ -165,7 +180,7 @@ fn data_survives_every_kind_of_exit() {
     redis::cmd("CONFIG").arg("REWRITE").exec(&mut conn).expect("it writes");
     signal(&program, "-TERM");
     assert_eq!(program.wait().expect("it ends").code(), Some(0));
-    let conf = fs::read_to_string(place.path("a.conf")).expect("its configuration");
+    let conf = fs::read_to_string(shims.path("a.conf")).expect("its configuration");
     assert!(
         conf.starts_with(&format!("# mine\nport {port}\n")) && conf.contains("maxmemory 100mb"),
         "{conf}"
@@ -184,7 +199,7 @@ fn data_survives_every_kind_of_exit() {
     assert_eq!(size(&mut conn), 2);
     set(&mut conn, 3);
     let universe =
-        poll_until("a deployment runs", || universe_of(&fs::canonicalize(place.dir.path()).ok()?));
+        poll_until("a deployment runs", || universe_of(&fs::canonicalize(shims.dir.path()).ok()?));
     assert!(
         Command::new("kill")
             .args(["-9", &universe.to_string()])
@@ -199,22 +214,22 @@ fn data_survives_every_kind_of_exit() {
     assert_eq!(size(&mut conn), 3);
     let _ = redis::cmd("SLOTSCOPE").arg("KILL").exec(&mut conn);
     assert_eq!(program.wait().expect("it ends").signal(), Some(9));
-    let log = fs::read_to_string(place.path("log")).expect("its log");
+    let log = fs::read_to_string(shims.path("log")).expect("its log");
     assert!(
         log.contains("Ready to accept connections") && log.contains("User requested shutdown"),
         "{log}"
     );
     poll_until("the deployment ends after its last program", || {
-        universe_of(&fs::canonicalize(place.dir.path()).ok()?).is_none().then_some(())
+        universe_of(&fs::canonicalize(shims.dir.path()).ok()?).is_none().then_some(())
     });
 }
 
 #[test]
 fn a_program_answers_and_shuts_down_as_soon_as_its_port_is_open() {
-    let place = Installation::new();
-    let port = place.ports.0[0];
+    let shims = Installation::new();
+    let port = shims.port();
     for _ in 0..10 {
-        let mut program = place.run("redis-server", &["--port", &port.to_string(), "--save", ""]);
+        let mut program = shims.run("redis-server", &["--port", &port.to_string(), "--save", ""]);
         let mut first =
             poll_until("it listens", || std::net::TcpStream::connect(("127.0.0.1", port)).ok());
         let mut reply = [0; 5];
@@ -230,10 +245,10 @@ fn a_program_answers_and_shuts_down_as_soon_as_its_port_is_open() {
 
 #[test]
 fn reports_configuration_errors_and_used_ports() {
-    let place = Installation::new();
-    let port = place.ports.0[0].to_string();
+    let shims = Installation::new();
+    let port = shims.port().to_string();
     let printed = |words: &[&str]| {
-        let out = place.run("redis-server", words).wait_with_output().expect("it ends");
+        let out = shims.run("redis-server", words).wait_with_output().expect("it ends");
         assert_eq!(out.status.code(), Some(1));
         String::from_utf8(out.stderr).expect("text")
     };
@@ -244,7 +259,7 @@ fn reports_configuration_errors_and_used_ports() {
     );
     let wrong = printed(&["--port", &port, "--tls-port", "7"]);
     assert!(wrong.contains("tls-port: the simulator does not support TLS"), "{wrong}");
-    let _taken = std::net::TcpListener::bind(("127.0.0.1", place.ports.0[0])).expect("the port");
+    let _taken = std::net::TcpListener::bind(("127.0.0.1", shims.port())).expect("the port");
     let wrong = printed(&["--port", &port]);
     assert!(wrong.contains("Address already in use"), "{wrong}");
     // Test harnesses try another port when they read this.
@@ -253,17 +268,17 @@ fn reports_configuration_errors_and_used_ports() {
 
 #[test]
 fn programs_read_users_and_simulate_the_requested_version() {
-    let place = Installation::new();
-    let port = place.ports.0[0].to_string();
+    let shims = Installation::new();
+    let port = shims.port().to_string();
     fs::write(
-        place.path("users.acl"),
+        shims.path("users.acl"),
         "user default off\nuser ann on >secret ~a* +@read +@connection +info\n",
     )
     .expect("a file");
     let words = ["--port", &port, "--aclfile", "users.acl", "--logfile", "log"];
-    let mut command = place.command("redis-server", &words);
+    let mut command = shims.command("redis-server", &words);
     let mut program = command.env("SLOTSCOPE_VERSION", "valkey-8.1").spawn().expect("it starts");
-    poll_until("it listens", || std::net::TcpStream::connect(("127.0.0.1", place.ports.0[0])).ok());
+    poll_until("it listens", || std::net::TcpStream::connect(("127.0.0.1", shims.port())).ok());
     let log_in = |password: &str| {
         let client =
             Client::open(format!("redis://ann:{password}@127.0.0.1:{port}")).expect("an address");
@@ -281,13 +296,13 @@ fn programs_read_users_and_simulate_the_requested_version() {
     redis::cmd("GET").arg("a").exec(&mut conn).expect("ann may read a");
     let is_ready = |log: &String| log.contains("Ready to accept");
     let log =
-        poll_until("it is ready", || fs::read_to_string(place.path("log")).ok().filter(is_ready));
+        poll_until("it is ready", || fs::read_to_string(shims.path("log")).ok().filter(is_ready));
     assert!(log.contains("Valkey is starting") && log.contains("connections tcp"), "{log}");
     program.kill().expect("it is killed");
     program.wait().expect("it ends");
 
-    fs::write(place.path("users.acl"), "user ann +nosuch\n").expect("a file");
-    let out = place
+    fs::write(shims.path("users.acl"), "user ann +nosuch\n").expect("a file");
+    let out = shims
         .run("redis-server", &["--port", "1", "--aclfile", "users.acl"])
         .wait_with_output()
         .expect("it ends");
@@ -297,34 +312,41 @@ fn programs_read_users_and_simulate_the_requested_version() {
 
 #[test]
 fn a_cluster_node_refuses_data_from_other_databases() {
-    let place = Installation::new();
-    let port = place.ports.0[0].to_string();
-    let mut alone = place.run("redis-server", &["--port", &port]);
-    let mut conn = poll_until("it answers", || connect_to(place.ports.0[0]).ok());
+    let shims = Installation::new();
+    let port = shims.port().to_string();
+    let mut alone = shims.run("redis-server", &["--port", &port]);
+    let mut conn = poll_until("it answers", || connect_to(shims.port()).ok());
     redis::cmd("SELECT").arg(1).exec(&mut conn).expect("a database");
     redis::cmd("SET").arg("a").arg(1).exec(&mut conn).expect("a write");
     let _ = redis::cmd("SHUTDOWN").arg("SAVE").exec(&mut conn);
     assert!(alone.wait().expect("it ends").success());
-    let mut node = place
+    let mut node = shims
         .run("redis-server", &["--port", &port, "--cluster-enabled", "yes", "--logfile", "log"]);
     assert_eq!(node.wait().expect("it ends").code(), Some(1));
-    let log = fs::read_to_string(place.path("log")).expect("its log");
+    let log = fs::read_to_string(shims.path("log")).expect("its log");
     assert!(log.contains("keys in a DB different than DB 0"), "{log}");
 }
 
 #[test]
 fn a_program_reads_a_whole_pipeline_and_logs_directives_without_effect() {
-    let place = Installation::new();
-    let port = place.ports.0[0];
-    let conf = format!("port {port}\nlogfile log\npidfile pid\nmaxclients 99\n");
-    fs::write(place.path("a.conf"), conf).expect("a file");
-    let mut program = place.run("redis-server", &["a.conf", "--io-threads", "2"]);
+    let shims = Installation::new();
+    let port = shims.port();
+    let conf = format!(
+        "
+port {port}
+logfile log
+pidfile pid
+maxclients 99
+"
+    );
+    fs::write(shims.path("a.conf"), conf).expect("a file");
+    let mut program = shims.run("redis-server", &["a.conf", "--io-threads", "2"]);
     let mut conn = poll_until("it answers", || connect_to(port).ok());
     super::buffers::send_large_pipeline(port);
     redis::cmd("CONFIG").arg(&["SET", "timeout", "5"]).exec(&mut conn).expect("it is accepted");
     signal(&program, "-TERM");
     program.wait().expect("it ends");
-    let log = fs::read_to_string(place.path("log")).expect("its log");
+    let log = fs::read_to_string(shims.path("log")).expect("its log");
     for note in [
         "# a.conf and command line: without effect in the simulator: `maxclients`, `io-threads`\n",
         "# CONFIG SET: without effect in the simulator: `timeout`\n",
@@ -335,15 +357,20 @@ fn a_program_reads_a_whole_pipeline_and_logs_directives_without_effect() {
 
 #[test]
 fn a_sentinel_notes_that_its_scripts_are_not_run() {
-    let place = Installation::new();
-    let port = place.ports.0[0];
-    let master = place.ports.0[1];
+    let shims = Installation::new();
+    let port = shims.port();
+    let master = shims.ports.0[1];
     let conf = format!(
-        "port {port}\ndaemonize yes\npidfile pid\nsentinel monitor m 127.0.0.1 {master} 1\n\
-         sentinel notification-script m /bin/true\n"
+        "
+port {port}
+daemonize yes
+pidfile pid
+sentinel monitor m 127.0.0.1 {master} 1
+sentinel notification-script m /bin/true
+"
     );
-    fs::write(place.path("s.conf"), conf).expect("a file");
-    let started = place.run("redis-sentinel", &["s.conf"]).wait_with_output().expect("it forks");
+    fs::write(shims.path("s.conf"), conf).expect("a file");
+    let started = shims.run("redis-sentinel", &["s.conf"]).wait_with_output().expect("it forks");
     let mut conn = poll_until("it answers", || connect_to(port).ok());
     let _ = redis::cmd("SHUTDOWN").exec(&mut conn);
     let note = String::from_utf8_lossy(&started.stderr);

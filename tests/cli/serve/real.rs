@@ -1,11 +1,8 @@
 //! `serve --server`: applications get a real server, with all its commands.
 
-use std::thread::sleep;
-use std::time::Duration;
-
 use redis::{Value, cmd};
 
-use super::clock::{assert_nothing_is_skipped, wait_at};
+use super::clock::{assert_n4_soon_replaces_n1, assert_nothing_is_skipped, wait_at};
 use super::{Served, text};
 use crate::real::virtual_time::servers;
 use crate::support::program::{output, program};
@@ -64,12 +61,7 @@ fn auto_skips_a_failover_but_no_outage_without_an_end() {
     let served = Served::start(&[&words[..], &["--server", &server.path]].concat());
     served.send_control("pause n1");
     let reader = wait_at(served.port, "GET hello");
-    for _ in 0..300 {
-        if text(&served.send_control("master-of hello")) == "n1" {
-            sleep(Duration::from_millis(100));
-        }
-    }
-    assert_eq!(text(&served.send_control("master-of hello")), "n4");
+    assert_n4_soon_replaces_n1(&served);
     drop(reader);
 
     served.send_control("pause n4");
