@@ -153,6 +153,33 @@ fn modules_import_only_from_modules_above_them() {
 }
 
 #[test]
+fn subcommands_do_not_import_from_each_other() {
+    let program = slotscope::cli::command();
+    let subcommands = BTreeSet::from_iter(program.get_subcommands().map(module_name));
+    let mut mistakes = Vec::new();
+    for path in files_ending("src/cli", ".rs") {
+        // Treats `cli` as the root of a crate, so that its modules are the top-level ones.
+        let inside = path.replace("src/cli/", "src/");
+        let Some(own) = module_of(&inside).filter(|own| subcommands.contains(*own)) else {
+            continue;
+        };
+        let code = read(&path).replace("crate::", "library::").replace("library::cli::", "crate::");
+        let mut mentions = Vec::new();
+        collect_mentions(code.parse().expect("Rust"), depth_of(&inside), &mut mentions);
+        for (line, other) in mentions {
+            if other != own && subcommands.contains(&other) {
+                mistakes.push(format!("{path}:{line}: {own} imports {other}"));
+            }
+        }
+    }
+    no_mistakes("Put what subcommands share into a file beside src/cli/output.rs:", &mistakes);
+}
+
+fn module_name(subcommand: &clap::Command) -> String {
+    subcommand.get_name().replace('-', "_")
+}
+
+#[test]
 fn finds_every_kind_of_import() {
     let row = |layer: &str, module: &str| Layer {
         layer: layer.into(),
