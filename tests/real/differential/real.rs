@@ -1,51 +1,20 @@
-//! Real Redis servers on loopback, with a connection to each.
+//! Real Redis servers on loopback. Any failure to start or to reach one fails the test.
 
-use std::fs::File;
-use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
-use std::path::{Path, PathBuf};
-use std::process::{Child, Stdio};
-use std::time::{Duration, Instant};
+use std::net::TcpListener;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
+use slotscope::fidelity::wall_clock::files::{Home, conf_name};
+use slotscope::fidelity::wall_clock::servers;
 pub use slotscope::fidelity::wall_clock::servers::missing;
-use slotscope::fidelity::wall_clock::servers::tied;
-use slotscope::resp::{ReplyReader, Value, encode_command};
+use slotscope::params::Config;
+use slotscope::resp::Value;
+use slotscope::world::plan::{NodeSpec, Plan};
 
 use crate::support::SETTINGS;
 
-/// Maximum time for a reply.
-const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// A child process, killed on drop.
-struct Process(Child);
-
-impl Process {
-    fn end(&mut self) {
-        // It may have ended by itself.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        self.end();
-    }
-}
-
-/// The servers by index, with one connection to each.
-pub struct Servers {
-    conns: Vec<Conn>,
-    // Drop order: processes before the folder they write to.
-    processes: Vec<Process>,
-    ports: Vec<u16>,
-    dir: tempfile::TempDir,
-}
-
-struct Conn {
-    stream: TcpStream,
-    reader: ReplyReader,
-}
+static NEVER_STOP: AtomicBool = AtomicBool::new(false);
 
 /// Directives with their values.
 pub type Directives = Vec<(&'static str, Vec<String>)>;
@@ -70,222 +39,154 @@ pub fn free_ports(count: usize) -> Vec<u16> {
     found
 }
 
+/// The configuration file of one process.
+struct ConfFile {
+    port: u16,
+    text: String,
+    is_sentinel: bool,
+}
+
+impl ConfFile {
+    fn server(port: u16, settings: &[(&str, &str)]) -> ConfFile {
+        let text = format!("port {port}\nbind 127.0.0.1\n");
+        let mut file = ConfFile { port, text, is_sentinel: false };
+        for (name, value) in settings {
+            file.set(name, value);
+        }
+        file
+    }
+
+    fn set(&mut self, name: &str, value: &str) {
+        let value = if value.is_empty() { "''" } else { value };
+        self.text += &format!("{name} {value}\n");
+    }
+}
+
+/// The servers by index, with one connection to each. They are killed on drop.
+pub struct Servers {
+    processes: servers::Servers,
+    /// The folder of each server. Only [`Servers::with_conf_files`] asks for them, because other
+    /// tests count the commands that a server gets.
+    homes: Vec<PathBuf>,
+}
+
 impl Servers {
     /// Starts one server per port. `true` enables cluster mode.
     pub fn start(nodes: &[(u16, bool)]) -> Servers {
-        let dir = tempfile::tempdir().expect("a temporary folder");
-        let processes = nodes.iter().map(|&(port, c)| spawn(dir.path(), port, c, &[])).collect();
-        Servers::connected(nodes.iter().map(|n| n.0).collect(), processes, dir)
+        let mut files = Vec::new();
+        for &(port, is_clustered) in nodes {
+            let mut file = ConfFile::server(port, &SETTINGS);
+            file.set("cluster-enabled", if is_clustered { "yes" } else { "no" });
+            files.push(file);
+        }
+        Servers::launch(files)
     }
 
     /// Starts cluster nodes on `ports` that announce the ports in `announced`.
     pub fn start_behind(ports: &[u16], announced: &[u16]) -> Servers {
-        let dir = tempfile::tempdir().expect("a temporary folder");
-        let node = |(&port, &front): (&u16, &u16)| {
-            let bus = (front + 10_000).to_string();
-            let front = front.to_string();
-            spawn(
-                dir.path(),
-                port,
-                true,
-                &[("cluster-announce-port", &front), ("cluster-port", &bus)],
-            )
-        };
-        let processes = ports.iter().zip(announced).map(node).collect();
-        Servers::connected(ports.to_vec(), processes, dir)
+        let mut files = Vec::new();
+        for (&port, front) in ports.iter().zip(announced) {
+            let mut file = ConfFile::server(port, &SETTINGS);
+            file.set("cluster-enabled", "yes");
+            file.set("cluster-announce-port", &front.to_string());
+            file.set("cluster-port", &(front + 10_000).to_string());
+            files.push(file);
+        }
+        Servers::launch(files)
     }
 
     /// Starts data nodes with extra directives, and sentinels with their configuration.
     pub fn with_sentinels(data: &[(u16, Directives)], sentinels: &[(u16, String)]) -> Servers {
-        let dir = tempfile::tempdir().expect("a temporary folder");
-        let mut processes = Vec::new();
-        for (port, more) in data {
-            let more: Vec<(&str, String)> =
-                more.iter().map(|(name, v)| (*name, v.join(" "))).collect();
-            let more: Vec<(&str, &str)> =
-                more.iter().map(|(name, v)| (*name, v.as_str())).collect();
-            processes.push(spawn(dir.path(), *port, false, &more));
+        let mut files = Vec::new();
+        for (port, directives) in data {
+            let mut file = ConfFile::server(*port, &SETTINGS);
+            for (name, values) in directives {
+                file.set(name, &values.join(" "));
+            }
+            files.push(file);
         }
         for (port, text) in sentinels {
-            let home = dir.path().join(port.to_string());
-            std::fs::create_dir(&home).expect("a folder for the sentinel");
-            let file = home.join("sentinel.conf");
-            let text = format!("{text}dir {}\nlogfile sentinel.log\n", home.display());
-            std::fs::write(&file, text).expect("a file in the folder of the sentinel");
-            let mut command = tied("redis-server");
-            command.arg(file).arg("--sentinel");
-            command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-            processes.push(Process(command.spawn().expect("a sentinel starts")));
+            files.push(ConfFile { port: *port, text: text.clone(), is_sentinel: true });
         }
-        Servers::connected(
-            data.iter().map(|d| d.0).chain(sentinels.iter().map(|s| s.0)).collect(),
-            processes,
-            dir,
-        )
+        Servers::launch(files)
     }
 
-    /// Starts servers with a configuration file, so that CONFIG REWRITE and restarts work.
+    /// Starts servers with only these settings. The test can read and replace their files.
     pub fn with_conf_files(ports: &[u16], settings: &[(&str, &str)]) -> Servers {
-        let dir = tempfile::tempdir().expect("a temporary folder");
-        let node = |&port: &u16| {
-            let home = dir.path().join(port.to_string());
-            std::fs::create_dir(&home).expect("a folder for the server");
-            let lines = settings.iter().map(|(name, v)| match v {
-                &"" => format!("{name} \"\"\n"),
-                v => format!("{name} {v}\n"),
-            });
-            let text: String = lines.collect();
-            let text =
-                format!("{text}port {port}\nbind 127.0.0.1\ndaemonize no\nlogfile redis.log\n");
-            for file in [CONF, FIRST_CONF] {
-                std::fs::write(home.join(file), &text).expect("a file in the folder of the server");
-            }
-            launch(&home)
-        };
-        let processes = ports.iter().map(node).collect();
-        Servers::connected(ports.to_vec(), processes, dir)
+        let files = ports.iter().map(|&port| ConfFile::server(port, settings));
+        let mut servers = Servers::launch(files.collect());
+        for n in 0..ports.len() {
+            let reply = servers.ask(n, &["CONFIG", "GET", "dir"]);
+            let Some([_, home]) = reply.as_array() else { panic!("no folder: {reply}") };
+            servers.homes.push(home.as_str().expect("a path").into());
+        }
+        servers
     }
 
-    fn connected(ports: Vec<u16>, processes: Vec<Process>, dir: tempfile::TempDir) -> Servers {
-        let conns = ports.iter().map(|&port| Conn::open(port)).collect();
-        Servers { conns, processes, ports, dir }
+    fn launch(files: Vec<ConfFile>) -> Servers {
+        let mut plan = Plan::new("real servers", Vec::new());
+        let mut homes = Vec::new();
+        for mut file in files {
+            file.set("logfile", "redis.log");
+            let mut conf = Config::default();
+            conf.port = file.port;
+            let mut spec = NodeSpec::new(file.port.to_string(), conf);
+            spec.sentinel = file.is_sentinel.then(Arc::default);
+            homes
+                .push(Home { node: spec.name.clone(), files: vec![(conf_name(&spec), file.text)] });
+            plan.nodes.push(spec);
+        }
+        let mut processes = servers::Servers::new(&plan, &homes).expect("folders for the servers");
+        let all = Vec::from_iter(0..homes.len());
+        for &n in &all {
+            processes.start(n, false).expect("the server starts");
+        }
+        processes.wait_ready(&all, &NEVER_STOP).expect("the servers reply");
+        Servers { processes, homes: Vec::new() }
     }
 
     /// Returns the folder of a server.
     pub fn home(&self, n: usize) -> PathBuf {
-        self.dir.path().join(self.ports[n].to_string())
+        self.homes[n].clone()
     }
 
-    /// Kills a server and starts it again. `wipe` deletes its data and restores its original
-    /// configuration.
+    /// Kills a server, starts it again, and waits until it has loaded its data. `wipe` deletes
+    /// the data and restores the original configuration.
     pub fn restart(&mut self, n: usize, wipe: bool) {
         self.kill(n);
-        if wipe {
-            for file in self.files(n) {
-                std::fs::remove_file(self.home(n).join(file)).expect("a file of the server");
-            }
-            let home = self.home(n);
-            std::fs::copy(home.join(FIRST_CONF), home.join(CONF)).expect("a file of the server");
-        }
-        self.processes[n] = launch(&self.home(n));
-        self.conns[n] = Conn::open(self.ports[n]);
+        self.processes.start(n, wipe).expect("the server starts");
+        self.processes.wait_ready(&[n], &NEVER_STOP).expect("the server replies");
     }
 
     /// Returns the data files of a server, sorted, as paths below its folder.
     pub fn files(&self, n: usize) -> Vec<String> {
-        let home = self.home(n);
-        let names = |dir: PathBuf| {
-            let all = std::fs::read_dir(dir)
-                .into_iter()
-                .flatten()
-                .map(|e| e.expect("a file of the server").path());
-            all.filter(|p| p.is_file()).collect::<Vec<_>>()
-        };
-        let all = names(home.clone()).into_iter().chain(names(home.join("appendonlydir")));
-        let shown = all.map(|p| p.strip_prefix(&home).expect("below it").display().to_string());
-        let mut data: Vec<String> =
-            shown.filter(|f| ![CONF, FIRST_CONF, "redis.log"].contains(&f.as_str())).collect();
-        data.sort();
-        data
+        const NOT_DATA: [&str; 4] = ["appendonlydir", "redis.conf", "redis.log", "said.txt"];
+        let mut files = Vec::new();
+        for folder in ["", "appendonlydir/"] {
+            let Ok(entries) = std::fs::read_dir(self.home(n).join(folder)) else { continue };
+            for entry in entries {
+                let name = entry.expect("a file of the server").file_name();
+                files.push(format!("{folder}{}", name.to_string_lossy()));
+            }
+        }
+        files.retain(|name| !NOT_DATA.contains(&name.as_str()));
+        files.sort();
+        files
     }
 
     /// Runs `redis-cli --cluster create` with one replica per master.
     pub fn create_cluster(&self, ports: &[u16]) {
-        let log = self.dir.path().join("create.log");
-        let file = File::create(&log).expect("a log file");
-        let mut command = tied("redis-cli");
-        command.args(["--cluster", "create"]).args(ports.iter().map(|p| format!("127.0.0.1:{p}")));
-        command.args(["--cluster-replicas", "1", "--cluster-yes"]);
-        command.stdin(Stdio::null()).stdout(file.try_clone().expect("a log file")).stderr(file);
-        let mut cli = Process(command.spawn().expect("redis-cli starts"));
-        let deadline = Instant::now() + Duration::from_secs(30);
-        let done = loop {
-            match cli.0.try_wait().expect("redis-cli is a child") {
-                Some(status) => break status.success(),
-                None if Instant::now() > deadline => break false,
-                None => std::thread::sleep(Duration::from_millis(50)),
-            }
-        };
-        assert!(
-            done,
-            "redis-cli --cluster create: {}",
-            std::fs::read_to_string(log).unwrap_or_default()
-        );
+        let mut words = vec!["--cluster".to_string(), "create".to_string()];
+        words.extend(ports.iter().map(|port| format!("127.0.0.1:{port}")));
+        words.extend(["--cluster-replicas", "1", "--cluster-yes"].map(String::from));
+        self.processes.redis_cli(&words, &NEVER_STOP).expect("the cluster is created");
     }
 
     pub fn ask(&mut self, n: usize, words: &[&str]) -> Value {
-        self.conns[n].ask(words)
+        self.processes.ask(n, words).expect("the server replies")
     }
 
     pub fn kill(&mut self, n: usize) {
-        self.processes[n].end();
-    }
-}
-
-/// The configuration file, and a copy of its original text.
-const CONF: &str = "redis.conf";
-const FIRST_CONF: &str = "first.conf";
-
-/// Starts a server with the configuration file in its folder.
-fn launch(home: &Path) -> Process {
-    let mut command = tied("redis-server");
-    command.arg(CONF).current_dir(home);
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    Process(command.spawn().expect("redis-server starts"))
-}
-
-fn spawn(dir: &Path, port: u16, clustered: bool, more: &[(&str, &str)]) -> Process {
-    let home = dir.join(port.to_string());
-    std::fs::create_dir(&home).expect("a folder for the server");
-    let mut command = tied("redis-server");
-    if !more.is_empty() {
-        // CONFIG REWRITE needs a file.
-        let file = home.join("redis.conf");
-        std::fs::write(&file, "").expect("a file in the folder of the server");
-        command.arg(file);
-    }
-    command.arg("--port").arg(port.to_string()).arg("--dir").arg(&home);
-    command.args(["--daemonize", "no", "--logfile", "redis.log"]);
-    command.args(["--cluster-enabled", if clustered { "yes" } else { "no" }]);
-    for (name, value) in SETTINGS.iter().chain(more) {
-        command.arg(format!("--{name}")).args(value.split(' '));
-    }
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    Process(command.spawn().expect("redis-server starts"))
-}
-
-impl Conn {
-    /// Connects once the server listens.
-    fn open(port: u16) -> Conn {
-        let deadline = Instant::now() + REPLY_TIMEOUT;
-        let stream = loop {
-            match TcpStream::connect(("127.0.0.1", port)) {
-                Ok(stream) => break stream,
-                Err(e) if Instant::now() > deadline => panic!("port {port}: {e}"),
-                Err(_) => std::thread::sleep(Duration::from_millis(20)),
-            }
-        };
-        stream.set_read_timeout(Some(REPLY_TIMEOUT)).expect("a timeout");
-        stream.set_nodelay(true).expect("a socket option");
-        Conn { stream, reader: ReplyReader::default() }
-    }
-
-    fn ask(&mut self, words: &[&str]) -> Value {
-        let mut request = Vec::new();
-        encode_command(words, &mut request);
-        self.stream.write_all(&request).unwrap_or_else(|e| panic!("{words:?}: {e}"));
-        let mut bytes = [0; 65536];
-        loop {
-            match self.reader.next_reply() {
-                Ok(Some(value)) => return value,
-                Ok(None) => {}
-                Err(e) => panic!("{words:?}: {e}"),
-            }
-            match self.stream.read(&mut bytes) {
-                Ok(n) if n > 0 => self.reader.feed(&bytes[..n]),
-                Ok(_) => panic!("{words:?}: the server closed the connection"),
-                Err(e) => panic!("{words:?}: {e}"),
-            }
-        }
+        self.processes.kill(n);
     }
 }
