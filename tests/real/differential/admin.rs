@@ -33,6 +33,14 @@ struct Run {
     asked: Vec<Vec<String>>,
 }
 
+#[derive(Clone, Copy, Debug)]
+enum Side {
+    Real,
+    Sim,
+}
+
+const SIDES: [Side; 2] = [Side::Real, Side::Sim];
+
 /// Eight real servers behind proxies, and eight simulated ones on the same ports.
 struct Pair {
     servers: Servers,
@@ -131,18 +139,18 @@ fn backup(pair: &mut Pair) {
         let files = std::fs::read_dir(&path).expect("a folder");
         let mut real: Vec<String> =
             files.map(|f| f.expect("a file").file_name().to_string_lossy().into_owned()).collect();
-        let names = [true, false].map(|side| pair.names(side));
-        real = real.iter().map(|f| rename(f, &names[0])).collect();
+        let [real_ids, sim_ids] = SIDES.map(|side| pair.names(side));
+        real = real.iter().map(|f| rename(f, &real_ids)).collect();
         let prefix = format!("{path}/");
         let sim = pair.sim.world.files.keys().filter_map(|f| f.strip_prefix(&prefix));
-        let mut sim: Vec<String> = sim.map(|f| rename(f, &names[1])).collect();
+        let mut sim: Vec<String> = sim.map(|f| rename(f, &sim_ids)).collect();
         real.sort();
         sim.sort();
         assert_eq!(real, sim, "the files of the backup");
         let layout = format!("{path}/nodes.json");
         let real = std::fs::read_to_string(&layout).expect("the layout");
         let Some(File::Text(sim)) = pair.sim.world.files.get(&layout) else { panic!("no layout") };
-        assert_eq!(nodes_json(&real, &names[0]), nodes_json(sim, &names[1]));
+        assert_eq!(nodes_json(&real, &real_ids), nodes_json(sim, &sim_ids));
         if broken {
             pair.ask(0, "CLUSTER SETSLOT 2100 STABLE");
         }
@@ -202,32 +210,32 @@ impl Pair {
     }
 
     /// Fills in the addresses and ids of one side.
-    fn fill_in(&mut self, real: bool, line: &str) -> String {
+    fn fill_in(&mut self, side: Side, line: &str) -> String {
         let mut line = line.to_string();
         for n in 0..NODES {
             let name = format!("n{}", n + 1);
             line = line.replace(&format!("{{{name}}}"), &format!("127.0.0.1:{}", self.ports[n]));
             if line.contains(&format!("{{{name}.id}}")) {
-                let id = self.id(real, n);
+                let id = self.text(side, n, &["CLUSTER", "MYID"]);
                 line = line.replace(&format!("{{{name}.id}}"), &id);
             }
         }
         line
     }
 
-    fn id(&mut self, real: bool, n: usize) -> String {
-        let id = if real {
-            self.servers.ask(n, &["CLUSTER", "MYID"])
-        } else {
-            self.sim.ask(n, "CLUSTER MYID")
+    /// Returns the text of a reply on one side.
+    fn text(&mut self, side: Side, n: usize, words: &[&str]) -> String {
+        let reply = match side {
+            Side::Real => self.servers.ask(n, words),
+            Side::Sim => self.sim.ask_words(n, words),
         };
-        id.as_str().expect("an id").to_string()
+        reply.as_str().expect("a text").to_string()
     }
 
     /// Sends a command to both sides, bypassing the proxies.
     fn ask(&mut self, n: usize, line: &str) {
-        let real = self.fill_in(true, line);
-        let sim = self.fill_in(false, line);
+        let real = self.fill_in(Side::Real, line);
+        let sim = self.fill_in(Side::Sim, line);
         let words = |line: &str| -> Vec<String> {
             let words = split_args(line).expect("a line with closed quotes");
             words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect()
@@ -296,7 +304,7 @@ impl Pair {
     }
 
     fn run_real(&mut self, line: &str, input: &str) -> Run {
-        let words = self.fill_in(true, line);
+        let words = self.fill_in(Side::Real, line);
         self.proxies.take(NODES);
         let mut command = Command::new("redis-cli");
         command.args(words.split(' ')).env("TERM", "dumb");
@@ -312,14 +320,15 @@ impl Pair {
         let output = waiter.join().expect("redis-cli ends");
         let asked = self.proxies.take(NODES);
         let text = [output.stdout, output.stderr].concat();
-        let names = self.names(true);
+        let names = self.names(Side::Real);
         let asked = asked.iter().map(|list| requests(list, &names)).collect();
         let lines = printed(&String::from_utf8_lossy(&text), &names);
         Run { code: output.status.code().expect("an exit code"), lines, asked }
     }
 
     fn run_sim(&mut self, line: &str, input: &str) -> Run {
-        let words: Vec<String> = self.fill_in(false, line).split(' ').map(str::to_string).collect();
+        let words: Vec<String> =
+            self.fill_in(Side::Sim, line).split(' ').map(str::to_string).collect();
         let answers: Vec<String> = input.lines().map(str::to_string).collect();
         let w = &mut self.sim.world;
         let from = w.trace.events.len();
@@ -338,60 +347,38 @@ impl Pair {
                 asked[e.host.0 as usize].push(split_args(&**text).expect("closed quotes"));
             }
         }
-        let names = self.names(false);
+        let names = self.names(Side::Sim);
         let asked = asked.iter().map(|list| requests(list, &names)).collect();
         Run { code: code.into(), lines: printed(&text, &names), asked }
     }
 
     /// Returns the node ids of one side.
-    fn names(&mut self, real: bool) -> Vec<String> {
-        (0..NODES).map(|n| self.id(real, n)).collect()
+    fn names(&mut self, side: Side) -> Vec<String> {
+        (0..NODES).map(|n| self.text(side, n, &["CLUSTER", "MYID"])).collect()
     }
 
     /// Waits until all members agree about slots and replication is in sync, on both sides.
     fn settle(&mut self) {
         let deadline = Instant::now() + PATIENCE;
-        for real in [true, false] {
-            while !self.is_settled(real) {
-                assert!(
-                    Instant::now() < deadline,
-                    "no agreement on the {} side",
-                    if real { "real" } else { "simulated" }
-                );
-                if real {
-                    std::thread::sleep(Duration::from_millis(100));
-                } else {
-                    self.sim.run(Dur::ms(100));
+        for side in SIDES {
+            while !self.is_settled(side) {
+                assert!(Instant::now() < deadline, "{side:?}: the nodes do not agree");
+                match side {
+                    Side::Real => std::thread::sleep(Duration::from_millis(100)),
+                    Side::Sim => self.sim.run(Dur::ms(100)),
                 }
             }
         }
     }
 
-    fn nodes_text(&mut self, real: bool, n: usize) -> String {
-        let reply = if real {
-            self.servers.ask(n, &["CLUSTER", "NODES"])
-        } else {
-            self.sim.ask(n, "CLUSTER NODES")
-        };
-        reply.as_str().expect("a text").to_string()
-    }
-
-    fn is_settled(&mut self, real: bool) -> bool {
+    fn is_settled(&mut self, side: Side) -> bool {
         let mut first = None;
         for n in 0..self.members {
-            let text = self.nodes_text(real, n);
-            let info = if real {
-                self.servers.ask(n, &["CLUSTER", "INFO"])
-            } else {
-                self.sim.ask(n, "CLUSTER INFO")
-            };
-            let role = if real {
-                self.servers.ask(n, &["INFO", "replication"])
-            } else {
-                self.sim.ask(n, "INFO replication")
-            };
-            if !info.as_str().unwrap_or("").contains("cluster_state:ok")
-                || role.as_str().unwrap_or("").contains("link_status:down")
+            let text = self.text(side, n, &["CLUSTER", "NODES"]);
+            let info = self.text(side, n, &["CLUSTER", "INFO"]);
+            let role = self.text(side, n, &["INFO", "replication"]);
+            if !info.contains("cluster_state:ok")
+                || role.contains("link_status:down")
                 || ["handshake", "disconnected", "fail"].iter().any(|bad| text.contains(bad))
             {
                 return false;
@@ -411,9 +398,9 @@ impl Pair {
     fn compare_views(&mut self) {
         self.settle();
         for n in 0..self.members {
-            let [real, sim] = [true, false].map(|real| {
-                let names = self.names(real);
-                shape(&self.nodes_text(real, n), &names)
+            let [real, sim] = SIDES.map(|side| {
+                let names = self.names(side);
+                shape(&self.text(side, n, &["CLUSTER", "NODES"]), &names)
             });
             if real != sim {
                 self.differences.push(format!(

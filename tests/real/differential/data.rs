@@ -27,6 +27,8 @@ const SEQUENCES: u32 = 400;
 /// The slot of `{bar}`. In some sequences, m0 migrates it to m1.
 const SLOT: &str = "5061";
 const ROLES: [&str; 4] = ["m0", "m1", "m2", "r0"];
+/// The index of r0 in [`ROLES`].
+const REPLICA: usize = 3;
 
 #[derive(Clone, Debug)]
 enum Step {
@@ -644,7 +646,7 @@ struct Run {
 impl Run {
     fn ask(&mut self, node: usize, words: &[String]) -> [Value; 2] {
         self.asked += 1;
-        if node == 3 {
+        if node == REPLICA {
             // Let the replica catch up.
             self.both.advance(4);
         }
@@ -653,14 +655,10 @@ impl Run {
             // speed.
             self.both.advance(5);
         }
-        let line = words.join("\u{1f}");
         [REAL, SIM].map(|side| {
             let filled =
-                self.both.names[side].nodes.iter().fold(line.clone(), |line, (role, id, port)| {
-                    line.replace(&format!("{{{role}:port}}"), &port.to_string())
-                        .replace(&format!("{{{role}:id}}"), id)
-                });
-            let words: Vec<&str> = filled.split('\u{1f}').collect();
+                Vec::from_iter(words.iter().map(|word| self.both.names[side].fill_in(word)));
+            let words: Vec<&str> = filled.iter().map(String::as_str).collect();
             let n = self.both.node(side, ROLES[node]);
             self.both.raw(side, n, &words)
         })
@@ -691,12 +689,8 @@ impl Run {
         })
     }
 
-    fn run(&mut self, sequence: &Sequence) -> TestCaseResult {
-        // Shrinking a failed sequence has no time limit.
-        if self.began.elapsed() > BUDGET && !self.failed {
-            return Ok(());
-        }
-        self.sequences += 1;
+    /// Undoes the previous sequence, and opens the slot if this one migrates it.
+    fn prepare(&mut self, sequence: &Sequence) {
         for n in 0..4 {
             for line in ["DISCARD", "UNWATCH", "READWRITE"] {
                 self.ask_line(n, line);
@@ -709,46 +703,61 @@ impl Run {
             self.ask_line(n, "FLUSHALL");
         }
         if sequence.migrates {
-            self.ask_line(1, &format!("CLUSTER SETSLOT {SLOT} IMPORTING {{m0:id}}"));
-            self.ask_line(0, &format!("CLUSTER SETSLOT {SLOT} MIGRATING {{m1:id}}"));
+            self.ask_line(1, &format!("CLUSTER SETSLOT {SLOT} IMPORTING {{m0}}"));
+            self.ask_line(0, &format!("CLUSTER SETSLOT {SLOT} MIGRATING {{m1}}"));
         }
+    }
+
+    /// Compares the replies to a command. `queued` has the commands of the node's transaction.
+    fn compare(
+        &mut self,
+        node: usize,
+        words: &[String],
+        queued: &mut Vec<Vec<String>>,
+    ) -> TestCaseResult {
+        let [real, sim] = self.ask(node, words);
+        let name = words[0].as_str();
+        let is_equivalent = match (name, &real, &sim) {
+            ("EXEC", Value::Array(real), Value::Array(sim)) if real.len() == sim.len() => {
+                real.len() == queued.len()
+                    && queued.iter().enumerate().all(|(i, words)| {
+                        are_equivalent(words, &real[i], &sim[i], self.is_table(node, words))
+                    })
+            }
+            _ => are_equivalent(words, &real, &sim, self.is_table(node, words)),
+        };
+        if !is_equivalent {
+            let difference =
+                format!("{}> {words:?}\n  real: {real:?}\n  sim:  {sim:?}", ROLES[node]);
+            return Err(TestCaseError::fail(difference));
+        }
+        let executes_expiry = name == "EXEC" && queued.iter().any(|words| expires_soon(words));
+        if real == Value::status("QUEUED") {
+            queued.push(words.to_vec());
+        } else if executes_expiry || expires_soon(words) {
+            // Wait until the key has expired on both sides.
+            self.both.advance(170);
+        }
+        if matches!(name, "EXEC" | "DISCARD") {
+            queued.clear();
+        }
+        Ok(())
+    }
+
+    fn run(&mut self, sequence: &Sequence) -> TestCaseResult {
+        // Shrinking a failed sequence has no time limit.
+        if self.began.elapsed() > BUDGET && !self.failed {
+            return Ok(());
+        }
+        self.sequences += 1;
+        self.prepare(sequence);
         let before = self.offsets();
         // The queued commands of each node, to compare the replies in EXEC.
         let mut queued: [Vec<Vec<String>>; 4] = Default::default();
         for step in &sequence.steps {
             match step {
                 Step::Wait => self.both.advance(60),
-                Step::Ask(node, words) => {
-                    let [real, sim] = self.ask(*node, words);
-                    let name = words[0].as_str();
-                    let is_equivalent = match (name, &real, &sim) {
-                        ("EXEC", Value::Array(a), Value::Array(b)) if a.len() == b.len() => {
-                            let commands = &queued[*node];
-                            a.len() == commands.len()
-                                && a.iter().zip(b).zip(commands).all(|((a, b), words)| {
-                                    are_equivalent(words, a, b, self.is_table(*node, words))
-                                })
-                        }
-                        _ => are_equivalent(words, &real, &sim, self.is_table(*node, words)),
-                    };
-                    if !is_equivalent {
-                        let node = ROLES[*node];
-                        return Err(TestCaseError::fail(format!(
-                            "{node}> {words:?}\n  real: {real:?}\n  sim:  {sim:?}"
-                        )));
-                    }
-                    let short = |words: &Vec<String>| expires_soon(words);
-                    let executed = name == "EXEC" && queued[*node].iter().any(short);
-                    if real == Value::status("QUEUED") {
-                        queued[*node].push(words.clone());
-                    } else if executed || short(words) {
-                        // Wait until the key has expired on both sides.
-                        self.both.advance(170);
-                    }
-                    if matches!(name, "EXEC" | "DISCARD") {
-                        queued[*node].clear();
-                    }
-                }
+                Step::Ask(node, words) => self.compare(*node, words, &mut queued[*node])?,
                 Step::Scan(node, options) => {
                     if self.scan(*node, options)? {
                         queued[*node].push(words("SCAN"));
@@ -779,7 +788,7 @@ impl Run {
     /// Compares a full SCAN. Returns true if it was queued in a transaction.
     fn scan(&mut self, node: usize, options: &[String]) -> Result<bool, TestCaseError> {
         let mut found = [Vec::new(), Vec::new()];
-        if node == 3 {
+        if node == REPLICA {
             self.both.advance(4);
         }
         for side in [REAL, SIM] {

@@ -40,6 +40,11 @@ const WRITES: [&str; 15] = [
     "LPOP gone",
 ];
 
+fn send(server: &mut Servers, line: &str) {
+    let reply = server.ask(0, &line.split(' ').collect::<Vec<_>>());
+    assert!(!reply.is_error(), "{line}: {reply}");
+}
+
 /// Writes values that are too large for a compact encoding.
 fn write_large(server: &mut Servers) {
     let mut add = |command: &str, key: &str, words: &mut dyn Iterator<Item = String>| {
@@ -63,9 +68,6 @@ fn write_large(server: &mut Servers) {
 
 /// Returns a digest of all keys, and the expiry of one.
 fn state(server: &mut Servers) -> String {
-    while server.ask(0, &["PING"]).is_error() {
-        std::thread::sleep(std::time::Duration::from_millis(20));
-    }
     let commands = [&["DEBUG", "DIGEST"][..], &["PEXPIRETIME", "hash"], &["DBSIZE"]];
     commands.map(|words| server.ask(0, words).to_string()).join(" ")
 }
@@ -94,18 +96,19 @@ fn reads_and_writes_the_files_of_a_real_server() {
         return;
     }
     let mut server = Servers::with_conf_files(&real::free_ports(1), &SETTINGS);
-    let send = |server: &mut Servers, line: &str| {
-        let reply = server.ask(0, &line.split(' ').collect::<Vec<_>>());
-        assert!(!reply.is_error(), "{line}: {reply}");
-    };
     for line in WRITES {
         send(&mut server, line);
     }
     write_large(&mut server);
 
-    // dump.rdb
-    send(&mut server, "SAVE");
-    let before = state(&mut server);
+    check_dump(&mut server);
+    let dump = read_append_only_files(&mut server);
+    write_append_only_files(&mut server, dump);
+}
+
+fn check_dump(server: &mut Servers) {
+    send(server, "SAVE");
+    let before = state(server);
     let file = std::fs::read(server.home(0).join("dump.rdb")).expect("a dump file");
     let dump = RdbFile::read(&file).expect("a valid file");
     // These values have a defined order, so the payloads must be equal.
@@ -116,10 +119,12 @@ fn reads_and_writes_the_files_of_a_real_server() {
         let ours = dump.rdb.data.get(key.as_bytes()).map(payload);
         assert_eq!(ours.as_deref(), real.as_bytes(), "{key}");
     }
-    assert_eq!(start_with(&mut server, &dump), before);
+    assert_eq!(start_with(server, &dump), before);
+}
 
-    // Append-only files with a base, commands and a transaction.
-    send(&mut server, "CONFIG SET appendonly yes");
+/// Reads files with a base, commands and a transaction. Returns their data as a dump.
+fn read_append_only_files(server: &mut Servers) -> RdbFile {
+    send(server, "CONFIG SET appendonly yes");
     while !server.ask(0, &["INFO", "persistence"]).to_string().contains("aof_rewrite_in_progress:0")
     {
         std::thread::sleep(std::time::Duration::from_millis(20));
@@ -133,18 +138,20 @@ fn reads_and_writes_the_files_of_a_real_server() {
         "EXEC",
         "SPOP integers",
     ] {
-        send(&mut server, line);
+        send(server, line);
     }
-    let before = state(&mut server);
+    let before = state(server);
     server.kill(0);
-    let (image, cut) = load_folder(&server);
+    let (image, cut) = load_folder(server);
     assert_eq!(cut, None);
     let StoredData::Data(data) = image.written else { panic!("the image should have data") };
     let dump = RdbFile::new(Rdb { data, repl: None }, 1_700_000_000, 0);
-    assert_eq!(start_with(&mut server, &dump), before);
+    assert_eq!(start_with(server, &dump), before);
+    dump
+}
 
-    // A folder that we write: the same data as the base, then a command for each database, and a
-    // truncated one.
+/// Has the server load `dump` as the base, then a command for each database, and a truncated one.
+fn write_append_only_files(server: &mut Servers, dump: RdbFile) {
     let mut after = Vec::new();
     let mut feed = AofWriter::default();
     for (db, line) in [(5, "SET other 1"), (0, "RPUSH list end")] {
@@ -154,10 +161,10 @@ fn reads_and_writes_the_files_of_a_real_server() {
             &request(&line.split(' ').collect::<Vec<_>>()),
             Some(1_700_000_000),
         );
-        send(&mut server, &format!("SELECT {db}"));
-        send(&mut server, line);
+        send(server, &format!("SELECT {db}"));
+        send(server, line);
     }
-    let before = state(&mut server);
+    let before = state(server);
     server.kill(0);
     let home = server.home(0);
     let folder = home.join("appendonlydir");
@@ -175,14 +182,12 @@ fn reads_and_writes_the_files_of_a_real_server() {
     ] {
         std::fs::write(folder.join(name), bytes).expect("a writable folder");
     }
-    assert_eq!(
-        load_folder(&server).1,
-        Some(("appendonly.aof.9.incr.aof".into(), after.len() as u64))
-    );
+    let (_, truncation) = load_folder(server);
+    assert_eq!(truncation, Some(("appendonly.aof.9.incr.aof".into(), after.len() as u64)));
     let conf = std::fs::read_to_string(home.join("redis.conf")).expect("the server's file");
     std::fs::write(home.join("redis.conf"), conf + "appendonly yes\n").expect("a writable file");
     server.restart(0, false);
-    assert_eq!(state(&mut server), before);
+    assert_eq!(state(server), before);
 }
 
 #[test]

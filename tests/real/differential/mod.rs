@@ -30,7 +30,7 @@ use slotscope::world::plan::Action;
 
 use crate::support::{Cluster, skip};
 use real::Servers;
-use shape::{Epochs, Names};
+use shape::{Epochs, Identity, Names};
 
 /// Makes a reply comparable.
 type Shape = fn(&Names, &Value) -> String;
@@ -114,7 +114,7 @@ impl Both {
                 let id = self.raw(side, n, &["CLUSTER", "MYID"]);
                 // A server without cluster mode has no id.
                 let id = if id.is_error() { "no id" } else { id.as_str().expect("an id") };
-                names.push((role, id.to_string(), self.ports[n]));
+                names.push(Identity { role, id: id.to_string(), port: self.ports[n] });
             }
             self.names[side].nodes = names;
         }
@@ -134,21 +134,8 @@ impl Both {
         self.roles[side].iter().find(|(r, _)| r == role).expect("a role").1
     }
 
-    /// Splits a line into words, with `{role}` replaced by the node's id and `{role:port}` by its
-    /// port.
-    fn words(&self, side: usize, line: &str) -> Vec<String> {
-        let fill = |word: &str| {
-            self.names[side].nodes.iter().fold(word.to_string(), |word, (role, id, port)| {
-                word.replace(&format!("{{{role}}}"), id)
-                    .replace(&format!("{{{role}:port}}"), &port.to_string())
-                    .replace(&format!("{{{role}:bus}}"), &(port + 10_000).to_string())
-            })
-        };
-        line.split(' ').map(fill).collect()
-    }
-
     fn ask(&mut self, side: usize, role: &str, line: &str) -> Value {
-        let words = self.words(side, line);
+        let words = Vec::from_iter(line.split(' ').map(|word| self.names[side].fill_in(word)));
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         self.raw(side, self.node(side, role), &words)
     }
@@ -341,6 +328,7 @@ fn cluster_commands_match_a_real_cluster() {
     redirections(&mut b);
     slot_migration(&mut b);
     lone_nodes(&mut b);
+    join_and_leave(&mut b);
     resp3(&mut b);
     failovers(&mut b);
     forced_failovers(&mut b);
@@ -476,7 +464,7 @@ fn slot_migration(b: &mut Both) {
     }
 }
 
-/// Compares a node that is not in the cluster, until it joins, and a server without cluster mode.
+/// Compares a node that is not in the cluster, and a server without cluster mode.
 fn lone_nodes(b: &mut Both) {
     b.compare_lines("alone", lines::ALONE);
     b.compare_info("alone", "INFO");
@@ -516,7 +504,10 @@ fn lone_nodes(b: &mut Both) {
     b.compare_lines("fresh", &["CLUSTER RESET HARD"]);
     b.learn_names();
     b.compare_views("fresh");
-    // The node joins, becomes a replica and is forgotten.
+}
+
+/// The lone node joins, becomes a replica and is forgotten.
+fn join_and_leave(b: &mut Both) {
     b.compare_lines(
         "m0",
         &["CLUSTER MEET 127.0.0.1 {fresh:port}", "CLUSTER MEET 127.0.0.1 {fresh:port} {fresh:bus}"],
@@ -577,13 +568,10 @@ fn resp3(b: &mut Both) {
     }
     b.compare_shaped("m0", "CLUSTER SLOTS", |names, v| names.value(v));
     b.compare_views("m0");
-    for (line, kind) in [("CLUSTER NODES", "txt"), ("CLUSTER INFO", "txt"), ("INFO", "txt")] {
+    for line in ["CLUSTER NODES", "CLUSTER INFO", "INFO"] {
         for side in [REAL, SIM] {
             let value = b.ask(side, "m0", line);
-            assert!(
-                matches!(&value, Value::Verbatim { format, .. } if format == kind.as_bytes()),
-                "{line}"
-            );
+            assert!(matches!(&value, Value::Verbatim { format, .. } if format == b"txt"), "{line}");
         }
     }
     let m0 = [REAL, SIM].map(|side| b.node(side, "m0"));

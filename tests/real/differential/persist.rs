@@ -7,9 +7,18 @@ use super::real::{self, Servers};
 use super::side::{self, Chapter, Side};
 use crate::support::skip;
 
-/// `appendonly` and `appendfsync` of each server.
-const KINDS: [(&str, &str); 4] =
-    [("yes", "always"), ("yes", "everysec"), ("yes", "no"), ("no", "everysec")];
+struct Persistence {
+    appendonly: &'static str,
+    appendfsync: &'static str,
+}
+
+/// The settings of each server.
+const KINDS: [Persistence; 4] = [
+    Persistence { appendonly: "yes", appendfsync: "always" },
+    Persistence { appendonly: "yes", appendfsync: "everysec" },
+    Persistence { appendonly: "yes", appendfsync: "no" },
+    Persistence { appendonly: "no", appendfsync: "everysec" },
+];
 /// Enough time for a background job to end and be noticed.
 const JOB_MS: u64 = 1500;
 
@@ -29,7 +38,7 @@ fn is_volatile(field: &str, aof: bool) -> bool {
 
 fn fields(side: &mut Side, n: usize) -> Vec<String> {
     let info = side.info(n, "persistence");
-    let aof = KINDS[n].0 == "yes" || info.contains(&("aof_enabled".into(), "1".into()));
+    let aof = KINDS[n].appendonly == "yes" || info.contains(&("aof_enabled".into(), "1".into()));
     let shown = |(k, v): &(String, String)| {
         if is_volatile(k, aof) { k.clone() } else { format!("{k}:{v}") }
     };
@@ -80,89 +89,105 @@ fn restart_when_flushed(side: &mut Side, n: usize, wipe: bool) -> Vec<String> {
 
 fn story(side: &mut Side) -> Vec<Chapter> {
     let mut out: Vec<Chapter> = Vec::new();
-    for (n, (aof, fsync)) in KINDS.iter().enumerate() {
-        answers(
-            side,
-            n,
-            &[&format!("CONFIG SET appendfsync {fsync}"), &format!("CONFIG SET appendonly {aof}")],
-        );
+    for (n, kind) in KINDS.iter().enumerate() {
+        side.ask(n, &["CONFIG", "SET", "appendfsync", kind.appendfsync]);
+        side.ask(n, &["CONFIG", "SET", "appendonly", kind.appendonly]);
         side.wait(JOB_MS);
         out.push(("written down", answers(side, n, &["CONFIG REWRITE", "CONFIG GET append*"])));
         out.push(("as it begins", state(side, n)));
-        let mut log = answers(side, n, &["SET a 1", "SET b 2", "INCR a", "DEL b", "RPUSH c x y"]);
-        side.wait(100);
-        log.extend(restart_when_flushed(side, n, false));
-        out.push(("killed and started again", log));
-
-        let mut log = answers(side, n, &["SET d 1", "BGREWRITEAOF"]);
-        side.wait(JOB_MS);
-        log.extend(state(side, n));
-        log.extend(answers(side, n, &["SET e 1"]));
-        side.wait(100);
-        log.extend(restart_when_flushed(side, n, false));
-        out.push(("the file is written anew", log));
-
-        let mut log = answers(
-            side,
-            n,
-            &["SET f 1", "SAVE", "BGSAVE NOW", "BGSAVE NOW SCHEDULE", "LASTSAVE x"],
-        );
-        log.extend(answers(side, n, &["BGSAVE SCHEDULE"]));
-        side.wait(JOB_MS);
-        log.extend(state(side, n));
-        let last = |v: &Value| matches!(v, Value::Int(at) if *at > 1_000_000_000);
-        log.push(format!("LASTSAVE is a time: {}", last(&side.ask_line(n, "LASTSAVE"))));
-        log.extend(answers(side, n, &["SET g 1", "BGSAVE"]));
-        side.wait(JOB_MS);
-        log.extend(answers(side, n, &["SET h 1"]));
-        side.wait(100);
-        log.extend(restart_when_flushed(side, n, false));
-        out.push(("dumps", log));
-
-        let wrong = [
-            "CONFIG SET appendonly perhaps",
-            "CONFIG SET appendfsync sometimes",
-            "CONFIG SET save often",
-            "CONFIG SET appendfilename other.aof",
-            "CONFIG SET appenddirname other",
-            "CONFIG SET dbfilename a/b",
-            "CONFIG SET rdbcompression maybe",
-            "SAVE now",
-            "BGREWRITEAOF now",
-            "CONFIG GET save",
-            "CONFIG GET dbfilename",
-            "CONFIG GET appendonly",
-            "CONFIG GET appendfsync",
-        ];
-        out.push(("refused", answers(side, n, &wrong)));
-
-        // A save point: two changes within a second.
-        let mut log = vec![side.ask(n, &["CONFIG", "SET", "save", "1 2"]).to_string()];
-        log.extend(answers(side, n, &["SET i 1", "SET j 1"]));
-        side.wait(2500);
-        log.extend(state(side, n));
-        log.push(side.ask(n, &["CONFIG", "SET", "save", ""]).to_string());
-        log.extend(answers(side, n, &["SET k 1"]));
-        side.wait(100);
-        log.extend(restart_when_flushed(side, n, false));
-        out.push(("a save point", log));
-
-        let other = if *aof == "yes" { "no" } else { "yes" };
-        let mut log = answers(side, n, &[&format!("CONFIG SET appendonly {other}")]);
-        side.wait(JOB_MS);
-        log.extend(answers(side, n, &["CONFIG REWRITE", "SET l 1"]));
-        side.wait(100);
-        log.extend(state(side, n));
-        log.extend(restart_when_flushed(side, n, false));
-        out.push(("the append-only file is turned on or off", log));
-
-        let mut log = restart_when_flushed(side, n, true);
-        log.extend(answers(side, n, &["SET m 1"]));
-        side.wait(100);
-        log.extend(restart_when_flushed(side, n, false));
-        out.push(("an empty folder", log));
+        out.push(("killed and started again", kill(side, n)));
+        out.push(("the file is rewritten", rewrite(side, n)));
+        out.push(("dumps", dumps(side, n)));
+        out.push(("refused", refusals(side, n)));
+        out.push(("a save point", save_point(side, n)));
+        out.push(("the append-only file is turned on or off", toggle_aof(side, n)));
+        out.push(("an empty folder", wipe(side, n)));
     }
     out
+}
+
+fn kill(side: &mut Side, n: usize) -> Vec<String> {
+    let mut log = answers(side, n, &["SET a 1", "SET b 2", "INCR a", "DEL b", "RPUSH c x y"]);
+    side.wait(100);
+    log.extend(restart_when_flushed(side, n, false));
+    log
+}
+
+fn rewrite(side: &mut Side, n: usize) -> Vec<String> {
+    let mut log = answers(side, n, &["SET d 1", "BGREWRITEAOF"]);
+    side.wait(JOB_MS);
+    log.extend(state(side, n));
+    log.extend(answers(side, n, &["SET e 1"]));
+    side.wait(100);
+    log.extend(restart_when_flushed(side, n, false));
+    log
+}
+
+fn dumps(side: &mut Side, n: usize) -> Vec<String> {
+    let mut log =
+        answers(side, n, &["SET f 1", "SAVE", "BGSAVE NOW", "BGSAVE NOW SCHEDULE", "LASTSAVE x"]);
+    log.extend(answers(side, n, &["BGSAVE SCHEDULE"]));
+    side.wait(JOB_MS);
+    log.extend(state(side, n));
+    let last = |v: &Value| matches!(v, Value::Int(at) if *at > 1_000_000_000);
+    log.push(format!("LASTSAVE is a time: {}", last(&side.ask_line(n, "LASTSAVE"))));
+    log.extend(answers(side, n, &["SET g 1", "BGSAVE"]));
+    side.wait(JOB_MS);
+    log.extend(answers(side, n, &["SET h 1"]));
+    side.wait(100);
+    log.extend(restart_when_flushed(side, n, false));
+    log
+}
+
+fn refusals(side: &mut Side, n: usize) -> Vec<String> {
+    let wrong = [
+        "CONFIG SET appendonly perhaps",
+        "CONFIG SET appendfsync sometimes",
+        "CONFIG SET save often",
+        "CONFIG SET appendfilename other.aof",
+        "CONFIG SET appenddirname other",
+        "CONFIG SET dbfilename a/b",
+        "CONFIG SET rdbcompression maybe",
+        "SAVE now",
+        "BGREWRITEAOF now",
+        "CONFIG GET save",
+        "CONFIG GET dbfilename",
+        "CONFIG GET appendonly",
+        "CONFIG GET appendfsync",
+    ];
+    answers(side, n, &wrong)
+}
+
+fn save_point(side: &mut Side, n: usize) -> Vec<String> {
+    // A save point: two changes within a second.
+    let mut log = vec![side.ask(n, &["CONFIG", "SET", "save", "1 2"]).to_string()];
+    log.extend(answers(side, n, &["SET i 1", "SET j 1"]));
+    side.wait(2500);
+    log.extend(state(side, n));
+    log.push(side.ask(n, &["CONFIG", "SET", "save", ""]).to_string());
+    log.extend(answers(side, n, &["SET k 1"]));
+    side.wait(100);
+    log.extend(restart_when_flushed(side, n, false));
+    log
+}
+
+fn toggle_aof(side: &mut Side, n: usize) -> Vec<String> {
+    let other = if KINDS[n].appendonly == "yes" { "no" } else { "yes" };
+    let mut log = answers(side, n, &[&format!("CONFIG SET appendonly {other}")]);
+    side.wait(JOB_MS);
+    log.extend(answers(side, n, &["CONFIG REWRITE", "SET l 1"]));
+    side.wait(100);
+    log.extend(state(side, n));
+    log.extend(restart_when_flushed(side, n, false));
+    log
+}
+
+fn wipe(side: &mut Side, n: usize) -> Vec<String> {
+    let mut log = restart_when_flushed(side, n, true);
+    log.extend(answers(side, n, &["SET m 1"]));
+    side.wait(100);
+    log.extend(restart_when_flushed(side, n, false));
+    log
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use slotscope::resp::Value;
 
 use super::real::{self, Servers};
-use super::side::{self, Side};
+use super::side::{self, Chapter, Side};
 use crate::support::{SETTINGS, skip};
 
 const NODES: usize = 3;
@@ -39,9 +39,7 @@ impl Side {
         let deadline = Instant::now() + PATIENCE;
         // Looks for this replica's port, because another one may already be online with the same
         // offset.
-        let server = self.info(replica, "server");
-        let port =
-            server.into_iter().find(|(k, _)| k == "tcp_port").map_or(String::new(), |(_, v)| v);
+        let port = self.field(replica, "server", "tcp_port");
         for _ in 0..1500 {
             let up = self.field(replica, "replication", "master_link_status") == "up";
             let mine = self.field(replica, "replication", "master_repl_offset");
@@ -130,7 +128,7 @@ fn settings() -> Vec<(&'static str, &'static str)> {
 }
 
 /// Runs all steps. Returns the state after each.
-fn story(side: &mut Side, ports: &[u16]) -> Vec<(&'static str, Vec<String>)> {
+fn story(side: &mut Side, ports: &[u16]) -> Vec<Chapter> {
     let port = |n: usize| ports[n].to_string();
     let mut out = Vec::new();
     let fill = |side: &mut Side, n: usize, count: usize| {
@@ -188,7 +186,7 @@ fn story(side: &mut Side, ports: &[u16]) -> Vec<(&'static str, Vec<String>)> {
 }
 
 /// FAILOVER, starting with n2 as the master of the others.
-fn failovers(side: &mut Side, ports: &[u16], out: &mut Vec<(&'static str, Vec<String>)>) {
+fn failovers(side: &mut Side, ports: &[u16], out: &mut Vec<Chapter>) {
     let answers = |side: &mut Side, n: usize, lines: &[String]| -> Vec<String> {
         lines.iter().map(|line| format!("n{} {}", n + 1, side.ask_line(n, line))).collect()
     };

@@ -17,7 +17,7 @@ use slotscope::world::World;
 use slotscope::world::plan::{Action, NodeSpec, Plan};
 
 use super::real::{self, Directives, Servers};
-use super::shape::{self, Names};
+use super::shape::{self, Identity, Names};
 use super::{POLL_MS, REAL, SIM};
 use crate::support::{SETTINGS, ask_when_free, skip};
 
@@ -63,8 +63,13 @@ fn data_node_directives(n: usize, ports: &[u16]) -> Directives {
 fn file(n: usize, ports: &[u16]) -> String {
     let (quorum, down_after) = if n == SENTINELS[0] { (1, 2000) } else { (2, 4000) };
     format!(
-        "port {}\nbind 127.0.0.1\nsentinel monitor mymaster 127.0.0.1 {} {quorum}\nsentinel \
-         down-after-milliseconds mymaster {down_after}\nsentinel failover-timeout mymaster 4000\n",
+        r#"
+        port {}
+        bind 127.0.0.1
+        sentinel monitor mymaster 127.0.0.1 {} {quorum}
+        sentinel down-after-milliseconds mymaster {down_after}
+        sentinel failover-timeout mymaster 4000
+        "#,
         ports[n], ports[0]
     )
 }
@@ -141,7 +146,7 @@ impl Both {
                     let info = parse_info(info.as_str().expect("a text")).expect("INFO");
                     info[0].get("run_id").expect("a run id").to_string()
                 };
-                (NODES[n].to_string(), id, b.ports[n])
+                Identity { role: NODES[n].to_string(), id, port: b.ports[n] }
             };
             self.names[side].nodes = (0..NODES.len()).map(|n| name(self, n)).collect();
         }
@@ -159,13 +164,7 @@ impl Both {
     /// Sends a line in which `{name:port}` is a node's port, `{name}` its id and `""` an empty
     /// word.
     fn ask(&mut self, side: usize, n: usize, line: &str) -> Value {
-        let fill = |word: &str| {
-            let word = if word == "\"\"" { String::new() } else { word.to_string() };
-            self.names[side].nodes.iter().fold(word, |word, (name, id, port)| {
-                word.replace(&format!("{{{name}}}"), id)
-                    .replace(&format!("{{{name}:port}}"), &port.to_string())
-            })
-        };
+        let fill = |word| self.names[side].fill_in(if word == "\"\"" { "" } else { word });
         let words: Vec<String> = line.split(' ').map(fill).collect();
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         self.raw(side, n, &words)

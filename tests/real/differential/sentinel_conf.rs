@@ -11,10 +11,13 @@ use crate::support::skip;
 /// Maximum time for a sentinel to reject a file.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Valid lines before the wrong one.
-const RIGHT: &str = "port {port}\nsentinel monitor mymaster 127.0.0.1 6379 2\nsentinel \
-                     known-replica mymaster 127.0.0.1 6380\nsentinel known-sentinel mymaster \
-                     127.0.0.1 26380 aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\nsentinel \
-                     rename-command mymaster CONFIG abc\n";
+const RIGHT: &str = "\
+port {port}
+sentinel monitor mymaster 127.0.0.1 6379 2
+sentinel known-replica mymaster 127.0.0.1 6380
+sentinel known-sentinel mymaster 127.0.0.1 26380 aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
+sentinel rename-command mymaster CONFIG abc
+";
 
 /// Lines for every error message that Sentinel has for its directives, and unknown directives.
 /// Missing scripts are left out, because we don't look at the disk.

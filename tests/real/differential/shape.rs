@@ -10,9 +10,16 @@ use slotscope::resp::Value;
 /// The nodes of one side, and how epochs are compared.
 #[derive(Clone, Debug, Default)]
 pub struct Names {
-    /// Role, id and port.
-    pub nodes: Vec<(String, String, u16)>,
+    pub nodes: Vec<Identity>,
     pub epochs: Epochs,
+}
+
+#[derive(Clone, Debug)]
+pub struct Identity {
+    /// The node's name on both sides, such as `m0`.
+    pub role: String,
+    pub id: String,
+    pub port: u16,
 }
 
 /// How epochs are compared.
@@ -29,26 +36,40 @@ pub enum Epochs {
 impl Names {
     /// Replaces ids and ports by roles.
     pub fn plain(&self, text: &str) -> String {
-        self.nodes.iter().fold(text.to_string(), |text, (role, id, port)| {
-            let text = text.replace(id, &format!("<{role}>"));
-            let text = replace_number(&text, port + 10_000, &format!("<{role} bus>"));
-            replace_number(&text, *port, &format!("<{role} port>"))
-        })
+        let mut text = text.to_string();
+        for Identity { role, id, port } in &self.nodes {
+            text = text.replace(id, &format!("<{role}>"));
+            text = replace_number(&text, port + 10_000, &format!("<{role} bus>"));
+            text = replace_number(&text, *port, &format!("<{role} port>"));
+        }
+        text
+    }
+
+    /// Replaces `{role}` by the node's id, `{role:port}` by its port and `{role:bus}` by its bus
+    /// port.
+    pub fn fill_in(&self, word: &str) -> String {
+        let mut word = word.to_string();
+        for Identity { role, id, port } in &self.nodes {
+            word = word.replace(&format!("{{{role}}}"), id);
+            word = word.replace(&format!("{{{role}:port}}"), &port.to_string());
+            word = word.replace(&format!("{{{role}:bus}}"), &(port + 10_000).to_string());
+        }
+        word
     }
 
     /// Returns the id of a node.
     pub fn id(&self, role: &str) -> &str {
-        &self.nodes.iter().find(|(r, ..)| r == role).expect("a role").1
+        &self.nodes.iter().find(|node| node.role == role).expect("a role").id
     }
 
     fn role(&self, id: &str) -> String {
-        let found = self.nodes.iter().find(|(_, other, _)| other == id);
-        found.map_or_else(|| format!("unknown {id}"), |(role, ..)| role.clone())
+        let found = self.nodes.iter().find(|node| node.id == id);
+        found.map_or_else(|| format!("unknown {id}"), |node| node.role.clone())
     }
 
     fn port(&self, port: u16) -> String {
-        let found = self.nodes.iter().find(|(.., other)| *other == port);
-        found.map_or_else(|| port.to_string(), |(role, ..)| format!("<{role} port>"))
+        let found = self.nodes.iter().find(|node| node.port == port);
+        found.map_or_else(|| port.to_string(), |node| format!("<{} port>", node.role))
     }
 
     /// Formats a reply with roles for ids and ports. Everything else is kept byte for byte.
@@ -135,43 +156,31 @@ pub fn nodes(names: &Names, value: &Value) -> String {
     };
     let NodesText { nodes, vars } = read.unwrap_or_else(|e| panic!("{e:?}"));
     assert_eq!(vars, None);
-    let mut lines: Vec<String> = nodes
-        .iter()
-        .map(|n| {
-            let open: Vec<String> = n
-                .open
-                .iter()
-                .map(|o| match o {
-                    OpenSlot::Migrating(slot, to) => format!("{slot}>{}", names.role(to.as_str())),
-                    OpenSlot::Importing(slot, from) => {
-                        format!("{slot}<{}", names.role(from.as_str()))
-                    }
-                })
-                .collect();
-            format!(
-                "{} {}:{}@{} '{}' {} master {} epoch {} connected {} slots {:?} open {open:?}",
-                names.role(n.name.as_str()),
-                n.ip,
-                names.port(n.port),
-                names.plain(&n.cport.to_string()),
-                n.hostname,
-                n.flags,
-                n.master.map_or("-".into(), |m| names.role(m.as_str())),
-                epoch(names, &nodes, n),
-                // A link to a dead node comes and goes.
-                if n.flags.has(NodeFlags::FAIL) {
-                    "sometimes"
-                } else if n.connected {
-                    "yes"
-                } else {
-                    "no"
-                },
-                n.slots,
-            )
-        })
-        .collect();
+    let mut lines: Vec<String> = nodes.iter().map(|row| node_line(names, &nodes, row)).collect();
     lines.sort();
     lines.join("\n")
+}
+
+fn node_line(names: &Names, nodes: &[NodeLine], row: &NodeLine) -> String {
+    let NodeLine { ip, hostname, flags, slots, .. } = row;
+    let role = names.role(row.name.as_str());
+    let port = names.port(row.port);
+    let bus = names.plain(&row.cport.to_string());
+    let master = row.master.map_or("-".into(), |id| names.role(id.as_str()));
+    let epoch = epoch(names, nodes, row);
+    // A link to a dead node comes and goes.
+    let connected = if flags.has(NodeFlags::FAIL) { None } else { Some(row.connected) };
+    let mut open = Vec::new();
+    for slot in &row.open {
+        open.push(match slot {
+            OpenSlot::Migrating(slot, to) => format!("{slot}>{}", names.role(to.as_str())),
+            OpenSlot::Importing(slot, from) => format!("{slot}<{}", names.role(from.as_str())),
+        });
+    }
+    format!(
+        "{role} {ip}:{port}@{bus} '{hostname}' {flags} master {master} epoch {epoch} \
+         connected {connected:?} slots {slots:?} open {open:?}"
+    )
 }
 
 /// Formats CLUSTER INFO without the message counters.

@@ -44,16 +44,19 @@ impl Side {
             Side::Simulated(world) => ask_when_free(world, n, words),
         }
     }
+
     /// Like `ask`, with words separated by spaces.
     pub fn ask_line(&mut self, n: usize, line: &str) -> Value {
         self.ask(n, &line.split(' ').collect::<Vec<_>>())
     }
+
     pub fn wait(&mut self, ms: u64) {
         match self {
             Side::Real(_) => std::thread::sleep(Duration::from_millis(ms)),
             Side::Simulated(world) => world.run_for(Dur::ms(ms)),
         }
     }
+
     /// Kills and restarts a server, and waits until it has loaded its data. `wipe` deletes the data
     /// first.
     pub fn restart(&mut self, n: usize, wipe: bool) {
@@ -72,32 +75,38 @@ impl Side {
         }
         panic!("{} does not load its data", name(n));
     }
+
     /// Returns the names of the data files, sorted.
     pub fn files(&self, n: usize) -> Vec<String> {
         match self {
             Side::Real(servers) => servers.files(n),
             Side::Simulated(world) => {
                 let disk = &world.hosts[HostId(n as u32)].disk;
-                let aof = disk.aof.iter().flat_map(|aof| {
-                    let base = Some(format!("{}.base.rdb", aof.sequence));
-                    let commands =
-                        (aof.incremental > 0).then(|| format!("{}.incr.aof", aof.incremental));
-                    let all = [base, commands, Some("manifest".to_string())].into_iter().flatten();
-                    all.map(|end| format!("appendonlydir/appendonly.aof.{end}"))
-                });
-                let mut all: Vec<String> =
-                    disk.rdb.iter().map(|_| "dump.rdb".to_string()).chain(aof).collect();
+                let mut all = Vec::new();
+                if disk.rdb.is_some() {
+                    all.push("dump.rdb".to_string());
+                }
+                if let Some(aof) = &disk.aof {
+                    let prefix = "appendonlydir/appendonly.aof";
+                    all.push(format!("{prefix}.manifest"));
+                    all.push(format!("{prefix}.{}.base.rdb", aof.sequence));
+                    if aof.incremental > 0 {
+                        all.push(format!("{prefix}.{}.incr.aof", aof.incremental));
+                    }
+                }
                 all.sort();
                 all
             }
         }
     }
+
     pub fn info(&mut self, n: usize, section: &str) -> Vec<(String, String)> {
         let answer = self.ask(n, &["INFO", section]);
         let text = answer.as_str().unwrap_or_default();
         let lines = text.lines().filter_map(|l| l.trim_end().split_once(':'));
         lines.map(|(k, v)| (k.to_string(), v.to_string())).collect()
     }
+
     pub fn field(&mut self, n: usize, section: &str, name: &str) -> String {
         let info = self.info(n, section);
         info.into_iter().find(|(k, _)| k == name).map_or(String::new(), |(_, v)| v)
