@@ -4,14 +4,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use slotscope::base::{Dur, Id};
-use slotscope::trace::log::Logger;
 use slotscope::trace::{Fact, HostId, Level};
 use slotscope::world::World;
 
-use super::worlds::{cluster, kill, run, start};
+use super::worlds::{cluster, kill, logs_since, run, start};
 
 const RECORDED: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/oracle/example_S1_nt2000");
+
+// The indexes of the recorded nodes.
+const VICTIM: usize = 0;
+const VOTER: usize = 1;
+const OTHER_REPLICA: usize = 3;
+const WINNER: usize = 4;
 
 /// Lines that depend on chance or on things that are not modelled.
 const IGNORED: [&str; 18] = [
@@ -76,16 +81,14 @@ fn normalize_line(line: &str, roles: &BTreeMap<String, &str>) -> Option<String> 
 /// Reduces a whole log, without the replica's attempts to reach its dead master.
 fn normalize_log(log: &str, roles: &BTreeMap<String, &str>) -> Vec<String> {
     let mut lines: Vec<String> = log.lines().filter_map(|l| normalize_line(l, roles)).collect();
-    if let Some(promoted) = lines.iter().position(|l| l.contains("Discarding previously cached")) {
-        let tries = ["Connecting to MASTER", "sync started", "Non blocking connect"];
-        let mut i = 0;
-        lines.retain(|l| {
-            i += 1;
-            i > promoted
-                || l.starts_with("M")
-                || !tries.iter().any(|t| l.contains(t))
-                || is_victim(log)
-        });
+    let promoted = lines.iter().position(|line| line.contains("Discarding previously cached"));
+    if let Some(promoted) = promoted
+        && !is_victim(log)
+    {
+        let attempts = ["Connecting to MASTER", "sync started", "Non blocking connect"];
+        let later = lines.split_off(promoted);
+        lines.retain(|line| line.starts_with('M') || !attempts.iter().any(|it| line.contains(it)));
+        lines.extend(later);
     }
     lines
 }
@@ -101,7 +104,7 @@ fn recorded() -> Vec<Vec<String>> {
         text.lines().nth(1).and_then(|l| l.strip_prefix("nodes: ")).expect("it names its nodes");
     let ids: Vec<String> =
         nodes.split(", ").map(|n| n.rsplit('=').next().expect("an id").to_string()).collect();
-    let names = roles(&ids, 4);
+    let names = roles(&ids, WINNER);
     (1..=6)
         .map(|i| {
             std::fs::read_to_string(format!("{RECORDED}/n{i}.log")).expect("the fixture is there")
@@ -129,22 +132,7 @@ fn simulated(w: &World) -> (Vec<String>, usize) {
         .iter()
         .find(|e| matches!(e.fact, Fact::ElectionWon { .. }))
         .expect("a winner");
-    let mut logs = vec![String::new(); w.plan.nodes.len()];
-    let mut logger = Logger::default();
-    let mut lines = Vec::new();
-    for i in 0..w.trace.events.len() {
-        logger.lines(&w.trace.events, i, &w.names, &mut lines);
-        let host = w.trace.events[i].host;
-        if i > killed
-            && let Some(log) = logs.get_mut(host.index())
-        {
-            for line in &lines {
-                log.push_str(&format!("{line}\n"));
-            }
-        }
-        lines.clear();
-    }
-    (logs, won.host.index())
+    (logs_since(w, killed + 1), won.host.index())
 }
 
 /// The returning node answers pings and requests data on separate connections, in either order, so
@@ -170,6 +158,20 @@ fn state_before_plan(mut lines: Vec<String>) -> Vec<String> {
     lines
 }
 
+/// Returns the index of the recorded node with the same role. The seed decides which replica
+/// belongs to the victim.
+fn recorded_counterpart(log: &str, is_winner: bool) -> usize {
+    if is_winner {
+        WINNER
+    } else if is_victim(log) {
+        VICTIM
+    } else if log.contains("auth granted") {
+        VOTER
+    } else {
+        OTHER_REPLICA
+    }
+}
+
 #[test]
 fn logs_a_failover_like_redis() {
     let recorded = recorded();
@@ -182,35 +184,16 @@ fn logs_a_failover_like_redis() {
             .map(|h| w.names.node_name(w.node_id(h).expect("it has an id")).to_string())
             .collect();
         let names = roles(&ids, winner);
-        // The seed decides which replica belongs to the victim. Nodes with the same role have the
-        // same log.
-        let class = |host: usize, log: &str| match (host == winner, is_victim(log)) {
-            (true, _) => "winner",
-            (_, true) => "victim",
-            _ if log.contains("auth granted") => "voter",
-            _ => "replica",
-        };
-        let expected = |class: &str| match class {
-            "victim" => &recorded[0],
-            "voter" => &recorded[1],
-            "winner" => &recorded[4],
-            _ => &recorded[3],
-        };
         let mut seen = BTreeSet::new();
         for (host, log) in logs.iter().enumerate() {
-            let class = class(host, log);
-            seen.insert(class);
+            let counterpart = recorded_counterpart(log, host == winner);
+            seen.insert(counterpart);
             let got = state_before_plan(cleared_last(normalize_log(log, &names)));
-            let mut want = cleared_last(expected(class).clone());
+            let mut want = cleared_last(recorded[counterpart].clone());
             // A FAIL message may arrive before the node suspects anything itself.
             let suspects = got.iter().any(|l| l.contains("possibly failing"));
             want.retain(|l| suspects || !l.contains("possibly failing"));
-            assert_eq!(
-                got,
-                want,
-                "seed {seed}, {} ({class}):\n{log}",
-                w.names.host_name(HostId::new(host))
-            );
+            assert_eq!(got, want, "seed {seed}, {}:\n{log}", w.names.host_name(HostId::new(host)));
         }
         assert_eq!(seen.len(), 4, "all parts are played");
     }

@@ -4,16 +4,20 @@
 use std::collections::BTreeMap;
 
 use slotscope::base::Dur;
-use slotscope::trace::log::Logger;
 use slotscope::trace::{HostId, Level};
 use slotscope::world::World;
 use slotscope::world::plan::Action;
 
-use super::worlds::{cluster, kill, run, start};
+use super::worlds::{cluster, kill, logs_since, run, start};
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/oracle");
 
-/// Maps a part of a log line to its event. Which node declares FAIL depends on chance.
+/// Maps a part of a log line to its event.
+type Milestones = [(&'static str, &'static str)];
+/// The distinct orders of events that the nodes of each role have logged.
+type OrdersByRole = BTreeMap<&'static str, Vec<Vec<&'static str>>>;
+
+/// Which node declares FAIL depends on chance.
 const ELECTION: [(&str, &str); 16] = [
     ("as failing (quorum reached)", "FAIL"),
     ("FAIL message received", "FAIL"),
@@ -40,9 +44,10 @@ const RESYNC: [(&str, &str); 5] = [
     ("Full resync from master", "starts anew"),
 ];
 
-fn milestones(log: &str, kinds: &[&[(&'static str, &'static str)]]) -> Vec<&'static str> {
+fn milestones(log: &str, kinds: &[&Milestones]) -> Vec<&'static str> {
     let kinds = kinds.concat();
-    let name = |line: &str| kinds.iter().find(|(words, _)| line.contains(words)).map(|k| k.1);
+    let name =
+        |line: &str| kinds.iter().find(|(words, _)| line.contains(words)).map(|(_, event)| *event);
     let mut all: Vec<&str> = log.lines().filter_map(name).collect();
     // If the cron runs in the turn that reads the FAIL message, the election is scheduled before
     // the state is updated.
@@ -59,24 +64,6 @@ fn recorded(folder: &str) -> Vec<String> {
     let read = |name: String| std::fs::read_to_string(format!("{FIXTURES}/{folder}/{name}")).ok();
     let logs: Vec<String> = (1..).map_while(|i| read(format!("n{i}.log"))).collect();
     assert!(logs.len() >= 6, "{folder}");
-    logs
-}
-
-/// Returns the log of each node from event `from` on.
-fn simulated(w: &World, from: usize) -> Vec<String> {
-    let mut logs = vec![String::new(); w.plan.nodes.len()];
-    let mut logger = Logger::default();
-    let mut lines = Vec::new();
-    for i in 0..w.trace.events.len() {
-        logger.lines(&w.trace.events, i, &w.names, &mut lines);
-        let log = logs.get_mut(w.trace.events[i].host.0 as usize);
-        let kept: Vec<String> = lines.drain(..).map(|l| format!("{l}\n")).collect();
-        if i >= from
-            && let Some(log) = log
-        {
-            log.extend(kept);
-        }
-    }
     logs
 }
 
@@ -110,10 +97,7 @@ fn part(log: &str) -> &'static str {
     }
 }
 
-fn milestones_by_role(
-    logs: &[String],
-    kinds: &[&[(&'static str, &'static str)]],
-) -> BTreeMap<&'static str, Vec<Vec<&'static str>>> {
+fn milestones_by_role(logs: &[String], kinds: &[&Milestones]) -> OrdersByRole {
     let mut out: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for log in logs {
         let list: &mut Vec<_> = out.entry(part(log)).or_default();
@@ -133,7 +117,7 @@ fn milestones_by_role(
 fn command(w: &mut World, node: &str, words: &[&str]) {
     w.act(&Action::Command {
         node: node.into(),
-        words: words.iter().map(|w| w.to_string()).collect(),
+        words: words.iter().map(|word| word.to_string()).collect(),
     });
 }
 
@@ -159,7 +143,7 @@ fn manual_failovers_follow_the_recorded_order() {
                 w.act(&start("n1"));
                 w.run_for(Dur::secs(7));
             }
-            let got = milestones_by_role(&simulated(&w, from), kinds);
+            let got = milestones_by_role(&logs_since(&w, from), kinds);
             assert_eq!(got, want, "{variant}, seed {seed}");
         }
     }
@@ -170,7 +154,7 @@ fn manual_failovers_follow_the_recorded_order() {
 #[test]
 fn an_election_between_two_replicas_follows_the_recorded_order() {
     let kinds: &[&[_]] = &[&ELECTION[2..], &RESYNC];
-    let from_election = |mut by: BTreeMap<&'static str, Vec<Vec<&'static str>>>| {
+    let from_election = |mut by: OrdersByRole| {
         for list in by.get_mut("winner").into_iter().flatten() {
             let at = list.iter().position(|m| *m == "election").expect("it stood for election");
             list.drain(..at);
@@ -190,7 +174,7 @@ fn an_election_between_two_replicas_follows_the_recorded_order() {
         w.run_for(Dur::ms(5500));
         w.act(&start("n1"));
         w.run_for(Dur::secs(7));
-        let logs = simulated(&w, from);
+        let logs = logs_since(&w, from);
         // A split vote, which is not what the recording shows.
         if logs.iter().filter(|l| l.contains("Starting a failover election")).count() > 1 {
             split += 1;
@@ -217,7 +201,7 @@ fn a_returning_majority_follows_the_recorded_order() {
         w.run_for(Dur::secs(8));
         w.act(&start("n2"));
         w.run_for(Dur::ms(5500));
-        let got = milestones_by_role(&simulated(&w, from), kinds);
+        let got = milestones_by_role(&logs_since(&w, from), kinds);
         for (part, recorded) in &want {
             let ends = |have: &Vec<&str>| {
                 recorded.iter().any(|r| have.ends_with(&r[r.len().saturating_sub(5)..]))

@@ -1,6 +1,6 @@
 //! Sentinel events, compared with recorded trials of real sentinels.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
@@ -23,78 +23,67 @@ fn recorded() -> BTreeMap<String, Vec<(String, String)>> {
     serde_json::from_str(&text).expect("the fixture is JSON")
 }
 
-/// Returns the lines of each sentinel with names and addresses replaced by roles. `L` leads the
-/// failover, `F` does not. `P` is promoted, `R` is another replica.
-fn by_role(lines: &[(String, String)]) -> Vec<Vec<String>> {
-    let address = |text: &str| text.split(' ').nth(2).unwrap_or("").to_string();
-    let find = |tag: &str| lines.iter().find(|(_, text)| text.starts_with(tag));
-    let promoted = find("+selected-slave").map(|(_, text)| address(text));
-    let promoted = promoted.as_deref().and_then(|p| p.split(':').next());
-    let leader = find("+elected-leader").map(|(node, _)| node.clone());
-    let place = |host: &str| match (host, promoted) {
-        ("127.0.2.1", _) => Some("M"),
-        (_, Some(p)) if host == p => Some("P"),
-        ("127.0.2.2" | "127.0.2.3", _) => Some("R"),
-        _ if host.starts_with("127.0.2.1") => Some("S"),
-        _ => None,
-    };
-    let word = |word: &str| -> String {
-        let host = word.split(':').next().unwrap_or(word);
-        if let Some(name) = place(host) {
-            return name.into();
-        }
-        match word {
-            w if w.len() == 5 && w.starts_with("24") => "port".into(),
-            w if w.len() == 2 && w.starts_with('s') && w.as_bytes()[1].is_ascii_digit() => {
-                if leader.as_deref() == Some(w) { "L".into() } else { "F".into() }
-            }
-            w => w.into(),
-        }
-    };
-    let nodes: BTreeSet<&String> = lines.iter().map(|(node, _)| node).collect();
-    let mut all: Vec<Vec<String>> = nodes
-        .into_iter()
-        .map(|node| {
-            let own = lines.iter().filter(|(n, _)| n == node);
-            own.map(|(_, text)| match text.find("I will not start a failover before") {
-                Some(at) => text[..at].to_string(),
-                None => text.split(' ').map(word).collect::<Vec<_>>().join(" "),
-            })
-            .collect()
-        })
-        .collect();
-    all.sort();
-    all
+/// Replaces a name or an address by its role. `L` leads the failover, `F` does not. `M` is the old
+/// master, `P` is promoted, `R` is another replica, and `S` is a sentinel.
+fn role_of<'a>(word: &'a str, leader: Option<&str>, promoted: Option<&str>) -> &'a str {
+    let host = word.split(':').next().unwrap_or(word);
+    match host {
+        "127.0.2.1" => "M",
+        _ if Some(host) == promoted => "P",
+        "127.0.2.2" | "127.0.2.3" => "R",
+        _ if host.starts_with("127.0.2.1") => "S",
+        _ if word.len() == 5 && word.starts_with("24") => "port",
+        _ if Some(word) == leader => "L",
+        _ if matches!(word.as_bytes(), [b's', b'0'..=b'9']) => "F",
+        _ => word,
+    }
 }
 
-/// Runs trials until every sentinel has the recorded lines, and returns the seed. The error is the
-/// number of sentinels whose lines appeared in some trial.
-fn find_matching_seed(
+/// Returns the lines of each sentinel with names and addresses replaced by roles.
+fn by_role(lines: &[(String, String)], is_rare: bool) -> Vec<Vec<String>> {
+    let find = |tag: &str| lines.iter().find(|(_, text)| text.starts_with(tag));
+    let promoted = find("+selected-slave").and_then(|(_, text)| text.split([' ', ':']).nth(2));
+    let leader = find("+elected-leader").map(|(node, _)| node.as_str());
+    let mut logs: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for (node, text) in lines {
+        let log = logs.entry(node).or_default();
+        if let Some((start, _)) = text.split_once("I will not start a failover before") {
+            log.push(start.to_string());
+        } else {
+            let words = text.split(' ').map(|word| role_of(word, leader, promoted));
+            log.push(Vec::from_iter(words).join(" "));
+        }
+    }
+    let mut logs = Vec::from_iter(logs.into_values());
+    if is_rare {
+        logs = logs.into_iter().map(without_chance).collect();
+    }
+    logs.sort();
+    logs
+}
+
+/// Returns the recorded logs that no trial has. They may come from different trials, because each
+/// of five sentinels counts the votes at a different moment.
+fn unmatched_logs(
     setup: &Setup,
     variant: &str,
-    rare: bool,
-    want: &[Vec<String>],
-) -> Result<u64, usize> {
-    let mut found: BTreeSet<usize> = BTreeSet::new();
+    is_rare: bool,
+    mut wanted: Vec<Vec<String>>,
+) -> Vec<Vec<String>> {
     for seed in SEEDS {
-        let mut r = Recorder::new(setup, variant, seed);
-        if r.run().is_none() {
+        let mut recorder = Recorder::new(setup, variant, seed);
+        if recorder.run().is_none() {
             continue;
         }
-        let events = r.events();
-        let lines: Vec<(String, String)> =
-            events.into_iter().filter(|e| e.by_sentinel()).map(|e| (e.node, e.text)).collect();
-        let mut got = by_role(&lines);
-        if rare {
-            got = got.into_iter().map(without_chance).collect();
-            got.sort();
+        let events = recorder.events().into_iter().filter(|event| event.by_sentinel());
+        let lines = Vec::from_iter(events.map(|event| (event.node, event.text)));
+        let simulated = by_role(&lines, is_rare);
+        wanted.retain(|log| !simulated.contains(log));
+        if wanted.is_empty() {
+            break;
         }
-        if got == want {
-            return Ok(seed);
-        }
-        found.extend(want.iter().enumerate().filter(|(_, w)| got.contains(w)).map(|(i, _)| i));
     }
-    Err(found.len())
+    wanted
 }
 
 /// Removes details that depend on which reply arrives first: the number of sentinels that agree,
@@ -111,26 +100,16 @@ fn without_chance(lines: Vec<String>) -> Vec<String> {
 fn sentinels_log_the_same_events_as_real_ones() {
     let base =
         scenario::load(Path::new("scenarios/oracle/T1.toml")).expect("the scenario is right");
-    let mut report = Vec::new();
     for (name, lines) in sweep::every(4, recorded()) {
         let (file, variant) = name.split_once('/').expect("scenario/variant");
-        let (variant, rare) = variant.split_once('/').map_or((variant, false), |(v, _)| (v, true));
+        let (variant, remark) = variant.split_once('/').unwrap_or((variant, ""));
+        let is_rare = !remark.is_empty();
         let (scenario, down_after) = file.split_once('_').unwrap_or((file, "2000"));
         let mut setup = Setup::new(scenario, Arc::clone(&base.plan));
         setup.knobs.down_after = down_after.parse().expect("a number");
-        let mut want = by_role(&lines);
-        if rare {
-            want = want.into_iter().map(without_chance).collect();
-            want.sort();
-        }
-        assert!(!want.is_empty(), "{name}: the recording has lines");
-        match find_matching_seed(&setup, variant, rare, &want) {
-            Ok(seed) => report.push(format!("{name}: all lines equal with seed {seed}")),
-            // Each of five sentinels counts the votes at a different moment.
-            Err(n) if n == want.len() => report.push(format!("{name}: all lines of each sentinel")),
-            Err(n) => report.push(format!("{name}: {n} of {} sentinels", want.len())),
-        }
+        let wanted = by_role(&lines, is_rare);
+        assert!(!wanted.is_empty(), "{name}: the recording has lines");
+        let unmatched = unmatched_logs(&setup, variant, is_rare, wanted);
+        assert!(unmatched.is_empty(), "{name}: {unmatched:#?}");
     }
-    let incomplete: Vec<&String> = report.iter().filter(|r| !r.contains("all lines")).collect();
-    assert!(incomplete.is_empty(), "{report:#?}");
 }

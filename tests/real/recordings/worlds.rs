@@ -1,11 +1,12 @@
-//! Plans that are built in code.
+//! Clusters like the recorded ones, and their logs.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use slotscope::base::Dur;
+use slotscope::base::{Dur, Id};
 use slotscope::params::Config;
 use slotscope::trace::Level;
+use slotscope::trace::log::Logger;
 use slotscope::world::World;
 use slotscope::world::plan::{Action, Formation, NodeSpec, Plan, Start, Step};
 
@@ -43,9 +44,26 @@ pub fn run(plan: Plan, seed: u64, level: Level, time: Dur) -> World {
     w
 }
 
+/// Returns the log of each node from event `from` on.
+pub fn logs_since(w: &World, from: usize) -> Vec<String> {
+    let mut logs = vec![String::new(); w.plan.nodes.len()];
+    let mut logger = Logger::default();
+    for (index, event) in w.trace.events.iter().enumerate() {
+        let mut lines = Vec::new();
+        logger.lines(&w.trace.events, index, &w.names, &mut lines);
+        if index >= from
+            && let Some(log) = logs.get_mut(event.host.index())
+        {
+            log.extend(lines.iter().map(|line| format!("{line}\n")));
+        }
+    }
+    logs
+}
+
 pub fn kill(node: &str) -> Action {
     Action::Kill { node: node.into() }
 }
+
 pub fn start(node: &str) -> Action {
     Action::Start { node: node.into(), wipe: false }
 }
