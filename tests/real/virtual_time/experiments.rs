@@ -93,9 +93,16 @@ fn verify_compares_the_model_with_a_program_in_virtual_time() {
 #[test]
 fn real_servers_are_chosen_by_role_and_restarted_in_turn() {
     let Some(server) = redis() else { return };
-    let (deployment, _) = super::CLUSTER.split_once("[[client]]").expect("a client");
-    let steps = "[[step]]\nat = '1s'\ndo.kill = 'master of n1'\nfor = '4s'\n[[step]]\nat = '8s'\n\
-                 do.rolling-restart = { nodes = 'master of n1', handover = true, disk = 'empty' }\n";
+    let (deployment, _) = CLUSTER.split_once("[[client]]").expect("a client");
+    let steps = r#"
+        [[step]]
+        at = "1s"
+        do.kill = "master of n1"
+        for = "4s"
+        [[step]]
+        at = "8s"
+        do.rolling-restart = { nodes = "master of n1", handover = true, disk = "empty" }
+    "#;
     let folder = Folder::with(&(deployment.replace("12s", "25s") + steps));
     let run = folder.run("run", &server.path, &["--format", "json"]);
     assert_eq!(run.code, Some(0), "{}", run.text());

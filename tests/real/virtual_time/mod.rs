@@ -192,24 +192,29 @@ fn a_master_that_wakes_up_first_answers_the_writes_that_waited() {
 
 #[test]
 fn a_key_that_has_moved_ahead_of_its_slot_is_not_lost() {
-    let steps = [
-        (1, "n2", "CLUSTER SETSLOT 15997 IMPORTING {n3.id}"),
-        (1, "n3", "CLUSTER SETSLOT 15997 MIGRATING {n2.id}"),
-        (2, "n3", "MIGRATE 127.0.0.1 7001 {cart}:shop:0 0 5000"),
-        (3, "n3", "MIGRATE 127.0.0.1 7001 {cart}:shop:1 0 5000"),
-        (4, "n2", "DEBUG SLEEP 0.2"),
-    ];
-    let mut scenario = String::from(
-        "title = 'A slot moves'\nend = '5s'\n[cluster]\nmasters = 3\nform = 'nodes.conf'\n\
-         config = { enable-debug-command = 'yes' }\n\
-         [[client]]\nkind = 'app'\nname = 'shop'\nlibrary = 'redis-py'\nkeys = 2\ntag = 'cart'\n",
-    );
-    for (second, node, run) in steps {
-        scenario += &format!("[[step]]\nat = '{second}s'\n");
-        scenario += &format!("do.command = {{ node = '{node}', run = '{run}' }}\n");
-    }
+    let scenario = r#"
+        title = "A slot moves"
+        end = "5s"
+        cluster = { masters = 3, form = "nodes.conf", config.enable-debug-command = "yes" }
+        client = [{ kind = "app", name = "shop", library = "redis-py", keys = 2, tag = "cart" }]
+        [[step]]
+        at = "1s"
+        do.command = { node = "n2", run = "CLUSTER SETSLOT 15997 IMPORTING {n3.id}" }
+        [[step]]
+        at = "1s"
+        do.command = { node = "n3", run = "CLUSTER SETSLOT 15997 MIGRATING {n2.id}" }
+        [[step]]
+        at = "2s"
+        do.command = { node = "n3", run = "MIGRATE 127.0.0.1 7001 {cart}:shop:0 0 5000" }
+        [[step]]
+        at = "3s"
+        do.command = { node = "n3", run = "MIGRATE 127.0.0.1 7001 {cart}:shop:1 0 5000" }
+        [[step]]
+        at = "4s"
+        do.command = { node = "n2", run = "DEBUG SLEEP 0.2" }
+    "#;
     for server in servers() {
-        let run = Folder::with(&scenario).run("run", &server.path, &["-v"]);
+        let run = Folder::with(scenario).run("run", &server.path, &["-v"]);
         assert_eq!(run.code, Some(0), "{}", run.text());
         run.has(&["No acknowledged write was lost"]);
         run.lacks(&["NOKEY", "ERR"]);
@@ -218,13 +223,17 @@ fn a_key_that_has_moved_ahead_of_its_slot_is_not_lost() {
 
 #[test]
 fn a_forced_failover_after_an_election_has_an_epoch_of_its_own() {
-    let forced =
-        "[[step]]\nat = '25s'\ndo.command = { node = 'S', run = 'SENTINEL FAILOVER mymaster' }";
     let Some(server) = servers().into_iter().next() else { return };
     // At least one of them has not led the first failover.
-    for sentinel in ["'s1'", "'s3'"] {
-        let scenario =
-            SENTINEL.replace("end = \"25s\"", "end = '28s'") + &forced.replace("'S'", sentinel);
+    for sentinel in ["s1", "s3"] {
+        let forced = format!(
+            r#"
+            [[step]]
+            at = "25s"
+            do.command = {{ node = "{sentinel}", run = "SENTINEL FAILOVER mymaster" }}
+            "#
+        );
+        let scenario = SENTINEL.replace(r#"end = "25s""#, r#"end = "28s""#) + &forced;
         let run = Folder::with(&scenario).run("run", &server.path, &[]);
         run.has(&["2 failovers"]);
         run.lacks(&["one-leader-per-epoch"]);

@@ -1,6 +1,6 @@
 //! `hunt --server`, and reports that a real program has confirmed.
 
-use super::{Folder, cluster_with, servers};
+use super::{Folder, Server, cluster_with, servers};
 
 #[test]
 #[ignore = "reduces a run of real servers"]
@@ -20,27 +20,54 @@ fn a_crash_is_found_reduced_and_saved() {
 /// A replica asks for a failover, and a master is sent a command before that.
 fn election(failover: &str, command: &str) -> Folder {
     Folder::with(&format!(
-        "title = 't'\nend = '2s'\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
-         form = 'nodes.conf'\nconfig = {{ repl-diskless-sync-delay = 0 }}\n\
-         [[step]]\nat = '0s'\ndo.command = {{ node = 'n2', run = '{command}' }}\n\
-         [[step]]\nat = '0s'\ndo.cut = {{ from = 'n4', to = ['n1'] }}\n\
-         [[step]]\nat = '1s'\ndo.command = {{ node = 'n4', run = 'CLUSTER FAILOVER {failover}' }}\n\
-         [[step]]\nat = '2s'\nexpect.role = {{ n4 = 'master' }}\n"
+        r#"
+        title = "A replica that is cut off from its master takes over"
+        end = "2s"
+        [cluster]
+        masters = 3
+        replicas-per-master = 1
+        form = "nodes.conf"
+        config = {{ repl-diskless-sync-delay = 0 }}
+        [[step]]
+        at = "0s"
+        do.command = {{ node = "n2", run = "{command}" }}
+        [[step]]
+        at = "0s"
+        do.cut = {{ from = "n4", to = ["n1"] }}
+        [[step]]
+        at = "1s"
+        do.command = {{ node = "n4", run = "CLUSTER FAILOVER {failover}" }}
+        [[step]]
+        at = "2s"
+        expect.role = {{ n4 = "master" }}
+        "#
     ))
 }
 
+/// Returns the list of invariants that a successful run could not check.
+fn unchecked_invariants(folder: &Folder, server: &Server) -> String {
+    let run = folder.run("run", &server.path, &[]);
+    assert_eq!(run.code, Some(0), "{}", run.text());
+    let (_, rest) = run.out.split_once("(not checked: ").expect(&run.out);
+    let (names, _) = rest.split_once(')').expect(&run.out);
+    names.to_string()
+}
+
 #[test]
-fn a_win_is_judged_by_the_logs_of_the_voters_unless_one_is_silent() {
+fn a_win_is_judged_by_the_logs_of_the_voters() {
     for server in servers() {
-        for (failover, command, unchecked) in [
-            ("FORCE", "PING", "newer-claim-wins)"),
-            ("TAKEOVER", "PING", "newer-claim-wins)"),
-            ("FORCE", "CONFIG SET loglevel warning", "newer-claim-wins, win-by-majority"),
-        ] {
-            let run = election(failover, command).run("run", &server.path, &[]);
-            assert_eq!(run.code, Some(0), "{}", run.text());
-            let words = Vec::from_iter(run.out.split_whitespace()).join(" ");
-            assert!(words.contains(&format!("(not checked: {unchecked}")), "{words}");
+        for failover in ["FORCE", "TAKEOVER"] {
+            let folder = election(failover, "PING");
+            assert_eq!(unchecked_invariants(&folder, &server), "newer-claim-wins", "{failover}");
         }
+    }
+}
+
+#[test]
+fn a_win_is_not_judged_if_a_voter_does_not_log_its_vote() {
+    for server in servers() {
+        let folder = election("FORCE", "CONFIG SET loglevel warning");
+        let unchecked = unchecked_invariants(&folder, &server);
+        assert!(unchecked.starts_with("newer-claim-wins, win-by-majority"), "{unchecked}");
     }
 }

@@ -8,7 +8,11 @@ use slotscope::params::{Config, Kind, Source, directive, later};
 use super::{Folder, servers};
 use crate::support::program::{output, program};
 
-const ONE_SERVER: &str = "title = 'Settings'\nend = '1s'\n[replication]\n";
+const ONE_SERVER: &str = r#"
+    title = "Settings"
+    end = "1s"
+    [replication]
+"#;
 
 /// The directives that Slotscope overrides, each with a value that it would not choose.
 const OVERRIDDEN: [(&str, &str); 13] = [
@@ -43,8 +47,12 @@ const KEEP_THEIR_VALUE: [&str; 10] = [
 
 /// Runs a server with these lines. Returns its reply to `CONFIG GET *`, and the run's report.
 fn settings_after(server: &str, lines: &str) -> (BTreeMap<String, String>, String) {
-    let step = "[[step]]\nat = '100ms'\ndo.command = { node = 'n1', run = 'CONFIG GET *' }\n";
-    let folder = Folder::with(&format!("{ONE_SERVER}conf-files = ['n1.conf']\n{step}"));
+    let step = r#"
+        [[step]]
+        at = "100ms"
+        do.command = { node = "n1", run = "CONFIG GET *" }
+    "#;
+    let folder = Folder::with(&format!("{ONE_SERVER}conf-files = ['n1.conf']{step}"));
     fs::write(folder.path("n1.conf"), lines).expect("a file");
     let run = folder.run("run", server, &["--trace", "trace.ndjson"]);
     assert_eq!(run.code, Some(0), "{}", run.text());
@@ -118,8 +126,8 @@ fn config_get_returns_every_setting_of_the_scenario() {
 
 #[test]
 fn an_unknown_option_is_for_the_server_to_reject() {
-    let in_table = Folder::with(&format!("{ONE_SERVER}config = {{ brand-new-option = 1 }}\n"));
-    let in_file = Folder::with(&format!("{ONE_SERVER}conf-files = ['n1.conf']\n"));
+    let in_table = Folder::with(&format!("{ONE_SERVER}config = {{ brand-new-option = 1 }}"));
+    let in_file = Folder::with(&format!("{ONE_SERVER}conf-files = ['n1.conf']"));
     fs::write(in_file.path("n1.conf"), "brand-new-option 1\n").expect("a file");
     let plain = Folder::with(ONE_SERVER);
     let set = ["--set", "brand-new-option=1"];
@@ -137,7 +145,7 @@ fn an_unknown_option_is_for_the_server_to_reject() {
 
 #[test]
 fn a_server_that_exits_says_why_in_every_command() {
-    let folder = Folder::with(&format!("{ONE_SERVER}conf-files = ['n1.conf']\n"));
+    let folder = Folder::with(&format!("{ONE_SERVER}conf-files = ['n1.conf']"));
     fs::write(folder.path("n1.conf"), "loadmodule missing.so\n").expect("a file");
     let commands = [("run", &[][..]), ("lab", &["--trials", "2"]), ("hunt", &["--seeds", "1..1"])];
     for server in servers() {

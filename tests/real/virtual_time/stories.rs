@@ -4,9 +4,16 @@
 use super::{Folder, servers};
 use crate::support::program::{output, program};
 
-pub(super) const PAIR: &str = "[replication]\nreplicas = 1\n";
-pub(super) const CLUSTER: &str =
-    "[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = 'nodes.conf'\n";
+pub(super) const PAIR: &str = r#"
+    [replication]
+    replicas = 1
+"#;
+pub(super) const CLUSTER: &str = r#"
+    [cluster]
+    masters = 3
+    replicas-per-master = 1
+    form = "nodes.conf"
+"#;
 pub(super) const VERSIONS: [&str; 3] = ["redis-7.0", "redis-8.8", "valkey-9.1"];
 
 /// Makes a replica copy 10,000 keys from its master, which takes ten seconds from the third on.
@@ -63,7 +70,10 @@ pub(super) fn holds(versions: &[&str], scenario: &str) {
 
 #[test]
 fn a_diskless_load_gives_up_when_its_master_is_silent() {
-    let story = "5s do.pause = 'n1'\n15s n2 PING => PONG\n16s n2 GET diverged => 1";
+    let story = "\
+        5s do.pause = 'n1'
+        15s n2 PING => PONG
+        16s n2 GET diverged => 1";
     let config = "repl-diskless-load = 'swapdb', repl-timeout = 8, repl-ping-replica-period = 1";
     holds(&VERSIONS, &scenario(PAIR, config, &format!("{SLOW_SYNC}{story}")));
 }
@@ -119,14 +129,18 @@ fn a_link_to_a_frozen_node_is_closed_at_the_limit_of_its_send_buffer() {
 
 #[test]
 fn flushall_ends_a_running_transfer() {
-    let story = "5s n1 FLUSHALL\n8s expect.link = { n2 = 'up' }";
+    let story = "\
+        5s n1 FLUSHALL
+        8s expect.link = { n2 = 'up' }";
     holds(&VERSIONS, &scenario(PAIR, "", &format!("{SLOW_SYNC}{story}")));
 }
 
 #[test]
 fn all_nodes_of_valkey_list_the_replicas_of_a_master_in_the_same_order() {
-    let story = "1s n5 CLUSTER REPLICATE {n1.id}\n2s n6 CLUSTER REPLICATE {n1.id}\n\
-                 12s n2 CLUSTER REPLICAS {n1.id}";
+    let story = "\
+        1s n5 CLUSTER REPLICATE {n1.id}
+        2s n6 CLUSTER REPLICATE {n1.id}
+        12s n2 CLUSTER REPLICAS {n1.id}";
     let scenario = scenario(&format!("{CLUSTER}version = 'valkey-9.1'\n"), "", story);
     let scenario = slotscope::scenario::parse("s", &scenario, "".as_ref()).expect("a scenario");
     for seed in 1..=3 {
@@ -142,7 +156,10 @@ fn all_nodes_of_valkey_list_the_replicas_of_a_master_in_the_same_order() {
 
 #[test]
 fn later_replicas_publish_to_their_shard_in_a_transaction() {
-    let story = "1s n6 MULTI\n1s n6 SPUBLISH foo x\n1s n6 EXEC => ";
+    let story = "\
+        1s n6 MULTI
+        1s n6 SPUBLISH foo x
+        1s n6 EXEC => ";
     holds(&["redis-7.0"], &scenario(CLUSTER, "", &format!("{story}MOVED")));
     holds(&VERSIONS[1..], &scenario(CLUSTER, "", &format!("{story}(integer) 0")));
 }
@@ -160,7 +177,9 @@ fn later_replicas_unsubscribe_their_clients_when_they_change_shards() {
 
 #[test]
 fn a_writable_replica_expires_its_own_keys() {
-    let story = "1s n2 SET own 1 PX 200\n3s n2 INFO stats => expired_keys:1";
+    let story = "\
+        1s n2 SET own 1 PX 200
+        3s n2 INFO stats => expired_keys:1";
     holds(&VERSIONS, &scenario(PAIR, "replica-read-only = 'no'", story));
 }
 
@@ -186,7 +205,9 @@ fn a_replica_that_loads_beside_its_old_data_cannot_be_promoted() {
 
 #[test]
 fn a_new_epoch_is_broadcast_since_redis_8_6() {
-    let story = "1s n1 CLUSTER BUMPEPOCH => BUMPED\n1050ms expect.epoch = { all = 7 }";
+    let story = "\
+        1s n1 CLUSTER BUMPEPOCH => BUMPED
+        1050ms expect.epoch = { all = 7 }";
     holds(&VERSIONS[1..], &scenario(CLUSTER, "", story));
 }
 
@@ -230,7 +251,10 @@ fn the_backlog_shrinks_when_a_waiting_replica_leaves() {
 
 #[test]
 fn a_replica_goes_on_or_aborts_when_a_command_of_its_master_fails() {
-    let story = "1s n1 DEBUG REPLICATE no-such-command\n2s n1 SET k v\n3s n1 INFO replication => ";
+    let story = "\
+        1s n1 DEBUG REPLICATE no-such-command
+        2s n1 SET k v
+        3s n1 INFO replication => ";
     holds(&VERSIONS, &scenario(PAIR, "", &format!("{story}connected_slaves:1")));
     let config = "propagation-error-behavior = 'panic'";
     holds_on_the_model("redis-7.0", &scenario(PAIR, config, &format!("{story}connected_slaves:0")));

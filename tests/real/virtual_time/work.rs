@@ -4,7 +4,10 @@ use super::stories::{CLUSTER, PAIR, VERSIONS, holds, scenario};
 use super::{Folder, servers};
 use crate::support::program::{output, program};
 
-const SINGLE: &str = "[replication]\nreplicas = 0\n";
+const SINGLE: &str = r#"
+    [replication]
+    replicas = 0
+"#;
 
 #[test]
 fn declared_data_takes_its_time_to_dump_send_and_load() {
@@ -14,7 +17,7 @@ fn declared_data_takes_its_time_to_dump_send_and_load() {
         4500ms expect.reply = { node = 'n2', contains = 'LOADING' }
         6500ms expect.link = { n2 = 'down' }
         8500ms expect.link = { n2 = 'up' }";
-    let data = "[data]\nsize = '1gb'\ndump-rate = '512mb'\nload-rate = '256mb'\n";
+    let data = "data = { size = '1gb', dump-rate = '512mb', load-rate = '256mb' }";
     holds(&VERSIONS, &scenario(&format!("{data}{PAIR}"), "", story));
 }
 
@@ -27,7 +30,7 @@ fn a_master_that_loads_its_file_for_longer_than_the_node_timeout_is_replaced() {
         7s expect.reply = { node = 'n1', contains = 'LOADING' }
         7s expect.failover = { of = 'n1', by = 'n4' }
         9s expect.role = { n1 = 'replica of n4' }";
-    let data = "[data]\nsize = '60mb'\nload-rate = '10mb'\n";
+    let data = "data = { size = '60mb', load-rate = '10mb' }";
     holds(&VERSIONS, &scenario(&format!("{data}{CLUSTER}"), "cluster-node-timeout = 2000", story));
 }
 
@@ -41,7 +44,7 @@ fn a_server_that_is_stopped_while_it_loads_keeps_its_dump() {
         3500ms expect.role = { n1 = 'down' }
         4s do.start = 'n1'
         8s n1 EXISTS k => 1";
-    let data = "[data]\nsize = '30mb'\nload-rate = '10mb'\n";
+    let data = "data = { size = '30mb', load-rate = '10mb' }";
     let config = "shutdown-on-sigterm = 'save'";
     holds(&VERSIONS, &scenario(&format!("{data}{SINGLE}"), config, story));
 }
@@ -67,7 +70,7 @@ fn a_save_to_a_full_disk_fails_at_once() {
         1s n1 BGSAVE
         1500ms n1 INFO persistence => rdb_last_bgsave_status:err
         2s n1 SAVE => ERR";
-    let data = "[data]\nsize = '100mb'\ndump-rate = '10mb'\n";
+    let data = "data = { size = '100mb', dump-rate = '10mb' }";
     holds(&VERSIONS, &scenario(&format!("{data}{SINGLE}"), "", story));
 }
 
@@ -78,7 +81,7 @@ fn a_replica_is_online_for_its_master_while_it_loads() {
         4s n1 INFO replication => state=online
         4s n2 PING
         4500ms expect.reply = { node = 'n2', contains = 'LOADING' }";
-    let data = "[data]\nsize = '100mb'\nload-rate = '10mb'\n";
+    let data = "data = { size = '100mb', load-rate = '10mb' }";
     holds(&VERSIONS, &scenario(&format!("{data}{PAIR}"), "", story));
 }
 
@@ -98,7 +101,7 @@ fn a_dump_for_a_replica_ends_with_that_replica_and_one_by_command_goes_on() {
         2400ms n1 INFO persistence => rdb_bgsave_in_progress:0
         3s n1 BGSAVE
         6s n1 INFO persistence => rdb_bgsave_in_progress:1";
-    let data = "[data]\nsize = '50mb'\ndump-rate = '10mb'\n";
+    let data = "data = { size = '50mb', dump-rate = '10mb' }";
     holds(&VERSIONS, &scenario(&format!("{data}{PAIR}"), "", story));
 }
 
@@ -109,7 +112,12 @@ fn a_master_that_waits_to_shut_down_holds_back_the_messages_of_sentinels_and_is_
         1100ms n1 SET k v
         2s do.stop = 'n1'
         11s expect.failover = { of = 'n1', by = 'n2' }";
-    let deployment = "[sentinel]\ndown-after-milliseconds = 1000\n[replication]\nreplicas = 2\n";
+    let deployment = r#"
+        [sentinel]
+        down-after-milliseconds = 1000
+        [replication]
+        replicas = 2
+    "#;
     holds(&VERSIONS, &scenario(deployment, "", story));
 }
 
@@ -117,7 +125,11 @@ fn a_master_that_waits_to_shut_down_holds_back_the_messages_of_sentinels_and_is_
 fn a_power_loss_takes_only_what_was_not_synced() {
     for (policy, reply) in [("always", "1"), ("no", "0")] {
         let story = format!(
-            "1s n1 SET k v\n2s do.power-loss = 'n1'\n2500ms do.start = 'n1'\n3s n1 EXISTS k => {reply}"
+            "\
+            1s n1 SET k v
+            2s do.power-loss = 'n1'
+            2500ms do.start = 'n1'
+            3s n1 EXISTS k => {reply}"
         );
         let config = format!("appendonly = 'yes', appendfsync = '{policy}'");
         holds(&VERSIONS, &scenario(SINGLE, &config, &story));
@@ -153,7 +165,10 @@ fn a_sync_that_ends_with_a_line_of_its_own_version_is_noticed() {
 
 #[test]
 fn a_real_master_whose_append_only_file_is_full_has_an_outage() {
-    let story = "1s do.fill-disk = 'n1'\n1s n1 SET k v\n3s do.free-disk = 'n1'";
+    let story = "\
+        1s do.fill-disk = 'n1'
+        1s n1 SET k v
+        3s do.free-disk = 'n1'";
     let folder = Folder::with(&scenario(SINGLE, "appendonly = 'yes'", story));
     for server in servers() {
         folder.run("run", &server.path, &[]).has(&["Outage: 2."]);
