@@ -29,6 +29,13 @@ enum Ending {
     Untrue(String),
 }
 
+/// The number of states that the advice of one command has made healthy.
+#[derive(Default)]
+struct Repaired {
+    at_once: usize,
+    after_question: usize,
+}
+
 #[test]
 #[ignore = "slow: .ci/run reports"]
 fn optimised_advice_holds_when_it_is_followed() {
@@ -38,14 +45,14 @@ fn optimised_advice_holds_when_it_is_followed() {
     let seeds: Vec<u64> = (first..).filter(is_broken).take(states).collect();
     let ends: Vec<_> = seeds.par_iter().map(|&seed| (seed, follow_all(seed))).collect();
 
-    let mut counts: BTreeMap<&str, [usize; 3]> = BTreeMap::new();
+    let mut counts: BTreeMap<&str, Repaired> = BTreeMap::new();
     let mut untrue = Vec::new();
     for (seed, ends_of_seed) in &ends {
         for (tool, end) in ends_of_seed {
             let count = counts.entry(tool).or_default();
             match end {
-                Ending::HealthyAtOnce => count[0] += 1,
-                Ending::HealthyAfterQuestion => count[1] += 1,
+                Ending::HealthyAtOnce => count.at_once += 1,
+                Ending::HealthyAfterQuestion => count.after_question += 1,
                 Ending::NotHealthy(state) if state.is_empty() => {}
                 Ending::NotHealthy(state) => println!("seed {seed}, {tool}: not healthy ({state})"),
                 Ending::Untrue(what) => untrue.push(format!("seed {seed}, {tool}: {what}")),
@@ -53,13 +60,13 @@ fn optimised_advice_holds_when_it_is_followed() {
         }
     }
     println!("{states} broken states; healthy after the first plan, or after one question:");
-    for (tool, [at_once, after_question, _]) in &counts {
+    for (tool, Repaired { at_once, after_question }) in &counts {
         println!("{tool:>10} {at_once:>5} {after_question:>5}");
     }
     assert!(untrue.is_empty(), "{}", untrue.join("\n"));
     // `explain` knows the true world. The others refuse a plan where their simulation does not fit.
     for (tool, least_percent) in [("run", 90), ("all nodes", 60), ("one node", 50), ("logs", 40)] {
-        let healthy: usize = counts[tool].iter().sum();
+        let healthy = counts[tool].at_once + counts[tool].after_question;
         assert!(healthy * 100 >= states * least_percent, "{tool}: too few plans restore health");
     }
 }

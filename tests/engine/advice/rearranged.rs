@@ -191,7 +191,12 @@ impl Site<'_> {
 }
 
 fn with_plan(plan: Plan) -> Scenario {
-    let text = "title = \"Any\"\nend = \"1s\"\n[cluster]\nmasters = 3";
+    let text = r#"
+        title = "Any"
+        end = "1s"
+        [cluster]
+        masters = 3
+    "#;
     let any = scenario::parse("any", text, Path::new("")).expect("a valid scenario");
     Scenario { plan: Arc::new(plan), ..any }
 }

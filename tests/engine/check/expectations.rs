@@ -29,29 +29,90 @@ const PLAIN: &str = "replication = { replicas = 2, config.repl-diskless-sync-del
 
 const APP: &str = "client = [{ kind = 'app', name = 'app', rate = 5 }]\n";
 
-/// Each kind of expectation, with a value that holds after [`story`], one that does not, and the
-/// expectation that is recommended instead if it is refused outside a cluster.
-#[rustfmt::skip]
-const KINDS: [(&str, &str, &str, Option<&str>); 19] = [
-    ("cluster-state", "{ all = 'ok' }", "{ all = 'fail' }", Some("role")),
-    ("role", "{ n2 = 'master' }", "{ n2 = 'replica' }", None),
-    ("slots", "{ n2 = '> 0' }", "{ n2 = 0 }", Some("role")),
-    ("epoch", "{ all = '> 0' }", "{ all = 0 }", Some("failover")),
-    ("failover", "{ of = 'n1', by = 'n2', within = '5s' }", "{ of = 'n1', by = 'n3' }", None),
-    ("no-failover", "'n2'", "'any'", None),
-    ("refused", "{ node = 'n2', why = 'waiting-delay' }", "{ node = 'n2', why = 'data-age' }", Some("no-failover")),
-    ("migrated", "{ node = 'n3' }", "{ node = 'n2' }", Some("role")),
-    ("known", "{ n2 = 'n3' }", "{ n1 = 'n3' }", Some("reply")),
-    ("forgotten", "{ n2 = 'n1' }", "{ n2 = 'n3' }", Some("reply")),
-    ("writes", "{ acked = '> 0' }", "{ acked = 0 }", None),
-    ("link", "{ n3 = 'up' }", "{ n3 = 'down' }", None),
-    ("key", "{ node = 'n2', name = 'b', value = '1' }", "{ node = 'n2', name = 'b' }", None),
-    ("health", "{ n2 = 'healthy' }", "{ n2 = 'unhealthy' }", Some("link")),
-    ("redis-cli", "{ prints = 'PONG' }", "{ exit = 1 }", None),
-    ("reply", "{ node = 'n2', is = 'OK' }", "{ node = 'n2', starts = 'ERR' }", None),
-    ("happened", "{ what = 'killed' }", "{ what = 'killed', times = 0 }", None),
-    ("order", "[{ what = 'killed' }, { what = 'master-link-lost' }]", "[{ what = 'killed' }, { what = 'killed' }]", None),
-    ("agreement", "true", "true", Some("role")),
+/// A kind of expectation, with a value that holds after [`story`] and one that fails.
+struct Kind {
+    key: &'static str,
+    holds: &'static str,
+    fails: &'static str,
+    /// The kind that is recommended if this one is refused outside a cluster.
+    instead: Option<&'static str>,
+}
+
+const KINDS: [Kind; 19] = [
+    Kind {
+        key: "cluster-state",
+        holds: "{ all = 'ok' }",
+        fails: "{ all = 'fail' }",
+        instead: Some("role"),
+    },
+    Kind { key: "role", holds: "{ n2 = 'master' }", fails: "{ n2 = 'replica' }", instead: None },
+    Kind { key: "slots", holds: "{ n2 = '> 0' }", fails: "{ n2 = 0 }", instead: Some("role") },
+    Kind {
+        key: "epoch",
+        holds: "{ all = '> 0' }",
+        fails: "{ all = 0 }",
+        instead: Some("failover"),
+    },
+    Kind {
+        key: "failover",
+        holds: "{ of = 'n1', by = 'n2', within = '5s' }",
+        fails: "{ of = 'n1', by = 'n3' }",
+        instead: None,
+    },
+    Kind { key: "no-failover", holds: "'n2'", fails: "'any'", instead: None },
+    Kind {
+        key: "refused",
+        holds: "{ node = 'n2', why = 'waiting-delay' }",
+        fails: "{ node = 'n2', why = 'data-age' }",
+        instead: Some("no-failover"),
+    },
+    Kind {
+        key: "migrated",
+        holds: "{ node = 'n3' }",
+        fails: "{ node = 'n2' }",
+        instead: Some("role"),
+    },
+    Kind { key: "known", holds: "{ n2 = 'n3' }", fails: "{ n1 = 'n3' }", instead: Some("reply") },
+    Kind {
+        key: "forgotten",
+        holds: "{ n2 = 'n1' }",
+        fails: "{ n2 = 'n3' }",
+        instead: Some("reply"),
+    },
+    Kind { key: "writes", holds: "{ acked = '> 0' }", fails: "{ acked = 0 }", instead: None },
+    Kind { key: "link", holds: "{ n3 = 'up' }", fails: "{ n3 = 'down' }", instead: None },
+    Kind {
+        key: "key",
+        holds: "{ node = 'n2', name = 'b', value = '1' }",
+        fails: "{ node = 'n2', name = 'b' }",
+        instead: None,
+    },
+    Kind {
+        key: "health",
+        holds: "{ n2 = 'healthy' }",
+        fails: "{ n2 = 'unhealthy' }",
+        instead: Some("link"),
+    },
+    Kind { key: "redis-cli", holds: "{ prints = 'PONG' }", fails: "{ exit = 1 }", instead: None },
+    Kind {
+        key: "reply",
+        holds: "{ node = 'n2', is = 'OK' }",
+        fails: "{ node = 'n2', starts = 'ERR' }",
+        instead: None,
+    },
+    Kind {
+        key: "happened",
+        holds: "{ what = 'killed' }",
+        fails: "{ what = 'killed', times = 0 }",
+        instead: None,
+    },
+    Kind {
+        key: "order",
+        holds: "[{ what = 'killed' }, { what = 'master-link-lost' }]",
+        fails: "[{ what = 'killed' }, { what = 'killed' }]",
+        instead: None,
+    },
+    Kind { key: "agreement", holds: "true", fails: "true", instead: Some("role") },
 ];
 
 fn step(at: &str, line: &str) -> String {
@@ -96,21 +157,21 @@ fn documented_kinds() -> BTreeSet<String> {
 
 #[test]
 fn every_kind_passes_and_fails_or_is_refused() {
-    let tested = BTreeSet::from(KINDS.map(|(kind, ..)| kind.to_string()));
+    let tested = BTreeSet::from(KINDS.map(|kind| kind.key.to_string()));
     assert_eq!(tested, documented_kinds(), "each kind of expectation needs a row");
     for deployment in [CLUSTER, SENTINEL, PLAIN] {
         let start = story(deployment);
         let mut passing = Vec::new();
         let mut failing = Vec::new();
-        for (kind, holds, fails, instead) in KINDS {
+        for Kind { key, holds, fails, instead } in KINDS {
             if let Some(instead) = instead
                 && deployment != CLUSTER
             {
-                let error = refusal(&start, &format!("{kind} = {holds}")).expect(kind);
+                let error = refusal(&start, &format!("{key} = {holds}")).expect(key);
                 assert!(error.ends_with(&format!("use `expect.{instead}` instead")), "{error}");
             } else {
-                passing.push(step("15s", &format!("expect.{kind} = {holds}")));
-                failing.push(step("15010ms", &format!("expect.{kind} = {fails}")));
+                passing.push(step("15s", &format!("expect.{key} = {holds}")));
+                failing.push(step("15010ms", &format!("expect.{key} = {fails}")));
             }
         }
         let mut text = start.clone() + &passing.concat();
@@ -183,11 +244,17 @@ fn refuses_events_and_hosts_that_cannot_apply() {
 
 #[test]
 fn counts_a_failover_command_in_both_directions() {
-    let mut text = format!("title = 'There and back'\nend = '7s'\n{PLAIN}");
-    text += &command("1s", "n1", "FAILOVER TO {n2.ip} {n2.port}");
-    text += &step("4s", "expect = { failover = { of = 'n1', by = 'n2' }, no-failover = 'n2' }");
-    text += &command("5s", "n2", "FAILOVER TO {n1.ip} {n1.port}");
-    text += &step("7s", "expect.failover = { of = 'n2', by = 'n1' }");
-    let outcome = parse(&text).run(1, Level::Headline);
+    let text = r#"
+        title = "There and back"
+        end = "7s"
+        replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
+        step = [
+            { at = "1s", do.command = { node = "n1", run = "FAILOVER TO {n2.ip} {n2.port}" } },
+            { at = "4s", expect = { failover = { of = "n1", by = "n2" }, no-failover = "n2" } },
+            { at = "5s", do.command = { node = "n2", run = "FAILOVER TO {n1.ip} {n1.port}" } },
+            { at = "7s", expect.failover = { of = "n2", by = "n1" } },
+        ]
+    "#;
+    let outcome = parse(text).run(1, Level::Headline);
     assert!(outcome.ok(), "{:?}", outcome.verdicts);
 }

@@ -15,11 +15,24 @@ fn violation(text: &str, invariant: &str) -> String {
 #[test]
 fn a_replica_with_data_must_replace_a_dead_master() {
     // Masters do not vote for the replica of a master that they do not know.
-    let text = "title = \"t\"\nend = \"30s\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
-                1\nform = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000, save = \"\" \
-                }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n[[step]]\nat = \"1s\"\ndo.command = { \
-                node = \"n2\", run = \"CLUSTER FORGET {n1.id}\" }\n[[step]]\nat = \
-                \"1s\"\ndo.command = { node = \"n3\", run = \"CLUSTER FORGET {n1.id}\" }\n";
+    let text = r#"
+        title = "The voters forget a dead master"
+        end = "30s"
+        [cluster]
+        masters = 3
+        replicas-per-master = 1
+        form = "nodes.conf"
+        config = { cluster-node-timeout = 1000, save = "" }
+        [[step]]
+        at = "1s"
+        do.kill = "n1"
+        [[step]]
+        at = "1s"
+        do.command = { node = "n2", run = "CLUSTER FORGET {n1.id}" }
+        [[step]]
+        at = "1s"
+        do.command = { node = "n3", run = "CLUSTER FORGET {n1.id}" }
+    "#;
     let seen = violation(text, "replica-serves");
     assert!(seen.contains("n4 does not replace n1"), "{seen}");
 }
@@ -27,16 +40,35 @@ fn a_replica_with_data_must_replace_a_dead_master() {
 #[test]
 fn a_replica_without_a_rival_must_win_its_first_election() {
     // Because of its long timeout, n5 does not suspect n1 yet when n6 needs its vote.
-    let text = "title = \"t\"\nend = \"15s\"\n[cluster]\nmasters = 5\nreplicas-per-master = \
-                1\nform = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000 }\nrules = { \
-                \"election.delay-fixed\" = 1500 }\n[[node]]\nname = \"n5\"\nconfig = { \
-                cluster-node-timeout = 3000 }\n[[step]]\nat = \"0s\"\ndo.kill = [\"n5\", \"n9\", \
-                \"n10\"]\n[[step]]\nat = \"3s\"\ndo.kill = \"n1\"\n[[step]]\nafter = { what = \
-                \"election-scheduled\" }\ndo.kill = \"n4\"\n[[step]]\nafter = { what = \
-                \"election-scheduled\" }\ndo.start = \"n5\"\n";
+    let text = r#"
+        title = "A voter starts during an election"
+        end = "15s"
+        [cluster]
+        masters = 5
+        replicas-per-master = 1
+        form = "nodes.conf"
+        config = { cluster-node-timeout = 1000 }
+        rules = { "election.delay-fixed" = 1500 }
+        [[node]]
+        name = "n5"
+        config = { cluster-node-timeout = 3000 }
+        [[step]]
+        at = "0s"
+        do.kill = ["n5", "n9", "n10"]
+        [[step]]
+        at = "3s"
+        do.kill = "n1"
+        [[step]]
+        after = { what = "election-scheduled" }
+        do.kill = "n4"
+        [[step]]
+        after = { what = "election-scheduled", by = "0ms" }
+        do.start = "n5"
+    "#;
     let seen = violation(text, "no-needless-election");
     assert!(seen.contains("n6 needed another election to replace n1"), "{seen}");
-    let late = text.replace("}\ndo.start", ", by = \"1400ms\" }\ndo.start");
+
+    let late = text.replace(r#"by = "0ms""#, r#"by = "1400ms""#);
     let findings = parse(&late).run(1, Level::Headline).findings;
     let held = |name| findings.iter().any(|f| f.invariant.name == name && f.held == Judgement::Yes);
     assert!(
@@ -47,20 +79,40 @@ fn a_replica_without_a_rival_must_win_its_first_election() {
 
 #[test]
 fn sentinels_must_not_know_replicas_that_do_not_exist() {
-    let text = "title = \"t\"\nend = \"40s\"\n[replication]\nreplicas = 1\n[sentinel]\nsentinels \
-                = 3\ndown-after-milliseconds = 1000\nfailover-timeout = 5000\n[[step]]\nat = \
-                \"1s\"\ndo.command = { node = \"n2\", run = \"CONFIG SET replica-announce-port \
-                7777\" }\n[[step]]\nat = \"1s\"\ndo.command = { node = \"n1\", run = \"CLIENT \
-                KILL TYPE replica\" }\n";
+    let text = r#"
+        title = "A replica announces a wrong port"
+        end = "40s"
+        [replication]
+        replicas = 1
+        [sentinel]
+        sentinels = 3
+        down-after-milliseconds = 1000
+        failover-timeout = 5000
+        [[step]]
+        at = "1s"
+        do.command = { node = "n2", run = "CONFIG SET replica-announce-port 7777" }
+        [[step]]
+        at = "1s"
+        do.command = { node = "n1", run = "CLIENT KILL TYPE replica" }
+    "#;
     let seen = violation(text, "no-phantom-replicas");
     assert!(seen.contains(":7777, which does not exist"), "{seen}");
 }
 
 #[test]
 fn nodes_need_not_agree_while_links_are_slow() {
-    let text = "title = \"t\"\nend = \"15s\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
-                1\nform = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000, save = \"\" \
-                }\n[[step]]\nat = \"1s\"\ndo.slow = { from = \"n1\", extra = \"100ms\" }\n";
+    let text = r#"
+        title = "Slow links"
+        end = "15s"
+        [cluster]
+        masters = 3
+        replicas-per-master = 1
+        form = "nodes.conf"
+        config = { cluster-node-timeout = 1000, save = "" }
+        [[step]]
+        at = "1s"
+        do.slow = { from = "n1", extra = "100ms" }
+    "#;
     let findings = parse(text).run(1, Level::Headline).findings;
     let agree = findings.iter().find(|f| f.invariant.name == "views-converge").expect("a check");
     assert_eq!(agree.held, Judgement::Unjudged("links are slow at the end"));
@@ -69,7 +121,7 @@ fn nodes_need_not_agree_while_links_are_slow() {
 #[test]
 fn a_master_may_take_an_epoch_for_a_slot_that_it_was_given() {
     let text = r#"
-        title = "t"
+        title = "A slot is given away"
         end = "1s"
         [cluster]
         masters = 3
@@ -94,7 +146,7 @@ fn a_master_may_take_an_epoch_for_a_slot_that_it_was_given() {
 fn a_new_replica_may_wait_for_a_long_sync_delay() {
     // `breaks` turns the check on, which otherwise runs only in searches.
     let text = r#"
-        title = "t"
+        title = "A long sync delay"
         end = "40s"
         breaks = ["commands-succeed"]
         [cluster]

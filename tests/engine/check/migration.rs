@@ -5,41 +5,52 @@ use std::collections::BTreeMap;
 
 use slotscope::base::Dur;
 use slotscope::check::Outcome;
+use slotscope::scenario::Scenario;
 use slotscope::trace::{Fact, Level};
 
 use super::{all, assert_adds_up, parse};
 use crate::support::sweep;
 
-const MOVE: &str = r#"
-    title = "slots move at once"
-    end = "40s"
-    [cluster]
-    masters = 3
-    replicas-per-master = 1
-    form = "nodes.conf"
-    version = "VERSION"
-    config = { cluster-node-timeout = 2000, repl-diskless-sync-delay = 0, save = "" }
-    [[client]]
-    kind = "app"
-    name = "shop"
-    rate = 200
-    keys = 1000
-    [[step]]
-    at = "8s"
-    do.command = COMMAND
-"#;
+/// A version, and its command that moves 3000 slots from n1 to n2.
+struct Dialect {
+    version: &'static str,
+    node: &'static str,
+    command: &'static str,
+}
 
-const DIALECTS: [(&str, &str); 2] = [
-    (
-        "valkey-9.1",
-        r#"{ node = "n1", run = "CLUSTER MIGRATESLOTS SLOTSRANGE 0 2999 NODE {n2.id}" }"#,
-    ),
-    ("redis-8.4.1", r#"{ node = "n2", run = "CLUSTER MIGRATION IMPORT 0 2999" }"#),
+const DIALECTS: [Dialect; 2] = [
+    Dialect {
+        version: "valkey-9.1",
+        node: "n1",
+        command: "CLUSTER MIGRATESLOTS SLOTSRANGE 0 2999 NODE {n2.id}",
+    },
+    Dialect { version: "redis-8.4.1", node: "n2", command: "CLUSTER MIGRATION IMPORT 0 2999" },
 ];
 
-fn run(version: &str, command: &str, steps: &str) -> Outcome {
-    let text = MOVE.replace("VERSION", version).replace("COMMAND", command);
-    parse(&format!("{text}{steps}")).run(1, Level::Headline)
+fn run(dialect: &Dialect, later_steps: &str) -> Outcome {
+    let Dialect { version, node, command } = dialect;
+    let text = format!(
+        r#"
+        title = "slots move at once"
+        end = "40s"
+        [cluster]
+        masters = 3
+        replicas-per-master = 1
+        form = "nodes.conf"
+        version = "{version}"
+        config = {{ cluster-node-timeout = 2000, repl-diskless-sync-delay = 0, save = "" }}
+        [[client]]
+        kind = "app"
+        name = "shop"
+        rate = 200
+        keys = 1000
+        [[step]]
+        at = "8s"
+        do.command = {{ node = "{node}", run = "{command}" }}
+        {later_steps}
+        "#
+    );
+    parse(&text).run(1, Level::Headline)
 }
 
 /// Returns when each phase starts, relative to the formation of the cluster.
@@ -88,8 +99,9 @@ fn assert_nothing_lost(what: &str, outcome: &Outcome) {
 
 #[test]
 fn no_write_is_lost_if_a_master_dies_during_a_migration() {
-    for (version, command) in DIALECTS {
-        let quiet = run(version, command, "");
+    for dialect in &DIALECTS {
+        let version = dialect.version;
+        let quiet = run(dialect, "");
         assert_nothing_lost(version, &quiet);
         let phases = phases(&quiet);
         assert!(phases.len() >= 5, "{version}: {phases:?}");
@@ -98,31 +110,49 @@ fn no_write_is_lost_if_a_master_dies_during_a_migration() {
             // Slightly later, so that its last messages have left.
             let at = *at + Dur::us(50);
             let kill = format!(
-                "[[step]]\nat = \"{}us\"\ndo.kill = \"{node}\"\n[[step]]\nat = \"25s\"\ndo.start \
-                 = \"{node}\"\n",
+                r#"
+                [[step]]
+                at = "{}us"
+                do.kill = "{node}"
+                [[step]]
+                at = "25s"
+                do.start = "{node}"
+                "#,
                 at.0
             );
-            let outcome = run(version, command, &kill);
+            let outcome = run(dialect, &kill);
             assert_nothing_lost(&format!("{version}, {node} dies at {phase}"), &outcome);
         }
     }
 }
 
+/// Moves 20 slots from n1 to n2, and then 20 slots from `source` to n1.
+fn two_reshards(source: &str, is_atomic: bool) -> Scenario {
+    let reshard = "--cluster reshard {n1} --cluster-slots 20 --cluster-yes";
+    parse(&format!(
+        r#"
+        title = "Two reshards"
+        end = "9s"
+        [cluster]
+        form = "nodes.conf"
+        version = "valkey-9.1"
+        [[step]]
+        at = "3s"
+        do.redis-cli.run = "{reshard} --cluster-from {{n1.id}} --cluster-to {{n2.id}}"
+        do.redis-cli.atomic = false
+        [[step]]
+        at = "6s"
+        do.redis-cli.run = "{reshard} --cluster-from {{{source}.id}} --cluster-to {{n1.id}}"
+        do.redis-cli.atomic = {is_atomic}
+        "#
+    ))
+}
+
 #[test]
 fn slots_that_move_back_need_no_election() {
-    let reshard = |at: &str, from: &str, to: &str, is_atomic: bool| {
-        format!(
-            "[[step]]\nat = \"{at}\"\ndo.redis-cli = {{ run = \"--cluster reshard {{n1}} \
-             --cluster-from {{{from}.id}} --cluster-to {{{to}.id}} --cluster-slots 20 \
-             --cluster-yes\", atomic = {is_atomic} }}\n"
-        )
-    };
-    let cluster = "title = \"t\"\nend = \"9s\"\n[cluster]\nform = \"nodes.conf\"\nversion = \
-                   \"valkey-9.1\"\n";
     // The last move gives n1 a new epoch, whether or not it brings the same slots back.
     for (source, is_atomic) in [("n2", false), ("n2", true), ("n3", false)] {
-        let steps = reshard("3s", "n1", "n2", false) + &reshard("6s", source, "n1", is_atomic);
-        let scenario = parse(&format!("{cluster}{steps}"));
+        let scenario = two_reshards(source, is_atomic);
         for seed in 1..=4 {
             let outcome = scenario.run(seed, Level::Headline);
             let n1 = outcome.world.host("n1").and_then(|host| outcome.world.claimed(host));

@@ -13,6 +13,7 @@ use std::path::Path;
 use slotscope::base::{Dur, SimTime};
 use slotscope::check::{self, Cause, Ledger, Outcome};
 use slotscope::redis::data::keyspace::Object;
+use slotscope::redis::server::Server;
 use slotscope::redis::tools::clients::{Outcome as Answered, history};
 use slotscope::scenario::{self, Scenario};
 use slotscope::trace::{Fact, Level};
@@ -63,9 +64,23 @@ fn incidents_meet_their_expectations_and_explain_every_loss() {
 #[test]
 fn a_writer_continues_when_its_node_returns() {
     let scenario = parse(
-        "title = \"t\"\nend = \"10s\"\n[replication]\nreplicas = 0\n[[client]]\nkind = \
-         \"writer\"\nname = \"shop\"\nnode = \"n1\"\nrate = 100\n[[step]]\nat = \"3s\"\ndo.kill = \
-         \"n1\"\n[[step]]\nat = \"5s\"\ndo.start = \"n1\"\n",
+        r#"
+        title = "A server returns"
+        end = "10s"
+        [replication]
+        replicas = 0
+        [[client]]
+        kind = "writer"
+        name = "shop"
+        node = "n1"
+        rate = 100
+        [[step]]
+        at = "3s"
+        do.kill = "n1"
+        [[step]]
+        at = "5s"
+        do.start = "n1"
+        "#,
     );
     let ledger = all(&scenario.run(1, Level::Headline));
     assert!(ledger.sent > 980 && ledger.acked > 750, "{ledger:?}");
@@ -88,25 +103,36 @@ fn counting_writes_does_not_change_the_run() {
 
 #[test]
 fn a_frozen_master_acknowledges_queued_writes_and_loses_them() {
-    let o = incident("frozen-master").run(2, Level::Headline);
-    let w = &o.world;
+    let outcome = incident("frozen-master").run(2, Level::Headline);
+    let w = &outcome.world;
     let resumed = w.formed_at.expect("formed") + Dur::secs(12);
     let client = w.host("queued").and_then(|h| w.client(h)).expect("the writer");
-    let at = |t: u64| SimTime(t - w.plan.epoch_us);
-    let late: Vec<_> = client
-        .writes
-        .iter()
-        .filter(|x| at(x.sent.0) < resumed)
-        .filter_map(|x| x.done)
-        .filter(|(t, _)| at(t.0) >= resumed)
-        .map(|(_, outcome)| outcome)
-        .collect();
+    let at = |clock_us: u64| SimTime(clock_us - w.plan.epoch_us);
+    let mut late = Vec::new();
+    for write in &client.writes {
+        if let Some((answered, answer)) = write.done
+            && at(write.sent.0) < resumed
+            && at(answered.0) >= resumed
+        {
+            late.push(answer);
+        }
+    }
     // 50 writes a second for seven seconds.
     assert!((345..=355).contains(&late.len()), "{}", late.len());
-    assert!(late.iter().all(|o| *o == Answered::Acked));
-    let ledger = check::ledger(w, &o.book, Some("queued"));
+    assert!(late.iter().all(|answer| *answer == Answered::Acked));
+    let ledger = check::ledger(w, &outcome.book, Some("queued"));
     assert_eq!(ledger.lost_by_cause, BTreeMap::from([(Cause::Frozen, ledger.lost)]));
     assert!(ledger.lost >= late.len() as u64, "{ledger:?}");
+}
+
+fn master_of(w: &World, slot: u16) -> &Server {
+    for (_, server) in w.servers() {
+        let bus = server.bus.as_ref().expect("a cluster node");
+        if bus.me().is_master() && bus.owners.get(slot) == Some(bus.me().id) {
+            return server;
+        }
+    }
+    panic!("slot {slot} has no master")
 }
 
 /// With so many keys, hardly any is written twice, so lost writes can be counted by looking at the
@@ -144,17 +170,9 @@ fn counts_as_many_losses_as_a_search_of_the_data() {
         assert_adds_up("partition", &ledger);
         let app = w.host("app").and_then(|h| w.client(h)?.app()).expect("the application");
         let mut gone = 0;
-        for e in &w.trace.events {
-            let Fact::WriteAcked { key, version, slot, .. } = e.fact else { continue };
-            let owner = w
-                .servers()
-                .find(|(_, s)| {
-                    s.bus.as_ref().is_some_and(|b| {
-                        b.me().is_master() && b.owners.get(slot) == Some(b.me().id)
-                    })
-                })
-                .expect("every slot has a master");
-            let has = match owner.1.db.get(&app.key(key)) {
+        for event in &w.trace.events {
+            let Fact::WriteAcked { key, version, slot, .. } = event.fact else { continue };
+            let has = match master_of(w, slot).db.get(&app.key(key)) {
                 Some(Object::String(v)) => history::version(v),
                 _ => 0,
             };
@@ -207,9 +225,7 @@ fn a_flush_loses_only_earlier_writes() {
         at = "5s"
         do.command = { node = "n1", run = "FLUSHALL" }
     "#;
-    let outcome = parse(FLUSH).run(1, Level::Headline);
-    let ledger = all(&outcome);
-    assert_adds_up("flush", &ledger);
+    let ledger = ledger_after(FLUSH);
     assert_eq!(ledger.lost_by_cause, BTreeMap::from([(Cause::Deleted, ledger.lost)]));
     assert!((490..=505).contains(&ledger.lost) && ledger.kept >= 490, "{ledger:?}");
 }
@@ -235,9 +251,7 @@ fn replicaof_drops_writes_that_only_the_old_master_had() {
         at = "7s"
         do.command = { node = "n1", run = "REPLICAOF {n2.ip} {n2.port}" }
     "#;
-    let outcome = parse(DEMOTED).run(1, Level::Headline);
-    let ledger = all(&outcome);
-    assert_adds_up("demoted", &ledger);
+    let ledger = ledger_after(DEMOTED);
     assert_eq!(
         ledger.lost_by_cause,
         BTreeMap::from([(Cause::Resynced, ledger.lost)]),
@@ -246,15 +260,10 @@ fn replicaof_drops_writes_that_only_the_old_master_had() {
     assert!((240..=260).contains(&ledger.lost), "{ledger:?}");
 }
 
-/// Runs a cluster of three masters, each with a replica, and returns the ledger.
-fn ledger_after(settings: &str, client: &str, steps: &str) -> Ledger {
-    let text = format!(
-        "title = \"t\"\nend = \"40s\"\n[cluster]\nform = \
-         \"nodes.conf\"\n{settings}\n[[client]]\nname = \"c\"\n{client}\n{steps}"
-    );
-    let scenario = parse(&text);
-    let ledger = all(&scenario.run(1, Level::Headline));
-    assert_adds_up("a test", &ledger);
+/// Runs a scenario, and returns its ledger after checking that it adds up.
+fn ledger_after(scenario: &str) -> Ledger {
+    let ledger = all(&parse(scenario).run(1, Level::Headline));
+    assert_adds_up(scenario, &ledger);
     ledger
 }
 
@@ -262,29 +271,56 @@ fn ledger_after(settings: &str, client: &str, steps: &str) -> Ledger {
 /// after it has lost its power.
 #[test]
 fn a_machine_without_power_sends_nothing() {
-    let steps = "[[step]]\nat = \"5s\"\ndo.cut = { from = \"n1\", to = \"n4\" }\n[[step]]\nat = \
-                 \"7s\"\ndo.crash = \"n1\"\n[[step]]\nat = \"HEAL\"\ndo.heal = \"n1\"\n";
-    let client = "kind = \"writer\"\nnode = \"n1\"\nrate = 100";
     for heal in ["7.1s", "8s", "20s"] {
-        let ledger = ledger_after(
-            "config = { cluster-node-timeout = 3000 }",
-            client,
-            &steps.replace("HEAL", heal),
-        );
+        let ledger = ledger_after(&format!(
+            r#"
+            title = "A master crashes behind a cut"
+            end = "40s"
+            [cluster]
+            form = "nodes.conf"
+            config.cluster-node-timeout = 3000
+            [[client]]
+            name = "c"
+            kind = "writer"
+            node = "n1"
+            rate = 100
+            [[step]]
+            at = "5s"
+            do.cut = {{ from = "n1", to = "n4" }}
+            [[step]]
+            at = "7s"
+            do.crash = "n1"
+            [[step]]
+            at = "{heal}"
+            do.heal = "n1"
+            "#
+        ));
         assert_eq!((ledger.kept, ledger.lost), (500, 200), "healed at {heal}: {ledger:?}");
     }
 }
 
 #[test]
 fn a_master_that_moves_with_its_disk_loses_nothing() {
-    let settings =
-        "ips = \"10.0.0.N\"\nconfig = { appendonly = \"yes\", appendfsync = \"always\" }";
-    let step = |at: u32, node: u32, ip: &str| {
-        format!("[[step]]\nat = \"{at}s\"\ndo.restart = {{ node = \"n{node}\", ip = \"{ip}\" }}\n")
-    };
-    // The second master gets the address that the first one had.
-    let steps = step(10, 1, "10.0.9.1") + &step(20, 2, "10.0.0.1");
-    let ledger = ledger_after(settings, "kind = \"app\"\nrate = 50", &steps);
+    let ledger = ledger_after(
+        r#"
+        title = "The second master gets the address that the first one had"
+        end = "40s"
+        [cluster]
+        form = "nodes.conf"
+        ips = "10.0.0.N"
+        config = { appendonly = "yes", appendfsync = "always" }
+        [[client]]
+        name = "c"
+        kind = "app"
+        rate = 50
+        [[step]]
+        at = "10s"
+        do.restart = { node = "n1", ip = "10.0.9.1" }
+        [[step]]
+        at = "20s"
+        do.restart = { node = "n2", ip = "10.0.0.1" }
+        "#,
+    );
     assert!(ledger.kept > 1500 && ledger.lost == 0, "{ledger:?}");
 }
 
@@ -314,9 +350,7 @@ fn replicaof_drops_writes_that_a_replica_had_saved() {
         at = "6s"
         do.command = { node = "n2", run = "REPLICAOF {n1.ip} {n1.port}" }
     "#;
-    let outcome = parse(EMPTIED).run(1, Level::Headline);
-    let ledger = all(&outcome);
-    assert_adds_up("emptied", &ledger);
+    let ledger = ledger_after(EMPTIED);
     assert_eq!(
         ledger.lost_by_cause,
         BTreeMap::from([(Cause::Resynced, ledger.lost)]),
@@ -330,10 +364,23 @@ fn replicaof_drops_writes_that_a_replica_had_saved() {
 fn a_newer_go_redis_notices_a_dead_master_later() {
     let gap = |library: &str| {
         let scenario = parse(&format!(
-            "title = \"t\"\nend = \"75s\"\n[cluster]\nform = \"nodes.conf\"\nconfig = {{ \
-             cluster-node-timeout = 2000 }}\n[[client]]\nkind = \"app\"\nlibrary = \
-             \"{library}\"\nworkers = 1\nthink = \"100ms\"\nreads = 0\nnode = \
-             \"n1\"\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n"
+            r#"
+            title = "A master dies"
+            end = "75s"
+            [cluster]
+            form = "nodes.conf"
+            config = {{ cluster-node-timeout = 2000 }}
+            [[client]]
+            kind = "app"
+            library = "{library}"
+            workers = 1
+            think = "100ms"
+            reads = 0
+            node = "n1"
+            [[step]]
+            at = "5s"
+            do.kill = "n1"
+            "#
         ));
         let w = scenario.run(1, Level::Headline).world;
         w.hosts.iter().find_map(|h| h.client()?.longest_gap(h.clock.read(w.now()))).expect("a gap")
@@ -347,11 +394,24 @@ fn a_newer_go_redis_notices_a_dead_master_later() {
 #[test]
 fn a_replica_of_a_replica_breaks_an_invariant() {
     let scenario = parse(
-        "title = \"t\"\nend = \"35s\"\n[cluster]\nform = \"nodes.conf\"\nreplicas-per-master = \
-         2\nversion = \"redis-7.2\"\nconfig = { cluster-node-timeout = 5000 }\n[[step]]\nat = \
-         \"2s\"\ndo.slow = { from = \"n4\", to = \"n7\", extra = \"2500ms\" }\n[[step]]\nat = \
-         \"3s\"\ndo.command = { node = \"n4\", run = \"CLUSTER FAILOVER\" }\n[[step]]\nat = \
-         \"7s\"\ndo.slow = { from = \"n4\", to = \"n7\", extra = \"0ms\" }\n",
+        r#"
+        title = "A replica hears late of a failover"
+        end = "35s"
+        [cluster]
+        form = "nodes.conf"
+        replicas-per-master = 2
+        version = "redis-7.2"
+        config = { cluster-node-timeout = 5000 }
+        [[step]]
+        at = "2s"
+        do.slow = { from = "n4", to = "n7", extra = "2500ms" }
+        [[step]]
+        at = "3s"
+        do.command = { node = "n4", run = "CLUSTER FAILOVER" }
+        [[step]]
+        at = "7s"
+        do.slow = { from = "n4", to = "n7", extra = "0ms" }
+        "#,
     );
     let broken = |seed| {
         let findings = scenario.run(seed, Level::Headline).findings;

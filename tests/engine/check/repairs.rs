@@ -1,7 +1,7 @@
 //! After an operator's repair, the ledger agrees with the data on the servers.
 
 use slotscope::base::Dur;
-use slotscope::check::{self, Book, Ledger};
+use slotscope::check::{self, Book};
 use slotscope::redis::data::keyspace::Object;
 use slotscope::redis::tools::clients::history;
 use slotscope::trace::Level;
@@ -9,31 +9,38 @@ use slotscope::world::World;
 
 use super::{assert_adds_up, parse};
 
-const REPLICAS: &str = "[replication]\nreplicas = 2\nconfig.repl-diskless-sync-delay = 0\n";
+const REPLICAS: &str = "replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }";
 /// These sentinels never reach their quorum.
-const SENTINELS: &str = "[sentinel]\nquorum = 4\n";
-const CLUSTER: &str = "[cluster]\nform = \"nodes.conf\"\n\
-                       config = { cluster-node-timeout = 1000, repl-diskless-sync-delay = 0 }\n";
+const SENTINELS: &str = "
+    replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
+    sentinel.quorum = 4
+";
+const CLUSTER: &str = "
+    cluster.form = 'nodes.conf'
+    cluster.config = { cluster-node-timeout = 1000, repl-diskless-sync-delay = 0 }
+";
 
-/// A time in milliseconds, and an action or `NODE COMMAND`.
-type Step = (u64, &'static str);
+const BEFORE_THE_REPAIR: Dur = Dur::ms(900);
+const AFTER_THE_REPAIR: Dur = Dur::ms(6500);
 
-/// Runs for 7 s with a client that stops after `stop` ms. Returns the ledger, and the number of
-/// acknowledged writes that are newer than the values on `masters`.
-fn run(deployment: &str, steps: &[Step], stop: u64, masters: &[&str]) -> (Ledger, u64) {
-    let mut text = format!(
-        "title = \"t\"\n{deployment}[[client]]\nkind = \"app\"\nname = \"app\"\nrate = 40\n\
-         keys = 30\ntag = \"bar\"\ntimeout = \"300ms\"\n"
+/// Runs for 7 s with a client that stops at `stop`, and returns the number of lost writes. Checks
+/// that just as many acknowledged writes are newer than the values on `master`.
+fn lost_writes(deployment: &str, steps: &[&str], stop: Dur, master: &str) -> u64 {
+    let steps = steps.join(",");
+    let text = format!(
+        r#"
+        title = "A repair"
+        step = [{steps}]
+        {deployment}
+        [[client]]
+        kind = "app"
+        name = "app"
+        rate = 40
+        keys = 30
+        tag = "bar"
+        timeout = "300ms"
+        "#
     );
-    for (at, action) in steps {
-        text += &format!("[[step]]\nat = \"{at}ms\"\n");
-        text += &match action.split_once(' ') {
-            Some((node, run)) if !action.contains('=') => {
-                format!("do.command = {{ node = \"{node}\", run = \"{run}\" }}\n")
-            }
-            _ => format!("do.{action}\n"),
-        };
-    }
     let mut w = World::new(parse(&text).plan, 1, Level::Headline);
     let mut book = Book::default();
     while w.formed_at.is_none() {
@@ -42,8 +49,8 @@ fn run(deployment: &str, steps: &[Step], stop: u64, masters: &[&str]) -> (Ledger
     }
     let start = w.now();
     let client = w.host("app").expect("the client");
-    for end in [stop, 7000] {
-        while w.step_until(start + Dur::ms(end)) {
+    for end in [stop, Dur::secs(7)] {
+        while w.step_until(start + end) {
             book.watch(&w);
         }
         w.stop_client(client);
@@ -53,120 +60,117 @@ fn run(deployment: &str, steps: &[Step], stop: u64, masters: &[&str]) -> (Ledger
     assert!(ledger.acked > 20 && ledger.unserved == 0, "{text}{ledger:?}");
 
     let app = w.client(client).and_then(|c| c.app()).expect("an application");
+    let server = w.host(master).and_then(|host| w.server(host)).expect("it runs");
+    assert!(!server.repl.is_replica(), "{text}{master} is a replica");
     let mut missing = 0;
     for (key, register) in app.history.registers.iter() {
-        let mut newest = 0;
-        for master in masters {
-            let server = w.host(master).and_then(|host| w.server(host)).expect("it runs");
-            assert!(!server.repl.is_replica(), "{text}{master} is a replica");
-            if let Some(Object::String(value)) = server.db.get(&app.key(key)) {
-                newest = newest.max(history::version(value));
-            }
-        }
-        missing += app.history.acked_between(key, newest, register.acked);
+        let stored = match server.db.get(&app.key(key)) {
+            Some(Object::String(value)) => history::version(value),
+            _ => 0,
+        };
+        missing += app.history.acked_between(key, stored, register.acked);
     }
-    (ledger, missing)
+    assert_eq!(ledger.lost, missing, "{text}stop at {stop}: {ledger:?}");
+    ledger.lost
 }
 
 /// Checks a repair with a client that goes on writing, and with one that stops before it.
 #[track_caller]
-fn assert_loses_nothing(deployment: &str, steps: &[Step], masters: &[&str]) {
-    for stop in [900, 6500] {
-        let (ledger, missing) = run(deployment, steps, stop, masters);
-        assert_eq!((ledger.lost, missing), (0, 0), "{steps:?}, stop at {stop}: {ledger:?}");
+fn assert_loses_nothing(deployment: &str, steps: &[&str], master: &str) {
+    for stop in [BEFORE_THE_REPAIR, AFTER_THE_REPAIR] {
+        assert_eq!(lost_writes(deployment, steps, stop, master), 0, "{steps:?}, stop at {stop}");
     }
 }
 
-const PROMOTE: [Step; 2] =
-    [(2000, "n2 REPLICAOF NO ONE"), (2000, "n3 REPLICAOF {n2.ip} {n2.port}")];
-const FOLLOW: Step = (5000, "n1 REPLICAOF {n2.ip} {n2.port}");
-/// Each fault of n1, with its end.
-const FAULTS: [[Step; 2]; 3] = [
-    [(1010, "kill = 'n1'"), (4000, "start = 'n1'")],
-    [(1010, "pause = 'n1'"), (4000, "resume = 'n1'")],
-    [(1010, "cut.from = 'n1'"), (4000, "heal = 'n1'")],
-];
+const KILL_N1: &str = "{ at = '1010ms', do.kill = 'n1' }";
+const PROMOTE_N2: &str = "
+    { at = '2s', do.command = { node = 'n2', run = 'REPLICAOF NO ONE' } },
+    { at = '2s', do.command = { node = 'n3', run = 'REPLICAOF {n2.ip} {n2.port}' } }
+";
+const START_N1: &str = "{ at = '4s', do.start = 'n1' }";
+const DEMOTE_N1: &str =
+    "{ at = '5s', do.command = { node = 'n1', run = 'REPLICAOF {n2.ip} {n2.port}' } }";
 
 #[test]
 fn an_old_master_returns_beside_a_promoted_replica() {
-    for [fault, back] in FAULTS {
-        let steps = [fault, PROMOTE[0], PROMOTE[1], back, FOLLOW];
-        assert_loses_nothing(REPLICAS, &steps, &["n2"]);
-        assert_loses_nothing(REPLICAS, &steps[..4], &["n2"]);
+    for (fault, back) in [
+        (KILL_N1, START_N1),
+        ("{ at = '1010ms', do.pause = 'n1' }", "{ at = '4s', do.resume = 'n1' }"),
+        ("{ at = '1010ms', do.cut.from = 'n1' }", "{ at = '4s', do.heal = 'n1' }"),
+    ] {
+        assert_loses_nothing(REPLICAS, &[fault, PROMOTE_N2, back, DEMOTE_N1], "n2");
+        assert_loses_nothing(REPLICAS, &[fault, PROMOTE_N2, back], "n2");
     }
 }
 
 #[test]
 fn a_replica_is_promoted_by_hand_under_sentinels() {
-    let [fault, back] = FAULTS[0];
-    let steps = [
-        fault,
-        (1900, "s1 SENTINEL REMOVE mymaster"),
-        (1900, "s2 SENTINEL REMOVE mymaster"),
-        (1900, "s3 SENTINEL REMOVE mymaster"),
-        PROMOTE[0],
-        PROMOTE[1],
-        (2100, "s1 SENTINEL MONITOR mymaster {n2.ip} {n2.port} 2"),
-        (2100, "s2 SENTINEL MONITOR mymaster {n2.ip} {n2.port} 2"),
-        (2100, "s3 SENTINEL MONITOR mymaster {n2.ip} {n2.port} 2"),
-        back,
-        FOLLOW,
-    ];
-    assert_loses_nothing(&format!("{REPLICAS}{SENTINELS}"), &steps, &["n2"]);
+    let forget_n1 = "
+        { at = '1.9s', do.command = { node = 's1', run = 'SENTINEL REMOVE mymaster' } },
+        { at = '1.9s', do.command = { node = 's2', run = 'SENTINEL REMOVE mymaster' } },
+        { at = '1.9s', do.command = { node = 's3', run = 'SENTINEL REMOVE mymaster' } }
+    ";
+    let monitor = "SENTINEL MONITOR mymaster {n2.ip} {n2.port} 2";
+    let monitor_n2 = format!(
+        "{{ at = '2.1s', do.command = {{ node = 's1', run = '{monitor}' }} }},
+         {{ at = '2.1s', do.command = {{ node = 's2', run = '{monitor}' }} }},
+         {{ at = '2.1s', do.command = {{ node = 's3', run = '{monitor}' }} }}"
+    );
+    let steps = [KILL_N1, forget_n1, PROMOTE_N2, &monitor_n2, START_N1, DEMOTE_N1];
+    assert_loses_nothing(SENTINELS, &steps, "n2");
 }
 
 #[test]
 fn the_files_of_stopped_sentinels_do_not_undo_a_promotion() {
-    let steps = [(1010, "kill = ['n1', 's1..s3']"), PROMOTE[0], PROMOTE[1], FAULTS[0][1]];
-    let deployment = format!("{REPLICAS}{SENTINELS}");
-    let (ledger, missing) = run(&deployment, &steps, 900, &["n2"]);
-    assert_eq!((ledger.lost, missing), (0, 0), "{ledger:?}");
+    let steps = ["{ at = '1010ms', do.kill = ['n1', 's1..s3'] }", PROMOTE_N2, START_N1];
+    assert_eq!(lost_writes(SENTINELS, &steps, BEFORE_THE_REPAIR, "n2"), 0);
     // Without sentinels, a client that goes on finds only the old master.
-    let (ledger, missing) = run(&deployment, &steps, 6500, &["n2"]);
-    assert!(missing > 0 && ledger.lost == missing, "{missing} are missing: {ledger:?}");
+    assert!(lost_writes(SENTINELS, &steps, AFTER_THE_REPAIR, "n2") > 0);
 }
 
 #[test]
 fn an_old_master_starts_after_a_takeover() {
-    let steps = [FAULTS[0][0], (1200, "n4 CLUSTER FAILOVER TAKEOVER"), FAULTS[0][1]];
-    assert_loses_nothing(CLUSTER, &steps, &["n4"]);
+    let takeover =
+        "{ at = '1.2s', do.command = { node = 'n4', run = 'CLUSTER FAILOVER TAKEOVER' } }";
+    assert_loses_nothing(CLUSTER, &[KILL_N1, takeover, START_N1], "n4");
 }
 
+/// Returns the steps that begin to move the client's slot from n1 to n2.
+fn open_slot(at: &str) -> String {
+    let import = "{ node = 'n2', run = 'CLUSTER SETSLOT 5061 IMPORTING {n1.id}' }";
+    let migrate = "{ node = 'n1', run = 'CLUSTER SETSLOT 5061 MIGRATING {n2.id}' }";
+    format!("{{ at = '{at}', do.command = {import} }}, {{ at = '{at}', do.command = {migrate} }}")
+}
+
+/// The node with more keys becomes the owner: first the target, then the source.
 #[test]
 fn fix_closes_a_slot_that_is_being_written() {
-    // The node with more keys becomes the owner: first the target, then the source.
-    for at in [100, 800] {
-        let steps = [
-            (at, "n2 CLUSTER SETSLOT 5061 IMPORTING {n1.id}"),
-            (at, "n1 CLUSTER SETSLOT 5061 MIGRATING {n2.id}"),
-            (if at == 100 { 4000 } else { 1500 }, "redis-cli.run = '--cluster fix {n1}'"),
-        ];
-        assert_loses_nothing(CLUSTER, &steps, &[if at == 100 { "n2" } else { "n1" }]);
-    }
+    let late_fix = "{ at = '4s', do.redis-cli.run = '--cluster fix {n1}' }";
+    assert_loses_nothing(CLUSTER, &[&open_slot("100ms"), late_fix], "n2");
+    let early_fix = "{ at = '1.5s', do.redis-cli.run = '--cluster fix {n1}' }";
+    assert_loses_nothing(CLUSTER, &[&open_slot("800ms"), early_fix], "n1");
 }
 
 #[test]
 fn a_replica_brings_back_what_an_empty_master_had_lost() {
-    let cut = (1010, "cut = { from = 'n1', to = ['n2', 'n3'] }");
-    let restart = (1010, "restart = { node = 'n1', disk = 'empty' }");
-    let steps = [cut, restart, PROMOTE[0], PROMOTE[1], FAULTS[2][1], FOLLOW];
-    let (ledger, missing) = run(REPLICAS, &steps, 900, &["n2"]);
-    assert_eq!((ledger.lost, missing), (0, 0), "{ledger:?}");
+    let steps = [
+        "{ at = '1010ms', do.cut = { from = 'n1', to = ['n2', 'n3'] } }",
+        "{ at = '1010ms', do.restart = { node = 'n1', disk = 'empty' } }",
+        PROMOTE_N2,
+        "{ at = '4s', do.heal = 'n1' }",
+        DEMOTE_N1,
+    ];
+    assert_eq!(lost_writes(REPLICAS, &steps, BEFORE_THE_REPAIR, "n2"), 0);
 }
 
 #[test]
-fn a_harmful_repair_loses_what_the_servers_lack() {
-    let lags = (400, "cut = { from = 'n1', to = 'n2' }");
-    let stale_replica = [lags, FAULTS[0][0], PROMOTE[0], PROMOTE[1]];
-    let left_behind = [
-        (100, "n2 CLUSTER SETSLOT 5061 IMPORTING {n1.id}"),
-        (100, "n1 CLUSTER SETSLOT 5061 MIGRATING {n2.id}"),
-        (2000, "n1 CLUSTER SETSLOT 5061 STABLE"),
-    ];
-    for (deployment, steps, master) in
-        [(REPLICAS, &stale_replica[..], "n2"), (CLUSTER, &left_behind, "n1")]
-    {
-        let (ledger, missing) = run(deployment, steps, 900, &[master]);
-        assert!(missing > 0 && ledger.lost == missing, "{missing} are missing: {ledger:?}");
-    }
+fn promoting_a_stale_replica_loses_what_it_lacks() {
+    let steps = ["{ at = '400ms', do.cut = { from = 'n1', to = 'n2' } }", KILL_N1, PROMOTE_N2];
+    assert!(lost_writes(REPLICAS, &steps, BEFORE_THE_REPAIR, "n2") > 0);
+}
+
+#[test]
+fn closing_a_slot_at_its_source_loses_the_keys_of_the_target() {
+    let close = "{ at = '2s', do.command = { node = 'n1', run = 'CLUSTER SETSLOT 5061 STABLE' } }";
+    assert!(lost_writes(CLUSTER, &[&open_slot("100ms"), close], BEFORE_THE_REPAIR, "n1") > 0);
 }

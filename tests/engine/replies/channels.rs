@@ -13,15 +13,19 @@ fn messages(c: &mut Cluster, n: usize, time: Dur, act: impl FnOnce(&mut Cluster)
     let before = c.world.replies.len();
     act(c);
     c.run(time);
-    let replies = c.world.replies[before..].iter().filter(|r| r.1 == HostId(n as u32));
-    let words = |value: &Value| {
-        let words = value.as_array().unwrap_or_default().iter();
-        words
-            .map(|w| w.as_str().map_or_else(|| w.to_string(), String::from))
-            .collect::<Vec<_>>()
-            .join(" ")
-    };
-    replies.map(|r| words(&r.3)).collect()
+    let replies = c.world.replies[before..].iter();
+    replies
+        .filter(|(_, host, ..)| *host == HostId(n as u32))
+        .map(|(.., message)| one_line(message))
+        .collect()
+}
+
+fn one_line(message: &Value) -> String {
+    let mut words = Vec::new();
+    for part in message.as_array().unwrap_or_default() {
+        words.push(part.as_str().map_or_else(|| part.to_string(), String::from));
+    }
+    words.join(" ")
 }
 
 /// redis: clusterPropagatePublish @7.0.15

@@ -25,9 +25,9 @@ fn checks_the_new_cluster_successfully() {
     // The check also asks replicas that are about to load the data of their master. Redis loads a
     // small dataset in one event loop iteration, so redis-cli never gets a LOADING error, which
     // would fail the check.
-    let agree = |seed: &u64| {
-        create(*seed).iter().any(|l| l.contains("[OK] All nodes agree about slots configuration."))
-    };
-    let bad: Vec<u64> = (1..=12).filter(|seed| !agree(seed)).collect();
-    assert!(bad.is_empty(), "seeds {bad:?}");
+    for seed in 1..=12 {
+        let output = create(seed).join("\n");
+        let agreement = "[OK] All nodes agree about slots configuration.";
+        assert!(output.contains(agreement), "seed {seed}: {output}");
+    }
 }

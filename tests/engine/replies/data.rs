@@ -1,17 +1,15 @@
 //! Expiry, transactions, and blocking commands.
 
 use slotscope::base::Dur;
-use slotscope::redis_output::parse_info;
 use slotscope::resp::Value;
 use slotscope::trace::HostId;
 use slotscope::world::plan::Action;
 
-use super::{PORTS, text};
+use super::{PORTS, info_section, replies_after, text};
 use crate::support::Cluster;
 
 fn info(c: &mut Cluster, n: usize, section: &str, field: &str) -> String {
-    let all = parse_info(text(&c.ask(n, &format!("INFO {section}")))).unwrap();
-    all[0].get(field).unwrap_or_default().to_string()
+    info_section(c, n, section).get(field).unwrap_or_default().to_string()
 }
 
 #[test]
@@ -79,13 +77,21 @@ fn waits_for_replicas_to_acknowledge_the_latest_write() {
     assert_eq!(c.ask_and_wait(0, "WAIT 2 300"), Value::Int(1));
     let took = c.world.now().since(before);
     assert!(Dur::ms(300) < took && took < Dur::ms(420), "it took {took}");
-    // ASKING applies to one command, even if that one blocks.
+}
+
+#[test]
+fn asking_applies_to_one_command_even_if_that_one_blocks() {
+    let mut c = Cluster::formed(PORTS, 7);
     let a = c.id(0);
     assert_eq!(c.ask(1, &format!("CLUSTER SETSLOT 5061 IMPORTING {a}")), Value::ok());
     c.ask(1, "ASKING");
     c.ask_and_wait(1, "WAIT 2 20");
     assert!(text(&c.ask(1, "GET bar")).starts_with("MOVED"));
-    // Commands that follow on a blocked connection are answered in order.
+}
+
+#[test]
+fn answers_the_commands_behind_a_blocked_one_in_order() {
+    let mut c = Cluster::formed(PORTS, 7);
     c.ask(0, "SET bar 3");
     c.wait_until_free(0);
     let before_asking = c.world.replies.len();
@@ -94,7 +100,7 @@ fn waits_for_replicas_to_acknowledge_the_latest_write() {
         assert_eq!(c.world.ask(HostId(0), words), None);
     }
     c.run(Dur::ms(500));
-    let replies: Vec<_> = c.world.replies[before_asking..].iter().map(|r| r.3.clone()).collect();
+    let replies = replies_after(&c, before_asking);
     assert_eq!(replies, [Value::Int(1), Value::bulk("3"), Value::status("PONG")]);
 }
 
@@ -122,7 +128,7 @@ fn serves_the_longest_waiting_client_first() {
         c.world.act(&Action::Command { node: "n1".into(), words });
     }
     c.run(Dur::ms(100));
-    let replies: Vec<_> = c.world.replies[before_asking..].iter().map(|r| r.3.clone()).collect();
+    let replies = replies_after(&c, before_asking);
     assert_eq!(replies, [Value::Int(3), Value::bulks(["bar", "a"]), Value::bulks(["bar", "c"])]);
     c.ask(replica, "READONLY");
     assert_eq!(c.ask(replica, "LRANGE bar 0 -1"), Value::bulks(["b"]));
@@ -139,20 +145,26 @@ fn pauses_writes_during_a_manual_failover_and_redirects_them() {
     let mut waited = false;
     for _ in 0..2000 {
         c.run(Dur::us(100));
-        if c.world
-            .server(HostId(0))
-            .is_some_and(|s| s.is_paused(u64::MAX - 1) || s.sessions.paused_until.is_some())
-        {
+        let master = c.world.server(HostId(0)).expect("n1 runs");
+        if master.is_paused(u64::MAX - 1) || master.sessions.paused_until.is_some() {
             waited = c.world.ask(HostId(0), &["SET", "bar", "2"]).is_none();
             break;
         }
     }
     assert!(waited, "the write is paused");
     c.run(Dur::secs(1));
-    let replies: Vec<_> =
-        c.world.replies[before_asking..].iter().map(|r| text(&r.3).to_string()).collect();
-    assert_eq!(replies, [format!("MOVED 5061 127.0.0.1:{port}")]);
+    let moved = Value::error(format!("MOVED 5061 127.0.0.1:{port}"));
+    assert_eq!(replies_after(&c, before_asking), [moved]);
     assert_eq!(text(&c.ask(replica, "GET bar")), "1");
+}
+
+/// Returns the number of bytes that a command adds to the replication stream.
+fn wire_size(words: &[&str]) -> u64 {
+    let mut wire = format!("*{}\r\n", words.len());
+    for word in words {
+        wire += &format!("${}\r\n{word}\r\n", word.len());
+    }
+    wire.len() as u64
 }
 
 /// A replica would pick other members, so the master sends SREM or DEL.
@@ -164,10 +176,6 @@ fn replicates_spop_as_the_removal_of_its_members() {
     let offset = |c: &mut Cluster| -> u64 {
         info(c, 0, "replication", "master_repl_offset").parse().unwrap()
     };
-    let wire = |words: &[&str]| -> u64 {
-        let words = words.iter().map(|w| format!("${}\r\n{w}\r\n", w.len()).len());
-        (words.clone().sum::<usize>() + format!("*{}\r\n", words.len()).len()) as u64
-    };
     let members = |c: &mut Cluster, n: usize| {
         let Value::Set(mut all) = c.ask(n, "SMEMBERS bar") else { panic!("a set") };
         all.sort_by_key(|v| text(v).to_string());
@@ -177,11 +185,15 @@ fn replicates_spop_as_the_removal_of_its_members() {
     let before = offset(&mut c);
     let one = text(&c.ask(0, "SPOP bar")).to_string();
     let after = offset(&mut c);
-    assert_eq!(after - before, wire(&["SREM", "bar", &one]), "one member is replicated as SREM");
+    assert_eq!(
+        after - before,
+        wire_size(&["SREM", "bar", &one]),
+        "one member is replicated as SREM"
+    );
     let Value::Set(three) = c.ask(0, "SPOP bar 3") else { panic!("a set") };
-    let removals: u64 = three.iter().map(|m| wire(&["SREM", "bar", text(m)])).sum();
+    let removals: u64 = three.iter().map(|m| wire_size(&["SREM", "bar", text(m)])).sum();
     // Several commands are replicated as a transaction.
-    assert_eq!(offset(&mut c) - after, removals + wire(&["MULTI"]) + wire(&["EXEC"]));
+    assert_eq!(offset(&mut c) - after, removals + wire_size(&["MULTI"]) + wire_size(&["EXEC"]));
     c.run(Dur::ms(20));
     let left = members(&mut c, 0);
     assert_eq!((left.len(), members(&mut c, replica)), (4, left));
@@ -189,7 +201,7 @@ fn replicates_spop_as_the_removal_of_its_members() {
     c.ask(0, "SPOP bar 100");
     assert_eq!(
         offset(&mut c) - before,
-        wire(&["DEL", "bar"]),
+        wire_size(&["DEL", "bar"]),
         "removing all members is replicated as DEL"
     );
     c.run(Dur::ms(20));
@@ -201,7 +213,7 @@ fn replicates_spop_as_the_removal_of_its_members() {
 /// commandProcessed, isReadyToShutdown @7.0.15
 #[test]
 fn acknowledges_the_offset_before_getack() {
-    let getack = "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".len() as u64;
+    let getack = wire_size(&["REPLCONF", "GETACK", "*"]);
     let mut c = Cluster::formed(PORTS, 7);
     c.ask(0, "SET bar 1");
     assert_eq!(c.ask_and_wait(0, "WAIT 1 5000"), Value::Int(1));
@@ -209,30 +221,28 @@ fn acknowledges_the_offset_before_getack() {
     let replica = info(&mut c, 0, "replication", "slave0");
     let acked = replica.split(',').find_map(|part| part.strip_prefix("offset=")).unwrap();
     assert_eq!(offset - acked.parse::<u64>().unwrap(), getack);
+}
 
-    // Without a recent write, the shutdown is immediate.
-    let mut waits = Vec::new();
-    for write in [true, false] {
-        let mut c = Cluster::formed(PORTS, 7);
-        c.world.act(&Action::Command {
-            node: "n1".into(),
-            words: ["CONFIG", "SET", "repl-ping-replica-period", "1000"].map(String::from).into(),
-        });
-        c.run(Dur::ms(2500));
-        if write {
-            c.ask(0, "SET bar 1");
-        }
-        let start = c.world.now();
-        c.world.act(&Action::Command { node: "n1".into(), words: vec!["SHUTDOWN".into()] });
-        while c.world.server(HostId(0)).is_some() && c.world.now().since(start) < Dur::secs(5) {
-            c.run(Dur::ms(1));
-        }
-        waits.push(c.world.now().since(start));
+/// Returns how long an idle master takes to shut down right after these writes.
+fn shutdown_time(writes: &[&str]) -> Dur {
+    let mut c = Cluster::formed(PORTS, 7);
+    c.ask(0, "CONFIG SET repl-ping-replica-period 1000");
+    c.run(Dur::ms(2500));
+    for write in writes {
+        c.ask(0, write);
     }
-    assert!(
-        Dur::ms(120) < waits[0] && waits[0] < Dur::ms(1200),
-        "with a recent write: {}",
-        waits[0]
-    );
-    assert!(waits[1] < Dur::ms(10), "without one: {}", waits[1]);
+    let start = c.world.now();
+    c.world.act(&Action::Command { node: "n1".into(), words: vec!["SHUTDOWN".into()] });
+    while c.world.server(HostId(0)).is_some() && c.world.now().since(start) < Dur::secs(5) {
+        c.run(Dur::ms(1));
+    }
+    c.world.now().since(start)
+}
+
+#[test]
+fn a_shutdown_waits_only_after_a_recent_write() {
+    let after_write = shutdown_time(&["SET bar 1"]);
+    assert!(Dur::ms(120) < after_write && after_write < Dur::ms(1200), "{after_write}");
+    let idle = shutdown_time(&[]);
+    assert!(idle < Dur::ms(10), "{idle}");
 }

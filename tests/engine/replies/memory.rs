@@ -1,9 +1,10 @@
 //! `maxmemory`. The expected replies are those of Redis 7.0.15.
 
-use super::{PORTS, text};
-use crate::support::Cluster;
 use slotscope::base::Dur;
 use slotscope::resp::Value;
+
+use super::{PORTS, text};
+use crate::support::Cluster;
 
 const OOM: &str = "OOM command not allowed when used memory > 'maxmemory'.";
 

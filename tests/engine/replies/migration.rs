@@ -5,7 +5,7 @@ use slotscope::resp::Value;
 use slotscope::trace::HostId;
 use slotscope::world::plan::Action;
 
-use super::{PORTS, text};
+use super::{PORTS, replies_after, text};
 use crate::support::Cluster;
 
 /// Starts a cluster in which n1 migrates the slot of `{bar}` to n2.
@@ -75,9 +75,8 @@ fn blocks_the_source_until_a_silent_target_times_out() {
     c.run(Dur::ms(200));
     assert_eq!(c.world.replies.len(), before_ping, "n1 is blocked");
     c.run(Dur::ms(400));
-    let replies: Vec<_> =
-        c.world.replies[before_ping..].iter().map(|r| text(&r.3).to_string()).collect();
-    assert_eq!(replies, ["IOERR error or timeout reading to target instance"]);
+    let timeout = Value::error("IOERR error or timeout reading to target instance");
+    assert_eq!(replies_after(&c, before_ping), [timeout]);
     assert!(c.world.now().since(before) < Dur::secs(2));
     // The source keeps the key, because it got no acknowledgement. The target restores it later, so
     // both nodes have it.

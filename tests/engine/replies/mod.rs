@@ -9,11 +9,11 @@ mod scripts;
 
 use slotscope::base::Dur;
 use slotscope::redis_output::{
-    NodeFlags, OpenSlot, parse_cli, parse_cluster_info, parse_info, parse_links, parse_nodes,
-    parse_shards, parse_slots, subfields,
+    InfoSection, NodeFlags, OpenSlot, parse_cli, parse_cluster_info, parse_info, parse_links,
+    parse_nodes, parse_shards, parse_slots, subfields,
 };
 use slotscope::resp::{Protocol, Value};
-
+use slotscope::trace::HostId;
 use slotscope::world::plan::Action;
 
 use crate::support::Cluster;
@@ -22,6 +22,15 @@ const PORTS: [u16; 6] = [7000, 7001, 7002, 7003, 7004, 7005];
 
 fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_else(|| panic!("not a text: {value:?}"))
+}
+
+/// Returns the replies of all nodes, without the first `skipped` ones.
+fn replies_after(c: &Cluster, skipped: usize) -> Vec<Value> {
+    c.world.replies[skipped..].iter().map(|(.., reply)| reply.clone()).collect()
+}
+
+fn info_section(c: &mut Cluster, n: usize, section: &str) -> InfoSection {
+    parse_info(text(&c.ask(n, &format!("INFO {section}")))).unwrap().remove(0)
 }
 
 #[test]
@@ -103,22 +112,24 @@ fn returns_the_sections_of_info_in_order() {
         ["Replication", "Keyspace"]
     );
     assert_eq!(text(&c.ask(0, "INFO nonsense")), "");
+}
 
-    let of = |c: &mut Cluster, n: usize, section: &str| {
-        parse_info(text(&c.ask(n, &format!("INFO {section}")))).unwrap().remove(0)
-    };
+fn has_lagging_replica(c: &Cluster) -> bool {
+    let master = &c.world.server(HostId(0)).expect("n1 runs").repl;
+    master.replicas.iter().any(|replica| replica.ack_offset < master.offset)
+}
+
+#[test]
+fn info_of_a_master_agrees_with_its_replica() {
+    let mut c = Cluster::formed(PORTS, 7);
+    c.ask(0, "SET bar v");
     c.ask(0, "SET hello v");
     // Wait until the replicas have acknowledged the whole stream.
     c.run(Dur::ms(500));
-    while c
-        .world
-        .host("n1")
-        .and_then(|h| c.world.server(h))
-        .is_some_and(|s| s.repl.replicas.iter().any(|r| r.ack_offset < s.repl.offset))
-    {
+    while has_lagging_replica(&c) {
         c.run(Dur::ms(10));
     }
-    let master = of(&mut c, 0, "replication");
+    let master = info_section(&mut c, 0, "replication");
     assert_eq!((master.get("role"), master.get("connected_slaves")), (Some("master"), Some("1")));
     let replica = c.replica_of(0);
     let slave0 = subfields(master.get("slave0").unwrap());
@@ -127,13 +138,16 @@ fn returns_the_sections_of_info_in_order() {
     assert_eq!(slave0[1].1, PORTS[replica].to_string());
     assert_eq!(slave0[3].1, master.get("master_repl_offset").unwrap());
 
-    let slave = of(&mut c, replica, "replication");
+    let slave = info_section(&mut c, replica, "replication");
     assert_eq!((slave.get("role"), slave.get("master_link_status")), (Some("slave"), Some("up")));
     assert_eq!(slave.get("master_port"), Some("7000"));
     assert_eq!(slave.get("slave_repl_offset"), master.get("master_repl_offset"));
     assert_eq!(slave.get("master_replid"), master.get("master_replid"));
     assert_eq!(slave.get("master_link_down_since_seconds"), None);
-    assert_eq!(of(&mut c, replica, "keyspace").fields, of(&mut c, 0, "keyspace").fields);
+    assert_eq!(
+        info_section(&mut c, replica, "keyspace").fields,
+        info_section(&mut c, 0, "keyspace").fields
+    );
 }
 
 #[test]
@@ -142,13 +156,13 @@ fn counts_errors_by_code() {
     for line in ["GET bar", "NOPE", "CLUSTER NOPE", "CLUSTER MEET", "CONFIG SET port x"] {
         assert!(c.ask(1, line).is_error(), "{line}");
     }
-    let stats = parse_info(text(&c.ask(1, "INFO errorstats"))).unwrap().remove(0);
+    let stats = info_section(&mut c, 1, "errorstats");
     assert_eq!(
         (stats.get("errorstat_ERR"), stats.get("errorstat_MOVED")),
         (Some("count=4"), Some("count=1"))
     );
     c.ask(1, "CONFIG RESETSTAT");
-    assert!(parse_info(text(&c.ask(1, "INFO errorstats"))).unwrap()[0].fields.is_empty());
+    assert!(info_section(&mut c, 1, "errorstats").fields.is_empty());
 }
 
 #[test]
@@ -208,7 +222,7 @@ fn crashes_when_a_replica_with_slots_gets_another_master() {
     let other = c.id(1);
     assert_eq!(c.ask(replica, "CLUSTER DELSLOTS 9"), Value::ok());
     assert_eq!(c.ask(replica, "CLUSTER ADDSLOTS 9"), Value::ok());
-    let host = slotscope::trace::HostId(replica as u32);
+    let host = HostId(replica as u32);
     c.wait_until_free(replica);
     assert_eq!(c.world.ask(host, &["CLUSTER", "REPLICATE", &other]), None);
     assert!(c.world.server(host).is_none(), "the process has crashed");
@@ -217,7 +231,7 @@ fn crashes_when_a_replica_with_slots_gets_another_master() {
 #[test]
 fn keeps_the_rewritten_configuration_after_a_restart() {
     let mut c = Cluster::formed(PORTS, 7);
-    let host = slotscope::trace::HostId(0);
+    let host = HostId(0);
     let value =
         |c: &mut Cluster| c.ask(0, "CONFIG GET cluster-node-timeout").into_resp2().to_string();
     assert_eq!(c.ask(0, "CONFIG SET cluster-node-timeout 2500"), Value::ok());

@@ -46,14 +46,16 @@ fn runs_alike_at_every_level(s: &Scenario, time: Dur) {
     assert_same_data(&name, &much, &little);
 }
 
+fn counters(server: &Server) -> impl PartialEq + std::fmt::Debug {
+    let Server { repl, dirty, stats, persist, .. } = server;
+    (repl.offset, repl.reploff, *dirty, stats.commands, persist.aof.bytes)
+}
+
 /// Checks that all servers have the same keys, offsets and counters.
 pub fn assert_same_data(name: &str, a: &World, b: &World) {
     for ((host, a), (_, b)) in a.servers().zip(b.servers()) {
         assert!(a.db == b.db, "{name}: different data in {host:?}");
-        let counts = |s: &Server| {
-            (s.repl.offset, s.repl.reploff, s.dirty, s.stats.commands, s.persist.aof.bytes)
-        };
-        assert_eq!(counts(a), counts(b), "{name}: {host:?}");
+        assert_eq!(counters(a), counters(b), "{name}: {host:?}");
     }
 }
 
@@ -88,8 +90,11 @@ fn memory_per_pair_of_nodes_is_small() {
     assert!(size_of::<Row>() <= 104, "{}", size_of::<Row>());
     assert!(size_of::<Conn>() <= 104, "{}", size_of::<Conn>());
     let w = idle(60);
-    let bytes: usize =
-        w.servers().filter_map(|(_, s)| s.bus.as_ref()).map(|b| b.nodes.heap_bytes()).sum();
+    let bytes: usize = w
+        .servers()
+        .filter_map(|(_, server)| server.bus.as_ref())
+        .map(|bus| bus.nodes.heap_bytes())
+        .sum();
     assert!(bytes / (60 * 60) <= 160, "{}", bytes / (60 * 60));
 }
 
@@ -121,12 +126,11 @@ fn idle(nodes: u8) -> World {
 #[test]
 fn an_idle_cluster_dispatches_little_more_than_its_messages() {
     let mut w = idle(6);
-    let count = |w: &World| (w.dispatched(), w.net.bus_messages.iter().sum::<u64>());
-    let (events, messages) = count(&w);
+    let events_before = w.dispatched();
+    let messages_before: u64 = w.net.bus_messages.iter().sum();
     w.run_for(Dur::secs(60));
-    let now = count(&w);
-    let events = now.0 - events;
-    let messages = now.1 - messages;
+    let events = w.dispatched() - events_before;
+    let messages = w.net.bus_messages.iter().sum::<u64>() - messages_before;
     // Each node pings one node a second and gets a pong.
     assert!((6 * 60 * 2 - 12..=6 * 60 * 2 + 60).contains(&messages), "{messages} messages");
     assert!(events <= 2 * messages, "{events} events for {messages} messages");

@@ -16,7 +16,10 @@ const NODES: u32 = 4;
 /// A paused process puts off a shutdown, so only this node gets SIGTERM, and it is never paused.
 const STOPPED_NODE: u32 = 3;
 const SECONDS: u64 = 16;
-const DEPLOYMENT: &str = "[replication]\nreplicas = 3\nconfig = { save = '' }\n";
+const DEPLOYMENT: &str = r#"
+    title = "Faults"
+    replication = { replicas = 3, config.save = "" }
+"#;
 /// The permanent delay between n1 and n2, in ms.
 const DISTANCE: u64 = 20;
 
@@ -205,8 +208,13 @@ fn draw(seed: u64) -> (String, Schedule) {
         }
     }
     steps.sort();
-    let mut text = format!("title = 't'\nend = '1m'\n{DEPLOYMENT}");
-    text += &format!("[[network.slow]]\nfrom = 'n1'\nto = 'n2'\nextra = '{DISTANCE}ms'\n");
+    let mut text = format!(
+        r#"
+        {DEPLOYMENT}
+        end = "1m"
+        network.slow = [{{ from = "n1", to = "n2", extra = "{DISTANCE}ms" }}]
+        "#
+    );
     text.extend(steps.into_iter().map(|(_, step)| step));
     (text, Schedule(incidents))
 }
@@ -290,7 +298,7 @@ fn links_and_hosts_are_as_the_faults_in_force_prescribe() {
 /// Runs steps with expectations on a master with three replicas.
 #[track_caller]
 fn assert_story(steps: &str) {
-    let scenario = parse(&format!("title = 't'\nstep = [{steps}]\n{DEPLOYMENT}"));
+    let scenario = parse(&format!("{DEPLOYMENT}step = [{steps}]"));
     let outcome = scenario.run(1, Level::Headline);
     assert!(!outcome.verdicts.is_empty());
     for verdict in outcome.verdicts {

@@ -53,9 +53,16 @@ fn at(moment: usize) -> SimTime {
     SimTime::ZERO + Dur::ms(MOMENTS[moment])
 }
 
-/// Returns what must be equal in two runs at the same moment.
-fn state(w: &World) -> (SimTime, u64, String) {
-    (w.now(), w.dispatched(), w.trace.digest.to_string())
+/// What must be equal in two runs at the same moment.
+#[derive(Debug, PartialEq)]
+struct State {
+    now: SimTime,
+    events: u64,
+    digest: String,
+}
+
+fn state(w: &World) -> State {
+    State { now: w.now(), events: w.dispatched(), digest: w.trace.digest.to_string() }
 }
 
 #[test]
@@ -117,17 +124,8 @@ fn reports_do_not_depend_on_the_number_of_threads() {
     let files = ["scenarios/cluster/chapter-cluster.toml", "scenarios/oracle/S4.toml"];
     for file in sweep::every(2, files) {
         let report = |threads| {
-            output(&mut program([
-                "lab",
-                file,
-                "--trials",
-                "4",
-                "--format",
-                "csv",
-                "--threads",
-                threads,
-            ]))
-            .out
+            let mut lab = program(["lab", file, "--trials", "4", "--format", "csv"]);
+            output(lab.args(["--threads", threads])).out
         };
         let one = report("1");
         assert!(!one.is_empty());

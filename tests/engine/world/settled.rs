@@ -8,16 +8,34 @@ use slotscope::scenario::{self, Scenario};
 use slotscope::trace::Level;
 use slotscope::world::World;
 
-use crate::support::settled::{Cluster, LONG_RUN};
+use crate::support::settled::{Cluster, Comparison, LONG_RUN};
 
-pub(super) fn parse(cluster: &str) -> Scenario {
-    let text = format!("title = 't'\nend = '30s'\n[cluster]\n{cluster}");
-    scenario::parse("t", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"))
+/// Parses a scenario of 30 s, given from the first key of `[cluster]` on.
+pub(super) fn parse_cluster(cluster: &str) -> Scenario {
+    let text = format!(
+        r#"
+        title = "A cluster"
+        end = "30s"
+        [cluster]
+        {cluster}
+        "#
+    );
+    scenario::parse("cluster", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"))
 }
 
-fn formed(cluster: &str) -> World {
-    let mut world = World::new(parse(cluster).plan, 1, Level::Headline);
-    assert!(world.run_until_formed(), "{cluster}");
+fn with_form(form: &str, version: &str, nodes: &str) -> Scenario {
+    parse_cluster(&format!(
+        r#"
+        form = "{form}"
+        version = "{version}"
+        {nodes}
+        "#
+    ))
+}
+
+fn formed(scenario: Scenario) -> World {
+    let mut world = World::new(scenario.plan, 1, Level::Headline);
+    assert!(world.run_until_formed());
     world
 }
 
@@ -42,13 +60,28 @@ fn knowledge(world: &World) -> Vec<String> {
 
 #[test]
 fn settled_nodes_know_what_they_would_learn_from_each_other() {
-    let irregular = "nodes = 6\nips = '10.0.0.N'\n\
-        [[node]]\nname = 'n4'\nslots = ''\n\
-        [[node]]\nname = 'n5'\nreplica-of = 'n1'\nconfig.cluster-replica-no-failover = 'yes'\n\
-        [[node]]\nname = 'n6'\nreplica-of = 'n1'\nconfig.cluster-announce-hostname = 'six'\n";
+    let single = "
+        masters = 1
+        replicas-per-master = 0
+    ";
+    let irregular = r#"
+        nodes = 6
+        ips = "10.0.0.N"
+        [[node]]
+        name = "n4"
+        slots = ""
+        [[node]]
+        name = "n5"
+        replica-of = "n1"
+        config.cluster-replica-no-failover = "yes"
+        [[node]]
+        name = "n6"
+        replica-of = "n1"
+        config.cluster-announce-hostname = "six"
+    "#;
     for version in ["redis-7.0", "redis-8.8", "valkey-9.1"] {
-        for nodes in ["masters = 3", "masters = 1\nreplicas-per-master = 0", irregular] {
-            let start = |form| formed(&format!("version = '{version}'\nform = '{form}'\n{nodes}"));
+        for nodes in ["masters = 3", single, irregular] {
+            let start = |form| formed(with_form(form, version, nodes));
             let mut old = start("nodes.conf");
             old.run_for(Dur::secs(20));
             assert_eq!(knowledge(&start("settled")), knowledge(&old), "{version}, {nodes}");
@@ -58,19 +91,26 @@ fn settled_nodes_know_what_they_would_learn_from_each_other() {
 
 #[test]
 fn a_settled_start_takes_few_events_and_survives_being_written() {
-    let scenario = parse("masters = 30\nform = 'settled'");
+    let scenario = with_form("settled", "redis-7.0", "masters = 30");
     let written = scenario::write(&scenario).expect("it can be written");
     assert!(written.contains("form = \"settled\""), "{written}");
-    let events = |form| formed(&format!("masters = 30\nform = '{form}'")).dispatched();
+    let events = |form| formed(with_form(form, "redis-7.0", "masters = 30")).dispatched();
     assert!(events("settled") * 4 < events("nodes.conf"));
 }
 
 #[test]
 fn a_node_that_cannot_be_reached_keeps_the_cluster_from_forming() {
     for directive in ["bind = '127.0.0.1'", "cluster-announce-ip = '10.9.9.9'"] {
-        let nodes = format!("ips = '10.0.0.N'\n[[node]]\nname = 'n2'\nconfig.{directive}");
-        let plan = parse(&format!("form = 'settled'\n{nodes}")).plan;
-        let mut world = World::new(plan, 1, Level::Headline);
+        let scenario = parse_cluster(&format!(
+            r#"
+            form = "settled"
+            ips = "10.0.0.N"
+            [[node]]
+            name = "n2"
+            config.{directive}
+            "#
+        ));
+        let mut world = World::new(scenario.plan, 1, Level::Headline);
         world.run_for(Dur::secs(60));
         assert_eq!(world.formed_at, None, "{directive}");
     }
@@ -79,7 +119,7 @@ fn a_node_that_cannot_be_reached_keeps_the_cluster_from_forming() {
 fn differences(cluster: Cluster, head_start: Dur) -> Vec<String> {
     let mut rows = cluster.compare(head_start);
     rows.retain(|row| row.differs());
-    let describe = |row: &crate::support::settled::Comparison| {
+    let describe = |row: &Comparison| {
         format!("{}: {} against {}", row.metric, row.settled_median, row.formed_median)
     };
     rows.iter().map(describe).collect()

@@ -13,6 +13,7 @@ use slotscope::world::host::Program;
 use slotscope::world::plan::Plan;
 
 use super::engine::assert_same_data;
+use super::settled::parse_cluster;
 use super::{files, load};
 use crate::support::sweep;
 
@@ -122,31 +123,53 @@ fn shortcuts_do_not_change_a_failover() {
 
 #[test]
 fn shortcuts_do_not_change_a_settled_cluster() {
-    let cluster = "masters = 8\nform = 'settled'\n[[step]]\nat = '1s'\ndo.kill = 'n1'";
+    let cluster = r#"
+        masters = 8
+        form = "settled"
+        [[step]]
+        at = "1s"
+        do.kill = "n1"
+    "#;
     for version in [Version::REDIS_70, Version::VALKEY_91] {
-        assert_same_run(&super::settled::parse(cluster), Some(version));
+        assert_same_run(&parse_cluster(cluster), Some(version));
     }
 }
 
 /// Three nodes are dead. A refusal takes so long that most steps and packets meet an attempt that
 /// is under way.
 fn with_dead_nodes(action: &str) -> Scenario {
-    super::settled::parse(&format!(
-        "masters = 4\nform = 'settled'\nconfig.cluster-node-timeout = 3000\n\
-         [network]\nloss = '1%'\n\
-         [[step]]\nat = '0s'\ndo.slow = {{ from = 'n1..n4', to = 'n5..n8', extra = '30ms' }}\n\
-         [[step]]\nat = '1s'\ndo.kill = ['n1', 'n6', 'n7']\n\
-         [[step]]\nat = '2s'\ntimes = 12\nevery = '500ms..2s'\n{action}"
+    parse_cluster(&format!(
+        r#"
+        masters = 4
+        form = "settled"
+        config.cluster-node-timeout = 3000
+        [network]
+        loss = "1%"
+        [[step]]
+        at = "0s"
+        do.slow = {{ from = "n1..n4", to = "n5..n8", extra = "30ms" }}
+        [[step]]
+        at = "1s"
+        do.kill = ["n1", "n6", "n7"]
+        [[step]]
+        at = "2s"
+        times = 12
+        every = "500ms..2s"
+        {action}
+        "#
     ))
 }
 
 #[test]
 fn parked_links_change_nothing_whatever_disturbs_them() {
     for action in [
-        "do.kill = 'any node'\nfor = '450ms'",
-        "do.pause = 'any node'\nfor = '50ms'",
+        "do.kill = 'any node'
+         for = '450ms'",
+        "do.pause = 'any node'
+         for = '50ms'",
         "do.clock-jump = { node = 'n2', by = '-20s' }",
-        "do.cut.from = 'any node'\nfor = '300ms'",
+        "do.cut.from = 'any node'
+         for = '300ms'",
         "do.command = { node = 'any node', run = 'PUBLISH news hello' }",
         "do.command = { node = 'any node', run = 'CLUSTER FORGET {n6.id}' }",
     ] {
@@ -159,20 +182,30 @@ fn parked_links_change_nothing_whatever_disturbs_them() {
 #[test]
 fn a_meet_tells_only_of_the_links_that_its_cron_has_opened() {
     // A lost SYN keeps a link connecting until the next cron, which sends MEET on it.
-    let cluster = "form = 'settled'\nconfig.cluster-node-timeout = 2000\n[network]\nloss = '10%'\n\
-                   [[step]]\nat = '1s'\ndo.kill = ['n2', 'n4', 'n5']";
+    let cluster = r#"
+        form = "settled"
+        config.cluster-node-timeout = 2000
+        [network]
+        loss = "10%"
+        [[step]]
+        at = "1s"
+        do.kill = ["n2", "n4", "n5"]
+    "#;
     for seed in 1..=3 {
-        assert_same_run(
-            &Scenario { seed, ..super::settled::parse(cluster) },
-            Some(Version::VALKEY_81),
-        );
+        assert_same_run(&Scenario { seed, ..parse_cluster(cluster) }, Some(Version::VALKEY_81));
     }
 }
 
 #[test]
 fn parked_links_have_no_events() {
-    let cluster = "masters = 12\nform = 'settled'\n[[step]]\nat = '1s'\ndo.kill = 'n1..n8'";
-    let mut w = World::new(super::settled::parse(cluster).plan, 1, Level::Headline);
+    let cluster = r#"
+        masters = 12
+        form = "settled"
+        [[step]]
+        at = "1s"
+        do.kill = "n1..n8"
+    "#;
+    let mut w = World::new(parse_cluster(cluster).plan, 1, Level::Headline);
     w.run_until_formed();
     let end = w.now() + Dur::secs(60);
     let mut steps = 0;
