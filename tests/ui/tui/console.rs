@@ -9,14 +9,29 @@ use slotscope::trace::{Fact, Level};
 use slotscope::tui::theme::{Depth, Theme};
 use slotscope::tui::{Model, Msg, press, update};
 
-use super::{draw, rows, settle, type_keys};
+use super::{console_lines, screen, settle, type_keys};
 
-const CLUSTER: &str = "[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = 'nodes.conf'\n\
-                       config = { cluster-node-timeout = 1000, appendonly = 'yes' }\n";
-const STANDALONE: &str = "[replication]\nreplicas = 1\nbase-port = 6379\n";
+const CLUSTER: &str = r#"
+    [cluster]
+    masters = 3
+    replicas-per-master = 1
+    form = "nodes.conf"
+    config = { cluster-node-timeout = 1000, appendonly = "yes" }
+"#;
+const STANDALONE: &str = r#"
+    [replication]
+    replicas = 1
+    base-port = 6379
+"#;
 
 fn parse(deployment: &str) -> Scenario {
-    let text = format!("title = 'Console'\nend = '60s'\n{deployment}");
+    let text = format!(
+        r#"
+        title = "Console"
+        end = "60s"
+        {deployment}
+        "#
+    );
     scenario::parse("console.toml", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"))
 }
 
@@ -129,16 +144,23 @@ fn redis_cli_reaches_a_port_on_another_machine() {
 
 #[test]
 fn steps_run_redis_cli_like_the_console() {
-    let scenario = parse(&format!(
-        "{CLUSTER}[[step]]\nat = '3s'\n\
-         do.redis-cli.run = \"-c -p 7000 MSET 'user{{1001}}:a' 1 'user{{1001}}:b' 2  # one slot\"\n\
-         [[step]]\nat = '4s'\nexpect.reply = {{ node = 'n3', contains = 'OK' }}\n\
-         expect.redis-cli = {{ exit = 0, prints = 'OK' }}\n\
-         [[step]]\nat = '4.1s'\n\
-         do.redis-cli.run = '--cluster reshard n1 --cluster-from n1,n2 --cluster-to n3 \
-         --cluster-slots 2 --cluster-yes'\n\
-         [[step]]\nat = '5s'\nexpect.redis-cli = {{ exit = 0, prints = 'Moving slot 5461' }}\n"
-    ));
+    let steps = r#"
+        [[step]]
+        at = "3s"
+        do.redis-cli.run = "-c -p 7000 MSET 'user{1001}:a' 1 'user{1001}:b' 2  # one slot"
+        [[step]]
+        at = "4s"
+        expect.reply = { node = "n3", contains = "OK" }
+        expect.redis-cli = { exit = 0, prints = "OK" }
+        [[step]]
+        at = "4.1s"
+        do.redis-cli.run = """--cluster reshard n1 --cluster-from n1,n2 --cluster-to n3 \
+            --cluster-slots 2 --cluster-yes"""
+        [[step]]
+        at = "5s"
+        expect.redis-cli = { exit = 0, prints = "Moving slot 5461" }
+    "#;
+    let scenario = parse(&format!("{CLUSTER}{steps}"));
     let outcome = scenario.run(1, Level::Headline);
     assert!(outcome.ok(), "{:#?}", outcome.verdicts);
 }
@@ -146,8 +168,8 @@ fn steps_run_redis_cli_like_the_console() {
 #[test]
 fn the_clock_stops_for_a_node_that_cannot_answer() {
     let mut m = open(&parse(CLUSTER));
-    for (fault, node) in [("pause", "n6"), ("power-loss", "n6")] {
-        run(&mut m, &format!("{fault} {node}"));
+    for fault in ["pause n6", "power-loss n6"] {
+        run(&mut m, fault);
         let start = m.now();
         let output = run(&mut m, "redis-cli --cluster check n1");
         assert_eq!(output.last().expect("a note"), "(waiting for n6, which does not respond)");
@@ -171,7 +193,7 @@ fn the_transcript_has_nothing_from_the_future() {
     run(&mut m, "redis-cli PING");
     m.seek(m.timeline().actions()[0].0 + Dur::secs(1));
     settle(&mut m);
-    let lines: Vec<String> = m.transcript().into_iter().map(|(.., text)| text).collect();
+    let lines = console_lines(&m);
     assert!(lines.len() == 2 && lines[1].starts_with("(waiting for "), "{lines:?}");
 }
 
@@ -199,7 +221,7 @@ fn restores_a_lost_shard_from_a_backup() {
     assert_eq!(all("rm n3:dump.rdb; restart n3"), "\"42\"");
 
     update(&mut m, Msg::Line("ls".into()));
-    assert_eq!(m.transcript().last().expect("a file").2, "/backup/n3.rdb  (1 key)");
+    assert_eq!(console_lines(&m).pop().expect("a file"), "/backup/n3.rdb  (1 key)");
     assert!(error(&mut m, "cp n3:dump.rdb /x").contains("`n3:dump.rdb` does not name"));
     assert!(error(&mut m, "cp /backup/n3.conf n3:dump.rdb").contains("not the same kind"));
     assert!(error(&mut m, "rm n3:dump").contains("n3:dump.rdb"));
@@ -225,9 +247,9 @@ fn typing_ahead_does_not_cut_a_command_short() {
 fn help_opens_at_the_faults() {
     let mut m = open(&parse(CLUSTER));
     type_keys(&mut m, ":CLUSTER INFO\nhelp\n");
-    let screen = rows(&draw(&m)).join("\n");
-    assert!(screen.contains("kill NODE...") && screen.contains("PgDn shows more"), "{screen}");
-    assert!(!screen.contains("cluster_size"), "{screen}");
+    let help = screen(&m);
+    assert!(help.contains("kill NODE...") && help.contains("PgDn shows more"), "{help}");
+    assert!(!help.contains("cluster_size"), "{help}");
     type_keys(&mut m, "PING\n");
-    assert!(rows(&draw(&m)).join("\n").contains("PONG"));
+    assert!(screen(&m).contains("PONG"));
 }

@@ -12,44 +12,14 @@ use slotscope::tui::lesson::{LessonPlayer, Stage};
 use slotscope::tui::model::{Row, merged};
 use slotscope::tui::panel::Panel;
 use slotscope::tui::theme::{Depth, Theme};
-use slotscope::tui::{Model, Msg, update};
+use slotscope::tui::{Model, Msg};
 use slotscope::world::World;
 use slotscope::world::probe::messages::{flights, ticks};
 use slotscope::world::probe::view::{Observer, Process};
 
-use super::{draw, rows, settle, type_keys};
-
-const CHAPTER: &str = "@/cluster/chapter-cluster.toml";
-
-pub fn play(file: &str) -> Model {
-    let scenario = load(Path::new(file)).expect("a scenario of the program");
-    let theme = Theme::new(Depth::Sixteen);
-    let mut m = Model::new(
-        Arc::clone(&scenario.plan),
-        scenario.seed,
-        Some(scenario.script.end),
-        theme,
-        (120, 40),
-    );
-    m.source = scenario::source(Path::new(file)).ok();
-    settle(&mut m);
-    m
-}
-
-pub fn go(m: &mut Model, ms: u64) {
-    m.seek(m.timeline().formed_at().expect("formed") + Dur::ms(ms));
-    settle(m);
-}
-
-pub fn line(m: &mut Model, line: &str) {
-    update(m, Msg::Line(line.into()));
-    settle(m);
-}
-
-pub fn key(m: &mut Model, code: KeyCode) {
-    update(m, Msg::Term(TermEvent::Key(KeyEvent::from(code))));
-    settle(m);
-}
+use super::{
+    CHAPTER, assert_note, console_lines, go, key, line, play, rows, screen, settle, type_keys,
+};
 
 #[test]
 fn keeps_both_branches_and_saves_the_same_run() {
@@ -74,7 +44,7 @@ fn keeps_both_branches_and_saves_the_same_run() {
     let first = rows_of_both.iter().find(|r| !matches!(r, Row::Both(..))).expect("a difference");
     let Row::Right(i) = *first else { panic!("the first difference is what was done: {first:?}") };
     assert_eq!((m.record()[i].host, &m.record()[i].fact), (n5, &Fact::Killed));
-    let text = rows(&draw(&m)).join("\n");
+    let text = screen(&m);
     assert!(
         text.contains("the original run")
             && text.contains("kill n5")
@@ -89,14 +59,8 @@ fn keeps_both_branches_and_saves_the_same_run() {
     assert_eq!(saved.model, Some(MODEL));
     // A mistyped folder is not created.
     line(&mut m, &format!("save {}", dir.path().join("fodler/forked.toml").display()));
-    assert!(
-        m.note.as_ref().is_some_and(|note| note.contains("There is no folder")),
-        "{:?}",
-        m.note
-    );
-    let mut straight = World::new(Arc::clone(&saved.plan), m.seed, Level::Headline);
-    straight.run_until(m.now());
-    assert_eq!(straight.trace.digest, m.timeline().world().trace.digest);
+    assert_note(&m, "There is no folder");
+    assert_same_run(&m, &saved);
 
     // Back to the other branch.
     type_keys(&mut m, "X");
@@ -142,7 +106,13 @@ fn a_saved_branch_includes_its_files_and_overwrites_none() {
     let far = at("far/redis.conf");
     let files = format!("[\"../shared/redis.conf\", '{}', \"conf/redis.conf\"]", far.display());
     let text = format!(
-        "title = \"t\"\nend = \"20s\"\n[cluster]\nreplicas-per-master = 0\nconf-files = {files}\n"
+        r#"
+        title = "Files of one name"
+        end = "20s"
+        [cluster]
+        replicas-per-master = 0
+        conf-files = {files}
+        "#
     );
     write_file(&at("mine/plan.toml"), &text);
     let theirs = ["theirs/deep/redis.conf", "theirs/deep/conf/redis.conf"].map(at);
@@ -188,7 +158,12 @@ fn a_saved_branch_has_its_files_as_they_were_at_the_start() {
     write_file(&conf, "port 6379\n");
     write_file(
         &plan,
-        "title = \"t\"\n[replication]\nreplicas = 0\nconf-files = [\"redis.conf\"]\n",
+        r#"
+        title = "One server"
+        [replication]
+        replicas = 0
+        conf-files = ["redis.conf"]
+        "#,
     );
     let mut m = play(plan.to_str().expect("a path"));
     m.named = m.source.as_ref().map(|source| scenario::named(source).expect("its files"));
@@ -200,8 +175,26 @@ fn a_saved_branch_has_its_files_as_they_were_at_the_start() {
     // An existing name is rejected, and no other files are left behind.
     write_file(&dir.path().join("other/taken.toml"), "mine");
     line(&mut m, &format!("save {}", dir.path().join("other/taken.toml").display()));
-    assert!(m.note.as_ref().is_some_and(|n| n.contains("exists")), "{:?}", m.note);
+    assert_note(&m, "exists");
     assert_eq!(std::fs::read_dir(dir.path().join("other")).expect("a folder").count(), 1);
+}
+
+fn finish_work(player: &mut LessonPlayer) {
+    while player.model.is_working() {
+        player.update(Msg::Work(10_000));
+    }
+    player.update(Msg::Present);
+}
+
+fn press(player: &mut LessonPlayer, code: KeyCode) {
+    player.update(Msg::Term(TermEvent::Key(KeyEvent::from(code))));
+    finish_work(player);
+}
+
+fn type_in(player: &mut LessonPlayer, text: &str) {
+    for letter in text.chars() {
+        press(player, KeyCode::Char(letter));
+    }
 }
 
 /// Kills a node at 11 s in a lesson, compares both branches, and saves the new one, which has the
@@ -217,34 +210,19 @@ fn branches_of_a_lesson_save_the_same_run() {
             LessonPlayer::new(&scenario, scenario.seed, 23, Lang::En, theme, (120, 40))
                 .expect("a lesson");
         player.model.source = scenario::source(Path::new(&file)).ok();
-        let finish = |player: &mut LessonPlayer| {
-            while player.model.is_working() {
-                player.update(Msg::Work(10_000));
-            }
-            player.update(Msg::Present);
-        };
-        let press = |player: &mut LessonPlayer, code: KeyCode| {
-            player.update(Msg::Term(TermEvent::Key(KeyEvent::from(code))));
-            finish(player);
-        };
-        let write = |player: &mut LessonPlayer, text: &str| {
-            for x in text.chars() {
-                press(player, KeyCode::Char(x));
-            }
-        };
-        finish(&mut player);
+        finish_work(&mut player);
         press(&mut player, KeyCode::Enter);
-        write(&mut player, "$");
+        type_in(&mut player, "$");
         assert_eq!(player.stage, Stage::Watch, "{name}");
         // On the stage, a letter would begin a command.
         press(&mut player, KeyCode::Tab);
-        write(&mut player, "g11");
+        type_in(&mut player, "g11");
         press(&mut player, KeyCode::Enter);
         assert_eq!(player.now(), Dur::secs(11));
-        write(&mut player, &format!(":kill {victim}"));
+        type_in(&mut player, &format!(":kill {victim}"));
         press(&mut player, KeyCode::Enter);
         press(&mut player, KeyCode::Esc);
-        write(&mut player, "g14");
+        type_in(&mut player, "g14");
         press(&mut player, KeyCode::Enter);
         press(&mut player, KeyCode::Char('|'));
         let mut terminal =
@@ -265,9 +243,7 @@ fn branches_of_a_lesson_save_the_same_run() {
         let saved = dir.path().join("forked.toml");
         player.update(Msg::Line(format!("save {}", saved.display())));
         let saved = load(&saved).unwrap_or_else(|e| panic!("{name}: {:?}: {e}", player.model.note));
-        let mut straight = World::new(Arc::clone(&saved.plan), saved.seed, Level::Headline);
-        straight.run_until(player.model.now());
-        assert_eq!(straight.trace.digest, player.model.timeline().world().trace.digest, "{name}");
+        assert_same_run(&player.model, &saved);
     }
 }
 
@@ -294,8 +270,7 @@ fn the_console_runs_commands_and_redis_cli() {
     type_keys(&mut m, ":7003> cluster my");
     key(&mut m, KeyCode::Tab);
     key(&mut m, KeyCode::Enter);
-    let transcript =
-        |m: &Model| m.transcript().into_iter().map(|(_, _, l)| l).collect::<Vec<_>>().join("\n");
+    let transcript = |m: &Model| console_lines(m).join("\n");
     assert!(transcript(&m).contains("n4> CLUSTER MYID"), "{}", transcript(&m));
     let id = m.timeline().world().node_id(HostId(3)).expect("an id");
     let name = m.timeline().world().names.node_name(id).to_string();
@@ -306,7 +281,7 @@ fn the_console_runs_commands_and_redis_cli() {
     line(&mut m, "frobnicate n1");
     assert_eq!(m.note.as_deref(), Some("Unknown command `frobnicate`. `help` lists the commands."));
     line(&mut m, "kill n9");
-    assert!(m.note.as_ref().is_some_and(|n| n.contains("No node is named `n9`")), "{:?}", m.note);
+    assert_note(&m, "No node is named `n9`");
     let steps = m.steps_text();
     assert!(steps.contains("do.command = { node = \"n4\", run = \"CLUSTER MYID\" }"), "{steps}");
 }
@@ -354,7 +329,7 @@ fn jumps_to_lost_writes() {
     assert!(ledger.lost > 0, "{ledger:?}");
     m.show_panel(Panel::Writes);
     settle(&mut m);
-    let text = rows(&draw(&m)).join("\n");
+    let text = screen(&m);
     assert!(text.contains("lost") && text.contains("The usual remedy"), "{text}");
     type_keys(&mut m, "0U");
     assert!(m.note.is_some(), "nothing before the beginning");

@@ -1,43 +1,20 @@
 //! Keys and mouse in the player.
 
 use std::path::Path;
-use std::sync::Arc;
 
-use ratatui::crossterm::event::{
-    Event as TermEvent, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
-};
+use ratatui::crossterm::event::{Event as TermEvent, KeyCode, KeyEvent, KeyModifiers};
 use slotscope::base::{Dur, SimTime};
-use slotscope::scenario::{self, Scenario, load};
+use slotscope::scenario;
 use slotscope::trace::{Fact, HostId, Level};
 use slotscope::tui::panel::Panel;
-use slotscope::tui::theme::{Depth, Theme};
 use slotscope::tui::{Model, Msg, layout, press, update};
 use slotscope::world::World;
 use slotscope::world::probe::view::{HealthLevel, Observer, Process, SlotState};
 
-use super::{assert_drawn, draw, rows, settle, type_keys};
-
-fn chapter() -> Model {
-    open(&load(Path::new("@/cluster/chapter-cluster.toml")).expect("a scenario of the program"))
-}
-
-fn open(scenario: &Scenario) -> Model {
-    let theme = Theme::new(Depth::Sixteen);
-    let mut m = Model::new(
-        Arc::clone(&scenario.plan),
-        scenario.seed,
-        Some(scenario.script.end),
-        theme,
-        (120, 40),
-    );
-    settle(&mut m);
-    m
-}
-
-fn key(m: &mut Model, code: KeyCode, held: KeyModifiers) {
-    update(m, Msg::Term(TermEvent::Key(KeyEvent::new(code, held))));
-    settle(m);
-}
+use super::{
+    CHAPTER, assert_drawn, assert_note, click, console_lines, draw, go, key, open, play, rows,
+    screen, settle, type_keys,
+};
 
 /// Returns the time since formation.
 fn now(m: &Model) -> Dur {
@@ -46,7 +23,7 @@ fn now(m: &Model) -> Dur {
 
 #[test]
 fn starts_with_a_formed_and_healthy_cluster() {
-    let m = chapter();
+    let m = play(CHAPTER);
     assert_eq!(now(&m), Dur::ZERO);
     assert_eq!(m.shot.health.level, HealthLevel::Healthy);
     let served: u32 = m.shot.slots.iter().map(|r| u32::from(r.last - r.first) + 1).sum();
@@ -56,7 +33,7 @@ fn starts_with_a_formed_and_healthy_cluster() {
 
 #[test]
 fn f_jumps_to_the_kill_the_failure_and_the_election() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "f");
     assert_eq!(now(&m), Dur::secs(5), "the kill of the scenario");
     assert_eq!(m.shot.nodes[0].process, Process::Stopped);
@@ -76,7 +53,7 @@ fn f_jumps_to_the_kill_the_failure_and_the_election() {
 /// From a node's perspective, the list contains only what that node did, heard and decided.
 #[test]
 fn lists_only_events_that_the_observer_knows() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "$");
     let all = m.listed.len();
     m.observer = Observer::Node(HostId(2));
@@ -97,50 +74,60 @@ fn lists_only_events_that_the_observer_knows() {
         !m.listed.iter().any(|&i| matches!(record[i].fact, Fact::Killed)),
         "nobody tells n3 of the kill"
     );
-    assert!(rows(&draw(&m)).join("\n").contains("of n3"));
+    assert!(screen(&m).contains("of n3"));
     type_keys(&mut m, "t");
     assert_eq!(m.listed.len(), all);
+}
+
+fn narration_at(m: &mut Model, ms: u64) -> String {
+    go(m, ms);
+    m.narration().unwrap_or_default().to_string()
 }
 
 /// Narration expires, and after a change it is marked as belonging to the original run.
 #[test]
 fn narration_expires() {
-    let mut m = chapter();
-    let mut at = |keys: &str, s: u64| {
-        type_keys(&mut m, keys);
-        m.seek(m.timeline().formed_at().expect("formed") + Dur::secs(s));
-        settle(&mut m);
-        m.narration().unwrap_or_default().to_string()
-    };
-    assert!(at("", 6).starts_with("n1 is killed."));
+    let mut m = play(CHAPTER);
+    assert!(narration_at(&mut m, 6_000).starts_with("n1 is killed."));
     assert!(
-        at("", 18).starts_with("Seven seconds later the others still think that n1 is alive"),
+        narration_at(&mut m, 18_000)
+            .starts_with("Seven seconds later the others still think that n1 is alive"),
         "nothing new"
     );
-    assert_eq!(at("", 30), "", "it has failed, and n4 is the master");
-    assert!(at("", 41).starts_with("A replica of n1 has won"));
-    assert_eq!(at("", 30), "");
-    at("1:CLUSTER NODES\n\u{1b}", 6);
-    assert!(at("", 41).starts_with("A replica of n1 has won"), "who only asks changes nothing");
-    assert_eq!(at("", 30), "");
-    assert!(at("4K", 41).starts_with("In the original run: A replica of n1 has won"));
-    assert!(at("", 6).starts_with("n1 is killed."), "that was before");
+    assert_eq!(narration_at(&mut m, 30_000), "", "it has failed, and n4 is the master");
+    assert!(narration_at(&mut m, 41_000).starts_with("A replica of n1 has won"));
+    assert_eq!(narration_at(&mut m, 30_000), "");
+
+    type_keys(&mut m, "1:CLUSTER NODES\n\u{1b}");
+    go(&mut m, 6_000);
+    assert!(
+        narration_at(&mut m, 41_000).starts_with("A replica of n1 has won"),
+        "reads change nothing"
+    );
+    assert_eq!(narration_at(&mut m, 30_000), "");
+
+    type_keys(&mut m, "4K");
+    assert!(
+        narration_at(&mut m, 41_000).starts_with("In the original run: A replica of n1 has won")
+    );
+    assert!(narration_at(&mut m, 6_000).starts_with("n1 is killed."), "that was before");
 }
 
 #[test]
 fn a_search_without_a_result_does_not_move() {
-    let text = "title = \"Idle\"\nend = \"1s\"\n[replication]\nreplicas = 0\n";
+    let text = r#"
+        title = "Idle"
+        end = "1s"
+        [replication]
+        replicas = 0
+    "#;
     let mut m = open(&scenario::parse("idle.toml", text, Path::new("")).expect("a scenario"));
     type_keys(&mut m, "$");
     let now = m.now();
     let window = m.window();
     for key in ['e', 'f'] {
         type_keys(&mut m, &key.to_string());
-        assert!(
-            m.note.as_ref().is_some_and(|n| n.contains("in the next 10 minutes")),
-            "{key}: {:?}",
-            m.note
-        );
+        assert_note(&m, "in the next 10 minutes");
         assert_eq!((m.now(), m.window()), (now, window), "{key}");
     }
 }
@@ -148,7 +135,7 @@ fn a_search_without_a_result_does_not_move() {
 /// Notes wrap instead of being truncated.
 #[test]
 fn wraps_long_notes() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     m.size = (80, 30);
     type_keys(&mut m, " ");
     assert!(rows(&draw(&m))[29].contains("space pause"));
@@ -165,7 +152,7 @@ fn wraps_long_notes() {
 /// The console wraps long output, and commands to a dead node fail as in redis-cli.
 #[test]
 fn wraps_console_output() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     m.size = (80, 30);
     type_keys(&mut m, "g10\n2:CLUSTER NODES\nn1> PING\n");
     // The last command was sent at the current time, so its reply comes slightly later.
@@ -176,7 +163,7 @@ fn wraps_console_output() {
     assert!(screen.iter().any(|row| row.ends_with(refused)), "{screen:#?}");
     assert!(screen.concat().replace(' ', "").contains("myself,master-0"), "{screen:#?}");
     type_keys(&mut m, "power-loss n1\nn1> PING\n");
-    let answers: Vec<String> = m.transcript().into_iter().map(|(_, _, text)| text).collect();
+    let answers = console_lines(&m);
     assert_eq!(
         answers.last().map(String::as_str),
         Some("(no answer: n1 is unreachable)"),
@@ -186,7 +173,7 @@ fn wraps_console_output() {
 
 #[test]
 fn going_back_shows_the_same_as_before() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "nnnnnn");
     let t = m.now();
     let shot = m.shot.clone();
@@ -199,9 +186,9 @@ fn going_back_shows_the_same_as_before() {
 
 #[test]
 fn navigation_does_not_change_the_run() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "fvvffpp,.lozx/K");
-    key(&mut m, KeyCode::Esc, KeyModifiers::NONE);
+    key(&mut m, KeyCode::Esc);
     type_keys(&mut m, "$");
     let world = m.timeline().world();
     let mut straight = World::new(world.plan.clone(), world.seed, Level::Headline);
@@ -211,16 +198,16 @@ fn navigation_does_not_change_the_run() {
 
 #[test]
 fn arrow_keys_step_through_events() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "f");
     let mut visited = vec![m.current().expect("an event")];
     for _ in 0..12 {
-        key(&mut m, KeyCode::Right, KeyModifiers::NONE);
+        key(&mut m, KeyCode::Right);
         visited.push(m.current().expect("an event"));
     }
     assert!(visited.windows(2).all(|w| w[0] < w[1]), "{visited:?}");
     for &i in visited.iter().rev().skip(1) {
-        key(&mut m, KeyCode::Left, KeyModifiers::NONE);
+        key(&mut m, KeyCode::Left);
         assert_eq!(m.current(), Some(i));
         assert_eq!(m.now(), m.record()[i].at);
     }
@@ -229,7 +216,7 @@ fn arrow_keys_step_through_events() {
 /// After a jump to an event, playing selects the latest event again.
 #[test]
 fn the_list_follows_the_clock() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "nnn ");
     let selected = m.current();
     for _ in 0..200 {
@@ -242,7 +229,7 @@ fn the_list_follows_the_clock() {
 
 #[test]
 fn plays_at_the_selected_speed() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "+ ");
     for _ in 0..60 {
         update(&mut m, Msg::Tick(Dur::us(16_667)));
@@ -265,7 +252,7 @@ fn plays_at_the_selected_speed() {
 
 #[test]
 fn a_kill_creates_a_branch() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "$0");
     let record = m.record().len();
     type_keys(&mut m, "1K");
@@ -285,14 +272,14 @@ fn a_kill_creates_a_branch() {
 
 #[test]
 fn searches_and_filters_events() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "$");
     let all = m.listed.len();
     type_keys(&mut m, "/votes");
-    key(&mut m, KeyCode::Enter, KeyModifiers::NONE);
+    key(&mut m, KeyCode::Enter);
     assert!(!m.listed.is_empty() && m.listed.len() < all);
     assert!(m.listed.iter().all(|&i| m.words(&m.record()[i]).to_lowercase().contains("votes")));
-    key(&mut m, KeyCode::Esc, KeyModifiers::NONE);
+    key(&mut m, KeyCode::Esc);
     assert_eq!(m.listed.len(), all);
     type_keys(&mut m, "5o");
     assert!(m.listed.len() < all);
@@ -304,32 +291,27 @@ fn searches_and_filters_events() {
 
 #[test]
 fn go_to_rejects_anything_but_a_time() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "g12.5");
-    key(&mut m, KeyCode::Enter, KeyModifiers::NONE);
+    key(&mut m, KeyCode::Enter);
     assert_eq!(now(&m), Dur::ms(12_500));
     type_keys(&mut m, "gsoon");
-    key(&mut m, KeyCode::Enter, KeyModifiers::NONE);
+    key(&mut m, KeyCode::Enter);
     assert_eq!(now(&m), Dur::ms(12_500));
     assert!(m.note.is_some());
     // In a text field, `q` is a letter.
     type_keys(&mut m, "/q");
     assert!(!m.quit);
-    key(&mut m, KeyCode::Char('c'), KeyModifiers::CONTROL);
+    let ctrl_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
+    update(&mut m, Msg::Term(TermEvent::Key(ctrl_c)));
     assert!(m.quit);
 }
 
 #[test]
 fn clicks_select_nodes_times_and_events() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "$0");
     let a = layout::areas(&m);
-    let click = |m: &mut Model, x: u16, y: u16| {
-        let kind = MouseEventKind::Down(MouseButton::Left);
-        let mouse = MouseEvent { kind, column: x, row: y, modifiers: KeyModifiers::NONE };
-        update(m, Msg::Term(TermEvent::Mouse(mouse)));
-        settle(m);
-    };
     click(&mut m, a.node_rows.x + 2, a.node_rows.y + 3);
     assert_eq!(m.node, 3);
     assert_eq!(now(&m), Dur::ZERO, "a name is no time");
@@ -343,27 +325,19 @@ fn clicks_select_nodes_times_and_events() {
 
 #[test]
 fn clicks_select_panels_and_slots() {
-    let mut m = chapter();
-    let click = |m: &mut Model, x: u16, y: u16| {
-        let kind = MouseEventKind::Down(MouseButton::Left);
-        let mouse = MouseEvent { kind, column: x, row: y, modifiers: KeyModifiers::NONE };
-        update(m, Msg::Term(TermEvent::Mouse(mouse)));
-        settle(m);
-    };
-    let tab = |m: &Model, p: Panel| {
-        layout::areas(m).tabs.iter().find(|(q, _)| *q == p).map(|(_, r)| *r).expect("its tab")
-    };
-    let r = tab(&m, Panel::Topology);
-    click(&mut m, r.x + 1, r.y);
+    let mut m = play(CHAPTER);
+    let tabs = layout::areas(&m).tabs;
+    let (_, tab) = tabs.iter().find(|(panel, _)| *panel == Panel::Topology).expect("its tab");
+    click(&mut m, tab.x + 1, tab.y);
     assert_eq!(m.panel, Panel::Topology);
-    assert!(rows(&draw(&m)).join("\n").contains("Links"));
+    assert!(screen(&m).contains("Links"));
     // The last cell of the slot map.
     let slots = layout::areas(&m).slots;
     click(&mut m, slots.right() - 2, slots.bottom() - 1);
     assert_eq!(m.panel, Panel::Slot);
     assert!(m.slot > 16_300, "{}", m.slot);
-    assert!(rows(&draw(&m)).join("\n").contains(&format!("Slot {}", m.slot)));
-    key(&mut m, KeyCode::Esc, KeyModifiers::NONE);
+    assert!(screen(&m).contains(&format!("Slot {}", m.slot)));
+    key(&mut m, KeyCode::Esc);
     assert_eq!(m.panel, Panel::Events);
     // Opens the slot panel from the menu and looks up a key.
     type_keys(&mut m, "ms");
@@ -374,7 +348,7 @@ fn clicks_select_panels_and_slots() {
 
 #[test]
 fn every_panel_survives_any_terminal_size() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "f");
     for p in Panel::of(&m) {
         m.show_panel(p);
@@ -384,7 +358,7 @@ fn every_panel_survives_any_terminal_size() {
         {
             update(&mut m, Msg::Term(TermEvent::Resize(size.0, size.1)));
             settle(&mut m);
-            assert_drawn(size, &rows(&draw(&m)).join("\n"));
+            assert_drawn(size, &screen(&m));
         }
         assert_eq!(rows(&draw(&m)), before, "{p:?} after its size was restored");
     }
@@ -392,7 +366,7 @@ fn every_panel_survives_any_terminal_size() {
 
 #[test]
 fn lanes_show_what_the_observer_sees() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     type_keys(&mut m, "$");
     let failed = |m: &Model| m.seen[0].iter().find(|(_, s)| s.failed_by > 0).map(|(at, _)| *at);
     let mut times = Vec::new();
@@ -411,16 +385,16 @@ fn lanes_show_what_the_observer_sees() {
 fn any_key_sequence_leaves_a_consistent_screen() {
     let all = "nfp F$0zzxatvvo?w/x\u{1b}lKSK1 \
                23+-=\\,.<>gl9wwh][]mb]Z]]!k]]eEdDrRcCybb'\"X||PsZ]U:kill n2\n";
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     for (i, c) in all.chars().cycle().take(118).enumerate() {
         press(&mut m, c);
         if i % 3 == 0 {
-            key(&mut m, KeyCode::Esc, KeyModifiers::NONE);
+            key(&mut m, KeyCode::Esc);
         }
         update(&mut m, Msg::Tick(Dur::ms(16)));
         update(&mut m, Msg::Work(200));
         update(&mut m, Msg::Present);
-        assert_drawn(m.size, &rows(&draw(&m)).join("\n"));
+        assert_drawn(m.size, &screen(&m));
     }
     // The run is still the one that its actions describe.
     settle(&mut m);
@@ -432,10 +406,10 @@ fn any_key_sequence_leaves_a_consistent_screen() {
 
 #[test]
 fn shows_nodes_before_the_cluster_has_formed() {
-    let mut m = chapter();
+    let mut m = play(CHAPTER);
     m.seek(SimTime(500_000));
     settle(&mut m);
-    let text = rows(&draw(&m)).join("\n");
+    let text = screen(&m);
     assert!(text.contains("unhealthy"), "{text}");
     for i in 1..=6 {
         assert!(text.contains(&format!("n{i}")), "{text}");

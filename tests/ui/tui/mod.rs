@@ -23,10 +23,75 @@ mod story;
 mod terminal;
 mod vocabulary;
 
+use std::path::Path;
+
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};
+use ratatui::crossterm::event::{
+    Event, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
+};
+use slotscope::base::Dur;
+use slotscope::scenario::{self, Scenario};
+use slotscope::tui::theme::{Depth, Theme};
 use slotscope::tui::{Model, Msg, press, update, view};
+
+const CHAPTER: &str = "@/cluster/chapter-cluster.toml";
+
+/// Opens a scenario in the player, at the moment when its deployment has formed.
+fn open(scenario: &Scenario) -> Model {
+    let theme = Theme::new(Depth::Sixteen);
+    let end = Some(scenario.script.end);
+    let mut m = Model::new(scenario.plan.clone(), scenario.seed, end, theme, (120, 40));
+    settle(&mut m);
+    m
+}
+
+/// Opens a file with its source, so that branches can be saved.
+fn play(file: &str) -> Model {
+    let mut m = open(&scenario::load(Path::new(file)).expect("a valid scenario"));
+    m.source = scenario::source(Path::new(file)).ok();
+    m
+}
+
+/// Goes to a time after the deployment has formed.
+fn go(m: &mut Model, ms: u64) {
+    m.seek(m.timeline().formed_at().expect("formed") + Dur::ms(ms));
+    settle(m);
+}
+
+/// Enters a line in the console.
+fn line(m: &mut Model, line: &str) {
+    update(m, Msg::Line(line.into()));
+    settle(m);
+}
+
+fn key(m: &mut Model, code: KeyCode) {
+    update(m, Msg::Term(Event::Key(KeyEvent::from(code))));
+    settle(m);
+}
+
+fn click(m: &mut Model, column: u16, row: u16) {
+    let kind = MouseEventKind::Down(MouseButton::Left);
+    let event = MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE };
+    update(m, Msg::Term(Event::Mouse(event)));
+    settle(m);
+}
+
+fn screen(m: &Model) -> String {
+    rows(&draw(m)).join("\n")
+}
+
+/// Returns the commands and replies in the console.
+fn console_lines(m: &Model) -> Vec<String> {
+    m.transcript().into_iter().map(|(.., text)| text).collect()
+}
+
+#[track_caller]
+fn assert_note(m: &Model, text: &str) {
+    let note = m.note.as_deref().unwrap_or_default();
+    assert!(note.contains(text), "no {text:?} in the note {note:?}");
+}
 
 /// Finishes all pending work and updates the view.
 fn settle(m: &mut Model) {
@@ -46,23 +111,21 @@ fn type_keys(m: &mut Model, keys: &str) {
 
 /// Draws the model.
 fn draw(m: &Model) -> Buffer {
+    let (width, height) = m.size;
     let mut terminal =
-        Terminal::new(TestBackend::new(m.size.0, m.size.1)).expect("a terminal in memory");
+        Terminal::new(TestBackend::new(width, height)).expect("a terminal in memory");
     terminal.draw(|frame| view(m, frame)).expect("a terminal in memory");
     terminal.backend().buffer().clone()
-}
-
-/// Whether a terminal is large enough for the player.
-fn fits((w, h): (u16, u16)) -> bool {
-    w >= 60 && h >= 18
 }
 
 /// Checks that the screen shows something, or asks for a larger terminal.
 #[track_caller]
 fn assert_drawn(size: (u16, u16), screen: &str) {
-    assert!(!screen.trim().is_empty() || size.0 < 20 || size.1 < 5, "empty at {size:?}");
-    if size.0 >= 40 && size.1 >= 5 {
-        assert_eq!(screen.contains("60 x 18"), !fits(size), "{size:?}:\n{screen}");
+    let (width, height) = size;
+    assert!(!screen.trim().is_empty() || width < 20 || height < 5, "empty at {size:?}");
+    if width >= 40 && height >= 5 {
+        let is_too_small = width < 60 || height < 18;
+        assert_eq!(screen.contains("60 x 18"), is_too_small, "{size:?}:\n{screen}");
     }
 }
 

@@ -2,8 +2,7 @@
 
 use slotscope::tui::panel::Panel;
 
-use super::futures::{go, play};
-use super::{draw, rows, settle};
+use super::{go, play, screen, settle};
 
 /// Returns the screen with a panel, at a time in ms.
 fn at(scenario: &str, ms: u64, panel: Panel) -> String {
@@ -11,7 +10,7 @@ fn at(scenario: &str, ms: u64, panel: Panel) -> String {
     go(&mut m, ms);
     m.show_panel(panel);
     settle(&mut m);
-    rows(&draw(&m)).join("\n")
+    screen(&m)
 }
 
 #[test]
@@ -29,7 +28,7 @@ fn votes_do_not_come_from_the_future() {
     go(&mut m, 12_000);
     m.show_panel(Panel::Votes);
     settle(&mut m);
-    let text = rows(&draw(&m)).join("\n");
+    let text = screen(&m);
     assert!(text.contains("n1 → ?") && text.contains("n7 will ask for votes"), "{text}");
 }
 

@@ -10,8 +10,8 @@ use slotscope::trace::Level;
 use slotscope::tui::Model;
 use slotscope::world::World;
 
-use super::futures::{go, line, play};
 use super::session::Visitor;
+use super::{assert_note, console_lines, go, line, play};
 
 const CLUSTER: &str = "@/cluster/sandbox.toml";
 const SENTINEL: &str = "@/sentinel/sandbox.toml";
@@ -26,7 +26,7 @@ fn history(m: &Model) -> Vec<String> {
 /// Runs a line, and returns the last line of its reply.
 fn reply(m: &mut Model, typed: &str) -> String {
     line(m, typed);
-    m.transcript().pop().expect("a reply").2
+    console_lines(m).pop().expect("a reply")
 }
 
 #[test]
@@ -104,7 +104,7 @@ fn other_lines_of_a_tutorial_say_what_to_type() {
     ] {
         m.note = None;
         line(&mut m, typed);
-        assert!(m.note.as_ref().is_some_and(|it| it.contains(answer)), "{typed}: {:?}", m.note);
+        assert_note(&m, answer);
         assert!(m.nodes() == 6 && m.timeline().actions().is_empty(), "{typed}");
     }
     let began = m.now();

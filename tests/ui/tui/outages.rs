@@ -11,9 +11,8 @@ use slotscope::player::text::about;
 use slotscope::scenario;
 use slotscope::tui::Model;
 
-use super::futures::{go, key, line};
-use super::stage::{built_in, resize, screen};
-use super::type_keys;
+use super::stage::{built_in, resize};
+use super::{go, key, line, screen, type_keys};
 use crate::support::program::{output, program};
 use crate::support::sweep;
 

@@ -10,35 +10,39 @@ use slotscope::lab::measure::measure;
 use slotscope::player::text::about;
 use slotscope::scenario;
 
-use super::futures::{go, key};
-use super::stage::{built_in, resize, screen};
+use super::stage::{built_in, resize};
+use super::{go, key, screen};
 use crate::support::program::slotscope;
 use crate::support::sweep;
 
-/// A phase's name in `explain`, its key in `lab`, and its label in pictures.
-type Names = (&'static str, &'static str, &'static str);
+/// The names of one phase.
+struct Names {
+    explain: &'static str,
+    lab: &'static str,
+    picture: &'static str,
+}
 
 const CLUSTER: &[Names] = &[
-    ("silence", "silence", "silence"),
-    ("agreement", "agreement", "agreement"),
-    ("failed attempt", "failed attempt", "failed attempt"),
-    ("election delay", "election delay", "delay"),
-    ("request", "request", "hand-over"),
-    ("offset", "offset", "hand-over"),
-    ("catch-up", "catch-up", "hand-over"),
-    ("start", "start", "hand-over"),
-    ("votes", "votes", "votes"),
+    Names { explain: "silence", lab: "silence", picture: "silence" },
+    Names { explain: "agreement", lab: "agreement", picture: "agreement" },
+    Names { explain: "failed attempt", lab: "failed attempt", picture: "failed attempt" },
+    Names { explain: "election delay", lab: "election delay", picture: "delay" },
+    Names { explain: "request", lab: "request", picture: "hand-over" },
+    Names { explain: "offset", lab: "offset", picture: "hand-over" },
+    Names { explain: "catch-up", lab: "catch-up", picture: "hand-over" },
+    Names { explain: "start", lab: "start", picture: "hand-over" },
+    Names { explain: "votes", lab: "votes", picture: "votes" },
 ];
 
 const SENTINEL: &[Names] = &[
-    ("silence", "silence", "silence"),
-    ("agreement", "agreement", "agreement"),
-    ("election delay", "epoch", "delay"),
-    ("start", "command", "start"),
-    ("votes", "election", "votes, promotion"),
-    ("selection", "selection", "votes, promotion"),
-    ("instruction", "order", "votes, promotion"),
-    ("promotion", "promotion", "votes, promotion"),
+    Names { explain: "silence", lab: "silence", picture: "silence" },
+    Names { explain: "agreement", lab: "agreement", picture: "agreement" },
+    Names { explain: "election delay", lab: "epoch", picture: "delay" },
+    Names { explain: "start", lab: "command", picture: "start" },
+    Names { explain: "votes", lab: "election", picture: "votes, promotion" },
+    Names { explain: "selection", lab: "selection", picture: "votes, promotion" },
+    Names { explain: "instruction", lab: "order", picture: "votes, promotion" },
+    Names { explain: "promotion", lab: "promotion", picture: "votes, promotion" },
 ];
 
 /// Checks a scenario with one failover.
@@ -49,7 +53,7 @@ fn assert_same_numbers(name: &str, names: &[Names]) {
 
     let (_, explained) = slotscope(["explain", name]);
     let mut drawn: Vec<(&str, Dur)> = Vec::new();
-    for (phase, key, label) in names {
+    for Names { explain: phase, lab: key, picture: label } in names {
         let length = time(&format!("phase: {key}")).unwrap_or(Dur::ZERO);
         if length == Dur::ZERO {
             continue;

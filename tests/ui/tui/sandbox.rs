@@ -13,8 +13,7 @@ use slotscope::trace::{Fact, HostId, Level};
 use slotscope::tui::{Model, Msg, update};
 use slotscope::world::probe::view::{Process, Role};
 
-use super::futures::{go, key, line, play};
-use super::{draw, rows, settle, type_keys};
+use super::{assert_note, console_lines, draw, go, key, line, play, rows, settle, type_keys};
 
 const CLUSTER: &str = "@/cluster/sandbox.toml";
 const SENTINEL: &str = "@/sentinel/sandbox.toml";
@@ -129,14 +128,11 @@ fn time_runs_until_a_command_has_finished() {
     go(&mut m, 5_000);
     // n1 has fewer replicas.
     line(&mut m, "n1> WAIT 5 3000");
-    assert!(
-        m.playing && m.note.as_ref().is_some_and(|n| n.contains("at most 120 s")),
-        "{:?}",
-        m.note
-    );
+    assert!(m.playing);
+    assert_note(&m, "at most 120 s");
     assert!(watch(&mut m) >= 2, "it is seen to pass");
     assert!((Dur::ms(8_000)..Dur::ms(8_200)).contains(&since(&m)), "{}", since(&m));
-    let lines: Vec<String> = m.transcript().into_iter().map(|(.., text)| text).collect();
+    let lines = console_lines(&m);
     assert!(lines[1] == "(integer) 1" && lines[2].starts_with("(3."), "{lines:?}");
     // A second earlier there was no answer yet.
     go(&mut m, 6_000);
@@ -177,11 +173,8 @@ fn waiting_ends_with_a_key_or_at_its_limit() {
     }
     assert!(m.playing);
     key(&mut m, KeyCode::Esc);
-    assert!(
-        !m.playing && m.note.as_ref().is_some_and(|n| n.contains("Not done after")),
-        "{:?}",
-        m.note
-    );
+    assert!(!m.playing);
+    assert_note(&m, "Not done after");
     assert!(since(&m) < Dur::secs(6));
     // The console is still open, and the node answers the next command.
     type_keys(&mut m, "n1> ECHO hello\n");
@@ -252,7 +245,7 @@ fn the_console_says_when_a_line_does_nothing() {
         assert_eq!(m.timeline().actions().len(), 1, "{typed}");
     }
     line(&mut m, "n2> CONFIG SET maxclients 9");
-    let printed: Vec<String> = m.transcript().into_iter().map(|(.., text)| text).collect();
+    let printed = console_lines(&m);
     let expected = ["OK", "(CONFIG SET: without effect in the simulator: `maxclients`)"];
     assert!(printed.ends_with(&expected.map(String::from)), "{printed:?}");
 }

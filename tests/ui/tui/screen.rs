@@ -9,7 +9,7 @@ use slotscope::tui::theme::{Depth, Palette, Theme};
 use slotscope::tui::{Model, layout, picture as svg, press};
 use slotscope::world::probe::view::Observer;
 
-use super::{assert_drawn, draw, picture, rows, settle, story, type_keys};
+use super::{assert_drawn, draw, picture, rows, screen, settle, story, type_keys};
 use crate::support::sweep;
 
 /// Returns n3's view while it suspects n1.
@@ -33,10 +33,10 @@ fn the_screen_and_its_menus_in_chinese() {
     for (w, h) in [(80, 24), (120, 40), (200, 60)] {
         let mut m = suspected((w, h), Depth::Mono);
         m.lang = Lang::Zh;
-        insta::assert_snapshot!(format!("chinese_{w}x{h}"), rows(&draw(&m)).join("\n"));
+        insta::assert_snapshot!(format!("chinese_{w}x{h}"), screen(&m));
         for (key, name) in [('?', "help"), ('m', "panels")] {
             press(&mut m, key);
-            let text = rows(&draw(&m)).join("\n");
+            let text = screen(&m);
             press(&mut m, '\u{1b}');
             if w == 120 {
                 insta::assert_snapshot!(format!("chinese_{name}"), text);
@@ -53,7 +53,7 @@ fn each_panel_in_chinese() {
         let mut m = panel(p, (100, 40), Depth::Mono);
         m.lang = Lang::Zh;
         m.expanded = true;
-        pictures.push(rows(&draw(&m)).join("\n"));
+        pictures.push(screen(&m));
     }
     insta::assert_snapshot!("chinese_each_panel", pictures.join("\n"));
 }
@@ -112,8 +112,13 @@ fn sixteen_colours_and_menus() {
     for (key, name) in [('m', "panels"), ('!', "acts"), ('P', "steps")] {
         let mut m = suspected((80, 24), Depth::Mono);
         press(&mut m, key);
-        insta::assert_snapshot!(format!("{name}_80x24"), rows(&draw(&m)).join("\n"));
+        insta::assert_snapshot!(format!("{name}_80x24"), screen(&m));
     }
+}
+
+fn has_hue(colour: Color) -> bool {
+    let Color::Rgb(red, green, blue) = colour else { return false };
+    red.max(green).max(blue) - red.min(green).min(blue) > 15
 }
 
 /// The main panels without colours, with sixteen, and with brightness only.
@@ -131,8 +136,7 @@ fn the_main_panels_in_every_colour_mode() {
             m.theme = theme;
             let b = draw(&m);
             if theme.palette == Palette::Brightness {
-                let hue = |c: Color| matches!(c, Color::Rgb(r, g, b) if r.max(g).max(b) - r.min(g).min(b) > 15);
-                assert!(!b.content.iter().any(|c| hue(c.fg) || hue(c.bg)), "{p:?}");
+                assert!(!b.content.iter().any(|c| has_hue(c.fg) || has_hue(c.bg)), "{p:?}");
             }
             pictures.push(picture(&b));
         }
@@ -173,19 +177,19 @@ fn the_screen_after_the_failover() {
 fn help_and_causes_cover_the_screen() {
     let mut m = suspected((120, 40), Depth::Mono);
     press(&mut m, '?');
-    insta::assert_snapshot!("help_120x40", rows(&draw(&m)).join("\n"));
+    insta::assert_snapshot!("help_120x40", screen(&m));
     let mut m = story::at(6000, (80, 24), Depth::Mono);
     type_keys(&mut m, "pppw");
-    insta::assert_snapshot!("why_80x24", rows(&draw(&m)).join("\n"));
+    insta::assert_snapshot!("why_80x24", screen(&m));
 }
 
 #[test]
 fn asks_for_a_larger_terminal() {
     for size in [(59, 24), (80, 17), (20, 5), (1, 1)] {
-        let text = rows(&draw(&suspected(size, Depth::True))).join("\n");
+        let text = screen(&suspected(size, Depth::True));
         assert!(size.0 < 40 || text.contains("needs 60 x 18"), "{size:?}: {text}");
     }
-    let text = rows(&draw(&suspected((60, 18), Depth::True))).join("\n");
+    let text = screen(&suspected((60, 18), Depth::True));
     assert!(text.contains("Slots") && text.contains("Events"), "{text}");
 }
 

@@ -39,6 +39,7 @@ impl Visitor {
         v.resize(size);
         v
     }
+
     pub fn new(lang: Lang, size: (u16, u16)) -> Visitor {
         Visitor::after(&[], lang, size)
     }
@@ -56,35 +57,43 @@ impl Visitor {
         }
         self.session.update(Msg::Present);
     }
+
     fn resize(&mut self, (w, h): (u16, u16)) {
         self.size = (w, h);
         self.session.update(Msg::Term(Event::Resize(w, h)));
         self.settle();
     }
+
     fn press_with(&mut self, code: KeyCode, held: KeyModifiers) -> &mut Visitor {
         self.session.update(Msg::Term(Event::Key(KeyEvent::new(code, held))));
         self.settle();
         self
     }
+
     pub fn press(&mut self, code: KeyCode) -> &mut Visitor {
         self.press_with(code, KeyModifiers::NONE)
     }
+
     pub fn type_in(&mut self, keys: &str) -> &mut Visitor {
         for c in keys.chars() {
             self.press(KeyCode::Char(c));
         }
         self
     }
+
     /// Types a line, and presses Enter.
     pub fn enter(&mut self, line: &str) -> &mut Visitor {
         self.type_in(line).press(KeyCode::Enter)
     }
+
     pub fn has_quit(&self) -> bool {
         self.session.has_quit()
     }
+
     pub fn ctrl(&mut self, letter: char) -> &mut Visitor {
         self.press_with(KeyCode::Char(letter), KeyModifiers::CONTROL)
     }
+
     pub fn palette(&mut self) -> &mut Visitor {
         self.ctrl('p')
     }
@@ -97,6 +106,7 @@ impl Visitor {
         }
         self
     }
+
     /// Lets time pass until the screen contains `text`.
     pub fn until(&mut self, text: &str) -> &mut Visitor {
         for _ in 0..300 {
@@ -114,12 +124,14 @@ impl Visitor {
         terminal.draw(|frame| self.session.draw(frame)).expect("in memory");
         rows(terminal.backend().buffer()).join("\n")
     }
+
     #[track_caller]
     pub fn sees(&mut self, text: &str) -> &mut Visitor {
         let screen = self.screen();
         assert!(screen.contains(text), "no {text:?}:\n{screen}");
         self
     }
+
     /// The title of a lesson is shortened to fit, but always has its number first.
     #[track_caller]
     pub fn sees_lesson(&mut self, number: u32) -> &mut Visitor {
@@ -128,6 +140,7 @@ impl Visitor {
         assert!(title.starts_with(&format!("{number} ")), "not lesson {number}:\n{screen}");
         self
     }
+
     #[track_caller]
     pub fn sees_no(&mut self, text: &str) -> &mut Visitor {
         let screen = self.screen();
@@ -197,7 +210,7 @@ fn rewinding_pauses() {
 #[test]
 fn a_long_reply_shows_from_its_first_line() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.wait(1.0).type_in(":cluster info").press(KeyCode::Enter).wait(0.5);
+    v.wait(1.0).enter(":cluster info").wait(0.5);
     v.sees("cluster_state:ok").sees("pgdn shows more");
     v.press(KeyCode::PageDown).sees_no("cluster_state:ok");
 }
@@ -205,36 +218,29 @@ fn a_long_reply_shows_from_its_first_line() {
 #[test]
 fn ctrl_c_cancels_a_command_before_it_quits() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    let ctrl_c = |v: &mut Visitor| {
-        v.press_with(KeyCode::Char('c'), KeyModifiers::CONTROL).session.has_quit()
-    };
-    v.wait(1.0)
-        .type_in(" :blpop user:1000 0")
-        .press(KeyCode::Enter)
-        .wait(0.5)
-        .sees("Time runs until");
-    assert!(!ctrl_c(&mut v));
+    v.wait(1.0).enter(" :blpop user:1000 0").wait(0.5).sees("Time runs until");
+    assert!(!v.ctrl('c').has_quit());
     v.sees("Not done after").type_in("a typo").sees("a typo");
-    assert!(!ctrl_c(&mut v));
+    assert!(!v.ctrl('c').has_quit());
     v.sees_no("a typo");
-    assert!(ctrl_c(&mut v));
+    assert!(v.ctrl('c').has_quit());
 }
 
 #[test]
 fn ctrl_c_does_not_leave_the_exam_while_a_command_hangs() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.type_in("l23").press(KeyCode::Enter).type_in("Lpause n4").press(KeyCode::Enter);
+    v.enter("l23").enter("Lpause n4");
     v.type_in("redis-cli --cluster check n1");
     v.press(KeyCode::Enter).wait(1.0).sees("which does not respond");
-    assert!(!v.press_with(KeyCode::Char('c'), KeyModifiers::CONTROL).session.has_quit());
-    v.sees("stays in the background").type_in("ping").press(KeyCode::Enter).sees("PONG");
+    assert!(!v.ctrl('c').has_quit());
+    v.sees("stays in the background").enter("ping").sees("PONG");
 }
 
 #[test]
 fn the_blind_stage_of_the_exam_learns_from_a_check() {
     let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
-    v.type_in("l23").press(KeyCode::Enter).type_in("Lkill n5").press(KeyCode::Enter);
-    v.sees("not asked").type_in("redis-cli --cluster check n1").press(KeyCode::Enter).wait(1.0);
+    v.enter("l23").enter("Lkill n5");
+    v.sees("not asked").enter("redis-cli --cluster check n1").wait(1.0);
     v.sees_no("not asked").sees("unreachable").sees("n1 at 25");
 }
 
@@ -274,7 +280,7 @@ fn tab_switches_between_picture_and_tables() {
         .press(KeyCode::Tab)
         .sees("Press K to kill a master.");
     // The console is part of the stage. The view of a node needs the tables.
-    v.type_in(":").sees("5461 slots").sees("n1> ▏").type_in("PING").press(KeyCode::Enter);
+    v.type_in(":").sees("5461 slots").sees("n1> ▏").enter("PING");
     v.press(KeyCode::Esc).sees_no("n1> ▏").sees("PONG").sees("5461 slots");
     v.type_in("i").sees("as n1 sees it").type_in("t").sees("5461 slots");
     // Keys of the chart and of exercises have no effect here.
@@ -288,7 +294,7 @@ fn tab_switches_between_picture_and_tables() {
 fn glossary_and_lessons_open_on_every_screen() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     for screen in ["cluster/sandbox", "two-clusters", "lost writes"] {
-        v.palette().type_in(screen).press(KeyCode::Enter).press(KeyCode::Tab);
+        v.palette().enter(screen).press(KeyCode::Tab);
         v.type_in("G")
             .sees("Glossary")
             .sees("acknowledged")
@@ -320,16 +326,12 @@ fn shows_votes_on_their_way() {
 #[ignore = "slow: .ci/run slow"]
 fn explains_a_partition() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.type_in(":cut n1").press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
+    v.enter(":cut n1").press(KeyCode::Esc).press(KeyCode::Esc);
     v.until("n4 took over from n1").sees("◆ cut n1").sees("silence").resize((120, 62));
     v.sees("n1 stops answering").sees("the other masters elect it");
     // Now the client is on the side of the old master.
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.type_in(":cut n1 app")
-        .press(KeyCode::Enter)
-        .press(KeyCode::Esc)
-        .press(KeyCode::Esc)
-        .wait(1.5);
+    v.enter(":cut n1 app").press(KeyCode::Esc).press(KeyCode::Esc).wait(1.5);
     v.sees("n1 is cut off").sees("partitioned").sees("at risk");
     v.until("n4 asks the masters");
 }
@@ -347,7 +349,7 @@ fn says_why_a_replica_does_not_take_over() {
 #[test]
 fn explains_a_failover_in_the_terms_of_sentinel() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.palette().type_in("sentinel/sandbox").press(KeyCode::Enter).wait(0.5);
+    v.palette().enter("sentinel/sandbox").wait(0.5);
     v.enter("kill n1")
         .until("✗ n1")
         .sees("each sentinel waits for a reply")
@@ -360,11 +362,7 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
 #[test]
 fn shows_a_slot_on_its_way_and_the_redirection() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.palette()
-        .type_in("half-moved")
-        .press(KeyCode::Enter)
-        .until("slot 5061")
-        .until("ASK: go to n2");
+    v.palette().enter("half-moved").until("slot 5061").until("ASK: go to n2");
     v.sees("slot 5061");
 }
 
@@ -373,7 +371,7 @@ fn shows_a_slot_on_its_way_and_the_redirection() {
 #[ignore = "slow: .ci/run slow"]
 fn an_incident_ends() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.palette().type_in("two-clusters").press(KeyCode::Enter).sees("You are called");
+    v.palette().enter("two-clusters").sees("You are called");
     for _ in 0..40 {
         if v.screen().contains("The end.") {
             break;
@@ -424,27 +422,15 @@ fn searches_names_titles_and_numbers_in_both_languages() {
 #[test]
 fn the_palette_runs_actions_panels_and_scenarios() {
     let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
-    v.palette().sees("Commands: type a few letters").type_in("kill n2").press(KeyCode::Enter);
+    v.palette().sees("Commands: type a few letters").enter("kill n2");
     v.wait(0.5).sees("n2 is down, but nobody suspects it yet");
-    v.palette()
-        .type_in("beliefs")
-        .press(KeyCode::Enter)
-        .sees("How each row's node sees the others")
-        .sees("n2");
-    v.palette().type_in("heal").press(KeyCode::Enter);
+    v.palette().enter("beliefs").sees("How each row's node sees the others").sees("n2");
+    v.palette().enter("heal");
     // Incomplete and unknown commands are passed to the console.
-    v.palette().type_in("slow NODE").press(KeyCode::Enter).sees("> slow ▏").press(KeyCode::Esc);
-    v.palette()
-        .type_in("SET a 1")
-        .press(KeyCode::Enter)
-        .sees("> SET a 1▏")
-        .press(KeyCode::Enter)
-        .press(KeyCode::Esc);
-    v.palette()
-        .type_in("chapter-cluster")
-        .press(KeyCode::Enter)
-        .sees("A master dies and its replica takes over");
-    v.palette().type_in("lost writes").press(KeyCode::Enter).sees_lesson(20);
+    v.palette().enter("slow NODE").sees("> slow ▏").press(KeyCode::Esc);
+    v.palette().enter("SET a 1").sees("> SET a 1▏").press(KeyCode::Enter).press(KeyCode::Esc);
+    v.palette().enter("chapter-cluster").sees("A master dies and its replica takes over");
+    v.palette().enter("lost writes").sees_lesson(20);
     // Opening the palette changes nothing.
     v.palette()
         .sees("lesson")
@@ -459,7 +445,7 @@ fn the_palette_runs_actions_panels_and_scenarios() {
 fn esc_returns_to_the_previous_screen() {
     let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
     v.press(KeyCode::Enter).press(KeyCode::Enter).wait(2.0);
-    v.palette().type_in("all lessons").press(KeyCode::Enter).sees("lessons completed");
+    v.palette().enter("all lessons").sees("lessons completed");
     v.type_in("/")
         .sees("search:")
         .press(KeyCode::Esc)

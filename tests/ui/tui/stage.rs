@@ -2,9 +2,7 @@
 
 use std::path::Path;
 
-use ratatui::crossterm::event::{
-    Event, KeyCode, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
-};
+use ratatui::crossterm::event::{Event, KeyCode};
 use rayon::prelude::*;
 use slotscope::base::Dur;
 use slotscope::scenario::lesson::Lang;
@@ -13,8 +11,7 @@ use slotscope::tui::home::Home;
 use slotscope::tui::theme::{Depth, Theme};
 use slotscope::tui::{Model, Msg, update};
 
-use super::futures::{go, key, line};
-use super::{draw, rows, settle, type_keys};
+use super::{click, draw, go, key, line, rows, screen, settle, type_keys};
 use crate::support::sweep;
 
 const SMALL: (u16, u16) = (80, 24);
@@ -36,8 +33,16 @@ pub fn built_in(name: &str) -> Model {
 /// Returns the stage of a cluster of three masters, with more tables appended to its scenario.
 fn cluster(replicas: u32, more: &str) -> Model {
     let text = format!(
-        "title = \"Test\"\nend = \"60s\"\n[cluster]\nmasters = 3\nreplicas-per-master = {replicas}\n\
-         form = \"nodes.conf\"\nconfig = {{ cluster-node-timeout = 2000 }}\n{more}"
+        r#"
+        title = "Test"
+        end = "60s"
+        [cluster]
+        masters = 3
+        replicas-per-master = {replicas}
+        form = "nodes.conf"
+        config = {{ cluster-node-timeout = 2000 }}
+        {more}
+        "#
     );
     stage(&scenario::parse("test", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}")))
 }
@@ -47,25 +52,31 @@ pub fn resize(m: &mut Model, (width, height): (u16, u16)) {
     settle(m);
 }
 
-pub fn screen(m: &Model) -> String {
-    rows(&draw(m)).join("\n")
+struct Place {
+    column: usize,
+    row: usize,
 }
 
-/// Returns the column and the row at which a text first appears below the header.
+/// Returns where a text first appears below the header.
 #[track_caller]
-fn place(m: &Model, text: &str) -> (usize, usize) {
+fn place(m: &Model, text: &str) -> Place {
     for (y, row) in rows(&draw(m)).iter().enumerate().skip(1) {
         if let Some((before, _)) = row.split_once(text) {
-            return (before.chars().count(), y);
+            return Place { column: before.chars().count(), row: y };
         }
     }
     panic!("no `{text}` in\n{}", screen(m))
 }
 
+#[track_caller]
+fn assert_shows(m: &Model, text: &str) {
+    place(m, text);
+}
+
 /// Returns the number that stands before a text.
 #[track_caller]
 fn number_before(m: &Model, text: &str) -> u64 {
-    let row = rows(&draw(m)).swap_remove(place(m, text).1);
+    let row = rows(&draw(m)).swap_remove(place(m, text).row);
     let before = row.split(text).next().unwrap_or_default();
     before.split_whitespace().last().and_then(|n| n.parse().ok()).expect("a number")
 }
@@ -104,9 +115,9 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
 fn elections_in_other_shards_are_not_part_of_a_failover() {
     let mut m = built_in("@/incidents/several-masters-die.toml");
     go(&mut m, 14_000);
-    place(&m, "failover of n3");
-    place(&m, "n10 asks the masters to vote for it in place of n3");
-    place(&m, "votes for n10");
+    assert_shows(&m, "failover of n3");
+    assert_shows(&m, "n10 asks the masters to vote for it in place of n3");
+    assert_shows(&m, "votes for n10");
 }
 
 #[test]
@@ -115,7 +126,7 @@ fn the_phases_of_a_failover_add_up_to_its_outage() {
     go(&mut m, 3_000);
     type_keys(&mut m, "K");
     go(&mut m, 6_000);
-    place(&m, "n1 down");
+    assert_shows(&m, "n1 down");
     assert!(!screen(&m).contains("agreement 2"), "the future is hidden:\n{}", screen(&m));
     go(&mut m, 15_000);
     let text = screen(&m);
@@ -138,13 +149,13 @@ fn labels_phases_and_writes_share_one_scale() {
     for size in [SMALL, LARGE, (200, 55)] {
         resize(&mut m, size);
         let rows = rows(&draw(&m));
-        let (left, y) = place(&m, "0 s ├");
+        let Place { column: left, row: y } = place(&m, "0 s ├");
         let left = left + "0 s ".len();
-        let width = place(&m, "┤ 15 s").0 + 1 - left;
+        let width = place(&m, "┤ 15 s").column + 1 - left;
         let column = |ms: usize| left + ms * width / 15_000;
         // n1 dies at 3 s, is suspected at 8.68 s, and has failed at 10.98 s. n4 wins at 11.81 s.
-        assert_eq!(place(&m, "┣").0, column(3_000));
-        assert_eq!(place(&m, "◆").0, column(3_000));
+        assert_eq!(place(&m, "┣").column, column(3_000));
+        assert_eq!(place(&m, "◆").column, column(3_000));
         let failed = Vec::from_iter(rows[y + 1].chars().enumerate().take(left + width));
         let failed =
             Vec::from_iter(failed.iter().filter(|(_, sign)| *sign == '×').map(|(x, _)| *x));
@@ -153,7 +164,7 @@ fn labels_phases_and_writes_share_one_scale() {
         for (name, from, to) in
             [("silence", 3_000, 8_680), ("agreement", 8_680, 10_980), ("delay", 10_980, 11_810)]
         {
-            let (x, row) = place(&m, name);
+            let Place { column: x, row } = place(&m, name);
             let signs = Vec::from_iter(rows[row].chars());
             let leader = (x..signs.len()).find(|&x| signs[x] == '╮');
             let at = if signs[x - 2] == '╭' { x - 2 } else { leader.unwrap_or(x) };
@@ -173,7 +184,7 @@ fn each_outage_has_a_lane() {
     go(&mut m, 22_000);
     let rows = rows(&draw(&m));
     let begins = ["n4 replaces n1", "outage 2 s", "failover of n2"]
-        .map(|title| rows[place(&m, title).1].chars().position(|sign| sign == '┣'));
+        .map(|title| rows[place(&m, title).row].chars().position(|sign| sign == '┣'));
     assert!(begins[0].is_some() && begins.is_sorted(), "{}", screen(&m));
 }
 
@@ -197,7 +208,7 @@ fn suspicions_travel_to_the_node_that_counts_them() {
     assert!(!screen(&m).contains("needed) ✓"), "{}", screen(&m));
     go(&mut m, 11_000);
     for text in ["n1 seems down", "counts masters that suspect n1: 2 (2 needed) ✓"] {
-        place(&m, text);
+        assert_shows(&m, text);
     }
 }
 
@@ -209,7 +220,7 @@ fn no_meter_shows_an_agreement_that_no_node_can_reach() {
     line(&mut m, "cut n1 n5 from n2 n3 n4 n6");
     line(&mut m, "cut n2 n6 from n3 n4");
     go(&mut m, 30_000);
-    place(&m, ": 1 (2 needed)");
+    assert_shows(&m, ": 1 (2 needed)");
     assert!(!screen(&m).contains("needed) ✓"), "{}", screen(&m));
 }
 
@@ -217,9 +228,20 @@ fn no_meter_shows_an_agreement_that_no_node_can_reach() {
 fn zone_cut(masters: usize) -> Model {
     let zones = (0..2 * masters).map(|node| ["a", "b", "c"][(node % masters + node / masters) % 3]);
     let text = format!(
-        "title = \"Test\"\n[cluster]\nmasters = {masters}\nreplicas-per-master = 1\n\
-         form = \"nodes.conf\"\nzones = {:?}\n[[client]]\nkind = \"app\"\nname = \"app\"\n\
-         [[step]]\nat = \"1s\"\ndo.cut.from = [\"zone:a\"]\n",
+        r#"
+        title = "Test"
+        [cluster]
+        masters = {masters}
+        replicas-per-master = 1
+        form = "nodes.conf"
+        zones = {:?}
+        [[client]]
+        kind = "app"
+        name = "app"
+        [[step]]
+        at = "1s"
+        do.cut.from = ["zone:a"]
+        "#,
         Vec::from_iter(zones)
     );
     stage(&scenario::parse("zones", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}")))
@@ -230,15 +252,15 @@ fn a_large_cluster_keeps_its_client_its_zones_and_its_wall() {
     for (masters, unserved) in [(6, "✗ 0–2730"), (10, "✗ 0–1637"), (50, "✗ 17 shards")] {
         let mut m = zone_cut(masters);
         go(&mut m, 1_500);
-        let (wall, _) = place(&m, "┃");
-        assert!(place(&m, "zone a: cut off").0 < wall && place(&m, "» app").0 > wall);
-        let (x, y) = place(&m, "● n1");
-        assert!(x < wall && y == place(&m, unserved).1, "{}", screen(&m));
+        let wall = place(&m, "┃").column;
+        assert!(place(&m, "zone a: cut off").column < wall && place(&m, "» app").column > wall);
+        let Place { column: x, row: y } = place(&m, "● n1");
+        assert!(x < wall && y == place(&m, unserved).row, "{}", screen(&m));
         // A node that is not named can still be selected.
         for _ in 1..masters {
             key(&mut m, KeyCode::Down);
         }
-        place(&m, &format!("● n{masters}"));
+        assert_shows(&m, &format!("● n{masters}"));
     }
 }
 
@@ -252,11 +274,13 @@ fn one_side_of_a_partition_is_one_enclosure() {
         go(&mut m, 1_000);
         line(&mut m, cut);
         go(&mut m, 2_000);
-        let (x1, y1) = place(&m, inside[0]);
-        let (x2, y2) = place(&m, inside[1]);
-        assert!(x1.abs_diff(x2) < 5 || y1 == y2, "{}", screen(&m));
-        let (x, y) = place(&m, outside);
-        assert!(x > x1.max(x2) || y > y1.max(y2), "{}", screen(&m));
+        let [first, second] = inside.map(|name| place(&m, name));
+        let are_aligned = first.column.abs_diff(second.column) < 5 || first.row == second.row;
+        assert!(are_aligned, "{}", screen(&m));
+        let other = place(&m, outside);
+        let is_beside = other.column > first.column.max(second.column);
+        let is_below = other.row > first.row.max(second.row);
+        assert!(is_beside || is_below, "{}", screen(&m));
     }
 }
 
@@ -294,12 +318,12 @@ do.cut = { from = ["n1", "shop"] }
 fn a_wall_separates_the_sides_and_writes_at_risk_become_lost() {
     let mut m = cluster(1, PARTITION);
     go(&mut m, 3_000);
-    let (wall_x, wall_y) = place(&m, "┛");
+    let corner = place(&m, "┛");
     for inside in ["» shop", "n1 master"] {
-        let (x, y) = place(&m, inside);
-        assert!(x < wall_x && y < wall_y, "{inside}:\n{}", screen(&m));
+        let Place { column: x, row: y } = place(&m, inside);
+        assert!(x < corner.column && y < corner.row, "{inside}:\n{}", screen(&m));
     }
-    assert!(place(&m, "» blog").0 > wall_x && place(&m, "n4 replica").1 > wall_y);
+    assert!(place(&m, "» blog").column > corner.column && place(&m, "n4 replica").row > corner.row);
     assert!(screen(&m).contains("partitioned"));
     assert!((95..=105).contains(&number_before(&m, " writes at risk")), "{}", screen(&m));
 
@@ -317,7 +341,13 @@ fn a_wall_separates_the_sides_and_writes_at_risk_become_lost() {
 
 #[test]
 fn only_writes_that_failed_are_crossed_out() {
-    let client = "[[client]]\nkind = \"app\"\nname = \"shop\"\nnode = \"n1\"\nrate = 50\n";
+    let client = r#"
+        [[client]]
+        kind = "app"
+        name = "shop"
+        node = "n1"
+        rate = 50
+    "#;
     let mut m = cluster(1, client);
     resize(&mut m, LARGE);
     go(&mut m, 2_000);
@@ -333,14 +363,14 @@ fn only_writes_that_failed_are_crossed_out() {
 fn each_replica_has_its_own_arrow_from_the_master() {
     let mut m = cluster(2, "");
     go(&mut m, 1_000);
-    let (x, y) = place(&m, "╭ ○ n7");
+    let Place { column: x, row: y } = place(&m, "╭ ○ n7");
     let sign = |x: usize, y: usize| rows(&draw(&m))[y].chars().nth(x).unwrap_or(' ');
     // The line passes n4 on its left, and begins below n1.
     let mut top = y;
     while "│▶".contains(sign(x - 1, top)) {
         top -= 1;
     }
-    assert!(top < place(&m, "n4 replica").1 && "─╰".contains(sign(x - 1, top)), "{}", screen(&m));
+    assert!(top < place(&m, "n4 replica").row && "─╰".contains(sign(x - 1, top)), "{}", screen(&m));
 }
 
 #[test]
@@ -348,10 +378,10 @@ fn a_request_bounces_on_moved() {
     let mut m = cluster(1, "");
     go(&mut m, 1_000);
     line(&mut m, "redis-cli -c -p 7000 set foo 1");
-    assert_eq!(place(&m, "MOVED: go to n3").1, place(&m, "n1 master").1 + 1);
-    assert!(place(&m, "gets the second try").0 > place(&m, "n2 master").0 + 20);
-    place(&m, " gets MOVED ");
-    place(&m, "slot 12182 → n1: MOVED → n3: OK");
+    assert_eq!(place(&m, "MOVED: go to n3").row, place(&m, "n1 master").row + 1);
+    assert!(place(&m, "gets the second try").column > place(&m, "n2 master").column + 20);
+    assert_shows(&m, " gets MOVED ");
+    assert_shows(&m, "slot 12182 → n1: MOVED → n3: OK");
 }
 
 #[test]
@@ -363,9 +393,9 @@ fn sentinels_show_their_opinions_and_two_meters() {
     line(&mut m, "kill n1");
     go(&mut m, 9_000);
     for text in ["n1 ODOWN", "voted for itself", "1 (1 needed) ✓", "votes for s3 in epoch"] {
-        place(&m, text);
+        assert_shows(&m, text);
     }
-    place(&m, "No failover can begin");
+    assert_shows(&m, "No failover can begin");
 }
 
 #[test]
@@ -374,8 +404,8 @@ fn says_why_no_replica_takes_over() {
     go(&mut m, 1_000);
     line(&mut m, "kill n1 n2");
     go(&mut m, 12_000);
-    place(&m, "n1 and n2 are down. No replica can take over: it needs the votes of 2");
-    place(&m, "masters, and can get 1");
+    assert_shows(&m, "n1 and n2 are down. No replica can take over: it needs the votes of 2");
+    assert_shows(&m, "masters, and can get 1");
 }
 
 #[test]
@@ -393,7 +423,7 @@ fn names_what_is_wrong_although_writes_succeed() {
         go(&mut m, 1_000);
         line(&mut m, action);
         go(&mut m, 3_000);
-        place(&m, says);
+        assert_shows(&m, says);
     }
 }
 
@@ -408,11 +438,11 @@ fn counts_stale_reads() {
 fn a_narration_ends_when_the_state_changes() {
     let mut m = built_in("takeover-conflict");
     go(&mut m, 8_000);
-    place(&m, "Now both sides accept writes");
+    assert_shows(&m, "Now both sides accept writes");
     go(&mut m, 20_000);
     assert!(!screen(&m).contains("Now both sides"), "{}", screen(&m));
-    place(&m, "Lost: 161 acknowledged writes, 111 of them because a master was replaced");
-    place(&m, "left writes only to n1, and fails there.");
+    assert_shows(&m, "Lost: 161 acknowledged writes, 111 of them because a master was replaced");
+    assert_shows(&m, "left writes only to n1, and fails there.");
 }
 
 #[test]
@@ -424,25 +454,25 @@ fn one_key_shows_what_a_node_or_a_client_believes() {
     let truth = screen(&m);
     type_keys(&mut m, "i");
     for text in ["n1's map", "n1 (stale: now n4)", "I own slots 0–5460", "≠ it is master"] {
-        place(&m, text);
+        assert_shows(&m, text);
     }
-    assert!(place(&m, "I refuse writes").1 < place(&m, "≠ n4 took over").1, "{}", screen(&m));
+    assert!(place(&m, "I refuse writes").row < place(&m, "≠ n4 took over").row, "{}", screen(&m));
     // The view follows the selection, also to a client.
     type_keys(&mut m, "2");
     assert!(rows(&draw(&m))[0].contains("as n2 sees it"), "{}", screen(&m));
-    place(&m, "✗ n1 FAIL");
+    assert_shows(&m, "✗ n1 FAIL");
     assert!(!rows(&draw(&m))[2].contains("stale"), "{}", screen(&m));
     key(&mut m, KeyCode::Up);
-    place(&m, "app's map");
-    place(&m, "My writes go to n1 n2 n3");
-    place(&m, "n1 (stale");
+    assert_shows(&m, "app's map");
+    assert_shows(&m, "My writes go to n1 n2 n3");
+    assert_shows(&m, "n1 (stale");
     type_keys(&mut m, "i1");
     assert_eq!(screen(&m), truth);
 }
 
 /// Returns how many cells of a timer in the row of timers are full.
 fn timer(m: &Model, peer: &str) -> usize {
-    let row = rows(&draw(m)).swap_remove(place(m, "timers of ").1);
+    let row = rows(&draw(m)).swap_remove(place(m, "timers of ").row);
     let bar = row.rsplit(&format!("{peer} ")).next().and_then(|it| it.split(' ').next());
     bar.map_or(0, |bar| bar.matches('▆').count())
 }
@@ -472,17 +502,14 @@ fn a_click_opens_a_packet_with_its_gossip() {
     let mut m = built_in("@/cluster/sandbox.toml");
     resize(&mut m, LARGE);
     go(&mut m, 3_100);
-    let (x, y) = place(&m, "PONG");
-    let kind = MouseEventKind::Down(MouseButton::Left);
-    let click = MouseEvent { kind, column: x as u16, row: y as u16, modifiers: KeyModifiers::NONE };
-    update(&mut m, Msg::Term(Event::Mouse(click)));
-    settle(&mut m);
-    assert_eq!(place(&m, "gossip").1, place(&m, " kB, takes ").1 + 1);
-    place(&m, " is fine");
+    let pong = place(&m, "PONG");
+    click(&mut m, pong.column as u16, pong.row as u16);
+    assert_eq!(place(&m, "gossip").row, place(&m, " kB, takes ").row + 1);
+    assert_shows(&m, " is fine");
     key(&mut m, KeyCode::Right);
     assert!(!screen(&m).contains("gossip"), "{}", screen(&m));
     type_keys(&mut m, "r");
-    place(&m, "gossip");
+    assert_shows(&m, "gossip");
 }
 
 #[test]
@@ -500,7 +527,7 @@ fn any_write_is_followed_by_what_it_has_done_to_its_key() {
         go(&mut m, ms);
         line(&mut m, &format!("n1> {command}"));
         go(&mut m, ms + 500);
-        place(&m, row);
+        assert_shows(&m, row);
     }
 }
 
@@ -513,15 +540,15 @@ fn the_sides_of_a_partition_disagree_until_it_heals() {
     go(&mut m, 2_000);
     line(&mut m, "n1> SET ticket 1");
     go(&mut m, 4_000);
-    assert_eq!(place(&m, "n1: I own slots 0–5460").1, place(&m, "n4: I copy n1").1);
-    place(&m, "n1: OK → only on n1");
+    assert_eq!(place(&m, "n1: I own slots 0–5460").row, place(&m, "n4: I copy n1").row);
+    assert_shows(&m, "n1: OK → only on n1");
     go(&mut m, 13_000);
-    assert_eq!(place(&m, "n1: I own slots 0–5460").1, place(&m, "n4: I own slots 0–5460").1);
-    place(&m, "only on n1, not on the new master n4");
+    assert_eq!(place(&m, "n1: I own slots 0–5460").row, place(&m, "n4: I own slots 0–5460").row);
+    assert_shows(&m, "only on n1, not on the new master n4");
     line(&mut m, "heal");
     go(&mut m, 21_000);
-    assert_eq!(place(&m, "both sides").1, place(&m, "n4 is the master.").1);
-    place(&m, "gone: no running node has it");
+    assert_eq!(place(&m, "both sides").row, place(&m, "n4 is the master.").row);
+    assert_shows(&m, "gone: no running node has it");
 }
 
 #[test]
@@ -544,16 +571,21 @@ fn the_arrow_keys_follow_the_boxes() {
 
 #[test]
 fn any_size_keeps_the_map_and_the_timeline() {
-    let many = "title = \"Test\"\n[cluster]\nmasters = 20\nreplicas-per-master = 1\n\
-                form = \"nodes.conf\"\n";
+    let many = r#"
+        title = "Test"
+        [cluster]
+        masters = 20
+        replicas-per-master = 1
+        form = "nodes.conf"
+    "#;
     let many = stage(&scenario::parse("many", many, Path::new("")).expect("a scenario"));
     for (mut m, ms) in [(cluster(3, PARTITION), 3_000), (many, 0)] {
         go(&mut m, ms);
         for width in sweep::every(3, [60, 61, 79, 80, 101, 200, 400]) {
             for height in [18, 19, 24, 27, 60] {
                 resize(&mut m, (width, height));
-                place(&m, "16383");
-                place(&m, "0 s ├");
+                assert_shows(&m, "16383");
+                assert_shows(&m, "0 s ├");
             }
         }
     }

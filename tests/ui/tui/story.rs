@@ -175,8 +175,7 @@ pub fn as_n3_sees_it() -> ClusterView {
     }
 }
 
-/// Contents of the panels at 4.75 s.
-pub fn details() -> Details {
+fn beliefs() -> Beliefs {
     let suspected = |of: u32, by: u32| of == 1 && [2, 4, 5, 6].contains(&by);
     let belief = |by: u32, of: u32| Belief {
         opinion: if suspected(of, by) { Opinion::Suspected } else { Opinion::Fine },
@@ -188,7 +187,12 @@ pub fn details() -> Details {
         is_self: of == by,
     };
     let row = |by: u32| (by > 1).then(|| (1..=6).map(|of| Some(belief(by, of))).collect());
-    let slot = |by: u32, owner: u32| SlotBelief {
+    Beliefs { rows: (1..=6).map(row).collect() }
+}
+
+/// Returns what each running node believes about a slot of `owner`.
+fn owners(owner: u32) -> Vec<SlotBelief> {
+    let slot = |by: u32| SlotBelief {
         believer: HostId(by - 1),
         owner: Some(HostId(owner - 1)),
         epoch: u64::from(owner),
@@ -196,26 +200,34 @@ pub fn details() -> Details {
         importing_from: None,
         keys: if by == owner { 2 } else { 0 },
     };
-    let owners = |owner: u32| (2..=6).map(|by| slot(by, owner)).collect::<Vec<_>>();
-    let link = |a: u32, b: u32| LinkView {
+    (2..=6).map(slot).collect()
+}
+
+fn link(a: u32, b: u32) -> LinkView {
+    LinkView {
         a: HostId(a - 1),
         b: HostId(b - 1),
         bus: if a == 1 { 0 } else { 2 },
         moving: [a == 2 && b == 5, false],
         cut: [a == 3 && b == 4, false],
         slow: Dur::ZERO,
-    };
-    let entry =
-        |name: &str, value: &str| Entry { name: name.into(), value: value.into(), level: None };
-    let at = |us: u64| Some(SimTime(4_750_000 + us));
-    let flight = |from: u32, to: u32, kind: u16, sent: u64| Flight {
+    }
+}
+
+/// Returns a packet that takes 200 µs. n1 reads none.
+fn flight(from: u32, to: u32, kind: u16, offset_us: u64) -> Flight {
+    let sent = SimTime(4_749_100 + offset_us);
+    Flight {
         from: HostId(from - 1),
         to: Some(HostId(to - 1)),
         kind,
         bytes: 2256,
-        sent: at(sent).map(|t| SimTime(t.0 - 900)),
-        read: if to == 1 { None } else { at(sent).map(|t| SimTime(t.0 - 700)) },
-    };
+        sent: Some(sent),
+        read: if to == 1 { None } else { Some(sent + Dur::us(200)) },
+    }
+}
+
+fn sentinel(n: u32) -> SentinelView {
     let watched = |name: &str, down: bool| WatchedView {
         name: name.into(),
         s_down: down,
@@ -247,16 +259,22 @@ pub fn details() -> Details {
         }],
         waits: vec![Wait { name: "no new try", passed: Dur::secs(20), whole: Dur::secs(60) }],
     };
-    let sentinel = |n: u32| SentinelView {
+    SentinelView {
         host: HostId(n - 1),
         name: format!("n{n}"),
         process: Process::Up,
         current_epoch: 1,
         tilt: n == 6,
-        groups: vec![group.clone()],
-    };
+        groups: vec![group],
+    }
+}
+
+/// Contents of the panels at 4.75 s.
+pub fn details() -> Details {
+    let entry =
+        |name: &str, value: &str| Entry { name: name.into(), value: value.into(), level: None };
     Details {
-        beliefs: Beliefs { rows: (1..=6).map(row).collect() },
+        beliefs: beliefs(),
         owners: vec![(0, owners(1)), (5461, owners(2)), (10923, owners(3))],
         slot: owners(1),
         slot_keys: vec!["{user:7}:name".into(), "{user:7}:mail".into()],

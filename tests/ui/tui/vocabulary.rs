@@ -9,15 +9,10 @@ use slotscope::tui::model::Overlay;
 use slotscope::tui::{Model, panel::Panel};
 use slotscope::world::probe::view::Observer;
 
-use super::futures::{go, key, line, play};
-use super::{draw, rows, settle, type_keys};
+use super::{go, key, line, play, screen, settle, type_keys};
 
 const CLUSTER: &str = "@/cluster/sandbox.toml";
 const SENTINEL: &str = "@/sentinel/sandbox.toml";
-
-fn screen(m: &Model) -> String {
-    rows(&draw(m)).join("\n")
-}
 
 /// Returns the words of Redis Cluster that a text contains.
 fn cluster_words(text: &str) -> Vec<&'static str> {
@@ -86,8 +81,14 @@ fn survey(mut m: Model) -> Vec<String> {
 fn only_a_cluster_has_the_words_of_cluster() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("standalone.toml");
-    let text = "title = 'Two servers'\nend = '20s'\n[replication]\nreplicas = 1\n\
-                [[client]]\nkind = 'app'\n";
+    let text = r#"
+        title = "Two servers"
+        end = "20s"
+        [replication]
+        replicas = 1
+        [[client]]
+        kind = "app"
+    "#;
     std::fs::write(&file, text).expect("a file");
     for scenario in [file.as_path(), Path::new(SENTINEL)] {
         let found = survey(play(scenario.to_str().expect("a plain path")));
