@@ -41,65 +41,74 @@ fn every_lesson_is_complete_and_shows_what_it_points_at() {
 
 #[test]
 #[ignore = "slow: .ci/run slow"]
-fn the_check_finds_each_kind_of_flaw() {
+fn the_check_passes_a_lesson_without_flaws() {
     let good = on_text(SMALL, &["--check", "--strict", "-v"]);
     assert_eq!(good.code, Some(0), "{}", good.text());
     good.has(&["60000 -> none"]);
+}
+
+/// Checks [`SMALL`] with these replacements, which must make it fail.
+#[track_caller]
+fn check_flawed(changes: &[(&str, &str)]) -> Output {
+    let checked = on_text(&changed(changes), &["--check", "--strict"]);
+    assert_eq!(checked.code, Some(1), "{}", checked.text());
+    checked
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn the_check_finds_what_does_not_fit_on_the_screen() {
     let long = format!("{} Second.", "Many words. ".repeat(150));
-    type Replacements<'a> = &'a [(&'a str, &'a str)];
-    let flaws: [(Replacements<'_>, &[&str]); 3] = [
-        (
-            &[
-                ("points = \"slots\"", "points = \"wall\""),
-                ("CLUSTER KEYSLOT cart", "INFO"),
-                ("The goal.", &long),
-                ("points = \"n1\"", "points = \"phase vote\""),
-            ],
-            &[
-                "FAILED  screen 3, text 1 at 0 s: 80x24 en: missing or cut off: wall",
-                "FAILED  screen 3, text 1 at 0 s: 120x36 zh: missing or cut off: wall",
-                "FAILED  screen 4, text 2 at 1 s: 80x24 en: missing or cut off: reply",
-                "FAILED  screen 1, the goal: 80x24 en: the card is too long",
-                "the key moment: 80x24 zh: missing or cut off: phase vote",
-            ],
-        ),
-        (
-            &[
-                ("by = \"n5\"", "by = \"n4\""),
-                ("60000]", "1001]"),
-                ("\"n4> CLUSTER INFO\"", "\"n4> CLUSTER FAILOVER TAKEOVER\""),
-                ("MSET b x f y", "MSET {f}1 x {f}2 y"),
-            ],
-            &[
-                "FAILED  Who takes over? -> ?",
-                "FAILED  dial does not change outage",
-                "FAILED  bug 1: exactly one fix must pass, and these do: [1, 2]",
-                "FAILED  exercise mistake 1: 0 of 2 goals not met",
-            ],
-        ),
-        (
-            &[
-                ("start = 1000", "start = 60000"),
-                ("role.n4 = \"master\"", "role.n4 = \"replica\""),
-                ("{b}:2", "{b}:1"),
-                ("points = \"reply\"", ""),
-                ("at = \"5s\"\nuntil", "at = \"2s\"\nuntil"),
-            ],
-            &[
-                "FAILED  dial: the lesson does not run with its start",
-                "FAILED  bug 1: 0 of 1 goal not met",
-                "FAILED  exercise solved",
-                "FAILED  walk: the solution fails when it is typed",
-                "FAILED  incomplete: every text needs `points`",
-                "FAILED  incomplete: each question must be answered before the next",
-            ],
-        ),
-    ];
-    for (changes, findings) in flaws {
-        let checked = on_text(&changed(changes), &["--check", "--strict"]);
-        checked.has(findings);
-        assert_eq!(checked.code, Some(1));
-    }
+    let checked = check_flawed(&[
+        ("points = \"slots\"", "points = \"wall\""),
+        ("CLUSTER KEYSLOT cart", "INFO"),
+        ("The goal.", &long),
+        ("points = \"n1\"", "points = \"phase vote\""),
+    ]);
+    checked.has(&[
+        "FAILED  screen 3, text 1 at 0 s: 80x24 en: missing or cut off: wall",
+        "FAILED  screen 3, text 1 at 0 s: 120x36 zh: missing or cut off: wall",
+        "FAILED  screen 4, text 2 at 1 s: 80x24 en: missing or cut off: reply",
+        "FAILED  screen 1, the goal: 80x24 en: the card is too long",
+        "the key moment: 80x24 zh: missing or cut off: phase vote",
+    ]);
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn the_check_finds_choices_that_make_no_difference() {
+    let checked = check_flawed(&[
+        ("by = \"n5\"", "by = \"n4\""),
+        ("60000]", "1001]"),
+        ("\"n4> CLUSTER INFO\"", "\"n4> CLUSTER FAILOVER TAKEOVER\""),
+        ("MSET b x f y", "MSET {f}1 x {f}2 y"),
+    ]);
+    checked.has(&[
+        "FAILED  Who takes over? -> ?",
+        "FAILED  dial does not change outage",
+        "FAILED  bug 1: exactly one fix must pass, and these do: [1, 2]",
+        "FAILED  exercise mistake 1: 0 of 2 goals not met",
+    ]);
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn the_check_finds_wrong_goals_and_incomplete_lessons() {
+    let checked = check_flawed(&[
+        ("start = 1000", "start = 60000"),
+        ("role.n4 = \"master\"", "role.n4 = \"replica\""),
+        ("{b}:2", "{b}:1"),
+        ("points = \"reply\"", ""),
+        ("at = \"5s\"\nuntil", "at = \"2s\"\nuntil"),
+    ]);
+    checked.has(&[
+        "FAILED  dial: the lesson does not run with its start",
+        "FAILED  bug 1: 0 of 1 goal not met",
+        "FAILED  exercise solved",
+        "FAILED  walk: the solution fails when it is typed",
+        "FAILED  incomplete: every text needs `points`",
+        "FAILED  incomplete: each question must be answered before the next",
+    ]);
 }
 
 #[test]
@@ -120,34 +129,6 @@ fn the_exam_of_an_earlier_release_passes_its_check() {
     let file = format!("{root}/tests/fixtures/released/4/other-lessons/23-exam.toml");
     let checked = lessons(&[&file, "--check"]);
     assert_eq!(checked.code, Some(0), "{}", checked.text());
-}
-
-#[test]
-fn a_replay_checks_the_commands_of_a_result_and_not_its_claim() {
-    let saved = include_str!("23-exam-seed-1.json");
-    let replay = |text: &str| {
-        let dir = tempfile::tempdir().expect("a folder");
-        let file = dir.path().join("result.json");
-        std::fs::write(&file, text).expect("written");
-        lessons(&["--replay", file.to_str().expect("a path")])
-    };
-    let solved = replay(saved);
-    solved.has(&["Seed 1: solved with 5 commands.", "n2> config set maxmemory 0"]);
-    assert_eq!(solved.code, Some(0));
-    let unsolved = replay(&saved.replace("n6> config set", "n5> config set"));
-    unsolved.has(&["Seed 1: not solved.", "The file says the opposite.", "2 of 3 faults"]);
-    assert_eq!(unsolved.code, Some(1));
-    for (old, new, wanted) in [
-        ("\"seed\": 1,", "", "not the result of an exam"),
-        ("\"format\": 1", "\"format\": 2", "a newer version"),
-        ("23-exam", "mine", "`mine` is not a built-in lesson"),
-        ("\"60.000000", "\"99999", "must be between"),
-        ("n2> config set maxmemory 0", "help", "does not act on a node"),
-    ] {
-        let refused = replay(&saved.replace(old, new));
-        refused.has(&["result.json", wanted]);
-        assert_eq!(refused.code, Some(2));
-    }
 }
 
 #[test]

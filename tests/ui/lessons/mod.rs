@@ -13,6 +13,9 @@ use slotscope::scenario::{self, Lesson, Scenario, library};
 
 use crate::support::program::{output, program};
 use crate::support::sweep;
+use crate::support::transcript::transcripts;
+
+transcripts![list, replay];
 
 pub const SMALL: &str = include_str!("small.toml");
 
@@ -123,10 +126,22 @@ fn validates_what_a_text_shows() {
         let text = format!("{SMALL}\n{more}\n");
         scenario::parse("lesson.toml", &text, std::path::Path::new(""))
     };
-    let say = "[[lesson.say]]\nat = \"6s\"\ntext = { en = \"so\", zh = \"是\" }\n";
-    let note = "[[lesson.note]]\nsection = \"5.6.1\"\ntext = { en = \"so\", zh = \"是\" }\n";
-    let scenario =
-        parse(&format!("{say}panel = \"writes\"\nnode = \"n1\"\nspeed = \"1/100\"\n{note}"));
+    let say = r#"
+        [[lesson.say]]
+        at = "6s"
+        text = { en = "so", zh = "是" }
+    "#;
+    let note = r#"
+        [[lesson.note]]
+        section = "5.6.1"
+        text = { en = "so", zh = "是" }
+    "#;
+    let shown = r#"
+        panel = "writes"
+        node = "n1"
+        speed = "1/100"
+    "#;
+    let scenario = parse(&format!("{say}{shown}{note}"));
     let scenario = scenario.unwrap_or_else(|e| panic!("{e}"));
     let shown = lesson_of(&scenario).says.last().expect("it").shown;
     let speed = shown.speed.map(|i| SPEEDS[i]);
@@ -202,7 +217,7 @@ fn explains_each_error_in_an_incident_once() {
 fn no_position_of_the_right_answer_dominates() {
     let mut words = vec!["lessons", "--lang", "en"];
     words.extend(answered_lessons().iter().map(|t| t.name.as_str()));
-    let (printed, _) = slotscope(&words);
+    let printed = output(&mut program(words)).out;
     let mut counts = [0; 9];
     for AnsweredLesson { scenario, truths, .. } in answered_lessons() {
         for (p, truth) in lesson_of(scenario).predictions.iter().zip(truths) {
@@ -211,31 +226,10 @@ fn no_position_of_the_right_answer_dominates() {
             };
             let (_, after) = printed.split_once(&p.question.en).expect("the question");
             let right = format!(") {}", choices[*i].text.en);
-            counts[after.lines().skip(1).position(|l| l.ends_with(&right)).expect("its answer")] +=
-                1;
+            let position = after.lines().skip(1).position(|line| line.ends_with(&right));
+            counts[position.expect("its answer")] += 1;
         }
     }
     let all: usize = counts.iter().sum();
     assert!(all >= 20 && counts.iter().all(|count| count * 100 <= all * 60), "{counts:?}");
-}
-
-fn slotscope(words: &[&str]) -> (String, Option<i32>) {
-    let mut program = program(words);
-    program.env_remove("LC_ALL").env_remove("LC_MESSAGES").env("LANG", "zh_CN.UTF-8");
-    let output = output(&mut program);
-    (output.out, output.code)
-}
-
-#[test]
-fn lists_prints_and_checks_lessons() {
-    let (list, code) = slotscope(&["lessons", "--lang", "en"]);
-    assert_eq!(code, Some(0));
-    assert!(list.contains("slotscope play 1") && list.contains("Hash slots (§5.3.1)"), "{list}");
-    assert!(list.contains("5.3 Sharding the data") && list.contains("★ the core path"), "{list}");
-    let (list, _) = slotscope(&["lessons"]);
-    assert!(list.contains("哈希槽"), "LANG decides: {list}");
-    let (told, code) = slotscope(&["lessons", "06-hash-slots"]);
-    assert!(code == Some(0) && told.contains("哈希槽（§5.3.1）"), "{told}");
-    assert_eq!(slotscope(&["lessons", "chapter-cluster"]).1, Some(2), "no lesson");
-    assert_eq!(slotscope(&["run", "06-hash-slots"]).1, Some(0), "a lesson runs as any scenario");
 }
