@@ -95,29 +95,31 @@ pub fn run(version: &Path, command: &str) -> Arc<Finished> {
         let mut runs = RUNS.lock().unwrap_or_else(PoisonError::into_inner);
         Arc::clone(runs.entry((version.to_path_buf(), command.to_string())).or_default())
     };
+    Arc::clone(run.get_or_init(|| Arc::new(run_in_copy(version, command))))
+}
+
+fn run_in_copy(version: &Path, command: &str) -> Finished {
     let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-    let go = || {
-        let words = slotscope::resp::split_args(command).expect("every quote is closed");
-        let words: Vec<String> = words.into_iter().map(text).collect();
-        let dir = copy_to_temp_dir(version);
-        for replies in words.iter().filter(|word| word.starts_with("replies/")) {
-            add_paths_of_dumps(&dir.path().join(replies));
+    let words = slotscope::resp::split_args(command).expect("every quote is closed");
+    let words: Vec<String> = words.into_iter().map(text).collect();
+    let dir = copy_to_temp_dir(version);
+    for replies in words.iter().filter(|word| word.starts_with("replies/")) {
+        add_paths_of_dumps(&dir.path().join(replies));
+    }
+    let out = slotscope(dir.path(), words.iter().map(String::as_str));
+    let mut new_files = BTreeMap::new();
+    for path in files(dir.path()) {
+        let relative = path.strip_prefix(dir.path()).expect("below the folder");
+        if !version.join(relative).exists() {
+            new_files.insert(relative.to_path_buf(), text(fs::read(&path).expect("a file")));
         }
-        let out = slotscope(dir.path(), words.iter().map(String::as_str));
-        let new = files(dir.path()).into_iter().filter_map(|path| {
-            let inside = path.strip_prefix(dir.path()).expect("below the folder").to_path_buf();
-            (!version.join(&inside).exists())
-                .then(|| (inside, text(fs::read(&path).expect("a file"))))
-        });
-        let files = new.collect();
-        Arc::new(Finished {
-            code: out.status.code(),
-            stdout: text(out.stdout),
-            stderr: text(out.stderr),
-            files,
-        })
-    };
-    Arc::clone(run.get_or_init(go))
+    }
+    Finished {
+        code: out.status.code(),
+        stdout: text(out.stdout),
+        stderr: text(out.stderr),
+        files: new_files,
+    }
 }
 
 /// Adds the replies which show that each server has files of its own. The stored replies come from
@@ -157,6 +159,17 @@ pub fn files(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
+/// Returns whether a field belongs to the entries of a list that may be empty in this output.
+fn is_optional(file: &str, field: &str) -> bool {
+    // One node's view gets no plan, so its lists of plans and warnings are empty, as they always
+    // could be. The other outages show what their entries have.
+    if file.contains("one-view") {
+        return field.contains(".advice.") && field.contains("[]");
+    }
+    // This run warned only in favour of a plan that went around the sentinels.
+    file == "explain-sentinel.json" && field.ends_with(" advice.warnings[]")
+}
+
 #[test]
 fn released_fields_and_columns_still_exist() {
     let mut mistakes = Vec::new();
@@ -171,16 +184,7 @@ fn released_fields_and_columns_still_exist() {
                 Err(e) => mistakes.push(e),
                 Ok(now) => {
                     let names = now.iter().map(|(at, kinds)| line(at, kinds)).collect();
-                    // One node's view gets no plan, so its lists of plans and warnings are empty,
-                    // as they always could be. The other outages show what their entries have.
-                    let is_entry = |name: &str| name.contains(".advice.") && name.contains("[]");
-                    // This run warned only in favour of a plan that went around the sentinels.
-                    let is_warning = |name: &str| name.ends_with(" advice.warnings[]");
-                    let is_optional = |name: &str| {
-                        file.contains("one-view") && is_entry(name)
-                            || file == "explain-sentinel.json" && is_warning(name)
-                    };
-                    let is_kept = |name: &str| is_there(name, &now) || is_optional(name);
+                    let is_kept = |name: &str| is_there(name, &now) || is_optional(&file, name);
                     mistakes.extend(missing(&list, &names, is_kept));
                 }
             }
@@ -206,33 +210,31 @@ fn detects_missing_fields_and_changed_types() {
 
 // ---- commands and their options -----------------------------------------------------------------
 
+fn spellings(argument: &clap::Arg) -> Vec<String> {
+    let mut long = argument.get_long_and_visible_aliases().unwrap_or_default();
+    long.extend(argument.get_all_aliases().unwrap_or_default());
+    let short = argument.get_short_and_visible_aliases().unwrap_or_default();
+
+    let mut all: Vec<String> = long.iter().map(|name| format!("--{name}")).collect();
+    all.extend(short.iter().map(|letter| format!("-{letter}")));
+    all.extend(argument.get_index().map(|index| format!("argument {index}")));
+    all
+}
+
 /// Collects everything that can be typed: `lab`, `lab --trials VALUE`, `lab --format json`,
 /// `lab --resume`, `lab argument 1`.
 fn options(command: &clap::Command, path: &str, found: &mut BTreeSet<String>) {
-    for a in command.get_arguments() {
-        let takes = a.get_num_args().is_some_and(|n| n.takes_values());
-        let mut names: Vec<String> = a
-            .get_long_and_visible_aliases()
-            .into_iter()
-            .flatten()
-            .map(|l| format!("--{l}"))
-            .collect();
-        names.extend(a.get_all_aliases().into_iter().flatten().map(|l| format!("--{l}")));
-        names.extend(
-            a.get_short_and_visible_aliases().into_iter().flatten().map(|s| format!("-{s}")),
-        );
-        names.extend(a.get_index().map(|i| format!("argument {i}")));
-        for name in names {
-            let name = format!("{path} {name}");
-            if takes {
-                let values = a.get_possible_values();
-                found.extend(values.iter().map(|v| format!("{} {}", name.trim(), v.get_name())));
-            }
-            found.insert(if takes {
-                format!("{} VALUE", name.trim())
+    for argument in command.get_arguments() {
+        let takes_value = argument.get_num_args().is_some_and(|range| range.takes_values());
+        for spelling in spellings(argument) {
+            let name = format!("{path} {spelling}").trim().to_string();
+            if takes_value {
+                let values = argument.get_possible_values();
+                found.extend(values.iter().map(|value| format!("{name} {}", value.get_name())));
+                found.insert(format!("{name} VALUE"));
             } else {
-                name.trim().to_string()
-            });
+                found.insert(name);
+            }
         }
     }
     for below in command.get_subcommands() {
