@@ -6,7 +6,7 @@ mod long;
 use crate::support::program::{output, program};
 use crate::support::transcript::transcripts;
 
-transcripts![pictures, too_long, versions,];
+transcripts![pictures, too_long, versions];
 
 #[test]
 #[ignore = "slow: .ci/run slow"]
@@ -52,6 +52,6 @@ fn unpacked(base64: &str) -> serde_json::Value {
         let bits = (0..4).fold(0, |bits, i| bits << 6 | group.get(i).copied().unwrap_or(0));
         bytes.extend(&(bits as u32).to_be_bytes()[1..group.len()]);
     }
-    let json = miniz_oxide::inflate::decompress_to_vec_zlib(&bytes).expect("compressed data");
-    serde_json::from_slice(&json).expect("JSON")
+    let json = std::io::read_to_string(flate2::read::ZlibDecoder::new(&bytes[..]));
+    serde_json::from_str(&json.expect("compressed data")).expect("JSON")
 }

@@ -18,7 +18,7 @@ use crate::support::program::slotscope;
 use crate::support::skip;
 use crate::support::transcript::transcripts;
 
-transcripts![refusals,];
+transcripts![refusals];
 
 fn subject(text: &str) -> Subject {
     let scenario = scenario::parse("test", text, Path::new("")).expect("a scenario");
