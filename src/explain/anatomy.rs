@@ -1,13 +1,14 @@
 //! Finds the failovers in a trace and analyses each of them.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use super::story::{StoryIndex, TraceStory, failed_node, is_candidacy};
-use super::votes::{ballots, losers};
+use super::votes::{ballots, is_about, losers};
 use super::{Failover, Times, mechanism::mechanisms, recap::Recap, steps};
 use crate::base::{SimTime, tr};
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, Trace};
 use crate::world::{World, plan::Plan};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns all failovers since the deployment was formed: the successful ones in chronological
 /// order, then the failed attempts.
@@ -65,15 +66,13 @@ pub fn unreplaced(
 
 fn unattempted_failovers(story: TraceStory<'_>, tried: &[&Failover]) -> Vec<(Failover, Recap)> {
     let formed = story.trace.time_zero();
-    // For each suspected node, the time at which a majority first agreed on its failure (`true`),
-    // or else the time at which it was first suspected (`false`).
-    let mut suspects: BTreeMap<NodeId, (SimTime, bool)> = BTreeMap::new();
-    for (_, e) in story.between(formed, story.end()) {
+    let mut first_suspected: BTreeMap<NodeId, SimTime> = BTreeMap::new();
+    let mut first_agreed: BTreeMap<NodeId, SimTime> = BTreeMap::new();
+    for e in story.events(formed, story.end()) {
         let (Fact::Pfail { node } | Fact::FailQuorum { node, .. }) = e.fact else { continue };
-        let agreed = matches!(e.fact, Fact::FailQuorum { .. });
-        let first = suspects.entry(node).or_insert((e.at, agreed));
-        if agreed && !first.1 {
-            *first = (e.at, true);
+        first_suspected.entry(node).or_insert(e.at);
+        if matches!(e.fact, Fact::FailQuorum { .. }) {
+            first_agreed.entry(node).or_insert(e.at);
         }
     }
     let running = story.running(story.end());
@@ -81,9 +80,11 @@ fn unattempted_failovers(story: TraceStory<'_>, tried: &[&Failover]) -> Vec<(Fai
         tried.iter().any(|f| f.victim_node == node && f.times.won.is_none_or(|won| won >= at))
     };
     let mut out = Vec::new();
-    for (victim_node, (at, failed)) in suspects {
+    for (victim_node, suspected) in first_suspected {
         let Some(victim) = story.owner(victim_node) else { continue };
-        let is_lost = failed || !running.contains(&victim);
+        let agreed = first_agreed.get(&victim_node).copied();
+        let at = agreed.unwrap_or(suspected);
+        let is_lost = agreed.is_some() || !running.contains(&victim);
         if is_lost && !is_tried(victim_node, at) && story.is_master(victim, at) {
             out.push(without_winner(story, victim, victim_node, at));
         }
@@ -99,12 +100,8 @@ fn without_winner(
     at: SimTime,
 ) -> (Failover, Recap) {
     let injected = story.fault_behind_failure(victim, at);
-    build(
-        story,
-        FailoverStart { kind: FailoverKind::Automatic, victim, victim_node, injected },
-        None,
-        story.end(),
-    )
+    let start = FailoverStart { kind: FailoverKind::Automatic, victim, victim_node, injected };
+    build(story, start, None, story.end())
 }
 
 /// Returns the end of the time window for a failover that completed at `done`: just before the next
@@ -148,12 +145,8 @@ fn finished_failover(
         }
     };
     let to = end_of_window(story, e.at, winner);
-    build(
-        story,
-        FailoverStart { kind, victim, victim_node, injected },
-        Some((promoted, winner)),
-        to,
-    )
+    let start = FailoverStart { kind, victim, victim_node, injected };
+    build(story, start, Some((promoted, winner)), to)
 }
 
 /// Returns the failovers without a winner in which a replica scheduled an election or logged why it
@@ -210,26 +203,11 @@ fn build(
     to: SimTime,
 ) -> (Failover, Recap) {
     let (promoted, winner) = end.unzip();
-    let suspected = |e: &Event| matches!(e.fact, Fact::Pfail { node } if node == start.victim_node);
     let won_at = promoted.and_then(|id| story.time(id));
     let until = won_at.unwrap_or(to);
-    // Without a fault, count from the delay that explains the first suspicion, or else from that
-    // suspicion.
-    let first_lasting_suspicion = |from| {
-        let mut since: BTreeMap<HostId, &Event> = BTreeMap::new();
-        for e in story.about(start.victim).events(from, until).filter(|e| suspected(e)) {
-            since.insert(e.host, e);
-        }
-        since.into_values().min_by_key(|e| e.at)
-    };
-    let as_master = || first_lasting_suspicion(story.became_master(start.victim, until)?);
-    let without_fault = || match as_master().or_else(|| first_lasting_suspicion(SimTime::ZERO)) {
-        Some(e) => {
-            story.delayed_since(start.victim, e.at, story.node_timeout(e.host)).unwrap_or(e.at)
-        }
-        None => until,
-    };
-    let injected_at = start.injected.and_then(|id| story.time(id)).unwrap_or_else(without_fault);
+    let fault_time = start.injected.and_then(|id| story.time(id));
+    let injected_at =
+        fault_time.or_else(|| start_without_fault(story, &start, until)).unwrap_or(until);
     let focus = story.relevant_indexes((start.victim, start.victim_node), winner, injected_at, to);
     let story = story.limited_to(&focus);
     let mut failover = Failover {
@@ -254,15 +232,42 @@ fn build(
     failover.phases = recap.described_phases();
     failover.chain = causal_chain(story, &failover, promoted, served);
     failover.mechanisms = mechanisms(story, &failover, to);
+    recap.remarks = remarks(story, &failover);
+    (failover, recap)
+}
+
+/// Returns the time of the delay that explains the first suspicion, or else of that suspicion.
+fn start_without_fault(
+    story: TraceStory<'_>,
+    start: &FailoverStart,
+    until: SimTime,
+) -> Option<SimTime> {
+    let first_lasting_suspicion = |from| {
+        let mut latest: BTreeMap<HostId, &Event> = BTreeMap::new();
+        for e in story.about(start.victim).events(from, until) {
+            if matches!(e.fact, Fact::Pfail { node } if node == start.victim_node) {
+                latest.insert(e.host, e);
+            }
+        }
+        latest.into_values().min_by_key(|e| e.at)
+    };
+    let as_master = story.became_master(start.victim, until).and_then(first_lasting_suspicion);
+    let suspicion = as_master.or_else(|| first_lasting_suspicion(SimTime::ZERO))?;
+    let timeout = story.node_timeout(suspicion.host);
+    Some(story.delayed_since(start.victim, suspicion.at, timeout).unwrap_or(suspicion.at))
+}
+
+/// Returns sentences about what has cost time and, without a winner, why each replica lost.
+fn remarks(story: TraceStory<'_>, failover: &Failover) -> Vec<String> {
     let rules = failover.rules(story.trace, story.plan);
     let mut costly = Vec::from_iter(failover.mechanisms.iter().filter(|each| each.is_costly()));
     costly.dedup_by_key(|mechanism| std::mem::discriminant(*mechanism));
-    recap.remarks = costly.iter().map(|mechanism| mechanism.text_by(story.names, &rules)).collect();
+    let mut remarks = Vec::from_iter(costly.iter().map(|it| it.text_by(story.names, &rules)));
     if failover.winner.is_none() {
         let losers = failover.losers.iter().map(|loser| loser.text(story.names));
-        recap.remarks.extend(losers.map(|loser| tr!("{loser}.", "{loser}。")));
+        remarks.extend(losers.map(|loser| tr!("{loser}.", "{loser}。")));
     }
-    (failover, recap)
+    remarks
 }
 
 /// Extends a period to include `at`, which is later than all times so far.
@@ -290,11 +295,11 @@ fn fill_times(
     let mut states = BTreeMap::new();
     let mut served = None;
     let mut says_ok = None;
-    let winner_node = |n: NodeId| winner.is_some() && story.owner(n) == winner;
+    let is_winner = |n: NodeId| winner.is_some() && story.owner(n) == winner;
     for (id, e) in story.between(failover.injected_at, to).filter(|(_, e)| live(e.host)) {
         let before = won.is_none_or(|won| e.at <= won);
         let after = won.is_some_and(|won| e.at >= won);
-        let mine = Some(e.host) == winner;
+        let on_winner = Some(e.host) == winner;
         match e.fact {
             Fact::Pfail { node: n } if n == node && suspecting.insert(e.host) => {
                 widen(&mut found.pfail_first, &mut found.pfail_last, e.at);
@@ -304,24 +309,26 @@ fn fill_times(
             {
                 widen(&mut found.fail_first, &mut found.fail_last, e.at);
             }
-            Fact::ElectionScheduled { delay_ms, .. } if mine && before => {
+            Fact::ElectionScheduled { delay_ms, .. } if on_winner && before => {
                 found.scheduled = Some(e.at);
                 found.announced_delay_ms = Some(delay_ms);
             }
-            Fact::ElectionStarted { .. } if mine && before => found.election_start = Some(e.at),
-            Fact::VoteGranted { to, .. } if winner_node(to) && before => {
+            Fact::ElectionStarted { .. } if on_winner && before => {
+                found.election_start = Some(e.at)
+            }
+            Fact::VoteGranted { to, .. } if is_winner(to) && before => {
                 found.vote_first.get_or_insert(e.at);
             }
-            Fact::SlotsMoved { to, .. } if winner_node(to) && after => {
+            Fact::SlotsMoved { to, .. } if is_winner(to) && after => {
                 views.insert(e.host, e.at);
             }
             Fact::StateChanged { ok } => {
                 states.insert(e.host, (e.at, ok));
-                if ok && mine && after {
+                if ok && on_winner && after {
                     says_ok.get_or_insert(id);
                 }
             }
-            Fact::WriteAccepted { by, .. } if mine && by != e.host && after => {
+            Fact::WriteAccepted { by, .. } if on_winner && by != e.host && after => {
                 served.get_or_insert(id);
             }
             _ => {}
@@ -352,19 +359,7 @@ fn causal_chain(
     promoted: Option<FactId>,
     served: Option<FactId>,
 ) -> Vec<FactId> {
-    // Without a winner, the chain ends with the last attempt to hold an election or, if there was
-    // none, with the last suspicion.
-    let last = promoted.or_else(|| {
-        let mine =
-            |id: FactId| failed_node(story.trace, id).is_none_or(|n| n == failover.victim_node);
-        let known = |fact: &Fact| match *fact {
-            Fact::FailQuorum { node, .. } | Fact::Pfail { node } => node == failover.victim_node,
-            _ => false,
-        };
-        let mut all = story.between(failover.injected_at, story.end());
-        let plan = all.clone().rev().find(|(id, e)| is_candidacy(&e.fact) && mine(*id));
-        plan.or_else(|| all.rfind(|(_, e)| known(&e.fact))).map(|(id, _)| id)
-    });
+    let last = promoted.or_else(|| last_effort(story, failover));
     let mut out = last.map(|id| story.trace.chain(id)).unwrap_or_default();
     out.reverse();
     out.retain(|&id| story.trace.get(id).is_some_and(|e| e.at >= failover.injected_at));
@@ -383,4 +378,17 @@ fn causal_chain(
         }
     }
     out
+}
+
+/// Returns the last attempt to hold an election or, if there was none, the last suspicion.
+fn last_effort(story: TraceStory<'_>, failover: &Failover) -> Option<FactId> {
+    let victim = failover.victim_node;
+    let is_suspicion = |fact: &Fact| match *fact {
+        Fact::FailQuorum { node, .. } | Fact::Pfail { node } => node == victim,
+        _ => false,
+    };
+    let mut events = story.between(failover.injected_at, story.end());
+    let candidacy =
+        events.clone().rfind(|(id, e)| is_candidacy(&e.fact) && is_about(story, *id, victim));
+    candidacy.or_else(|| events.rfind(|(_, e)| is_suspicion(&e.fact))).map(|(id, _)| id)
 }

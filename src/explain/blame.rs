@@ -57,6 +57,11 @@ impl Blame {
     }
 }
 
+/// Returns the moment that is `time` before `at`, or else the start of the simulation.
+pub(super) fn earlier_by(at: SimTime, time: Dur) -> SimTime {
+    SimTime(at.0.saturating_sub(time.0))
+}
+
 pub(crate) fn just_before(at: SimTime) -> SimTime {
     SimTime(at.0.saturating_sub(1))
 }
@@ -67,10 +72,8 @@ pub(super) fn on_node(w: &World, node: HostId, kind: FaultKind, at: SimTime) -> 
 }
 
 /// Returns the faults of one kind on the link between two hosts.
-pub(super) fn on_link(w: &World, ends: [HostId; 2], kind: FaultKind, at: SimTime) -> Blame {
-    Blame::of(
-        w.journal.in_force(at).filter(|it| it.kind == kind && it.is_between(ends[0], ends[1])),
-    )
+pub(super) fn on_link(w: &World, [a, b]: [HostId; 2], kind: FaultKind, at: SimTime) -> Blame {
+    Blame::of(w.journal.in_force(at).filter(|it| it.kind == kind && it.is_between(a, b)))
 }
 
 /// Returns what kept the process of a node from working.
@@ -94,7 +97,7 @@ pub(super) fn incapacity(w: &World, node: HostId, at: SimTime) -> Blame {
 
 /// Returns why the voters had no valid reply from a master, when they agreed on that.
 pub(super) fn silence(w: &World, master: HostId, agreed: SimTime) -> Blame {
-    let began = SimTime(agreed.0.saturating_sub(w.plan.detection_time().0));
+    let began = earlier_by(agreed, w.plan.detection_time());
     let mut blame = Blame::default();
     for at in [began, agreed] {
         let is_down = w.stances.at(master, at).is_some_and(|(_, it)| it.is_down_or_exiting());

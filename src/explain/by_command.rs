@@ -5,7 +5,7 @@ use super::recap::Recap;
 use super::story::{StoryIndex, TraceStory};
 use crate::base::{SimTime, tr};
 use crate::trace::phase::Milestones;
-use crate::trace::{Event, Fact, HostId};
+use crate::trace::{Event, Fact, FactId, HostId};
 use crate::world::World;
 
 /// Returns the promotions that replaced a master outside a cluster, and a sentence for each replica
@@ -18,40 +18,53 @@ pub(super) fn promotions(w: &World) -> (Vec<Recap>, Vec<String>) {
     for e in story.events(w.trace.time_zero(), story.end()) {
         let Fact::MasterModeEnabled { request, .. } = e.fact else { continue };
         let Some(master) = w.last_master(e.host, e.at) else { continue };
-        let old = w.names.host_name(master);
-        let new = w.names.host_name(e.host);
-        let down_since = story.down_since(master, e.at);
-        let began = if request == "failover" {
-            let is_request =
-                |x: &Event| x.host == master && matches!(x.fact, Fact::FailoverRequested { .. });
-            story.between(SimTime::ZERO, e.at).rfind(|(_, x)| is_request(x))
-        } else if down_since.is_some() {
-            None
+        if request == "failover" {
+            let mut earlier = story.between(SimTime::ZERO, e.at);
+            let command = earlier.rfind(|(_, it)| {
+                it.host == master && matches!(it.fact, Fact::FailoverRequested { .. })
+            });
+            failovers.push(recap(story, e, master, command.map(|(id, _)| id)));
+        } else if story.down_since(master, e.at).is_some() {
+            failovers.push(recap(story, e, master, None));
         } else {
-            remarks.push(tr!(
-                "At {}, a command made {new} a master while {old} was running.",
-                "在 {} 时，一条命令让 {new} 成为主节点，而 {old} 仍在运行。",
-                e.at.since(w.trace.time_zero()).rounded()
-            ));
-            continue;
-        };
-        let milestones = Milestones {
-            is_manual: true,
-            down_since,
-            began: Some(began.map_or(e.at, |(_, request)| request.at)),
-            promoted: Some(e.at),
-            writable: Some(e.at),
-            ..Milestones::default()
-        };
-        failovers.push(Recap {
-            milestones,
-            master: old.into(),
-            successor: Some(new.into()),
-            trigger: began.and_then(|(id, _)| story.describe_trigger(id)),
-            ..Recap::default()
-        });
+            remarks.push(describe_second_master(w, e, master));
+        }
     }
     (failovers, remarks)
+}
+
+/// `command` is the FAILOVER that asked for the promotion, if one did.
+fn recap(
+    story: TraceStory<'_>,
+    promotion: &Event,
+    master: HostId,
+    command: Option<FactId>,
+) -> Recap {
+    let milestones = Milestones {
+        is_manual: true,
+        down_since: story.down_since(master, promotion.at),
+        began: command.and_then(|id| story.time(id)).or(Some(promotion.at)),
+        promoted: Some(promotion.at),
+        writable: Some(promotion.at),
+        ..Milestones::default()
+    };
+    Recap {
+        milestones,
+        master: story.names.host_name(master).into(),
+        successor: Some(story.names.host_name(promotion.host).into()),
+        trigger: command.and_then(|id| story.describe_trigger(id)),
+        ..Recap::default()
+    }
+}
+
+fn describe_second_master(w: &World, e: &Event, master: HostId) -> String {
+    let old = w.names.host_name(master);
+    let new = w.names.host_name(e.host);
+    tr!(
+        "At {}, a command made {new} a master while {old} was running.",
+        "在 {} 时，一条命令让 {new} 成为主节点，而 {old} 仍在运行。",
+        e.at.since(w.trace.time_zero()).rounded()
+    )
 }
 
 /// Returns a sentence for each `CLUSTER FAILOVER` that its replica gave up.

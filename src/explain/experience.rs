@@ -13,6 +13,7 @@ use crate::world::readings::{Period, Readings};
 pub(crate) const MIN_P99_SAMPLE: u64 = 100;
 /// A shorter lag is only that of the network.
 const NOTABLE_LAG: Dur = Dur::ms(200);
+const NOTABLE_BUFFER_BYTES: u64 = 1 << 20;
 /// Short outages, such as those of forks, are a side effect if a replica is out of sync for this
 /// many times as long.
 pub(crate) const SYNC_DOMINANCE: u64 = 10;
@@ -194,7 +195,7 @@ impl Experience {
                 "复制延迟最高达到 {time}、{size}。"
             ));
         }
-        if self.peak_buffer() >= 1 << 20 {
+        if self.peak_buffer() >= NOTABLE_BUFFER_BYTES {
             let size = bytes(self.peak_buffer());
             parts.push(tr!("An output buffer reached {size}.", "输出缓冲区最高达到 {size}。"));
         }

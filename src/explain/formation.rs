@@ -4,7 +4,7 @@ use crate::base::{Id, Lang, tr};
 use crate::redis::{Addr, repl::LinkState, server::Server};
 use crate::report::counted;
 use crate::trace::text::{Topic, headline_in};
-use crate::trace::{HostId, Names};
+use crate::trace::{Event, HostId, Names};
 use crate::world::{World, probe::ready::Shortfall};
 
 /// Returns one sentence for each unmet condition that keeps the deployment from forming.
@@ -22,35 +22,40 @@ pub fn waits_for(w: &World) -> Vec<String> {
         }
     }
     out.extend(w.sentinel_shortfalls().map(|(h, lack)| describe_sentinel(w, h, &lack)));
-    for (host, server) in w.servers() {
-        let Some(bus) = &server.bus else { continue };
-        let name = w.names.host(host);
-        let first = HostId(0);
-        if w.closed_to(w.plan.nodes[host.index()].addr(), first).is_some() {
-            out.push(only_on_loopback(w.names.host(first), name));
-        } else if bus.nodes.len() < nodes {
+    out.extend(w.servers().filter_map(|(host, server)| describe_member(w, host, server, nodes)));
+    for tool in w.tools() {
+        let has_failed = tool.exit_code().is_some_and(|code| code != 0);
+        if (has_failed || !tool.is_done())
+            && let Some(line) = tool.output().iter().rfind(|line| !line.trim().is_empty())
+        {
             out.push(tr!(
-                "{name} knows {} of {nodes} nodes of the cluster",
-                "{name} 只知道集群 {nodes} 个节点中的 {} 个",
-                bus.nodes.len()
-            ));
-        } else if !bus.state_ok {
-            out.push(tr!("{name} says cluster_state:fail", "{name} 报告 cluster_state:fail"));
-        }
-    }
-    for tool in
-        w.tools().filter(|tool| !tool.is_done() || tool.exit_code().is_some_and(|code| code != 0))
-    {
-        let last = tool.output().iter().rev().find(|line| !line.trim().is_empty());
-        out.extend(last.map(|line| {
-            tr!(
                 "redis-cli has not made the cluster. It says: {}",
                 "redis-cli 没有建成集群，它的输出是：{}",
                 line.trim()
-            )
-        }));
+            ));
+        }
     }
     out
+}
+
+/// Describes why a node has not joined a cluster of this many nodes.
+fn describe_member(w: &World, host: HostId, server: &Server, nodes: usize) -> Option<String> {
+    let bus = server.bus.as_ref()?;
+    let name = w.names.host(host);
+    let first = HostId(0);
+    if w.closed_to(w.plan.nodes[host.index()].addr(), first).is_some() {
+        Some(only_on_loopback(w.names.host(first), name))
+    } else if bus.nodes.len() < nodes {
+        Some(tr!(
+            "{name} knows {} of {nodes} nodes of the cluster",
+            "{name} 只知道集群 {nodes} 个节点中的 {} 个",
+            bus.nodes.len()
+        ))
+    } else if !bus.state_ok {
+        Some(tr!("{name} says cluster_state:fail", "{name} 报告 cluster_state:fail"))
+    } else {
+        None
+    }
 }
 
 /// Describes why a replica is not in sync.
@@ -66,32 +71,33 @@ fn describe_replica(w: &World, host: HostId, server: &Server) -> Option<String> 
             "{name} 跟随 {master}，但那里没有节点在监听：请检查它的 replicaof"
         ));
     };
-    let asked = &w.plan.nodes[of.index()].conf.requirepass;
+    let password = &w.plan.nodes[of.index()].conf.requirepass;
     let of = w.names.host(of);
-    if let Some(trouble) = w.trouble_of(host) {
-        let wrong = !asked.is_empty() && server.conf.masterauth != *asked;
-        let error = server.repl.last_error.as_deref().unwrap_or_default();
-        let trouble = if w.closed_to(master, host).is_some() {
-            tr!("{name} has {trouble}", "{name} 连不上 {of}：它只监听回环地址（`bind`）")
-        } else {
-            tr!("{name} has {trouble}", "{name} 无法与 {of} 同步：`{error}`")
-        };
-        if !wrong {
-            return Some(trouble);
-        }
-        return Some(tr!(
-            "{trouble}; its masterauth is not the requirepass of {of}",
-            "{trouble}；它的 masterauth 与 {of} 的 requirepass 不一致"
-        ));
+    let Some(trouble) = w.trouble_of(host) else { return Some(describe_progress(w, host, of)) };
+    let error = server.repl.last_error.as_deref().unwrap_or_default();
+    let trouble = if w.closed_to(master, host).is_some() {
+        tr!("{name} has {trouble}", "{name} 连不上 {of}：它只监听回环地址（`bind`）")
+    } else {
+        tr!("{name} has {trouble}", "{name} 无法与 {of} 同步：`{error}`")
+    };
+    if password.is_empty() || server.conf.masterauth == *password {
+        return Some(trouble);
     }
-    // The last event about the replica's link to its master.
-    let of_link =
-        |e: &&crate::trace::Event| e.host == host && Topic::of(&e.fact) == Topic::Replication;
-    let Some(last) = w.trace.events.iter().rfind(of_link) else {
-        return Some(tr!("{name} is not in sync with {of}", "{name} 还没有与 {of} 同步"));
+    Some(tr!(
+        "{trouble}; its masterauth is not the requirepass of {of}",
+        "{trouble}；它的 masterauth 与 {of} 的 requirepass 不一致"
+    ))
+}
+
+/// Describes a replica by the last event about its link to the master `of`.
+fn describe_progress(w: &World, host: HostId, of: &str) -> String {
+    let name = w.names.host(host);
+    let is_about_link = |e: &&Event| e.host == host && Topic::of(&e.fact) == Topic::Replication;
+    let Some(last) = w.trace.events.iter().rfind(is_about_link) else {
+        return tr!("{name} is not in sync with {of}", "{name} 还没有与 {of} 同步");
     };
     let last = headline_in(&last.fact, &w.names, Lang::current());
-    Some(tr!("{name} is not in sync with {of}: {last}", "{name} 还没有与 {of} 同步：{last}"))
+    tr!("{name} is not in sync with {of}: {last}", "{name} 还没有与 {of} 同步：{last}")
 }
 
 fn only_on_loopback(client: &str, server: &str) -> String {
@@ -112,15 +118,10 @@ fn describe_sentinel(w: &World, host: HostId, lack: &Shortfall) -> String {
             tr!("{name} has no INFO of {}", "{name} 还没有收到 {} 的 INFO", called(*of))
         }
         Shortfall::Connection { group, to } => {
-            let asked =
-                w.host_at(*to).and_then(|h| w.server(h)).map(|s| s.conf.requirepass.as_str());
-            let given =
-                w.sentinel(host).and_then(|s| s.groups[s.group(group)?].auth_pass.as_deref());
-            let wrong = asked.is_some_and(|p| !p.is_empty() && given != Some(p));
             let server = called(*to);
             if w.closed_to(*to, host).is_some() {
                 only_on_loopback(name, &server)
-            } else if wrong {
+            } else if lacks_password(w, host, group, *to) {
                 tr!(
                     "{name} cannot reach {server}, which wants another password (`sentinel \
                      auth-pass`)",
@@ -152,4 +153,12 @@ fn describe_sentinel(w: &World, host: HostId, lack: &Shortfall) -> String {
             )
         }
     }
+}
+
+/// Returns whether a server requires another password than a sentinel has for its group.
+fn lacks_password(w: &World, sentinel: HostId, group: &str, server: Addr) -> bool {
+    let Some(server) = w.host_at(server).and_then(|host| w.server(host)) else { return false };
+    let required = server.conf.requirepass.as_str();
+    let given = w.sentinel(sentinel).and_then(|s| s.groups[s.group(group)?].auth_pass.as_deref());
+    !required.is_empty() && given != Some(required)
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::blame::{self, Blame, just_before};
+use super::blame::{self, Blame, earlier_by, just_before};
 use crate::base::{Dur, SimTime};
 use crate::service::syncs::Syncs;
 use crate::service::{Cause, MIN_OUTAGE, Outage, Reason, Refusal, Span};
@@ -118,11 +118,11 @@ pub(crate) fn behind_causes(w: &World, outage: &Outage) -> Vec<Option<Behind>> {
             all.push(None);
             continue;
         }
-        let (backdrop, mut blame) = look_behind(w, outage, cause, span);
+        let mut behind = look_behind(w, outage, cause, span);
         if !reason.is_absence() || w.is_cluster() && span.length() <= START_DELAY {
-            blame.add(restarts.remove(&master).unwrap_or_default());
+            behind.blame.add(restarts.remove(&master).unwrap_or_default());
         }
-        all.push(Some(Behind { backdrop, blame }));
+        all.push(Some(behind));
     }
     add_hidden_refusals(w, outage, &mut all);
     all
@@ -155,11 +155,12 @@ fn add_hidden_refusals(w: &World, outage: &Outage, all: &mut [Option<Behind>]) {
     }
 }
 
-fn look_behind(w: &World, outage: &Outage, cause: Cause, span: Span) -> (Option<Backdrop>, Blame) {
+fn look_behind(w: &World, outage: &Outage, cause: Cause, span: Span) -> Behind {
     let master = cause.master;
     let blame = match cause.reason {
-        Reason::Down | Reason::Frozen | Reason::CutOff => absence(w, outage, cause, span),
-        Reason::Busy => return (work(w, master, span.from), absence(w, outage, cause, span)),
+        Reason::Down | Reason::Frozen | Reason::Busy | Reason::CutOff => {
+            absence(w, outage, cause, span)
+        }
         Reason::Refuses(Refusal::ClusterDown) => return cluster_down(w, master, span),
         Reason::Refuses(Refusal::Loading) => blame::incapacity(w, master, span.from),
         Reason::Refuses(Refusal::DiskError) => {
@@ -173,7 +174,8 @@ fn look_behind(w: &World, outage: &Outage, cause: Cause, span: Span) -> (Option<
         Reason::Paused => blame::last_command(w, span.from),
         _ => Blame::default(),
     };
-    (None, blame)
+    let backdrop = if cause.reason == Reason::Busy { work(w, master, span.from) } else { None };
+    Behind { backdrop, blame }
 }
 
 /// Returns the faults that began the absence of a master, and those that kept it away until its
@@ -207,7 +209,7 @@ fn absence(w: &World, outage: &Outage, cause: Cause, span: Span) -> Blame {
 
 /// Returns the faults that had isolated a master for long enough to be noticed.
 fn long_isolation(w: &World, master: HostId, at: SimTime) -> Blame {
-    let began = SimTime(at.0.saturating_sub(w.plan.detection_time().0));
+    let began = earlier_by(at, w.plan.detection_time());
     let isolation = w.isolating_faults(master, began);
     Blame::of(isolation.into_iter().filter(|fault| fault.until > at))
 }
@@ -256,7 +258,8 @@ fn has_just_started(w: &World, master: HostId, at: SimTime) -> bool {
 
 fn work(w: &World, master: HostId, at: SimTime) -> Option<Backdrop> {
     let has = |kind| !blame::on_node(w, master, kind, at).is_empty();
-    match w.stances.at(master, at)?.1.work {
+    let (_, stance) = w.stances.at(master, at)?;
+    match stance.work {
         _ if has(FaultKind::SlowCommand) => Some(Backdrop::SlowCommand),
         Work::Fork => Some(Backdrop::Fork),
         Work::FinalSave => Some(Backdrop::FinalSave),
@@ -264,22 +267,10 @@ fn work(w: &World, master: HostId, at: SimTime) -> Option<Backdrop> {
     }
 }
 
-fn cluster_down(w: &World, master: HostId, span: Span) -> (Option<Backdrop>, Blame) {
+fn cluster_down(w: &World, master: HostId, span: Span) -> Behind {
     let before = just_before(span.from);
     if w.stances.at(master, before).is_some_and(|(_, stance)| stance.role == Role::Down) {
-        let loaded = w.stances.since(master, span.from).find(|(_, stance)| !stance.is_loading);
-        let loading = span.overlap(span.from, loaded.map_or(span.to, |(at, _)| at));
-        let backdrop = if loading * 2 >= span.length() {
-            Some(Backdrop::Loading)
-        } else {
-            (span.length() <= loading + START_DELAY).then_some(Backdrop::Starting)
-        };
-        let mut blame = blame::last_stop(w, master, before);
-        blame.add(match backdrop {
-            Some(_) => long_isolation(w, master, span.from),
-            None => Blame::of(w.isolating_faults(master, span.from)),
-        });
-        return (backdrop, blame);
+        return cluster_down_after_start(w, master, span);
     }
     let events = &w.trace.events[..w.trace.events.partition_point(|e| e.at <= span.from)];
     let recent = events.iter().rev().take_while(|e| span.from.since(e.at) <= STATE_DELAY);
@@ -288,15 +279,32 @@ fn cluster_down(w: &World, master: HostId, span: Span) -> (Option<Backdrop>, Bla
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
                 let failed = w.names.owner(node).filter(|it| w.voters_at(event.at).contains(it));
                 if let Some(failed) = failed {
-                    return (Some(Backdrop::Failed(failed)), blame::silence(w, failed, event.at));
+                    let blame = blame::silence(w, failed, event.at);
+                    return Behind { backdrop: Some(Backdrop::Failed(failed)), blame };
                 }
             }
             Fact::Pfail { .. } => {
                 let faults = w.isolating_faults(master, event.at);
-                return (Some(Backdrop::NoMajority), Blame::of(faults));
+                return Behind { backdrop: Some(Backdrop::NoMajority), blame: Blame::of(faults) };
             }
             _ => {}
         }
     }
-    (None, Blame::default())
+    Behind { backdrop: None, blame: Blame::default() }
+}
+
+fn cluster_down_after_start(w: &World, master: HostId, span: Span) -> Behind {
+    let loaded = w.stances.since(master, span.from).find(|(_, stance)| !stance.is_loading);
+    let loading = span.overlap(span.from, loaded.map_or(span.to, |(at, _)| at));
+    let backdrop = if loading * 2 >= span.length() {
+        Some(Backdrop::Loading)
+    } else {
+        (span.length() <= loading + START_DELAY).then_some(Backdrop::Starting)
+    };
+    let mut blame = blame::last_stop(w, master, just_before(span.from));
+    blame.add(match backdrop {
+        Some(_) => long_isolation(w, master, span.from),
+        None => Blame::of(w.isolating_faults(master, span.from)),
+    });
+    Behind { backdrop, blame }
 }

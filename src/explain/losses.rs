@@ -111,7 +111,7 @@ fn lag(w: &World, syncs: &Syncs, loss: Loss) -> (Option<Lag>, Blame) {
 fn trigger(w: &World, recaps: &[&Recap], loss: Loss, has_lagged: bool) -> Blame {
     match loss.course {
         LossCourse::Unreplicated { master, successor, .. } => {
-            let mut blame = replacement(w, recaps, [master, successor], loss.at);
+            let mut blame = replacement(w, recaps, master, successor, loss.at);
             // A replica that keeps up would lose next to nothing through the master's fault alone.
             if has_lagged || blame.is_empty() {
                 blame.add(blame::incapacity(w, master, loss.at));
@@ -119,7 +119,7 @@ fn trigger(w: &World, recaps: &[&Recap], loss: Loss, has_lagged: bool) -> Blame 
             blame
         }
         LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
-            let mut blame = replacement(w, recaps, [master, owner], loss.at);
+            let mut blame = replacement(w, recaps, master, owner, loss.at);
             let lasts = |fault: &Entry| fault.until > loss.last_ack;
             let later = later_absences(w, master, loss);
             // Beside a fault that lasts throughout, a shorter one has added nothing.
@@ -157,11 +157,10 @@ fn later_absences(w: &World, master: HostId, loss: Loss) -> Blame {
 }
 
 /// Returns what began the failover in which a master was replaced at about this time.
-fn replacement(w: &World, recaps: &[&Recap], nodes: [HostId; 2], at: SimTime) -> Blame {
-    let [old, new] = nodes.map(|node| w.names.host_name(node));
+fn replacement(w: &World, recaps: &[&Recap], old: HostId, new: HostId, at: SimTime) -> Blame {
     let is_match = |recap: &&&Recap| {
-        recap.master == old
-            && recap.successor.as_deref().is_none_or(|successor| successor == new)
+        recap.master == w.names.host_name(old)
+            && recap.successor.as_deref().is_none_or(|name| name == w.names.host_name(new))
             && recap.milestones.began <= Some(at)
     };
     let Some(recap) = recaps.iter().filter(is_match).max_by_key(|it| it.milestones.began) else {
@@ -171,7 +170,7 @@ fn replacement(w: &World, recaps: &[&Recap], nodes: [HostId; 2], at: SimTime) ->
     if times.is_manual {
         return blame::last_command(w, times.began.unwrap_or(at));
     }
-    blame::silence(w, nodes[0], times.failed.or(times.suspected).unwrap_or(at))
+    blame::silence(w, old, times.failed.or(times.suspected).unwrap_or(at))
 }
 
 fn removal(w: &World, loss: Loss) -> Option<Removal> {
@@ -237,8 +236,8 @@ impl LostWrites {
         let name = |node| w.names.host_name(node);
         match self.loss.course {
             LossCourse::Unreplicated { master, successor, had_restarted } => {
-                let acknowledgement = self.acknowledgement(w, [master, successor]);
                 let successor = name(successor);
+                let acknowledgement = self.acknowledgement(w, name(master), successor);
                 let mut takeover = if had_restarted {
                     tr!(
                         "{successor} took over without them after its own restart",
@@ -276,8 +275,7 @@ impl LostWrites {
         }
     }
 
-    fn acknowledgement(&self, w: &World, nodes: [HostId; 2]) -> String {
-        let [master, replica] = nodes.map(|node| w.names.host_name(node));
+    fn acknowledgement(&self, w: &World, master: &str, replica: &str) -> String {
         let by = names(w, &self.acked_by);
         let situation = match self.lag {
             Some(Lag::CutOff) => {

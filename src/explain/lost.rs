@@ -14,27 +14,29 @@ use crate::world::World;
 /// A view of the world's current state, for querying which nodes are running and which can reach
 /// each other.
 #[derive(Clone, Copy)]
-struct Connectivity<'a>(&'a World);
+struct Connectivity<'a> {
+    w: &'a World,
+}
 
 impl Connectivity<'_> {
     fn is_running(self, h: HostId) -> bool {
-        self.0.hosts[h].is_active()
+        self.w.hosts[h].is_active()
     }
 
     fn is_cut(self, a: HostId, b: HostId) -> bool {
-        self.0.net.is_cut(a, b) || self.0.net.is_cut(b, a)
+        self.w.net.is_cut(a, b) || self.w.net.is_cut(b, a)
     }
 
     /// Returns the host for a node table entry. `None` if that host has since changed its node id.
     fn host(self, row: &Row) -> Option<HostId> {
-        self.0.names.owner(row.id).filter(|&h| self.0.node_id(h) == Some(row.id))
+        self.w.names.owner(row.id).filter(|&h| self.w.node_id(h) == Some(row.id))
     }
 
     /// Returns whether `from` knows the current address of `to`.
     fn can_find(self, from: HostId, to: HostId) -> bool {
-        let endpoint = |bus: &Bus| Some(bus.row(bus.find(self.0.node_id(to)?)?).endpoint);
-        let at = self.0.bus(from).and_then(endpoint).map(|at| self.0.names.endpoint_of(at));
-        at.and_then(|at| self.0.host_at(Addr { ip: at.ip?, port: at.port })) == Some(to)
+        let endpoint = |bus: &Bus| Some(bus.row(bus.find(self.w.node_id(to)?)?).endpoint);
+        let at = self.w.bus(from).and_then(endpoint).map(|at| self.w.names.endpoint_of(at));
+        at.and_then(|at| self.w.host_at(Addr { ip: at.ip?, port: at.port })) == Some(to)
     }
 
     /// Returns whether two nodes can connect. Only one of them needs to know the other's address.
@@ -46,7 +48,7 @@ impl Connectivity<'_> {
 /// Returns what the nodes know about a master when the run ends. `None` if the master is running
 /// and needs no replacement. `node` is `None` for a master outside a cluster.
 pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Option<LostMaster<'_>> {
-    let connectivity = Connectivity(w);
+    let connectivity = Connectivity { w };
     let rules = &w.plan.nodes[host.index()].rules.cluster;
     let mut lost = LostMaster {
         name: w.names.host_name(host).into(),
@@ -127,7 +129,7 @@ impl<'a> Electorate<'a> {
         if !self.is_majority(self.size - cut) {
             return Some(MasterState::CutOff);
         }
-        let w = connectivity.0;
+        let w = connectivity.w;
         let mut others =
             w.node_hosts().filter(|&h| connectivity.is_running(h) && w.bus(h).is_some());
         let has_moved = others.any(|other| !is_cut(other) && !connectivity.can_talk(other, master));
@@ -136,7 +138,7 @@ impl<'a> Electorate<'a> {
 
     /// Returns what keeps a replica from replacing `master`.
     fn candidate(&self, replica: HostId, host: HostId, master: NodeId) -> CandidateReplica {
-        let w = self.connectivity.0;
+        let w = self.connectivity.w;
         let server = w.server(replica);
         let epoch = known_epoch(w, replica, master);
         let others = self.running.iter().filter(|&&voter| voter != host).count();
@@ -178,17 +180,21 @@ fn known_epoch(w: &World, host: HostId, node: NodeId) -> Option<u64> {
 /// Returns the cluster as seen by another running node that knows the master. Prefers a node that
 /// knows it as a master with slots, which a node that missed its promotion does not.
 fn observer(connectivity: Connectivity<'_>, host: HostId, node: NodeId) -> Option<&Bus> {
-    let views = || {
-        let others =
-            connectivity.0.node_hosts().filter(move |&h| h != host && connectivity.is_running(h));
-        others.filter_map(move |h| Some((h, connectivity.0.bus(h)?)))
-    };
-    let knows_slots =
-        |(_, bus): &(HostId, &Bus)| bus.find(node).is_some_and(|row| bus.row(row).may_vote());
-    let informed = views().filter(knows_slots).find(|&(h, _)| !is_outnumbered(connectivity.0, h));
-    let any =
-        || views().find(knows_slots).or_else(|| views().find(|(_, bus)| bus.find(node).is_some()));
-    informed.or_else(any).map(|(_, bus)| bus)
+    let w = connectivity.w;
+    let mut with_slots = None;
+    let mut without_slots = None;
+    for other in w.node_hosts().filter(|&other| other != host && connectivity.is_running(other)) {
+        let Some(bus) = w.bus(other) else { continue };
+        let Some(row) = bus.find(node) else { continue };
+        if !bus.row(row).may_vote() {
+            without_slots.get_or_insert(bus);
+        } else if is_outnumbered(w, other) {
+            with_slots.get_or_insert(bus);
+        } else {
+            return Some(bus);
+        }
+    }
+    with_slots.or(without_slots)
 }
 
 /// Returns whether a node is cut off from most voters, so that its view may be outdated.
@@ -199,7 +205,7 @@ pub(crate) fn is_outnumbered(w: &World, node: HostId) -> bool {
 /// Returns the masters that own slots when the run ends, and the slots without an owner. If several
 /// masters claim a slot, the one with the highest configEpoch owns it.
 pub(crate) fn last_owners(w: &World) -> (Vec<(HostId, NodeId)>, SlotSet) {
-    let connectivity = Connectivity(w);
+    let connectivity = Connectivity { w };
     let mut newest: BTreeMap<NodeId, (u64, ClaimId)> = BTreeMap::new();
     for bus in w.node_hosts().filter_map(|h| w.bus(h)) {
         // A running node is the authority on its own slots, so ignore what other nodes believe

@@ -1,15 +1,17 @@
 //! Detects what made a failover unusual, such as a split vote or a replica migration.
 
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
 use super::{Failover, LoserWhy, story::TraceStory};
 use crate::base::{Dur, SimTime};
 use crate::trace::{CantFailover, Event, Fact, HostId};
-use std::collections::BTreeMap;
 
 /// Elections that start this close together count as simultaneous, since neither replica is likely
 /// to have known about the other's.
 const SIMULTANEOUS_WITHIN: Dur = Dur::ms(50);
-/// Range of delays that are attributed to a TCP delayed ACK, in microseconds.
-const ACK_DELAY: std::ops::RangeInclusive<u64> = 25_000..=60_000;
+/// Range of delays that are attributed to a TCP delayed ACK.
+const ACK_DELAY: RangeInclusive<Dur> = Dur::ms(25)..=Dur::ms(60);
 /// A `cluster_state:fail` shorter than this counts as a blip.
 const MAX_BLIP: Dur = Dur::ms(1000);
 
@@ -157,12 +159,8 @@ fn blips(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Vec<Mechani
     let mut uncovered = Vec::new();
     let mut longest = Dur::ZERO;
     for (host, list) in changes {
-        let is_blip = |pair: &&[(SimTime, bool)]| {
-            let [(down, false), (up, true)] = **pair else { return false };
-            up.since(down) < MAX_BLIP && down > won
-        };
-        if let Some(blip) = list.windows(2).find(is_blip) {
-            longest = longest.max(blip[1].0.since(blip[0].0));
+        if let Some(length) = first_blip_after(&list, won) {
+            longest = longest.max(length);
             uncovered.push(host);
         } else if list.windows(3).any(|states| matches!(states, [(_, true), (_, false), (_, true)]))
         {
@@ -179,6 +177,16 @@ fn blips(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Vec<Mechani
     out
 }
 
+/// Returns the length of the first brief `fail` among a node's changes of `cluster_state`.
+fn first_blip_after(changes: &[(SimTime, bool)], won: SimTime) -> Option<Dur> {
+    changes.windows(2).find_map(|pair| match *pair {
+        [(down, false), (up, true)] if down > won && up.since(down) < MAX_BLIP => {
+            Some(up.since(down))
+        }
+        _ => None,
+    })
+}
+
 fn delayed_ack(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Option<Mechanism> {
     let won = failover.times.won?;
     let winner = failover.winner?;
@@ -193,7 +201,7 @@ fn delayed_ack(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Optio
         }
     }
     let late: Vec<HostId> =
-        heard.iter().filter(|(_, d)| ACK_DELAY.contains(&d.0)).map(|(h, _)| *h).collect();
+        heard.iter().filter(|(_, delay)| ACK_DELAY.contains(delay)).map(|(h, _)| *h).collect();
     let longest = late.iter().filter_map(|h| heard.get(h)).max().copied()?;
     Some(Mechanism::DelayedAck { late, of: heard.len(), longest })
 }

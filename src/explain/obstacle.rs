@@ -110,7 +110,7 @@ impl Obstacle {
             }
             Obstacle::Moved => tr!(
                 "the nodes have new addresses, and each still connects to the old \
-                                ones of the others",
+                 ones of the others",
                 "节点的地址都变了，而它们仍在连接彼此的旧地址"
             ),
             Obstacle::TooFewVotes { votes, voters } => {

@@ -169,6 +169,36 @@ pub(crate) fn spared_sentence(w: &World, outage: &Outage) -> Option<String> {
 pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
     let mut clauses: Vec<(SimTime, String)> = Vec::new();
     let mut grounds = grounds(w, outage);
+    let own = promotions_in(w, outage, &grounds, failovers);
+    match own[..] {
+        [] => {}
+        [(at, only)] => clauses.extend(only.replacement().map(|clause| (at, clause))),
+        [.., (at, _)] => clauses.push((at, counted(own.len(), "failover", "次故障转移"))),
+    }
+    grounds.sort_by_key(|ground| Reverse(ground.length));
+    let others = grounds.len().saturating_sub(MAX_REASONS);
+    grounds.truncate(MAX_REASONS);
+    grounds.sort_by_key(|ground| ground.began);
+    for ground in &grounds {
+        let mut clause = describe_ground(w, outage, ground);
+        clause.extend(hidden_faults(w, ground, &grounds));
+        clauses.push((ground.began, clause));
+    }
+    clauses.sort_by_key(|(at, _)| *at);
+    if others > 0 {
+        let others = counted(others, "briefer cause", "个较短的原因");
+        clauses.push((outage.span.to, tr!("and {others}", "另有 {others}")));
+    }
+    Vec::from_iter(clauses.into_iter().map(|(_, clause)| clause)).join(&tr!("; ", "；"))
+}
+
+/// Returns the failovers that are part of an outage, each with the time of its promotion.
+fn promotions_in<'a>(
+    w: &World,
+    outage: &Outage,
+    grounds: &[Ground],
+    failovers: &'a [Recap],
+) -> Vec<(SimTime, &'a Recap)> {
     let masters = Vec::from_iter(grounds.iter().flat_map(|ground| &ground.masters));
     let is_concerned = |name: &String| w.host(name).is_some_and(|host| masters.contains(&&host));
     let mut own = Vec::new();
@@ -181,32 +211,17 @@ pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
         let promoted = recap.milestones.promoted.filter(|&at| at <= outage.span.to + MIN_OUTAGE);
         own.extend(promoted.map(|at| (at, recap)));
     }
-    match own[..] {
-        [] => {}
-        [(at, only)] => clauses.extend(only.replacement().map(|clause| (at, clause))),
-        [.., (at, _)] => clauses.push((at, counted(own.len(), "failover", "次故障转移"))),
+    own
+}
+
+fn describe_ground(w: &World, outage: &Outage, ground: &Ground) -> String {
+    match ground.backdrop {
+        Some(backdrop) => describe_backdrop(w, backdrop, &ground.masters),
+        None if ground.reason == Reason::CutOff && !outage.out_of_reach.is_empty() => {
+            describe_cuts(w, outage)
+        }
+        None => describe_reason(w, ground.reason, &ground.masters),
     }
-    grounds.sort_by_key(|ground| Reverse(ground.length));
-    let others = grounds.len().saturating_sub(MAX_REASONS);
-    grounds.truncate(MAX_REASONS);
-    grounds.sort_by_key(|ground| ground.began);
-    for ground in &grounds {
-        let mut clause = match ground.backdrop {
-            Some(backdrop) => describe_backdrop(w, backdrop, &ground.masters),
-            None if ground.reason == Reason::CutOff && !outage.out_of_reach.is_empty() => {
-                describe_cuts(w, outage)
-            }
-            None => describe_reason(w, ground.reason, &ground.masters),
-        };
-        clause.extend(hidden_faults(w, ground, &grounds));
-        clauses.push((ground.began, clause));
-    }
-    clauses.sort_by_key(|(at, _)| *at);
-    if others > 0 {
-        let others = counted(others, "briefer cause", "个较短的原因");
-        clauses.push((outage.span.to, tr!("and {others}", "另有 {others}")));
-    }
-    Vec::from_iter(clauses.into_iter().map(|(_, clause)| clause)).join(&tr!("; ", "；"))
 }
 
 /// Says which clients could not reach which masters.

@@ -33,14 +33,12 @@ pub(super) fn recap(story: TraceStory<'_>, failover: &Failover) -> Recap {
     }
     let winner = recap.successor.as_deref().unwrap_or_default();
     let votes = match won {
-        Some(b) if b.needed > 0 => {
-            tr!(
-                "{} votes for {winner}, {} needed",
-                "{winner} 得到 {} 票，需要 {} 票",
-                b.received,
-                b.needed
-            )
-        }
+        Some(ballot) if ballot.needed > 0 => tr!(
+            "{} votes for {winner}, {} needed",
+            "{winner} 得到 {} 票，需要 {} 票",
+            ballot.received,
+            ballot.needed
+        ),
         // Real logs don't record how many votes were needed.
         _ => {
             tr!("{} votes for {winner}", "{winner} 得到 {} 票", won.map_or(0, |b| b.granted.len()))
@@ -155,18 +153,21 @@ fn describe_detection(story: TraceStory<'_>, failover: &Failover, recap: &mut Re
         "一次没有得到多数票的选举，以及下一次之前的等待"
     );
     recap.reasons.insert(Phase::FailedAttempt, reason);
-    let refuses =
-        |e: &Event| matches!(e.fact, Fact::StateChanged { ok: false }) && e.host != failover.victim;
-    let election = failover.times.election_start.unwrap_or(story.end());
-    let refusing: Vec<&Event> =
-        story.events(failover.injected_at, election).filter(|e| refuses(e)).collect();
+    let refusing = refusing_nodes(story, failover);
     // Nodes behind a partition refuse writes, too, so ask the node that marked the master FAIL.
     let confirmer = recap.first_to_confirm.as_deref();
     recap.is_cluster_down =
-        refusing.iter().any(|e| Some(story.names.host_name(e.host)) == confirmer);
+        refusing.iter().any(|&host| Some(story.names.host_name(host)) == confirmer);
     if let Some(reason) = describe_election_delay(story, failover, !refusing.is_empty()) {
         recap.reasons.insert(Phase::ElectionDelay, reason);
     }
+}
+
+/// Returns the other nodes whose `cluster_state` became `fail` before the election.
+fn refusing_nodes(story: TraceStory<'_>, failover: &Failover) -> Vec<HostId> {
+    let election = failover.times.election_start.unwrap_or(story.end());
+    let others = story.events(failover.injected_at, election).filter(|e| e.host != failover.victim);
+    others.filter(|e| e.fact == Fact::StateChanged { ok: false }).map(|e| e.host).collect()
 }
 
 fn describe_election_delay(
@@ -184,7 +185,7 @@ fn describe_election_delay(
              cluster-replica-validity-factor; then {reason}",
             "{winner} 有 {} ms 不能请求投票：数据对 cluster-replica-validity-factor 来说太旧；\
              然后 {reason}",
-            held.0 / 1000
+            held.as_ms()
         );
     }
     if is_cluster_down {
@@ -202,7 +203,7 @@ fn describe_election_delay(
 ///
 /// redis: cluster.c clusterHandleSlaveFailover, clusterLogCantFailover @7.0.15
 fn delay_before_scheduling(story: TraceStory<'_>, failover: &Failover) -> Option<Dur> {
-    const USUAL_DELAY: Dur = Dur(1_000_000);
+    const USUAL_DELAY: Dur = Dur::secs(1);
     let planned =
         failover.times.scheduled.filter(|&at| failover.ballots.iter().all(|b| b.started >= at))?;
     let knows = |e: &&Event| {

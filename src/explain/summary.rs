@@ -132,7 +132,11 @@ impl Summary {
         (self.failovers, self.attempts) =
             recaps.into_iter().partition(|recap| recap.successor.is_some());
         for open in all.iter().filter(|f| f.winner.is_none()) {
-            self.add_lost(Lost::of(w, open.victim, Some(open.victim_node), Some(open.injected_at)));
+            if let Some(lost) =
+                Lost::of(w, open.victim, Some(open.victim_node), Some(open.injected_at))
+            {
+                lost.merge_into(&mut self.lost);
+            }
         }
         let mut away = absences(&w.trace, &w.names, &w.plan, &all);
         if w.is_cluster() {
@@ -143,7 +147,7 @@ impl Summary {
             away.extend(self.lost_successor(w));
         }
         for lost in other_lost_masters(w, &all, &away) {
-            self.add_lost(Some(lost));
+            lost.merge_into(&mut self.lost);
         }
         away.extend(all.iter().filter(|f| f.winner.is_none()).filter_map(|f| restart_of(w, f)));
         self.add_restarts(w, &away);
@@ -155,17 +159,7 @@ impl Summary {
             if let Some(earlier) = earlier.map(|i| self.attempts.remove(i))
                 && earlier.milestones.began == recap.milestones.began
             {
-                recap.is_retry =
-                    earlier.is_retry || earlier.milestones.given_up <= recap.milestones.asked;
-                // The time since the first agreement was not spent on detecting the failure.
-                let agreed = earlier.milestones.failed;
-                if recap.is_retry && agreed.is_some() && agreed < recap.milestones.failed {
-                    recap.milestones.failed = agreed;
-                    recap.agreeing = earlier.agreeing;
-                }
-                if recap.remarks.is_empty() {
-                    recap.remarks = earlier.remarks;
-                }
+                carry_over(earlier, &mut recap);
             }
             if recap.successor.is_some() {
                 self.failovers.push(recap);
@@ -212,17 +206,6 @@ impl Summary {
     fn lost_successor(&self, w: &World) -> Option<Absence> {
         let host = w.host(self.failovers.last()?.successor.as_ref()?)?;
         Some(Absence { host, from: stopped_at(w, host)?, to: None })
-    }
-
-    fn add_lost(&mut self, lost: Option<Lost>) {
-        let Some(lost) = lost else { return };
-        match self.lost.iter_mut().find(|known| known.causes == lost.causes) {
-            Some(known) => {
-                known.masters.extend(lost.masters);
-                known.since = known.since.into_iter().chain(lost.since).min();
-            }
-            None => self.lost.push(lost),
-        }
     }
 
     fn add_restarts(&mut self, w: &World, away: &[Absence]) {
@@ -436,6 +419,30 @@ impl Lost {
         let causes = lost.obstacles().iter().map(Obstacle::describe).collect();
         Some(Lost { masters: vec![lost.name], since, causes })
     }
+
+    fn merge_into(self, all: &mut Vec<Lost>) {
+        match all.iter_mut().find(|known| known.causes == self.causes) {
+            Some(known) => {
+                known.masters.extend(self.masters);
+                known.since = known.since.into_iter().chain(self.since).min();
+            }
+            None => all.push(self),
+        }
+    }
+}
+
+/// Adds to an attempt what an earlier one about the same failure has found.
+fn carry_over(earlier: Recap, recap: &mut Recap) {
+    recap.is_retry = earlier.is_retry || earlier.milestones.given_up <= recap.milestones.asked;
+    // The time since the first agreement was not spent on detecting the failure.
+    let agreed = earlier.milestones.failed;
+    if recap.is_retry && agreed.is_some() && agreed < recap.milestones.failed {
+        recap.milestones.failed = agreed;
+        recap.agreeing = earlier.agreeing;
+    }
+    if recap.remarks.is_empty() {
+        recap.remarks = earlier.remarks;
+    }
 }
 
 /// Returns the masters whose slots are not served when the run ends, except those with an
@@ -449,12 +456,14 @@ pub(crate) fn other_lost_masters(w: &World, told: &[Failover], away: &[Absence])
         }
     }
     masters.retain(|&(host, _)| !told.iter().any(|f| f.victim == host && f.winner.is_none()));
-    let mut grouped = Summary::default();
+    let mut grouped = Vec::new();
     for (host, node) in masters {
         let since = away.iter().rfind(|absence| absence.host == host).map(|absence| absence.from);
-        grouped.add_lost(Lost::of(w, host, node, since));
+        if let Some(lost) = Lost::of(w, host, node, since) {
+            lost.merge_into(&mut grouped);
+        }
     }
-    grouped.lost
+    grouped
 }
 
 /// Returns the time for which the master of an unsuccessful failover was down, if it restarted.

@@ -1,11 +1,12 @@
 //! The votes of a failover, and the reasons why replicas lost.
 
+use std::collections::BTreeMap;
+
 use super::Failover;
 use super::story::{TraceStory, failed_node};
 use crate::base::SimTime;
 use crate::redis::rules;
-use crate::trace::{CantFailover, DenyReason, Fact, HostId, NodeId};
-use std::collections::BTreeMap;
+use crate::trace::{CantFailover, DenyReason, Fact, FactId, HostId, NodeId};
 
 /// One replica's attempt to win an election.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -141,7 +142,7 @@ fn latest_ballot(ballots: &mut [Ballot], candidate: Option<HostId>) -> Option<&m
 }
 
 /// Returns whether an election was caused by the failure of this node or by a command.
-fn is_about(story: TraceStory<'_>, id: crate::trace::FactId, victim: NodeId) -> bool {
+pub(super) fn is_about(story: TraceStory<'_>, id: FactId, victim: NodeId) -> bool {
     failed_node(story.trace, id).is_none_or(|n| n == victim)
 }
 

@@ -1,12 +1,14 @@
-//! Determines whether the sentinels can replace a master and, if not, why not.
-//! `obstacle` is the equivalent for cluster masters.
+//! What the sentinels know about a master, and whether they can replace it. `sentinel::obstacle`
+//! says why not.
 
 use std::collections::BTreeSet;
 
-use super::obstacle::Obstacle;
 use crate::base::{Dur, listed, tr};
 use crate::redis::rules::majority;
 use crate::trace::thought::Unfit;
+
+/// Tells whether two nodes can reach each other or, given one name twice, whether that node runs.
+pub(super) type Reaches<'a> = dyn Fn(&str, &str) -> bool + 'a;
 
 /// A master as seen by its sentinels.
 #[derive(Clone, Debug, Default)]
@@ -76,42 +78,6 @@ pub(crate) enum Drawback {
     Unfit(Unfit),
 }
 
-impl Drawback {
-    /// Says in a clause that these replicas have it.
-    fn describe(self, replicas: &[&str]) -> String {
-        let is = if replicas.len() == 1 { "is" } else { "are" };
-        let has = if replicas.len() == 1 { "has" } else { "have" };
-        let replicas = listed(replicas);
-        match self {
-            Drawback::Missing => tr!("{replicas} {is} not there", "{replicas} 不存在"),
-            Drawback::Down => tr!("{replicas} {is} not running", "{replicas} 没有运行"),
-            Drawback::Unfit(Unfit::Down) => {
-                tr!("{replicas} {has} stopped answering", "{replicas} 不再应答")
-            }
-            Drawback::CutOff => tr!("{replicas} {is} cut off", "{replicas} 的网络不通"),
-            Drawback::Unfit(Unfit::Disconnected) => {
-                tr!("{replicas} {is} not connected", "与 {replicas} 的连接已断开")
-            }
-            Drawback::Unfit(Unfit::Silent) => {
-                tr!(
-                    "{replicas} {has} not answered a PING for 5 s",
-                    "{replicas} 已有 5 s 没有回应 PING"
-                )
-            }
-            Drawback::Unfit(Unfit::PriorityZero) => {
-                tr!("{replicas} {has} replica-priority 0", "{replicas} 的 replica-priority 是 0")
-            }
-            Drawback::Unfit(Unfit::OldInfo) => {
-                tr!("the last INFO of {replicas} is too old", "{replicas} 上一次的 INFO 太旧")
-            }
-            Drawback::Unfit(Unfit::LinkDownTooLong) => tr!(
-                "{replicas} {has} been cut off from the master for too long",
-                "{replicas} 与主节点断开太久"
-            ),
-        }
-    }
-}
-
 /// The prospects of a failover led by one sentinel, given the nodes that it can reach.
 #[derive(Clone, Debug)]
 pub(crate) struct Prospect<'a> {
@@ -129,16 +95,22 @@ impl Prospect<'_> {
     pub fn has_quorum(&self) -> bool {
         self.agreeing >= self.by.quorum
     }
+
     pub fn has_majority(&self) -> bool {
         self.votes >= self.needed
     }
+
+    pub fn can_be_elected(&self) -> bool {
+        self.has_quorum() && self.has_majority()
+    }
+
     pub fn can_succeed(&self) -> bool {
-        self.has_quorum() && self.has_majority() && self.eligible_replicas > 0
+        self.can_be_elected() && self.eligible_replicas > 0
     }
 }
 
 impl SentinelKnowledge {
-    fn knows(&self, id: &str) -> bool {
+    pub fn knows(&self, id: &str) -> bool {
         self.myid == id || self.peers.iter().any(|peer| peer.id == id)
     }
 
@@ -146,6 +118,7 @@ impl SentinelKnowledge {
     pub fn known_sentinels(&self) -> usize {
         1 + self.peers.len()
     }
+
     /// Returns the number of votes that this sentinel needs to lead a failover.
     pub fn votes_needed(&self) -> usize {
         votes_needed(self.known_sentinels(), self.quorum)
@@ -196,9 +169,7 @@ impl MonitoredMaster {
     }
 
     /// Returns the potential attempt by the sentinel that is best placed to lead a failover.
-    /// `reaches(a, b)` tells whether two nodes can reach each other, and `reaches(a, a)` whether a
-    /// node is running.
-    pub fn best_prospect(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Prospect<'_>> {
+    pub fn best_prospect(&self, reaches: &Reaches<'_>) -> Option<Prospect<'_>> {
         let attempts =
             self.running(reaches).map(|by| self.prospect_of(by, reaches)).collect::<Vec<_>>();
         let rank = |a: &Prospect<'_>| {
@@ -208,18 +179,11 @@ impl MonitoredMaster {
     }
 
     /// Returns the running sentinels that know the current master.
-    fn running(
-        &self,
-        reaches: &dyn Fn(&str, &str) -> bool,
-    ) -> impl Iterator<Item = &SentinelKnowledge> {
+    fn running(&self, reaches: &Reaches<'_>) -> impl Iterator<Item = &SentinelKnowledge> {
         self.sentinels.iter().filter(move |s| s.master == self.master && reaches(&s.name, &s.name))
     }
 
-    fn prospect_of<'a>(
-        &'a self,
-        by: &'a SentinelKnowledge,
-        reaches: &dyn Fn(&str, &str) -> bool,
-    ) -> Prospect<'a> {
+    fn prospect_of<'a>(&'a self, by: &'a SentinelKnowledge, reaches: &Reaches<'_>) -> Prospect<'a> {
         let is_heard = |s: &&SentinelKnowledge| {
             let is_known = s.myid != by.myid && by.peers.iter().any(|other| other.id == s.myid);
             is_known && s.wrong_address.is_none() && reaches(&by.name, &s.name)
@@ -242,155 +206,9 @@ impl MonitoredMaster {
         }
     }
 
-    fn has_twin(&self, sentinel: &SentinelKnowledge) -> bool {
+    pub fn has_twin(&self, sentinel: &SentinelKnowledge) -> bool {
         self.sentinels
             .iter()
             .any(|other| other.name != sentinel.name && other.myid == sentinel.myid)
-    }
-
-    /// Returns the obstacles to a failover, as sentences without a full stop. Empty if a failover
-    /// can succeed.
-    pub fn obstacles(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Vec<String> {
-        let group = &self.group;
-        let master = &self.master;
-        if self.sentinels.is_empty() {
-            return vec![Obstacle::Unwatched { master: master.clone() }.describe()];
-        }
-        let Some(best) = self.best_prospect(reaches) else {
-            return vec![tr!("no sentinel of {group} is running", "{group} 的哨兵都没有运行")];
-        };
-        let mut out = Vec::new();
-        let lost = self
-            .unresolved_name
-            .as_ref()
-            .filter(|lost| !lost.is_recognised && self.sentinels.len() > 1);
-        if let Some(UnresolvedName { name, .. }) = lost {
-            out.push(tr!(
-                "{name} does not resolve any more. Asked about it, the other sentinels answer \
-                 that they do not know this master (fixed in Redis 6.2.7)",
-                "{name} 已无法解析。被问到它时，其他哨兵都回答不认识这个主节点\
-                 （Redis 6.2.7 已修复）"
-            ));
-        }
-        if best.can_succeed() {
-            return out;
-        }
-        let running: Vec<&SentinelKnowledge> =
-            self.sentinels.iter().filter(|s| reaches(&s.name, &s.name)).collect();
-        let is_agreed = best.has_quorum() && best.has_majority();
-        let known = best.by.known_sentinels();
-        let quorum = best.by.quorum;
-        let mut strangers = running.clone();
-        strangers.retain(|s| running.iter().any(|other| !s.knows(&other.myid)));
-        let misannounced = describe_wrong_addresses(&running);
-        if !is_agreed && let Some(cause) = misannounced {
-            out.push(cause);
-        } else if !is_agreed && !strangers.is_empty() {
-            out.push(describe_lost_contact(&strangers, master));
-        } else if !best.has_majority() {
-            let by = &best.by.name;
-            let votes = best.votes;
-            let needed = best.needed;
-            let are = if votes == 1 { "is" } else { "are" };
-            out.push(tr!(
-                "{by} knows {known} sentinels, itself included, of which {votes} {are} running \
-                 and connected. {quorum} must agree that {master} is down, and {needed} must vote \
-                 for a leader",
-                "{by} 知道 {known} 个哨兵（包括它自己），其中 {votes} 个在运行且连得上。\
-                 认定 {master} 下线需要 {quorum} 个哨兵同意，选出领头哨兵需要 {needed} 票"
-            ));
-        }
-        let tilted = Vec::from_iter(running.iter().copied().filter(|s| s.tilt));
-        if !best.has_quorum() && !tilted.is_empty() {
-            out.push(describe_tilt(&names(&tilted)));
-            out.extend(
-                self.unresolved_name
-                    .as_ref()
-                    .map(|lost| describe_slow_lookups(&lost.name, Some(lost.lookup))),
-            );
-        }
-        if !is_agreed && let Some(twin) = running.iter().find(|s| self.has_twin(s)) {
-            let all: Vec<&SentinelKnowledge> =
-                self.sentinels.iter().filter(|s| s.myid == twin.myid).collect();
-            let who = listed(&names(&all));
-            out.push(tr!(
-                "{who} have the same myid, so neither knows the other: each knows {known} \
-                 sentinels",
-                "{who} 的 myid 相同，所以互不相识：各自只知道 {known} 个哨兵"
-            ));
-        }
-        if best.by.replicas.is_empty() && strangers.is_empty() {
-            out.push(Obstacle::NoReplica { master: master.clone() }.describe());
-        } else if best.eligible_replicas == 0 && !best.by.replicas.is_empty() {
-            // Until a failover begins, a sentinel asks its replicas too rarely to judge them.
-            let may_be_fit = |replica: &KnownReplica| {
-                matches!(replica.drawback, Some(Drawback::Unfit(Unfit::OldInfo | Unfit::Silent)))
-            };
-            if is_agreed || !best.by.replicas.iter().any(may_be_fit) {
-                out.push(describe_drawbacks(&best.by.replicas, reaches));
-            }
-        }
-        out
-    }
-}
-
-/// Explains why none of these replicas can be promoted.
-fn describe_drawbacks(replicas: &[KnownReplica], reaches: &dyn Fn(&str, &str) -> bool) -> String {
-    let mut groups: Vec<(Drawback, Vec<&str>)> = Vec::new();
-    for replica in replicas {
-        let name = replica.name.as_str();
-        let absence = if reaches(name, name) { Drawback::CutOff } else { Drawback::Down };
-        let drawback = replica.drawback.unwrap_or(absence);
-        match groups.iter_mut().find(|(known, _)| *known == drawback) {
-            Some((_, names)) => names.push(name),
-            None => groups.push((drawback, vec![name])),
-        }
-    }
-    let clauses = Vec::from_iter(groups.iter().map(|(drawback, names)| drawback.describe(names)));
-    let why = clauses.join(&tr!("; ", "；"));
-    tr!("no replica can take over: {why}", "没有从节点可以接替：{why}")
-}
-
-fn names<'a>(sentinels: &[&'a SentinelKnowledge]) -> Vec<&'a str> {
-    sentinels.iter().map(|s| s.name.as_str()).collect()
-}
-
-/// Names the sentinels that announce an address at which they do not listen, if there are any.
-fn describe_wrong_addresses(sentinels: &[&SentinelKnowledge]) -> Option<String> {
-    let mut wrong = sentinels.to_vec();
-    wrong.retain(|sentinel| sentinel.wrong_address.is_some());
-    let first = wrong.first()?;
-    let address = first.wrong_address.as_ref()?;
-    let who = listed(&names(&wrong));
-    Some(tr!(
-        "the announce-ip of {who} is wrong: the other sentinels look for {} at {address}, where it \
-         does not listen",
-        "{who} 的 announce-ip 有误：其他哨兵到 {address} 去找 {}，而它并不在那里监听",
-        first.name
-    ))
-}
-
-/// Explains why running sentinels do not know each other.
-fn describe_lost_contact(strangers: &[&SentinelKnowledge], master: &str) -> String {
-    let who = listed(&names(strangers));
-    let what = if strangers.iter().any(|s| s.replicas.is_empty()) {
-        tr!("the other sentinels and all replicas", "其他哨兵和所有从节点")
-    } else {
-        tr!("the other sentinels", "其他哨兵")
-    };
-    let only = tr!(
-        "They can only find them through {master}, which is down",
-        "哨兵只能通过 {master} 发现它们，而 {master} 已下线"
-    );
-    match strangers.iter().filter_map(|s| s.reset_at).max() {
-        Some(at) => tr!(
-            "{who} forgot {what} at SENTINEL RESET, {} after the start. {only}",
-            "{who} 在开始后 {} 执行 SENTINEL RESET，忘掉了{what}。{only}",
-            Dur(at.max(0) as u64).rounded()
-        ),
-        None => tr!(
-            "{who} did not know {what} yet when {master} went down. {only}",
-            "{master} 下线时，{who} 还不知道{what}。{only}"
-        ),
     }
 }

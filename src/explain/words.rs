@@ -1,8 +1,8 @@
 //! Sentences that explain facts and mechanisms.
 
 use super::{Loser, LoserWhy, Mechanism, summary::abbreviated_names};
-use crate::base::{Lang, localized, tr};
-use crate::redis::rules::{DelayMs, RankTie, Rules};
+use crate::base::{Dur, Lang, localized, tr};
+use crate::redis::rules::{Cluster, DelayMs, RankTie, Rules};
 use crate::trace::{Fact, HostId, Names, text::cannot_said};
 
 /// Explains the Redis rule behind an event. Returns `None` if the event needs no explanation.
@@ -100,41 +100,42 @@ pub fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
                 "它的数据最新，而且所有从节点都认为主节点已故障，所以不必等待。"
             )
         }
-        Fact::ElectionScheduled { .. } => {
-            let DelayMs { fixed, random, per_rank, per_master } =
-                cluster.election_delay_ms(node_timeout);
-            let mut text = tr!(
-                "Each replica of a failed master waits {fixed} ms for the news to spread, a \
-                 random 0 to {random} ms so that they do not collide, and {per_rank} ms for each \
-                 other replica with newer data.",
-                "故障主节点的每个从节点先等 {fixed} ms 让消息传开，\
-                 再随机等 0 到 {random} ms 以免冲突；每有一个数据更新的从节点，\
-                 再多等 {per_rank} ms。"
-            );
-            if cluster.rank_tie == RankTie::NodeId {
-                text += &tr!(
-                    " Of those with as much data, the one with the smaller id counts as newer.",
-                    "数据一样多时，id 较小的算作更新。"
-                );
-            }
-            if cluster.ranks_failed_masters {
-                text += &tr!(
-                    " For each other failed master whose shard has a smaller id it waits \
-                     {per_master} ms more.",
-                    "每有一个分片 id 更小的故障主节点，再多等 {per_master} ms。"
-                );
-            }
-            text
-        }
+        Fact::ElectionScheduled { .. } => why_replicas_wait(cluster, node_timeout),
         Fact::VoteGranted { .. } if !cluster.vote_once_per_two_timeouts => {
             tr!(
                 "A master votes once per epoch, and only for a replica of a failed master. Masters \
-             without slots have no vote.",
+                 without slots have no vote.",
                 "主节点每个纪元只投一票，而且只投给故障主节点的从节点。没有槽的主节点没有投票权。"
             )
         }
         _ => why(fact)?.into(),
     })
+}
+
+fn why_replicas_wait(cluster: &Cluster, node_timeout: u64) -> String {
+    let DelayMs { fixed, random, per_rank, per_master } = cluster.election_delay_ms(node_timeout);
+    let mut text = tr!(
+        "Each replica of a failed master waits {fixed} ms for the news to spread, a \
+         random 0 to {random} ms so that they do not collide, and {per_rank} ms for each \
+         other replica with newer data.",
+        "故障主节点的每个从节点先等 {fixed} ms 让消息传开，\
+         再随机等 0 到 {random} ms 以免冲突；每有一个数据更新的从节点，\
+         再多等 {per_rank} ms。"
+    );
+    if cluster.rank_tie == RankTie::NodeId {
+        text += &tr!(
+            " Of those with as much data, the one with the smaller id counts as newer.",
+            "数据一样多时，id 较小的算作更新。"
+        );
+    }
+    if cluster.ranks_failed_masters {
+        text += &tr!(
+            " For each other failed master whose shard has a smaller id it waits \
+             {per_master} ms more.",
+            "每有一个分片 id 更小的故障主节点，再多等 {per_master} ms。"
+        );
+    }
+    text
 }
 
 /// Breaks an election delay down into its components.
@@ -181,7 +182,7 @@ impl Mechanism {
             // Redis normally waits for at least 4 s before the next attempt. After a shorter wait,
             // a newer epoch must have reset the election.
             Mechanism::Retry { host, waited }
-                if rules.newer_epoch_resets_election && waited.0 < 4_000_000 =>
+                if rules.newer_epoch_resets_election && *waited < Dur::secs(4) =>
             {
                 tr!(
                     "Another master already had this epoch, so {} abandoned the election and \
@@ -248,8 +249,7 @@ impl Mechanism {
             ),
             Mechanism::DelayedAck { late, of, longest } => tr!(
                 "Nagle's algorithm held back the new master's announcement for up to {}, on its \
-                 way \
-                 to {} of {of} nodes.",
+                 way to {} of {of} nodes.",
                 "Nagle 算法使新主节点的通告最多延迟了 {}，{of} 个节点中有 {} 个受到影响。",
                 longest.rounded(),
                 late.len()

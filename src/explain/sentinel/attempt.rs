@@ -1,21 +1,16 @@
 //! Finds the failover attempts in a trace and analyses each of them.
 
-use super::{
-    Attempt, Outcome, Vote,
-    clocks::clocks,
-    mechanism::{harmful_mechanisms, mechanisms},
-    steps,
-    votes::collect_votes,
-};
-use crate::base::{Dur, Id as _, SimTime, tr};
-use crate::explain::recap::{KeyMoment, Recap};
+use std::collections::BTreeMap;
+
+use super::{Attempt, Outcome, Vote, clocks::clocks, mechanism, steps, votes::collect_votes};
+use crate::base::{Dur, Id as _, SimTime};
+use crate::explain::recap::Recap;
 use crate::explain::story::{StoryIndex, TraceStory};
 use crate::redis::registry::Registry;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Watched};
 use crate::trace::thought::{DownWhy, Eligible, SentinelThought};
 use crate::trace::{Event, Fact, FactId, HostId, Trace};
 use crate::world::plan::{NodeSpec, Plan};
-use std::collections::BTreeMap;
 
 /// Returns every Sentinel failover attempt, in chronological order. The trace must contain all
 /// events up to `Level::Notice`.
@@ -38,7 +33,8 @@ pub(in crate::explain) fn attempts_from(
     story
         .between(from, story.end())
         .filter(is_try)
-        .filter_map(|(id, e)| attempt(story, id, e))
+        .filter_map(|(id, e)| context(story, id, e))
+        .map(attempt)
         .collect()
 }
 
@@ -98,9 +94,13 @@ pub(super) struct AttemptContext<'a> {
     pub steps: BTreeMap<Kind, SimTime>,
     /// Earliest first.
     pub suspicions: Vec<Suspicion>,
+    /// Whether SENTINEL FAILOVER began the attempt.
+    pub is_manual: bool,
+    pub injected: Option<FactId>,
     pub injected_at: SimTime,
     pub began: SimTime,
     pub ended: SimTime,
+    pub outcome: Outcome,
     pub promoted: Option<Place>,
 }
 
@@ -108,9 +108,11 @@ impl AttemptContext<'_> {
     pub fn time_of(&self, kind: Kind) -> Option<SimTime> {
         self.steps.get(&kind).copied()
     }
+
     pub fn name(&self, host: HostId) -> String {
         self.story.names.host_name(host).to_string()
     }
+
     /// Extracts the sentinel event from `e` if it is of kind `kind` and concerns this attempt's
     /// group.
     pub fn event<'e>(&self, e: &'e Event, kind: Kind) -> Option<&'e SentinelEvent> {
@@ -118,88 +120,88 @@ impl AttemptContext<'_> {
     }
 }
 
-fn attempt(story: TraceStory<'_>, id: FactId, e: &Event) -> Option<(Attempt, Recap)> {
-    let tried = sentinel_event(e)?;
-    let subject = tried.about.as_ref()?;
-    let group = subject.group.clone();
-    let by = e.host;
-    let master = subject.at;
-    let earlier = || {
-        story
-            .between(SimTime::ZERO, e.at)
-            .rev()
-            .filter(|(i, x)| *i < id && x.host == by)
-            .map(|(_, x)| x)
-    };
-    let epoch = earlier().find_map(|x| epoch_of(sentinel_event(x)?))?;
-    let AttemptCourse { outcome, ended, steps, chosen } = follow_attempt(story, id, by, &group);
-    let manual = earlier().take_while(|x| x.at == e.at).any(is_manual_request);
-    let mut suspicions = suspicions(story, &group, master, e.at, ended);
-    let host = node_at(story, master);
-    if let Some(host) = host {
-        drop_earlier_suspicions(story, &mut suspicions, host, by);
+/// Gathers the context of the attempt that a `+try-failover` event begins.
+fn context<'a>(story: TraceStory<'a>, id: FactId, start: &'a Event) -> Option<AttemptContext<'a>> {
+    let Event { at: began, host: by, .. } = *start;
+    let subject = sentinel_event(start)?.about.as_ref()?;
+    let group = &*subject.group;
+    let earlier = story
+        .between(SimTime::ZERO, began)
+        .rev()
+        .filter(|(other, e)| *other < id && e.host == by)
+        .map(|(_, e)| e);
+    let epoch = earlier.clone().find_map(|e| epoch_of(sentinel_event(e)?))?;
+    let is_manual = earlier.take_while(|e| e.at == began).any(is_manual_request);
+    let AttemptCourse { outcome, ended, steps, chosen } = follow_attempt(story, id, by, group);
+
+    let mut suspicions = suspicions(story, group, subject.at, began, ended);
+    let master = node_at(story, subject.at);
+    if let Some(master) = master {
+        drop_earlier_suspicions(story, &mut suspicions, master, by);
     }
-    let first = suspicions.first().map_or(e.at, |suspicion| suspicion.at);
-    let injected = if manual {
-        story.find_cause(id, |fact| matches!(fact, Fact::Command { .. }))
-    } else {
-        // Use the master's last fault before the first suspicion, provided the master was still
-        // unreachable at that point.
-        host.filter(|&host| story.is_unreachable(host, first))
-            .and_then(|host| story.last_fault(host, first))
+    let suspected = suspicions.first().map_or(began, |suspicion| suspicion.at);
+    let injected = match master {
+        _ if is_manual => story.find_cause(id, |fact| matches!(fact, Fact::Command { .. })),
+        Some(master) if story.is_unreachable(master, suspected) => {
+            story.last_fault(master, suspected)
+        }
+        _ => None,
     };
-    let began = e.at;
-    let delayed = || {
-        let &Suspicion { at, silent_ms, .. } = suspicions.first()?;
-        story.delayed_since(host?, at, u64::try_from(silent_ms).ok()?)
-    };
-    let injected_at =
-        injected.and_then(|id| story.time(id)).or_else(delayed).unwrap_or(first.min(began));
-    let context = AttemptContext {
+    let injected_at = injected
+        .and_then(|id| story.time(id))
+        .or_else(|| delay_behind(story, master?, suspicions.first()?))
+        .unwrap_or(suspected.min(began));
+    Some(AttemptContext {
         story,
-        group: &group,
+        group,
         by,
-        master,
+        master: subject.at,
         epoch,
         steps,
         suspicions,
-        injected_at,
-        began,
-        ended,
-        promoted: chosen,
-    };
-    let mut votes = collect_votes(&context);
-    if manual && !votes.iter().any(|v| v.granted && v.of != by) {
-        // Without COORDINATED, SENTINEL FAILOVER skips the election, so there are no votes to show.
-        votes.clear();
-    }
-    let mut recap = steps::recap(&context, &votes, manual);
-    recap.trigger = injected.and_then(|id| story.describe_trigger(id));
-    let mechanisms = mechanisms(&context, &votes, host);
-    recap.remarks = harmful_mechanisms(&context, &mechanisms);
-    if recap.successor.is_none() && outcome != Outcome::Unfinished {
-        let text = tr!("attempt of {}: {}", "{} 的尝试：{}", context.name(by), outcome.text());
-        recap.ending = Some(KeyMoment { at: ended, text });
-    }
-    let attempt = Attempt {
-        by,
-        epoch,
-        manual,
-        master: name_at(story, master),
+        is_manual,
         injected,
         injected_at,
         began,
         ended,
-        phases: steps::described_phases(&context, &recap),
-        choice: replica_candidates(&context),
-        clocks: clocks(&context),
-        mechanisms,
-        known: known_sentinels(&context, &votes),
-        votes,
         outcome,
-        group: group.to_string(),
+        promoted: chosen,
+    })
+}
+
+/// Returns since when the network has delayed a master, if that explains a suspicion.
+fn delay_behind(story: TraceStory<'_>, master: HostId, suspicion: &Suspicion) -> Option<SimTime> {
+    story.delayed_since(master, suspicion.at, u64::try_from(suspicion.silent_ms).ok()?)
+}
+
+fn attempt(cx: AttemptContext<'_>) -> (Attempt, Recap) {
+    let mut votes = collect_votes(&cx);
+    if cx.is_manual && !votes.iter().any(|vote| vote.granted && vote.of != cx.by) {
+        // Without COORDINATED, SENTINEL FAILOVER skips the election, so there are no votes to show.
+        votes.clear();
+    }
+    let circumstances = mechanism::circumstances(&cx, &votes);
+    let mut recap = steps::recap(&cx, &votes);
+    recap.remarks = mechanism::remarks(&cx, &circumstances);
+    let attempt = Attempt {
+        group: cx.group.to_string(),
+        by: cx.by,
+        epoch: cx.epoch,
+        manual: cx.is_manual,
+        master: name_at(cx.story, cx.master),
+        injected: cx.injected,
+        injected_at: cx.injected_at,
+        began: cx.began,
+        ended: cx.ended,
+        phases: steps::described_phases(&cx, &recap),
+        choice: replica_candidates(&cx),
+        clocks: clocks(&cx),
+        mechanisms: circumstances.iter().map(|it| it.describe(&cx)).collect(),
+        known: known_sentinels(&cx, &votes),
+        votes,
+        outcome: cx.outcome,
     };
-    Some((attempt, recap))
+    (attempt, recap)
 }
 
 fn is_manual_request(e: &Event) -> bool {
@@ -329,7 +331,7 @@ fn replica_candidates(cx: &AttemptContext<'_>) -> Vec<Eligible> {
 
 /// Returns the number of sentinels that the candidate knows, including itself, and the number of
 /// votes that it needs.
-pub(super) fn voters_and_needed(cx: &AttemptContext<'_>) -> Option<(u32, u32)> {
+fn voters_and_needed(cx: &AttemptContext<'_>) -> Option<(u32, u32)> {
     cx.story.events(cx.began, cx.began).find_map(|e| {
         let SentinelThought::Candidate { epoch, voters, needed, .. } = thought(e)? else {
             return None;
@@ -341,6 +343,10 @@ pub(super) fn voters_and_needed(cx: &AttemptContext<'_>) -> Option<(u32, u32)> {
 /// Returns the number of sentinels that the candidate knows, including itself.
 pub(super) fn known_sentinels(cx: &AttemptContext<'_>, votes: &[Vote]) -> usize {
     voters_and_needed(cx).map_or(votes.len(), |(voters, _)| voters as usize)
+}
+
+pub(super) fn votes_needed(cx: &AttemptContext<'_>) -> Option<u32> {
+    voters_and_needed(cx).map(|(_, needed)| needed)
 }
 
 /// Returns how long the master had reported itself as a replica, in ms. `None` if the sentinel

@@ -1,6 +1,9 @@
 //! Extracts the sentinels' view of each master from a simulated world.
 
+use std::collections::BTreeMap;
+
 use super::attempt::sentinel_event;
+use super::obstacle::obstacles;
 use crate::base::{Address, Id as _, SimTime, listed, tr};
 use crate::explain::summary::{Lost, stopped_at};
 use crate::explain::watch::{
@@ -8,7 +11,6 @@ use crate::explain::watch::{
 };
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::Addr;
-use crate::redis::rules::majority;
 use crate::redis::sentinel::state::InstanceFlags;
 use crate::trace::{HostId, sentinel::Kind, sentinel::SentinelEvent, thought::Unfit};
 use crate::world::World;
@@ -26,7 +28,7 @@ pub(super) enum Horizon {
 /// Returns what the sentinels know about each master that they monitor or initially monitored. If a
 /// sentinel is down, its configuration file is used instead.
 pub(super) fn monitored_masters(w: &World, when: Horizon) -> Vec<MonitoredMaster> {
-    let mut out: Vec<MonitoredMaster> = Vec::new();
+    let mut masters = BTreeMap::new();
     for host in w.node_hosts() {
         let Some(given) = &w.plan.nodes[host.index()].sentinel else { continue };
         let disk = &w.hosts[host].disk;
@@ -34,47 +36,51 @@ pub(super) fn monitored_masters(w: &World, when: Horizon) -> Vec<MonitoredMaster
             Some(s) => s.current_config(),
             None => (**disk.sentinel_conf.as_ref().unwrap_or(given)).clone(),
         };
-        let known = conf.masters.iter().map(|monitor| (monitor, true));
-        // Also list masters that this sentinel no longer monitors, but do not count it as one of
-        // their sentinels.
-        let removed = given
-            .masters
-            .iter()
-            .filter(|monitor| conf.masters.iter().all(|own| own.name != monitor.name));
-        for (monitor, is_known) in known.chain(removed.map(|monitor| (monitor, false))) {
-            let at = out.iter().position(|watch| watch.group == monitor.name).unwrap_or(out.len());
-            if at == out.len() {
-                out.push(MonitoredMaster::new(
-                    &monitor.name,
-                    &name_at(w, &monitor.host, monitor.port),
-                ));
-            }
-            if is_known {
-                out[at].sentinels.push(sentinel_view(w, host, &conf, monitor, when));
-            }
+        for monitor in &conf.masters {
+            let view = sentinel_view(w, host, &conf, monitor, when);
+            entry(w, &mut masters, monitor).sentinels.push(view);
+        }
+        // Masters that this sentinel has stopped monitoring are listed without it.
+        for monitor in &given.masters {
+            entry(w, &mut masters, monitor);
         }
     }
-    for watch in &mut out {
-        let newest = watch.sentinels.iter().rev().max_by_key(|s| s.config_epoch);
-        watch.master = newest.map_or_else(|| watch.master.clone(), |s| s.master.clone());
-        let master = w.host(&watch.master);
-        let runs = master.is_some_and(|h| w.hosts[h].is_active());
-        // A sentinel that mistakenly monitors a replica reports it as down even while it is
-        // running.
-        let is_replica = master.and_then(|h| w.server(h)).is_some_and(|s| s.repl.is_replica());
-        let seems_down =
-            !runs || watch.sentinels.iter().any(|s| s.sees_down && s.master == watch.master);
-        watch.is_down = seems_down && !(runs && is_replica);
-        watch.unresolved_name = w.node_hosts().find_map(|h| {
-            let s = w.sentinel(h)?;
-            let name = s.master(s.group(&watch.group)?).host.host_name()?;
-            let lookup = w.names.failed_lookup_time(name)?;
-            let is_recognised = w.hosts[h].rules.sentinel.names_again;
-            Some(UnresolvedName { name: name.to_string(), lookup, is_recognised })
-        });
+    for watch in masters.values_mut() {
+        if let Some(newest) = watch.sentinels.iter().rev().max_by_key(|s| s.config_epoch) {
+            watch.master = newest.master.clone();
+        }
+        watch.is_down = is_down(w, watch);
+        watch.unresolved_name =
+            w.node_hosts().find_map(|host| unresolved_name(w, host, &watch.group));
     }
-    out.sort_by(|a, b| a.group.cmp(&b.group));
-    out
+    masters.into_values().collect()
+}
+
+fn entry<'a>(
+    w: &World,
+    masters: &'a mut BTreeMap<String, MonitoredMaster>,
+    monitor: &MonitorConf,
+) -> &'a mut MonitoredMaster {
+    let new = || MonitoredMaster::new(&monitor.name, &name_at(w, &monitor.host, monitor.port));
+    masters.entry(monitor.name.clone()).or_insert_with(new)
+}
+
+fn is_down(w: &World, watch: &MonitoredMaster) -> bool {
+    let Some(master) = w.host(&watch.master).filter(|&host| w.hosts[host].is_active()) else {
+        return true;
+    };
+    // A sentinel that mistakenly monitors a replica reports it as down even while it is running.
+    let is_replica = w.server(master).is_some_and(|server| server.repl.is_replica());
+    !is_replica && watch.sentinels.iter().any(|s| s.sees_down && s.master == watch.master)
+}
+
+/// Returns the host name by which a sentinel knows a master, if it does not resolve.
+fn unresolved_name(w: &World, host: HostId, group: &str) -> Option<UnresolvedName> {
+    let sentinel = w.sentinel(host)?;
+    let name = sentinel.master(sentinel.group(group)?).host.host_name()?;
+    let lookup = w.names.failed_lookup_time(name)?;
+    let is_recognised = w.hosts[host].rules.sentinel.names_again;
+    Some(UnresolvedName { name: name.to_string(), lookup, is_recognised })
 }
 
 fn sentinel_view(
@@ -208,9 +214,11 @@ pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
     let mut all = Vec::new();
     for watch in monitored_masters(w, Horizon::Now).iter().filter(|watch| watch.is_down) {
         let is_forced = watch.sentinels.iter().any(|s| s.is_forcing && reaches(&s.name, &s.name));
-        let mut causes = if is_forced { Vec::new() } else { watch.obstacles(&reaches) };
-        if !causes.is_empty() {
-            causes.splice(0..0, describe_leavers(w, watch));
+        let obstacles = obstacles(watch, &reaches);
+        let mut causes = Vec::new();
+        if !is_forced && !obstacles.is_empty() {
+            causes.extend(describe_leavers(w, watch));
+            causes.extend(obstacles.iter().map(|obstacle| obstacle.describe(watch)));
         }
         let since = w.host(&watch.master).and_then(|host| stopped_at(w, host));
         all.push(Lost { masters: vec![watch.master.clone()], since, causes });
@@ -229,15 +237,14 @@ fn describe_leavers(w: &World, watch: &MonitoredMaster) -> Option<String> {
         }
     }
     let running = Vec::from_iter(watch.sentinels.iter().filter(|s| can_reach(w, &s.name, &s.name)));
-    let needed = |s: &&SentinelKnowledge| majority(s.known_sentinels()).max(s.quorum);
-    let are_too_few = running.iter().all(|s| running.len() < needed(s));
+    if leavers.is_empty() || running.iter().any(|s| running.len() >= s.votes_needed()) {
+        return None;
+    }
     let monitor = if leavers.len() == 1 { "monitors" } else { "monitor" };
-    (are_too_few && !leavers.is_empty()).then(|| {
-        tr!(
-            "{} no longer {monitor} {}, which leaves too few sentinels",
-            "{} 不再监控 {}，剩下的哨兵不够",
-            listed(&leavers),
-            watch.master
-        )
-    })
+    Some(tr!(
+        "{} no longer {monitor} {}, which leaves too few sentinels",
+        "{} 不再监控 {}，剩下的哨兵不够",
+        listed(&leavers),
+        watch.master
+    ))
 }

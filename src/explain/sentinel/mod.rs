@@ -10,6 +10,7 @@ mod attempt;
 mod clocks;
 mod known;
 mod mechanism;
+mod obstacle;
 mod placement;
 mod steps;
 mod votes;
@@ -151,6 +152,7 @@ impl Outcome {
             Outcome::Unfinished => tr!("not over when the run ended", "运行结束时还没有完成"),
         }
     }
+
     /// Returns the outcome's name in JSON output.
     pub fn word(&self) -> &'static str {
         match self {

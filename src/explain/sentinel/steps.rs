@@ -1,23 +1,24 @@
 //! The milestones of a sentinel's attempt, and what determined the length of each phase.
 
-use super::Vote;
 use super::attempt::{
     AttemptContext, Suspicion, known_sentinels, ms_reported_as_replica, name_at, node_at,
-    sentinel_event, voters_and_needed,
+    sentinel_event, votes_needed,
 };
+use super::{Outcome, Vote};
 use crate::base::{SimTime, tr};
-use crate::explain::{self, recap::Recap};
+use crate::explain::{self, recap::KeyMoment, recap::Recap};
 use crate::trace::phase::{Milestones, Phase};
 use crate::trace::sentinel::{Detail, Kind};
-use crate::trace::{Event, Fact, HostId};
+use crate::trace::{Event, Fact};
 
-pub(super) fn recap(cx: &AttemptContext<'_>, votes: &[Vote], is_manual: bool) -> Recap {
-    let milestones = milestones(cx, is_manual);
+pub(super) fn recap(cx: &AttemptContext<'_>, votes: &[Vote]) -> Recap {
+    let milestones = milestones(cx);
     let master = node_at(cx.story, cx.master);
     let mut recap = Recap {
         milestones,
         master: name_at(cx.story, cx.master),
         has_first_write: milestones.writable.is_some(),
+        trigger: cx.injected.and_then(|id| cx.story.describe_trigger(id)),
         leader: Some(cx.name(cx.by)),
         ..Recap::default()
     };
@@ -26,12 +27,15 @@ pub(super) fn recap(cx: &AttemptContext<'_>, votes: &[Vote], is_manual: bool) ->
         recap.successor = Some(name_at(cx.story, place));
         recap.client = write.and_then(|(server, at)| cx.story.client_of_write(server, at));
         recap.rejoined = master.and_then(|master| cx.story.demoted_at(master, at));
+    } else if cx.outcome != Outcome::Unfinished {
+        let text = tr!("attempt of {}: {}", "{} 的尝试：{}", cx.name(cx.by), cx.outcome.text());
+        recap.ending = Some(KeyMoment { at: cx.ended, text });
     }
     if !votes.is_empty() {
         recap.votes = Some(votes.iter().filter(|vote| vote.granted).count() as u32);
-        recap.votes_needed = voters_and_needed(cx).map(|(_, needed)| needed);
+        recap.votes_needed = votes_needed(cx);
     }
-    if is_manual {
+    if cx.is_manual {
         recap.milestones.down_since =
             master.and_then(|master| cx.story.down_since(master, cx.injected_at));
         let reason = tr!("SENTINEL FAILOVER needs no quorum", "SENTINEL FAILOVER 不需要 quorum");
@@ -43,7 +47,7 @@ pub(super) fn recap(cx: &AttemptContext<'_>, votes: &[Vote], is_manual: bool) ->
     recap
 }
 
-fn milestones(cx: &AttemptContext<'_>, is_manual: bool) -> Milestones {
+fn milestones(cx: &AttemptContext<'_>) -> Milestones {
     let elected = cx.time_of(Kind::Elected);
     let instructed = cx.time_of(Kind::WaitPromotion);
     let given_up = match elected {
@@ -59,7 +63,7 @@ fn milestones(cx: &AttemptContext<'_>, is_manual: bool) -> Milestones {
     };
     let mut milestones = Milestones {
         by_sentinels: true,
-        is_manual,
+        is_manual: cx.is_manual,
         began: Some(cx.injected_at),
         asked: Some(cx.began),
         elected,
@@ -68,11 +72,11 @@ fn milestones(cx: &AttemptContext<'_>, is_manual: bool) -> Milestones {
         promoted,
         writable: first_write(cx).map(|(_, write)| write).filter(is_undisturbed),
         reconfigured: cx.time_of(Kind::End),
-        propagated: first_and_last_switch(cx).1.map(|(_, at)| at),
+        propagated: switches(cx).last().map(|e| e.at),
         given_up,
         ..Milestones::default()
     };
-    if !is_manual {
+    if !cx.is_manual {
         milestones.suspected = cx.suspicions.first().map(|suspicion| suspicion.at);
         milestones.failed = last_odown(cx).map(|(at, _)| at);
     }
@@ -118,7 +122,7 @@ fn describe_promotion(cx: &AttemptContext<'_>, votes: &[Vote], recap: &mut Recap
     let granted = recap.votes.unwrap_or(0);
     let needed = recap.votes_needed.unwrap_or(0);
     let voters = known_sentinels(cx, votes);
-    let election = if recap.milestones.is_manual && votes.is_empty() {
+    let election = if cx.is_manual && votes.is_empty() {
         tr!("needs no votes", "不需要投票")
     } else if recap.milestones.elected.is_some() {
         tr!(
@@ -132,7 +136,7 @@ fn describe_promotion(cx: &AttemptContext<'_>, votes: &[Vote], recap: &mut Recap
         )
     };
     let chosen = selected_replica_name(cx);
-    let instruction = if recap.milestones.is_manual && !votes.is_empty() {
+    let instruction = if cx.is_manual && !votes.is_empty() {
         tr!("the master is told to hand over to {chosen}", "通知主节点把角色交给 {chosen}")
     } else {
         tr!("{chosen} receives REPLICAOF NO ONE", "向 {chosen} 发送 REPLICAOF NO ONE")
@@ -141,12 +145,12 @@ fn describe_promotion(cx: &AttemptContext<'_>, votes: &[Vote], recap: &mut Recap
         "until the next INFO of {chosen} shows that it is a master",
         "直到 {chosen} 的下一次 INFO 表明它是主节点"
     );
-    let propagation = match first_and_last_switch(cx) {
-        (Some(first), Some(last)) if first.1 != last.1 => tr!(
+    let propagation = match switches(cx)[..] {
+        [first, .., last] if first.at != last.at => tr!(
             "{} announces the new address first, {} last",
             "{} 最先公布新地址，{} 最后",
-            cx.name(first.0),
-            cx.name(last.0)
+            cx.name(first.host),
+            cx.name(last.host)
         ),
         _ => tr!("the sentinels announce the new master", "哨兵公布新的主节点"),
     };
@@ -178,17 +182,13 @@ pub(super) fn described_phases(cx: &AttemptContext<'_>, recap: &Recap) -> Vec<ex
 /// Returns the time of the candidate's last `+odown` for the master, and the event's vote count and
 /// quorum.
 fn last_odown<'a>(cx: &AttemptContext<'a>) -> Option<(SimTime, &'a Detail)> {
-    let own = cx.story.events(SimTime::ZERO, cx.began).rev().filter(|e| e.host == cx.by);
-    own.filter_map(|e| Some((e.at, cx.event(e, Kind::Odown)?)))
-        .map(|(at, x)| (at, &x.detail))
-        .next()
+    let mut own = cx.story.events(SimTime::ZERO, cx.began).rev().filter(|e| e.host == cx.by);
+    own.find_map(|e| Some((e.at, &cx.event(e, Kind::Odown)?.detail)))
 }
 
-type SwitchTime = Option<(HostId, SimTime)>;
-
-/// Returns when the first and the last sentinel switched to the new address.
-fn first_and_last_switch(cx: &AttemptContext<'_>) -> (SwitchTime, SwitchTime) {
-    let Some(promoted) = cx.time_of(Kind::Promoted) else { return (None, None) };
+/// Returns the events in which sentinels switched to the new address.
+fn switches<'a>(cx: &AttemptContext<'a>) -> Vec<&'a Event> {
+    let Some(promoted) = cx.time_of(Kind::Promoted) else { return Vec::new() };
     let is_new = |e: &&Event| {
         let detail = sentinel_event(e).filter(|x| x.group() == Some(cx.group)).map(|x| &x.detail);
         matches!(detail, Some(Detail::Switch { to, .. }) if Some(*to) == cx.promoted)
@@ -196,8 +196,7 @@ fn first_and_last_switch(cx: &AttemptContext<'_>) -> (SwitchTime, SwitchTime) {
     // Sentinels that are down during the failover learn of the new address later. Exclude those
     // late switches.
     let until = cx.time_of(Kind::End).map_or(cx.ended, |end| end.max(cx.ended));
-    let all = || cx.story.events(promoted, until).filter(is_new).map(|e| (e.host, e.at));
-    (all().next(), all().next_back())
+    cx.story.events(promoted, until).filter(is_new).collect()
 }
 
 /// Returns when the chosen replica became a master, and when it accepted its first write.
