@@ -1,16 +1,46 @@
 //! Checks of epochs, votes and elections in a cluster.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use super::{InvariantId, Monitor, master_or_own_id};
-use crate::base::Dur;
+use crate::base::{Dur, SimTime};
 use crate::check::{judge::running_nodes, violation};
 use crate::redis::NodesFile;
 use crate::redis::bus::{Bus, node::Flags};
 use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId};
 use crate::world::{World, plan::Action};
 
+#[derive(Clone, Debug, Default)]
+pub(super) struct ElectionHistory {
+    /// The votes cast, keyed by epoch and voter.
+    votes: BTreeMap<(u64, NodeId), CastVote>,
+    /// The first replica that asked for votes in each epoch.
+    first_candidates: BTreeMap<u64, HostId>,
+    candidates: BTreeSet<HostId>,
+    /// The number of votes that each real candidate needed when it last asked for them.
+    quorums: BTreeMap<HostId, u32>,
+    /// Whether a command has changed the logging of a real server, so that votes may be missing.
+    pub may_miss_votes: bool,
+    last: Option<ElectionStart>,
+    before_last: Option<ElectionStart>,
+    /// Replicas whose latest election was part of a manual failover.
+    manual_candidates: BTreeSet<HostId>,
+    /// The failover kind of the election that was just won. Cleared by the winner's promotion,
+    /// which follows immediately.
+    pub won_kind: Option<FailoverKind>,
+    /// The winner of each epoch.
+    pub winners: BTreeMap<u64, HostId>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct ElectionStart {
+    at: SimTime,
+    candidate: HostId,
+}
+
 /// A master's vote in a failover election.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct CastVote {
+struct CastVote {
     to: NodeId,
     /// Whether the voter considered the candidate's master down.
     is_master_down: bool,
@@ -30,11 +60,8 @@ impl Monitor {
         let before = self.epochs.insert((e.host, bus.me().id), epoch).unwrap_or(0);
         if epoch < before {
             let who = w.names.host_name(e.host);
-            self.record_violation(
-                InvariantId::EpochGrows,
-                e.at,
-                violation::epoch_fell(who, before, epoch),
-            );
+            let seen = violation::epoch_fell(who, before, epoch);
+            self.record_violation(InvariantId::EpochGrows, e.at, seen);
         }
     }
 
@@ -59,70 +86,80 @@ impl Monitor {
             if let Some(voter) = w.node_id(e.host)
                 && w.is_real()
             {
-                self.votes.insert((epoch, voter), CastVote { to, is_master_down: true });
+                self.elections.votes.insert((epoch, voter), CastVote { to, is_master_down: true });
             }
             return;
         };
         let master = bus.find(to).and_then(|node| bus.row(node).slaveof);
         let is_master_down = master.is_some_and(|master| bus.row(master).is(Flags::FAILING));
         if let Some(before) =
-            self.votes.insert((epoch, bus.me().id), CastVote { to, is_master_down })
+            self.elections.votes.insert((epoch, bus.me().id), CastVote { to, is_master_down })
         {
             let who = w.names.host_name(e.host);
             let a = w.names.nick(before.to);
             let b = w.names.nick(to);
-            self.record_violation(
-                InvariantId::OneVote,
-                e.at,
-                violation::two_votes(who, a, b, epoch),
-            );
+            let seen = violation::two_votes(who, a, b, epoch);
+            self.record_violation(InvariantId::OneVote, e.at, seen);
         }
     }
 
     /// When a replica requests votes again, checks that there was a reason why it lost its previous
     /// election.
     pub(super) fn check_repeated_election(&mut self, w: &World, e: &Event) {
-        let [last, earlier] = self.last_elections;
-        self.last_elections = [Some((e.at, e.host)), last];
-        let Some((lost, _)) = last.filter(|&(_, host)| host == e.host) else { return };
+        let last = self.elections.last.replace(ElectionStart { at: e.at, candidate: e.host });
+        let earlier = std::mem::replace(&mut self.elections.before_last, last);
+        let Some(lost) = last.filter(|last| last.candidate == e.host) else { return };
         let Some(bus) = w.bus(e.host) else { return };
         let timeout = Dur::ms(bus.conf.cluster_node_timeout);
-        // Slow links and disks do not update `last_fault`, and delayed messages may still arrive
-        // after the slowdown ends.
-        let delays = w.step_times().filter(|(_, step)| {
-            matches!(step.action, Action::Slow { .. } | Action::SlowDisk { .. })
-        });
-        let faults = delays.map(|(at, _)| at + timeout).filter(|at| *at <= e.at + timeout);
-        let fault = faults
-            .chain([self.last_fault, self.busy_until, self.clocks_caught_up_at])
-            .max()
-            .unwrap_or_default();
         // A master that has voted refuses other replicas of the same master for two node timeouts.
-        let had_rival = earlier.is_some_and(|(at, _)| lost <= at + timeout + timeout);
-        let is_calm = fault + timeout <= lost && w.net.cuts.is_empty() && w.net.slow.is_empty();
-        let master = master_or_own_id(bus);
-        let voters = running_nodes(w)
-            .filter(|(_, voter)| voter.me().may_vote() && voter.find(bus.me().id).is_some());
-        let are_disks_fast = w.hosts.iter().all(|host| host.slow_disk == Dur::ZERO);
-        let has_majority = voters.count() as u32 > bus.size / 2;
-        let is_master_down = running_nodes(w).all(|(_, other)| other.me().id != master);
-        if is_calm && !had_rival && are_disks_fast && has_majority && is_master_down {
-            let who = w.names.host_name(e.host);
-            let master = w.names.nick(master);
-            self.record_violation(
-                InvariantId::NeededElection,
-                e.at,
-                violation::another_election(who, master),
-            );
+        let had_rival = earlier.is_some_and(|rival| lost.at <= rival.at + timeout + timeout);
+        let was_calm = self.last_disturbance(w, e.at, timeout) + timeout <= lost.at;
+        if was_calm && !had_rival && can_win(w, bus) {
+            let master = w.names.nick(master_or_own_id(bus));
+            let seen = violation::another_election(w.names.host_name(e.host), master);
+            self.record_violation(InvariantId::NeededElection, e.at, seen);
+        }
+    }
+
+    /// Returns until when the faults so far may have held up an election.
+    fn last_disturbance(&self, w: &World, now: SimTime, timeout: Dur) -> SimTime {
+        let mut until =
+            self.faults.last.max(self.faults.busy_until).max(self.faults.clocks_caught_up_at);
+        // Slow links and disks leave no event, and delayed messages may still arrive after the
+        // slowdown ends.
+        for (at, step) in w.step_times() {
+            if at <= now && matches!(step.action, Action::Slow { .. } | Action::SlowDisk { .. }) {
+                until = until.max(at + timeout);
+            }
+        }
+        until
+    }
+
+    pub(super) fn record_candidacy(&mut self, w: &World, e: &Event, epoch: u64) {
+        if let Some(bus) = w.bus(e.host)
+            && w.is_real()
+        {
+            self.elections.quorums.insert(e.host, bus.quorum());
+        }
+        if *self.elections.first_candidates.entry(epoch).or_insert(e.host) != e.host {
+            self.rare_events.insert(InvariantId::SameEpoch);
+        }
+        if !self.elections.candidates.insert(e.host) {
+            self.rare_events.insert(InvariantId::ElectionRepeated);
+        }
+        if w.bus(e.host).is_some_and(|bus| bus.manual.is_running()) {
+            self.elections.manual_candidates.insert(e.host);
+        } else {
+            self.elections.manual_candidates.remove(&e.host);
         }
     }
 
     pub(super) fn check_win(&mut self, w: &World, e: &Event, kind: FailoverKind) {
-        self.won_kind = Some(kind);
+        self.elections.won_kind = Some(kind);
         let Some(bus) = w.bus(e.host) else { return };
         let epoch = bus.election.epoch;
         self.check_winners_votes(w, e, kind);
-        if let Some(before) = self.winners.insert(epoch, e.host) {
+        if let Some(before) = self.elections.winners.insert(epoch, e.host) {
             let a = w.names.host_name(before);
             let b = w.names.host_name(e.host);
             let seen = if a == b {
@@ -139,7 +176,8 @@ impl Monitor {
         if w.is_real() {
             // A real server does not log the votes that it receives. The number of masters may have
             // changed during the election, so the smaller majority counts.
-            return self.quorums.get(&winner).map_or(0, |&at_start| at_start.min(bus.quorum()));
+            let at_start = self.elections.quorums.get(&winner).copied().unwrap_or(0);
+            return at_start.min(bus.quorum());
         }
         let counted = |e: &Event| match e.fact {
             Fact::VoteReceived { needed, .. } => Some(needed),
@@ -155,14 +193,14 @@ impl Monitor {
         let me = bus.me().id;
         let epoch = bus.election.epoch;
         let needed = self.votes_needed(w, e.host, bus);
-        let in_epoch = self.votes.range((epoch, NodeId(0))..=(epoch, NodeId(u32::MAX)));
+        let in_epoch = self.elections.votes.range((epoch, NodeId(0))..=(epoch, NodeId(u32::MAX)));
         let mine = in_epoch.filter(|(_, vote)| vote.to == me);
         let votes = mine.clone().count() as u32;
         let doubts = mine.filter(|(_, vote)| vote.is_master_down).count();
         let who = w.names.host_name(e.host);
         let is_automatic =
-            kind == FailoverKind::Automatic && !self.manual_candidates.contains(&e.host);
-        if votes < needed && !self.may_miss_votes {
+            kind == FailoverKind::Automatic && !self.elections.manual_candidates.contains(&e.host);
+        if votes < needed && !self.elections.may_miss_votes {
             let seen = violation::few_votes(who, epoch, votes, needed);
             self.record_violation(InvariantId::WinMajority, e.at, seen);
         } else if votes > 0 && doubts == 0 && is_automatic {
@@ -170,4 +208,16 @@ impl Monitor {
             self.record_violation(InvariantId::NeededFailover, e.at, seen);
         }
     }
+}
+
+/// Returns whether a replica's master is down, and nothing keeps a majority from voting for it.
+fn can_win(w: &World, bus: &Bus) -> bool {
+    let master = master_or_own_id(bus);
+    let voters = running_nodes(w)
+        .filter(|(_, voter)| voter.me().may_vote() && voter.find(bus.me().id).is_some());
+    let are_disks_fast = w.hosts.iter().all(|host| host.slow_disk == Dur::ZERO);
+    let has_majority = voters.count() as u32 > bus.size / 2;
+    let is_master_down = running_nodes(w).all(|(_, other)| other.me().id != master);
+    let are_links_well = w.net.cuts.is_empty() && w.net.slow.is_empty();
+    are_links_well && are_disks_fast && has_majority && is_master_down
 }

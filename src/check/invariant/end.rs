@@ -30,7 +30,7 @@ impl Monitor {
         }
         let timeout =
             running_nodes(w).map(|(_, bus)| bus.conf.cluster_node_timeout).max().unwrap_or(0);
-        if w.now().since(self.last_fault) < Dur::ms(2 * timeout) + SETTLING_MARGIN {
+        if w.now().since(self.faults.last) < Dur::ms(2 * timeout) + SETTLING_MARGIN {
             return Err(SkipReason::TooSoon);
         }
         Ok(())
@@ -53,11 +53,8 @@ impl Monitor {
             if let Some(other) = epochs.insert(epoch, *h) {
                 let a = w.names.host_name(other);
                 let b = w.names.host_name(*h);
-                self.record_violation(
-                    InvariantId::EpochsUnique,
-                    at,
-                    violation::same_epoch(a, b, epoch),
-                );
+                let seen = violation::same_epoch(a, b, epoch);
+                self.record_violation(InvariantId::EpochsUnique, at, seen);
             }
         }
     }
@@ -145,7 +142,7 @@ impl Monitor {
             return Err(SkipReason::FewMasters);
         }
         let long = running_nodes(w).map(|(_, bus)| election_time(bus)).max().unwrap_or_default();
-        let is_too_soon = w.now() < self.last_fault.max(self.clocks_caught_up_at) + long;
+        let is_too_soon = w.now() < self.faults.last.max(self.faults.clocks_caught_up_at) + long;
         if is_too_soon && !self.has_come_to_rest {
             return Err(SkipReason::TooSoon);
         }
@@ -155,32 +152,28 @@ impl Monitor {
     /// Checks that a master that is down has been replaced if it has a replica with recent enough
     /// data.
     pub(super) fn check_masters_replaced(&mut self, w: &World) {
-        let runs = |id: NodeId| {
-            w.names.owner(id).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused)
-        };
-        let waits = running_nodes(w).find(|&(host, bus)| {
-            let Some(master) = bus.my_master() else { return false };
-            let row = bus.row(master);
-            let is_master_down = row.numslots > 0 && !runs(row.id);
-            if !is_master_down {
-                return false;
-            }
-            let Some(server) = w.server(host) else { return false };
-            let clock = w.hosts[host].clock.read(w.now()).unix();
-            let age = clock.saturating_sub(server.repl.last_io_for_failover());
-            // The age of the replica's data, in seconds, when the election following the last fault
-            // should have finished.
-            let then = age.saturating_sub(
-                (w.now().since(self.last_fault) - election_time(bus)).as_ms() / 1000,
-            );
-            !bus.conf.cluster_replica_no_failover && !is_too_old(&bus.conf, then)
-        });
+        let waits = running_nodes(w).find(|&(host, bus)| self.should_have_taken_over(w, host, bus));
         if let Some((host, bus)) = waits {
             let who = w.names.host_name(host);
             let master = w.names.nick(master_or_own_id(bus));
             let seen = violation::not_replaced(who, master);
             self.record_violation(InvariantId::ReplicaServes, w.now(), seen);
         }
+    }
+
+    fn should_have_taken_over(&self, w: &World, host: HostId, bus: &Bus) -> bool {
+        let Some(master) = bus.my_master() else { return false };
+        let row = bus.row(master);
+        if row.numslots == 0 || w.names.owner(row.id).is_some_and(|master| is_running(w, master)) {
+            return false;
+        }
+        let Some(server) = w.server(host) else { return false };
+        let clock = w.hosts[host].clock.read(w.now()).unix();
+        let age = clock.saturating_sub(server.repl.last_io_for_failover());
+        // The data counts with its age when the election after the last fault should have finished.
+        let overdue = w.now().since(self.faults.last) - election_time(bus);
+        let age_at_election = age.saturating_sub(overdue.as_ms() / 1000);
+        !bus.conf.cluster_replica_no_failover && !is_too_old(&bus.conf, age_at_election)
     }
 
     pub(super) fn check_losses(&mut self, w: &World) {
@@ -193,7 +186,7 @@ impl Monitor {
         }
         // A master that hands over pauses its writes, so its being replaced explains no loss.
         if let Some(n) = all.lost_by_cause.get(&Cause::Superseded)
-            && !self.winners.is_empty()
+            && !self.elections.winners.is_empty()
             && !self.has_risky_failover
         {
             let seen = violation::lost_in_handover(n);
@@ -216,7 +209,10 @@ fn election_time(bus: &Bus) -> Dur {
 pub(super) fn require_all_running(w: &World) -> Result<(), SkipReason> {
     let formed =
         |n: &&NodeSpec| n.conf.cluster_enabled && n.sentinel.is_none() && n.start.is_by_itself();
-    let runs =
-        |n: &NodeSpec| w.host(&n.name).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused);
+    let runs = |n: &NodeSpec| w.host(&n.name).is_some_and(|host| is_running(w, host));
     if w.plan.nodes.iter().filter(formed).all(runs) { Ok(()) } else { Err(SkipReason::NodeDown) }
+}
+
+fn is_running(w: &World, node: HostId) -> bool {
+    w.bus(node).is_some() && !w.hosts[node].paused
 }

@@ -7,25 +7,27 @@ mod catalogue;
 mod elections;
 mod end;
 mod failures;
+mod faults;
 mod finding;
 mod rest;
 mod sentinels;
 mod slots;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use super::service::{Downtime, ServiceCheck};
 use super::violation::{self, SkipReason, Violation};
-use super::{judge::running_nodes, ledger::Book, shards::ShardHistory};
-use crate::base::{Dur, SimTime};
+use super::{ledger::Book, shards::ShardHistory};
+use crate::base::SimTime;
 use crate::redis::{bus::Bus, registry::ClaimId, rules::SubReplica};
-use crate::trace::sentinel::SentinelNote;
-use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, sentinel};
+use crate::trace::{Event, Fact, FactId, HostId, NodeId, sentinel};
 use crate::world::World;
 use catalogue::InvariantId;
-use elections::{CastVote, changes_logging};
+use elections::{ElectionHistory, changes_logging};
 use end::require_all_running;
+use faults::FaultTimes;
+use sentinels::SentinelHistory;
+use slots::Claim;
 
 pub use catalogue::{INVARIANTS, Invariant, Kind};
 pub(crate) use catalogue::{help_with_name, violable};
@@ -91,52 +93,24 @@ pub struct Monitor {
     violations: BTreeMap<InvariantId, (SimTime, Violation)>,
     rare_events: BTreeSet<InvariantId>,
     /// The latest epoch and slots of each master.
-    claims: BTreeMap<HostId, Option<(u64, ClaimId)>>,
+    claims: BTreeMap<HostId, Option<Claim>>,
     /// The slots that each master had when it got its epoch.
     first_slots: BTreeMap<(HostId, u64), ClaimId>,
-    /// The votes cast, keyed by epoch and voter.
-    votes: BTreeMap<(u64, NodeId), CastVote>,
     /// The latest currentEpoch of each node.
     epochs: BTreeMap<(HostId, NodeId), u64>,
     /// Whether a restart must keep an epoch that was never saved. Scenarios that list `epoch-grows`
     /// in `breaks` show that it does not.
     pub(super) counts_unsaved_epochs: bool,
-    elections: BTreeMap<u64, HostId>,
-    candidates: BTreeSet<HostId>,
-    /// The number of votes that each real candidate needed when it last asked for them.
-    quorums: BTreeMap<HostId, u32>,
-    /// Whether a command has changed the logging of a real server, so that votes may be missing.
-    may_miss_votes: bool,
-    /// The start time and candidate of the last two elections, most recent first.
-    last_elections: [Option<(SimTime, HostId)>; 2],
-    /// The time by which all busy processes will be idle again.
-    busy_until: SimTime,
-    /// Replicas whose latest election was part of a manual failover.
-    manual_candidates: BTreeSet<HostId>,
+    elections: ElectionHistory,
+    sentinels: SentinelHistory,
+    faults: FaultTimes,
     state_fail_counts: BTreeMap<HostId, u32>,
     /// When each suspicion ended, or `MAX` if it is ongoing. Keyed by the suspected node, then by
     /// the suspecting host.
     suspicions: BTreeMap<NodeId, BTreeMap<HostId, SimTime>>,
-    last_fault: SimTime,
-    /// The time by which every clock that was set back has caught up with its earlier reading.
-    clocks_caught_up_at: SimTime,
-    /// The time of each host's last fault. Resuming a process or healing a link also counts as a
-    /// fault.
-    faults: BTreeMap<HostId, SimTime>,
     shards: ShardHistory,
-    /// The failover kind of the election that was just won. Cleared by the winner's promotion,
-    /// which follows immediately.
-    won_kind: Option<FailoverKind>,
     /// The last successor of each master, and when it took over.
     successors: BTreeMap<NodeId, (HostId, SimTime)>,
-    /// The winner of each epoch's cluster election. `leaders` is the equivalent for sentinels.
-    winners: BTreeMap<u64, HostId>,
-    leaders: BTreeMap<(Arc<str>, u64), HostId>,
-    /// Processes that started after the deployment was formed and have not yet synced with a master
-    /// or been promoted.
-    unsynced: BTreeSet<HostId>,
-    /// The sentinels whose next failover an operator has forced, so that it needs no election.
-    forced_leaders: BTreeSet<HostId>,
     /// Whether a master has been replaced other than by a plain CLUSTER FAILOVER, or while a slot
     /// was half moved.
     has_risky_failover: bool,
@@ -246,7 +220,7 @@ impl Monitor {
             (Kind::Sometimes, _) => Violated(w.now(), violation::did_not_occur()),
             _ if w.is_real() && !invariant.shows_in_logs() => Skipped(SkipReason::NotLogged),
             (_, Some((at, violation))) => Violated(*at, violation.clone()),
-            _ if self.may_miss_votes && invariant.id == InvariantId::WinMajority => {
+            _ if self.elections.may_miss_votes && invariant.id == InvariantId::WinMajority => {
                 Skipped(SkipReason::NotLogged)
             }
             (Kind::Always, None) => Passed,
@@ -263,22 +237,11 @@ impl Monitor {
 
     fn process_event(&mut self, w: &World, e: &Event) {
         let has_data = self.shards.observe(w, e);
+        self.faults.watch(e);
+        self.sentinels.watch(w, e);
         match e.fact {
-            Fact::Killed | Fact::Crashed | Fact::Exited { .. } => {
-                self.last_fault = e.at;
-                self.faults.insert(e.host, e.at);
-                self.end_suspicions(e.host, e.at);
-            }
-            Fact::Ready { .. } => {
-                self.last_fault = e.at;
-                self.load_suspicions(w, e.host);
-                if w.formed_at.is_some() {
-                    self.unsynced.insert(e.host);
-                }
-            }
-            Fact::SyncDone | Fact::PartialResync { .. } | Fact::MasterModeEnabled { .. } => {
-                self.unsynced.remove(&e.host);
-            }
+            Fact::Killed | Fact::Crashed | Fact::Exited { .. } => self.end_suspicions(e.host, e.at),
+            Fact::Ready { .. } => self.load_suspicions(w, e.host),
             Fact::ElectionWon { kind } => self.check_win(w, e, kind),
             Fact::Sentinel(ref event) => {
                 if event.event == sentinel::Kind::Promoted {
@@ -286,35 +249,10 @@ impl Monitor {
                 }
                 self.check_sentinel_event(w, e, event);
             }
-            Fact::SentinelNote(SentinelNote::Manual { .. }) => {
-                self.forced_leaders.insert(e.host);
-            }
-            Fact::ClockJumped { by_ms } => {
-                self.last_fault = e.at;
-                self.clocks_caught_up_at =
-                    self.clocks_caught_up_at.max(e.at + Dur::ms(by_ms.min(0).unsigned_abs()));
-            }
-            Fact::Paused | Fact::Resumed | Fact::Busy { .. } => {
-                if let Fact::Busy { time, .. } = e.fact {
-                    self.busy_until = self.busy_until.max(e.at + time);
-                }
-                self.last_fault = e.at;
-                self.faults.insert(e.host, e.at);
-            }
-            Fact::LinkCut { from, to } | Fact::LinkHealed { from, to } => {
-                self.last_fault = e.at;
-                self.faults.extend([(from, e.at), (to, e.at)]);
-            }
             Fact::Command { ref text, .. } => {
-                self.last_fault = e.at;
-                self.may_miss_votes |= w.is_real() && changes_logging(text);
+                self.elections.may_miss_votes |= w.is_real() && changes_logging(text);
             }
-            Fact::Started { .. } => {
-                self.last_fault = e.at;
-                if w.formed_at.is_some() {
-                    self.load_epoch(w, e.host);
-                }
-            }
+            Fact::Started { .. } if w.formed_at.is_some() => self.load_epoch(w, e.host),
             Fact::Pfail { node } | Fact::FailMessage { node, .. } => {
                 self.record_suspicion(e.host, node, SimTime::MAX);
             }
@@ -328,22 +266,7 @@ impl Monitor {
             }
             Fact::ElectionStarted { epoch, .. } => {
                 self.check_repeated_election(w, e);
-                if let Some(bus) = w.bus(e.host)
-                    && w.is_real()
-                {
-                    self.quorums.insert(e.host, bus.quorum());
-                }
-                if *self.elections.entry(epoch).or_insert(e.host) != e.host {
-                    self.rare_events.insert(InvariantId::SameEpoch);
-                }
-                if !self.candidates.insert(e.host) {
-                    self.rare_events.insert(InvariantId::ElectionRepeated);
-                }
-                if w.bus(e.host).is_some_and(|bus| bus.manual.is_running()) {
-                    self.manual_candidates.insert(e.host);
-                } else {
-                    self.manual_candidates.remove(&e.host);
-                }
+                self.record_candidacy(w, e, epoch);
             }
             Fact::StateChanged { ok: false } => {
                 let downs = self.state_fail_counts.entry(e.host).or_default();
@@ -354,8 +277,6 @@ impl Monitor {
             }
             Fact::Promoted { from } => {
                 self.rare_events.insert(InvariantId::Failover);
-                self.has_risky_failover |= self.won_kind != Some(FailoverKind::Manual)
-                    || running_nodes(w).any(|(_, bus)| !bus.importing_from.is_empty());
                 self.check_claims(w, e);
                 self.check_promotion(w, e, from, has_data);
             }
@@ -365,37 +286,19 @@ impl Monitor {
             {
                 let who = w.names.host_name(e.host);
                 let whom = w.names.nick(master);
-                self.record_violation(
-                    InvariantId::NoLoops,
-                    e.at,
-                    violation::replica_loop(who, whom),
-                );
+                let seen = violation::replica_loop(who, whom);
+                self.record_violation(InvariantId::NoLoops, e.at, seen);
             }
             Fact::SlotsMoved { to, from, .. } => {
                 self.check_lost_slots(w, e, to, from);
                 self.check_claims(w, e);
             }
             Fact::EpochSet { .. } | Fact::SlotMoveTaken { .. } => self.check_claims(w, e),
-            Fact::Formed => {
-                for (host, _) in w.servers() {
-                    self.claims.insert(host, own_claim(w, host));
-                }
-                for (&host, &claim) in &self.claims {
-                    if let Some((epoch, slots)) = claim {
-                        self.first_slots.insert((host, epoch), slots);
-                    }
-                }
-            }
+            Fact::Formed => self.record_first_claims(w),
             _ => {}
         }
         self.check_epoch(w, e);
     }
-}
-
-/// Returns the epoch and the slots of a running master that has slots.
-fn own_claim(w: &World, host: HostId) -> Option<(u64, ClaimId)> {
-    let me = w.bus(host)?.me();
-    me.may_vote().then_some((me.config_epoch, me.slots))
 }
 
 /// Returns the id of the node's master, or the node's own id if it is a master.

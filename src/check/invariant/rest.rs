@@ -16,8 +16,8 @@ impl Monitor {
             && w.waiting.iter().all(|waiting| waiting.due.is_some())
             && w.step_times().all(|(at, _)| at + quiet_time <= now)
             && w.tools().all(|tool| tool.is_done());
-        let faults_are_over = self.busy_until + quiet_time <= now
-            && self.clocks_caught_up_at <= now
+        let faults_are_over = self.faults.busy_until + quiet_time <= now
+            && self.faults.clocks_caught_up_at <= now
             && self.require_settled(w).is_ok()
             && self.require_settled_sentinels(w) != Err(SkipReason::TooSoon);
         let is_quiet = w.trace.events.last().is_none_or(|e| e.at + SETTLING_MARGIN <= now);

@@ -1,16 +1,42 @@
 //! Checks of how slots change their owner.
 
-use super::{InvariantId, Monitor, own_claim};
+use super::{InvariantId, Monitor};
 use crate::base::SimTime;
-use crate::check::violation;
+use crate::check::{judge::running_nodes, violation};
 use crate::redis::{bus::Bus, registry::ClaimId};
 use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId};
 use crate::world::World;
 
+/// The slots of a master, and its configEpoch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Claim {
+    epoch: u64,
+    slots: ClaimId,
+}
+
+/// Returns the claim of a running master that has slots.
+fn own_claim(w: &World, host: HostId) -> Option<Claim> {
+    let me = w.bus(host)?.me();
+    me.may_vote().then_some(Claim { epoch: me.config_epoch, slots: me.slots })
+}
+
 impl Monitor {
+    pub(super) fn record_first_claims(&mut self, w: &World) {
+        for (host, _) in w.servers() {
+            self.claims.insert(host, own_claim(w, host));
+        }
+        for (&host, &claim) in &self.claims {
+            if let Some(Claim { epoch, slots }) = claim {
+                self.first_slots.insert((host, epoch), slots);
+            }
+        }
+    }
+
     /// Checks the invariants that a replica can violate by taking over the slots of `from`.
     pub(super) fn check_promotion(&mut self, w: &World, e: &Event, from: NodeId, has_data: bool) {
-        let how = self.won_kind.take().unwrap_or(FailoverKind::Takeover);
+        let how = self.elections.won_kind.take().unwrap_or(FailoverKind::Takeover);
+        self.has_risky_failover |= how != FailoverKind::Manual
+            || running_nodes(w).any(|(_, bus)| !bus.importing_from.is_empty());
         let who = w.names.host_name(e.host);
         let old = w.names.nick(from);
         if !has_data && matches!(how, FailoverKind::Automatic | FailoverKind::Manual) {
@@ -26,55 +52,55 @@ impl Monitor {
             let seen = violation::replaced_twice(who, old, w.names.host_name(other));
             self.record_violation(InvariantId::OneSuccessor, e.at, seen);
         }
-        if let Some(bus) = w.bus(e.host) {
-            self.successors.remove(&bus.me().id);
-            let old_epoch = bus.find(from).map_or(0, |r| bus.row(r).config_epoch);
-            let shard = self.shards.shard_of(from);
-            let moved = |bus: &Bus| {
-                self.shards.shard_of(bus.me().id) != shard && bus.me().config_epoch > old_epoch
-            };
-            if how != FailoverKind::Takeover
-                && let Some((epoch, slots)) = own_claim(w, e.host)
-                && let Some((other, _)) = rivals(w, e.host, &[slots])
-                    .find(|(_, bus)| moved(bus) && bus.me().config_epoch <= epoch)
-            {
-                let seen = violation::moved_slots(who, w.names.host_name(other));
-                self.record_violation(InvariantId::MovedSlotsStay, e.at, seen);
-            }
+        let Some(bus) = w.bus(e.host) else { return };
+        self.successors.remove(&bus.me().id);
+        if how != FailoverKind::Takeover {
+            self.check_moved_slots(w, e, bus, from);
+        }
+    }
+
+    /// Checks that the successor of `from` claims no slots that have moved to another shard.
+    fn check_moved_slots(&mut self, w: &World, e: &Event, successor: &Bus, from: NodeId) {
+        let Some(claim) = own_claim(w, e.host) else { return };
+        let old_epoch = successor.find(from).map_or(0, |node| successor.row(node).config_epoch);
+        let is_overruled = |(_, rival): &(HostId, &Bus)| {
+            let epoch = rival.me().config_epoch;
+            let is_other_shard = self.shards.shard_of(rival.me().id) != self.shards.shard_of(from);
+            is_other_shard && old_epoch < epoch && epoch <= claim.epoch
+        };
+        if let Some((other, _)) = rivals(w, e.host, &[claim.slots]).find(is_overruled) {
+            let seen = violation::moved_slots(w.names.host_name(e.host), w.names.host_name(other));
+            self.record_violation(InvariantId::MovedSlotsStay, e.at, seen);
         }
     }
 
     /// Returns whether the host has had no fault since `at` and none of its links is slowed down.
     fn is_healthy_since(&self, w: &World, host: HostId, at: SimTime) -> bool {
-        self.faults.get(&host).is_none_or(|&fault| fault <= at)
+        self.faults.by_host.get(&host).is_none_or(|&fault| fault <= at)
             && w.net.slow.keys().all(|&(a, b)| a != host && b != host)
     }
 
-    /// Checks that a master did not reclaim slots from its successor by raising its epoch from
-    /// `before` to `now` without an election. CLUSTER BUMPEPOCH is exempt.
-    fn check_reclaimed_slots(
-        &mut self,
-        w: &World,
-        e: &Event,
-        (before, old_slots): (u64, ClaimId),
-        (now, slots): (u64, ClaimId),
-    ) {
+    /// Checks that a master did not reclaim slots from its successor by raising its epoch without
+    /// an election. CLUSTER BUMPEPOCH is exempt.
+    fn check_reclaimed_slots(&mut self, w: &World, e: &Event, old: Claim, new: Claim) {
         let is_bump =
             |e: &Event| matches!(&e.fact, Fact::Command { text, .. } if text.contains("BUMPEPOCH"));
         let is_successor = |(_, bus): &(HostId, &Bus)| {
-            (before + 1..=now).contains(&bus.me().config_epoch) && !hands_over_slots(w, e, bus)
+            (old.epoch + 1..=new.epoch).contains(&bus.me().config_epoch)
+                && !hands_over_slots(w, e, bus)
         };
-        // Ignore slots acquired during epoch `before`, because their previous owners may have newer
+        // Ignore slots acquired during the old epoch, because their previous owners may have newer
         // epochs.
-        let first = self.first_slots.get(&(e.host, before)).copied().unwrap_or(old_slots);
-        // `old_slots` can include slots that the master has since given away, because CLUSTER
+        let first = self.first_slots.get(&(e.host, old.epoch)).copied().unwrap_or(old.slots);
+        // `old.slots` can include slots that the master has since given away, because CLUSTER
         // SETSLOT leaves no event.
-        if let Some((other, _)) = rivals(w, e.host, &[first, old_slots, slots]).find(is_successor)
+        if let Some((other, _)) =
+            rivals(w, e.host, &[first, old.slots, new.slots]).find(is_successor)
             && !w.trace.get(e.cause).is_some_and(is_bump)
         {
             let who = w.names.host_name(e.host);
             let other = w.names.host_name(other);
-            let seen = violation::without_vote(who, other, now);
+            let seen = violation::without_vote(who, other, new.epoch);
             self.record_violation(InvariantId::ReturnsByVote, e.at, seen);
         }
     }
@@ -101,21 +127,18 @@ impl Monitor {
         if before == Some(mine) {
             return;
         }
-        let Some((epoch, slots)) = mine else { return };
+        let Some(Claim { epoch, slots }) = mine else { return };
         self.first_slots.entry((e.host, epoch)).or_insert(slots);
         if let Some(before) = before.flatten() {
-            self.check_reclaimed_slots(w, e, before, (epoch, slots));
+            self.check_reclaimed_slots(w, e, before, Claim { epoch, slots });
         }
         if let Some((other, _)) =
             rivals(w, e.host, &[slots]).find(|(_, bus)| bus.me().config_epoch == epoch)
         {
             let a = w.names.host_name(e.host);
             let b = w.names.host_name(other);
-            self.record_violation(
-                InvariantId::OneOwner,
-                e.at,
-                violation::shared_slots(a, b, epoch),
-            );
+            let seen = violation::shared_slots(a, b, epoch);
+            self.record_violation(InvariantId::OneOwner, e.at, seen);
         }
     }
 }
