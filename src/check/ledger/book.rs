@@ -12,29 +12,20 @@ use std::sync::Arc;
 use super::loss::{Loss, LossCourse, OwnerChange, situation_now};
 use super::owners::{Move, Owners, Process};
 use super::record::{AckedWrites, WriteRecord};
-use super::{Cause, Ledger, WriteSet, clients};
-use crate::base::SimTime;
+use super::{Cause, clients};
 use crate::check::shards::ShardHistory;
 use crate::redis::data::keyspace::Object;
 use crate::redis::tools::clients::history::{History, Register, version};
-use crate::redis::tools::clients::{App, Client, ClientSpec, Outcome, sentinel::SentinelClient};
+use crate::redis::tools::clients::{App, ClientSpec};
 use crate::slot::key_slot;
 use crate::trace::{Fact, HostId};
 use crate::world::{World, host::Program};
-
-/// What has become of an acknowledged write.
-#[derive(Clone, Copy)]
-pub(super) enum WriteFate {
-    Kept,
-    Unserved,
-    Lost(Loss),
-}
 
 /// Tracks the outcome of all writes during a run. Call [`Book::watch`] after every event.
 #[derive(Clone, Debug, Default)]
 pub struct Book {
     events_seen: usize,
-    owners: Owners,
+    pub(super) owners: Owners,
     has_begun: bool,
     /// Nodes that received CLUSTER FAILOVER with FORCE or TAKEOVER, and have not taken over any
     /// slots since.
@@ -46,57 +37,37 @@ pub struct Book {
     /// Promoted replicas that did not have their shard's data.
     promoted_without_data: Vec<HostId>,
     shards: ShardHistory,
-    records: BTreeMap<HostId, WriteRecord>,
+    pub(super) records: BTreeMap<HostId, WriteRecord>,
     /// Shared with copies, of which the player makes several for each simulated second.
-    owner_changes: Arc<Vec<OwnerChange>>,
+    pub(super) owner_changes: Arc<Vec<OwnerChange>>,
     /// Nodes that have not synchronised with a master since their last restart.
     restarted: BTreeSet<HostId>,
     /// For each write by a client without a [`History`], the number of leading entries in
     /// `owner_changes` that it is known to have survived.
-    survived: BTreeMap<HostId, Vec<usize>>,
+    pub(super) survived: BTreeMap<HostId, Vec<usize>>,
     /// The dispatched and recorded event counts at the time [`Book::close`] last settled all
     /// writes.
     closed_at: Option<(u64, usize)>,
 }
 
+/// What the latest events have done that calls for a look at the keys.
+#[derive(Default)]
+struct News {
+    may_have_deleted: bool,
+    has_dropped_slots: bool,
+    has_moved_node: bool,
+    fixes_started: Vec<HostId>,
+    tools_ended: Vec<HostId>,
+}
+
 impl Book {
     /// Processes the events since the last call.
     pub fn watch(&mut self, w: &World) {
-        let events = &w.trace.events;
-        if self.events_seen >= events.len() {
+        if self.events_seen >= w.trace.events.len() {
             return;
         }
-        let mut deleted = false;
-        let mut given_up = false;
-        let mut moved = false;
-        let mut fixes_started = Vec::new();
-        let mut fixes_ended = Vec::new();
-        for e in &events[self.events_seen..] {
-            if !self.shards.observe(w, e) {
-                self.promoted_without_data.push(e.host);
-            }
-            match &e.fact {
-                Fact::TakingOver | Fact::ManualAccepted { forced: true } => {
-                    self.forced.push(e.host)
-                }
-                Fact::Promoted { .. } => self.promoted.push(e.host),
-                Fact::MasterModeEnabled { .. } => self.owners.note_promotion(w, e.host),
-                Fact::Command { text, .. } => deleted |= may_delete(text),
-                Fact::DirtySlotsDeleted { .. } => given_up = true,
-                Fact::Moved { .. } => moved = true,
-                Fact::ToolStarted { line } if is_fix(line) => fixes_started.push(e.host),
-                Fact::ToolEnded { .. } => fixes_ended.push(e.host),
-                Fact::Started { boot: 2.., .. } => {
-                    self.restarted.insert(e.host);
-                }
-                Fact::SyncDone | Fact::PartialResync { .. } => {
-                    self.restarted.remove(&e.host);
-                }
-                _ => {}
-            }
-        }
-        self.events_seen = events.len();
-        if moved {
+        let news = self.read_events(w);
+        if news.has_moved_node {
             // A node has moved to another address. Process the clients' histories now, because they
             // identify nodes by address, and another node may soon get the old one.
             self.read_histories(w);
@@ -109,21 +80,51 @@ impl Book {
         }
         // Writes are settled before `fix` closes a slot, and again before the owner has to have
         // all keys.
-        let has_fixed = fixes_ended.iter().any(|host| self.fixing.contains(host));
-        if self.has_begun && (has_fixed || !fixes_started.is_empty()) {
+        let has_fixed = news.tools_ended.iter().any(|host| self.fixing.contains(host));
+        if self.has_begun && (has_fixed || !news.fixes_started.is_empty()) {
             self.verify(w, Cause::LeftBehind);
         }
-        self.fixing.extend(fixes_started);
-        self.fixing.retain(|host| !fixes_ended.contains(host));
-        given_up |= has_fixed;
-        if deleted && self.has_begun {
+        self.fixing.extend(news.fixes_started);
+        self.fixing.retain(|host| !news.tools_ended.contains(host));
+        if self.has_begun && news.may_have_deleted {
             self.verify(w, Cause::Deleted);
         }
-        if given_up && self.has_begun {
+        if self.has_begun && (has_fixed || news.has_dropped_slots) {
             // If two nodes each believe that the other one owns a slot, no node claims it. Then
             // `moves` does not contain the slot, although its keys are gone.
             self.verify(w, Cause::LeftBehind);
         }
+    }
+
+    fn read_events(&mut self, w: &World) -> News {
+        let events = &w.trace.events;
+        let mut news = News::default();
+        for e in &events[self.events_seen..] {
+            if !self.shards.observe(w, e) {
+                self.promoted_without_data.push(e.host);
+            }
+            match &e.fact {
+                Fact::TakingOver | Fact::ManualAccepted { forced: true } => {
+                    self.forced.push(e.host)
+                }
+                Fact::Promoted { .. } => self.promoted.push(e.host),
+                Fact::MasterModeEnabled { .. } => self.owners.note_promotion(w, e.host),
+                Fact::Command { text, .. } => news.may_have_deleted |= may_delete(text),
+                Fact::DirtySlotsDeleted { .. } => news.has_dropped_slots = true,
+                Fact::Moved { .. } => news.has_moved_node = true,
+                Fact::ToolStarted { line } if is_fix(line) => news.fixes_started.push(e.host),
+                Fact::ToolEnded { .. } => news.tools_ended.push(e.host),
+                Fact::Started { boot: 2.., .. } => {
+                    self.restarted.insert(e.host);
+                }
+                Fact::SyncDone | Fact::PartialResync { .. } => {
+                    self.restarted.remove(&e.host);
+                }
+                _ => {}
+            }
+        }
+        self.events_seen = events.len();
+        news
     }
 
     /// Catches up on the histories of the clients, so that a copy does not have to.
@@ -244,39 +245,41 @@ impl Book {
     /// Records which writes survived this ownership change, so that a later loss is not blamed on
     /// it.
     fn note_survivors(&mut self, w: &World) {
-        let upto = self.owner_changes.len();
-        for (host, h) in w.hosts.enumerate() {
-            let owner = |slot: u16| self.owners.owner_of(slot);
-            let has: Vec<bool> = match &h.program {
-                Some(Program::Client(client)) => {
-                    let ClientSpec::Writer { key, .. } = &client.spec else { continue };
-                    let writes = client.writes.iter().enumerate();
-                    writes
-                        .map(|(i, write)| {
-                            owner(write.slot).is_some_and(|o| has_member(w, o, key, i))
-                        })
-                        .collect()
-                }
-                Some(Program::SentinelClient(client)) => {
-                    let has = |key: String| {
-                        owner(key_slot(key.as_bytes())).is_some_and(|o| has_key(w, o, &key))
-                    };
-                    client
-                        .acks
-                        .iter()
-                        .map(|(n, ..)| has(format!("{}:{n}", client.spec.prefix)))
-                        .collect()
-                }
-                _ => continue,
-            };
+        for (host, machine) in w.hosts.enumerate() {
+            let Some(program) = &machine.program else { continue };
+            let Some(present) = self.writes_on_owners(w, program) else { continue };
             let survived = self.survived.entry(host).or_default();
-            survived.resize(has.len(), 0);
-            for (survived, has) in survived.iter_mut().zip(has) {
-                if has {
-                    *survived = upto;
+            survived.resize(present.len(), 0);
+            for (survived, is_present) in survived.iter_mut().zip(present) {
+                if is_present {
+                    *survived = self.owner_changes.len();
                 }
             }
         }
+    }
+
+    /// Returns for each write whether the owner of its slot has it. `None` unless the program is a
+    /// client without a [`History`].
+    fn writes_on_owners(&self, w: &World, program: &Program) -> Option<Vec<bool>> {
+        let mut present = Vec::new();
+        match program {
+            Program::Client(client) => {
+                let ClientSpec::Writer { key, .. } = &client.spec else { return None };
+                for (i, write) in client.writes.iter().enumerate() {
+                    let owner = self.owners.owner_of(write.slot);
+                    present.push(owner.is_some_and(|owner| has_member(w, owner, key, i)));
+                }
+            }
+            Program::SentinelClient(client) => {
+                for (n, ..) in &client.acks {
+                    let key = format!("{}:{n}", client.spec.prefix);
+                    let owner = self.owners.owner_of(key_slot(key.as_bytes()));
+                    present.push(owner.is_some_and(|owner| has_key(w, owner, &key)));
+                }
+            }
+            _ => return None,
+        }
+        Some(present)
     }
 
     /// Returns whether a former owner got the slot back without an orderly handover.
@@ -316,7 +319,7 @@ impl Book {
         }
     }
 
-    fn changes_of(&self, slot: u16) -> impl DoubleEndedIterator<Item = &OwnerChange> {
+    pub(super) fn changes_of(&self, slot: u16) -> impl DoubleEndedIterator<Item = &OwnerChange> {
         self.owner_changes.iter().filter(move |change| change.moves(slot))
     }
 
@@ -408,7 +411,7 @@ impl Book {
 
     /// Returns the loss of a slot's writes if its owner was restarted without data, and no node has
     /// served the slot since.
-    fn erasure(&self, w: &World, slot: u16) -> Option<Loss> {
+    pub(super) fn erasure(&self, w: &World, slot: u16) -> Option<Loss> {
         let owner = self.owners.owner_of(slot)?;
         let is_erased = !self.owners.is_running(w, owner)
             && w.server(owner.host).is_some_and(|server| !server.loading)
@@ -430,194 +433,6 @@ impl Book {
             }
             self.records.insert(host, record);
         }
-    }
-
-    /// Adds the write counts of a client that does not use sentinels to `out`.
-    pub(super) fn count(&self, w: &World, host: HostId, client: &Client, out: &mut Ledger) {
-        if let Some(app) = client.app() {
-            out.add(&app.history.counts);
-            if let Some(record) = self.records.get(&host) {
-                for (loss, &n) in &record.losses {
-                    out.add_lost(loss.as_of_now(w).cause, n);
-                }
-                out.unserved += record.unserved;
-            }
-            return;
-        }
-        out.sent += client.writes.len() as u64;
-        for (i, write) in client.writes.iter().enumerate() {
-            match write.done {
-                Some((_, Outcome::Refused)) => out.refused += 1,
-                Some((_, Outcome::Unknown)) => out.unknown += 1,
-                Some((_, Outcome::Acked)) => out.add_acked(self.fate(w, host, client, i)),
-                None => {}
-            }
-        }
-    }
-
-    /// Returns what has become of a writer's acknowledged write with index `i`.
-    fn fate(&self, w: &World, host: HostId, client: &Client, i: usize) -> WriteFate {
-        let write = &client.writes[i];
-        let (ClientSpec::Writer { node, key, .. }, Some((at, _))) = (&client.spec, write.done)
-        else {
-            return WriteFate::Kept;
-        };
-        let has_copy = || copies(w, key.as_bytes()).any(|set| is_member(set, i));
-        match self.owners.owner_of(write.slot).filter(|&o| self.owners.is_running(w, o)) {
-            None => match self.erasure(w, write.slot) {
-                Some(loss) if !has_copy() => {
-                    WriteFate::Lost(Loss { acked_by: w.last_host_at(*node), ..loss })
-                }
-                _ => WriteFate::Unserved,
-            },
-            Some(o) if has_member(w, o, key, i) => WriteFate::Kept,
-            Some(_) => {
-                let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
-                let by = w.last_host_at(*node);
-                WriteFate::Lost(self.loss_of_write(
-                    w,
-                    by,
-                    write.slot,
-                    at,
-                    self.changes_survived(host, i),
-                ))
-            }
-        }
-    }
-
-    /// Adds a Sentinel client's write counts to `out`.
-    pub(super) fn count_sentinel_client(
-        &self,
-        w: &World,
-        host: HostId,
-        client: &SentinelClient,
-        out: &mut Ledger,
-    ) {
-        let acked = client.acks.len() as u64;
-        let unknown = client.unacked.len() as u64;
-        out.sent += client.sent;
-        out.unknown += unknown;
-        out.refused += client.sent.saturating_sub(acked + unknown + client.writes_in_flight());
-        for i in 0..client.acks.len() {
-            out.add_acked(self.fate_with_sentinels(w, host, client, i));
-        }
-    }
-
-    /// Like [`Book::fate`], for a Sentinel client.
-    fn fate_with_sentinels(
-        &self,
-        w: &World,
-        host: HostId,
-        client: &SentinelClient,
-        i: usize,
-    ) -> WriteFate {
-        let (n, at, addr) = client.acks[i];
-        let key = format!("{}:{n}", client.spec.prefix);
-        let slot = key_slot(key.as_bytes());
-        match self.owners.owner_of(slot).filter(|&o| self.owners.is_running(w, o)) {
-            None => WriteFate::Unserved,
-            Some(o) if has_key(w, o, &key) => WriteFate::Kept,
-            Some(_) => {
-                let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
-                let by = w.last_host_at(client.addrs[addr]);
-                WriteFate::Lost(self.loss_of_write(w, by, slot, at, self.changes_survived(host, i)))
-            }
-        }
-    }
-
-    /// Returns the lost writes. The book must be closed.
-    pub(crate) fn lost_writes(&self, w: &World) -> WriteSet {
-        let mut set = WriteSet::default();
-        for (host, client) in clients(w) {
-            if let (Some(app), Some(record)) = (client.app(), self.records.get(&host)) {
-                for (&key, losses) in &record.lost {
-                    for loss in losses {
-                        let acked = app.history.acked_between(key, loss.from, loss.to);
-                        set.add(host, key, (loss.from, loss.to), acked);
-                    }
-                }
-            }
-            for i in client
-                .acked()
-                .filter(|&i| matches!(self.fate(w, host, client, i), WriteFate::Lost(_)))
-            {
-                set.add_one(host, i);
-            }
-        }
-        for host in w.hosts.ids() {
-            let Some(client) = w.sentinel_client(host) else { continue };
-            for i in 0..client.acks.len() {
-                if matches!(self.fate_with_sentinels(w, host, client, i), WriteFate::Lost(_)) {
-                    set.add_one(host, i);
-                }
-            }
-        }
-        set
-    }
-
-    /// Returns how writes were lost, with their numbers. The book must be closed.
-    pub(crate) fn losses(&self, w: &World) -> BTreeMap<Loss, u64> {
-        let mut losses = BTreeMap::new();
-        for (loss, count) in self.records.values().flat_map(|record| &record.losses) {
-            *losses.entry(loss.as_of_now(w)).or_default() += count;
-        }
-        let mut fates = Vec::new();
-        for (host, client) in clients(w) {
-            fates.extend(client.acked().map(|i| self.fate(w, host, client, i)));
-        }
-        for host in w.hosts.ids() {
-            let Some(client) = w.sentinel_client(host) else { continue };
-            let writes = 0..client.acks.len();
-            fates.extend(writes.map(|i| self.fate_with_sentinels(w, host, client, i)));
-        }
-        // Like those of an application, the writes of one loss share the time of the last one.
-        let mut merged: BTreeMap<Loss, (SimTime, u64)> = BTreeMap::new();
-        for fate in fates {
-            let WriteFate::Lost(loss) = fate else { continue };
-            let (last, count) = merged.entry(Loss { last_ack: loss.at, ..loss }).or_default();
-            *last = loss.last_ack.max(*last);
-            *count += 1;
-        }
-        for (loss, (last_ack, count)) in merged {
-            *losses.entry(Loss { last_ack, ..loss }).or_default() += count;
-        }
-        losses
-    }
-
-    fn changes_survived(&self, client: HostId, write: usize) -> usize {
-        self.survived.get(&client).and_then(|all| all.get(write)).copied().unwrap_or(0)
-    }
-
-    /// Returns how a write was lost that a node acknowledged at a given time. The write is known to
-    /// have survived the first `survived` entries of `owner_changes`.
-    fn loss_of_write(
-        &self,
-        w: &World,
-        acked_by: Option<HostId>,
-        slot: u16,
-        acked_at: SimTime,
-        survived: usize,
-    ) -> Loss {
-        let (by, at) = match self.owner_changes[..survived].iter().rfind(|it| it.moves(slot)) {
-            // The write survived this ownership change, so the new owner had it.
-            Some(change) => (Some(change.to.host), SimTime(change.at.0 + 1)),
-            None => (acked_by, acked_at),
-        };
-        let after = self.changes_of(slot).find(|change| change.at >= at);
-        let before = self.changes_of(slot).rfind(|change| change.at < at);
-        let owner = match (before, after) {
-            (Some(before), _) => Some(before.to.host),
-            (None, Some(_)) => by,
-            (None, None) => self.owners.owner_of(slot).map(|owner| owner.host),
-        };
-        let loss = match (by, after) {
-            (Some(by), _) if owner != Some(by) => {
-                Loss::stray(w, by, owner, at, self.changes_of(slot))
-            }
-            (_, Some(after)) => Loss::in_change(w, after, acked_at),
-            _ => Loss::found(w, Cause::Unexplained, LossCourse::Other),
-        };
-        Loss { acked_by, ..loss.as_of_now(w) }
     }
 }
 
@@ -642,7 +457,7 @@ fn write_number(value: Option<&Object>) -> u32 {
 }
 
 /// Returns the key's values in the memory of running nodes and in the files of stopped ones.
-fn copies<'a>(w: &'a World, key: &'a [u8]) -> impl Iterator<Item = &'a Object> {
+pub(super) fn copies<'a>(w: &'a World, key: &'a [u8]) -> impl Iterator<Item = &'a Object> {
     w.node_hosts().filter_map(move |host| w.dataset(host).data?.get(key))
 }
 
@@ -660,12 +475,12 @@ fn may_delete(text: &str) -> bool {
         .any(|c| first.eq_ignore_ascii_case(c))
 }
 
-fn has_key(w: &World, process: Process, key: &str) -> bool {
+pub(super) fn has_key(w: &World, process: Process, key: &str) -> bool {
     w.db(process.host).is_some_and(|db| db.get(key.as_bytes()).is_some())
 }
 
 /// Returns whether a node's data contains the writer's write with index `i`.
-fn has_member(w: &World, process: Process, key: &str, i: usize) -> bool {
+pub(super) fn has_member(w: &World, process: Process, key: &str, i: usize) -> bool {
     let found = w.db(process.host).and_then(|db| db.get(key.as_bytes()));
     found.is_some_and(|value| is_member(value, i))
 }

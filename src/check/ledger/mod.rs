@@ -14,6 +14,7 @@ mod book;
 mod loss;
 pub(super) mod owners;
 mod record;
+mod tally;
 mod write_set;
 
 use std::{borrow::Cow, collections::BTreeMap};
@@ -23,9 +24,9 @@ use crate::base::{Dur, Localized, localized};
 use crate::redis::tools::clients::{Client, Counts};
 use crate::trace::HostId;
 use crate::world::{World, host::Program};
+use tally::WriteFate;
 
 pub use book::Book;
-use book::WriteFate;
 pub(crate) use loss::{Loss, LossCourse};
 pub(crate) use write_set::{WriteSet, unreplicated};
 
@@ -280,6 +281,7 @@ impl Ledger {
         self.reads += counts.reads;
         self.stale_reads += counts.stale_reads;
     }
+
     fn add_acked(&mut self, fate: WriteFate) {
         self.acked += 1;
         match fate {
@@ -288,6 +290,7 @@ impl Ledger {
             WriteFate::Lost(loss) => self.add_lost(loss.cause, 1),
         }
     }
+
     fn add_lost(&mut self, cause: Cause, n: u64) {
         if n > 0 {
             self.lost += n;

@@ -123,28 +123,7 @@ impl Owners {
 
     /// Updates the owners and returns the slots whose owner has changed.
     pub fn update(&mut self, w: &World) -> Vec<Move> {
-        let claim = |(host, s): (HostId, &Server)| {
-            let process = Process { host, boots: w.hosts[host].boots };
-            let Some(me) = s.bus.as_ref().map(|bus| bus.me()) else {
-                return (!s.repl.is_replica()).then_some(MasterClaim {
-                    process,
-                    epoch: 0,
-                    slots: None,
-                });
-            };
-            let claim = MasterClaim { process, epoch: me.config_epoch, slots: Some(me.slots) };
-            (me.is_master() && me.slots != ClaimId::EMPTY).then_some(claim)
-        };
-        let mut claims: Vec<MasterClaim> =
-            w.servers().filter(|(_, s)| !s.loading).filter_map(claim).collect();
-        if claims.iter().all(|c| c.slots.is_none()) {
-            self.successor.take_if(|host| claims.iter().all(|c| c.process.host != *host));
-            if let Some(claim) = self.claim_by_operator(w, &claims) {
-                claims = vec![claim];
-            } else if w.plan.has_sentinels() {
-                claims = self.claim_by_sentinels(w, &claims).into_iter().collect();
-            }
-        }
+        let mut claims = self.valid_claims(w);
         if claims == self.claims {
             return Vec::new();
         }
@@ -166,39 +145,79 @@ impl Owners {
             // Slots that this process already owned cannot have changed owners.
             let mut new = had.map_or_else(|| won.clone(), |had| won.without(had));
             if !new.is_empty() {
-                for (owner, had) in before.iter().filter(|(owner, _)| *owner != claimant.process) {
-                    let equal =
-                        claims.iter().find(|o| o.process == *owner && o.epoch == claimant.epoch);
-                    if let Some(id) = equal.and_then(|o| o.slots) {
-                        let mut kept = had.clone();
-                        kept.keep_all(w.names.slots(id));
-                        won.remove_all(&kept);
-                        new.remove_all(&kept);
-                    }
-                }
+                let kept = kept_in_tie(w, claimant, &claims, &before);
+                won.remove_all(&kept);
+                new.remove_all(&kept);
             }
             free.remove_all(&won);
             for range in new.ranges() {
-                let mut first = *range.start();
-                let slots = &mut self.of_slot[usize::from(first)..=usize::from(*range.end())];
-                for part in slots.chunk_by(|a, b| a == b) {
-                    let last = first + (part.len() - 1) as u16;
-                    if part[0] != Some(claimant.process) {
-                        moves.push(Move {
-                            slots: first..=last,
-                            from: part[0],
-                            to: claimant.process,
-                        });
-                    }
-                    first = last.wrapping_add(1);
-                }
-                slots.fill(Some(claimant.process));
+                self.assign(range, claimant.process, &mut moves);
             }
             self.slots_by_process.push((claimant.process, won));
         }
         moves.sort_unstable_by_key(|m| *m.slots.start());
         moves
     }
+
+    /// Returns the claims of the running masters, without those that an operator or the sentinels
+    /// have overruled.
+    fn valid_claims(&mut self, w: &World) -> Vec<MasterClaim> {
+        let claims = Vec::from_iter(w.servers().filter_map(|(host, s)| claim_of(w, host, s)));
+        if claims.iter().any(|claim| claim.slots.is_some()) {
+            return claims;
+        }
+        self.successor.take_if(|host| claims.iter().all(|c| c.process.host != *host));
+        match self.claim_by_operator(w, &claims) {
+            Some(claim) => vec![claim],
+            None if w.plan.has_sentinels() => Vec::from_iter(self.claim_by_sentinels(w, &claims)),
+            None => claims,
+        }
+    }
+
+    /// Gives slots to a process, and adds a move for each part that had another owner.
+    fn assign(&mut self, range: RangeInclusive<u16>, to: Process, moves: &mut Vec<Move>) {
+        let mut first = *range.start();
+        let slots = &mut self.of_slot[usize::from(first)..=usize::from(*range.end())];
+        for part in slots.chunk_by(|a, b| a == b) {
+            let last = first + (part.len() - 1) as u16;
+            if part[0] != Some(to) {
+                moves.push(Move { slots: first..=last, from: part[0], to });
+            }
+            first = last.wrapping_add(1);
+        }
+        slots.fill(Some(to));
+    }
+}
+
+fn claim_of(w: &World, host: HostId, server: &Server) -> Option<MasterClaim> {
+    let process = Process { host, boots: w.hosts[host].boots };
+    match server.bus.as_ref().map(|bus| bus.me()) {
+        _ if server.loading => None,
+        Some(me) if me.is_master() && me.slots != ClaimId::EMPTY => {
+            Some(MasterClaim { process, epoch: me.config_epoch, slots: Some(me.slots) })
+        }
+        None if !server.repl.is_replica() => Some(MasterClaim { process, epoch: 0, slots: None }),
+        _ => None,
+    }
+}
+
+/// Returns the slots that other masters owned `before`, and still claim with the claimant's epoch.
+fn kept_in_tie(
+    w: &World,
+    claimant: &MasterClaim,
+    claims: &[MasterClaim],
+    before: &[(Process, SlotSet)],
+) -> SlotSet {
+    let mut all = SlotSet::default();
+    for (owner, had) in before.iter().filter(|(owner, _)| *owner != claimant.process) {
+        let rival = claims.iter().find(|it| it.process == *owner && it.epoch == claimant.epoch);
+        if let Some(id) = rival.and_then(|rival| rival.slots) {
+            let mut kept = had.clone();
+            kept.keep_all(w.names.slots(id));
+            all.insert_all(&kept);
+        }
+    }
+    all
 }
 
 /// Returns whether a node is paused, or cut off from a client.

@@ -84,7 +84,7 @@ impl WriteRecord {
         let changes = &begun[first..];
         let mut out = SmallVec::new();
         for (i, &(version, by)) in changes.iter().enumerate() {
-            let end = changes.get(i + 1).map_or(u32::MAX, |next| next.0 - 1);
+            let end = changes.get(i + 1).map_or(u32::MAX, |(next, _)| next - 1);
             let first = from.max(version - 1);
             let last = to.min(end);
             if first < last {

@@ -13,7 +13,7 @@ use crate::world::World;
 /// that is not an application has the key 0, and numbers its writes from 1.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct WriteSet {
-    /// `(a, b)` excludes write `a` and includes write `b`.
+    /// `(after, last)` excludes write `after` and includes write `last`.
     ranges: BTreeMap<(HostId, u32), Vec<(u32, u32)>>,
     len: u64,
 }
@@ -25,7 +25,9 @@ impl WriteSet {
 
     pub fn contains(&self, client: HostId, key: u32, number: u32) -> bool {
         let ranges = self.ranges.get(&(client, key));
-        ranges.is_some_and(|ranges| ranges.iter().any(|&(a, b)| a < number && number <= b))
+        ranges.is_some_and(|ranges| {
+            ranges.iter().any(|&(after, last)| after < number && number <= last)
+        })
     }
 
     /// Returns how many of these writes of a world the other set lacks.
@@ -33,7 +35,7 @@ impl WriteSet {
         let mut count = 0;
         for (&(client, key), ranges) in &self.ranges {
             let app = w.client(client).and_then(|client| client.app());
-            for number in ranges.iter().flat_map(|&(a, b)| a + 1..=b) {
+            for number in ranges.iter().flat_map(|&(after, last)| after + 1..=last) {
                 if !other.contains(client, key, number) {
                     count +=
                         app.map_or(1, |app| app.history.acked_between(key, number - 1, number));
@@ -44,12 +46,12 @@ impl WriteSet {
     }
 
     /// Adds a range of a key's writes, of which `acked` were acknowledged.
-    pub(super) fn add(&mut self, client: HostId, key: u32, (a, b): (u32, u32), acked: u64) {
+    pub(super) fn add(&mut self, client: HostId, key: u32, (after, last): (u32, u32), acked: u64) {
         self.len += acked;
         let ranges = self.ranges.entry((client, key)).or_default();
         match ranges.last_mut() {
-            Some(last) if last.1 == a => last.1 = b,
-            _ => ranges.push((a, b)),
+            Some((_, end)) if *end == after => *end = last,
+            _ => ranges.push((after, last)),
         }
     }
 
@@ -102,11 +104,11 @@ pub(crate) fn unreplicated(
     for host in w.hosts.ids() {
         let Some(client) = w.sentinel_client(host) else { continue };
         // Replication keeps the order of writes, so the missing ones are the last.
-        let is_missing = |(_, (number, _, by)): &(usize, &(u64, _, usize))| {
+        let is_missing = |(number, _, by): &&(u64, _, usize)| {
             let key = format!("{}:{number}", client.spec.prefix);
             is_master(client.addrs[*by]) && values_on(w, replicas, key.as_bytes()).is_empty()
         };
-        let missing = client.acks.iter().enumerate().rev().take_while(is_missing).count();
+        let missing = client.acks.iter().rev().take_while(is_missing).count();
         for index in client.acks.len() - missing..client.acks.len() {
             set.add_one(host, index);
         }
