@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use super::expect::{Count, Expect, Role, SlotsWanted, WriteCount};
-use super::judge::{evaluate, role_of, running_nodes};
+use super::judge::{holds, role_of, running_nodes};
 use super::ledger::{Book, ledger};
-use super::{Finding, Run, Script, Wording};
+use super::{Finding, Run, Script};
 use crate::trace::Level;
 use crate::world::{World, plan::Plan, probe::health::Overall};
 
@@ -43,10 +43,8 @@ fn replacement(w: &World, book: &Book, expect: &Expect) -> Option<Expect> {
             role => vec![Expect::Role { node, role }],
         },
         Expect::Slots { node, .. } => {
-            let len =
-                w.host(&node).and_then(|h| w.bus(h)).map(|bus| w.names.claim_len(bus.me().slots));
-            let want = |n: u16| SlotsWanted::Count(Count::Exactly(n.into()));
-            len.into_iter().map(|n| Expect::Slots { node: node.clone(), want: want(n) }).collect()
+            let owned = w.names.claim_len(w.bus(w.host(&node)?)?.me().slots);
+            vec![Expect::Slots { node, want: SlotsWanted::Count(Count::Exactly(owned.into())) }]
         }
         Expect::Epoch { node, .. } => {
             let epochs = running_nodes(w).map(|(_, bus)| Count::Exactly(bus.current_epoch));
@@ -82,5 +80,5 @@ fn replacement(w: &World, book: &Book, expect: &Expect) -> Option<Expect> {
         | Expect::Order(_)
         | Expect::Agreement => Vec::new(),
     };
-    all.into_iter().find(|e| evaluate(w, book, e, Wording::Stored).0)
+    all.into_iter().find(|expect| holds(w, book, expect))
 }

@@ -4,7 +4,7 @@ use super::expect::{
     Count, Expect, ReplyWanted, Role, SlotsWanted, WriteCount, WritesWanted, describe_event,
     refusal_name,
 };
-use super::ledger::{Book, ledger};
+use super::ledger::{Book, Ledger, ledger};
 use super::wording::{Wording, worded};
 use super::{Expectation, Verdict, happening::Pattern};
 use crate::base::{Dur, Lang, Localized, SimTime, localized, tr};
@@ -36,7 +36,7 @@ pub(crate) fn judge_in(
 }
 
 /// Whether an expectation holds, and a description of the actual state.
-pub(super) type Evaluation = (bool, String);
+type Evaluation = (bool, String);
 
 const DOWN: Localized = localized("it is down", "它没有运行");
 /// A verdict for people names this many of the nodes that do not meet an expectation.
@@ -50,7 +50,12 @@ pub(super) fn list(items: &[String], lang: Lang) -> String {
     items.join(localized(", ", "，").get(lang))
 }
 
-pub(super) fn evaluate(w: &World, book: &Book, expect: &Expect, wording: Wording) -> Evaluation {
+pub(super) fn holds(w: &World, book: &Book, expect: &Expect) -> bool {
+    let (ok, _) = evaluate(w, book, expect, Wording::Stored);
+    ok
+}
+
+fn evaluate(w: &World, book: &Book, expect: &Expect, wording: Wording) -> Evaluation {
     let lang = wording.lang();
     match expect {
         Expect::ClusterState { node, ok } => judge_each_node(w, node, wording, says, |_, bus| {
@@ -240,38 +245,46 @@ fn time_since_formed(w: &World, at: SimTime, wording: Wording) -> String {
 
 fn judge_writes(w: &World, book: &Book, want: &WritesWanted, wording: Wording) -> Evaluation {
     let ledger = ledger(w, book, want.client.as_deref());
-    let mut ok = true;
-    // What people are told: the counts that differ from the expectation.
+    let wrong = unmet_counts(&ledger, want);
+    let ok = wrong.conditions().next().is_none() && wrong.lost_by.is_empty();
+    let seen = match wording {
+        Wording::Stored => stored_counts(&ledger, want),
+        Wording::People(lang) if ok => want.clause(lang),
+        Wording::People(lang) => wrong.clause(lang),
+    };
+    (ok, seen)
+}
+
+/// Returns the actual value of each count that does not meet its condition.
+fn unmet_counts(ledger: &Ledger, want: &WritesWanted) -> WritesWanted {
     let mut wrong = WritesWanted { client: want.client.clone(), ..WritesWanted::default() };
-    let mut stored = Vec::new();
-    for what in WriteCount::ALL {
+    for (what, count) in want.conditions() {
         let n = ledger.count(what);
-        let condition = want.counts[what.index()];
-        if condition.is_some_and(|count| !count.holds(n)) {
-            ok = false;
+        if !count.holds(n) {
             wrong.counts[what.index()] = Some(Count::Exactly(n));
-        }
-        // A breakdown of lost writes by cause means little without all counts.
-        if condition.is_some() || !want.lost_by.is_empty() {
-            stored.push(format!("{n} {}", what.name()));
         }
     }
     for (cause, count) in &want.lost_by {
         let n = ledger.lost_by_cause.get(cause).copied().unwrap_or(0);
         if !count.holds(n) {
-            ok = false;
             wrong.lost_by.push((*cause, Count::Exactly(n)));
+        }
+    }
+    wrong
+}
+
+fn stored_counts(ledger: &Ledger, want: &WritesWanted) -> String {
+    let mut stored = Vec::new();
+    for what in WriteCount::ALL {
+        // A breakdown of lost writes by cause means little without all counts.
+        if want.counts[what.index()].is_some() || !want.lost_by.is_empty() {
+            stored.push(format!("{} {}", ledger.count(what), what.name()));
         }
     }
     if !want.lost_by.is_empty() {
         stored.extend(ledger.lost_by_cause.iter().map(|(by, n)| format!("{n} {}", by.name())));
     }
-    let seen = match wording {
-        Wording::Stored => list(&stored, Lang::En),
-        Wording::People(lang) if ok => want.clause(lang),
-        Wording::People(lang) => wrong.clause(lang),
-    };
-    (ok, seen)
+    list(&stored, Lang::En)
 }
 
 fn says(node: &str, answer: &str, lang: Lang) -> String {
@@ -330,7 +343,7 @@ fn judge_each_node(
 /// Returns the node's last reply to an operator.
 pub(crate) fn last_reply<'a>(w: &'a World, node: &str) -> Option<&'a str> {
     let host = w.host(node);
-    let (_, _, shown, value) = w.replies.iter().rev().find(|r| Some(r.1) == host)?;
+    let (_, _, shown, value) = w.replies.iter().rev().find(|(_, from, ..)| Some(*from) == host)?;
     Some(value.as_str().unwrap_or(shown))
 }
 
@@ -533,34 +546,49 @@ fn judge_order(w: &World, patterns: &[Pattern], wording: Wording) -> Evaluation 
 
 /// Returns whether the nodes of a cluster agree about its members, their roles and the slots.
 pub(crate) fn nodes_agree(w: &World) -> bool {
-    judge_agreement(w, Lang::En).0
+    disagreement(w).is_none()
 }
 
-fn judge_agreement(w: &World, lang: Lang) -> Evaluation {
+enum Disagreement<'a> {
+    NoNodes,
+    AboutSlots(&'a str, &'a str),
+    AboutRoles(&'a str, &'a str),
+}
+
+fn disagreement(w: &World) -> Option<Disagreement<'_>> {
     let mut views = running_nodes(w).filter(|(_, bus)| bus.nodes.len() > 1);
-    let Some((first, reference)) = views.next() else { return (false, NO_NODE.get(lang).into()) };
+    let Some((first, reference)) = views.next() else { return Some(Disagreement::NoNodes) };
     let wanted = masters_by_node(w, reference);
     for (h, bus) in views {
         let a = w.names.host_name(first);
         let b = w.names.host_name(h);
         if !bus.owners.same_as(&reference.owners) {
-            let text = tr!(
-                lang,
-                "{a} and {b} disagree about the owner of a slot",
-                "{a} 和 {b} 对某个槽由谁负责有分歧"
-            );
-            return (false, text);
+            return Some(Disagreement::AboutSlots(a, b));
         }
         if masters_by_node(w, bus) != wanted {
-            let text = tr!(
-                lang,
-                "{a} and {b} disagree about who is a replica of whom",
-                "{a} 和 {b} 对谁是谁的从节点有分歧"
-            );
-            return (false, text);
+            return Some(Disagreement::AboutRoles(a, b));
         }
     }
-    (true, tr!(lang, "they do", "确实如此"))
+    None
+}
+
+fn judge_agreement(w: &World, lang: Lang) -> Evaluation {
+    let found = disagreement(w);
+    let seen = match found {
+        None => tr!(lang, "they do", "确实如此"),
+        Some(Disagreement::NoNodes) => NO_NODE.get(lang).into(),
+        Some(Disagreement::AboutSlots(a, b)) => tr!(
+            lang,
+            "{a} and {b} disagree about the owner of a slot",
+            "{a} 和 {b} 对某个槽由谁负责有分歧"
+        ),
+        Some(Disagreement::AboutRoles(a, b)) => tr!(
+            lang,
+            "{a} and {b} disagree about who is a replica of whom",
+            "{a} 和 {b} 对谁是谁的从节点有分歧"
+        ),
+    };
+    (found.is_none(), seen)
 }
 
 /// Returns each running node and its master, as seen by `bus`.

@@ -43,6 +43,7 @@ mod routines;
 mod service;
 mod shards;
 mod stored;
+mod unreached;
 mod violation;
 mod wording;
 
@@ -50,7 +51,7 @@ use std::{fmt, sync::Arc};
 
 use crate::base::{Dur, Lang, SimTime, tr};
 use crate::trace::Level;
-use crate::world::{FORMATION_LIMIT, World, plan::Plan, trigger::Trigger, trigger::Waiting};
+use crate::world::{World, plan::Plan};
 
 pub use expect::{Count, Expect, Role};
 pub use happening::{Happening, Pattern};
@@ -63,9 +64,10 @@ pub(crate) use judge::{judge_in, last_reply, nodes_agree, role_of, running_nodes
 pub use ledger::{Book, Cause, Ledger, ledger};
 pub(crate) use onlooker::Onlooker;
 pub(crate) use service::Downtime;
+#[cfg(feature = "lab")]
+pub(crate) use unreached::describe_triggered_step;
 pub(crate) use violation::{SkipReason, Violation};
 pub(crate) use wording::Wording;
-use wording::worded;
 
 #[doc(hidden)]
 pub use deprecated::*;
@@ -324,10 +326,10 @@ impl Run {
     /// Like [`Run::finish`], with typed results.
     pub(crate) fn conclude(mut self, script: &Script) -> CheckedRun {
         if self.world.formed_at.is_none() && self.world.mishaps.is_empty() {
-            self.verdicts.extend(never_formed_verdicts(script, self.wording));
+            self.verdicts.extend(unreached::never_formed_verdicts(script, self.wording));
         }
         if !self.is_stopped() {
-            self.verdicts.extend(trigger_verdicts(&self.world, self.wording));
+            self.verdicts.extend(unreached::trigger_verdicts(&self.world, self.wording));
             self.verdicts.extend(routines::verdicts(&self.world, self.wording));
         }
         if !script.breaks.iter().any(|broken| broken.is_about_crashes()) {
@@ -347,86 +349,6 @@ impl Run {
         };
         CheckedRun { outcome, invariants, is_stopped }
     }
-}
-
-/// Returns a failed verdict for the formation, and one for each expectation.
-fn never_formed_verdicts(script: &Script, wording: Wording) -> Vec<Verdict> {
-    let lang = wording.lang();
-    let text = tr!(lang, "the deployment is formed", "部署组建完成");
-    let limit = wording.time(FORMATION_LIMIT);
-    let seen = worded!(
-        wording,
-        "not formed within {limit}",
-        "it was not formed within {limit}",
-        "{limit} 内没有完成"
-    );
-    let mut verdicts = vec![Verdict { at: Dur::ZERO, line: 0, text, ok: false, seen }];
-    for expectation in &script.expectations {
-        verdicts.push(Verdict {
-            at: expectation.at,
-            line: expectation.line,
-            text: expectation.expect.describe(wording),
-            ok: false,
-            seen: SkipReason::NeverFormed.text().get(lang).into(),
-        });
-    }
-    verdicts
-}
-
-/// Says that the step with this trigger takes place, as the text of its verdict.
-pub(crate) fn describe_triggered_step(trigger: &Trigger, wording: Wording) -> String {
-    let lang = wording.lang();
-    let event = expect::describe_event(&trigger.event, wording);
-    if trigger.by == Dur::ZERO {
-        return tr!(
-            lang,
-            "the step after \"{event}\" is carried out",
-            "“{event}”之后的步骤得到执行"
-        );
-    }
-    let delay = wording.time(trigger.by);
-    tr!(
-        lang,
-        "the step {delay} after \"{event}\" is carried out",
-        "“{event}”之后 {delay} 的步骤得到执行"
-    )
-}
-
-/// Returns a verdict for each event trigger. A verdict fails if the run ended before the triggered
-/// steps were executed.
-fn trigger_verdicts(w: &World, wording: Wording) -> Vec<Verdict> {
-    let lang = wording.lang();
-    let since = |t: SimTime| Dur::ms(w.since_formed(t) as u64 / 1000);
-    let verdict = |Waiting { step, trigger, due }: &Waiting| {
-        let from = w.plan.steps[*step].at;
-        let end = since(w.now());
-        let text = describe_triggered_step(trigger, wording);
-        let ended = wording.time(end);
-        let seen = match *due {
-            None => {
-                let from = wording.time(from);
-                tr!(
-                    lang,
-                    "that event did not happen between {from} and the end at {ended}",
-                    "从 {from} 到运行结束（{ended}），该事件没有发生"
-                )
-            }
-            Some(due) if due > w.now() => {
-                let due = wording.time(since(due));
-                tr!(
-                    lang,
-                    "it is due at {due}, after the end at {ended}",
-                    "它要到 {due} 才执行，而运行在 {ended} 就已结束"
-                )
-            }
-            Some(due) => tr!(lang, "at {}", "它在 {} 执行", wording.time(since(due))),
-        };
-        let done = due.filter(|due| *due <= w.now());
-        Verdict { at: done.map_or(end, since), line: 0, text, ok: done.is_some(), seen }
-    };
-    let mut all: Vec<Verdict> = w.waiting.iter().map(verdict).collect();
-    all.dedup();
-    all
 }
 
 /// Dispatches events until the deployment is formed, `FORMATION_LIMIT` is reached, or no events are

@@ -49,12 +49,18 @@ pub(super) struct ServiceCheck {
     ideal: Ideal,
     commands: AcceptedCommands,
     down_since: Option<SimTime>,
-    /// The first outage that was too long: from when on, and why.
-    overdue: Option<(SimTime, Delay)>,
-    is_overdue_now: bool,
-    /// For how long that outage lasted beyond its excuse.
-    needless: Dur,
+    overdue: Option<Overdue>,
     out_of_sync: Dur,
+}
+
+/// The first outage that was too long.
+#[derive(Clone, Debug)]
+struct Overdue {
+    since: SimTime,
+    delay: Delay,
+    /// For how long it has outlasted its excuse.
+    needless: Dur,
+    is_over: bool,
 }
 
 impl ServiceCheck {
@@ -85,17 +91,21 @@ impl ServiceCheck {
 
         let Some(outage) = outage else {
             self.down_since = None;
-            self.is_overdue_now = false;
+            if let Some(overdue) = &mut self.overdue {
+                overdue.is_over = true;
+            }
             return;
         };
         let down_since = *self.down_since.get_or_insert(now);
         let due = down_since.max(self.ideal.excuse(w, now, &self.faults, &self.masters, outage));
-        if self.overdue.is_none() && now > due + EXCUSE_MARGIN {
-            self.overdue = Some((due, outage.delay(w, down_since)));
-            self.is_overdue_now = true;
-            self.needless = now.since(due);
-        } else if self.is_overdue_now && now > due {
-            self.needless += SAMPLE_PERIOD;
+        match &mut self.overdue {
+            None if now > due + EXCUSE_MARGIN => {
+                let delay = outage.delay(w, down_since);
+                let needless = now.since(due);
+                self.overdue = Some(Overdue { since: due, delay, needless, is_over: false });
+            }
+            Some(overdue) if !overdue.is_over && now > due => overdue.needless += SAMPLE_PERIOD,
+            _ => {}
         }
     }
 
@@ -116,7 +126,7 @@ impl ServiceCheck {
         let account = Account::of(w);
         Downtime {
             total: account.downtime(),
-            needless: self.needless,
+            needless: self.overdue.as_ref().map_or(Dur::ZERO, |overdue| overdue.needless),
             with_two_masters: account.time_with_two_masters(),
             out_of_sync: self.out_of_sync,
         }
@@ -133,8 +143,8 @@ impl ServiceCheck {
 
     /// Returns when the deployment first lost time, and how.
     pub fn lost_time(&self) -> Option<(SimTime, Violation)> {
-        let (at, delay) = self.overdue.as_ref()?;
-        Some((*at, delay.violation(self.needless)))
+        let overdue = self.overdue.as_ref()?;
+        Some((overdue.since, overdue.delay.violation(overdue.needless)))
     }
 
     /// Returns when an accepted command first came to nothing, and how.
