@@ -30,7 +30,7 @@ const ERRORS_FOR_PRICE: i64 = 3;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Hindsight {
-    /// That of the run as it was.
+    /// The harm of the run as it was.
     pub harm: Harm,
     /// The best for each kind of harm come first, in the order of harms.
     pub helps: Vec<Help>,
@@ -44,7 +44,7 @@ pub(crate) struct Hindsight {
 #[derive(Clone, Debug)]
 pub(crate) struct Help {
     pub change: Change,
-    /// That of the changed run, with the same seed.
+    /// The harm of the changed run, with the same seed.
     pub harm: Harm,
     /// The worst kind of harm that it reduces.
     pub gain: HarmKind,
@@ -88,10 +88,10 @@ pub(crate) struct ChangeSearch {
     unscreened: Vec<(Change, Arc<Plan>)>,
     /// The best first.
     candidates: VecDeque<Candidate>,
-    /// Of the first candidate.
+    /// The progress with the first candidate.
     confirmation: Confirmation,
     /// The harms of the unchanged plan with the other seeds, as far as they were needed.
-    others: Vec<Harm>,
+    baseline: Vec<Harm>,
 }
 
 /// Tries the changes. `None` if the run had no harm worth a change.
@@ -140,7 +140,7 @@ impl ChangeSearch {
             unscreened,
             candidates: VecDeque::new(),
             confirmation: Confirmation::default(),
-            others: Vec::new(),
+            baseline: Vec::new(),
         })
     }
 
@@ -155,7 +155,7 @@ impl ChangeSearch {
             self.give_up_on_candidate();
         }
         let candidate = self.candidates.front()?;
-        let plan = if self.needs_others() { &self.plan } else { &candidate.plan };
+        let plan = if self.needs_baseline() { &self.plan } else { &candidate.plan };
         let done = self.confirmation.changed.len();
         let seeds = (1..=SEEDS_PER_ROUND).map(|n| self.seed.wrapping_add((done + n) as u64));
         Some(seeds.map(|seed| (Arc::clone(plan), seed)).collect())
@@ -169,7 +169,7 @@ impl ChangeSearch {
         let harms = reruns.into_iter().map(|rerun| Some(rerun?.harm));
         match harms.collect::<Option<Vec<Harm>>>() {
             None => self.give_up_on_candidate(),
-            Some(harms) if self.needs_others() => self.others.extend(harms),
+            Some(harms) if self.needs_baseline() => self.baseline.extend(harms),
             Some(harms) => self.confirm(harms),
         }
     }
@@ -179,7 +179,7 @@ impl ChangeSearch {
     pub fn expected_runs(&self) -> usize {
         // About one change in five helps with the seed of the run.
         let candidates = self.candidates.len() + self.unscreened.len() / 5;
-        let rounds = candidates + usize::from(self.needs_others());
+        let rounds = candidates + usize::from(self.needs_baseline());
         self.unscreened.len() + rounds * SEEDS_PER_ROUND
     }
 
@@ -188,8 +188,8 @@ impl ChangeSearch {
     }
 
     /// Returns whether the unchanged plan has yet to run with the seeds of the next round.
-    fn needs_others(&self) -> bool {
-        self.others.len() == self.confirmation.changed.len()
+    fn needs_baseline(&self) -> bool {
+        self.baseline.len() == self.confirmation.changed.len()
     }
 
     /// Keeps the changes that help with the seed of the run.
@@ -271,7 +271,7 @@ impl ChangeSearch {
     }
 
     fn differences(&self, kind: HarmKind, changed: &[Harm]) -> Differences {
-        let pairs = self.others.iter().zip(changed);
+        let pairs = self.baseline.iter().zip(changed);
         let amounts = pairs.map(|(before, after)| (before.amount(kind), after.amount(kind)));
         Differences::of(amounts, self.found.harm.amount(kind))
     }
@@ -292,7 +292,7 @@ impl ChangeSearch {
             is_open: amount.is_open && kind == HarmKind::NoRecovery,
             ..amount
         };
-        let pairs = self.others.iter().zip(changed);
+        let pairs = self.baseline.iter().zip(changed);
         let amounts = pairs.map(|(before, after)| (before.amount(kind), seen(after.amount(kind))));
         Differences::of(amounts, seen(self.found.harm.amount(kind))).is_loss(ERRORS_FOR_PRICE)
     }

@@ -17,6 +17,13 @@ pub(crate) struct Span {
     pub is_over: bool,
 }
 
+#[derive(Clone, Copy)]
+enum Ending {
+    At(SimTime),
+    /// The span still goes on at this time, which is the present.
+    NotBy(SimTime),
+}
+
 impl Span {
     fn beginning_at(now: SimTime) -> Span {
         Span { from: now, to: now, is_over: false }
@@ -27,6 +34,13 @@ impl Span {
         if !self.is_over {
             self.to = now;
             self.is_over = true;
+        }
+    }
+
+    fn close(&mut self, ending: Ending) {
+        match ending {
+            Ending::At(now) => self.end_at(now),
+            Ending::NotBy(now) => self.to = now,
         }
     }
 
@@ -237,7 +251,7 @@ impl Bookkeeper {
         self.unserved = service.unserved.len();
         self.is_split = service.is_split();
         if service.is_up() {
-            self.close_outage(now, true);
+            self.close_outage(Ending::At(now));
         } else {
             self.continue_outage(now, service);
         }
@@ -246,7 +260,7 @@ impl Bookkeeper {
             let new = || TwoMasters { span, masters: BTreeSet::new(), in_reach: Dur::ZERO };
             self.two_masters.get_or_insert_with(new).masters.extend(&service.rivals);
         } else {
-            self.close_two_masters(now, true);
+            self.close_two_masters(Ending::At(now));
         }
     }
 
@@ -288,7 +302,8 @@ impl Bookkeeper {
         }
         let ended = self.open_causes.extract_if(.., |cause, _| !service.causes.contains(cause));
         for (_, index) in ended {
-            outage.causes[index].1.end_at(now);
+            let (_, span) = &mut outage.causes[index];
+            span.end_at(now);
         }
         for &cause in &service.causes {
             self.open_causes.entry(cause).or_insert_with(|| {
@@ -298,19 +313,20 @@ impl Bookkeeper {
         }
     }
 
-    fn close_outage(&mut self, now: SimTime, is_over: bool) {
+    fn close_outage(&mut self, ending: Ending) {
         let Some(mut outage) = self.outage.take() else { return };
         self.open_causes.clear();
         let causes = outage.causes.iter_mut().map(|(_, span)| span);
         for span in causes.chain(outage.clients.values_mut()).chain([&mut outage.span]) {
             if !span.is_over {
-                *span = Span { from: span.from, to: now, is_over };
+                span.close(ending);
             }
         }
         if outage.span.is_latency() {
             return;
         }
-        let may_fail_over = (Dur(1)..=outage.span.length()).contains(&self.detection_time);
+        let may_fail_over =
+            self.detection_time > Dur::ZERO && outage.span.length() >= self.detection_time;
         match self.account.outages.last_mut() {
             _ if self.is_stall && !may_fail_over => self.account.stalls.push(outage),
             Some(last) if last.goes_on_in(&outage) => last.append(outage),
@@ -318,9 +334,9 @@ impl Bookkeeper {
         }
     }
 
-    fn close_two_masters(&mut self, now: SimTime, is_over: bool) {
+    fn close_two_masters(&mut self, ending: Ending) {
         let Some(mut time) = self.two_masters.take() else { return };
-        time.span = Span { from: time.span.from, to: now, is_over };
+        time.span.close(ending);
         if !time.span.is_latency() {
             self.account.two_masters.push(time);
         }
@@ -328,8 +344,8 @@ impl Bookkeeper {
 
     fn finish(mut self, now: SimTime) -> Account {
         self.count_time_until(now);
-        self.close_outage(now, false);
-        self.close_two_masters(now, false);
+        self.close_outage(Ending::NotBy(now));
+        self.close_two_masters(Ending::NotBy(now));
         self.account
     }
 }

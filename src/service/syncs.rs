@@ -57,13 +57,23 @@ pub(crate) struct Syncs {
     pub overflows: u64,
 }
 
+/// What a replica has asked its master for.
+#[derive(Clone, Copy, Default)]
+enum Request {
+    #[default]
+    Unknown,
+    Full,
+    Continue {
+        history: ReplId,
+        offset: i64,
+    },
+}
+
 #[derive(Clone, Default)]
 struct SyncingReplica {
     started_at: Option<SimTime>,
     out_since: Option<SimTime>,
-    has_asked: bool,
-    /// The history and the offset from which it has asked to continue.
-    request: Option<(ReplId, i64)>,
+    request: Request,
     is_in_full_sync: bool,
     /// It closes the link to its old master only afterwards.
     is_promoted: bool,
@@ -185,8 +195,10 @@ impl SyncReader {
                 let started_at = replica.started_at.take();
                 replica.out_since.get_or_insert(started_at.unwrap_or(at));
             }
-            Fact::PsyncTry { replid, offset } => replica.note_request(Some((replid, offset))),
-            Fact::PsyncNoCache => replica.note_request(None),
+            Fact::PsyncTry { replid, offset } => {
+                replica.request = Request::Continue { history: replid, offset };
+            }
+            Fact::PsyncNoCache => replica.request = Request::Full,
             Fact::SyncTimedOut { transfer: true } => replica.setback = Some(SyncCause::Timeout),
             Fact::FullResync { replid, .. } => {
                 let cause = replica.cause(replid, self.forks.get(&replid));
@@ -210,20 +222,16 @@ impl SyncReader {
 }
 
 impl SyncingReplica {
-    fn note_request(&mut self, request: Option<(ReplId, i64)>) {
-        self.has_asked = true;
-        self.request = request;
-    }
-
     /// Returns why a master with this history has answered with FULLRESYNC.
     fn cause(&self, history: ReplId, fork: Option<&(ReplId, i64)>) -> SyncCause {
         if self.is_in_full_sync {
             return self.setback.unwrap_or(SyncCause::Interrupted);
         }
-        if !self.has_asked {
-            return SyncCause::Unknown;
-        }
-        let Some((own, offset)) = self.request else { return SyncCause::NoHistory };
+        let (own, offset) = match self.request {
+            Request::Unknown => return SyncCause::Unknown,
+            Request::Full => return SyncCause::NoHistory,
+            Request::Continue { history, offset } => (history, offset),
+        };
         let is_continued = fork.is_some_and(|&(old, until)| old == own && offset <= until);
         if own == history || is_continued { SyncCause::Backlog } else { SyncCause::OtherHistory }
     }
