@@ -47,8 +47,8 @@ impl Lower {
             at: table.at.map_or(Dur::ZERO, |at| at.0),
             end: self.time(&table.end, &place, "end"),
         };
-        setup.steps.extend(self.capture_steps(|l| l.steps(&table.step, true)).0);
-        let goals = self.goals(&table.check, setup.end);
+        setup.steps.extend(self.separate_steps(&table.step));
+        let goals = self.goals(&table.check);
         if table.check.is_empty() {
             self.report_missing(
                 place.clone(),
@@ -59,9 +59,7 @@ impl Lower {
         self.check_count(place.clone(), "fix", table.fix.len(), 2..=4);
         let mut before = self.code(&table.code, &place, "code")?;
         let wrong = self.code(&table.wrong, &place, "wrong")?;
-        let is_here = |i: &usize| indented(&wrong, &before[*i]) == before[*i..*i + wrong.len()];
-        let starts = 0..(before.len() + 1).saturating_sub(wrong.len());
-        let found: Vec<usize> = starts.filter(is_here).collect();
+        let found = occurrences(&wrong, &before);
         let [first] = found[..] else {
             let message = tr!(
                 "these lines occur {} times in `code`",
@@ -78,10 +76,10 @@ impl Lower {
         let wrong = before.split_off(first);
         let mut variants = vec![self.variant(wrong.clone(), &table.does, &setup, place)];
         for fix in &table.fix {
-            let f = fix.get_ref();
-            let lines = indented(&self.code(&f.code, &fix.span(), "code")?, &wrong[0]);
-            let variant = self.variant(lines, &f.does, &setup, fix.span());
-            variants.push(Variant { why: self.optional_text(&f.why, "why"), ..variant });
+            let schema::Fix { code, does, why } = fix.get_ref();
+            let lines = indented(&self.code(code, &fix.span(), "code")?, &wrong[0]);
+            let variant = self.variant(lines, does, &setup, fix.span());
+            variants.push(Variant { why: self.optional_text(why, "why"), ..variant });
         }
         let ScriptSetup { at, end, .. } = setup;
         Some(Bug { section, text, because, pointers, at, end, goals, before, after, variants })
@@ -124,21 +122,7 @@ impl Lower {
             if let Some(printed) = text.strip_prefix("print ") {
                 variant.prints.push(printed.into());
             } else if let Some(seconds) = text.strip_prefix("sleep ") {
-                match Dur::parse(&format!("{seconds}s")) {
-                    Ok(time) if time <= setup.end => at += time,
-                    _ => {
-                        let help = tr!(
-                            "write a number of seconds, at most the script's `end` of {}",
-                            "请写一个秒数，且不超过脚本的 `end`（{}）",
-                            setup.end
-                        );
-                        self.report(
-                            line.span(),
-                            tr!("a script cannot sleep `{seconds}`", "脚本无法等待 `{seconds}` 秒"),
-                            help,
-                        );
-                    }
-                }
+                at += self.sleep(seconds, setup.end, line.span()).unwrap_or_default();
             } else if let Some(action) = action(line) {
                 at += ACTION_INTERVAL;
                 let actions = self.action(&action, line.span()).unwrap_or_default();
@@ -166,6 +150,26 @@ impl Lower {
         variant.steps.sort_by_key(|step| step.at);
         variant
     }
+
+    fn sleep(&mut self, seconds: &str, end: Dur, place: Range<usize>) -> Option<Dur> {
+        if let Ok(time) = Dur::parse(&format!("{seconds}s"))
+            && time <= end
+        {
+            return Some(time);
+        }
+        let message = tr!("a script cannot sleep `{seconds}`", "脚本无法等待 `{seconds}` 秒");
+        let help = tr!(
+            "write a number of seconds, at most the script's `end` of {end}",
+            "请写一个秒数，且不超过脚本的 `end`（{end}）"
+        );
+        self.reject(place, message, help)
+    }
+}
+
+/// Returns the indices at which `code` has these lines, at any indentation.
+fn occurrences(lines: &[String], code: &[String]) -> Vec<usize> {
+    let windows = code.windows(lines.len()).enumerate();
+    windows.filter(|(_, window)| indented(lines, &window[0]) == *window).map(|(i, _)| i).collect()
 }
 
 /// Shifts lines so that the first one is indented like `model`.

@@ -1,12 +1,13 @@
 //! Converts the `[[client]]` tables of a scenario to the clients of a plan.
 
-use std::{net::Ipv4Addr, ops::Range, sync::Arc};
+use std::{net::Ipv4Addr, ops::Range, path::Path, sync::Arc};
 
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, Arrivals, ReadFromWord, SpreadWord};
 use super::super::table::Name;
-use super::{Lower, NODE_EXAMPLE, out_of_range, span, too_many};
+use super::errors::{out_of_range, too_many};
+use super::{Lower, NODE_EXAMPLE, span};
 use crate::base::{Dur, Error, Localized, localized, tr};
 use crate::files;
 use crate::params::unknown;
@@ -25,6 +26,11 @@ pub const CLIENT_KINDS: [&str; 6] =
 pub const MAX_SESSION_BYTES: u64 = 256 << 20;
 /// Default timeout for Sentinel-aware clients.
 const SENTINEL_TIMEOUT: Dur = Dur::ms(500);
+/// Default numbers of commands per second.
+pub(super) const DEFAULT_RATE: u64 = 100;
+const PROBER_RATE: u64 = 500;
+/// Default number of commands that an `app` has in flight.
+const APP_IN_FLIGHT: i64 = 64;
 
 /// Reports an error for each listed key that is set, because this kind of client does not take it.
 macro_rules! refuse_keys {
@@ -46,31 +52,12 @@ impl Lower {
 
     fn client(&mut self, i: usize, table: &Spanned<schema::Client>) {
         let client = table.get_ref();
-        let count = self.number(&client.count, 1..=MAX_CLIENTS as i64, "count");
-        let name = client
-            .name
-            .as_ref()
-            .map_or_else(|| format!("client{}", i + 1), |name| self.new_name(name));
-        let names: Vec<String> = match count {
-            None | Some(1) => vec![name],
-            Some(n) => (1..=n).map(|k| format!("{name}-{k}")).collect(),
-        };
-        for name in &names {
-            let taken = self.nodes.iter().any(|n| n.name == *name)
-                || self.clients.iter().any(|o| o.name == *name);
-            if taken || name == "all" || name.starts_with("redis-cli") {
-                let place = client.name.as_ref().map_or(table.span(), Spanned::span);
-                self.report(
-                    place,
-                    tr!("the name `{name}` is already in use", "名字 `{name}` 已被占用"),
-                    "",
-                );
-            }
-        }
+        let names = self.client_names(i, table);
         let kind = self.require(&client.kind, table.span(), "kind = \"app\"");
         let Some(kind) = kind else { return };
         let spec = match kind.get_ref().as_str() {
-            kind @ ("app" | "cluster-writer") => self.app(client, kind == "app"),
+            "app" => self.app(client, APP_IN_FLIGHT),
+            "cluster-writer" => self.app(client, 1),
             kind @ ("writer" | "prober") => self.single_node_client(client, kind, table.span()),
             "sentinel-writer" => self.sentinel_writer(client, table.span()),
             "outside" => self.recorded_client(client, table.span()),
@@ -96,6 +83,33 @@ impl Lower {
             }
             self.clients.push(ClientPlan { name, ip: Ipv4Addr::LOCALHOST, place, spec });
         }
+    }
+
+    /// Returns one name for each client of the table with index `i`.
+    fn client_names(&mut self, i: usize, table: &Spanned<schema::Client>) -> Vec<String> {
+        let client = table.get_ref();
+        let count = self.number(&client.count, 1..=MAX_CLIENTS as i64, "count");
+        let name = client
+            .name
+            .as_ref()
+            .map_or_else(|| format!("client{}", i + 1), |name| self.new_name(name));
+        let names: Vec<String> = match count {
+            None | Some(1) => vec![name],
+            Some(n) => (1..=n).map(|k| format!("{name}-{k}")).collect(),
+        };
+        for name in &names {
+            let taken = self.nodes.iter().any(|n| n.name == *name)
+                || self.clients.iter().any(|o| o.name == *name);
+            if taken || name == "all" || name.starts_with("redis-cli") {
+                let place = client.name.as_ref().map_or(table.span(), Spanned::span);
+                self.report(
+                    place,
+                    tr!("the name `{name}` is already in use", "名字 `{name}` 已被占用"),
+                    "",
+                );
+            }
+        }
+        names
     }
 
     /// Converts a client that finds its master through sentinels.
@@ -134,12 +148,9 @@ impl Lower {
             sentinels,
             addr: None,
             prefix: String::new(),
-            interval: self.interval(client, 100),
+            interval: self.interval(client, DEFAULT_RATE),
             window: window.unwrap_or(1) as usize,
-            timeout: client
-                .timeout
-                .as_ref()
-                .map_or(SENTINEL_TIMEOUT, |t| t.get_ref().0.max(Dur::ms(1))),
+            timeout: client.timeout.as_ref().map_or(SENTINEL_TIMEOUT, timeout),
         })))
     }
 
@@ -151,17 +162,7 @@ impl Lower {
     ) -> Option<ClientSpec> {
         refuse_keys!(self, client: rate count);
         let file = self.require(&client.session, place, "session = \"FILE\"")?;
-        let read = files::load_text(&self.dir.join(file.get_ref()), MAX_SESSION_BYTES);
-        let read = read.and_then(|read| {
-            Session::read(&read.text).map_err(|(line, wrong)| {
-                let typed = read.text.lines().nth(line - 1).unwrap_or_default();
-                Error::new(files::lookalike::with_fix(
-                    tr!("line {line}: {wrong}", "第 {line} 行：{wrong}"),
-                    typed,
-                ))
-            })
-        });
-        match read {
+        match read_session(&self.dir.join(file.get_ref())) {
             Ok(session) => Some(ClientSpec::Outside(Arc::new(session))),
             Err(wrong) => self.reject(file.span(), format!("{}: {wrong}", file.get_ref()), ""),
         }
@@ -181,7 +182,8 @@ impl Lower {
         refuse_keys!(self, client: library arrivals in_flight workers think reads read_from keys);
         refuse_keys!(self, client: spread tag value_size timeout connect_timeout retries wait);
         refuse_keys!(self, client: throughput);
-        let interval = self.interval(client, if kind == "writer" { 100 } else { 500 });
+        let interval =
+            self.interval(client, if kind == "writer" { DEFAULT_RATE } else { PROBER_RATE });
         let node = self.require(&client.node, place, NODE_EXAMPLE)?;
         let index = self.node_index(node)?;
         if self.nodes[index].sentinel.is_some() {
@@ -204,7 +206,7 @@ impl Lower {
         })
     }
 
-    fn app(&mut self, client: &schema::Client, many: bool) -> Option<ClientSpec> {
+    fn app(&mut self, client: &schema::Client, default_in_flight: i64) -> Option<ClientSpec> {
         refuse_keys!(self, client: key);
         let rules = self.rules(client);
         if let Some(library) = &client.library
@@ -217,14 +219,48 @@ impl Lower {
                 library.get_ref()
             ));
         }
-        let load = self.load(client, many);
+        let load = self.load(client, default_in_flight);
         let reads = self.number(&client.reads, 0..=100, "reads");
-        let keys = self.number(&client.keys, 1..=10_000_000, "keys");
+        let keys = self.app_keys(client)?;
+        let size = self.number(&client.value_size, 1..=1_000_000, "value-size");
+        let read_from = match client.read_from.as_ref().map(Spanned::get_ref) {
+            Some(ReadFromWord::Replica) => ReadFrom::Replica,
+            Some(ReadFromWord::Master) | None => ReadFrom::Master,
+        };
+        if let (Some(from), None | Some(0)) = (&client.read_from, reads) {
+            self.report(
+                from.span(),
+                tr!(
+                    "`read-from` has no effect, because this client does not read",
+                    "这个客户端不做读操作，`read-from` 不起作用"
+                ),
+                tr!(
+                    "add a percentage of reads, such as `reads = 50`",
+                    "请加上读操作的百分比，例如 `reads = 50`"
+                ),
+            );
+        }
+        let wait = client.wait.as_ref().and_then(|w| self.wait(w));
+        let mut app = AppSpec {
+            seeds: Vec::new(),
+            rules: rules?,
+            load: load?,
+            reads: reads.unwrap_or(0) as u32 * 10,
+            read_from,
+            keys,
+            value_size: size.unwrap_or(16) as u32,
+            throughput: None,
+            wait,
+        };
+        self.declare_throughput(client, &mut app);
+        Some(ClientSpec::App(Box::new(app)))
+    }
+
+    fn app_keys(&mut self, client: &schema::Client) -> Option<Keys> {
+        let count = self.number(&client.keys, 1..=10_000_000, "keys");
         let mut tag = client.tag.as_ref().map(|t| t.get_ref().clone());
-        if let Some(given) = client
-            .tag
-            .as_ref()
-            .filter(|t| t.get_ref().is_empty() || t.get_ref().contains(['{', '}']))
+        if let Some(given) = &client.tag
+            && (given.get_ref().is_empty() || given.get_ref().contains(['{', '}']))
         {
             self.report(
                 given.span(),
@@ -245,44 +281,11 @@ impl Lower {
             let index = self.node_index(node)?;
             tag = Some(self.key_owned_by(index));
         }
-        let size = self.number(&client.value_size, 1..=1_000_000, "value-size");
-        let from_replica = client
-            .read_from
-            .as_ref()
-            .is_some_and(|from| matches!(from.get_ref(), ReadFromWord::Replica));
-        let read_from = if from_replica { ReadFrom::Replica } else { ReadFrom::Master };
-        if let (Some(from), None | Some(0)) = (&client.read_from, reads) {
-            self.report(
-                from.span(),
-                tr!(
-                    "`read-from` has no effect, because this client does not read",
-                    "这个客户端不做读操作，`read-from` 不起作用"
-                ),
-                tr!(
-                    "add a percentage of reads, such as `reads = 50`",
-                    "请加上读操作的百分比，例如 `reads = 50`"
-                ),
-            );
-        }
-        let zipf = client
-            .spread
-            .as_ref()
-            .is_some_and(|spread| matches!(spread.get_ref(), SpreadWord::Zipf));
-        let spread = if zipf { Spread::Zipf } else { Spread::Uniform };
-        let wait = client.wait.as_ref().and_then(|w| self.wait(w));
-        let mut app = AppSpec {
-            seeds: Vec::new(),
-            rules: rules?,
-            load: load?,
-            reads: reads.unwrap_or(0) as u32 * 10,
-            read_from,
-            keys: Keys { count: keys.unwrap_or(1000) as u32, spread, tag },
-            value_size: size.unwrap_or(16) as u32,
-            throughput: None,
-            wait,
+        let spread = match client.spread.as_ref().map(Spanned::get_ref) {
+            Some(SpreadWord::Zipf) => Spread::Zipf,
+            Some(SpreadWord::Uniform) | None => Spread::Uniform,
         };
-        self.declare_throughput(client, &mut app);
-        Some(ClientSpec::App(Box::new(app)))
+        Some(Keys { count: count.unwrap_or(1000) as u32, spread, tag })
     }
 
     /// Returns the client library's rules, with any overrides from the `[[client]]` table applied.
@@ -291,15 +294,11 @@ impl Lower {
             Some(name) => self.look_up(name, LIBRARY, LibraryRules::by_name())?,
             None => LibraryRules::PLAIN,
         };
-        let time = |t: &Spanned<schema::Time>| Some(t.get_ref().0.max(Dur::ms(1)));
-        rules.timeout = client.timeout.as_ref().map_or(rules.timeout, time);
-        rules.connect_timeout = match (&client.connect_timeout, &client.timeout) {
-            (Some(limit), _) => time(limit),
-            // As in redis-py, the connect timeout falls back to `timeout` if `connect-timeout` is
-            // not set.
-            (None, Some(limit)) if rules.connect_timeout.is_none() => time(limit),
-            _ => rules.connect_timeout,
-        };
+        let own_timeout = client.timeout.as_ref().map(timeout);
+        rules.timeout = own_timeout.or(rules.timeout);
+        // As in redis-py, the connect timeout falls back to `timeout`.
+        rules.connect_timeout =
+            client.connect_timeout.as_ref().map(timeout).or(rules.connect_timeout).or(own_timeout);
         if let Some(n) = self.number(&client.retries, 0..=100, "retries") {
             rules.retries = n as u32;
             if let Some(sentinel) = &mut rules.sentinel {
@@ -312,7 +311,7 @@ impl Lower {
         Some(rules)
     }
 
-    fn load(&mut self, client: &schema::Client, many: bool) -> Option<Load> {
+    fn load(&mut self, client: &schema::Client, default_in_flight: i64) -> Option<Load> {
         if client.workers.is_some() {
             for (key, span) in [
                 ("rate", span(&client.rate)),
@@ -336,8 +335,8 @@ impl Lower {
         }
         let in_flight = self.number(&client.in_flight, 1..=10_000, "in-flight");
         let poisson = client.arrivals.as_ref().is_some_and(|a| *a.get_ref() == Arrivals::Poisson);
-        let in_flight = in_flight.unwrap_or(if many { 64 } else { 1 }) as u32;
-        Some(Load::Open { interval: self.interval(client, 100), poisson, in_flight })
+        let in_flight = in_flight.unwrap_or(default_in_flight) as u32;
+        Some(Load::Open { interval: self.interval(client, DEFAULT_RATE), poisson, in_flight })
     }
 
     fn wait(&mut self, wait: &Spanned<schema::Wait>) -> Option<(u32, Dur)> {
@@ -348,10 +347,7 @@ impl Lower {
             let help = tr!("to turn WAIT off, remove `wait`", "要关闭 WAIT，请删除 `wait`");
             return self.reject(replicas.span(), out_of_range("replicas", &range), help);
         }
-        Some((
-            *replicas.get_ref() as u32,
-            table.timeout.as_ref().map_or(Dur::secs(1), |t| t.get_ref().0.max(Dur::ms(1))),
-        ))
+        Some((*replicas.get_ref() as u32, table.timeout.as_ref().map_or(Dur::secs(1), timeout)))
     }
 
     fn refuse_key(&mut self, client: &schema::Client, place: Option<Range<usize>>, key: &str) {
@@ -378,4 +374,18 @@ impl Lower {
         };
         (0..).map(key).find(|k| own.slots.contains(key_slot(k.as_bytes()))).unwrap_or_default()
     }
+}
+
+/// Converts a timeout, which is at least a millisecond.
+fn timeout(time: &Spanned<schema::Time>) -> Dur {
+    time.get_ref().0.max(Dur::ms(1))
+}
+
+fn read_session(path: &Path) -> Result<Session, Error> {
+    let text = files::load_text(path, MAX_SESSION_BYTES)?.text;
+    Session::read(&text).map_err(|(line, wrong)| {
+        let typed = text.lines().nth(line - 1).unwrap_or_default();
+        let message = tr!("line {line}: {wrong}", "第 {line} 行：{wrong}");
+        Error::new(files::lookalike::with_fix(message, typed))
+    })
 }

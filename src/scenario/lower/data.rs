@@ -5,7 +5,7 @@ use std::{ops::RangeInclusive, sync::Arc};
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, Size};
-use super::{Lower, span};
+use super::{Lower, clients::DEFAULT_RATE, span};
 use crate::base::{Dur, tr};
 use crate::params::Declared;
 use crate::redis::machine::Machine;
@@ -78,7 +78,7 @@ impl Lower {
         } else if let Some(size) =
             app.declared_write_size().filter(|&size| size > MAX_DECLARED_WRITE)
         {
-            let rate = client.rate.as_ref().map_or(100, |rate| *rate.get_ref() as u64);
+            let rate = client.rate.as_ref().map_or(DEFAULT_RATE, |rate| *rate.get_ref() as u64);
             let enough = (rate * size).div_ceil(MAX_DECLARED_WRITE);
             let message = tr!(
                 "each write would stand for {}, but the limit is {}",

@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::schema::{self, LinkWord, Named, Number, SlotsWord, StateWord, Words};
-use super::{Lower, NODE_EXAMPLE, NODE_OR_CLIENT};
+use super::super::schema::{self, LinkWord, Number, SlotsWord, StateWord};
+use super::{Lower, NODE_EXAMPLE, groups::NODE_OR_CLIENT};
 use crate::base::{Dur, localized, tr};
 use crate::check::expect::{REFUSALS, ReplyWanted, SlotsWanted, WritesWanted};
 use crate::check::happening::{HAPPENINGS, happening};
@@ -38,7 +38,11 @@ impl Lower {
         self.conditions(wanted.get_ref(), wanted.span())
     }
 
-    fn conditions(&mut self, wanted: &schema::Expect, place: Range<usize>) -> Vec<Expect> {
+    pub(super) fn conditions(
+        &mut self,
+        wanted: &schema::Expect,
+        place: Range<usize>,
+    ) -> Vec<Expect> {
         let mut found: Vec<Expect> = Vec::new();
         let problems_before = self.problems.len();
         for (who, state) in &wanted.cluster_state {
@@ -62,56 +66,27 @@ impl Lower {
             found.push(Expect::NoFailover { of });
         }
         found.extend(wanted.refused.as_ref().and_then(|r| self.refused(r)));
-        if let Some(m) = &wanted.migrated {
-            let table = m.get_ref();
-            let to = table.to.as_ref().map(|to| self.node(to));
-            let node = self.required_node(&table.node, m.span());
-            found.extend(node.map(|node| Expect::Migrated { node, to }));
+        found.extend(wanted.migrated.as_ref().and_then(|table| self.migrated(table)));
+        for (table, knows) in [(&wanted.known, true), (&wanted.forgotten, false)] {
+            for (who, names) in table {
+                let who = self.node_or_all(who);
+                for name in &names.get_ref().0 {
+                    found.push(Expect::Knows { who: who.clone(), node: self.node(name), knows });
+                }
+            }
         }
-        self.add_knows(&wanted.known, true, &mut found);
-        self.add_knows(&wanted.forgotten, false, &mut found);
         found.extend(wanted.writes.as_ref().and_then(|w| self.writes(w)));
         for (node, link) in &wanted.link {
             found.push(Expect::Link { node: self.node(node), up: *link.get_ref() == LinkWord::Up });
         }
-        if let Some(k) = &wanted.key {
-            let table = k.get_ref();
-            let node = self.required_node(&table.node, k.span());
-            self.require(&table.name, k.span(), "name = \"user:1\"");
-            let node = node.unwrap_or_default();
-            let key = table.name.clone().unwrap_or_default();
-            found.push(Expect::Key { node, key, value: table.value.clone() });
-        }
+        found.extend(wanted.key.as_ref().map(|table| self.key_value(table)));
         for (who, word) in &wanted.health {
             let node = self.node_or_all(who);
             found.extend(self.health(word).map(|overall| Expect::Health { node, overall }));
         }
-        if let Some(c) = &wanted.redis_cli {
-            let table = c.get_ref();
-            let exit = self.number(&table.exit, 0..=255, "exit");
-            if table.exit.is_none() && table.prints.is_none() {
-                self.report_missing(
-                    c.span(),
-                    tr!(
-                        "`expect.redis-cli` needs `exit` or `prints`",
-                        "`expect.redis-cli` 需要 `exit` 或 `prints`"
-                    ),
-                    tr!("add one, for example `exit = 0`", "请补上一个，例如 `exit = 0`"),
-                );
-            }
-            found.push(Expect::RedisCli {
-                exit: exit.map(|n| n as u8),
-                prints: table.prints.clone(),
-            });
-        }
+        found.extend(wanted.redis_cli.as_ref().map(|table| self.redis_cli_result(table)));
         found.extend(wanted.reply.as_ref().and_then(|r| self.reply(r)));
-        if let Some(h) = &wanted.happened {
-            let table = h.get_ref();
-            let what = self.pattern(&table.what, &table.on, &table.about, h.span());
-            let times = table.times.map_or(Count::AtLeast(1), |n| n.0);
-            let since = table.since.map(|s| s.0);
-            found.extend(what.map(|what| Expect::Happened { what, times, since }));
-        }
+        found.extend(wanted.happened.as_ref().and_then(|table| self.happened(table)));
         found.extend(wanted.order.as_ref().and_then(|list| self.order(list)));
         if let Some(agreement) = &wanted.agreement {
             found.push(Expect::Agreement);
@@ -207,13 +182,44 @@ impl Lower {
         Some(Expect::Refused { node: node?, why: found })
     }
 
-    fn add_knows(&mut self, table: &Named<Words>, knows: bool, found: &mut Vec<Expect>) {
-        for (who, names) in table {
-            let who = self.node_or_all(who);
-            for name in &names.get_ref().0 {
-                found.push(Expect::Knows { who: who.clone(), node: self.node(name), knows });
-            }
+    fn migrated(&mut self, spanned: &Spanned<schema::Migrated>) -> Option<Expect> {
+        let table = spanned.get_ref();
+        let to = table.to.as_ref().map(|to| self.node(to));
+        let node = self.required_node(&table.node, spanned.span());
+        node.map(|node| Expect::Migrated { node, to })
+    }
+
+    fn key_value(&mut self, spanned: &Spanned<schema::Key>) -> Expect {
+        let table = spanned.get_ref();
+        let node = self.required_node(&table.node, spanned.span());
+        self.require(&table.name, spanned.span(), "name = \"user:1\"");
+        let node = node.unwrap_or_default();
+        let key = table.name.clone().unwrap_or_default();
+        Expect::Key { node, key, value: table.value.clone() }
+    }
+
+    fn redis_cli_result(&mut self, spanned: &Spanned<schema::CliWanted>) -> Expect {
+        let table = spanned.get_ref();
+        let exit = self.number(&table.exit, 0..=255, "exit");
+        if table.exit.is_none() && table.prints.is_none() {
+            self.report_missing(
+                spanned.span(),
+                tr!(
+                    "`expect.redis-cli` needs `exit` or `prints`",
+                    "`expect.redis-cli` 需要 `exit` 或 `prints`"
+                ),
+                tr!("add one, for example `exit = 0`", "请补上一个，例如 `exit = 0`"),
+            );
         }
+        Expect::RedisCli { exit: exit.map(|n| n as u8), prints: table.prints.clone() }
+    }
+
+    fn happened(&mut self, spanned: &Spanned<schema::Happened>) -> Option<Expect> {
+        let table = spanned.get_ref();
+        let what = self.pattern(&table.what, &table.on, &table.about, spanned.span());
+        let times = table.times.map_or(Count::AtLeast(1), |n| n.0);
+        let since = table.since.map(|s| s.0);
+        what.map(|what| Expect::Happened { what, times, since })
     }
 
     /// Returns the client or the group of clients with this name. No name means all clients.
@@ -267,19 +273,19 @@ impl Lower {
     fn reply(&mut self, spanned: &Spanned<schema::Reply>) -> Option<Expect> {
         let table = spanned.get_ref();
         let node = self.required_node(&table.node, spanned.span());
-        let is = table.is.clone().map(ReplyWanted::Is).into_iter();
-        let starts = table.starts.clone().map(ReplyWanted::StartsWith);
-        let mut wants = is.chain(starts).chain(table.contains.clone().map(ReplyWanted::Contains));
-        let (Some(want), None) = (wants.next(), wants.next()) else {
-            self.report_missing(
-                spanned.span(),
-                tr!(
+        let want = match (&table.is, &table.starts, &table.contains) {
+            (Some(text), None, None) => ReplyWanted::Is(text.clone()),
+            (None, Some(text), None) => ReplyWanted::StartsWith(text.clone()),
+            (None, None, Some(text)) => ReplyWanted::Contains(text.clone()),
+            _ => {
+                let message = tr!(
                     "`expect.reply` needs exactly one of `is`, `starts` and `contains`",
                     "`expect.reply` 必须有且只有 `is`、`starts`、`contains` 中的一个"
-                ),
-                tr!("for example `is = \"OK\"`", "例如 `is = \"OK\"`"),
-            );
-            return None;
+                );
+                let help = tr!("for example `is = \"OK\"`", "例如 `is = \"OK\"`");
+                self.report_missing(spanned.span(), message, help);
+                return None;
+            }
         };
         Some(Expect::Reply { node: node?, want })
     }

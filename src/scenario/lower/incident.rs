@@ -56,8 +56,8 @@ impl Lower {
         let table = spanned.get_ref();
         let place = spanned.span();
         let group = self.require(&table.group, place.clone(), "group = \"alarm\"");
-        let (steps, _) = self.capture_steps(|l| l.steps(&table.step, true));
-        let (solution, _) = self.capture_steps(|l| l.steps(&table.solution, true));
+        let steps = self.separate_steps(&table.step);
+        let solution = self.separate_steps(&table.solution);
         if table.step.is_empty() || table.check.is_empty() || table.solution.is_empty() {
             let message = tr!(
                 "a fault needs `step`, `check` and `solution`",
@@ -80,7 +80,7 @@ impl Lower {
             report: self.optional_text(&table.report, "report"),
             hints: table.hints.iter().map(|hint| self.text(Some(hint), &place, "hints")).collect(),
             steps,
-            goals: table.check.iter().map(|check| self.goal(check, end)).collect(),
+            goals: table.check.iter().map(|check| self.goal(check)).collect(),
             solution,
         }
     }

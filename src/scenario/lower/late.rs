@@ -60,28 +60,29 @@ impl Lower {
 
     fn check_late_node(&mut self, index: usize, table: &Spanned<schema::Node>) {
         let new = &self.nodes[index];
-        let ports = |node: &NodeSpec| {
-            [Some(node.conf.port), node.conf.cluster_enabled.then(|| node.cport())]
-        };
-        let shares_port = |other: &&NodeSpec| {
-            other.ip == new.ip
-                && ports(other).iter().any(|it| it.is_some() && ports(new).contains(it))
-        };
         let name = &new.name;
-        let (message, help) = if let Err(why) = new.conf.check_start() {
-            (tr!("{name} would not start: `{why}`", "{name} 无法启动：`{why}`"), String::new())
-        } else if let Some(other) = self.nodes[..index].iter().find(shares_port) {
-            (
-                tr!(
-                    "{name} needs a port that {} uses",
-                    "{name} 需要的端口已被 {} 使用",
-                    other.name
-                ),
-                tr!("choose another port", "请换一个端口"),
-            )
-        } else {
-            return;
-        };
-        self.report(table.span(), message, help);
+        if let Err(why) = new.conf.check_start() {
+            let message = tr!("{name} would not start: `{why}`", "{name} 无法启动：`{why}`");
+            self.report(table.span(), message, "");
+        } else if let Some(other) = self.nodes[..index].iter().find(|it| share_a_port(it, new)) {
+            let message = tr!(
+                "{name} needs a port that {} uses",
+                "{name} 需要的端口已被 {} 使用",
+                other.name
+            );
+            self.report(table.span(), message, tr!("choose another port", "请换一个端口"));
+        }
+    }
+}
+
+fn share_a_port(a: &NodeSpec, b: &NodeSpec) -> bool {
+    a.ip == b.ip && ports(a).iter().any(|port| ports(b).contains(port))
+}
+
+fn ports(node: &NodeSpec) -> Vec<u16> {
+    if node.conf.cluster_enabled {
+        vec![node.conf.port, node.cport()]
+    } else {
+        vec![node.conf.port]
     }
 }

@@ -57,9 +57,16 @@ impl Lower {
         for (turn, &index) in sharing.iter().enumerate() {
             self.layout[index].slots = share(&free, turn, sharing.len());
         }
+        if sharing.is_empty() && self.problems.len() == problems {
+            self.check_coverage(&free, place);
+        }
+    }
+
+    /// Reports slots without a master, unless all nodes can do without them.
+    fn check_coverage(&mut self, free: &SlotSet, place: Range<usize>) {
         let deployed = &self.nodes[..self.layout.len()];
         let needs_all = deployed.iter().any(|n| n.conf.cluster_require_full_coverage);
-        if sharing.is_empty() && !free.is_empty() && needs_all && self.problems.len() == problems {
+        if !free.is_empty() && needs_all {
             let help = tr!(
                 "add them to `slots` of a master, or set `cluster-require-full-coverage = \"no\"`",
                 "请把它们加到某个主节点的 `slots` 中，或设置 \

@@ -12,7 +12,7 @@ use super::super::lesson::{
 use super::super::schema;
 use super::Lower;
 use crate::base::{Dur, localized, tr};
-use crate::check::{Expectation, Pattern, expect::WriteCount};
+use crate::check::{Pattern, expect::WriteCount};
 use crate::world::plan::{Action, Step};
 use crate::world::steps::{DraftStep, encode};
 
@@ -87,13 +87,7 @@ impl Lower {
                     tr!("list the texts in order of time", "请按时间顺序排列"),
                 );
             }
-            // Among the steps of one moment, the texts come first and keep their order.
-            let first = self.steps.partition_point(|s| s.at < at);
-            let is_text =
-                |s: &&DraftStep| s.at == at && matches!(s.action(), Some(Action::Say { .. }));
-            let place = first + self.steps[first..].iter().take_while(is_text).count();
-            let action = Action::Say { text: self.with_translation(&text) };
-            self.steps.insert(place, DraftStep::plain(at, action));
+            self.insert_caption(at, &text);
             let shown = self.shown(say.get_ref());
             let mut pointers = self.pointers(&say.get_ref().points);
             if pointers.is_empty() {
@@ -108,6 +102,15 @@ impl Lower {
         says
     }
 
+    fn insert_caption(&mut self, at: Dur, text: &Text) {
+        // Among the steps of one moment, the texts come first and keep their order.
+        let first = self.steps.partition_point(|s| s.at < at);
+        let is_text = |s: &&DraftStep| s.at == at && matches!(s.action(), Some(Action::Say { .. }));
+        let place = first + self.steps[first..].iter().take_while(is_text).count();
+        let action = Action::Say { text: self.with_translation(text) };
+        self.steps.insert(place, DraftStep::plain(at, action));
+    }
+
     fn shown(&mut self, say: &schema::Say) -> Shown {
         let panel = say.panel.as_ref().and_then(|name| {
             Panel::named(name.get_ref()).or_else(|| {
@@ -115,19 +118,18 @@ impl Lower {
             })
         });
         let node = say.node.as_ref().and_then(|name| self.node_index(name));
-        let speed = say.speed.as_ref().and_then(|speed| {
-            let text = &speed.get_ref().0;
-            let help =
-                tr!("choose a multiple of real time: {}", "可选的倍速有 {}", shown::speeds());
-            shown::speed(text).or_else(|| {
-                self.reject(
-                    speed.span(),
-                    tr!("the player has no speed `{text}`", "播放器没有 `{text}` 这一档速度"),
-                    help,
-                )
-            })
-        });
+        let speed = say.speed.as_ref().and_then(|speed| self.speed(speed));
         Shown { panel, node, speed }
+    }
+
+    fn speed(&mut self, speed: &Spanned<schema::Setting>) -> Option<usize> {
+        let schema::Setting(text) = speed.get_ref();
+        if let Some(index) = shown::speed(text) {
+            return Some(index);
+        }
+        let message = tr!("the player has no speed `{text}`", "播放器没有 `{text}` 这一档速度");
+        let help = tr!("choose a multiple of real time: {}", "可选的倍速有 {}", shown::speeds());
+        self.reject(speed.span(), message, help)
     }
 
     fn prediction(&mut self, spanned: &Spanned<schema::Predict>) -> Option<Prediction> {
@@ -248,8 +250,8 @@ impl Lower {
         let task = self.text(table.task.as_ref(), &place, "task");
         let hints = table.hints.iter().map(|h| self.text(Some(h), &place, "hints")).collect();
         let end = self.time(&table.end, &place, "end");
-        steps.extend(self.capture_steps(|l| l.steps(&table.step, true)).0);
-        let (solution, _) = self.capture_steps(|l| l.steps(&table.solution, true));
+        steps.extend(self.separate_steps(&table.step));
+        let solution = self.separate_steps(&table.solution);
         self.staging.exercise = self.task(table, end);
         if table.incident.is_none() && (table.check.is_empty() || solution.is_empty()) {
             let help = tr!(
@@ -277,18 +279,13 @@ impl Lower {
         }
     }
 
-    /// Returns the steps and expectations that `convert` adds, and keeps them out of the main run.
-    pub(super) fn capture_steps(
-        &mut self,
-        convert: impl FnOnce(&mut Lower),
-    ) -> (Vec<Step>, Vec<Expectation>) {
-        let steps = std::mem::take(&mut self.steps);
-        let expectations = std::mem::take(&mut self.expectations);
-        convert(self);
-        (
-            encode(std::mem::replace(&mut self.steps, steps)),
-            std::mem::replace(&mut self.expectations, expectations),
-        )
+    /// Converts the steps of another run than the lesson's own. Their expectations are dropped.
+    pub(super) fn separate_steps(&mut self, list: &[Spanned<schema::Step>]) -> Vec<Step> {
+        let own_steps = std::mem::take(&mut self.steps);
+        let own_expectations = self.expectations.len();
+        self.steps(list);
+        self.expectations.truncate(own_expectations);
+        encode(std::mem::replace(&mut self.steps, own_steps))
     }
 
     pub(super) fn time(
@@ -305,17 +302,17 @@ impl Lower {
     /// text and stores the translation.
     pub(super) fn translatable(
         &mut self,
-        told: &Spanned<schema::Translatable>,
+        given: &Spanned<schema::Translatable>,
         what: &str,
     ) -> String {
-        match told.get_ref() {
+        match given.get_ref() {
             schema::Translatable::Each(each) => {
-                let text = self.text(Some(each), &told.span(), what);
+                let text = self.text(Some(each), &given.span(), what);
                 self.with_translation(&text)
             }
             schema::Translatable::One(one) => {
                 if one.trim().is_empty() {
-                    self.report(told.span(), tr!("`{what}` is empty", "`{what}` 是空的"), "");
+                    self.report(given.span(), tr!("`{what}` is empty", "`{what}` 是空的"), "");
                 }
                 one.trim().to_string()
             }
@@ -343,18 +340,18 @@ impl Lower {
         place: &Range<usize>,
         what: &str,
     ) -> Text {
-        let Some(t) = text else {
+        let Some(table) = text else {
             self.report_missing_key(
                 place.clone(),
                 &format!("{what} = {{ en = \"...\", zh = \"...\" }}"),
             );
             return Text::default();
         };
-        let mut one = |text: &Option<String>, lang: &str| {
+        let mut in_language = |text: &Option<String>, lang: &str| {
             let text = text.as_deref().map(unfold).unwrap_or_default();
             if text.is_empty() {
                 self.report_missing(
-                    t.span(),
+                    table.span(),
                     tr!("`{what}` has no `{lang}`", "`{what}` 缺少 `{lang}`"),
                     tr!(
                         "write the text in both languages, `en` and `zh`",
@@ -364,6 +361,9 @@ impl Lower {
             }
             text
         };
-        Text { en: one(&t.get_ref().en, "en"), zh: one(&t.get_ref().zh, "zh") }
+        Text {
+            en: in_language(&table.get_ref().en, "en"),
+            zh: in_language(&table.get_ref().zh, "zh"),
+        }
     }
 }

@@ -7,8 +7,22 @@ use crate::redis::Addr;
 use crate::world::plan::NodeSpec;
 
 impl Lower {
-    /// Reports names of nodes, clients, places or monitored masters that only look the same, and
-    /// notes places that differ only in punctuation.
+    /// Notes places that differ only in punctuation.
+    pub(super) fn note_similar_places(&mut self) {
+        let nodes = self.nodes.iter().map(|n| &n.place);
+        let places: Vec<_> = nodes.chain(self.clients.iter().map(|c| &c.place)).collect();
+        let hosts = variants(places.iter().filter_map(|p| p.host.as_deref()));
+        let racks = variants(places.iter().filter_map(|p| p.rack.as_deref()));
+        let zones = variants(places.iter().filter_map(|p| p.zone.as_deref()));
+        if let Some(found) = hosts.or(racks).or(zones) {
+            self.notes.push(tr!(
+                "{found}; they count as two places",
+                "{found}；它们会被当作两个不同的位置"
+            ));
+        }
+    }
+
+    /// Reports names of nodes, clients, places or monitored masters that only look the same.
     pub(super) fn reject_twins(&mut self) {
         let mut names: Vec<&str> = Vec::new();
         let nodes = self.nodes.iter().map(|n| (&n.name, &n.place));
@@ -20,17 +34,6 @@ impl Lower {
         }
         for sentinel in self.nodes.iter().filter_map(|n| n.sentinel.as_ref()) {
             names.extend(sentinel.masters.iter().map(|master| master.name.as_str()));
-        }
-        let nodes = self.nodes.iter().map(|n| &n.place);
-        let places: Vec<_> = nodes.chain(self.clients.iter().map(|c| &c.place)).collect();
-        let hosts = variants(places.iter().filter_map(|p| p.host.as_deref()));
-        let racks = variants(places.iter().filter_map(|p| p.rack.as_deref()));
-        let zones = variants(places.iter().filter_map(|p| p.zone.as_deref()));
-        if let Some(found) = hosts.or(racks).or(zones) {
-            self.notes.push(tr!(
-                "{found}; they count as two places",
-                "{found}；它们会被当作两个不同的位置"
-            ));
         }
         let Some(found) = twins(names) else { return };
         let span = self.text.find(found.unusual).map_or(0..0, |at| at..at + found.unusual.len());

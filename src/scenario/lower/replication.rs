@@ -19,19 +19,7 @@ impl Lower {
         overrides: &[Spanned<schema::Node>],
     ) -> Formation {
         self.is_standalone = true;
-        let nodes = schema::Cluster {
-            base_port: table.base_port.clone(),
-            config: table.config.clone(),
-            conf_files: table.conf_files.clone(),
-            ips: table.ips.clone(),
-            hosts: table.hosts.clone(),
-            racks: table.racks.clone(),
-            zones: table.zones.clone(),
-            start: table.start,
-            version: table.version.clone(),
-            rules: table.rules.clone(),
-            ..Default::default()
-        };
+        let nodes = shared_keys(table);
         let confs = self.conf_files(&nodes);
         // The files name the port of their master.
         if let (Some(_), Some(port)) = (&confs, &table.base_port) {
@@ -88,26 +76,48 @@ impl Lower {
                 let of = ReplicaOf { host: ip.to_string(), ..of };
                 Arc::make_mut(&mut self.nodes[i].conf).replicaof = Some(of);
             } else if self.guess_server_index(&of.host, of.port).is_none() {
-                let name = self.nodes[i].name.clone();
-                let mine = |o: &&Spanned<schema::Node>| {
-                    o.get_ref().name.as_ref().is_some_and(|n| *n.get_ref() == name)
-                };
-                let place = overrides.iter().find(mine).map_or(0..0, Spanned::span);
-                let help = tr!(
-                    "in `replicaof`, write an IP address, a node's name or a name from `hosts`, \
-                     and then the port",
-                    "`replicaof` 中应写 IP 地址、节点名或 `hosts` 中的主机名，再写端口"
-                );
-                self.report(
-                    place,
-                    tr!(
-                        "{name} is a replica of `{}`, but there is no such host",
-                        "{name} 要复制 `{}`，但没有这台主机",
-                        of.host
-                    ),
-                    help,
-                );
+                self.report_unknown_master(i, &of.host, overrides);
             }
         }
+    }
+
+    fn report_unknown_master(
+        &mut self,
+        index: usize,
+        host: &str,
+        overrides: &[Spanned<schema::Node>],
+    ) {
+        let name = &self.nodes[index].name;
+        let is_its_table = |table: &&Spanned<schema::Node>| {
+            table.get_ref().name.as_ref().is_some_and(|n| n.get_ref() == name)
+        };
+        let place = overrides.iter().find(is_its_table).map_or(0..0, Spanned::span);
+        let help = tr!(
+            "in `replicaof`, write an IP address, a node's name or a name from `hosts`, \
+             and then the port",
+            "`replicaof` 中应写 IP 地址、节点名或 `hosts` 中的主机名，再写端口"
+        );
+        let message = tr!(
+            "{name} is a replica of `{host}`, but there is no such host",
+            "{name} 要复制 `{host}`，但没有这台主机"
+        );
+        self.report(place, message, help);
+    }
+}
+
+/// Returns the keys that mean the same as in `[cluster]`.
+fn shared_keys(table: &schema::Replication) -> schema::Cluster {
+    schema::Cluster {
+        base_port: table.base_port.clone(),
+        config: table.config.clone(),
+        conf_files: table.conf_files.clone(),
+        ips: table.ips.clone(),
+        hosts: table.hosts.clone(),
+        racks: table.racks.clone(),
+        zones: table.zones.clone(),
+        start: table.start,
+        version: table.version.clone(),
+        rules: table.rules.clone(),
+        ..Default::default()
     }
 }

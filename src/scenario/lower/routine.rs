@@ -7,7 +7,7 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, AddressWord, DiskWord, Do, ReadyWord, SignalWord};
-use super::{Lower, MAX_STEPS, span};
+use super::{Lower, MAX_STEPS, groups::Among, span};
 use crate::base::{Dur, tr};
 use crate::world::plan::{Action, NodeSpec};
 use crate::world::routine::{
@@ -17,11 +17,7 @@ use crate::world::steps::StepKind;
 
 impl Lower {
     /// Converts the `do` of a step, with the keys that belong to it.
-    pub(super) fn actions_of_step(
-        &mut self,
-        table: &schema::Step,
-        is_lesson: bool,
-    ) -> Vec<StepKind> {
+    pub(super) fn actions_of_step(&mut self, table: &schema::Step) -> Vec<StepKind> {
         let keys = [
             ("for", span(&table.r#for)),
             ("times", span(&table.times)),
@@ -36,9 +32,9 @@ impl Lower {
         };
         let mut actions = Vec::new();
         let mut routine = None;
-        self.takes_selectors = !is_lesson;
+        self.takes_selectors = !self.is_lesson;
         match action.get_ref() {
-            Do::RollingRestart(options) if !is_lesson => {
+            Do::RollingRestart(options) if !self.is_lesson => {
                 routine = self.rolling_restart(options, action.span());
             }
             other => actions = self.action(other, action.span()).unwrap_or_default(),
@@ -47,7 +43,7 @@ impl Lower {
         let is_rolling = matches!(action.get_ref(), Do::RollingRestart(_));
         match timing {
             Some((key, place)) if is_rolling => self.report_conflict(place, key, "rolling-restart"),
-            Some((key, place)) if is_lesson => self.report_conflict(place, key, "[lesson]"),
+            Some((key, place)) if self.is_lesson => self.report_conflict(place, key, "[lesson]"),
             _ if is_rolling || timing.is_none() && !actions.iter().any(has_selector) => {}
             _ => return Vec::from_iter(self.fault(table, &actions, action.span())),
         }
@@ -91,6 +87,12 @@ impl Lower {
                 help,
             );
         }
+        let schedule = self.schedule(table);
+        self.check_repetitions(schedule.times as usize * nodes.len().max(1), place);
+        Some(StepKind::Routine { routine: Routine::Fault(schedule), template })
+    }
+
+    fn schedule(&mut self, table: &schema::Step) -> Schedule {
         let times = self.number(&table.times, 1..=MAX_STEPS as i64, "times").unwrap_or(1);
         match (&table.times, &table.every) {
             (Some(times), None) => self.report_missing_key(times.span(), "every = \"30s..2m\""),
@@ -99,9 +101,7 @@ impl Lower {
         }
         let every = table.every.as_ref().map_or(Default::default(), |every| every.get_ref().0);
         let lasts = table.r#for.as_ref().map(|lasts| lasts.get_ref().0);
-        let schedule = Schedule { times: times as u32, every, lasts };
-        self.check_repetitions(times as usize * nodes.len().max(1), place);
-        Some(StepKind::Routine { routine: Routine::Fault(schedule), template })
+        Schedule { times: times as u32, every, lasts }
     }
 
     fn check_repetitions(&mut self, more: usize, place: Range<usize>) {
@@ -125,7 +125,7 @@ impl Lower {
         match &table.nodes {
             Some(words) => {
                 for word in &words.0 {
-                    nodes.extend(self.expand_name(word, false));
+                    nodes.extend(self.expand_name(word, Among::Nodes));
                 }
             }
             None => {

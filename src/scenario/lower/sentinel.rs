@@ -6,15 +6,33 @@ use std::sync::Arc;
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, Milliseconds};
-use super::{Lower, MAX_NODES, deploy::NodeConfig};
-use crate::base::{Address, Dur, Error, text, tr};
+use super::conf::{ConfKind, NodeConfig};
+use super::deploy::{START_WINDOW, in_turn};
+use super::{Lower, MAX_NODES};
+use crate::base::{Address, Error, error, text, tr};
 use crate::explain::sentinel::watched_replicas;
 use crate::params::{MonitorConf, SENTINEL_PORT, SentinelConf, ignored_sentinel_option};
+use crate::redis::Addr;
 use crate::redis::rules::majority;
 use crate::report::reported_by;
 use crate::resp::split_args;
 use crate::scenario::DEFAULT_MASTER_NAME;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
+
+/// The upper limit of a master's numeric settings: a day in milliseconds.
+const MAX_SETTING: i64 = 86_400_000;
+
+/// The contents of a sentinel.conf.
+#[derive(Clone)]
+struct SentinelFile {
+    node: NodeConfig,
+    sentinel: SentinelConf,
+}
+
+enum AddressProblem {
+    Shared { other: String, sentinel: String, addr: Addr },
+    NoServer { sentinel: String, host: String, port: u16 },
+}
 
 impl Lower {
     /// Adds the sentinels and returns the method used to form the deployment.
@@ -41,11 +59,20 @@ impl Lower {
             );
             return formation;
         };
-        let files: Option<Vec<Option<(NodeConfig, SentinelConf)>>> =
-            settings.conf_files.as_ref().map(|list| {
-                let mut noted = Vec::new();
-                list.get_ref().iter().map(|f| self.sentinel_file(f, &mut noted)).collect()
-            });
+        self.make_sentinels(settings, master);
+        self.apply_sentinel_overrides(overrides);
+        self.check_sentinels(table);
+        match (formation, settings.form) {
+            (Formation::Replicas, None | Some(schema::Watch::Sentinels)) => Formation::Sentinel,
+            (formation, _) => formation,
+        }
+    }
+
+    fn make_sentinels(&mut self, settings: &schema::Sentinel, master: Addr) {
+        let files: Option<Vec<Option<SentinelFile>>> = settings.conf_files.as_ref().map(|list| {
+            let mut noted = Vec::new();
+            list.get_ref().iter().map(|f| self.sentinel_file(f, &mut noted)).collect()
+        });
         let has_ports_in_a_row = files.is_none() || settings.base_port.is_some();
         let count = match &files {
             Some(files) if !has_ports_in_a_row => files.len(),
@@ -62,22 +89,21 @@ impl Lower {
         let base = self
             .number(&settings.base_port, 1..=65_000, "base-port")
             .unwrap_or(SENTINEL_PORT.into()) as u16;
-        let pick = |list: &[String], i: usize| list.get(i % list.len().max(1)).cloned();
         let rules = self.rules.clone();
         let rules = self.server_rules(&rules, settings.version.as_ref(), &settings.rules);
         for i in 0..count.min(MAX_NODES) {
-            let file = files.as_ref().and_then(|files| files.get(i % files.len().max(1)));
-            let ((mut conf, access), sentinel) = match file {
-                Some(Some((conf, read))) => {
-                    let mut read = read.clone();
-                    for monitor in &mut read.masters {
+            let file = match files.as_ref().and_then(|files| in_turn(files, i)) {
+                Some(Some(mut file)) => {
+                    for monitor in &mut file.sentinel.masters {
                         override_with(monitor, settings, &watched.masters[0]);
                     }
-                    (conf.clone(), read)
+                    file
                 }
+                // The file has errors.
                 Some(None) => continue,
-                None => (NodeConfig::default(), watched.clone()),
+                None => SentinelFile { node: NodeConfig::default(), sentinel: watched.clone() },
             };
+            let NodeConfig { mut conf, access } = file.node;
             if has_ports_in_a_row {
                 // Sentinels with the same address get consecutive ports.
                 let before = ips.iter().take(i).filter(|&ip| Some(ip) == ips.get(i)).count();
@@ -85,23 +111,17 @@ impl Lower {
             }
             self.nodes.push(NodeSpec {
                 ip: ips.get(i).copied().unwrap_or(Address::LOCALHOST).into(),
-                sentinel: Some(Arc::new(sentinel)),
+                sentinel: Some(Arc::new(file.sentinel)),
                 place: Place {
-                    host: pick(&settings.hosts, i),
-                    rack: pick(&settings.racks, i),
-                    zone: pick(&settings.zones, i),
+                    host: in_turn(&settings.hosts, i),
+                    rack: in_turn(&settings.racks, i),
+                    zone: in_turn(&settings.zones, i),
                 },
-                start: Start::Random(Dur::secs(1)),
+                start: Start::Random(START_WINDOW),
                 access,
                 rules: rules.clone(),
                 ..NodeSpec::new(format!("s{}", i + 1), conf)
             });
-        }
-        self.apply_sentinel_overrides(overrides);
-        self.check_sentinels(table);
-        match (formation, settings.form) {
-            (Formation::Replicas, None | Some(schema::Watch::Sentinels)) => Formation::Sentinel,
-            (formation, _) => formation,
         }
     }
 
@@ -158,102 +178,119 @@ impl Lower {
     fn sentinel_conf(
         &mut self,
         settings: &schema::Sentinel,
-        master: crate::redis::Addr,
+        master: Addr,
         count: usize,
     ) -> SentinelConf {
         let name = settings.master.as_ref().map_or(DEFAULT_MASTER_NAME, |n| n.get_ref());
         let quorum =
             self.number(&settings.quorum, 1..=99, "quorum").unwrap_or(majority(count as i64));
         let mut monitor = MonitorConf::new(name, master.ip.to_string(), master.port, quorum);
-        let mut set = |field: &mut i64, value: &Option<Spanned<i64>>, key: &str| {
-            *field = self.number(value, 1..=86_400_000, key).unwrap_or(*field);
-        };
-        let ms = |time: &Option<Spanned<Milliseconds>>| {
-            time.as_ref().map(|time| Spanned::new(time.span(), time.get_ref().0))
-        };
-        set(
-            &mut monitor.down_after_ms,
-            &ms(&settings.down_after_milliseconds),
-            "down-after-milliseconds",
-        );
-        set(&mut monitor.failover_timeout_ms, &ms(&settings.failover_timeout), "failover-timeout");
-        set(&mut monitor.parallel_syncs, &settings.parallel_syncs, "parallel-syncs");
+        if let Some(ms) =
+            self.milliseconds(&settings.down_after_milliseconds, "down-after-milliseconds")
+        {
+            monitor.down_after_ms = ms;
+        }
+        if let Some(ms) = self.milliseconds(&settings.failover_timeout, "failover-timeout") {
+            monitor.failover_timeout_ms = ms;
+        }
+        if let Some(count) =
+            self.number(&settings.parallel_syncs, 1..=MAX_SETTING, "parallel-syncs")
+        {
+            monitor.parallel_syncs = count;
+        }
         let password = self.nodes.first().map(|n| n.conf.requirepass.clone());
         monitor.auth_pass = password.filter(|password| !password.is_empty());
         SentinelConf { masters: vec![monitor], ..SentinelConf::default() }
+    }
+
+    fn milliseconds(&mut self, time: &Option<Spanned<Milliseconds>>, key: &str) -> Option<i64> {
+        let number = time.as_ref().map(|time| Spanned::new(time.span(), time.get_ref().0));
+        self.number(&number, 1..=MAX_SETTING, key)
     }
 
     fn sentinel_file(
         &mut self,
         name: &Spanned<String>,
         noted: &mut Vec<String>,
-    ) -> Option<(NodeConfig, SentinelConf)> {
-        let (shown, read) = self.try_read_conf(name, true)?;
+    ) -> Option<SentinelFile> {
+        let (shown, read) = self.try_read_conf(name, ConfKind::Sentinel)?;
         let access = self.file_access(name, &shown, &read, noted)?;
-        Some(((read.config, access), read.sentinel.unwrap_or_default()))
+        let node = NodeConfig { conf: read.config, access };
+        Some(SentinelFile { node, sentinel: read.sentinel.unwrap_or_default() })
     }
 
     /// Checks that sentinels have unique addresses and that their masters exist.
     fn check_sentinels(&mut self, table: &Spanned<schema::Sentinel>) {
-        let mut wrong = Vec::new();
-        if self.unreadable_nodes.is_empty() {
+        let knows_all_servers = self.unreadable_nodes.is_empty();
+        if knows_all_servers {
             self.leave_out_masters();
         }
+        let problems = self.address_problems();
+        self.note_watched_replicas();
+        if let Some(first) = problems.first() {
+            self.report(table.span(), first.error(), "");
+        } else if knows_all_servers {
+            self.note_leftovers();
+        }
+    }
+
+    fn address_problems(&mut self) -> Vec<AddressProblem> {
+        let mut problems = Vec::new();
         for i in 0..self.nodes.len() {
             let node = &self.nodes[i];
             let Some(conf) = node.sentinel.clone() else { continue };
-            let known = self.nodes[..i].iter().filter(|o| self.has_valid_conf(o));
-            if let Some(other) = known.into_iter().find(|o| o.addr() == node.addr()) {
-                let message = text!(
-                    "{} and {} have the same address, {}",
-                    "{} 和 {} 的地址相同，都是 {}",
-                    other.name,
-                    node.name,
-                    node.addr()
-                );
-                let help = text!(
-                    "give each its own, for example with `ips = \"10.0.1.N\"` in [sentinel]",
-                    "请给它们不同的地址，例如在 [sentinel] 中写 `ips = \"10.0.1.N\"`"
-                );
-                wrong.push(Error::new(message).with_help(help));
+            let addr = node.addr();
+            let mut earlier = self.nodes[..i].iter().filter(|other| self.has_valid_conf(other));
+            if let Some(other) = earlier.find(|other| other.addr() == addr) {
+                let other = other.name.clone();
+                problems.push(AddressProblem::Shared { other, sentinel: node.name.clone(), addr });
             }
-            for monitor in &conf.masters {
-                if self.unreadable_nodes.is_empty()
-                    && self.guess_server_index(&monitor.host, monitor.port).is_none()
+            for &MonitorConf { ref host, port, .. } in &conf.masters {
+                if self.unreadable_nodes.is_empty() && self.guess_server_index(host, port).is_none()
                 {
-                    let name = &self.nodes[i].name;
-                    let message = text!(
-                        "{name} monitors {}:{}, but the scenario has no server there",
-                        "{name} 监控 {}:{}，但场景中这个地址上没有服务器",
-                        monitor.host,
-                        monitor.port
-                    );
-                    let help = text!(
-                        "give the master this address in [replication]: `ips` sets IP addresses, \
-                         and `hosts` sets host names",
-                        "请在 [replication] 中把这个地址给主节点：`ips` 设置 IP 地址，`hosts` \
-                         设置主机名"
-                    );
-                    wrong.push(Error::new(message).with_help(help));
+                    let sentinel = self.nodes[i].name.clone();
+                    problems.push(AddressProblem::NoServer { sentinel, host: host.clone(), port });
                 }
             }
         }
-        for [s, watched, master] in watched_replicas(&self.nodes) {
-            let s = &s.name;
+        problems
+    }
+
+    fn note_watched_replicas(&mut self) {
+        for [sentinel, watched, master] in watched_replicas(&self.nodes) {
+            let sentinel = &sentinel.name;
             let watched = &watched.name;
             let of = &master.name;
             let at = format!("{} {}", master.address(), master.conf.port);
             self.notes.push(tr!(
-                "{s} monitors {watched}, which is a replica of {of}. It should monitor the master, \
-                 {of} at {at}",
-                "{s} 监控的 {watched} 是 {of} 的从节点。哨兵应监控主节点 {of}（{at}）"
+                "{sentinel} monitors {watched}, which is a replica of {of}. It should monitor the \
+                 master, {of} at {at}",
+                "{sentinel} 监控的 {watched} 是 {of} 的从节点。哨兵应监控主节点 {of}（{at}）"
             ));
         }
-        if wrong.is_empty() && self.unreadable_nodes.is_empty() {
-            self.note_leftovers();
-        }
-        if let Some(first) = wrong.into_iter().next() {
-            self.report(table.span(), first, "");
+    }
+}
+
+impl AddressProblem {
+    fn error(&self) -> Error {
+        match self {
+            AddressProblem::Shared { other, sentinel, addr } => error!(
+                "{other} and {sentinel} have the same address, {addr}",
+                "{other} 和 {sentinel} 的地址相同，都是 {addr}"
+            )
+            .with_help(text!(
+                "give each its own, for example with `ips = \"10.0.1.N\"` in [sentinel]",
+                "请给它们不同的地址，例如在 [sentinel] 中写 `ips = \"10.0.1.N\"`"
+            )),
+            AddressProblem::NoServer { sentinel, host, port } => error!(
+                "{sentinel} monitors {host}:{port}, but the scenario has no server there",
+                "{sentinel} 监控 {host}:{port}，但场景中这个地址上没有服务器"
+            )
+            .with_help(text!(
+                "give the master this address in [replication]: `ips` sets IP addresses, and \
+                 `hosts` sets host names",
+                "请在 [replication] 中把这个地址给主节点：`ips` 设置 IP 地址，`hosts` 设置主机名"
+            )),
         }
     }
 }

@@ -1,7 +1,9 @@
 //! Limits on what all clients and steps of a scenario ask for together. Each number has a range of
 //! its own, but their products can still exceed any machine's memory, or anybody's patience.
 
-use super::{Lower, MAX_CLIENTS, clients::CLIENTS, too_many};
+use std::ops::Range;
+
+use super::{Lower, MAX_CLIENTS, clients::CLIENTS, errors::too_many};
 use crate::base::halt::{KEY_BYTES, MAX_DATA_BYTES};
 use crate::base::{Dur, tr};
 use crate::check::recovery::{ATTEMPTS, MAX_RUN_DAYS, MAX_RUN_TIME, sync_time};
@@ -16,25 +18,11 @@ pub(crate) const MAX_WORKERS: u64 = 1_000_000;
 
 impl Lower {
     /// Checks the totals of a run that lasts until `end`. Errors point at `place`.
-    pub(super) fn check_size(&mut self, end: Dur, place: std::ops::Range<usize>) {
-        let mut workers = 0;
-        let mut bytes = 0;
-        for client in &self.clients {
-            let ClientSpec::App(app) = &client.spec else { continue };
-            if let Load::Closed { workers: more, .. } = app.load {
-                workers += u64::from(more);
-            }
-            bytes += keys_written(app, end) * (KEY_BYTES + u64::from(app.value_size));
-        }
-        for step in &self.steps {
-            if let Some(on_one_node) = step.action().and_then(populated_bytes) {
-                let nodes = self.nodes_reached(&step.kind) as u64;
-                bytes = bytes.saturating_add(on_one_node.saturating_mul(nodes));
-            }
-        }
+    pub(super) fn check_size(&mut self, end: Dur, place: Range<usize>) {
         if self.clients.len() > MAX_CLIENTS && self.problems.is_empty() {
             self.report(place.clone(), too_many(CLIENTS, MAX_CLIENTS), "");
         }
+        let workers = self.worker_count();
         if workers > MAX_WORKERS {
             let message = tr!(
                 "the clients have {workers} workers, more than {MAX_WORKERS}",
@@ -46,7 +34,7 @@ impl Lower {
                 tr!("lower `workers` or `count`", "请调低 `workers` 或 `count`"),
             );
         }
-        if bytes > MAX_DATA_BYTES {
+        if self.bytes_written(end) > MAX_DATA_BYTES {
             let most = size(MAX_DATA_BYTES);
             let message = tr!(
                 "the scenario would write more than {most} of data",
@@ -58,6 +46,35 @@ impl Lower {
             );
             self.report(place, message, help);
         }
+    }
+
+    fn apps(&self) -> impl Iterator<Item = &AppSpec> {
+        self.clients.iter().filter_map(|client| match &client.spec {
+            ClientSpec::App(app) => Some(&**app),
+            _ => None,
+        })
+    }
+
+    fn worker_count(&self) -> u64 {
+        let each = self.apps().map(|app| match app.load {
+            Load::Closed { workers, .. } => u64::from(workers),
+            Load::Open { .. } => 0,
+        });
+        each.sum()
+    }
+
+    fn bytes_written(&self, end: Dur) -> u64 {
+        let mut bytes = 0;
+        for app in self.apps() {
+            bytes += keys_written(app, end) * (KEY_BYTES + u64::from(app.value_size));
+        }
+        for step in &self.steps {
+            if let Some(on_one_node) = step.action().and_then(populated_bytes) {
+                let nodes = self.nodes_reached(&step.kind) as u64;
+                bytes = bytes.saturating_add(on_one_node.saturating_mul(nodes));
+            }
+        }
+        bytes
     }
 
     /// Returns how many different nodes a step can reach with all its repeats.
@@ -97,7 +114,7 @@ impl Lower {
     }
 
     /// Checks how long a run without an `end` can take. Errors point at `place`.
-    pub(super) fn check_length(&mut self, plan: &Plan, place: std::ops::Range<usize>) {
+    pub(super) fn check_length(&mut self, plan: &Plan, place: Range<usize>) {
         let steps = self.end_of_steps(Extreme::Longest).unwrap_or_default();
         let help = if steps > MAX_RUN_TIME {
             tr!("lower `times`, `every` or the pauses", "请调低 `times`、`every` 或间隔时间")

@@ -87,8 +87,8 @@ impl Lower {
     }
 
     /// Converts a text that is the same in all languages, or one text per language.
-    pub(super) fn texts(&mut self, told: &schema::Translatable, what: &str) -> Text {
-        match told {
+    pub(super) fn texts(&mut self, given: &schema::Translatable, what: &str) -> Text {
+        match given {
             schema::Translatable::One(text) => Text::same(text),
             schema::Translatable::Each(each) => self.text(Some(each), &each.span(), what),
         }
@@ -119,7 +119,7 @@ impl Lower {
         let table = spanned.get_ref();
         let label = self.text(table.label.as_ref(), &spanned.span(), "label");
         let none = self.optional_text(&table.none, "none");
-        let (steps, _) = self.capture_steps(|l| l.steps(&table.step, true));
+        let steps = self.separate_steps(&table.step);
         if table.outage {
             if let Some(number) = &table.number {
                 let problem = tr!(
@@ -167,7 +167,7 @@ impl Lower {
             pointers,
             pause,
             blind: exercise.blind,
-            goals: self.goals(&exercise.check, end),
+            goals: self.goals(&exercise.check),
             mistakes,
         }
     }
@@ -189,7 +189,7 @@ impl Lower {
 
     fn mistake(&mut self, spanned: &Spanned<schema::Mistake>, end: Dur) -> Mistake {
         let table = spanned.get_ref();
-        let (steps, _) = self.capture_steps(|l| l.steps(&table.step, true));
+        let steps = self.separate_steps(&table.step);
         if table.step.is_empty() {
             let help = tr!(
                 "add [[lesson.exercise.mistake.step]]",
@@ -218,10 +218,10 @@ impl Lower {
         }
     }
 
-    pub(super) fn goals(&mut self, checks: &[Spanned<schema::Check>], at: Dur) -> Vec<Goal> {
+    pub(super) fn goals(&mut self, checks: &[Spanned<schema::Check>]) -> Vec<Goal> {
         let mut goals = Vec::new();
         for check in checks {
-            let goal = self.goal(check, at);
+            let goal = self.goal(check);
             if goal.text.is_some() {
                 goals.push(goal);
             } else if has_own_condition(&check.get_ref().own) {
@@ -233,7 +233,7 @@ impl Lower {
         goals
     }
 
-    pub(super) fn goal(&mut self, check: &Spanned<schema::Check>, at: Dur) -> Goal {
+    pub(super) fn goal(&mut self, check: &Spanned<schema::Check>) -> Goal {
         let schema::Check { own, expect } = check.get_ref();
         let mut goal = Goal {
             text: self.optional_text(&own.goal, "goal"),
@@ -249,8 +249,8 @@ impl Lower {
         }
         if expect.is_some() || !has_own_condition(own) {
             let expect = expect.clone().unwrap_or_default();
-            let (_, found) = self.capture_steps(|l| l.expect(&expect, check.span(), at, 0));
-            goal.expect = found.into_iter().map(|e| e.expect).collect();
+            self.check_applicable(&expect);
+            goal.expect = self.conditions(&expect, check.span());
         }
         goal
     }

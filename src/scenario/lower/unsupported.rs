@@ -9,6 +9,7 @@ use super::Lower;
 use crate::base::tr;
 use crate::params::{ConfFile, is_of_versions, strange_to};
 use crate::redis::rules::Version;
+use crate::world::plan::NodeSpec;
 
 /// A version-specific directive set by the scenario or a configuration file. Directives that have
 /// no effect are reported elsewhere.
@@ -16,8 +17,8 @@ pub(super) struct VersionedDirective {
     name: String,
     /// File and line where the directive was first set.
     at: String,
-    /// The nodes that the directive applies to. Empty means all nodes.
-    nodes: Vec<String>,
+    /// The nodes that the directive applies to. `None` means all nodes.
+    nodes: Option<Vec<String>>,
 }
 
 impl Lower {
@@ -29,7 +30,7 @@ impl Lower {
     ) {
         for (name, _) in settings.iter().filter(|(name, _)| is_of_versions(name.get_ref())) {
             let at = format!("{}:{}", self.sources[0].0, line_of(&self.text, name.span().start));
-            let nodes = node.map(str::to_string).into_iter().collect();
+            let nodes = node.map(|node| vec![node.to_string()]);
             self.versioned_directives.push(VersionedDirective {
                 name: name.get_ref().to_ascii_lowercase(),
                 at,
@@ -48,45 +49,56 @@ impl Lower {
     ) {
         // If the file includes others, line numbers refer to the combined text and would be
         // misleading.
-        let is_whole = read.settings.iter().all(|s| s.name != "include");
-        for s in read.settings.iter().filter(|s| is_of_versions(&s.name)) {
-            if let Some(known) = self.versioned_directives.iter_mut().find(|a| a.name == s.name) {
-                known.nodes.push(node.to_string());
+        let is_whole = read.settings.iter().all(|setting| setting.name != "include");
+        for setting in read.settings.iter().filter(|setting| is_of_versions(&setting.name)) {
+            if let Some(known) =
+                self.versioned_directives.iter_mut().find(|a| a.name == setting.name)
+            {
+                known.nodes.get_or_insert_default().push(node.to_string());
                 continue;
             }
-            let at = if is_whole { format!("{file}:{}", s.place.line) } else { file.to_string() };
+            let at =
+                if is_whole { format!("{file}:{}", setting.place.line) } else { file.to_string() };
             self.versioned_directives.push(VersionedDirective {
-                name: s.name.clone(),
+                name: setting.name.clone(),
                 at,
-                nodes: vec![node.to_string()],
+                nodes: Some(vec![node.to_string()]),
             });
         }
     }
 
     pub(super) fn note_unsupported_directives(&mut self) {
-        let servers = || self.nodes.iter().filter(|n| n.sentinel.is_none());
-        let versions =
-            Version::ALL.into_iter().filter(|v| servers().any(|n| n.rules.version == *v));
-        let versions: Vec<Version> = versions.collect();
-        let mut notes = Vec::new();
-        for VersionedDirective { name, at, nodes } in &self.versioned_directives {
-            for &version in &versions {
-                let Some(why) = strange_to(version.release(), name) else { continue };
-                let asked = |node: &str| nodes.is_empty() || nodes.iter().any(|n| n == node);
-                let mut who = servers().filter(|n| n.rules.version == version && asked(&n.name));
-                let Some(first) = who.next() else { continue };
-                let others = match who.count() {
-                    0 => String::new(),
-                    more => tr!(" and {more} more", " 和另外 {more} 个节点"),
-                };
-                let node = &first.name;
-                notes.push(tr!(
-                    "{at}: {version} does not know `{name}`: {why} ({node}{others})",
-                    "{at}: {version} 没有配置项 `{name}`：{why}（{node}{others}）"
-                ));
+        for directive in &self.versioned_directives {
+            for version in Version::ALL {
+                let affected = self
+                    .nodes
+                    .iter()
+                    .filter(|node| node.rules.version == version && directive.applies_to(node));
+                self.notes.extend(directive.note(version, &Vec::from_iter(affected)));
             }
         }
-        self.notes.extend(notes);
+    }
+}
+
+impl VersionedDirective {
+    fn applies_to(&self, node: &NodeSpec) -> bool {
+        node.sentinel.is_none()
+            && self.nodes.as_ref().is_none_or(|nodes| nodes.contains(&node.name))
+    }
+
+    /// Returns the note for these servers of one version, if that lacks the directive.
+    fn note(&self, version: Version, servers: &[&NodeSpec]) -> Option<String> {
+        let VersionedDirective { name, at, .. } = self;
+        let node = &servers.first()?.name;
+        let why = strange_to(version.release(), name)?;
+        let others = match servers.len() - 1 {
+            0 => String::new(),
+            more => tr!(" and {more} more", " 和另外 {more} 个节点"),
+        };
+        Some(tr!(
+            "{at}: {version} does not know `{name}`: {why} ({node}{others})",
+            "{at}: {version} 没有配置项 `{name}`：{why}（{node}{others}）"
+        ))
     }
 }
 
@@ -102,7 +114,10 @@ mod tests {
 
     #[test]
     fn notes_the_line_of_directives_that_a_version_does_not_have() {
-        let text = "title = \"x\"\n[cluster]\nconfig = { cluster-databases = 4 }\n";
+        let text = r#"title = "x"
+[cluster]
+config = { cluster-databases = 4 }
+"#;
         let told = notes(text);
         let [note] = told.as_slice() else { panic!("{told:?}") };
         assert!(
@@ -122,8 +137,11 @@ mod tests {
             "{written}"
         );
         let mixed = format!(
-            "{new}[[node]]\nname = \"n4\"\nversion = \"redis-6.2\"\nconfig = {{ shutdown-timeout \
-             = 5 }}\n"
+            r#"{new}[[node]]
+name = "n4"
+version = "redis-6.2"
+config = {{ shutdown-timeout = 5 }}
+"#
         );
         let told = notes(&mixed);
         assert_eq!(told.len(), 2, "{told:?}");
