@@ -1,17 +1,14 @@
-//! Writes the deployment: nodes with their settings and locations, sentinels, the network and the
-//! clients.
+//! Writes the deployment: nodes with their settings and locations, sentinels and the network.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::{list, put, put_if, put_some, quoted, signed, table, time};
 use crate::base::{Address, Dur, Error, Quantiles, error};
-use crate::params::Declared;
 use crate::params::{
-    Config, DIRECTIVES, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf, directive,
+    Config, DIRECTIVES, Declared, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf, Source,
+    directive,
 };
 use crate::redis::access::{RENAME_COMMAND, USER};
-use crate::redis::tools::clients::workload::{Load, Spread};
-use crate::redis::tools::clients::{AppSpec, ClientSpec, LibraryRules, ReadFrom, sentinel::Preset};
 use crate::redis::{Addr, machine::Machine, rules as versions};
 use crate::resp::quote_if_needed;
 use crate::world::net::NetModel;
@@ -25,6 +22,30 @@ struct Inherited {
     place: Place,
     /// The number of `user` and `rename-command` lines.
     access_lines: usize,
+}
+
+impl Inherited {
+    /// For a node of the `group` that one table, such as `[cluster]`, creates.
+    fn from_table(group: &[&NodeSpec], node: &NodeSpec, conf: Config) -> Inherited {
+        Inherited {
+            conf,
+            rules: group[0].rules.clone(),
+            ip: node.address(),
+            place: inherited_place(group, node),
+            access_lines: 0,
+        }
+    }
+
+    /// For an extra or late node, which begins as a copy of another.
+    fn from_node(model: &NodeSpec) -> Inherited {
+        Inherited {
+            conf: Config::clone(&model.conf),
+            rules: model.rules.clone(),
+            ip: Address::UNSPECIFIED,
+            place: Place::default(),
+            access_lines: model.access.lines.len(),
+        }
+    }
 }
 
 pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), Error> {
@@ -49,71 +70,39 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), Error> {
     let watched = write_sentinels(out, plan, &sentinels, first)?;
     declared_data(out, &plan.host.machine, plan.declared());
     network(out, &plan.network);
-    for (i, n) in deployed.iter().enumerate() {
-        let base = Inherited {
-            conf: head.inherited_config(i),
-            rules: first.rules.clone(),
-            ip: n.address(),
-            place: inherited_place(&deployed, n),
-            access_lines: 0,
-        };
-        let role = match &plan.formation {
-            Formation::Seats(layout) => layout.get(i).map(|own| role(own, &deployed)),
-            _ => None,
-        };
-        node(out, n, &base, role.unwrap_or_default());
+    head.node_tables(out);
+    let mut last_port = deployed.iter().map(|spec| spec.conf.port).max().unwrap_or_default();
+    for spec in extra {
+        let mut base = Inherited::from_node(first);
+        base.conf.port = last_port.wrapping_add(1);
+        node(out, spec, &base, "extra = true\n".into());
+        last_port = last_port.max(spec.conf.port);
     }
-    let mut before: Vec<&NodeSpec> = deployed.clone();
-    for n in extra {
-        let mut conf = (*first.conf).clone();
-        conf.port = before.iter().map(|n| n.conf.port).max().unwrap_or(6999).wrapping_add(1);
-        let base = Inherited {
-            conf,
-            rules: first.rules.clone(),
-            ip: Address::UNSPECIFIED,
-            place: Place::default(),
-            access_lines: first.access.lines.len(),
-        };
-        node(out, n, &base, "extra = true\n".into());
-        before.push(n);
-    }
-    for (i, n) in sentinels.iter().enumerate() {
-        let mut conf = Config::default();
-        let neighbours = sentinels[..i].iter().filter(|other| other.ip == n.ip).count();
-        conf.port = sentinels[0].conf.port.saturating_add(neighbours as u16);
-        let base = Inherited {
-            conf,
-            rules: sentinels[0].rules.clone(),
-            ip: n.address(),
-            place: inherited_place(&sentinels, n),
-            access_lines: 0,
-        };
-        let lines = n.sentinel.as_ref().map_or(Vec::new(), |own| own.amendments(&watched));
-        let mut text = String::new();
-        put_if(&mut text, !lines.is_empty(), "conf-lines", list(&lines));
-        node(out, n, &base, text);
-    }
-    for n in plan.nodes.iter().filter(|n| n.conf.is_late) {
-        let model = if n.sentinel.is_some() { sentinels[0] } else { first };
-        let mut conf = (*model.conf).clone();
-        conf.replicaof = None;
-        let base = Inherited {
-            conf,
-            rules: model.rules.clone(),
-            ip: Address::UNSPECIFIED,
-            place: Place::default(),
-            access_lines: model.access.lines.len(),
-        };
-        let lines = n.sentinel.as_ref().map_or(Vec::new(), |own| own.amendments(&watched));
-        let mut text = String::from("late = true\n");
-        put_if(&mut text, !lines.is_empty(), "conf-lines", list(&lines));
-        node(out, n, &base, text);
-    }
-    for client_plan in &plan.clients {
-        out.push_str("\n[[client]]\n");
-        client(out, plan, client_plan)?;
+    sentinel_tables(out, &sentinels, &watched);
+    for spec in plan.nodes.iter().filter(|spec| spec.conf.is_late) {
+        let mut base =
+            Inherited::from_node(if spec.sentinel.is_some() { sentinels[0] } else { first });
+        base.conf.replicaof = None;
+        node(out, spec, &base, format!("late = true\n{}", conf_lines(spec, &watched)));
     }
     Ok(())
+}
+
+fn sentinel_tables(out: &mut String, sentinels: &[&NodeSpec], inherited: &SentinelConf) {
+    for (i, spec) in sentinels.iter().enumerate() {
+        let mut conf = Config::default();
+        let neighbours = sentinels[..i].iter().filter(|other| other.ip == spec.ip).count();
+        conf.port = sentinels[0].conf.port.saturating_add(neighbours as u16);
+        node(out, spec, &Inherited::from_table(sentinels, spec, conf), conf_lines(spec, inherited));
+    }
+}
+
+/// Returns the line with `conf-lines`, if the node is a sentinel that needs one.
+fn conf_lines(node: &NodeSpec, inherited: &SentinelConf) -> String {
+    let lines = node.sentinel.as_ref().map_or(Vec::new(), |own| own.amendments(inherited));
+    let mut text = String::new();
+    put_if(&mut text, !lines.is_empty(), "conf-lines", list(&lines));
+    text
 }
 
 /// The directives that specify a sentinel's file locations.
@@ -233,13 +222,24 @@ impl DeploymentTable<'_> {
         rules(out, &first.rules, &versions::Rules::default());
     }
 
+    fn node_tables(&self, out: &mut String) {
+        for (i, spec) in self.deployed.iter().enumerate() {
+            let base = Inherited::from_table(self.deployed, spec, self.inherited_config(i));
+            let role = match &self.plan.formation {
+                Formation::Seats(layout) => layout.get(i).map(|own| role(own, self.deployed)),
+                _ => None,
+            };
+            node(out, spec, &base, role.unwrap_or_default());
+        }
+    }
+
     /// Returns the settings that the node with index `i` inherits from the deployment's table.
     fn inherited_config(&self, i: usize) -> Config {
         let mut conf = Config::default();
         conf.port = self.deployed[0].conf.port.saturating_add(i as u16);
         conf.cluster_enabled = self.deployed[0].conf.cluster_enabled;
         for (name, value) in self.common {
-            let _ = conf.set(name, &[value], crate::params::Source::File);
+            let _ = conf.set(name, &[value], Source::File);
         }
         if !conf.cluster_enabled && i > 0 && self.plan.formation != Formation::None {
             let master = if self.is_chain() { i - 1 } else { 0 };
@@ -307,24 +307,25 @@ fn addresses(nodes: &[&NodeSpec]) -> String {
     list(&nodes.iter().map(|n| n.address().to_string()).collect::<Vec<_>>())
 }
 
+/// Selects the host, the rack or the zone.
+type PlacePart = fn(&Place) -> &Option<String>;
+
 /// Returns the host, rack or zone of every node, or `None` if any node lacks one.
-fn place_of_each(nodes: &[&NodeSpec], part: fn(&Place) -> &Option<String>) -> Option<Vec<String>> {
+fn place_of_each(nodes: &[&NodeSpec], part: PlacePart) -> Option<Vec<String>> {
     nodes.iter().map(|n| part(&n.place).clone()).collect()
 }
 
 /// Returns the parts of a node's location that it inherits from the deployment's table.
 fn inherited_place(nodes: &[&NodeSpec], node: &NodeSpec) -> Place {
-    let given = |part: fn(&Place) -> &Option<String>| {
-        place_of_each(nodes, part).and_then(|_| part(&node.place).clone())
-    };
+    let given =
+        |part: PlacePart| place_of_each(nodes, part).and_then(|_| part(&node.place).clone());
     Place { host: given(|p| &p.host), rack: given(|p| &p.rack), zone: given(|p| &p.zone) }
 }
 
 /// Writes `ips` if needed, and whichever of `hosts`, `racks` and `zones` is set on every node.
 fn places(out: &mut String, nodes: &[&NodeSpec]) {
     put_if(out, nodes.iter().any(|n| n.address() != Address::LOCALHOST), "ips", addresses(nodes));
-    type Part = fn(&Place) -> &Option<String>;
-    let of: [(&str, Part); 3] =
+    let of: [(&str, PlacePart); 3] =
         [("hosts", |p| &p.host), ("racks", |p| &p.rack), ("zones", |p| &p.zone)];
     for (key, part) in of {
         if let Some(mut all) = place_of_each(nodes, part) {
@@ -336,15 +337,15 @@ fn places(out: &mut String, nodes: &[&NodeSpec]) {
     }
 }
 
-/// Writes a `[[node]]` table if the node differs from `base` or if there is a `text` for it.
-fn node(out: &mut String, node: &NodeSpec, base: &Inherited, mut text: String) {
+/// Returns the directives in which a node differs from what it inherits.
+fn own_settings<'a>(node: &'a NodeSpec, base: &Inherited) -> Vec<(&'a str, String)> {
     let mut own: Vec<(&str, String)> = Vec::new();
     for directive in DIRECTIVES.iter() {
-        let has = node
-            .conf
-            .value(directive.name)
-            .filter(|has| Some(has) != base.conf.value(directive.name).as_ref());
-        own.extend(has.map(|value| (directive.name, value)));
+        if let Some(value) = node.conf.value(directive.name)
+            && base.conf.value(directive.name).as_ref() != Some(&value)
+        {
+            own.push((directive.name, value));
+        }
     }
     // Some directives count as set even if they have their default value.
     let given = [base.conf.changed(), base.conf.of_versions()].concat();
@@ -369,16 +370,20 @@ fn node(out: &mut String, node: &NodeSpec, base: &Inherited, mut text: String) {
     if node.access.protected && node.conf.protected_mode {
         own.push(("protected-mode", "yes".into()));
     }
+    own
+}
+
+/// Writes a `[[node]]` table if the node differs from `base` or if there is a `text` for it.
+fn node(out: &mut String, node: &NodeSpec, base: &Inherited, mut text: String) {
+    let own = own_settings(node, base);
     put_if(&mut text, node.address() != base.ip, "ip", quoted(&node.address().to_string()));
     put_if(&mut text, !own.is_empty(), "config", settings(&own));
     rules(&mut text, &node.rules, &base.rules);
-    let place = [
+    for (key, mine, given) in [
         ("host", &node.place.host, &base.place.host),
         ("rack", &node.place.rack, &base.place.rack),
-    ];
-    for (key, mine, given) in
-        place.into_iter().chain([("zone", &node.place.zone, &base.place.zone)])
-    {
+        ("zone", &node.place.zone, &base.place.zone),
+    ] {
         put_if(&mut text, mine != given, key, quoted(mine.as_deref().unwrap_or_default()));
     }
     let clock = node.clock;
@@ -462,56 +467,6 @@ fn quantiles(q: Quantiles) -> String {
     table(&all.map(|(key, value)| (key, Some(time(value)))))
 }
 
-fn client(
-    out: &mut String,
-    plan: &Plan,
-    client: &crate::world::plan::ClientPlan,
-) -> Result<(), Error> {
-    let (kind, single) = match &client.spec {
-        ClientSpec::Writer { node, key, interval, .. } => ("writer", Some((node, key, interval))),
-        ClientSpec::Prober { node, key, period } => ("prober", Some((node, key, period))),
-        ClientSpec::App(_) => ("app", None),
-        ClientSpec::Sentinel(_) => ("sentinel-writer", None),
-        ClientSpec::Outside(_) => {
-            return Err(error!(
-                "cannot be written: {} replays a recorded session, which is a separate file",
-                "无法写成场景文件：{} 重放的是录制的会话，它是一个单独的文件", client.name
-            ));
-        }
-    };
-    put(out, "kind", quoted(kind));
-    put(out, "name", quoted(&client.name));
-    for (key, place) in
-        [("host", &client.place.host), ("rack", &client.place.rack), ("zone", &client.place.zone)]
-    {
-        put_some(out, key, place.as_deref().map(quoted));
-    }
-    if let Some((at, key, every)) = single {
-        let node = plan.nodes.iter().find(|n| n.addr() == *at);
-        let node = node.ok_or_else(|| {
-            error!(
-                "cannot be written: {} writes to an address without a node",
-                "无法写成场景文件：{} 写入的地址上没有节点", client.name
-            )
-        })?;
-        put(out, "node", quoted(&node.name));
-        put(out, "key", quoted(key));
-        put(out, "rate", 1_000_000 / every.0.max(1));
-    }
-    match &client.spec {
-        ClientSpec::App(spec) => app(out, spec),
-        ClientSpec::Sentinel(spec) => {
-            let library = Preset::NAMES.iter().find(|(_, preset)| *preset == spec.preset);
-            put_some(out, "library", library.map(|(name, _)| quoted(name)));
-            put(out, "rate", 1_000_000 / spec.interval.0.max(1));
-            put(out, "in-flight", spec.window);
-            put(out, "timeout", time(spec.timeout));
-        }
-        ClientSpec::Writer { .. } | ClientSpec::Prober { .. } | ClientSpec::Outside(_) => {}
-    }
-    Ok(())
-}
-
 fn declared_data(out: &mut String, machine: &Machine, declared: Declared) {
     let usual = Machine { shortcuts: machine.shortcuts, ..Machine::default() };
     if *machine == usual && declared == Declared::NOTHING {
@@ -524,42 +479,4 @@ fn declared_data(out: &mut String, machine: &Machine, declared: Declared) {
     put_some(out, "dump-rate", declared.dump_rate);
     put(out, "transfer-rate", machine.copy_rate);
     put_some(out, "load-rate", declared.load_rate);
-}
-
-fn app(out: &mut String, spec: &AppSpec) {
-    let rules = LibraryRules::find(spec.rules.name).unwrap_or(LibraryRules::PLAIN);
-    put(out, "library", quoted(rules.name));
-    let changed = |own: Option<Dur>, usual| if own == usual { None } else { own.map(time) };
-    put_some(out, "timeout", changed(spec.rules.timeout, rules.timeout));
-    put_some(out, "connect-timeout", changed(spec.rules.connect_timeout, rules.connect_timeout));
-    let has_own_retries =
-        spec.rules.retries != rules.retries || spec.rules.sentinel != rules.sentinel;
-    put_if(out, has_own_retries, "retries", spec.rules.retries);
-    match spec.load {
-        Load::Open { interval, poisson, in_flight } => {
-            put(out, "rate", 1_000_000 / interval.0.max(1));
-            put_if(out, poisson, "arrivals", quoted("poisson"));
-            put(out, "in-flight", in_flight);
-        }
-        Load::Closed { workers, think } => {
-            put(out, "workers", workers);
-            put(out, "think", time(think));
-        }
-    }
-    if spec.reads > 0 {
-        put(out, "reads", spec.reads / 10);
-        put_if(out, spec.read_from == ReadFrom::Replica, "read-from", quoted("replica"));
-    }
-    put(out, "keys", spec.keys.count);
-    put_if(out, spec.keys.spread == Spread::Zipf, "spread", quoted("zipf"));
-    put_some(out, "tag", spec.keys.tag.as_deref().map(quoted));
-    put(out, "value-size", spec.value_size);
-    put_some(out, "throughput", spec.throughput);
-    if let Some((replicas, t)) = spec.wait {
-        put(
-            out,
-            "wait",
-            table(&[("replicas", Some(replicas.to_string())), ("timeout", Some(time(t)))]),
-        );
-    }
 }

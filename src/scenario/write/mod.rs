@@ -1,15 +1,16 @@
 //! Writes a scenario as TOML, the inverse of [`super::parse`].
 //!
-//! `deploy` writes nodes, network and clients, and `steps` writes the steps. The contents of
-//! redis.conf files are written as `config`.
+//! The contents of redis.conf files are written as `config`.
 
+mod clients;
 mod deploy;
+mod expect;
 mod steps;
 
 use std::fmt::Write as _;
 use std::path::Path;
 
-pub(super) use steps::expectation;
+pub(super) use expect::expectation;
 pub(crate) use steps::step_text;
 pub use steps::{action_text, command_line};
 
@@ -42,12 +43,15 @@ pub fn write(scenario: &Scenario) -> Result<String, String> {
     put_if(&mut out, !scenario.plan.host.machine.shortcuts, "shortcuts", false);
     put_if(&mut out, scenario.plan.forms_like_real_programs(), "begin-like-real", true);
     deploy::write(&mut out, &scenario.plan)?;
-    if let Some(o) = &scenario.oracle {
-        out.push_str("\n[oracle]\n");
-        put(&mut out, "scenario", quoted(&o.scenario));
-        put_if(&mut out, !o.variants.is_empty(), "variants", list(&o.variants));
+    for client in &scenario.plan.clients {
+        clients::write(&mut out, &scenario.plan, client)?;
     }
-    steps::write(&mut out, scenario)?;
+    if let Some(oracle) = &scenario.oracle {
+        out.push_str("\n[oracle]\n");
+        put(&mut out, "scenario", quoted(&oracle.scenario));
+        put_if(&mut out, !oracle.variants.is_empty(), "variants", list(&oracle.variants));
+    }
+    steps::write(&mut out, scenario);
     let (again, _) =
         parse_staged(&scenario.name, &out, Path::new(""), Directives::of(&scenario.plan))
             .map_err(|e| tr!("cannot be written: {e}", "无法写成场景文件：{e}"))?;
@@ -115,7 +119,7 @@ fn first_difference(a: &Scenario, b: &Scenario) -> Option<String> {
         ("the end", *end == b.script.end),
         ("an invariant", shown(breaks) == shown(&b.script.breaks)),
         ("a question", *questions == b.questions),
-        ("an expectation", steps::expectations(a) == steps::expectations(b)),
+        ("an expectation", expect::expectations(a) == expect::expectations(b)),
         ("the recording", *oracle == b.oracle),
     ];
     differing.or_else(|| parts.iter().find(|(_, same)| !same).map(|(part, _)| part.to_string()))
@@ -227,7 +231,12 @@ mod tests {
 
     #[test]
     fn writes_the_wall_clock() {
-        let text = "title = \"t\"\nunix-time = 1700000000\n[cluster]\nform = \"nodes.conf\"\n";
+        let text = r#"
+title = "t"
+unix-time = 1700000000
+[cluster]
+form = "nodes.conf"
+"#;
         let scenario =
             crate::scenario::parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
         assert!(write(&scenario).expect("can be written").contains("\nunix-time = 1700000000\n"));

@@ -1,16 +1,15 @@
 //! Writes the steps in chronological order: actions, captions, questions and expectations.
 
 use super::super::Scenario;
+use super::expect::{expectation, pattern};
 use super::{list, put, put_if, put_some, quoted, signed, table, time, translatable, words};
-use crate::base::{Address, Dur, Error};
-use crate::check::expect::{REFUSALS, ReplyWanted, SlotsWanted};
-use crate::check::{Count, Expect, Pattern, Role};
+use crate::base::{Address, Dur};
 use crate::world::plan::{Action, Plan};
 use crate::world::routine::{ReadinessProbe, Rolling, Routine, SEPARATOR, Schedule};
 use crate::world::steps::ScheduledStep;
 use crate::world::trigger::Trigger;
 
-pub(super) fn write(out: &mut String, scenario: &Scenario) -> Result<(), Error> {
+pub(super) fn write(out: &mut String, scenario: &Scenario) {
     let mut times: Vec<Dur> = scenario.plan.steps.iter().map(|step| step.at).collect();
     times.extend(scenario.script.expectations.iter().map(|e| e.at));
     times.extend(scenario.questions.iter().map(|q| q.at));
@@ -53,7 +52,6 @@ pub(super) fn write(out: &mut String, scenario: &Scenario) -> Result<(), Error> 
             put_if(out, !q.choices.is_empty(), "ask.choices", list(&q.choices));
         }
     }
-    Ok(())
 }
 
 fn fault(out: &mut String, plan: &Plan, schedule: Schedule, template: &Action) {
@@ -116,11 +114,6 @@ pub(crate) fn step_text(plan: &Plan, action: &Action, trigger: Option<&Trigger>)
         + &trigger.map_or_else(String::new, |t| format!(", after = {}", after(t)))
 }
 
-/// Formats all expectations without their line numbers, so that two scenarios can be compared.
-pub(super) fn expectations(scenario: &Scenario) -> String {
-    scenario.script.expectations.iter().map(|e| format!("{} {:?}\n", e.at, e.expect)).collect()
-}
-
 /// Returns the TOML key for an action.
 fn action_key(action: &Action) -> &'static str {
     match action {
@@ -150,7 +143,7 @@ fn action_key(action: &Action) -> &'static str {
 }
 
 /// Formats an inline table whose first key is `node`.
-fn node_table(node: &str, rest: &[(&str, Option<String>)]) -> String {
+pub(super) fn node_table(node: &str, rest: &[(&str, Option<String>)]) -> String {
     table(&[&[("node", Some(nodes(node)))], rest].concat())
 }
 
@@ -222,107 +215,3 @@ pub fn command_line(words: &[String]) -> String {
     words.iter().map(quote).collect::<Vec<_>>().join(" ")
 }
 
-fn count(n: Count) -> String {
-    match n {
-        Count::Exactly(n) => n.to_string(),
-        Count::AtLeast(n) => quoted(&format!(">= {n}")),
-        Count::AtMost(n) => quoted(&format!("<= {n}")),
-    }
-}
-
-fn pattern(p: &Pattern) -> [(&'static str, Option<String>); 3] {
-    [
-        ("what", Some(quoted(p.name()))),
-        ("on", p.on.as_deref().map(quoted)),
-        ("about", p.about.as_deref().map(quoted)),
-    ]
-}
-
-/// Returns the key and value of an expectation.
-pub(in crate::scenario) fn expectation(e: &Expect) -> (&'static str, String) {
-    let one = |node: &Option<String>, value: String| {
-        format!("{{ {} = {value} }}", node.as_deref().unwrap_or("all"))
-    };
-    let text = |t: &Option<String>| t.as_deref().map(quoted);
-    match e {
-        Expect::ClusterState { node, ok } => {
-            ("cluster-state", one(node, quoted(if *ok { "ok" } else { "fail" })))
-        }
-        Expect::Role { node, role } => {
-            let role = match role {
-                Role::Master => "master".to_string(),
-                Role::Replica => "replica".into(),
-                Role::ReplicaOf(of) => format!("replica of {of}"),
-                Role::Down => "down".into(),
-            };
-            ("role", format!("{{ {node} = {} }}", quoted(&role)))
-        }
-        Expect::Slots { node, want } => {
-            let want = match want {
-                SlotsWanted::Count(n) => count(*n),
-                SlotsWanted::These(set) => quoted(&set.to_string()),
-            };
-            ("slots", format!("{{ {node} = {want} }}"))
-        }
-        Expect::Epoch { node, want } => ("epoch", one(node, count(*want))),
-        Expect::Failover { of, by, within } => {
-            let by = (!by.is_empty()).then(|| words(by));
-            (
-                "failover",
-                table(&[("of", Some(quoted(of))), ("by", by), ("within", within.map(time))]),
-            )
-        }
-        Expect::NoFailover { of } => ("no-failover", quoted(of.as_deref().unwrap_or("any"))),
-        Expect::Refused { node, why } => {
-            let why = REFUSALS.iter().find(|(_, w)| w == why).map_or("", |(name, _)| name);
-            ("refused", node_table(node, &[("why", Some(quoted(why)))]))
-        }
-        Expect::Migrated { node, to } => ("migrated", node_table(node, &[("to", text(to))])),
-        Expect::Knows { who, node, knows } => {
-            (if *knows { "known" } else { "forgotten" }, one(who, quoted(node)))
-        }
-        Expect::Writes(w) => {
-            let names = ["acked", "kept", "lost", "refused", "unknown", "unserved", "stale-reads"];
-            let counts: Vec<_> = names.into_iter().zip(w.counts.map(|n| n.map(count))).collect();
-            let by: Vec<String> = w
-                .lost_by
-                .iter()
-                .map(|(c, n)| format!("{} = {}", quoted(c.name()), count(*n)))
-                .collect();
-            let by = (!by.is_empty()).then(|| format!("{{ {} }}", by.join(", ")));
-            (
-                "writes",
-                table(&[&[("client", text(&w.client))], &counts[..], &[("lost-by", by)]].concat()),
-            )
-        }
-        Expect::Link { node, up } => {
-            ("link", format!("{{ {node} = {} }}", quoted(if *up { "up" } else { "down" })))
-        }
-        Expect::Key { node, key, value } => {
-            ("key", node_table(node, &[("name", Some(quoted(key))), ("value", text(value))]))
-        }
-        Expect::Health { node, overall } => ("health", one(node, quoted(overall.name()))),
-        Expect::RedisCli { exit, prints } => {
-            ("redis-cli", table(&[("exit", exit.map(|n| n.to_string())), ("prints", text(prints))]))
-        }
-        Expect::Reply { node, want } => {
-            let want = match want {
-                ReplyWanted::Is(t) => ("is", Some(quoted(t))),
-                ReplyWanted::StartsWith(t) => ("starts", Some(quoted(t))),
-                ReplyWanted::Contains(t) => ("contains", Some(quoted(t))),
-            };
-            ("reply", node_table(node, &[want]))
-        }
-        Expect::Happened { what, times, since } => {
-            let mut pairs = pattern(what).to_vec();
-            pairs.push(("times", (*times != Count::AtLeast(1)).then(|| count(*times))));
-            pairs.push(("since", since.map(time)));
-            ("happened", table(&pairs))
-        }
-        Expect::Order(list) => {
-            let parts: Vec<String> = list.iter().map(|p| table(&pattern(p))).collect();
-            ("order", format!("[{}]", parts.join(", ")))
-        }
-        Expect::Agreement => ("agreement", "true".into()),
-    }
-}
