@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::exam::replay;
+use super::exam::{formed_at, replay};
 use super::goal::{GoalResult, all_met, check_all};
 use super::harm::{EndedRun, needless_harm};
 use super::incident::{Fault, Pool};
@@ -53,7 +53,7 @@ impl Assignment {
 
     /// Converts the actions of a timeline to steps, whose times count from the formation.
     pub fn steps_of(&self, actions: &[(SimTime, Action)]) -> Vec<Step> {
-        let formed = self.formed_at();
+        let formed = formed_at(&self.plan, self.seed);
         let step = |(at, action): &(SimTime, Action)| Step {
             at: at.since(formed),
             action: action.clone(),
@@ -111,12 +111,8 @@ impl Assignment {
         results
     }
 
-    fn formed_at(&self) -> SimTime {
-        replay(&self.plan, self.seed, &[], Dur::ZERO).0.formed_at.unwrap_or_default()
-    }
-
     fn run(&self, answer: &[Step], now: Dur) -> EndedRun {
-        let formed = self.formed_at();
+        let formed = formed_at(&self.plan, self.seed);
         let actions = Vec::from_iter(answer.iter().map(|it| (formed + it.at, it.action.clone())));
         let (world, book) = replay(&self.plan, self.seed, &actions, self.exercise.end.max(now));
         EndedRun { world, book, acted_at: actions.iter().map(|(at, _)| *at).collect() }

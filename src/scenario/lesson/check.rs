@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use super::assignment::Assignment;
 use super::goal::{GoalResult, all_met, repaired_faults};
 use super::page::answer;
-use super::staging::{Dial, Staging};
+use super::staging::{Bug, Dial, Staging};
 use super::{Lang, Lesson};
 use crate::base::{Dur, tr};
 use crate::check::{CheckedRun, run_for_people};
 use crate::report::counted;
-use crate::scenario::Loaded;
+use crate::scenario::{Loaded, Scenario};
 use crate::trace::Level;
 
 /// The number of seeds among which an incident with each fault is looked for.
@@ -36,16 +36,7 @@ impl Checks {
 pub(crate) fn verify(loaded: &Loaded, lesson: &Lesson, lang: Lang) -> Checks {
     let Loaded { scenario, staging, .. } = loaded;
     let mut checks = Checks::default();
-    let CheckedRun { outcome, invariants, .. } =
-        run_for_people(&scenario.plan, &scenario.script, scenario.seed, Level::Headline);
-    for verdict in outcome.verdicts.iter().filter(|v| !v.ok) {
-        checks.add(false, verdict.to_string());
-    }
-    for result in invariants.iter().filter(|result| !result.is_ok()) {
-        checks.add(false, result.to_string());
-    }
-    let expectations = counted(outcome.verdicts.len(), "expectation", "项预期");
-    checks.add(outcome.ok(), tr!("run: {expectations}", "运行：{expectations}"));
+    verify_run(&mut checks, scenario);
     for (prediction, truth) in
         lesson.predictions.iter().zip(lesson.truths(&scenario.plan, scenario.seed))
     {
@@ -57,19 +48,7 @@ pub(crate) fn verify(loaded: &Loaded, lesson: &Lesson, lang: Lang) -> Checks {
         verify_dial(&mut checks, loaded, dial);
     }
     for (i, bug) in staging.bugs.iter().enumerate() {
-        let results: Vec<_> =
-            (0..bug.variants.len()).map(|v| bug.run(v, &scenario.plan, scenario.seed)).collect();
-        checks.add(
-            !all_met(&results[0]),
-            tr!("bug {}: {}", "缺陷 {}：{}", i + 1, failures(&results[0])),
-        );
-        let passing: Vec<usize> = (1..results.len()).filter(|v| all_met(&results[*v])).collect();
-        let text = tr!(
-            "bug {}: exactly one fix must pass, and these do: {passing:?}",
-            "缺陷 {}：应当恰好有一种修复能通过，实际通过的是 {passing:?}",
-            i + 1
-        );
-        checks.add(passing.len() == 1, text);
+        verify_bug(&mut checks, scenario, bug, i + 1);
     }
     let assignment = Assignment::new(lesson, staging, &scenario.plan, scenario.seed);
     verify_assignment(&mut checks, &assignment, lang);
@@ -77,6 +56,32 @@ pub(crate) fn verify(loaded: &Loaded, lesson: &Lesson, lang: Lang) -> Checks {
         verify_faults(&mut checks, loaded, lesson, lang);
     }
     checks
+}
+
+fn verify_run(checks: &mut Checks, scenario: &Scenario) {
+    let CheckedRun { outcome, invariants, .. } =
+        run_for_people(&scenario.plan, &scenario.script, scenario.seed, Level::Headline);
+    for verdict in outcome.verdicts.iter().filter(|v| !v.ok) {
+        checks.add(false, verdict.to_string());
+    }
+    for result in invariants.iter().filter(|result| !result.is_ok()) {
+        checks.add(false, result.to_string());
+    }
+    let expectations = counted(outcome.verdicts.len(), "expectation", "项预期");
+    checks.add(outcome.ok(), tr!("run: {expectations}", "运行：{expectations}"));
+}
+
+fn verify_bug(checks: &mut Checks, scenario: &Scenario, bug: &Bug, number: usize) {
+    let run = |variant| bug.run(variant, &scenario.plan, scenario.seed);
+    let unfixed = run(0);
+    checks
+        .add(!all_met(&unfixed), tr!("bug {number}: {}", "缺陷 {number}：{}", failures(&unfixed)));
+    let passing = Vec::from_iter((1..bug.variants.len()).filter(|&fix| all_met(&run(fix))));
+    let text = tr!(
+        "bug {number}: exactly one fix must pass, and these do: {passing:?}",
+        "缺陷 {number}：应当恰好有一种修复能通过，实际通过的是 {passing:?}"
+    );
+    checks.add(passing.len() == 1, text);
 }
 
 /// Checks for each fault, in the first incident that has it, that the incident can be solved, and
@@ -204,9 +209,9 @@ pub(crate) fn verify_completeness(checks: &mut Checks, lesson: &Lesson, staging:
         !staging.exercise.mistakes.is_empty(),
         tr!("the exercise needs a mistake", "练习需要至少一种错误做法"),
     );
-    let mut questions: Vec<_> = lesson.predictions.iter().map(|p| (p.at, p.until)).collect();
-    questions.sort();
-    let overlap = questions.windows(2).any(|pair| pair[1].0 < pair[0].1);
+    let mut questions = Vec::from_iter(&lesson.predictions);
+    questions.sort_by_key(|question| (question.at, question.until));
+    let overlap = questions.windows(2).any(|pair| pair[1].at < pair[0].until);
     need(
         !overlap,
         tr!(

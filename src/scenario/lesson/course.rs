@@ -21,7 +21,9 @@ pub(crate) const CORE_SIGN: char = '★';
 
 /// Returns the heading of the section that a lesson is in.
 pub(crate) fn section_of(lesson: u32) -> Localized {
-    SECTIONS[SECTIONS.partition_point(|(first, _)| *first <= lesson).saturating_sub(1)].1
+    let begun = SECTIONS.partition_point(|(first, _)| *first <= lesson);
+    let (_, heading) = SECTIONS[begun.saturating_sub(1)];
+    heading
 }
 
 pub(crate) fn begins_section(lesson: u32) -> bool {

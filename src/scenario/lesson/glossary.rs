@@ -1,6 +1,6 @@
 //! The terms taught in the lessons, in the order they are introduced.
 
-use std::sync::OnceLock;
+use std::sync::LazyLock;
 
 use super::Lesson;
 use crate::base::{Localized, localized};
@@ -151,21 +151,17 @@ impl Term {
 impl Lesson {
     /// Returns the terms that the lesson uses, as (new terms, terms from earlier lessons).
     pub fn terms(&self) -> (Vec<&'static Term>, Vec<&'static Term>) {
-        static FIRST: OnceLock<Vec<u32>> = OnceLock::new();
-        let first = FIRST.get_or_init(|| {
-            let lessons = library::lessons();
-            let orders = |term: &Term| {
-                let uses =
-                    lessons.iter().filter_map(|(_, s)| s.lesson.as_ref()).find(|l| l.uses(term));
-                uses.map_or(u32::MAX, |l| l.order)
-            };
-            GLOSSARY.iter().map(orders).collect()
-        });
-        let used = GLOSSARY.iter().zip(first).filter(|(term, _)| self.uses(term));
-        let (new, old): (Vec<_>, Vec<_>) = used.partition(|(_, first)| **first >= self.order);
-        let terms =
-            |list: Vec<(&'static Term, &u32)>| list.into_iter().map(|(term, _)| term).collect();
-        (terms(new), terms(old))
+        static FIRST_USES: LazyLock<Vec<Option<u32>>> = LazyLock::new(first_uses);
+        let mut new = Vec::new();
+        let mut old = Vec::new();
+        for (term, first) in GLOSSARY.iter().zip(&*FIRST_USES).filter(|(term, _)| self.uses(term)) {
+            if first.is_some_and(|first| first < self.order) {
+                old.push(term);
+            } else {
+                new.push(term);
+            }
+        }
+        (new, old)
     }
 
     /// Returns whether the lesson uses a term.
@@ -175,6 +171,13 @@ impl Lesson {
         let mut all = told.chain([&self.goal, &self.exercise.task, &self.summary]);
         all.any(|text| term.occurs_in(&text.en))
     }
+}
+
+/// Returns for each term the number of the first built-in lesson that uses it.
+fn first_uses() -> Vec<Option<u32>> {
+    let lessons = Vec::from_iter(library::lessons().into_iter().filter_map(|(_, it)| it.lesson));
+    let first_use = |term| Some(lessons.iter().find(|lesson| lesson.uses(term))?.order);
+    GLOSSARY.iter().map(first_use).collect()
 }
 
 #[cfg(test)]

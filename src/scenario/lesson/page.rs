@@ -1,14 +1,15 @@
 //! Generates a lesson's page in the book, in one language.
 
 use std::fmt::Write as _;
-
 use std::path::Path;
 
 use super::course::{self, CORE_SIGN};
 use super::goal::all_met;
 use super::staging::{Bug, Dial};
 use super::text::code_parts;
-use super::{Answer, Lang, Lesson, Prediction, Text, exam::Truth, glossary::Term, with_section};
+use super::{
+    Answer, Exercise, Lang, Lesson, Prediction, Text, exam::Truth, glossary::Term, with_section,
+};
 use crate::base::{Dur, Localized, localized, tr};
 use crate::scenario::{Loaded, Scenario, library};
 
@@ -58,34 +59,11 @@ pub fn markdown(
     let seed = built_in.as_ref().map_or(1, |loaded| loaded.scenario.seed);
     let title = with_section(lesson.title.get(lang), &lesson.chapter, lang);
     let mut out = format!("# {}. {title}\n\n", lesson.order);
-    let root = images.split("images").next().unwrap_or_default();
-    let address = format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", lang.name());
     if built_in.is_some() {
         let _ = writeln!(out, "{}\n", place_in_course(lesson.order, lang));
     }
-    let _ = writeln!(
-        out,
-        "<iframe class=\"run\" src=\"{address}\" title=\"{}\"></iframe>\n\n[{}]({address})\n",
-        RUN.get(lang),
-        OWN_WINDOW.get(lang)
-    );
-    let goal = escape(lesson.goal.get(lang));
-    out += &tr!(lang, "**Goal.** {goal}\n\n", "**目标**：{goal}\n\n");
-    let number = lesson.order;
-    out += &tr!(
-        lang,
-        "In a terminal: `slotscope play {number}`. Or read on, and guess before you open an \
-         answer.\n\n",
-        "在终端里：`slotscope --lang zh play {number}`。也可以接着读下去：\
-         先猜一猜，再展开答案。\n\n"
-    );
-    let (new, old) = lesson.terms();
-    if !new.is_empty() {
-        let _ = writeln!(out, "## {}\n\n{}", WORDS.get(lang), definitions(&new, lang));
-    }
-    if !old.is_empty() {
-        add_collapsed(&mut out, OLD_WORDS.get(lang), &definitions(&old, lang));
-    }
+    add_invitation(&mut out, name, lesson, images, lang);
+    add_terms(&mut out, lesson, lang);
     let _ = writeln!(out, "## {}\n", NARRATION.get(lang));
     out.push_str(&story(&format!("{images}/{name}.svg"), lesson, truths, seed, lang));
     let mut commands = lesson.commands.clone();
@@ -110,15 +88,52 @@ pub fn markdown(
     if built_in.is_some_and(|loaded| loaded.staging.draws_incident()) {
         let _ = writeln!(out, "{}\n", DRAWN.get(lang));
     } else {
-        let item = |hint: &Text| format!("1. {}\n", escape(hint.get(lang)));
-        add_collapsed(
-            &mut out,
-            HINTS.get(lang),
-            &String::from_iter(exercise.hints.iter().map(item)),
-        );
-        let solution = format!("```text\n{}\n```\n", solution.trim_end());
-        add_collapsed(&mut out, SOLUTION.get(lang), &solution);
+        add_help(&mut out, exercise, solution, lang);
     }
+    add_conclusion(&mut out, lesson, &commands, lang);
+    out
+}
+
+/// Adds the embedded player, the goal, and the command that plays the lesson.
+fn add_invitation(out: &mut String, name: &str, lesson: &Lesson, images: &str, lang: Lang) {
+    let root = images.split("images").next().unwrap_or_default();
+    let address = format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", lang.name());
+    let _ = writeln!(
+        out,
+        "<iframe class=\"run\" src=\"{address}\" title=\"{}\"></iframe>\n\n[{}]({address})\n",
+        RUN.get(lang),
+        OWN_WINDOW.get(lang)
+    );
+    let goal = escape(lesson.goal.get(lang));
+    *out += &tr!(lang, "**Goal.** {goal}\n\n", "**目标**：{goal}\n\n");
+    let number = lesson.order;
+    *out += &tr!(
+        lang,
+        "In a terminal: `slotscope play {number}`. Or read on, and guess before you open an \
+         answer.\n\n",
+        "在终端里：`slotscope --lang zh play {number}`。也可以接着读下去：\
+         先猜一猜，再展开答案。\n\n"
+    );
+}
+
+fn add_terms(out: &mut String, lesson: &Lesson, lang: Lang) {
+    let (new, old) = lesson.terms();
+    if !new.is_empty() {
+        let _ = writeln!(out, "## {}\n\n{}", WORDS.get(lang), definitions(&new, lang));
+    }
+    if !old.is_empty() {
+        add_collapsed(out, OLD_WORDS.get(lang), &definitions(&old, lang));
+    }
+}
+
+fn add_help(out: &mut String, exercise: &Exercise, solution: &str, lang: Lang) {
+    let item = |hint: &Text| format!("1. {}\n", escape(hint.get(lang)));
+    add_collapsed(out, HINTS.get(lang), &String::from_iter(exercise.hints.iter().map(item)));
+    let solution = format!("```text\n{}\n```\n", solution.trim_end());
+    add_collapsed(out, SOLUTION.get(lang), &solution);
+}
+
+fn add_conclusion(out: &mut String, lesson: &Lesson, commands: &[String], lang: Lang) {
     let _ = writeln!(out, "## {}\n\n{}\n", SUMMARY.get(lang), escape(lesson.summary.get(lang)));
     if let Some(versions) = &lesson.versions {
         let _ = writeln!(out, "{}\n", escape(versions.get(lang)));
@@ -130,7 +145,6 @@ pub fn markdown(
     for note in &lesson.notes {
         let _ = writeln!(out, "- §{} {}", note.section, escape(note.text.get(lang)));
     }
-    out
 }
 
 /// Names the section of a built-in lesson and, on the core path, links to the next lesson of that.
@@ -223,20 +237,20 @@ fn definitions(terms: &[&Term], lang: Lang) -> String {
 
 /// Formats the explanations, the screenshot and the questions in chronological order.
 fn story(image: &str, lesson: &Lesson, truths: &[Option<Truth>], seed: u64, lang: Lang) -> String {
-    let says =
-        lesson.says.iter().map(|s| (s.at, 0, timed_text(s.at, &escape(s.text.get(lang)), lang)));
-    let picture = lesson.picture.iter().map(|p| {
-        let caption = escape(p.caption.get(lang));
-        (p.at, 1, format!("![{caption}]({image})\n\n*{caption}*\n\n"))
-    });
-    let asked = lesson
-        .predictions
-        .iter()
-        .zip(truths)
-        .map(|(p, truth)| (p.at, 2, question(p, *truth, seed, lang)));
-    let mut parts: Vec<(Dur, u8, String)> = says.chain(picture).chain(asked).collect();
-    parts.sort_by_key(|(at, kind, _)| (*at, *kind));
-    parts.into_iter().map(|(_, _, text)| text).collect()
+    let mut parts = Vec::new();
+    for say in &lesson.says {
+        parts.push((say.at, timed_text(say.at, &escape(say.text.get(lang)), lang)));
+    }
+    if let Some(picture) = &lesson.picture {
+        let caption = escape(picture.caption.get(lang));
+        parts.push((picture.at, format!("![{caption}]({image})\n\n*{caption}*\n\n")));
+    }
+    for (prediction, truth) in lesson.predictions.iter().zip(truths) {
+        parts.push((prediction.at, question(prediction, *truth, seed, lang)));
+    }
+    // The sort is stable, so the parts of one moment keep the order above.
+    parts.sort_by_key(|(at, _)| *at);
+    parts.into_iter().map(|(_, text)| text).collect()
 }
 
 /// Formats an explanation with its timestamp, which is relative to when the deployment was formed.

@@ -97,21 +97,26 @@ impl Panel {
     fn row(self) -> &'static PanelSpec {
         PANELS.iter().find(|r| r.panel == self).expect("every panel has a row")
     }
+
     /// Returns the name used in `--view` and in lesson files.
     pub fn name(self) -> &'static str {
         self.row().name
     }
+
     pub fn title(self) -> Localized {
         self.row().title
     }
+
     /// Returns the key that selects the panel in the panel menu.
     pub fn letter(self) -> char {
         self.row().letter
     }
+
     /// Returns a short description of the panel for the panel menu.
     pub fn what(self) -> Localized {
         self.row().what
     }
+
     /// Returns whether the panel has something to show for this deployment.
     pub(crate) fn suits(self, plan: &Plan) -> bool {
         (self.row().fits)(plan)

@@ -19,8 +19,9 @@ pub(crate) fn with_replies(loaded: &Loaded) -> Vec<Json> {
     let Loaded { scenario, staging, .. } = loaded;
     let mut all = Vec::new();
     for (i, bug) in staging.bugs.iter().enumerate() {
-        let owners =
-            owners(&replay(&bug.variants[0].plan(&scenario.plan), scenario.seed, &[], bug.at).0);
+        let (at_start, _) =
+            replay(&bug.variants[0].plan(&scenario.plan), scenario.seed, &[], bug.at);
+        let owners = owners(&at_start);
         for (version, variant) in bug.variants.iter().enumerate() {
             let (w, _) = replay(&variant.plan(&scenario.plan), scenario.seed, &[], bug.end);
             let formed = w.formed_at.unwrap_or_default();
@@ -32,7 +33,9 @@ pub(crate) fn with_replies(loaded: &Loaded) -> Vec<Json> {
             let replies: Vec<Json> =
                 variant.does.iter().map(|(at, line)| reply(&w, formed + *at, line)).collect();
             let code = bug.code(variant).cloned().collect::<Vec<_>>().join("\n");
-            all.push(json!({"name": name, "code": code, "does": does, "replies": replies, "owners": owners}));
+            all.push(json!({
+                "name": name, "code": code, "does": does, "replies": replies, "owners": owners
+            }));
         }
     }
     all
@@ -65,7 +68,7 @@ fn reply(w: &World, at: SimTime, line: &str) -> Json {
     if !since.any(|e| e.at == at && e.host == host && matches!(e.fact, Fact::Command { .. })) {
         return Json::Null;
     }
-    match w.replies.iter().find(|reply| reply.0 >= at && reply.1 == host) {
+    match w.replies.iter().find(|(time, from, ..)| *time >= at && *from == host) {
         None => Json::Null,
         Some((.., Value::Error(error))) => json!({"error": error}),
         Some((.., value)) => json!({"value": to_json(value)}),
