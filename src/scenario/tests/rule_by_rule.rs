@@ -65,7 +65,11 @@ at = "6s"
 expect.role = { n4 = "master" }
 "#;
     differs(CLUSTER, "shutdown.hands-over", ["yes", "no"], steps);
-    let old = "[[node]]\nname = \"n4\"\nrules = { \"shutdown.hands-over\" = \"no\" }\n";
+    let old = r#"
+[[node]]
+name = "n4"
+rules = { "shutdown.hands-over" = "no" }
+"#;
     assert!(!holds(CLUSTER, "shutdown.hands-over", "yes", &format!("{old}{steps}")));
 }
 
@@ -84,7 +88,11 @@ do.command = { node = "n2", run = "CLUSTER SETSLOT 5061 NODE {n2.id}" }
 
 #[test]
 fn replicas_also_delete_the_keys_of_a_lost_slot() {
-    let steps = "[[step]]\nat = \"5s\"\nexpect.key = { node = \"n4\", name = \"bar\" }\n";
+    let steps = r#"
+[[step]]
+at = "5s"
+expect.key = { node = "n4", name = "bar" }
+"#;
     differs(CLUSTER, "slot.lost-keys", ["yes", "no"], &format!("{LOST}{steps}"));
 }
 
@@ -106,9 +114,14 @@ expect.key = { node = "n4", name = "bar" }
 fn unset_directives_have_the_defaults_of_the_version() {
     let steps = |name: &str, value: &str| {
         format!(
-            "[[step]]\nat = \"1s\"\ndo.command = {{ node = \"n1\", run = \"CONFIG GET {name}\" \
-             }}\n[[step]]\nat = \"2s\"\nexpect.reply = {{ node = \"n1\", contains = '\"{value}\"' \
-             }}\n"
+            r#"
+[[step]]
+at = "1s"
+do.command = {{ node = "n1", run = "CONFIG GET {name}" }}
+[[step]]
+at = "2s"
+expect.reply = {{ node = "n1", contains = '"{value}"' }}
+"#
         )
     };
     differs(PAIR, "repl.backlog", ["10", "1"], &steps("repl-backlog-size", "10485760"));
@@ -318,19 +331,35 @@ fn a_cluster_replicates_and_moves_several_databases() {
     let get = "EVAL \"redis.call('SELECT', 1) return redis.call('GET', KEYS[1])\" 1 bar";
     let command = |at: u32, node: &str, run: &str| {
         format!(
-            "[[step]]\nat = \"{at}s\"\ndo.command = {{ node = \"{node}\", run = '''{run}''' }}\n"
+            r#"
+[[step]]
+at = "{at}s"
+do.command = {{ node = "{node}", run = '''{run}''' }}
+"#
         )
     };
     let reply = |at: u32, node: &str, what: &str| {
         format!(
-            "[[step]]\nat = \"{at}s\"\nexpect.reply = {{ node = \"{node}\", contains = '{what}' \
-             }}\n"
+            r#"
+[[step]]
+at = "{at}s"
+expect.reply = {{ node = "{node}", contains = '{what}' }}
+"#
         )
     };
-    let restart = "[[step]]\nat = \"45s\"\ndo.restart = { node = \"n4\" }\n";
+    let kill = r#"
+[[step]]
+at = "8s"
+do.kill = "n1"
+"#;
+    let restart = r#"
+[[step]]
+at = "45s"
+do.restart = { node = "n4" }
+"#;
     let steps = [
         command(5, "n1", set),
-        "[[step]]\nat = \"8s\"\ndo.kill = \"n1\"\n".into(),
+        kill.into(),
         // The replica must have the key, both in memory and on disk.
         command(40, "n4", get),
         reply(41, "n4", "one"),
@@ -379,9 +408,17 @@ expect.reply = { node = "n2", is = "kept" }
 #[test]
 fn saves_the_versions_of_sentinels_and_steps() {
     let text = format!(
-        "{PAIR}version = \"redis-7.2\"\n[sentinel]\n[[node]]\nname = \"s2\"\nversion = \
-         \"valkey-9.1\"\nrules = {{ \"ask.opinions-kept\" = \"no\" }}\n[[step]]\nat = \
-         \"1s\"\ndo.restart = {{ node = \"n2\", version = \"valkey-8.1\" }}\n"
+        r#"
+{PAIR}version = "redis-7.2"
+[sentinel]
+[[node]]
+name = "s2"
+version = "valkey-9.1"
+rules = {{ "ask.opinions-kept" = "no" }}
+[[step]]
+at = "1s"
+do.restart = {{ node = "n2", version = "valkey-8.1" }}
+"#
     );
     let scenario = parse("x", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
     let seen: Vec<Version> = scenario.plan.nodes.iter().map(|n| n.rules.version).collect();
@@ -419,8 +456,11 @@ expect.reply = { node = "n4", contains = "cluster_my_epoch:1" }
 /// A candidate saves nodes.conf before it asks for votes, and masters save it before they vote.
 #[test]
 fn an_election_waits_for_the_disks() {
-    let steps =
-        "[[step]]\nat = \"5s\"\ndo.command = { node = \"n4\", run = \"CLUSTER FAILOVER\" }\n";
+    let steps = r#"
+[[step]]
+at = "5s"
+do.command = { node = "n4", run = "CLUSTER FAILOVER" }
+"#;
     let duration = |value: &str| {
         let text = format!("{CLUSTER}rules = {{ \"nodes-conf.replaced\" = \"{value}\" }}\n{steps}");
         let scenario = parse("election", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
@@ -438,9 +478,14 @@ fn an_election_waits_for_the_disks() {
 /// Returns steps that send a command to a node and expect the reply to contain `text`.
 fn replies(at: &str, node: &str, command: &str, text: &str) -> String {
     format!(
-        "[[step]]\nat = \"{at}\"\ndo.command = {{ node = \"{node}\", run = \"{command}\" \
-         }}\n[[step]]\nat = \"{at}\"\nexpect.reply = {{ node = \"{node}\", contains = '{text}' \
-         }}\n"
+        r#"
+[[step]]
+at = "{at}"
+do.command = {{ node = "{node}", run = "{command}" }}
+[[step]]
+at = "{at}"
+expect.reply = {{ node = "{node}", contains = '{text}' }}
+"#
     )
 }
 
@@ -454,8 +499,13 @@ version = "redis-8.2"
 config = { repl-diskless-sync-delay = 3, rdb-key-save-delay = 2000, enable-debug-command = "yes", replica-announce-ip = "127.0.0.9", save = "" }
 "#;
     let info = |at: &str, text: &str| replies(at, "n1", "INFO replication", text);
-    let restart = "[[step]]\nat = \"1s\"\ndo.restart = { node = \"n1\" }\n".to_string()
-        + &replies("1500ms", "n1", "DEBUG POPULATE 1000 key 100", "OK");
+    let restart = r#"
+[[step]]
+at = "1s"
+do.restart = { node = "n1" }
+"#;
+    let restart =
+        restart.to_string() + &replies("1500ms", "n1", "DEBUG POPULATE 1000 key 100", "OK");
     let steps = [
         restart.clone(),
         info("3s", "connected_slaves:1"),
@@ -512,14 +562,26 @@ expect.reply = { node = "n1", is = "OK" }
 fn the_offset_survives_a_restart_with_an_append_only_file_or_not() {
     let pair = PAIR.replace("save", "appendonly = \"yes\", save");
     let restarted = |how: &str, offset: u32| {
-        let stop = format!(
-            "[[step]]\nat = \"1s\"\ndo.{how} = \"n1\"\n[[step]]\nat = \"3s\"\ndo.kill = \"n2\"\n"
+        let steps = format!(
+            r#"
+[[step]]
+at = "500ms"
+do.command = {{ node = "n1", run = "SET k v" }}
+[[step]]
+at = "500ms"
+do.command = {{ node = "n1", run = "WAIT 1 100" }}
+[[step]]
+at = "1s"
+do.{how} = "n1"
+[[step]]
+at = "3s"
+do.kill = "n2"
+[[step]]
+at = "4s"
+do.start = "n1"
+"#
         );
-        "[[step]]\nat = \"500ms\"\ndo.command = { node = \"n1\", run = \"SET k v\" }\n".to_string()
-            + "[[step]]\nat = \"500ms\"\ndo.command = { node = \"n1\", run = \"WAIT 1 100\" }\n"
-            + &stop
-            + "[[step]]\nat = \"4s\"\ndo.start = \"n1\"\n"
-            + &replies("5s", "n1", "INFO replication", &format!("master_repl_offset:{offset}"))
+        steps + &replies("5s", "n1", "INFO replication", &format!("master_repl_offset:{offset}"))
     };
     differs(&pair, "repl.offset-from-aof", ["yes", "no"], &restarted("kill", 50));
     differs(&pair, "repl.offset-from-aof", ["yes", "no"], &restarted("stop", 87));
@@ -625,8 +687,14 @@ fn newer_scripts_pass_shorter_numbers_and_have_more_functions() {
         let cluster = CLUSTER.replace("[cluster]", &format!("[cluster]\nversion = '{version}'"));
         let cluster = cluster.replace(", shutdown-on-sigterm = \"failover\"", "");
         let steps = format!(
-            "[[step]]\nat = '3s'\ndo.command = {{ node = 'n1', run = '''EVAL \"{script}\" 1 bar''' }}\n\
-             [[step]]\nat = '4s'\nexpect.reply = {{ node = 'n1', is = '{reply}' }}\n"
+            r#"
+[[step]]
+at = '3s'
+do.command = {{ node = 'n1', run = '''EVAL "{script}" 1 bar''' }}
+[[step]]
+at = '4s'
+expect.reply = {{ node = 'n1', is = '{reply}' }}
+"#
         );
         assert!(holds(&cluster, "setslot.replicated", "no", &steps), "{version}");
     }

@@ -5,15 +5,25 @@ use std::path::Path;
 use crate::scenario::parse;
 use crate::trace::Level;
 
-const SENTINELS: &str = "[sentinel]\nsentinels = 3\n[replication]\n";
+const SENTINELS: &str = r"
+[sentinel]
+sentinels = 3
+[replication]
+";
 
 /// Sends each command at its second, and checks that the reply contains the text.
 fn assert_replies(deployment: &str, commands: &[(u32, &str, &str, &str)]) {
     let mut text = format!("title = 't'\n{deployment}\n");
     for (second, node, command, reply) in commands {
         text += &format!(
-            "[[step]]\nat = '{second}s'\ndo.command = {{ node = '{node}', run = '{command}' }}\n\
-             [[step]]\nat = '{second}500ms'\nexpect.reply = {{ node = '{node}', contains = '{reply}' }}\n"
+            r"
+[[step]]
+at = '{second}s'
+do.command = {{ node = '{node}', run = '{command}' }}
+[[step]]
+at = '{second}500ms'
+expect.reply = {{ node = '{node}', contains = '{reply}' }}
+"
         );
     }
     let scenario = parse("t", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
@@ -78,8 +88,13 @@ fn a_slow_diskless_transfer_of_few_keys_takes_its_time() {
 
 #[test]
 fn valkey_repeats_a_meet_whose_link_was_closed() {
-    let apart = "[cluster]\nmasters = 2\nreplicas-per-master = 0\nform = 'none'\nversion = 'valkey-8.0'\n\
-                 config = { enable-debug-command = 'yes' }";
+    let apart = r"
+[cluster]
+masters = 2
+replicas-per-master = 0
+form = 'none'
+version = 'valkey-8.0'
+config = { enable-debug-command = 'yes' }";
     assert_replies(
         apart,
         &[
