@@ -4,11 +4,12 @@
 
 use std::{ops::Range, path::Path};
 
-use serde_spanned::Spanned;
-use toml::de::{DeArray, DeTable, DeValue};
+use toml::de::{DeTable, DeValue};
 
+use super::read::Value;
 use super::{Diagnostics, Directives, diagnostics::line_of, parse_staged, write::expectation};
 use crate::base::{Dur, Lang, Localized};
+use crate::check::invariant::Finding;
 use crate::check::{self, Expect, Expectation};
 
 /// Stands for the caption in [`Remarks::other_run`].
@@ -63,77 +64,87 @@ pub(crate) fn amended_with_mark(
     let (untrue, findings) = check::untrue(&scenario.plan, &scenario.script, scenario.seed);
     let Ok(tree) = DeTable::parse(text) else { return Ok(text.to_string()) };
     let tree = tree.get_ref();
-    let steps = as_array(tree.get("step"));
     let mut edits = Vec::new();
     if let Some((from, mark)) = other_run {
-        let told = as_array(tree.get("lesson").and_then(|lesson| lesson.get_ref().get("say")));
-        for told in
-            steps.into_iter().chain(told).flat_map(|all| all.iter()).map(|told| told.get_ref())
-        {
-            let at = told.get("at").and_then(|at| Dur::parse(at.get_ref().as_str()?).ok());
-            if at.is_some_and(|at| at >= from) {
-                let texts = [told.get("say"), told.get("text")].into_iter().flatten();
-                for text in texts {
-                    mark_text(text, remarks.lang, mark, &mut edits);
-                }
-            }
+        for caption in captions_from(tree, from) {
+            mark_text(caption, remarks.lang, mark, &mut edits);
         }
     }
-    for step in steps.into_iter().flat_map(|all| all.iter()) {
+    for step in items(tree.get("step")) {
         let Some(expect) = step.get_ref().get("expect") else { continue };
         let line = line_of(text, expect.span().start);
-        let of_step =
-            scenario.script.expectations.iter().enumerate().filter(|(_, e)| e.line == line);
-        let now = |(i, e): (usize, &Expectation)| {
-            let key = expectation(&e.expect).0;
-            match untrue.iter().find(|(wrong, _)| *wrong == i) {
-                Some((_, instead)) => {
-                    Amendment { key, has_failed: true, to_write: instead.clone() }
-                }
-                None => Amendment { key, has_failed: false, to_write: Some(e.expect.clone()) },
-            }
-        };
-        let now: Vec<Amendment> = of_step.map(now).collect();
-        if now.iter().any(|amendment| amendment.has_failed) {
-            amend_step(text, step, expect, &now, remarks.untrue.get(remarks.lang), &mut edits);
+        let amendments = amendments(&scenario.script.expectations, &untrue, line);
+        if amendments.iter().any(|amendment| amendment.has_failed) {
+            let remark = remarks.untrue.get(remarks.lang);
+            amend_step(text, step, expect, &amendments, remark, &mut edits);
         }
     }
-    if findings.iter().any(|f| !f.is_ok()) {
-        let broken = findings.iter().filter(|f| f.is_broken());
-        let names: Vec<String> = broken.map(|f| format!("\"{}\"", f.invariant.name)).collect();
-        let line = format!("breaks = [{}]\n", names.join(", "));
-        let remark = remarks.broken.get(remarks.lang);
-        edits.push(match tree.get_key_value("breaks") {
-            Some((key, value)) => {
-                let old = whole_lines(text, &(key.span().start..value.span().end));
-                (old.clone(), as_comment(remark, &text[old]) + &line)
-            }
-            None => (0..0, format!("# {remark}\n{line}")),
-        });
+    if findings.iter().any(|finding| !finding.is_ok()) {
+        edits.push(amend_breaks(text, tree, &findings, remarks.broken.get(remarks.lang)));
     }
     let mut out = text.to_string();
-    edits.sort_by_key(|(place, _)| place.start);
-    for (place, new) in edits.into_iter().rev() {
+    edits.sort_by_key(|edit| edit.place.start);
+    for TextEdit { place, new } in edits.into_iter().rev() {
         out.replace_range(place, &new);
     }
     Ok(out)
 }
 
-fn as_array<'a, 'b>(all: Option<&'a Spanned<DeValue<'b>>>) -> Option<&'a DeArray<'b>> {
-    all.and_then(|all| all.get_ref().as_array())
+/// Replaces a part of the file.
+struct TextEdit {
+    place: Range<usize>,
+    new: String,
+}
+
+impl TextEdit {
+    /// Turns whole lines of `text` into a comment below a remark.
+    fn comment_out(text: &str, place: Range<usize>, remark: &str) -> TextEdit {
+        let mut new = format!("# {remark}\n");
+        for line in text[place.clone()].lines() {
+            let mark = if line.is_empty() { "#" } else { "# " };
+            new += &format!("{mark}{line}\n");
+        }
+        TextEdit { place, new }
+    }
+}
+
+fn items<'a, 'b>(list: Option<&'a Value<'b>>) -> impl Iterator<Item = &'a Value<'b>> {
+    list.and_then(|list| list.get_ref().as_array()).into_iter().flatten()
+}
+
+/// Returns the captions of steps and the texts of a lesson that appear at this time or later.
+fn captions_from<'a, 'b>(file: &'a DeTable<'b>, from: Dur) -> Vec<&'a Value<'b>> {
+    let says = file.get("lesson").and_then(|lesson| lesson.get_ref().get("say"));
+    let mut captions = Vec::new();
+    for table in items(file.get("step")).chain(items(says)).map(Value::get_ref) {
+        let at = table.get("at").and_then(|at| Dur::parse(at.get_ref().as_str()?).ok());
+        if at.is_some_and(|at| at >= from) {
+            captions.extend(table.get("say"));
+            captions.extend(table.get("text"));
+        }
+    }
+    captions
+}
+
+/// Lists the violated invariants in `breaks`.
+fn amend_breaks(text: &str, file: &DeTable<'_>, findings: &[Finding], remark: &str) -> TextEdit {
+    let broken = findings.iter().filter(|finding| finding.is_broken());
+    let names = Vec::from_iter(broken.map(|finding| format!("\"{}\"", finding.invariant.name)));
+    let old = match file.get_key_value("breaks") {
+        Some((key, value)) => whole_lines(text, &(key.span().start..value.span().end)),
+        None => 0..0,
+    };
+    let mut edit = TextEdit::comment_out(text, old, remark);
+    edit.new += &format!("breaks = [{}]\n", names.join(", "));
+    edit
 }
 
 /// Flags a caption, in every language, as no longer matching the run.
-fn mark_text(
-    told: &Spanned<DeValue<'_>>,
-    lang: Lang,
-    mark: CaptionMark<'_>,
-    edits: &mut Vec<Edit>,
-) {
-    match told.get_ref() {
+fn mark_text(caption: &Value<'_>, lang: Lang, mark: CaptionMark<'_>, edits: &mut Vec<TextEdit>) {
+    match caption.get_ref() {
         DeValue::String(text) if !text.starts_with(&mark("", lang)) => {
             let marked = toml::Value::String(mark(text.trim(), lang));
-            edits.push((told.span(), marked.to_string()));
+            edits.push(TextEdit { place: caption.span(), new: marked.to_string() });
         }
         DeValue::Table(texts) => {
             for (name, text) in texts {
@@ -152,15 +163,31 @@ struct Amendment {
     to_write: Option<Expect>,
 }
 
-type Edit = (Range<usize>, String);
+/// Returns an amendment for each expectation of one line. `untrue` is from [`check::untrue`].
+fn amendments(
+    all: &[Expectation],
+    untrue: &[(usize, Option<Expect>)],
+    line: u32,
+) -> Vec<Amendment> {
+    let mut amendments = Vec::new();
+    for (i, Expectation { expect, .. }) in all.iter().enumerate().filter(|(_, it)| it.line == line)
+    {
+        let (key, _) = expectation(expect);
+        amendments.push(match untrue.iter().find(|(failed, _)| *failed == i) {
+            Some((_, instead)) => Amendment { key, has_failed: true, to_write: instead.clone() },
+            None => Amendment { key, has_failed: false, to_write: Some(expect.clone()) },
+        });
+    }
+    amendments
+}
 
 fn amend_step(
     text: &str,
-    step: &Spanned<DeValue<'_>>,
-    expect: &Spanned<DeValue<'_>>,
-    now: &[Amendment],
+    step: &Value<'_>,
+    expect: &Value<'_>,
+    amendments: &[Amendment],
     remark: &str,
-    edits: &mut Vec<Edit>,
+    edits: &mut Vec<TextEdit>,
 ) {
     let (Some(of_step), Some(table)) = (step.get_ref().as_table(), expect.get_ref().as_table())
     else {
@@ -168,35 +195,25 @@ fn amend_step(
     };
     let begin = expect.span().start;
     let in_braces = text[begin..].starts_with('{');
-    if in_braces
-        && !text[..begin]
-            .rsplit('\n')
-            .next()
-            .is_some_and(|line| line.trim_start().starts_with("expect"))
-    {
+    let line_start = text[..begin].rsplit('\n').next().unwrap_or_default();
+    if in_braces && !line_start.trim_start().starts_with("expect") {
         // The whole step is on one line, so the old expectations can't be kept as a comment. Remove
         // them.
-        edits.push((expect.span(), "{}".into()));
+        edits.push(TextEdit { place: expect.span(), new: "{}".into() });
         return;
     }
-    let is_replaced = |key: &str| in_braces || now.iter().any(|a| a.key == key && a.has_failed);
+    let is_replaced =
+        |key: &str| in_braces || amendments.iter().any(|a| a.key == key && a.has_failed);
     let gone = table
         .iter()
         .filter(|(key, _)| is_replaced(key.get_ref()))
         .flat_map(|(k, v)| lines_of_entry(text, k.span(), v));
-    let mut old: Vec<_> =
-        if in_braces { vec![whole_lines(text, &expect.span())] } else { gone.collect() };
-    old.sort_by_key(|place| place.start);
-    // Merge adjacent lines, so that they are commented out together under one remark.
-    old.dedup_by(|next, last| {
-        let together = next.start <= last.end;
-        if together {
-            last.end = last.end.max(next.end);
-        }
-        together
-    });
+    let old =
+        if in_braces { vec![whole_lines(text, &expect.span())] } else { merged(gone.collect()) };
     let mut new: Vec<(&'static str, String)> = Vec::new();
-    for instead in now.iter().filter(|a| is_replaced(a.key)).filter_map(|a| a.to_write.as_ref()) {
+    for instead in
+        amendments.iter().filter(|a| is_replaced(a.key)).filter_map(|a| a.to_write.as_ref())
+    {
         let (key, value) = expectation(instead);
         if is_replaced(key) || !table.contains_key(key) {
             add_expectation(&mut new, key, value);
@@ -208,16 +225,29 @@ fn amend_step(
         let ends = old.iter().map(|place| place.end);
         let at = of_step.get("at").map_or(0, |at| whole_lines(text, &at.span()).end);
         let whole = whole_lines(text, &step.span()).start..ends.chain([at]).max().unwrap_or(at);
-        edits.push((whole.clone(), as_comment(remark, &text[whole])));
+        edits.push(TextEdit::comment_out(text, whole, remark));
         return;
     }
     // Below a table header such as `[step.expect]`, keys need no `expect.` prefix.
     let prefix = if text[begin..].starts_with('[') { "" } else { "expect." };
     let new: String = new.iter().map(|(key, value)| format!("{prefix}{key} = {value}\n")).collect();
-    edits.extend(old.iter().map(|place| (place.clone(), as_comment(remark, &text[place.clone()]))));
-    if let Some((_, last)) = edits.last_mut() {
-        last.push_str(&new);
+    edits.extend(old.into_iter().map(|place| TextEdit::comment_out(text, place, remark)));
+    if let Some(last) = edits.last_mut() {
+        last.new += &new;
     }
+}
+
+/// Merges adjacent lines, so that they are commented out together under one remark.
+fn merged(mut places: Vec<Range<usize>>) -> Vec<Range<usize>> {
+    places.sort_by_key(|place| place.start);
+    let mut merged: Vec<Range<usize>> = Vec::new();
+    for place in places {
+        match merged.last_mut() {
+            Some(last) if place.start <= last.end => last.end = last.end.max(place.end),
+            _ => merged.push(place),
+        }
+    }
+    merged
 }
 
 /// Adds an expectation. If `key` already holds a table of nodes, the new node is merged into it.
@@ -238,11 +268,7 @@ fn add_expectation(all: &mut Vec<(&'static str, String)>, key: &'static str, val
 
 /// Returns the lines that a key and its value occupy. With dotted keys, a table's lines need not be
 /// contiguous.
-fn lines_of_entry(
-    text: &str,
-    key: Range<usize>,
-    value: &Spanned<DeValue<'_>>,
-) -> Vec<Range<usize>> {
+fn lines_of_entry(text: &str, key: Range<usize>, value: &Value<'_>) -> Vec<Range<usize>> {
     match value.get_ref().as_table() {
         Some(table) if !text[value.span().start..].starts_with('{') => {
             table.iter().flat_map(|(key, value)| lines_of_entry(text, key.span(), value)).collect()
@@ -254,13 +280,6 @@ fn lines_of_entry(
 fn whole_lines(text: &str, place: &Range<usize>) -> Range<usize> {
     let begin = text[..place.start].rfind('\n').map_or(0, |i| i + 1);
     begin..text[place.end..].find('\n').map_or(text.len(), |i| place.end + i + 1)
-}
-
-fn as_comment(remark: &str, lines: &str) -> String {
-    let lines = lines
-        .lines()
-        .map(|line| if line.is_empty() { "#\n".into() } else { format!("# {line}\n") });
-    format!("# {remark}\n{}", lines.collect::<String>())
 }
 
 #[cfg(test)]
@@ -278,9 +297,16 @@ mod tests {
     };
 
     /// A scenario in which n1 is killed and its replica takes over.
-    const BEGIN: &str = "title = \"t\"\nend = \"12s\"\n[cluster]\nform = \"nodes.conf\"\nconfig = \
-                         { cluster-node-timeout = 1000 }\n[[step]]\nat = \"1s\"\ndo.kill = \
-                         \"n1\"\n";
+    const BEGIN: &str = r#"
+title = "t"
+end = "12s"
+[cluster]
+form = "nodes.conf"
+config = { cluster-node-timeout = 1000 }
+[[step]]
+at = "1s"
+do.kill = "n1"
+"#;
 
     fn amend(steps: &str) -> String {
         let text = format!("{BEGIN}{steps}");
@@ -293,26 +319,46 @@ mod tests {
 
     #[test]
     fn comments_out_failed_expectations_and_adds_valid_ones() {
-        let so = "[[step]]\nat = \"10s\"\nexpect.role = { n2 = \"master\" } # as \
-                  ever\nexpect.agreement = true\n";
-        assert_eq!(amend(so), so);
-        assert_eq!(
-            amend(
-                "[[step]]\nat = \"10s\"\nexpect.agreement = true\nexpect.role = { n1 = \
-                 \"master\", n2 = \"master\" }\n"
-            ),
-            "[[step]]\nat = \"10s\"\nexpect.agreement = true\n# not so:\n# expect.role = { n1 = \
-             \"master\", n2 = \"master\" }\nexpect.role = { n1 = \"down\", n2 = \"master\" }\n"
-        );
-        assert_eq!(
-            amend(
-                "[[step]]\nat = \"10s\"\nexpect.no-failover = \"any\"\nexpect.happened = {\n  \
-                 what = \"pfail\", times = 0 }\n"
-            ),
-            "[[step]]\nat = \"10s\"\n# not so:\n# expect.no-failover = \"any\"\n# expect.happened \
-             = {\n#   what = \"pfail\", times = 0 }\nexpect.failover = { of = \"n1\" \
-             }\nexpect.happened = { what = \"pfail\" }\n"
-        );
+        let valid = r#"
+[[step]]
+at = "10s"
+expect.role = { n2 = "master" } # as ever
+expect.agreement = true
+"#;
+        assert_eq!(amend(valid), valid);
+        let before = r#"
+[[step]]
+at = "10s"
+expect.agreement = true
+expect.role = { n1 = "master", n2 = "master" }
+"#;
+        let after = r#"
+[[step]]
+at = "10s"
+expect.agreement = true
+# not so:
+# expect.role = { n1 = "master", n2 = "master" }
+expect.role = { n1 = "down", n2 = "master" }
+"#;
+        assert_eq!(amend(before), after);
+        let before = r#"
+[[step]]
+at = "10s"
+expect.no-failover = "any"
+expect.happened = {
+  what = "pfail", times = 0 }
+"#;
+        let after = r#"
+[[step]]
+at = "10s"
+# not so:
+# expect.no-failover = "any"
+# expect.happened = {
+#   what = "pfail", times = 0 }
+expect.failover = { of = "n1" }
+expect.happened = { what = "pfail" }
+"#;
+        assert_eq!(amend(before), after);
     }
 
     #[test]
@@ -321,26 +367,52 @@ mod tests {
         for (steps, left) in [
             (
                 format!(
-                    "[[step]]\nat = \"10s\"\nexpect = {{ agreement = true, order = {order} }}\n"
+                    r#"
+[[step]]
+at = "10s"
+expect = {{ agreement = true, order = {order} }}
+"#
                 ),
                 "expect.agreement = true\n",
             ),
             (
                 format!(
-                    "[[step]]\nat = \"10s\"\n[step.expect]\norder = {order}\nlink.n4 = \"up\"\n"
+                    r#"
+[[step]]
+at = "10s"
+[step.expect]
+order = {order}
+link.n4 = "up"
+"#
                 ),
                 "link = { n4 = \"down\" }\n",
             ),
             (
-                "[[step]]\nat = \"10s\"\nexpect.link.n4 = \"up\"\nexpect.link.n5 = \"up\"\n".into(),
+                r#"
+[[step]]
+at = "10s"
+expect.link.n4 = "up"
+expect.link.n5 = "up"
+"#
+                .into(),
                 "expect.link = { n4 = \"down\", n5 = \"up\" }\n",
             ),
             (
                 format!(
-                    "[[step]]\nat = \"10s\"\nexpect.order = {order}\n[[step]]\nat = \"11s\"\nsay \
-                     = \"x\"\n"
+                    r#"
+[[step]]
+at = "10s"
+expect.order = {order}
+[[step]]
+at = "11s"
+say = "x"
+"#
                 ),
-                "[[step]]\nat = \"11s\"\nsay = \"Before: x\"\n",
+                r#"
+[[step]]
+at = "11s"
+say = "Before: x"
+"#,
             ),
         ] {
             let out = amend(&steps);

@@ -93,6 +93,15 @@ pub fn reference_markdown() -> String {
     );
     let [page, _] = pages();
     out += &page.markdown();
+    network_presets(&mut out);
+    client_libraries(&mut out);
+    causes_of_lost_writes(&mut out);
+    events(&mut out);
+    invariants(&mut out);
+    out
+}
+
+fn network_presets(out: &mut String) {
     out.push_str("\n## Network presets\n\nOne-way latencies: median, 99th percentile.\n\n");
     out.push_str(
         "| preset | within a zone | between zones | loss per million | bandwidth per connection, \
@@ -109,6 +118,9 @@ pub fn reference_markdown() -> String {
             model.preset, model.loss_ppm
         ));
     }
+}
+
+fn client_libraries(out: &mut String) {
     out.push_str(
         "\n## Client libraries\n\nValues of `library` in `[[client]]`, with their default \
          rules.\n\n",
@@ -134,11 +146,17 @@ pub fn reference_markdown() -> String {
         let (source, doc) = preset.doc();
         out.push_str(&format!("| `{name}` | {source} | {doc} |\n"));
     }
+}
+
+fn causes_of_lost_writes(out: &mut String) {
     out.push_str("\n## Causes of lost writes\n\nKeys of `lost-by` in `expect.writes`.\n\n");
     out.push_str("| cause | how to prevent it |\n| --- | --- |\n");
     for cause in Cause::ALL {
         out.push_str(&format!("| `{}` | {} |\n", cause.name(), cause.remedy()));
     }
+}
+
+fn events(out: &mut String) {
     out.push_str(
         "\n## Events\n\nValues of `what` in `after`, `expect.happened` and `expect.order`. An \
          expectation is an error if the scenario has no host on which its event can happen, or if \
@@ -150,6 +168,9 @@ pub fn reference_markdown() -> String {
         let about = event.about.map_or("", |kind| kind.text().en);
         out.push_str(&format!("| `{}` | {on} | {about} | {} |\n", event.name, event.doc));
     }
+}
+
+fn invariants(out: &mut String) {
     out.push_str(
         "\n## Invariants\n\nThese are checked in every run.\n\n| invariant | must hold | \
          description |\n| --- | --- | --- |\n",
@@ -162,5 +183,4 @@ pub fn reference_markdown() -> String {
             invariant.doc
         ));
     }
-    out
 }

@@ -233,28 +233,28 @@ fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
     let path = known.as_deref().unwrap_or(path);
     let shown = path.display().to_string();
     if let Some(name) = name.filter(|name| known.is_none() && !library::has(name)) {
-        let is_number = name.bytes().all(|b| b.is_ascii_digit());
-        let help = match nearest_file(path).or_else(|| library::nearest(name)) {
-            _ if is_number => Some(tr!(
-                "the lessons are numbered 1 to {}",
-                "课程的编号是 1 到 {}",
-                library::count()
-            )),
-            Some(near) => Some(did_you_mean(&near)),
-            None => Some(tr!(
-                "`slotscope scenarios` lists the built-in ones",
-                "用 `slotscope scenarios` 可以列出内置场景"
-            )),
-        };
         let message = tr!(
             "no file or built-in scenario has this name",
             "没有这个文件，也没有叫这个名字的内置场景"
         );
-        return Err(Diagnostics::whole_file(&shown, message, help));
+        return Err(Diagnostics::whole_file(&shown, message, Some(unknown_name_help(name))));
     }
     let text = read_text(path, MAX_BYTES)
         .map_err(|message| Diagnostics::whole_file(&shown, message, None))?;
     source_of_text(path, text)
+}
+
+fn unknown_name_help(name: &str) -> String {
+    if name.bytes().all(|b| b.is_ascii_digit()) {
+        return tr!("the lessons are numbered 1 to {}", "课程的编号是 1 到 {}", library::count());
+    }
+    match nearest_file(Path::new(name)).or_else(|| library::nearest(name)) {
+        Some(near) => did_you_mean(&near),
+        None => tr!(
+            "`slotscope scenarios` lists the built-in ones",
+            "用 `slotscope scenarios` 可以列出内置场景"
+        ),
+    }
 }
 
 /// Like [`read_source`], for a text that has already been read from `path`.
@@ -357,8 +357,13 @@ mod tests {
     #[test]
     fn a_title_is_one_text_or_one_per_language() {
         let read = |title: &str| {
-            let rest = "[cluster]\nmasters = 3\n[[step]]\nat = \"1s\"\nsay = { en = \"yes\", zh = \
-                        \"是\" }\n";
+            let rest = r#"
+[cluster]
+masters = 3
+[[step]]
+at = "1s"
+say = { en = "yes", zh = "是" }
+"#;
             parse("t", &format!("{title}\n{rest}"), Path::new(""))
         };
         let titles = |s: &Scenario| {

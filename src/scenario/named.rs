@@ -31,19 +31,14 @@ pub fn named(scenario: &Source) -> Result<Vec<Named>, Box<Diagnostics>> {
         file.replication.and_then(|t| t.into_inner().conf_files),
         file.sentinel.and_then(|t| t.into_inner().conf_files),
     ];
-    let one = |name: Spanned<String>| -> Result<Named, Box<Diagnostics>> {
+    let mut all = Vec::new();
+    for name in lists.into_iter().flatten().flat_map(Spanned::into_inner) {
         let path = scenario.dir.join(name.get_ref());
         let text = source(&path)?.text;
         let text =
             follow_includes(&path, text, &mut |path| Ok(read_text(path, MAX_BYTES)?.text)).text;
-        Ok(Named { place: name.span(), name: name.into_inner(), text })
-    };
-    let mut all: Vec<Named> = lists
-        .into_iter()
-        .flatten()
-        .flat_map(Spanned::into_inner)
-        .map(one)
-        .collect::<Result<_, _>>()?;
+        all.push(Named { place: name.span(), name: name.into_inner(), text });
+    }
     for name in file.client.into_iter().filter_map(|c| c.into_inner().session) {
         let path = scenario.dir.join(name.get_ref());
         let text = read_text(&path, MAX_SESSION_BYTES)
@@ -80,8 +75,14 @@ mod tests {
             }
             all.into_iter().map(|n| text[n.place].to_string()).collect::<Vec<_>>()
         };
-        let both = "[sentinel]\nconf-files = ['s.conf']\n[replication]\nconf-files = [\n  \
-                    \"a\\u0020b.conf\",\n]\n";
+        let both = r#"
+[sentinel]
+conf-files = ['s.conf']
+[replication]
+conf-files = [
+  "a\u0020b.conf",
+]
+"#;
         assert_eq!(found(both), ["'s.conf'", "\"a\\u0020b.conf\""]);
         assert_eq!(
             found("cluster.conf-files = [\"c.conf\", \"c.conf\"]"),

@@ -163,14 +163,15 @@ impl Reader {
         found
     }
 
-    /// Calls `each` for every entry in a table, in key order.
+    /// Calls `each` for every entry in a table, in key order. Returns false for any other value.
     pub fn entries(
         &mut self,
         value: &Value<'_>,
         each: &mut dyn FnMut(&Spanned<String>, &Value<'_>, &mut Reader),
-    ) -> Option<()> {
+    ) -> bool {
         let DeValue::Table(table) = value.get_ref() else {
-            return self.report_wrong_type(value, TABLE);
+            self.report(value.span(), mismatch(value, TABLE), None);
+            return false;
         };
         for (key, value) in table {
             // The file will be rejected anyway, so skip the rest, which may be long.
@@ -181,7 +182,7 @@ impl Reader {
             each(&Spanned::new(key.span(), key.get_ref().to_string()), value, self);
             self.path.pop();
         }
-        Some(())
+        true
     }
 
     /// Like [`Reader::entries`], for a table with known keys. `each` gets the index of the key.
@@ -190,19 +191,19 @@ impl Reader {
         value: &Value<'_>,
         keys: &[Key],
         each: &mut dyn FnMut(usize, &Value<'_>, &mut Reader),
-    ) -> Option<()> {
+    ) -> bool {
         let known: Vec<&str> = keys.iter().map(|k| k.name.as_str()).collect();
-        self.entries(value, &mut |key, value, r| match known
-            .iter()
-            .position(|name| name == key.get_ref())
-        {
-            Some(number) => each(number, value, r),
-            None => r.report_unknown_key(key, &known),
+        self.entries(value, &mut |key, value, reader| {
+            let index = known.iter().position(|name| name == key.get_ref());
+            match index {
+                Some(index) => each(index, value, reader),
+                None => reader.report_unknown_key(key, &known),
+            }
         })
     }
 
-    /// Checks that a table has exactly one entry.
-    pub fn require_one_entry(&mut self, value: &Value<'_>) -> Option<()> {
+    /// Returns false, and reports it, if a table does not have exactly one entry.
+    pub fn require_one_entry(&mut self, value: &Value<'_>) -> bool {
         let entries = value.get_ref().as_table().map_or(1, |table| table.len());
         if entries != 1 {
             let help =
@@ -213,7 +214,7 @@ impl Reader {
             );
             self.report(value.span(), message, Some(help));
         }
-        (entries == 1).then_some(())
+        entries == 1
     }
 }
 
@@ -315,8 +316,13 @@ mod tests {
 
     #[test]
     fn reads_a_pasted_scenario() {
-        let text =
-            "title = \"one\"\n[cluster]\nmasters = 3\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n";
+        let text = r#"title = "one"
+[cluster]
+masters = 3
+[[step]]
+at = "5s"
+do.kill = "n1"
+"#;
         let read = |text: &str| parse("one", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
         let want = read(text);
         let quoted: String = text.lines().map(|l| format!("> {l}\n")).collect();

@@ -6,11 +6,42 @@ use crate::files::shell_quote;
 use crate::redis_output::paste::{Kind, kind};
 use crate::report::reported_by;
 
+/// A kind of file that people mistake for a scenario.
+enum ForeignFile {
+    Compose,
+    Json,
+    Yaml,
+    Redis(Kind),
+}
+
+impl ForeignFile {
+    fn of(text: &str) -> Option<ForeignFile> {
+        if text.lines().any(is_toml) {
+            return None;
+        }
+        let json = serde_json::from_str::<serde_json::Value>(text).ok();
+        let json = json.filter(|json| json.is_object() || json.is_array());
+        let has_services = text.lines().any(|line| line.starts_with("services:"));
+        if has_services || json.as_ref().is_some_and(|json| json.get("services").is_some()) {
+            return Some(ForeignFile::Compose);
+        }
+        if json.is_some() {
+            return Some(ForeignFile::Json);
+        }
+        match kind(text) {
+            Some(kind @ (Kind::ClusterNodes | Kind::Info | Kind::ClusterInfo)) => {
+                Some(ForeignFile::Redis(kind))
+            }
+            _ if is_yaml(text) => Some(ForeignFile::Yaml),
+            None | Some(Kind::Scenario) => None,
+            Some(kind) => Some(ForeignFile::Redis(kind)),
+        }
+    }
+}
+
 /// If the text is another kind of file, returns one error that says what it is and what reads it.
 pub(super) fn wrong_kind_of_file(path: &str, text: &str) -> Option<Problem> {
-    if text.lines().any(is_toml) {
-        return None;
-    }
+    let file = ForeignFile::of(text)?;
     let path = shell_quote(path);
     let convert = tr!(
         "make a scenario from it: `slotscope new --from {path}`",
@@ -20,19 +51,13 @@ pub(super) fn wrong_kind_of_file(path: &str, text: &str) -> Option<Problem> {
         "scenarios are TOML files, and `slotscope new` writes one",
         "场景是 TOML 文件，可以用 `slotscope new` 生成"
     );
-    let json = serde_json::from_str::<serde_json::Value>(text).ok();
-    let json = json.filter(|json| json.is_object() || json.is_array());
-    let has_services = text.lines().any(|line| line.starts_with("services:"));
-    let (what, help) = match kind(text) {
-        _ if has_services || json.as_ref().is_some_and(|json| json.get("services").is_some()) => {
-            (tr!("a compose file", "一个 compose 文件"), convert)
-        }
-        _ if json.is_some() => (tr!("JSON", "一个 JSON 文件"), create),
-        Some(kind @ Kind::ClusterNodes) => (kind.to_string(), convert),
-        Some(kind @ (Kind::Info | Kind::ClusterInfo)) => (kind.to_string(), create),
-        _ if is_yaml(text) => (tr!("YAML", "一个 YAML 文件"), create),
-        None | Some(Kind::Scenario) => return None,
-        Some(kind) => match kind.reader() {
+    let (what, help) = match file {
+        ForeignFile::Compose => (tr!("a compose file", "一个 compose 文件"), convert),
+        ForeignFile::Json => (tr!("JSON", "一个 JSON 文件"), create),
+        ForeignFile::Yaml => (tr!("YAML", "一个 YAML 文件"), create),
+        ForeignFile::Redis(kind @ Kind::ClusterNodes) => (kind.to_string(), convert),
+        ForeignFile::Redis(kind @ (Kind::Info | Kind::ClusterInfo)) => (kind.to_string(), create),
+        ForeignFile::Redis(kind) => match kind.reader() {
             Some(reader) => (kind.to_string(), tr!("use it with {reader}", "它适用于 {reader}")),
             None => (kind.to_string(), create),
         },

@@ -67,6 +67,7 @@ impl Name {
     pub const fn of(rust: &str) -> Name {
         let from = rust.as_bytes();
         let mut name = Name { text: [0; 24], len: 0 };
+        // Skip the `r#` of a raw identifier.
         let mut i = if from.len() > 2 && from[1] == b'#' { 2 } else { 0 };
         while i < from.len() {
             if from[i].is_ascii_uppercase() && name.len > 0 {
@@ -114,18 +115,18 @@ macro_rules! table {
 
             fn from_value(
                 value: &$crate::scenario::read::Value<'_>,
-                r: &mut $crate::scenario::read::Reader,
+                reader: &mut $crate::scenario::read::Reader,
             ) -> Option<Self> {
                 let mut table = $table::default();
-                r.table(value, Self::TABLE.keys, &mut |mut before, value, r| {
+                let is_table = reader.table(value, Self::TABLE.keys, &mut |mut before, value, reader| {
                     $(if before == 0 {
-                        $crate::scenario::read::read_into(&mut table.$field, value, r);
+                        $crate::scenario::read::read_into(&mut table.$field, value, reader);
                         return;
                     }
                     before -= 1;)*
                     unreachable!("{before} keys too many")
-                })?;
-                Some(table)
+                });
+                is_table.then_some(table)
             }
         }
     };
@@ -155,18 +156,20 @@ macro_rules! one_of {
 
             fn from_value(
                 value: &$crate::scenario::read::Value<'_>,
-                r: &mut $crate::scenario::read::Reader,
+                reader: &mut $crate::scenario::read::Reader,
             ) -> Option<Self> {
                 let mut found = None;
-                r.require_one_entry(value)?;
-                r.table(value, Self::TABLE.keys, &mut |mut before, value, r| {
+                if !reader.require_one_entry(value) {
+                    return None;
+                }
+                reader.table(value, Self::TABLE.keys, &mut |mut before, value, reader| {
                     $(if before == 0 {
-                        found = $crate::scenario::read::FromValue::from_value(value, r).map($table::$variant);
+                        found = $crate::scenario::read::FromValue::from_value(value, reader).map($table::$variant);
                         return;
                     }
                     before -= 1;)*
                     unreachable!("{before} keys too many")
-                })?;
+                });
                 found
             }
         }
@@ -175,19 +178,19 @@ macro_rules! one_of {
 
 /// Declares an enum whose variants are parsed from keywords.
 macro_rules! words {
-    ($(#[$doc:meta])* $name:ident { $($(#[$said:meta])* $variant:ident = $word:literal,)* }) => {
+    ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident = $word:literal,)* }) => {
         $(#[$doc])*
         #[derive(Clone, Copy, PartialEq, Eq)]
-        pub enum $name { $($(#[$said])* $variant,)* }
+        pub enum $name { $($(#[$variant_doc])* $variant,)* }
 
         impl $crate::scenario::read::FromValue for $name {
             const SHAPE: $crate::scenario::table::Shape = $crate::scenario::table::Shape::Words(&[$($word),*]);
 
             fn from_value(
                 value: &$crate::scenario::read::Value<'_>,
-                r: &mut $crate::scenario::read::Reader,
+                reader: &mut $crate::scenario::read::Reader,
             ) -> Option<Self> {
-                r.word(value, &[$($word),*]).map(|i| [$($name::$variant),*][i])
+                reader.word(value, &[$($word),*]).map(|i| [$($name::$variant),*][i])
             }
         }
     };

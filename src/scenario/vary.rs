@@ -520,7 +520,13 @@ rate = 10
 
     #[test]
     fn finds_keys_of_sentinels_without_a_table_name() {
-        let text = "title = \"x\"\nend = \"5s\"\n[replication]\nreplicas = 1\n[sentinel]\n";
+        let text = r#"
+title = "x"
+end = "5s"
+[replication]
+replicas = 1
+[sentinel]
+"#;
         let set = |s: &str| vary("x.toml", text, Path::new(""), &[s.parse().unwrap()]).unwrap();
         let watched = |s: &Scenario| s.plan.nodes[2].sentinel.as_ref().unwrap().masters[0].clone();
         assert_eq!(watched(&set("down-after-milliseconds=777")).down_after_ms, 777);

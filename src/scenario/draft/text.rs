@@ -54,20 +54,20 @@ pub(super) fn write(draft: &Draft) -> String {
 fn cluster(out: &mut Toml, draft: &Draft, masters: usize) {
     out.table("[cluster]", "");
     out.key("version", quoted(&draft.version.name()), "");
-    let mut form = tr!("has been running for a long time", "集群已经运行了很久");
+    let first = masters + 1;
     if draft.extra_replicas.is_empty() {
-        let first = masters + 1;
         out.key("masters", masters, &range('n', 1, masters));
         out.key("replicas-per-master", draft.replicas, &range('n', first, draft.node_count()));
-        if draft.replicas > 0 {
-            form =
-                tr!("has run for a long time; n{first} follows n1", "已运行很久；n{first} 跟随 n1");
-        }
     } else {
         let roles =
             tr!("masters, except those with replica-of", "除设置了 replica-of 的以外都是主节点");
         out.key("nodes", draft.node_count(), &roles);
     }
+    let form = if draft.extra_replicas.is_empty() && draft.replicas > 0 {
+        tr!("has run for a long time; n{first} follows n1", "已运行很久；n{first} 跟随 n1")
+    } else {
+        tr!("has been running for a long time", "集群已经运行了很久")
+    };
     out.key("form", quoted("settled"), &form);
     places(out, &draft.places, draft.node_count());
     let mut config = draft.config.clone();

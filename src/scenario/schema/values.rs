@@ -280,10 +280,10 @@ impl<T: FromValue> FromValue for Named<T> {
 
     fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         let mut all = Named::new();
-        reader.entries(value, &mut |name, value, reader| {
+        let is_table = reader.entries(value, &mut |name, value, reader| {
             all.extend(FromValue::from_value(value, reader).map(|found| (name.clone(), found)));
-        })?;
-        Some(all)
+        });
+        is_table.then_some(all)
     }
 }
 
