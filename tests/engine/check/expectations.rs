@@ -25,9 +25,11 @@ replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
 sentinel = { sentinels = 1, quorum = 1, down-after-milliseconds = 1500 }
 node = [{ name = 'n3', config.replica-priority = 0 }]
 ";
-const PLAIN: &str = "replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }\n";
+const PLAIN: &str = "
+replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
+";
 
-const APP: &str = "client = [{ kind = 'app', name = 'app', rate = 5 }]\n";
+const APP: &str = "client = [{ kind = 'app', name = 'app', rate = 5 }]";
 
 /// A kind of expectation, with a value that holds after [`story`] and one that fails.
 struct Kind {
@@ -116,7 +118,13 @@ const KINDS: [Kind; 19] = [
 ];
 
 fn step(at: &str, line: &str) -> String {
-    format!("[[step]]\nat = '{at}'\n{line}\n")
+    format!(
+        r#"
+        [[step]]
+        at = "{at}"
+        {line}
+    "#
+    )
 }
 
 fn command(at: &str, node: &str, run: &str) -> String {
@@ -125,7 +133,14 @@ fn command(at: &str, node: &str, run: &str) -> String {
 
 /// Returns a scenario in which n1 dies, n2 replaces it, and n3 follows n2.
 fn story(deployment: &str) -> String {
-    let mut text = format!("title = 'A failover'\nend = '16s'\n{APP}{deployment}");
+    let mut text = format!(
+        r#"
+        title = "A failover"
+        end = "16s"
+        {APP}
+        {deployment}
+    "#
+    );
     text += &step("1s", "do.kill = 'n1'");
     if deployment == PLAIN {
         text += &command("2s", "n2", "REPLICAOF NO ONE");
@@ -190,12 +205,12 @@ fn every_kind_passes_and_fails_or_is_refused() {
 }
 
 /// Checks that no event of a run is refused on the host where it happened.
-fn assert_accepts_its_events(start: &str, w: &World) {
+fn assert_accepts_its_events(start: &str, world: &World) {
     let mut events = BTreeSet::new();
     for kind in HAPPENINGS {
         let pattern = Pattern::new(kind, None, None);
-        for event in w.trace.events.iter().filter(|event| pattern.matches(w, event)) {
-            let host = w.names.host_name(event.host);
+        for event in world.trace.events.iter().filter(|event| pattern.matches(world, event)) {
+            let host = world.names.host_name(event.host);
             events.insert(format!("{{ what = '{}', on = '{host}' }},", kind.name));
         }
     }
@@ -205,8 +220,8 @@ fn assert_accepts_its_events(start: &str, w: &World) {
 #[test]
 fn refuses_events_and_hosts_that_cannot_apply() {
     let with_app = &format!("{PLAIN}{APP}");
-    let with_prober = &format!("{PLAIN}client = [{{ kind = 'prober', node = 'n1' }}]\n");
-    let with_writer = &format!("{PLAIN}client = [{{ kind = 'writer', node = 'n1' }}]\n");
+    let with_prober = &format!("{PLAIN}client = [{{ kind = 'prober', node = 'n1' }}]");
+    let with_writer = &format!("{PLAIN}client = [{{ kind = 'writer', node = 'n1' }}]");
     for (deployment, expectation, advice) in [
         (SENTINEL, "happened = { what = 'promoted', times = 0 }", "use `+promoted-slave`"),
         (SENTINEL, "order = [{ what = 'killed' }, { what = 'pfail' }]", "use `+sdown`"),
@@ -234,7 +249,7 @@ fn refuses_events_and_hosts_that_cannot_apply() {
         (with_app, "writes.stale-reads = 0", "`reads` above 0"),
         (with_app, "writes.lost-by.'forced failover' = 0", "use `expect.writes.lost`"),
     ] {
-        let error = refusal(&format!("title = 'A'\n{deployment}"), expectation).expect(expectation);
+        let error = refusal(&format!("title = 'A'{deployment}"), expectation).expect(expectation);
         assert!(error.contains(advice), "{expectation}: {error}");
     }
     for expectation in ["role.s1 = 'down'", "happened = { what = '+sdown', about = 's1' }"] {
