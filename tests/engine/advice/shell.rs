@@ -53,7 +53,8 @@ impl Shell<'_> {
                     let words = shlex::split(ask).expect("balanced quotes");
                     output += &format!("{address}> {}\n", words.join(" "));
                     let node = self.truth.node(address).expect("the address of a node");
-                    output += &self.truth.reply(node, &Vec::from_iter(words.iter().map(|w| &**w)));
+                    output +=
+                        &self.truth.reply(node, &Vec::from_iter(words.iter().map(String::as_str)));
                 }
             }
         }
@@ -92,7 +93,8 @@ impl Shell<'_> {
             }
             ["move_keys", slot, from, to] => self.move_keys(slot, from, to)?,
             ["tool", _, ref arguments @ ..] => {
-                let words = ["--cluster"].iter().chain(arguments).map(|w| w.to_string()).collect();
+                let words =
+                    ["--cluster"].iter().chain(arguments).map(|word| word.to_string()).collect();
                 self.truth.world.act(&Action::RedisCli { words, answers: Vec::new() });
                 let is_done = |truth: &Truth| truth.world.tools().all(|tool| tool.is_done());
                 self.truth.wait_until(is_done).then_some(())?;
@@ -177,14 +179,14 @@ impl Shell<'_> {
     }
 
     fn take_manual_step(&mut self, instruction: &str) -> Option<()> {
-        let w = &self.truth.world;
-        let mut everybody: Vec<String> = w.hosts.iter().map(|host| host.name.clone()).collect();
+        let world = &self.truth.world;
+        let mut everybody: Vec<String> = world.hosts.iter().map(|host| host.name.clone()).collect();
         everybody.retain(|name| !name.starts_with("redis-cli"));
         let name = |verb: &str| {
             let name = instruction.strip_prefix(verb)?.split(',').next()?.split(" if ").next()?;
             let alias = self.aliases.iter().find(|(alias, _)| alias == name);
             let node = alias.map(|(_, node)| *node).or(self.truth.node(name))?;
-            Some(w.names.host_name(node).to_string())
+            Some(world.names.host_name(node).to_string())
         };
         let reconnect = |from: Vec<String>| {
             let slow = Action::Slow { from: from.clone(), to: everybody.clone(), extra: Dur::ZERO };
@@ -202,7 +204,7 @@ impl Shell<'_> {
             [reconnect(vec![node.clone()]), vec![Action::Resume { node }]].concat()
         } else if let Some(node) = name("Kill ") {
             let mut actions = Vec::new();
-            if !self.truth.is_running(w.host(&node)?) {
+            if !self.truth.is_running(world.host(&node)?) {
                 actions.push(Action::Restart { node: node.clone(), wipe: false });
             }
             [actions, reconnect(vec![node])].concat()

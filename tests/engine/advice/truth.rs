@@ -132,16 +132,16 @@ impl Truth {
 
     /// Returns the slots that a running node has open, or lists without an owner.
     fn unsettled_slots(&self) -> impl Iterator<Item = u16> {
-        let w = &self.world;
-        let mut tables = Vec::from_iter(w.node_hosts().filter_map(|node| w.bus(node)));
+        let world = &self.world;
+        let mut tables = Vec::from_iter(world.node_hosts().filter_map(|node| world.bus(node)));
         tables.retain(|table| table.nodes.len() > 1);
         (0..SLOTS).filter(move |slot| {
             tables.iter().any(|table| {
                 let is_open = table.migrating_to.contains_key(slot)
                     || table.importing_from.contains_key(slot);
-                let owner = table.owners.get(*slot).and_then(|id| w.names.owner(id));
+                let owner = table.owners.get(*slot).and_then(|id| world.names.owner(id));
                 let is_given_up = owner
-                    .and_then(|owner| w.claimed(owner))
+                    .and_then(|owner| world.claimed(owner))
                     .is_some_and(|slots| !slots.contains(*slot));
                 is_open || owner.is_none() || is_given_up
             })
@@ -150,24 +150,25 @@ impl Truth {
 
     /// Returns whether a node is not in the table of any other, and so not part of the cluster.
     pub fn has_unlisted_nodes(&self) -> bool {
-        let w = &self.world;
+        let world = &self.world;
         let is_listed = |node: HostId| {
-            let mut tables = w.node_hosts().filter(|&n| n != node).filter_map(|n| w.bus(n));
-            tables.any(|table| w.node_id(node).is_some_and(|id| table.find(id).is_some()))
+            let mut tables = world.node_hosts().filter(|&n| n != node).filter_map(|n| world.bus(n));
+            tables.any(|table| world.node_id(node).is_some_and(|id| table.find(id).is_some()))
         };
-        w.is_cluster() && !w.node_hosts().all(is_listed)
+        world.is_cluster() && !world.node_hosts().all(is_listed)
     }
 
     /// Returns whether a frozen master has given up a slot, and all nodes that can reply still
     /// list it as the owner.
     pub fn hides_given_up_slots(&self) -> bool {
-        let w = &self.world;
-        let (running, silent): (Vec<_>, Vec<_>) = w.node_hosts().partition(|&n| self.is_running(n));
+        let world = &self.world;
+        let (running, silent): (Vec<_>, Vec<_>) =
+            world.node_hosts().partition(|&n| self.is_running(n));
         silent.into_iter().any(|node| {
-            let Some(claimed) = w.claimed(node) else { return false };
+            let Some(claimed) = world.claimed(node) else { return false };
             let is_listed = |slot: u16| {
-                let mut tables = running.iter().filter_map(|&other| w.bus(other));
-                tables.all(|table| table.owners.get(slot) == w.node_id(node))
+                let mut tables = running.iter().filter_map(|&other| world.bus(other));
+                tables.all(|table| table.owners.get(slot) == world.node_id(node))
             };
             (0..SLOTS).any(|slot| !claimed.contains(slot) && is_listed(slot))
         })
@@ -208,13 +209,13 @@ impl Truth {
 
     /// The links of clients do not count, because no node can report on them.
     pub fn is_healthy(&self) -> bool {
-        let w = &self.world;
+        let world = &self.world;
         let has_open_slots = |node: HostId| {
-            w.bus(node).is_some_and(|bus| bus.migrating_to.len() + bus.importing_from.len() > 0)
+            world.bus(node).is_some_and(|bus| bus.migrating_to.len() + bus.importing_from.len() > 0)
         };
-        w.node_hosts().all(|node| self.is_running(node) && !has_open_slots(node))
-            && !w.net.cuts.keys().any(|&(from, to)| self.is_node(from) && self.is_node(to))
-            && probe::is_stable(w)
+        world.node_hosts().all(|node| self.is_running(node) && !has_open_slots(node))
+            && !world.net.cuts.keys().any(|&(from, to)| self.is_node(from) && self.is_node(to))
+            && probe::is_stable(world)
             && self.is_writable()
     }
 

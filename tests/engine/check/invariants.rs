@@ -8,7 +8,8 @@ use super::parse;
 /// Checks that a run violates the invariant, and returns how.
 fn violation(text: &str, invariant: &str) -> String {
     let findings = parse(text).run(1, Level::Headline).findings;
-    let found = findings.iter().find(|f| f.is_broken() && f.invariant.name == invariant);
+    let found =
+        findings.iter().find(|finding| finding.is_broken() && finding.invariant.name == invariant);
     found.unwrap_or_else(|| panic!("{invariant} holds")).to_string()
 }
 
@@ -70,7 +71,11 @@ fn a_replica_without_a_rival_must_win_its_first_election() {
 
     let late = text.replace(r#"by = "0ms""#, r#"by = "1400ms""#);
     let findings = parse(&late).run(1, Level::Headline).findings;
-    let held = |name| findings.iter().any(|f| f.invariant.name == name && f.held == Judgement::Yes);
+    let held = |name| {
+        findings
+            .iter()
+            .any(|finding| finding.invariant.name == name && finding.held == Judgement::Yes)
+    };
     assert!(
         held("election-repeated") && held("no-needless-election"),
         "a voter that has just started is a reason"
@@ -114,7 +119,10 @@ fn nodes_need_not_agree_while_links_are_slow() {
         do.slow = { from = "n1", extra = "100ms" }
     "#;
     let findings = parse(text).run(1, Level::Headline).findings;
-    let agree = findings.iter().find(|f| f.invariant.name == "views-converge").expect("a check");
+    let agree = findings
+        .iter()
+        .find(|finding| finding.invariant.name == "views-converge")
+        .expect("a check");
     assert_eq!(agree.held, Judgement::Unjudged("links are slow at the end"));
 }
 
@@ -162,6 +170,9 @@ fn a_new_replica_may_wait_for_a_long_sync_delay() {
         do.command = { node = "n4", run = "CLUSTER REPLICATE {n2.id}" }
     "#;
     let findings = parse(text).run(1, Level::Headline).findings;
-    let found = findings.iter().find(|f| f.invariant.name == "commands-succeed").expect("a check");
+    let found = findings
+        .iter()
+        .find(|finding| finding.invariant.name == "commands-succeed")
+        .expect("a check");
     assert_eq!(found.held, Judgement::Yes);
 }

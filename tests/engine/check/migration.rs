@@ -157,7 +157,8 @@ fn slots_that_move_back_need_no_election() {
             let outcome = scenario.run(seed, Level::Headline);
             let n1 = outcome.world.host("n1").and_then(|host| outcome.world.claimed(host));
             assert_eq!(n1.expect("a master").len(), 5461);
-            let broken: Vec<_> = outcome.findings.iter().filter(|f| f.is_broken()).collect();
+            let broken: Vec<_> =
+                outcome.findings.iter().filter(|finding| finding.is_broken()).collect();
             assert!(broken.is_empty(), "from {source}, seed {seed}: {broken:?}");
         }
     }

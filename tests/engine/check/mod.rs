@@ -104,10 +104,10 @@ fn counting_writes_does_not_change_the_run() {
 #[test]
 fn a_frozen_master_acknowledges_queued_writes_and_loses_them() {
     let outcome = incident("frozen-master").run(2, Level::Headline);
-    let w = &outcome.world;
-    let resumed = w.formed_at.expect("formed") + Dur::secs(12);
-    let client = w.host("queued").and_then(|h| w.client(h)).expect("the writer");
-    let at = |clock_us: u64| SimTime(clock_us - w.plan.epoch_us);
+    let world = &outcome.world;
+    let resumed = world.formed_at.expect("formed") + Dur::secs(12);
+    let client = world.host("queued").and_then(|h| world.client(h)).expect("the writer");
+    let at = |clock_us: u64| SimTime(clock_us - world.plan.epoch_us);
     let mut late = Vec::new();
     for write in &client.writes {
         if let Some((answered, answer)) = write.done
@@ -120,13 +120,13 @@ fn a_frozen_master_acknowledges_queued_writes_and_loses_them() {
     // 50 writes a second for seven seconds.
     assert!((345..=355).contains(&late.len()), "{}", late.len());
     assert!(late.iter().all(|answer| *answer == Answered::Acked));
-    let ledger = check::ledger(w, &outcome.book, Some("queued"));
+    let ledger = check::ledger(world, &outcome.book, Some("queued"));
     assert_eq!(ledger.lost_by_cause, BTreeMap::from([(Cause::Frozen, ledger.lost)]));
     assert!(ledger.lost >= late.len() as u64, "{ledger:?}");
 }
 
-fn master_of(w: &World, slot: u16) -> &Server {
-    for (_, server) in w.servers() {
+fn master_of(world: &World, slot: u16) -> &Server {
+    for (_, server) in world.servers() {
         let bus = server.bus.as_ref().expect("a cluster node");
         if bus.me().is_master() && bus.owners.get(slot) == Some(bus.me().id) {
             return server;
@@ -162,17 +162,17 @@ fn counts_as_many_losses_as_a_search_of_the_data() {
         at = "30s"
         do.kill = "n5"
     "#;
-    let s = parse(APP);
+    let scenario = parse(APP);
     for seed in sweep::every(3, 1..=3) {
-        let outcome = s.run(seed, Level::Debug);
-        let w = &outcome.world;
+        let outcome = scenario.run(seed, Level::Debug);
+        let world = &outcome.world;
         let ledger = all(&outcome);
         assert_adds_up("partition", &ledger);
-        let app = w.host("app").and_then(|h| w.client(h)?.app()).expect("the application");
+        let app = world.host("app").and_then(|h| world.client(h)?.app()).expect("the application");
         let mut gone = 0;
-        for event in &w.trace.events {
+        for event in &world.trace.events {
             let Fact::WriteAcked { key, version, slot, .. } = event.fact else { continue };
-            let has = match master_of(w, slot).db.get(&app.key(key)) {
+            let has = match master_of(world, slot).db.get(&app.key(key)) {
                 Some(Object::String(v)) => history::version(v),
                 _ => 0,
             };
@@ -382,8 +382,12 @@ fn a_newer_go_redis_notices_a_dead_master_later() {
             do.kill = "n1"
             "#
         ));
-        let w = scenario.run(1, Level::Headline).world;
-        w.hosts.iter().find_map(|h| h.client()?.longest_gap(h.clock.read(w.now()))).expect("a gap")
+        let world = scenario.run(1, Level::Headline).world;
+        world
+            .hosts
+            .iter()
+            .find_map(|h| h.client()?.longest_gap(h.clock.read(world.now())))
+            .expect("a gap")
     };
     assert!(gap("go-redis") < Dur::secs(20));
     assert!(gap("go-redis-9.22") > Dur::secs(45));
@@ -415,7 +419,11 @@ fn a_replica_of_a_replica_breaks_an_invariant() {
     );
     let broken = |seed| {
         let findings = scenario.run(seed, Level::Headline).findings;
-        findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant.name).collect::<Vec<_>>()
+        findings
+            .iter()
+            .filter(|finding| finding.is_broken())
+            .map(|finding| finding.invariant.name)
+            .collect::<Vec<_>>()
     };
     // It happens with one seed in seven.
     assert!((10..60).any(|seed| broken(seed) == ["replicas-follow-owner", "no-sub-replicas"]));

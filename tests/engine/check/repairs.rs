@@ -41,26 +41,26 @@ fn lost_writes(deployment: &str, steps: &[&str], stop: Dur, master: &str) -> u64
         timeout = "300ms"
         "#
     );
-    let mut w = World::new(parse(&text).plan, 1, Level::Headline);
+    let mut world = World::new(parse(&text).plan, 1, Level::Headline);
     let mut book = Book::default();
-    while w.formed_at.is_none() {
-        assert!(w.step());
-        book.watch(&w);
+    while world.formed_at.is_none() {
+        assert!(world.step());
+        book.watch(&world);
     }
-    let start = w.now();
-    let client = w.host("app").expect("the client");
+    let start = world.now();
+    let client = world.host("app").expect("the client");
     for end in [stop, Dur::secs(7)] {
-        while w.step_until(start + end) {
-            book.watch(&w);
+        while world.step_until(start + end) {
+            book.watch(&world);
         }
-        w.stop_client(client);
+        world.stop_client(client);
     }
-    let ledger = check::ledger(&w, &book, None);
+    let ledger = check::ledger(&world, &book, None);
     assert_adds_up(&text, &ledger);
     assert!(ledger.acked > 20 && ledger.unserved == 0, "{text}{ledger:?}");
 
-    let app = w.client(client).and_then(|c| c.app()).expect("an application");
-    let server = w.host(master).and_then(|host| w.server(host)).expect("it runs");
+    let app = world.client(client).and_then(|c| c.app()).expect("an application");
+    let server = world.host(master).and_then(|host| world.server(host)).expect("it runs");
     assert!(!server.repl.is_replica(), "{text}{master} is a replica");
     let mut missing = 0;
     for (key, register) in app.history.registers.iter() {

@@ -13,16 +13,16 @@ use slotscope::world::World;
 use crate::support::sweep;
 
 /// Returns the time of the client's first acknowledged write to an address other than `old`.
-fn first_write_elsewhere(w: &World, client: &str, old: Addr) -> NodeTime {
-    let client = w.host(client).and_then(|host| w.sentinel_client(host)).expect("a client");
+fn first_write_elsewhere(world: &World, client: &str, old: Addr) -> NodeTime {
+    let client = world.host(client).and_then(|host| world.sentinel_client(host)).expect("a client");
     let first = client.acks.iter().find(|(.., address)| client.addrs[*address] != old);
     let (_, time, _) = first.expect("it writes again");
     *time
 }
 
 /// Returns the clock of the first sentinel that has an event of this kind.
-fn first_time(w: &World, kind: Kind) -> u64 {
-    let events = w.trace.events.iter();
+fn first_time(world: &World, kind: Kind) -> u64 {
+    let events = world.trace.events.iter();
     let of_kind =
         events.filter(|event| matches!(&event.fact, Fact::Sentinel(it) if it.event == kind));
     of_kind.map(|event| event.clock).min().expect("it happens")
@@ -33,12 +33,12 @@ fn libraries_find_the_new_master_by_their_own_rules() {
     let file = Path::new("scenarios/sentinel/client-libraries.toml");
     let scenario = scenario::load(file).expect("a valid scenario");
     for seed in sweep::every(4, 1..=4) {
-        let w = scenario.run(seed, Level::Headline).world;
-        let old = w.plan.nodes[0].addr();
-        let promoted = first_time(&w, Kind::Promoted);
-        let switched = first_time(&w, Kind::Switch);
+        let world = scenario.run(seed, Level::Headline).world;
+        let old = world.plan.nodes[0].addr();
+        let promoted = first_time(&world, Kind::Promoted);
+        let switched = first_time(&world, Kind::Switch);
         let [py, jedis, lettuce] =
-            ["redis-py", "jedis", "lettuce"].map(|name| first_write_elsewhere(&w, name, old).0);
+            ["redis-py", "jedis", "lettuce"].map(|name| first_write_elsewhere(&world, name, old).0);
         // redis-py rejects a master that the sentinel considers down, and no sentinel names another
         // before it has switched.
         assert!(py >= switched, "seed {seed}: {py} before {switched}");

@@ -12,45 +12,45 @@ const READ: &str = "return redis.call('get', KEYS[1])";
 
 #[test]
 fn redirects_scripts_by_their_keys() {
-    let mut c = Cluster::formed(PORTS, 7);
-    let replica = c.replica_of(0);
-    assert_eq!(c.ask_words(0, &["EVAL", WRITE, "1", "bar", "v"]), Value::ok());
-    for (n, keys, why) in
+    let mut cluster = Cluster::formed(PORTS, 7);
+    let replica = cluster.replica_of(0);
+    assert_eq!(cluster.ask_words(0, &["EVAL", WRITE, "1", "bar", "v"]), Value::ok());
+    for (node, keys, why) in
         [(1, &["1", "bar"][..], "MOVED 5061 "), (0, &["2", "bar", "foo"], "CROSSSLOT ")]
     {
-        let answer = c.ask_words(n, &[&["EVAL", READ], keys].concat());
+        let answer = cluster.ask_words(node, &[&["EVAL", READ], keys].concat());
         assert!(text(&answer).starts_with(why), "{answer:?}");
     }
-    c.run(Dur::ms(100));
-    c.ask(replica, "READONLY");
-    assert!(text(&c.ask_words(replica, &["EVAL", READ, "1", "bar"])).starts_with('v'));
+    cluster.run(Dur::ms(100));
+    cluster.ask(replica, "READONLY");
+    assert!(text(&cluster.ask_words(replica, &["EVAL", READ, "1", "bar"])).starts_with('v'));
     // A script without flags can run on a replica until its first write.
-    let refused = c.ask_words(replica, &["EVAL", WRITE, "1", "bar", "w"]);
+    let refused = cluster.ask_words(replica, &["EVAL", WRITE, "1", "bar", "w"]);
     assert!(
         text(&refused)
             .starts_with("READONLY You can't write against a read only replica. script: ")
     );
-    let declared = c.ask_words(replica, &["EVAL", "#!lua\nreturn 1", "1", "bar"]);
+    let declared = cluster.ask_words(replica, &["EVAL", "#!lua\nreturn 1", "1", "bar"]);
     assert!(text(&declared).starts_with("MOVED 5061 "), "{declared:?}");
 }
 
 #[test]
 fn refuses_the_first_write_of_a_script_if_the_disk_is_full() {
-    let mut c = Cluster::formed(PORTS, 7);
-    c.ask(0, "CONFIG SET appendonly yes");
-    c.run(Dur::secs(2));
-    c.world.act(&Action::DiskFull { node: "n1".into(), full: true });
-    c.ask(0, "SET bar v");
-    c.run(Dur::secs(2));
-    let refused = c.ask_words(0, &["EVAL", WRITE, "1", "bar", "w"]);
+    let mut cluster = Cluster::formed(PORTS, 7);
+    cluster.ask(0, "CONFIG SET appendonly yes");
+    cluster.run(Dur::secs(2));
+    cluster.world.act(&Action::DiskFull { node: "n1".into(), full: true });
+    cluster.ask(0, "SET bar v");
+    cluster.run(Dur::secs(2));
+    let refused = cluster.ask_words(0, &["EVAL", WRITE, "1", "bar", "w"]);
     assert!(text(&refused).starts_with("MISCONF Errors writing to the AOF file"), "{refused:?}");
-    assert!(!c.ask_words(0, &["EVAL", READ, "1", "bar"]).is_error());
+    assert!(!cluster.ask_words(0, &["EVAL", READ, "1", "bar"]).is_error());
 }
 
 #[test]
 fn ends_an_endless_script_and_counts_its_time() {
-    let mut c = Cluster::formed(PORTS, 7);
-    c.ask(0, "CONFIG SET busy-reply-threshold 40");
+    let mut cluster = Cluster::formed(PORTS, 7);
+    cluster.ask(0, "CONFIG SET busy-reply-threshold 40");
     for script in [
         "while true do end",
         "while true do pcall(function() while true do end end) end",
@@ -58,12 +58,12 @@ fn ends_an_endless_script_and_counts_its_time() {
         "local c = coroutine.wrap(function() while true do end end) while true do pcall(c) end",
         "while true do redis.call('get', KEYS[1]) end",
     ] {
-        let before = c.world.now();
-        let answer = c.ask_words_and_wait(0, &["EVAL", script, "1", "bar"]);
+        let before = cluster.world.now();
+        let answer = cluster.ask_words_and_wait(0, &["EVAL", script, "1", "bar"]);
         let killed = "ERR Script killed by user with SCRIPT KILL... script: ";
         assert!(text(&answer).starts_with(killed), "{script}: {answer:?}");
-        c.wait_until_free(0);
-        let took = c.world.now().since(before);
+        cluster.wait_until_free(0);
+        let took = cluster.world.now().since(before);
         assert!(Dur::ms(39) < took && took < Dur::ms(60), "{script}: {took}");
     }
 }
@@ -71,41 +71,41 @@ fn ends_an_endless_script_and_counts_its_time() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn limits_the_memory_of_a_script() {
-    let mut c = Cluster::formed(PORTS, 7);
-    c.ask(0, "CONFIG SET busy-reply-threshold 40");
+    let mut cluster = Cluster::formed(PORTS, 7);
+    cluster.ask(0, "CONFIG SET busy-reply-threshold 40");
     for script in [
         "return string.rep('x', 2^30)",
         "local t = {} while true do t[#t + 1] = string.rep('x' .. #t, 2^24) end",
         "local t = {} for i = 1, 60 do t = {t, t} end return t",
     ] {
-        assert!(c.ask_words_and_wait(0, &["EVAL", script, "0"]).is_error(), "{script}");
+        assert!(cluster.ask_words_and_wait(0, &["EVAL", script, "0"]).is_error(), "{script}");
     }
     // A table that contains itself.
-    let answer = c.ask_words_and_wait(0, &["EVAL", "local t = {} t[1] = t return t", "0"]);
+    let answer = cluster.ask_words_and_wait(0, &["EVAL", "local t = {} t[1] = t return t", "0"]);
     assert!(answer.to_string().ends_with("(error) ERR reached lua stack limit"));
 }
 
 #[test]
 fn loses_the_script_cache_in_a_restart() {
-    let mut c = Cluster::formed(PORTS, 7);
-    let sha = text(&c.ask_words(0, &["SCRIPT", "LOAD", READ])).to_string();
-    assert_eq!(c.ask_words(0, &["EVALSHA", &sha, "1", "bar"]), Value::Nil);
-    c.world.act(&Action::Restart { node: "n1".into(), wipe: false });
-    c.run(Dur::secs(5));
-    let answer = c.ask_words(0, &["EVALSHA", &sha, "1", "bar"]);
+    let mut cluster = Cluster::formed(PORTS, 7);
+    let sha = text(&cluster.ask_words(0, &["SCRIPT", "LOAD", READ])).to_string();
+    assert_eq!(cluster.ask_words(0, &["EVALSHA", &sha, "1", "bar"]), Value::Nil);
+    cluster.world.act(&Action::Restart { node: "n1".into(), wipe: false });
+    cluster.run(Dur::secs(5));
+    let answer = cluster.ask_words(0, &["EVALSHA", &sha, "1", "bar"]);
     assert_eq!(text(&answer), "NOSCRIPT No matching script. Please use EVAL.");
 }
 
 #[test]
 fn pauses_scripts_during_a_manual_failover() {
-    let mut c = Cluster::formed(PORTS, 7);
-    let replica = c.replica_of(0);
-    c.ask(replica, "CLUSTER FAILOVER");
-    let n1 = c.world.host("n1").expect("a node");
+    let mut cluster = Cluster::formed(PORTS, 7);
+    let replica = cluster.replica_of(0);
+    cluster.ask(replica, "CLUSTER FAILOVER");
+    let n1 = cluster.world.host("n1").expect("a node");
     let mut acked = 0;
     let mut waits = false;
     for _ in 0..3000 {
-        match c.world.ask(n1, &["EVAL", "return redis.call('incr', KEYS[1])", "1", "bar"]) {
+        match cluster.world.ask(n1, &["EVAL", "return redis.call('incr', KEYS[1])", "1", "bar"]) {
             Some(Value::Int(n)) => acked = n,
             Some(other) => panic!("{other:?} after {acked}"),
             None => {
@@ -113,9 +113,9 @@ fn pauses_scripts_during_a_manual_failover() {
                 break;
             }
         }
-        c.run(Dur::ms(1));
+        cluster.run(Dur::ms(1));
     }
     assert!(waits && acked > 0, "{acked}");
-    c.run(Dur::secs(3));
-    assert_eq!(c.ask(replica, "GET bar"), Value::bulk(acked.to_string()));
+    cluster.run(Dur::secs(3));
+    assert_eq!(cluster.ask(replica, "GET bar"), Value::bulk(acked.to_string()));
 }

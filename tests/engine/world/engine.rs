@@ -33,15 +33,15 @@ fn scenarios() -> Vec<Scenario> {
 }
 
 /// Runs a scenario at the highest and the lowest trace level and compares the results.
-fn runs_alike_at_every_level(s: &Scenario, time: Dur) {
+fn runs_alike_at_every_level(scenario: &Scenario, time: Dur) {
     let run = |level: Level| {
-        let mut w = World::new(s.plan.clone(), s.seed, level);
-        w.run_until(SimTime::ZERO + time);
-        w
+        let mut world = World::new(scenario.plan.clone(), scenario.seed, level);
+        world.run_until(SimTime::ZERO + time);
+        world
     };
     let much = run(Level::Packet);
     let little = run(Level::Headline);
-    let name = format!("{}, seed {}", s.plan.title, s.seed);
+    let name = format!("{}, seed {}", scenario.plan.title, scenario.seed);
     assert_eq!(much.trace.digest, little.trace.digest, "{name}");
     assert_same_data(&name, &much, &little);
 }
@@ -64,8 +64,8 @@ pub fn assert_same_data(name: &str, a: &World, b: &World) {
 fn the_trace_level_does_not_change_a_run() {
     let all = scenarios();
     assert!(all.len() > 5);
-    for s in all.iter() {
-        runs_alike_at_every_level(s, Dur::secs(60));
+    for scenario in all.iter() {
+        runs_alike_at_every_level(scenario, Dur::secs(60));
     }
 }
 
@@ -74,9 +74,9 @@ fn the_trace_level_does_not_change_a_run() {
 fn the_trace_level_does_not_change_a_run_with_random_faults() {
     let bases = ["two-replicas", "chapter-sentinel"];
     let all = scenarios();
-    assert_eq!(all.iter().filter(|s| bases.contains(&&*s.name)).count(), bases.len());
-    for s in all.iter().filter(|s| bases.contains(&&*s.name)) {
-        let hunt = Hunt::new(s, &[]).expect("faults fit");
+    assert_eq!(all.iter().filter(|scenario| bases.contains(&&*scenario.name)).count(), bases.len());
+    for scenario in all.iter().filter(|scenario| bases.contains(&&*scenario.name)) {
+        let hunt = Hunt::new(scenario, &[]).expect("faults fit");
         for seed in 0..sweep::choose(1, 6) {
             runs_alike_at_every_level(&hunt.scenario(seed), Dur::secs(60));
         }
@@ -89,8 +89,8 @@ fn memory_per_pair_of_nodes_is_small() {
     assert!(size_of::<Gossip>() <= 16, "{}", size_of::<Gossip>());
     assert!(size_of::<Row>() <= 104, "{}", size_of::<Row>());
     assert!(size_of::<Conn>() <= 104, "{}", size_of::<Conn>());
-    let w = idle(60);
-    let bytes: usize = w
+    let world = idle(60);
+    let bytes: usize = world
         .servers()
         .filter_map(|(_, server)| server.bus.as_ref())
         .map(|bus| bus.nodes.heap_bytes())
@@ -116,21 +116,21 @@ fn idle(nodes: u8) -> World {
         network: NetModel::LAN,
         ..Plan::new(format!("{nodes} idle nodes"), (0..nodes).map(node).collect())
     };
-    let mut w = World::new(Arc::new(plan), 1, Level::Headline);
-    assert!(w.run_until_formed());
-    w.run_for(Dur::secs(60));
-    w
+    let mut world = World::new(Arc::new(plan), 1, Level::Headline);
+    assert!(world.run_until_formed());
+    world.run_for(Dur::secs(60));
+    world
 }
 
 /// Idle cron runs are not events, so the engine dispatches the messages and little else.
 #[test]
 fn an_idle_cluster_dispatches_little_more_than_its_messages() {
-    let mut w = idle(6);
-    let events_before = w.dispatched();
-    let messages_before: u64 = w.net.bus_messages.iter().sum();
-    w.run_for(Dur::secs(60));
-    let events = w.dispatched() - events_before;
-    let messages = w.net.bus_messages.iter().sum::<u64>() - messages_before;
+    let mut world = idle(6);
+    let events_before = world.dispatched();
+    let messages_before: u64 = world.net.bus_messages.iter().sum();
+    world.run_for(Dur::secs(60));
+    let events = world.dispatched() - events_before;
+    let messages = world.net.bus_messages.iter().sum::<u64>() - messages_before;
     // Each node pings one node a second and gets a pong.
     assert!((6 * 60 * 2 - 12..=6 * 60 * 2 + 60).contains(&messages), "{messages} messages");
     assert!(events <= 2 * messages, "{events} events for {messages} messages");

@@ -227,29 +227,30 @@ fn expect<T: PartialEq + std::fmt::Debug>(what: String, seen: T, wanted: T) -> R
     if seen == wanted { Ok(()) } else { Err(format!("{what} is {seen:?}, not {wanted:?}")) }
 }
 
-fn compare_links_and_disks(w: &World, schedule: &Schedule, now: u64) -> Result<(), String> {
-    for a in 0..NODES {
-        let host = &w.hosts[HostId(a)];
-        let is_full = schedule.has(now, a, &[FillDisk], FreeDisk);
+fn compare_links_and_disks(world: &World, schedule: &Schedule, now: u64) -> Result<(), String> {
+    for node in 0..NODES {
+        let host = &world.hosts[HostId(node)];
+        let is_full = schedule.has(now, node, &[FillDisk], FreeDisk);
         expect(format!("the full disk of {}", host.name), host.disk_full, is_full)?;
-        let extra = schedule.delay(now, [SlowDisk, FastDisk], |it| it.node == a);
+        let extra = schedule.delay(now, [SlowDisk, FastDisk], |it| it.node == node);
         expect(format!("the slow disk of {}", host.name), host.slow_disk, Dur::us(extra))?;
-        for b in (0..NODES).filter(|&b| b != a) {
-            let link = format!("from n{} to n{}", a + 1, b + 1);
-            let is_cut = w.net.is_cut(HostId(a), HostId(b));
-            expect(format!("the cut {link}"), is_cut, schedule.is_cut(now, a, b))?;
-            let delay = w.net.slow.get(&(HostId(a), HostId(b))).copied().unwrap_or_default();
-            let extra = schedule.delay(now, [Slow, Fast], |it| it.covers_link(a, b));
+        for peer in (0..NODES).filter(|&peer| peer != node) {
+            let link = format!("from n{} to n{}", node + 1, peer + 1);
+            let is_cut = world.net.is_cut(HostId(node), HostId(peer));
+            expect(format!("the cut {link}"), is_cut, schedule.is_cut(now, node, peer))?;
+            let delay =
+                world.net.slow.get(&(HostId(node), HostId(peer))).copied().unwrap_or_default();
+            let extra = schedule.delay(now, [Slow, Fast], |it| it.covers_link(node, peer));
             expect(format!("the delay {link}"), delay, Dur::ms(extra))?;
         }
     }
     Ok(())
 }
 
-fn compare_processes(w: &World, schedule: &Schedule, now: u64) -> Result<(), String> {
-    let mut copy = w.clone();
+fn compare_processes(world: &World, schedule: &Schedule, now: u64) -> Result<(), String> {
+    let mut copy = world.clone();
     for node in 0..NODES {
-        let host = &w.hosts[HostId(node)];
+        let host = &world.hosts[HostId(node)];
         expect(format!("the power of {}", host.name), host.power, schedule.power(now, node))?;
         let is_paused = schedule.of_process(now, node, Pause, Resume).is_some();
         expect(format!("the pause of {}", host.name), host.paused, is_paused)?;
@@ -265,9 +266,9 @@ fn compare_processes(w: &World, schedule: &Schedule, now: u64) -> Result<(), Str
 /// Returns the kinds of faults that a seed has drawn.
 fn check_random_faults(seed: u64) -> BTreeSet<Kind> {
     let (text, schedule) = draw(seed);
-    let mut w = World::new(parse(&text).plan, seed, Level::Headline);
-    assert!(w.run_until_formed());
-    let formed = w.now();
+    let mut world = World::new(parse(&text).plan, seed, Level::Headline);
+    assert!(world.run_until_formed());
+    let formed = world.now();
     // A process needs some time to start or to stop, so it is only compared after that.
     let settled = (0..2 * SECONDS).flat_map(|s| [250, 550, 900].map(|ms| s * 1000 + ms));
     let settled = BTreeSet::from_iter(settled);
@@ -276,10 +277,10 @@ fn check_random_faults(seed: u64) -> BTreeSet<Kind> {
         moments.extend([incident.at, incident.at + incident.lasts.unwrap_or(0)]);
     }
     for now in moments {
-        w.run_until(formed + Dur::ms(now));
-        let mut result = compare_links_and_disks(&w, &schedule, now);
+        world.run_until(formed + Dur::ms(now));
+        let mut result = compare_links_and_disks(&world, &schedule, now);
         if settled.contains(&now) {
-            result = result.and_then(|()| compare_processes(&w, &schedule, now));
+            result = result.and_then(|()| compare_processes(&world, &schedule, now));
         }
         if let Err(difference) = result {
             panic!("{text}\nseed {seed}, at {now} ms: {difference}");

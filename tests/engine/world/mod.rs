@@ -61,8 +61,8 @@ struct State {
     digest: String,
 }
 
-fn state(w: &World) -> State {
-    State { now: w.now(), events: w.dispatched(), digest: w.trace.digest.to_string() }
+fn state(world: &World) -> State {
+    State { now: world.now(), events: world.dispatched(), digest: world.trace.digest.to_string() }
 }
 
 #[test]
@@ -86,10 +86,13 @@ fn compare_runs(file: &Path) {
     let mut traced = run(scenario.seed, Level::Packet);
     traced.run_until(at(2));
     let copy = traced.clone();
-    for mut w in [traced, copy] {
-        w.run_until(at(4));
-        assert_eq!(w.trace.digest, straight.trace.digest, "{name}: compare the traces of two runs");
-        engine::assert_same_data(&name, &w, &straight);
+    for mut world in [traced, copy] {
+        world.run_until(at(4));
+        assert_eq!(
+            world.trace.digest, straight.trace.digest,
+            "{name}: compare the traces of two runs"
+        );
+        engine::assert_same_data(&name, &world, &straight);
     }
 
     let mut timeline = Timeline::with_checkpoint_interval(

@@ -205,14 +205,14 @@ fn parked_links_have_no_events() {
         at = "1s"
         do.kill = "n1..n8"
     "#;
-    let mut w = World::new(parse_cluster(cluster).plan, 1, Level::Headline);
-    w.run_until_formed();
-    let end = w.now() + Dur::secs(60);
+    let mut world = World::new(parse_cluster(cluster).plan, 1, Level::Headline);
+    world.run_until_formed();
+    let end = world.now() + Dur::secs(60);
     let mut steps = 0;
-    while w.step_until(end) {
+    while world.step_until(end) {
         steps += 1;
     }
-    assert!(steps * 4 < w.dispatched(), "{steps} steps for {} events", w.dispatched());
+    assert!(steps * 4 < world.dispatched(), "{steps} steps for {} events", world.dispatched());
 }
 
 #[test]
@@ -292,9 +292,9 @@ fn a_broken_shortcut_is_found_at_its_first_event() {
 fn a_plain_run_has_an_event_for_every_run_of_the_cron() {
     let scenario = built_in("chapter-cluster");
     let mut pair = Pair::new(&scenario.plan, scenario.seed, Level::Headline);
-    let count_events = |w: &mut World| {
+    let count_events = |world: &mut World| {
         let mut events = 0;
-        while w.step_until(SimTime::ZERO + Dur::secs(60)) {
+        while world.step_until(SimTime::ZERO + Dur::secs(60)) {
             events += 1;
         }
         events

@@ -197,9 +197,9 @@ impl Both {
     }
 
     fn compare_info(&mut self, role: &str, line: &str) {
-        self.compare_until_equal(role, line, |b| {
-            let [real, sim] = [REAL, SIM].map(|side| b.ask(side, role, line));
-            [(REAL, &real), (SIM, &sim)].map(|(side, v)| shape::info(&b.names[side], v, &sim))
+        self.compare_until_equal(role, line, |both| {
+            let [real, sim] = [REAL, SIM].map(|side| both.ask(side, role, line));
+            [(REAL, &real), (SIM, &sim)].map(|(side, v)| shape::info(&both.names[side], v, &sim))
         });
     }
 
@@ -215,7 +215,7 @@ impl Both {
             ("ROLE", shape::role),
         ];
         for (line, shape) in views {
-            self.compare_until_equal(role, line, |b| b.shaped_replies(role, line, shape));
+            self.compare_until_equal(role, line, |both| both.shaped_replies(role, line, shape));
         }
     }
 
@@ -322,77 +322,82 @@ fn cluster_commands_match_a_real_cluster() {
         skip(&why);
         return;
     }
-    let mut b = Both::start();
-    quiet_views(&mut b);
-    refusals(&mut b);
-    redirections(&mut b);
-    slot_migration(&mut b);
-    lone_nodes(&mut b);
-    join_and_leave(&mut b);
-    resp3(&mut b);
-    failovers(&mut b);
-    forced_failovers(&mut b);
-    endpoints(&mut b);
-    a_lost_master(&mut b);
-    error_counters(&mut b);
-    let shown = b.differences.join("\n");
-    assert!(b.differences.is_empty(), "{} of {} differ:\n{shown}", b.differences.len(), b.compared);
-    println!("{} replies compared in {} s", b.compared, b.begin.elapsed().as_secs());
+    let mut both = Both::start();
+    quiet_views(&mut both);
+    refusals(&mut both);
+    redirections(&mut both);
+    slot_migration(&mut both);
+    lone_nodes(&mut both);
+    join_and_leave(&mut both);
+    resp3(&mut both);
+    failovers(&mut both);
+    forced_failovers(&mut both);
+    endpoints(&mut both);
+    a_lost_master(&mut both);
+    error_counters(&mut both);
+    let shown = both.differences.join("\n");
+    assert!(
+        both.differences.is_empty(),
+        "{} of {} differ:\n{shown}",
+        both.differences.len(),
+        both.compared
+    );
+    println!("{} replies compared in {} s", both.compared, both.begin.elapsed().as_secs());
 }
 
 /// Compares the views of all nodes in a healthy cluster.
-fn quiet_views(b: &mut Both) {
+fn quiet_views(both: &mut Both) {
     for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-        b.compare_views(role);
-        b.compare_lines(role, &["CONFIG RESETSTAT"]);
-        b.compare_info(role, "INFO");
-        b.compare_info(role, "INFO all");
-        b.compare_info(role, "INFO replication server");
+        both.compare_views(role);
+        both.compare_lines(role, &["CONFIG RESETSTAT"]);
+        both.compare_info(role, "INFO");
+        both.compare_info(role, "INFO all");
+        both.compare_info(role, "INFO replication server");
         for n in 0..3 {
-            b.compare_shaped(role, &format!("CLUSTER REPLICAS {{m{n}}}"), shape::nodes);
-            b.compare_shaped(role, &format!("CLUSTER SLAVES {{m{n}}}"), shape::nodes);
+            both.compare_shaped(role, &format!("CLUSTER REPLICAS {{m{n}}}"), shape::nodes);
+            both.compare_shaped(role, &format!("CLUSTER SLAVES {{m{n}}}"), shape::nodes);
         }
     }
-    b.compare_lines("m0", &["CLUSTER HELP", "CONFIG HELP", "INFO nonsense", "CLIENT GETNAME"]);
+    both.compare_lines("m0", &["CLUSTER HELP", "CONFIG HELP", "INFO nonsense", "CLIENT GETNAME"]);
     for pattern in ["*", "cluster-*", "*timeout*", "save maxmemory hz", "nonsense", "HZ hz"] {
-        b.compare_shaped("m0", &format!("CONFIG GET {pattern}"), shape::config);
+        both.compare_shaped("m0", &format!("CONFIG GET {pattern}"), shape::config);
     }
-    b.compare_lines("m0", &lines::SETTINGS);
+    both.compare_lines("m0", &lines::SETTINGS);
 }
 
 /// Compares error replies of a master and a replica.
-fn refusals(b: &mut Both) {
-    b.compare_lines(
+fn refusals(both: &mut Both) {
+    both.compare_lines(
         "m0",
         &["SET bar v", "SET {bar}2 v", "SET {bar}1 v", "CLUSTER COUNTKEYSINSLOT 5061"],
     );
-    b.until_text("r0", "INFO keyspace", "keys=3");
+    both.until_text("r0", "INFO keyspace", "keys=3");
     for role in ["m0", "r0"] {
-        b.compare_lines(role, lines::CLUSTER);
-        b.compare_lines(role, lines::OTHERS);
+        both.compare_lines(role, lines::CLUSTER);
+        both.compare_lines(role, lines::OTHERS);
     }
-    b.compare_lines("m0", lines::MASTER);
-    b.compare_lines("r0", lines::REPLICA);
+    both.compare_lines("m0", lines::MASTER);
+    both.compare_lines("r0", lines::REPLICA);
     let spaces =
         [&["CLIENT", "SETNAME", "a b"][..], &["NOPE", "a\r\nb", "c d"], &["CLUSTER", "a\r\nb"]];
     for words in spaces {
         let [real, sim] = [REAL, SIM].map(|side| {
-            let reply = b.raw(side, 0, words);
-            b.names[side].value(&reply)
+            let reply = both.raw(side, 0, words);
+            both.names[side].value(&reply)
         });
-        b.compare("m0", &words.join("+"), &real, &sim);
+        both.compare("m0", &words.join("+"), &real, &sim);
     }
-    b.compare_info("r0", "INFO keyspace");
+    both.compare_info("r0", "INFO keyspace");
 }
 
 /// Compares redirections: keys of other nodes, unassigned slots, several slots.
-fn redirections(b: &mut Both) {
+fn redirections(both: &mut Both) {
     for role in ["m0", "r0", "m1"] {
-        b.compare_lines(role, lines::KEYS);
+        both.compare_lines(role, lines::KEYS);
     }
     // Without its slot the key cannot be served, and the cluster is down for the rest.
-    b.compare_lines("m0", &["CLUSTER DELSLOTS 5061 5062"]);
-    b.compare_lines(
+    both.compare_lines("m0", &["CLUSTER DELSLOTS 5061 5062"]);
+    both.compare_lines(
         "m0",
         &[
             "GET bar",
@@ -403,73 +408,82 @@ fn redirections(b: &mut Both) {
             "CLUSTER DELSLOTS 5061",
         ],
     );
-    b.compare_shaped("m0", "CLUSTER SLOTS", shape::slots);
-    b.compare_shaped("m0", "CLUSTER SHARDS", shape::shards);
-    b.compare_lines(
+    both.compare_shaped("m0", "CLUSTER SLOTS", shape::slots);
+    both.compare_shaped("m0", "CLUSTER SHARDS", shape::shards);
+    both.compare_lines(
         "m0",
         &["CONFIG SET cluster-allow-reads-when-down yes", "GET hello", "GET foo", "SET hello v"],
     );
-    b.compare_lines("m0", &["CONFIG SET cluster-allow-reads-when-down no"]);
-    b.compare_lines("m0", &["CLUSTER ADDSLOTSRANGE 5061 5062", "GET bar", "CLUSTER ADDSLOTS 5061"]);
-    b.until_text("m0", "CLUSTER INFO", "cluster_state:ok");
-    b.compare_lines("m0", &["GET bar", "SET hello v", "DEL hello"]);
+    both.compare_lines("m0", &["CONFIG SET cluster-allow-reads-when-down no"]);
+    both.compare_lines(
+        "m0",
+        &["CLUSTER ADDSLOTSRANGE 5061 5062", "GET bar", "CLUSTER ADDSLOTS 5061"],
+    );
+    both.until_text("m0", "CLUSTER INFO", "cluster_state:ok");
+    both.compare_lines("m0", &["GET bar", "SET hello v", "DEL hello"]);
 }
 
 /// Moves a slot from m0 to m1 and back.
-fn slot_migration(b: &mut Both) {
+fn slot_migration(both: &mut Both) {
     // The first master that imports a slot takes the next epoch. Two at the same time collide.
-    b.loosen_epochs();
-    b.compare_lines("m1", &["CLUSTER SETSLOT 5061 IMPORTING {m0}"]);
-    b.compare_lines("m0", &["CLUSTER SETSLOT 5061 MIGRATING {m1}"]);
+    both.loosen_epochs();
+    both.compare_lines("m1", &["CLUSTER SETSLOT 5061 IMPORTING {m0}"]);
+    both.compare_lines("m0", &["CLUSTER SETSLOT 5061 MIGRATING {m1}"]);
     for role in ["m0", "m1", "r0"] {
-        b.compare_shaped(role, "CLUSTER NODES", shape::nodes);
+        both.compare_shaped(role, "CLUSTER NODES", shape::nodes);
     }
-    b.compare_lines(
+    both.compare_lines(
         "m0",
         &["GET bar", "GET {bar}9", "DEL bar {bar}9", "DEL {bar}8 {bar}9", "SET {bar}9 v"],
     );
-    b.compare_lines("m1", &["GET bar", "ASKING", "GET bar", "GET bar", "ASKING", "SET {bar}9 v"]);
-    b.compare_lines(
+    both.compare_lines(
+        "m1",
+        &["GET bar", "ASKING", "GET bar", "GET bar", "ASKING", "SET {bar}9 v"],
+    );
+    both.compare_lines(
         "m1",
         &["ASKING", "PING", "GET {bar}9", "ASKING", "DEL {bar}8 {bar}9", "ASKING", "GET {bar}9"],
     );
-    b.compare_lines(
+    both.compare_lines(
         "m0",
         &["CLUSTER SETSLOT 5061 NODE {m1}", "CLUSTER GETKEYSINSLOT 5061 10", "GET bar"],
     );
-    b.compare_lines("m0", &["DEL bar", "DEL {bar}1", "DEL {bar}2", "CLUSTER COUNTKEYSINSLOT 5061"]);
-    b.compare_lines("m1", &["CLUSTER SETSLOT 5061 NODE {m1}", "CLUSTER GETKEYSINSLOT 5061 10"]);
-    b.compare_lines("m0", &["CLUSTER SETSLOT 5061 NODE {m1}", "GET bar"]);
-    b.advance(200);
-    b.compare_lines("m2", &["CLUSTER SETSLOT 5061 NODE {m1}", "GET bar"]);
-    b.compare_shaped("m2", "CLUSTER BUMPEPOCH", shape::bump);
-    b.compare_shaped("m2", "CLUSTER BUMPEPOCH", shape::bump);
-    b.advance(300);
+    both.compare_lines(
+        "m0",
+        &["DEL bar", "DEL {bar}1", "DEL {bar}2", "CLUSTER COUNTKEYSINSLOT 5061"],
+    );
+    both.compare_lines("m1", &["CLUSTER SETSLOT 5061 NODE {m1}", "CLUSTER GETKEYSINSLOT 5061 10"]);
+    both.compare_lines("m0", &["CLUSTER SETSLOT 5061 NODE {m1}", "GET bar"]);
+    both.advance(200);
+    both.compare_lines("m2", &["CLUSTER SETSLOT 5061 NODE {m1}", "GET bar"]);
+    both.compare_shaped("m2", "CLUSTER BUMPEPOCH", shape::bump);
+    both.compare_shaped("m2", "CLUSTER BUMPEPOCH", shape::bump);
+    both.advance(300);
     for role in ["m0", "m1", "m2", "r0", "r1"] {
-        b.compare_views(role);
+        both.compare_views(role);
     }
-    b.compare_lines(
+    both.compare_lines(
         "m1",
         &["DEL {bar}9", "CLUSTER SETSLOT 5061 MIGRATING {m0}", "CLUSTER SETSLOT 5061 STABLE"],
     );
-    b.compare_shaped("m1", "CLUSTER NODES", shape::nodes);
-    b.compare_lines(
+    both.compare_shaped("m1", "CLUSTER NODES", shape::nodes);
+    both.compare_lines(
         "m0",
         &["CLUSTER SETSLOT 5061 IMPORTING {m1}", "CLUSTER SETSLOT 5061 NODE {m0}"],
     );
-    b.compare_lines("m1", &["CLUSTER SETSLOT 5061 NODE {m0}"]);
-    b.advance(300);
+    both.compare_lines("m1", &["CLUSTER SETSLOT 5061 NODE {m0}"]);
+    both.advance(300);
     for role in ["m0", "m1", "m2", "r0", "r1"] {
-        b.compare_views(role);
+        both.compare_views(role);
     }
 }
 
 /// Compares a node that is not in the cluster, and a server without cluster mode.
-fn lone_nodes(b: &mut Both) {
-    b.compare_lines("alone", lines::ALONE);
-    b.compare_info("alone", "INFO");
-    b.compare_views("fresh");
-    b.compare_lines(
+fn lone_nodes(both: &mut Both) {
+    both.compare_lines("alone", lines::ALONE);
+    both.compare_info("alone", "INFO");
+    both.compare_views("fresh");
+    both.compare_lines(
         "fresh",
         &[
             "GET foo",
@@ -479,81 +493,81 @@ fn lone_nodes(b: &mut Both) {
             "CLUSTER SET-CONFIG-EPOCH 5",
         ],
     );
-    b.compare_lines(
+    both.compare_lines(
         "fresh",
         &["CLUSTER SET-CONFIG-EPOCH 6", "CLUSTER BUMPEPOCH", "CLUSTER REPLICATE {fresh}"],
     );
-    b.compare_lines(
+    both.compare_lines(
         "fresh",
         &["CLUSTER FAILOVER", "CLUSTER FAILOVER FORCE", "CLUSTER RESET", "CLUSTER FORGET {fresh}"],
     );
-    b.compare_lines("fresh", &["CLUSTER ADDSLOTSRANGE 0 100 102 16383", "GET foo"]);
-    b.compare_views("fresh");
-    b.compare_lines(
+    both.compare_lines("fresh", &["CLUSTER ADDSLOTSRANGE 0 100 102 16383", "GET foo"]);
+    both.compare_views("fresh");
+    both.compare_lines(
         "fresh",
         &["CLUSTER SETSLOT 101 IMPORTING {fresh}", "CLUSTER ADDSLOTS 101", "CLUSTER SLOTS"],
     );
-    b.until_text("fresh", "CLUSTER INFO", "cluster_state:ok");
-    b.compare_views("fresh");
-    b.compare_lines(
+    both.until_text("fresh", "CLUSTER INFO", "cluster_state:ok");
+    both.compare_views("fresh");
+    both.compare_lines(
         "fresh",
         &["SET foo v", "CLUSTER RESET", "CLUSTER RESET HARD", "CLUSTER FLUSHSLOTS", "FLUSHALL"],
     );
-    b.compare_lines("fresh", &["CLUSTER FLUSHSLOTS", "CLUSTER NODES x", "GET foo"]);
-    b.compare_views("fresh");
-    b.compare_lines("fresh", &["CLUSTER RESET HARD"]);
-    b.learn_names();
-    b.compare_views("fresh");
+    both.compare_lines("fresh", &["CLUSTER FLUSHSLOTS", "CLUSTER NODES x", "GET foo"]);
+    both.compare_views("fresh");
+    both.compare_lines("fresh", &["CLUSTER RESET HARD"]);
+    both.learn_names();
+    both.compare_views("fresh");
 }
 
 /// The lone node joins, becomes a replica and is forgotten.
-fn join_and_leave(b: &mut Both) {
-    b.compare_lines(
+fn join_and_leave(both: &mut Both) {
+    both.compare_lines(
         "m0",
         &["CLUSTER MEET 127.0.0.1 {fresh:port}", "CLUSTER MEET 127.0.0.1 {fresh:port} {fresh:bus}"],
     );
     for role in ["m0", "m1", "r2", "fresh"] {
-        b.until(role, "CLUSTER NODES", "seven known nodes", |v| {
+        both.until(role, "CLUSTER NODES", "seven known nodes", |v| {
             let text = v.as_str().unwrap_or_default();
             text.lines().count() == 7 && !text.contains("handshake")
         });
-        b.until_text(role, "CLUSTER INFO", "cluster_state:ok");
+        both.until_text(role, "CLUSTER INFO", "cluster_state:ok");
     }
-    b.advance(300);
+    both.advance(300);
     for role in ["m0", "fresh"] {
-        b.compare_views(role);
+        both.compare_views(role);
     }
-    b.compare_lines(
+    both.compare_lines(
         "fresh",
         &["CLUSTER REPLICATE {r0}", "CLUSTER REPLICATE {m1}", "CLUSTER REPLICATE {fresh}"],
     );
-    b.until_text("fresh", "INFO replication", "master_link_status:up");
-    b.advance(300);
+    both.until_text("fresh", "INFO replication", "master_link_status:up");
+    both.advance(300);
     for role in ["m0", "m1", "fresh"] {
-        b.compare_views(role);
+        both.compare_views(role);
     }
-    b.compare_info("m1", "INFO replication");
-    b.compare_lines(
+    both.compare_info("m1", "INFO replication");
+    both.compare_lines(
         "fresh",
         &["CLUSTER FORGET {m1}", "CLUSTER REPLICATE {m2}", "CLUSTER FORGET {m1}"],
     );
-    b.compare_shaped("fresh", "CLUSTER NODES", shape::nodes);
+    both.compare_shaped("fresh", "CLUSTER NODES", shape::nodes);
     for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-        b.compare_lines(role, &["CLUSTER FORGET {fresh}", "CLUSTER FORGET {fresh}"]);
+        both.compare_lines(role, &["CLUSTER FORGET {fresh}", "CLUSTER FORGET {fresh}"]);
     }
-    b.compare_lines("fresh", &["CLUSTER RESET SOFT"]);
-    b.advance(300);
+    both.compare_lines("fresh", &["CLUSTER RESET SOFT"]);
+    both.advance(300);
     for role in ["m0", "r1", "fresh"] {
-        b.compare_views(role);
+        both.compare_views(role);
     }
 }
 
 /// Compares replies in RESP3.
-fn resp3(b: &mut Both) {
-    b.protocol = Protocol::Resp3;
+fn resp3(both: &mut Both) {
+    both.protocol = Protocol::Resp3;
     for side in [REAL, SIM] {
-        let n = b.node(side, "m0");
-        let hello = b.raw(side, n, &["HELLO", "3"]);
+        let n = both.node(side, "m0");
+        let hello = both.raw(side, n, &["HELLO", "3"]);
         assert!(matches!(hello, Value::Map(_)), "{hello:?}");
     }
     for line in [
@@ -564,143 +578,146 @@ fn resp3(b: &mut Both) {
         "CONFIG GET nope",
         "GET hello",
     ] {
-        b.compare_lines("m0", &[line]);
+        both.compare_lines("m0", &[line]);
     }
-    b.compare_shaped("m0", "CLUSTER SLOTS", |names, v| names.value(v));
-    b.compare_views("m0");
+    both.compare_shaped("m0", "CLUSTER SLOTS", |names, v| names.value(v));
+    both.compare_views("m0");
     for line in ["CLUSTER NODES", "CLUSTER INFO", "INFO"] {
         for side in [REAL, SIM] {
-            let value = b.ask(side, "m0", line);
+            let value = both.ask(side, "m0", line);
             assert!(matches!(&value, Value::Verbatim { format, .. } if format == b"txt"), "{line}");
         }
     }
-    let m0 = [REAL, SIM].map(|side| b.node(side, "m0"));
+    let m0 = [REAL, SIM].map(|side| both.node(side, "m0"));
     for side in [REAL, SIM] {
-        let hello = b.raw(side, m0[side], &["HELLO", "2"]);
+        let hello = both.raw(side, m0[side], &["HELLO", "2"]);
         assert!(hello.as_pairs().is_some(), "{hello:?}");
     }
-    b.protocol = Protocol::Resp2;
-    b.compare_lines("m0", &["GET hello"]);
+    both.protocol = Protocol::Resp2;
+    both.compare_lines("m0", &["GET hello"]);
 }
 
 /// r0 replaces m0, and m0 takes over again with TAKEOVER.
-fn failovers(b: &mut Both) {
+fn failovers(both: &mut Both) {
     // A PING at the wrong moment would put a master ahead of its replica and force a full resync.
     for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-        b.compare_lines(role, &["CONFIG SET repl-ping-replica-period 3600"]);
+        both.compare_lines(role, &["CONFIG SET repl-ping-replica-period 3600"]);
     }
-    let before = b.epoch("r0");
-    b.compare_lines("r0", &["CLUSTER FAILOVER"]);
-    b.until_text("r0", "CLUSTER NODES", "myself,master");
+    let before = both.epoch("r0");
+    both.compare_lines("r0", &["CLUSTER FAILOVER"]);
+    both.until_text("r0", "CLUSTER NODES", "myself,master");
     for role in ["m0", "m1", "r0", "r2"] {
-        b.until_greatest(role, "r0", before);
+        both.until_greatest(role, "r0", before);
     }
-    b.until_text("m0", "CLUSTER NODES", "myself,slave");
-    b.until_text("m0", "INFO replication", "master_link_status:up");
-    b.advance(300);
+    both.until_text("m0", "CLUSTER NODES", "myself,slave");
+    both.until_text("m0", "INFO replication", "master_link_status:up");
+    both.advance(300);
     for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-        b.compare_views(role);
-        b.compare_info(role, "INFO replication");
+        both.compare_views(role);
+        both.compare_info(role, "INFO replication");
     }
-    b.compare_lines("r0", &["GET bar", "CLUSTER FAILOVER"]);
-    b.compare_lines(
+    both.compare_lines("r0", &["GET bar", "CLUSTER FAILOVER"]);
+    both.compare_lines(
         "m0",
         &["GET bar", "SET bar v", "READONLY", "GET bar", "SET bar v", "READWRITE", "GET bar"],
     );
-    let before = b.epoch("m0");
-    b.compare_lines("m0", &["CLUSTER FAILOVER TAKEOVER"]);
+    let before = both.epoch("m0");
+    both.compare_lines("m0", &["CLUSTER FAILOVER TAKEOVER"]);
     // A node that has not heard of the epoch would use it again.
     for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-        b.until_greatest(role, "m0", before);
+        both.until_greatest(role, "m0", before);
     }
-    b.until_text("r0", "CLUSTER NODES", "myself,slave");
-    b.until_text("r0", "INFO replication", "master_link_status:up");
-    b.advance(300);
+    both.until_text("r0", "CLUSTER NODES", "myself,slave");
+    both.until_text("r0", "INFO replication", "master_link_status:up");
+    both.advance(300);
     for role in ["m0", "m1", "r0"] {
-        b.compare_views(role);
-        b.compare_info(role, "INFO replication");
+        both.compare_views(role);
+        both.compare_info(role, "INFO replication");
     }
 }
 
 /// r1 replaces m1 with FORCE, and m1 does the same.
-fn forced_failovers(b: &mut Both) {
+fn forced_failovers(both: &mut Both) {
     for (heir, other) in [("r1", "m1"), ("m1", "r1")] {
-        let before = b.epoch(heir);
-        b.compare_lines(heir, &["CLUSTER FAILOVER FORCE x", "CLUSTER FAILOVER FORCE"]);
+        let before = both.epoch(heir);
+        both.compare_lines(heir, &["CLUSTER FAILOVER FORCE x", "CLUSTER FAILOVER FORCE"]);
         for role in ["m0", "m1", "m2", "r1"] {
-            b.until_greatest(role, heir, before);
+            both.until_greatest(role, heir, before);
         }
-        b.until_text(heir, "CLUSTER NODES", "myself,master");
-        b.until_text(other, "CLUSTER NODES", "myself,slave");
-        b.until_text(other, "INFO replication", "master_link_status:up");
+        both.until_text(heir, "CLUSTER NODES", "myself,master");
+        both.until_text(other, "CLUSTER NODES", "myself,slave");
+        both.until_text(other, "INFO replication", "master_link_status:up");
         // A node that still considers it a master refuses its vote.
         for role in ["m0", "m2", heir] {
-            b.until_replica(role, other);
+            both.until_replica(role, other);
         }
-        b.advance(300);
-        b.compare_lines(heir, &["CLUSTER FAILOVER FORCE", "CLUSTER FAILOVER TAKEOVER"]);
+        both.advance(300);
+        both.compare_lines(heir, &["CLUSTER FAILOVER FORCE", "CLUSTER FAILOVER TAKEOVER"]);
         for role in ["m0", "m1", "m2", "r0", "r1", "r2"] {
-            b.compare_views(role);
-            b.compare_info(role, "INFO replication");
+            both.compare_views(role);
+            both.compare_info(role, "INFO replication");
         }
     }
 }
 
 /// Compares the endpoints that clients are told to use.
-fn endpoints(b: &mut Both) {
+fn endpoints(both: &mut Both) {
     // A returning replica is listed once its offset is known.
     for role in ["m0", "m1"] {
-        b.until(role, "CLUSTER SLOTS", "every master has a replica", |v| {
+        both.until(role, "CLUSTER SLOTS", "every master has a replica", |v| {
             parse_slots(v)
                 .is_ok_and(|rows| rows.len() == 3 && rows.iter().all(|row| row.nodes.len() == 2))
         });
     }
-    b.compare_lines("m0", &["CONFIG SET cluster-announce-hostname host-0.example"]);
-    b.compare_lines("r1", &["CONFIG SET cluster-announce-hostname host-4.example"]);
+    both.compare_lines("m0", &["CONFIG SET cluster-announce-hostname host-0.example"]);
+    both.compare_lines("r1", &["CONFIG SET cluster-announce-hostname host-4.example"]);
     for role in ["m0", "m1"] {
-        b.until_text(role, "CLUSTER NODES", ",host-0.example");
-        b.until_text(role, "CLUSTER NODES", ",host-4.example");
+        both.until_text(role, "CLUSTER NODES", ",host-0.example");
+        both.until_text(role, "CLUSTER NODES", ",host-4.example");
         for kind in ["hostname", "unknown-endpoint", "ip"] {
-            b.compare_lines(role, &[&format!("CONFIG SET cluster-preferred-endpoint-type {kind}")]);
-            b.compare_lines(role, &["GET bar", "GET foo", "CLUSTER SLOTS"]);
-            b.compare_views(role);
+            both.compare_lines(
+                role,
+                &[&format!("CONFIG SET cluster-preferred-endpoint-type {kind}")],
+            );
+            both.compare_lines(role, &["GET bar", "GET foo", "CLUSTER SLOTS"]);
+            both.compare_views(role);
         }
     }
-    b.compare_lines(
+    both.compare_lines(
         "m0",
         &["CONFIG SET cluster-announce-hostname \"\"", "CONFIG SET cluster-announce-hostname a..b"],
     );
 }
 
 /// Kills m2 and waits for the election of r2.
-fn a_lost_master(b: &mut Both) {
-    let before = b.epoch("m1");
-    let m2 = b.node(REAL, "m2");
-    b.real.kill(m2);
-    b.sim.world.act(&Action::Kill { node: "n3".into() });
+fn a_lost_master(both: &mut Both) {
+    let before = both.epoch("m1");
+    let m2 = both.node(REAL, "m2");
+    both.real.kill(m2);
+    both.sim.world.act(&Action::Kill { node: "n3".into() });
     for role in ["m0", "m1", "r0", "r1", "r2"] {
-        b.until_text(role, "CLUSTER NODES", "master,fail ");
+        both.until_text(role, "CLUSTER NODES", "master,fail ");
     }
-    b.until_text("r2", "CLUSTER NODES", "myself,master");
+    both.until_text("r2", "CLUSTER NODES", "myself,master");
     for role in ["m0", "m1", "r0", "r1", "r2"] {
-        b.until_greatest(role, "r2", before);
+        both.until_greatest(role, "r2", before);
     }
-    b.advance(300);
+    both.advance(300);
     for role in ["m0", "m1", "r0", "r1", "r2"] {
-        b.compare_views(role);
-        b.compare_lines(
+        both.compare_views(role);
+        both.compare_lines(
             role,
             &["GET foo", "CLUSTER REPLICAS {r2}", "CLUSTER COUNT-FAILURE-REPORTS {r2}"],
         );
-        b.compare_info(role, "INFO replication");
+        both.compare_info(role, "INFO replication");
     }
 }
 
 /// Compares the error counters.
-fn error_counters(b: &mut Both) {
+fn error_counters(both: &mut Both) {
     for role in ["m1", "r1"] {
-        b.compare_info(role, "INFO errorstats");
+        both.compare_info(role, "INFO errorstats");
     }
-    b.compare_lines("m1", &["CONFIG RESETSTAT"]);
-    b.compare_info("m1", "INFO errorstats");
+    both.compare_lines("m1", &["CONFIG RESETSTAT"]);
+    both.compare_info("m1", "INFO errorstats");
 }

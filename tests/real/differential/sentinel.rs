@@ -138,15 +138,15 @@ impl Both {
     /// Asks all nodes for their ids. Data nodes have run ids, sentinels have their own.
     fn learn_names(&mut self) {
         for side in [REAL, SIM] {
-            let name = |b: &mut Both, n: usize| {
+            let name = |both: &mut Both, n: usize| {
                 let id = if SENTINELS.contains(&n) {
-                    b.raw(side, n, &["SENTINEL", "MYID"]).as_str().expect("an id").to_string()
+                    both.raw(side, n, &["SENTINEL", "MYID"]).as_str().expect("an id").to_string()
                 } else {
-                    let info = b.raw(side, n, &["INFO", "server"]);
+                    let info = both.raw(side, n, &["INFO", "server"]);
                     let info = parse_info(info.as_str().expect("a text")).expect("INFO");
                     info[0].get("run_id").expect("a run id").to_string()
                 };
-                Identity { role: NODES[n].to_string(), id, port: b.ports[n] }
+                Identity { role: NODES[n].to_string(), id, port: both.ports[n] }
             };
             self.names[side].nodes = (0..NODES.len()).map(|n| name(self, n)).collect();
         }
@@ -453,21 +453,26 @@ fn sentinel_commands_match_real_sentinels() {
         skip(&why);
         return;
     }
-    let mut b = Both::start();
+    let mut both = Both::start();
     for n in SENTINELS {
-        b.compare_views(n);
+        both.compare_views(n);
     }
-    b.compare_lines(SENTINELS[1], REFUSED);
-    b.compare_lines(SENTINELS[1], NON_SENTINEL_COMMANDS);
-    settings(&mut b);
-    a_master_dies(&mut b);
-    by_command(&mut b);
-    sentinels_die(&mut b);
-    reset_monitor_and_remove(&mut b);
-    resp3(&mut b);
-    let shown = b.differences.join("\n");
-    assert!(b.differences.is_empty(), "{} of {} differ:\n{shown}", b.differences.len(), b.compared);
-    println!("{} replies compared in {} s", b.compared, b.begin.elapsed().as_secs());
+    both.compare_lines(SENTINELS[1], REFUSED);
+    both.compare_lines(SENTINELS[1], NON_SENTINEL_COMMANDS);
+    settings(&mut both);
+    a_master_dies(&mut both);
+    by_command(&mut both);
+    sentinels_die(&mut both);
+    reset_monitor_and_remove(&mut both);
+    resp3(&mut both);
+    let shown = both.differences.join("\n");
+    assert!(
+        both.differences.is_empty(),
+        "{} of {} differ:\n{shown}",
+        both.differences.len(),
+        both.compared
+    );
+    println!("{} replies compared in {} s", both.compared, both.begin.elapsed().as_secs());
 }
 
 /// Commands with wrong names, numbers and words.
@@ -596,28 +601,31 @@ const NON_SENTINEL_COMMANDS: &[&str] = &[
 ];
 
 /// Changes settings, checks that they are reported, and restores them.
-fn settings(b: &mut Both) {
+fn settings(both: &mut Both) {
     let n = SENTINELS[1];
-    b.compare_lines(n, &["SENTINEL SET mymaster quorum 9 parallel-syncs 3"]);
-    b.compare_until_equal(n, "SENTINEL MASTER mymaster", instances);
-    b.compare_until_equal(n, "INFO sentinel", info);
-    b.compare_lines(n, &["SENTINEL CKQUORUM mymaster"]);
-    b.compare_lines(
+    both.compare_lines(n, &["SENTINEL SET mymaster quorum 9 parallel-syncs 3"]);
+    both.compare_until_equal(n, "SENTINEL MASTER mymaster", instances);
+    both.compare_until_equal(n, "INFO sentinel", info);
+    both.compare_lines(n, &["SENTINEL CKQUORUM mymaster"]);
+    both.compare_lines(
         n,
         &["SENTINEL SET mymaster failover-timeout 5000 down-after-milliseconds 4000"],
     );
     for what in ["MASTER", "REPLICAS", "SENTINELS"] {
-        b.compare_until_equal(n, &format!("SENTINEL {what} mymaster"), instances);
+        both.compare_until_equal(n, &format!("SENTINEL {what} mymaster"), instances);
     }
     // A rejected value does not undo the ones before it.
-    b.compare_lines(n, &["SENTINEL SET mymaster quorum 2 parallel-syncs 0"]);
-    b.compare_lines(
+    both.compare_lines(n, &["SENTINEL SET mymaster quorum 2 parallel-syncs 0"]);
+    both.compare_lines(
         n,
         &["SENTINEL SET mymaster parallel-syncs 1 failover-timeout 4000 down-after-milliseconds \
            3000"],
     );
-    b.compare_lines(n, &["SENTINEL SET mymaster rename-command GET fetch rename-command GET GET"]);
-    b.compare_until_equal(n, "SENTINEL MASTER mymaster", instances);
+    both.compare_lines(
+        n,
+        &["SENTINEL SET mymaster rename-command GET fetch rename-command GET GET"],
+    );
+    both.compare_until_equal(n, "SENTINEL MASTER mymaster", instances);
     let config = [
         "SENTINEL CONFIG SET announce-port 26999",
         "SENTINEL CONFIG GET ANNOUNCE-PORT",
@@ -631,146 +639,149 @@ fn settings(b: &mut Both) {
         "SENTINEL FLUSHCONFIG",
         "SENTINEL SIMULATE-FAILURE crash-after-election crash-after-promotion",
     ];
-    b.compare_lines(n, &config);
-    b.compare_until_equal(n, "INFO sentinel", info);
-    b.compare_lines(n, &["SENTINEL SIMULATE-FAILURE help"]);
-    b.compare_until_equal(n, "INFO sentinel", info);
+    both.compare_lines(n, &config);
+    both.compare_until_equal(n, "INFO sentinel", info);
+    both.compare_lines(n, &["SENTINEL SIMULATE-FAILURE help"]);
+    both.compare_until_equal(n, "INFO sentinel", info);
 }
 
 /// Checks that a failover passes through the same states on both sides.
-fn compare_failover_states(b: &mut Both, n: usize) {
-    let [real, sim] = [REAL, SIM].map(|side| states(b, side, n));
+fn compare_failover_states(both: &mut Both, n: usize) {
+    let [real, sim] = [REAL, SIM].map(|side| states(both, side, n));
     // Some states last only one timer run. The real side may miss them but never shows others.
     let known: Vec<&String> = real.iter().filter(|state| !sim.contains(state)).collect();
     assert!(known.is_empty() && real.len() >= 3, "real {real:#?}\nsim {sim:#?}");
-    b.compared += real.len();
+    both.compared += real.len();
 }
 
 /// Returns the states of a failover as its leader reports them, with the fields in each.
-fn states(b: &mut Both, side: usize, n: usize) -> Vec<String> {
+fn states(both: &mut Both, side: usize, n: usize) -> Vec<String> {
     const LOOK: Duration = Duration::from_millis(5);
     let mut seen = Vec::<String>::new();
     let mut waited = Duration::ZERO;
     while waited < PATIENCE {
         let begin = Instant::now();
-        let row = rows(&b.ask(side, n, "SENTINEL MASTER mymaster")).remove(0);
+        let row = rows(&both.ask(side, n, "SENTINEL MASTER mymaster")).remove(0);
         let state = value(&row, "failover-state").to_string();
         if state.is_empty() && !seen.is_empty() {
             return seen;
         }
         if !state.is_empty() {
-            let addr = b.ask(side, n, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster");
+            let addr = both.ask(side, n, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster");
             // The state may have changed between the two commands.
-            let again = b.ask(side, n, "SENTINEL MASTER mymaster");
+            let again = both.ask(side, n, "SENTINEL MASTER mymaster");
             let stays = value(&rows(&again)[0], "failover-state") == state;
             if stays && seen.last().is_none_or(|last| !last.starts_with(&state)) {
                 let names: Vec<&str> = row.iter().map(|(name, _)| name.as_str()).collect();
-                seen.push(format!("{state} {} {}", b.names[side].value(&addr), names.join(" ")));
+                seen.push(format!("{state} {} {}", both.names[side].value(&addr), names.join(" ")));
             }
         }
         if side == REAL {
             std::thread::sleep(LOOK);
             waited += begin.elapsed();
         } else {
-            b.sim.run_for(Dur::ms(LOOK.as_millis() as u64));
+            both.sim.run_for(Dur::ms(LOOK.as_millis() as u64));
             waited += LOOK;
         }
     }
     panic!("the failover does not end: {seen:#?}")
 }
 
-fn a_master_dies(b: &mut Both) {
-    b.kill(0);
-    compare_failover_states(b, SENTINELS[0]);
-    let port = b.ports[1].to_string();
+fn a_master_dies(both: &mut Both) {
+    both.kill(0);
+    compare_failover_states(both, SENTINELS[0]);
+    let port = both.ports[1].to_string();
     for n in SENTINELS {
-        b.until(n, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", &|v| {
+        both.until(n, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", &|v| {
             v.as_array().is_some_and(|a| a[1].as_str() == Some(&port))
         });
     }
     // The old master is now a replica, and down.
     for n in SENTINELS {
-        b.until(n, "SENTINEL REPLICAS mymaster", &|v| {
+        both.until(n, "SENTINEL REPLICAS mymaster", &|v| {
             rows(v).len() == 2 && rows(v).iter().any(|r| value(r, "flags").starts_with("s_down"))
         });
     }
     for n in SENTINELS {
-        b.compare_views(n);
+        both.compare_views(n);
     }
-    b.compare_lines(SENTINELS[0], &["SENTINEL IS-MASTER-DOWN-BY-ADDR 127.0.0.1 {r1:port} 1 {s1}"]);
+    both.compare_lines(
+        SENTINELS[0],
+        &["SENTINEL IS-MASTER-DOWN-BY-ADDR 127.0.0.1 {r1:port} 1 {s1}"],
+    );
 }
 
 /// SENTINEL FAILOVER promotes r2, and r1 stays up.
-fn by_command(b: &mut Both) {
+fn by_command(both: &mut Both) {
     let n = SENTINELS[2];
-    b.compare_lines(n, &["SENTINEL FAILOVER mymaster", "SENTINEL FAILOVER mymaster"]);
-    compare_failover_states(b, n);
-    let port = b.ports[2].to_string();
+    both.compare_lines(n, &["SENTINEL FAILOVER mymaster", "SENTINEL FAILOVER mymaster"]);
+    compare_failover_states(both, n);
+    let port = both.ports[2].to_string();
     for n in SENTINELS {
-        b.until(n, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", &|v| {
+        both.until(n, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", &|v| {
             v.as_array().is_some_and(|a| a[1].as_str() == Some(&port))
         });
     }
     for n in SENTINELS {
         for what in ["MASTER mymaster", "SENTINELS mymaster"] {
-            b.compare_until_equal(n, &format!("SENTINEL {what}"), instances);
+            both.compare_until_equal(n, &format!("SENTINEL {what}"), instances);
         }
-        b.compare_until_equal(n, "INFO sentinel", info);
-        b.compare_until_equal(n, "ROLE", role);
+        both.compare_until_equal(n, "INFO sentinel", info);
+        both.compare_until_equal(n, "ROLE", role);
     }
     // With the only other replica dead, nobody can be promoted.
     let n = SENTINELS[0];
-    b.kill(1);
-    b.until(n, "SENTINEL REPLICAS mymaster", &|v| {
+    both.kill(1);
+    both.until(n, "SENTINEL REPLICAS mymaster", &|v| {
         rows(v).iter().all(|r| value(r, "flags").contains("s_down"))
     });
-    b.compare_lines(n, &["SENTINEL FAILOVER mymaster"]);
+    both.compare_lines(n, &["SENTINEL FAILOVER mymaster"]);
 }
 
 /// Kills one sentinel after the other.
-fn sentinels_die(b: &mut Both) {
+fn sentinels_die(both: &mut Both) {
     let n = SENTINELS[0];
     for dead in [SENTINELS[1], SENTINELS[2]] {
-        b.kill(dead);
-        let id = [REAL, SIM].map(|side| b.names[side].id(NODES[dead]).to_string());
-        b.until(n, "SENTINEL SENTINELS mymaster", &|v| {
+        both.kill(dead);
+        let id = [REAL, SIM].map(|side| both.names[side].id(NODES[dead]).to_string());
+        both.until(n, "SENTINEL SENTINELS mymaster", &|v| {
             rows(v).iter().any(|r| {
                 id.iter().any(|id| value(r, "name") == id)
                     && value(r, "flags") == "s_down,sentinel,disconnected"
             })
         });
-        b.compare_until_equal(n, "SENTINEL SENTINELS mymaster", instances);
-        b.compare_lines(n, &["SENTINEL CKQUORUM mymaster"]);
+        both.compare_until_equal(n, "SENTINEL SENTINELS mymaster", instances);
+        both.compare_lines(n, &["SENTINEL CKQUORUM mymaster"]);
     }
-    b.compare_lines(n, &["SENTINEL SET mymaster quorum 2", "SENTINEL CKQUORUM mymaster"]);
+    both.compare_lines(n, &["SENTINEL SET mymaster quorum 2", "SENTINEL CKQUORUM mymaster"]);
 }
 
 /// Compares RESET, MONITOR and REMOVE.
-fn reset_monitor_and_remove(b: &mut Both) {
+fn reset_monitor_and_remove(both: &mut Both) {
     let n = SENTINELS[0];
-    b.compare_lines(n, &["SENTINEL RESET my*"]);
-    b.compare_until_equal(n, "SENTINEL MASTER mymaster", instances);
-    b.compare_until_equal(n, "SENTINEL SENTINELS mymaster", instances);
-    b.compare_lines(n, &["SENTINEL CKQUORUM mymaster"]);
-    b.compare_lines(
+    both.compare_lines(n, &["SENTINEL RESET my*"]);
+    both.compare_until_equal(n, "SENTINEL MASTER mymaster", instances);
+    both.compare_until_equal(n, "SENTINEL SENTINELS mymaster", instances);
+    both.compare_lines(n, &["SENTINEL CKQUORUM mymaster"]);
+    both.compare_lines(
         n,
         &["SENTINEL MONITOR other 127.0.0.1 {r2:port} 3", "SENTINEL GET-MASTER-ADDR-BY-NAME other"],
     );
-    b.compare_until_equal(n, "SENTINEL MASTERS", instances);
-    b.compare_until_equal(n, "INFO sentinel", info);
-    b.compare_lines(n, &["SENTINEL CKQUORUM other", "SENTINEL FAILOVER other"]);
-    b.compare_lines(n, &["SENTINEL MONITOR nowhere 127.0.0.1 1 1"]);
-    b.compare_until_equal(n, "SENTINEL MASTERS", instances);
-    b.compare_lines(
+    both.compare_until_equal(n, "SENTINEL MASTERS", instances);
+    both.compare_until_equal(n, "INFO sentinel", info);
+    both.compare_lines(n, &["SENTINEL CKQUORUM other", "SENTINEL FAILOVER other"]);
+    both.compare_lines(n, &["SENTINEL MONITOR nowhere 127.0.0.1 1 1"]);
+    both.compare_until_equal(n, "SENTINEL MASTERS", instances);
+    both.compare_lines(
         n,
         &["SENTINEL REMOVE nowhere", "SENTINEL REMOVE nowhere", "SENTINEL REMOVE other"],
     );
-    b.compare_until_equal(n, "SENTINEL MASTERS", instances);
-    b.compare_until_equal(n, "ROLE", role);
+    both.compare_until_equal(n, "SENTINEL MASTERS", instances);
+    both.compare_until_equal(n, "ROLE", role);
 }
 
 /// Compares replies in RESP3, which has maps.
-fn resp3(b: &mut Both) {
+fn resp3(both: &mut Both) {
     let n = SENTINELS[0];
     let hello = |names: &Names, v: &Value| {
         let shown = names.value(v);
@@ -781,8 +792,8 @@ fn resp3(b: &mut Both) {
             .collect::<Vec<_>>()
             .join("id *")
     };
-    b.protocol = Protocol::Resp3;
-    let answers = b.answers(n, "HELLO 3", hello);
-    b.record(n, "HELLO 3", answers);
-    b.compare_views(n);
+    both.protocol = Protocol::Resp3;
+    let answers = both.answers(n, "HELLO 3", hello);
+    both.record(n, "HELLO 3", answers);
+    both.compare_views(n);
 }

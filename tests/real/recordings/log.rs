@@ -124,15 +124,16 @@ fn roles(ids: &[String], winner: usize) -> BTreeMap<String, &'static str> {
 }
 
 /// Returns the logs since the kill, in plan order, and the index of the winner.
-fn simulated(w: &World) -> (Vec<String>, usize) {
-    let killed = w.trace.events.iter().position(|e| e.fact == Fact::Killed).expect("it was killed");
-    let won = w
+fn simulated(world: &World) -> (Vec<String>, usize) {
+    let killed =
+        world.trace.events.iter().position(|e| e.fact == Fact::Killed).expect("it was killed");
+    let won = world
         .trace
         .events
         .iter()
         .find(|e| matches!(e.fact, Fact::ElectionWon { .. }))
         .expect("a winner");
-    (logs_since(w, killed + 1), won.host.index())
+    (logs_since(world, killed + 1), won.host.index())
 }
 
 /// The returning node answers pings and requests data on separate connections, in either order, so
@@ -177,11 +178,11 @@ fn logs_a_failover_like_redis() {
     let recorded = recorded();
     for seed in 1..=24 {
         let steps = vec![(Dur::secs(3), kill("n1")), (Dur::ms(8230), start("n1"))];
-        let w = run(cluster(3, 1, steps), seed, Level::Debug, Dur::secs(16));
-        let (logs, winner) = simulated(&w);
-        let ids: Vec<String> = w
+        let world = run(cluster(3, 1, steps), seed, Level::Debug, Dur::secs(16));
+        let (logs, winner) = simulated(&world);
+        let ids: Vec<String> = world
             .node_hosts()
-            .map(|h| w.names.node_name(w.node_id(h).expect("it has an id")).to_string())
+            .map(|h| world.names.node_name(world.node_id(h).expect("it has an id")).to_string())
             .collect();
         let names = roles(&ids, winner);
         let mut seen = BTreeSet::new();
@@ -193,7 +194,12 @@ fn logs_a_failover_like_redis() {
             // A FAIL message may arrive before the node suspects anything itself.
             let suspects = got.iter().any(|l| l.contains("possibly failing"));
             want.retain(|l| suspects || !l.contains("possibly failing"));
-            assert_eq!(got, want, "seed {seed}, {}:\n{log}", w.names.host_name(HostId::new(host)));
+            assert_eq!(
+                got,
+                want,
+                "seed {seed}, {}:\n{log}",
+                world.names.host_name(HostId::new(host))
+            );
         }
         assert_eq!(seen.len(), 4, "all parts are played");
     }

@@ -72,11 +72,11 @@ fn formed(replicas: u32, seed: u64) -> World {
     run(cluster(3, replicas, Vec::new()), seed, Level::Debug, Dur::secs(3))
 }
 
-fn replica_of(w: &World, master: &str) -> String {
-    let id = w.host(master).and_then(|h| w.node_id(h)).expect("it has an id");
-    let follows = |h: &HostId| w.bus(*h).is_some_and(|b| b.master_of(b.me()) == Some(id));
-    let host = w.node_hosts().find(follows).expect("it has a replica");
-    w.names.host_name(host).to_string()
+fn replica_of(world: &World, master: &str) -> String {
+    let id = world.host(master).and_then(|h| world.node_id(h)).expect("it has an id");
+    let follows = |h: &HostId| world.bus(*h).is_some_and(|b| b.master_of(b.me()) == Some(id));
+    let host = world.node_hosts().find(follows).expect("it has a replica");
+    world.names.host_name(host).to_string()
 }
 
 /// Returns the role of a node in the failover, judging by its log.
@@ -114,8 +114,8 @@ fn milestones_by_role(logs: &[String], kinds: &[&Milestones]) -> OrdersByRole {
     out
 }
 
-fn command(w: &mut World, node: &str, words: &[&str]) {
-    w.act(&Action::Command {
+fn command(world: &mut World, node: &str, words: &[&str]) {
+    world.act(&Action::Command {
         node: node.into(),
         words: words.iter().map(|word| word.to_string()).collect(),
     });
@@ -130,20 +130,20 @@ fn manual_failovers_follow_the_recorded_order() {
         let want = milestones_by_role(&recorded(&format!("example_S4/{variant}")), kinds);
         assert!(want.contains_key("winner"), "{variant}: {want:?}");
         for seed in 1..=6 {
-            let mut w = formed(1, seed);
-            let replica = replica_of(&w, "n1");
-            let from = w.trace.events.len();
+            let mut world = formed(1, seed);
+            let replica = replica_of(&world, "n1");
+            let from = world.trace.events.len();
             if variant != "manual" {
-                w.act(&kill("n1"));
-                w.run_for(Dur::ms(200));
+                world.act(&kill("n1"));
+                world.run_for(Dur::ms(200));
             }
-            command(&mut w, &replica, &[&["CLUSTER", "FAILOVER"], words].concat());
-            w.run_for(Dur::ms(1200));
+            command(&mut world, &replica, &[&["CLUSTER", "FAILOVER"], words].concat());
+            world.run_for(Dur::ms(1200));
             if variant != "manual" {
-                w.act(&start("n1"));
-                w.run_for(Dur::secs(7));
+                world.act(&start("n1"));
+                world.run_for(Dur::secs(7));
             }
-            let got = milestones_by_role(&logs_since(&w, from), kinds);
+            let got = milestones_by_role(&logs_since(&world, from), kinds);
             assert_eq!(got, want, "{variant}, seed {seed}");
         }
     }
@@ -168,13 +168,13 @@ fn an_election_between_two_replicas_follows_the_recorded_order() {
     );
     let mut split = 0;
     for seed in 1..=8 {
-        let mut w = formed(2, seed);
-        let from = w.trace.events.len();
-        w.act(&kill("n1"));
-        w.run_for(Dur::ms(5500));
-        w.act(&start("n1"));
-        w.run_for(Dur::secs(7));
-        let logs = logs_since(&w, from);
+        let mut world = formed(2, seed);
+        let from = world.trace.events.len();
+        world.act(&kill("n1"));
+        world.run_for(Dur::ms(5500));
+        world.act(&start("n1"));
+        world.run_for(Dur::secs(7));
+        let logs = logs_since(&world, from);
         // A split vote, which is not what the recording shows.
         if logs.iter().filter(|l| l.contains("Starting a failover election")).count() > 1 {
             split += 1;
@@ -194,14 +194,14 @@ fn a_returning_majority_follows_the_recorded_order() {
     let mut want = milestones_by_role(&recorded("example_S5"), kinds);
     want.remove("other");
     for seed in 1..=6 {
-        let mut w = formed(1, seed);
-        let from = w.trace.events.len();
-        w.act(&kill("n1"));
-        w.act(&kill("n2"));
-        w.run_for(Dur::secs(8));
-        w.act(&start("n2"));
-        w.run_for(Dur::ms(5500));
-        let got = milestones_by_role(&logs_since(&w, from), kinds);
+        let mut world = formed(1, seed);
+        let from = world.trace.events.len();
+        world.act(&kill("n1"));
+        world.act(&kill("n2"));
+        world.run_for(Dur::secs(8));
+        world.act(&start("n2"));
+        world.run_for(Dur::ms(5500));
+        let got = milestones_by_role(&logs_since(&world, from), kinds);
         for (part, recorded) in &want {
             let ends = |have: &Vec<&str>| {
                 recorded.iter().any(|r| have.ends_with(&r[r.len().saturating_sub(5)..]))

@@ -38,19 +38,19 @@ pub fn cluster(masters: u32, replicas: u32, steps: Vec<(Dur, Action)>) -> Plan {
 
 /// Runs a plan until `time` after the cluster has formed.
 pub fn run(plan: Plan, seed: u64, level: Level, time: Dur) -> World {
-    let mut w = World::new(Arc::new(plan), seed, level);
-    assert!(w.run_until_formed(), "the cluster is formed");
-    w.run_for(time);
-    w
+    let mut world = World::new(Arc::new(plan), seed, level);
+    assert!(world.run_until_formed(), "the cluster is formed");
+    world.run_for(time);
+    world
 }
 
 /// Returns the log of each node from event `from` on.
-pub fn logs_since(w: &World, from: usize) -> Vec<String> {
-    let mut logs = vec![String::new(); w.plan.nodes.len()];
+pub fn logs_since(world: &World, from: usize) -> Vec<String> {
+    let mut logs = vec![String::new(); world.plan.nodes.len()];
     let mut logger = Logger::default();
-    for (index, event) in w.trace.events.iter().enumerate() {
+    for (index, event) in world.trace.events.iter().enumerate() {
         let mut lines = Vec::new();
-        logger.lines(&w.trace.events, index, &w.names, &mut lines);
+        logger.lines(&world.trace.events, index, &world.names, &mut lines);
         if index >= from
             && let Some(log) = logs.get_mut(event.host.index())
         {

@@ -50,7 +50,7 @@ pub fn answered_lessons() -> &'static [AnsweredLesson] {
 
 pub fn lessons() -> Vec<(String, Scenario)> {
     let found = library::lessons();
-    let files = library::paths().filter(|p| p.starts_with("@/lessons/")).count();
+    let files = library::paths().filter(|path| path.starts_with("@/lessons/")).count();
     assert_eq!(found.len(), files, "every file of lessons loads");
     assert!(files > 20, "{files}");
     found
@@ -75,16 +75,16 @@ fn lessons_are_numbered_without_a_gap() {
 fn every_question_has_an_answer_in_the_run() {
     for AnsweredLesson { name, scenario, truths } in answered_lessons() {
         assert!(!truths.is_empty(), "{name}");
-        for (p, &truth) in lesson_of(scenario).predictions.iter().zip(truths) {
-            let question = &p.question.en;
+        for (prediction, &truth) in lesson_of(scenario).predictions.iter().zip(truths) {
+            let question = &prediction.question.en;
             // Also `None` if several choices are right.
             let truth = truth.unwrap_or_else(|| panic!("{name}: {question}: the run does not say"));
-            assert!(p.is_right(truth, truth), "{name}: {question}");
+            assert!(prediction.is_right(truth, truth), "{name}: {question}");
             let wrong = match truth {
                 Truth::Number(n) => Truth::Number(n + 1_000_001),
                 Truth::Choice(i) => Truth::Choice(i + 1),
             };
-            assert!(!p.is_right(wrong, truth), "{name}: {question}");
+            assert!(!prediction.is_right(wrong, truth), "{name}: {question}");
         }
     }
 }
@@ -146,7 +146,7 @@ fn validates_what_a_text_shows() {
     let shown = lesson_of(&scenario).says.last().expect("it").shown;
     let speed = shown.speed.map(|i| SPEEDS[i]);
     assert_eq!(
-        (shown.panel.map(|p| p.name()), shown.node, speed),
+        (shown.panel.map(|panel| panel.name()), shown.node, speed),
         (Some("Writes"), Some(0), Some((1, 100)))
     );
     assert_eq!(lesson_of(&scenario).notes.last().map(|n| n.section.as_str()), Some("5.6.1"));
@@ -220,11 +220,12 @@ fn no_position_of_the_right_answer_dominates() {
     let printed = output(&mut program(words)).out;
     let mut counts = [0; 9];
     for AnsweredLesson { scenario, truths, .. } in answered_lessons() {
-        for (p, truth) in lesson_of(scenario).predictions.iter().zip(truths) {
-            let (Answer::Choice(choices), Some(Truth::Choice(i))) = (&p.answer, truth) else {
+        for (prediction, truth) in lesson_of(scenario).predictions.iter().zip(truths) {
+            let (Answer::Choice(choices), Some(Truth::Choice(i))) = (&prediction.answer, truth)
+            else {
                 continue;
             };
-            let (_, after) = printed.split_once(&p.question.en).expect("the question");
+            let (_, after) = printed.split_once(&prediction.question.en).expect("the question");
             let right = format!(") {}", choices[*i].text.en);
             let position = after.lines().skip(1).position(|line| line.ends_with(&right));
             counts[position.expect("its answer")] += 1;

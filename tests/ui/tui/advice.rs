@@ -8,8 +8,8 @@ use super::session::Visitor;
 const HEALTHY: &str = "Clients can write, the replicas follow, and all agree.";
 
 /// Returns the text of the guide in one line.
-fn guide(v: &Visitor) -> String {
-    let screen = v.screen();
+fn guide(user: &Visitor) -> String {
+    let screen = user.screen();
     let rows: Vec<&str> = screen.lines().filter_map(|row| row.trim().strip_prefix("┃ ")).collect();
     rows.join(" ")
 }
@@ -19,40 +19,40 @@ fn number_after(text: &str, words: &str) -> Option<u64> {
     rest.split(' ').next()?.replace(',', "").parse().ok()
 }
 
-fn lost(v: &Visitor) -> u64 {
-    number_after(v.screen().lines().next().expect("a header"), "lost ").unwrap_or(0)
+fn lost(user: &Visitor) -> u64 {
+    number_after(user.screen().lines().next().expect("a header"), "lost ").unwrap_or(0)
 }
 
 /// Types the steps of the plan, and checks that it keeps its promises. Returns the lines typed,
 /// and the number of writes that were lost meanwhile.
-fn follow_plan(v: &mut Visitor) -> (Vec<String>, u64) {
-    let advice = guide(v);
+fn follow_plan(user: &mut Visitor) -> (Vec<String>, u64) {
+    let advice = guide(user);
     assert!(advice.contains("all is healthy within"), "{advice}");
     let most_lost = number_after(&advice, "loses up to ").unwrap_or(0);
-    let lost_before = lost(v);
+    let lost_before = lost(user);
     let mut typed = Vec::new();
     for _ in 0..300 {
-        let screen = v.screen();
+        let screen = user.screen();
         let Some((_, step)) = screen.lines().find_map(|row| row.split_once("┃ ▶ ")) else {
             break;
         };
         if step.starts_with("wait ") || step.starts_with("repeat ") {
-            v.wait(0.1);
+            user.wait(0.1);
         } else {
-            v.type_in(step).press(KeyCode::Enter);
+            user.type_in(step).press(KeyCode::Enter);
             typed.push(step.to_string());
         }
     }
-    if v.screen().lines().next().is_some_and(|header| header.contains('‖')) {
-        v.type_in(" ");
+    if user.screen().lines().next().is_some_and(|header| header.contains('‖')) {
+        user.type_in(" ");
     }
     for _ in 0..60 {
-        if v.screen().contains("The plan that was rehearsed") {
-            v.wait(0.5);
+        if user.screen().contains("The plan that was rehearsed") {
+            user.wait(0.5);
         }
     }
-    v.enter("advise").sees(HEALTHY);
-    let lost = lost(v) - lost_before;
+    user.enter("advise").sees(HEALTHY);
+    let lost = lost(user) - lost_before;
     assert!(lost <= most_lost, "{lost} writes were lost:\n{advice}");
     assert_eq!(lost > 0, most_lost > 0, "{advice}");
     (typed, lost)
@@ -61,58 +61,58 @@ fn follow_plan(v: &mut Visitor) -> (Vec<String>, u64) {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn leads_a_cluster_without_a_majority_back_to_health() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
-    v.wait(1.0);
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.wait(1.0);
     // n4 misses the writes of the last second.
-    v.enter("cut n4 from n1");
-    v.wait(1.0);
-    v.enter("kill n1 n2");
-    v.wait(7.0).sees("“advise” to rehearse remedies").enter("advise");
-    v.sees("Clients cannot write").sees("too few nodes agree that the master has");
-    v.sees("Left alone, it does not recover").sees("Do not start n1");
-    let (typed, lost) = follow_plan(&mut v);
+    user.enter("cut n4 from n1");
+    user.wait(1.0);
+    user.enter("kill n1 n2");
+    user.wait(7.0).sees("“advise” to rehearse remedies").enter("advise");
+    user.sees("Clients cannot write").sees("too few nodes agree that the master has");
+    user.sees("Left alone, it does not recover").sees("Do not start n1");
+    let (typed, lost) = follow_plan(&mut user);
     assert!(typed.iter().any(|line| line == "n4> CLUSTER FAILOVER TAKEOVER"), "{typed:?}");
     assert!(lost > 0);
 }
 
 #[test]
 fn leads_sentinels_without_a_quorum_back_to_health() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
-    v.palette().type_in("sentinel/sandbox").press(KeyCode::Enter).wait(1.0);
-    v.enter("kill n1 s1 s2");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.palette().type_in("sentinel/sandbox").press(KeyCode::Enter).wait(1.0);
+    user.enter("kill n1 s1 s2");
     // Nobody has to ask once the outage is overdue.
-    v.wait(10.0).sees_no("Left alone").until("Left alone, it does not recover");
-    let (typed, lost) = follow_plan(&mut v);
+    user.wait(10.0).sees_no("Left alone").until("Left alone, it does not recover");
+    let (typed, lost) = follow_plan(&mut user);
     assert_eq!(lost, 0);
     assert!(typed.iter().any(|line| line == "start s1"), "{typed:?}");
 }
 
 #[test]
 fn advice_lasts_until_the_user_does_something_else() {
-    let mut v = Visitor::new(Lang::Zh, (80, 24));
+    let mut user = Visitor::new(Lang::Zh, (80, 24));
     // A wide character is followed by an empty cell.
-    let shows = |v: &Visitor, text: &str| v.screen().replace(' ', "").contains(text);
-    v.enter("kill n5 n6");
-    v.enter("advise");
-    v.enter("n3> PING");
-    assert!(shows(&v, "方案：") && shows(&v, "▶startn5"), "{}", v.screen());
-    v.press(KeyCode::Tab).press(KeyCode::Enter).sees("✓ start n5");
+    let shows = |user: &Visitor, text: &str| user.screen().replace(' ', "").contains(text);
+    user.enter("kill n5 n6");
+    user.enter("advise");
+    user.enter("n3> PING");
+    assert!(shows(&user, "方案：") && shows(&user, "▶startn5"), "{}", user.screen());
+    user.press(KeyCode::Tab).press(KeyCode::Enter).sees("✓ start n5");
     // The details have the advice in their console.
-    v.press(KeyCode::Tab).sees("> start n6▏").press(KeyCode::Esc);
-    v.palette().enter("在主画面和详细表格之间切换").sees("▶ start n6").enter(":pause n4");
-    assert!(!shows(&v, "方案"), "{}", v.screen());
+    user.press(KeyCode::Tab).sees("> start n6▏").press(KeyCode::Esc);
+    user.palette().enter("在主画面和详细表格之间切换").sees("▶ start n6").enter(":pause n4");
+    assert!(!shows(&user, "方案"), "{}", user.screen());
 }
 
 #[test]
 fn advice_ends_with_esc_or_a_rewind() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
-    v.wait(2.0).enter("advise").sees(HEALTHY).press(KeyCode::Esc).sees_no(HEALTHY);
-    v.enter("advise").sees(HEALTHY).enter(",").sees_no(HEALTHY);
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.wait(2.0).enter("advise").sees(HEALTHY).press(KeyCode::Esc).sees_no(HEALTHY);
+    user.enter("advise").sees(HEALTHY).enter(",").sees_no(HEALTHY);
 }
 
 #[test]
 fn gives_no_advice_in_an_exercise() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
-    v.enter("lessons").type_in("19").press(KeyCode::Enter).type_in("L").until("enter check");
-    v.type_in("advise").press(KeyCode::Enter).sees("There is no advice in a lesson");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.enter("lessons").type_in("19").press(KeyCode::Enter).type_in("L").until("enter check");
+    user.type_in("advise").press(KeyCode::Enter).sees("There is no advice in a lesson");
 }

@@ -23,28 +23,29 @@ use super::{
 
 #[test]
 fn keeps_both_branches_and_saves_the_same_run() {
-    let mut m = play(CHAPTER);
-    go(&mut m, 30_000);
-    let old_record = m.record().len();
-    go(&mut m, 11_000);
-    line(&mut m, "kill n5");
-    go(&mut m, 30_000);
-    assert_eq!(m.futures.len(), 2);
-    type_keys(&mut m, "|");
-    assert_eq!(m.panel, Panel::Futures);
-    let other = m.compared().expect("the other future");
-    assert_eq!(other.now(), m.now(), "aligned on time");
+    let mut model = play(CHAPTER);
+    go(&mut model, 30_000);
+    let old_record = model.record().len();
+    go(&mut model, 11_000);
+    line(&mut model, "kill n5");
+    go(&mut model, 30_000);
+    assert_eq!(model.futures.len(), 2);
+    type_keys(&mut model, "|");
+    assert_eq!(model.panel, Panel::Futures);
+    let other = model.compared().expect("the other future");
+    assert_eq!(other.now(), model.now(), "aligned on time");
     assert!(other.record().len() >= old_record, "what was known of it is kept");
     let n5 = HostId(4);
     assert_eq!(
-        (other.world().process(n5), m.timeline().world().process(n5)),
+        (other.world().process(n5), model.timeline().world().process(n5)),
         (Process::Up, Process::Stopped)
     );
-    let rows_of_both = merged(other.record(), m.record(), |e| e.fact.level() == Level::Headline);
+    let rows_of_both =
+        merged(other.record(), model.record(), |e| e.fact.level() == Level::Headline);
     let first = rows_of_both.iter().find(|r| !matches!(r, Row::Both(..))).expect("a difference");
     let Row::Right(i) = *first else { panic!("the first difference is what was done: {first:?}") };
-    assert_eq!((m.record()[i].host, &m.record()[i].fact), (n5, &Fact::Killed));
-    let text = screen(&m);
+    assert_eq!((model.record()[i].host, &model.record()[i].fact), (n5, &Fact::Killed));
+    let text = screen(&model);
     assert!(
         text.contains("the original run")
             && text.contains("kill n5")
@@ -54,36 +55,36 @@ fn keeps_both_branches_and_saves_the_same_run() {
     // The saved branch is a scenario with the same run.
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("forked.toml");
-    line(&mut m, &format!("save {}", file.display()));
+    line(&mut model, &format!("save {}", file.display()));
     let saved = load(&file).expect("what was saved is a scenario");
     assert_eq!(saved.model, Some(MODEL));
     // A mistyped folder is not created.
-    line(&mut m, &format!("save {}", dir.path().join("fodler/forked.toml").display()));
-    assert_note(&m, "There is no folder");
-    assert_same_run(&m, &saved);
+    line(&mut model, &format!("save {}", dir.path().join("fodler/forked.toml").display()));
+    assert_note(&model, "There is no folder");
+    assert_same_run(&model, &saved);
 
     // Back to the other branch.
-    type_keys(&mut m, "X");
-    assert_eq!(m.timeline().world().process(n5), Process::Up);
-    type_keys(&mut m, "X");
-    assert_eq!(m.timeline().world().process(n5), Process::Stopped);
+    type_keys(&mut model, "X");
+    assert_eq!(model.timeline().world().process(n5), Process::Up);
+    type_keys(&mut model, "X");
+    assert_eq!(model.timeline().world().process(n5), Process::Stopped);
 }
 
 /// Plays a scenario, kills a node and saves the branch. Returns the player and the saved scenario.
 fn saved(file: &Path, victim: &str, place: &Path) -> (Model, scenario::Scenario) {
-    let mut m = play(file.to_str().expect("a path"));
-    go(&mut m, 5_000);
-    line(&mut m, &format!("kill {victim}"));
-    go(&mut m, 15_000);
-    line(&mut m, &format!("save {}", place.display()));
-    let saved = load(place).unwrap_or_else(|e| panic!("{:?}: {e}", m.note));
-    (m, saved)
+    let mut model = play(file.to_str().expect("a path"));
+    go(&mut model, 5_000);
+    line(&mut model, &format!("kill {victim}"));
+    go(&mut model, 15_000);
+    line(&mut model, &format!("save {}", place.display()));
+    let saved = load(place).unwrap_or_else(|e| panic!("{:?}: {e}", model.note));
+    (model, saved)
 }
 
-fn assert_same_run(m: &Model, saved: &scenario::Scenario) {
+fn assert_same_run(model: &Model, saved: &scenario::Scenario) {
     let mut straight = World::new(Arc::clone(&saved.plan), saved.seed, Level::Headline);
-    straight.run_until(m.now());
-    assert_eq!(straight.trace.digest, m.timeline().world().trace.digest);
+    straight.run_until(model.now());
+    assert_eq!(straight.trace.digest, model.timeline().world().trace.digest);
 }
 
 fn write_file(place: &Path, text: &str) {
@@ -119,8 +120,8 @@ fn a_saved_branch_includes_its_files_and_overwrites_none() {
     for place in &theirs {
         write_file(place, &conf(7777, 9000));
     }
-    let (m, branch) = saved(&at("mine/plan.toml"), "n2", &at("theirs/deep/branch.toml"));
-    assert_same_run(&m, &branch);
+    let (model, branch) = saved(&at("mine/plan.toml"), "n2", &at("theirs/deep/branch.toml"));
+    assert_same_run(&model, &branch);
     for place in theirs {
         assert_eq!(
             std::fs::read_to_string(&place).expect("there"),
@@ -134,7 +135,10 @@ fn a_saved_branch_includes_its_files_and_overwrites_none() {
     for gone in ["shared", "far", "mine"] {
         std::fs::remove_dir_all(at(gone)).expect("gone");
     }
-    assert_same_run(&m, &load(&at("theirs/deep/branch.toml")).unwrap_or_else(|e| panic!("{e}")));
+    assert_same_run(
+        &model,
+        &load(&at("theirs/deep/branch.toml")).unwrap_or_else(|e| panic!("{e}")),
+    );
 }
 
 #[test]
@@ -145,8 +149,8 @@ fn a_saved_branch_of_sentinels_has_their_files() {
         "port 26379\nsentinel monitor mymaster 127.0.0.1 6379 3\n",
     );
     let file = Path::new("@/sentinel/chapter-sentinel.toml");
-    let (m, branch) = saved(file, "n1", &dir.path().join("branch.toml"));
-    assert_same_run(&m, &branch);
+    let (model, branch) = saved(file, "n1", &dir.path().join("branch.toml"));
+    assert_same_run(&model, &branch);
 }
 
 /// Later edits of the files don't affect the branch.
@@ -165,17 +169,17 @@ fn a_saved_branch_has_its_files_as_they_were_at_the_start() {
         conf-files = ["redis.conf"]
         "#,
     );
-    let mut m = play(plan.to_str().expect("a path"));
-    m.named = m.source.as_ref().map(|source| scenario::named(source).expect("its files"));
+    let mut model = play(plan.to_str().expect("a path"));
+    model.named = model.source.as_ref().map(|source| scenario::named(source).expect("its files"));
     write_file(&conf, "port 7000\n");
-    line(&mut m, &format!("save {}", dir.path().join("branch.toml").display()));
+    line(&mut model, &format!("save {}", dir.path().join("branch.toml").display()));
     let branch = load(&dir.path().join("branch.toml")).unwrap_or_else(|e| panic!("{e}"));
     assert_eq!(branch.plan.nodes[0].conf.port, 6379);
     assert_eq!(std::fs::read_to_string(&conf).expect("there"), "port 7000\n");
     // An existing name is rejected, and no other files are left behind.
     write_file(&dir.path().join("other/taken.toml"), "mine");
-    line(&mut m, &format!("save {}", dir.path().join("other/taken.toml").display()));
-    assert_note(&m, "exists");
+    line(&mut model, &format!("save {}", dir.path().join("other/taken.toml").display()));
+    assert_note(&model, "exists");
     assert_eq!(std::fs::read_dir(dir.path().join("other")).expect("a folder").count(), 1);
 }
 
@@ -249,88 +253,91 @@ fn branches_of_a_lesson_save_the_same_run() {
 
 #[test]
 fn undo_returns_to_just_before_the_action() {
-    let mut m = play(CHAPTER);
-    go(&mut m, 2_000);
-    line(&mut m, "pause n2");
-    let at = m.timeline().actions()[0].0;
-    go(&mut m, 4_000);
-    key(&mut m, KeyCode::Backspace);
-    assert_eq!(m.now(), SimTime(at.0 - 1));
-    assert_eq!(m.timeline().world().process(HostId(1)), Process::Up);
+    let mut model = play(CHAPTER);
+    go(&mut model, 2_000);
+    line(&mut model, "pause n2");
+    let at = model.timeline().actions()[0].0;
+    go(&mut model, 4_000);
+    key(&mut model, KeyCode::Backspace);
+    assert_eq!(model.now(), SimTime(at.0 - 1));
+    assert_eq!(model.timeline().world().process(HostId(1)), Process::Up);
     // Another action here replaces it.
-    line(&mut m, "kill n3");
-    go(&mut m, 4_000);
-    assert_eq!(m.timeline().actions().len(), 1);
-    assert_eq!(m.timeline().world().process(HostId(1)), Process::Up);
+    line(&mut model, "kill n3");
+    go(&mut model, 4_000);
+    assert_eq!(model.timeline().actions().len(), 1);
+    assert_eq!(model.timeline().world().process(HostId(1)), Process::Up);
 }
 
 #[test]
 fn the_console_runs_commands_and_redis_cli() {
-    let mut m = play(CHAPTER);
-    type_keys(&mut m, ":7003> cluster my");
-    key(&mut m, KeyCode::Tab);
-    key(&mut m, KeyCode::Enter);
-    let transcript = |m: &Model| console_lines(m).join("\n");
-    assert!(transcript(&m).contains("n4> CLUSTER MYID"), "{}", transcript(&m));
-    let id = m.timeline().world().node_id(HostId(3)).expect("an id");
-    let name = m.timeline().world().names.node_name(id).to_string();
-    assert!(transcript(&m).contains(&name), "{}", transcript(&m));
-    line(&mut m, "redis-cli --cluster check {n1}");
-    go(&mut m, 1_500);
-    assert!(transcript(&m).contains("[OK] All 16384 slots covered"), "{}", transcript(&m));
-    line(&mut m, "frobnicate n1");
-    assert_eq!(m.note.as_deref(), Some("Unknown command `frobnicate`. `help` lists the commands."));
-    line(&mut m, "kill n9");
-    assert_note(&m, "No node is named `n9`");
-    let steps = m.steps_text();
+    let mut model = play(CHAPTER);
+    type_keys(&mut model, ":7003> cluster my");
+    key(&mut model, KeyCode::Tab);
+    key(&mut model, KeyCode::Enter);
+    let transcript = |model: &Model| console_lines(model).join("\n");
+    assert!(transcript(&model).contains("n4> CLUSTER MYID"), "{}", transcript(&model));
+    let id = model.timeline().world().node_id(HostId(3)).expect("an id");
+    let name = model.timeline().world().names.node_name(id).to_string();
+    assert!(transcript(&model).contains(&name), "{}", transcript(&model));
+    line(&mut model, "redis-cli --cluster check {n1}");
+    go(&mut model, 1_500);
+    assert!(transcript(&model).contains("[OK] All 16384 slots covered"), "{}", transcript(&model));
+    line(&mut model, "frobnicate n1");
+    assert_eq!(
+        model.note.as_deref(),
+        Some("Unknown command `frobnicate`. `help` lists the commands.")
+    );
+    line(&mut model, "kill n9");
+    assert_note(&model, "No node is named `n9`");
+    let steps = model.steps_text();
     assert!(steps.contains("do.command = { node = \"n4\", run = \"CLUSTER MYID\" }"), "{steps}");
 }
 
 #[test]
 fn jumps_to_packets_ticks_and_changed_beliefs() {
-    let mut m = play(CHAPTER);
-    go(&mut m, 3_000);
-    let begin = m.now();
-    let near = flights(m.timeline(), begin, begin + Dur::secs(1));
+    let mut model = play(CHAPTER);
+    go(&mut model, 3_000);
+    let begin = model.now();
+    let near = flights(model.timeline(), begin, begin + Dur::secs(1));
     let first = near.iter().filter_map(|f| f.read).filter(|t| *t > begin).min().expect("a packet");
-    type_keys(&mut m, "r");
-    assert_eq!(m.now(), first);
-    type_keys(&mut m, "rrRR");
-    assert_eq!(m.now(), first, "back and forth");
-    let tick = ticks(m.timeline(), m.now(), m.now() + Dur::secs(1))[0];
-    type_keys(&mut m, "c");
-    assert_eq!(m.now(), tick.at);
+    type_keys(&mut model, "r");
+    assert_eq!(model.now(), first);
+    type_keys(&mut model, "rrRR");
+    assert_eq!(model.now(), first, "back and forth");
+    let tick = ticks(model.timeline(), model.now(), model.now() + Dur::secs(1))[0];
+    type_keys(&mut model, "c");
+    assert_eq!(model.now(), tick.at);
     // Beliefs first differ with the first suspicion.
-    type_keys(&mut m, "d");
-    let what = |m: &Model| m.record()[m.current().expect("an event")].fact.clone();
-    assert!(matches!(what(&m), Fact::Pfail { .. }), "{:?}", what(&m));
-    assert!(m.timeline().world().beliefs().differ_about(0));
-    let doubted = m.now();
-    go(&mut m, 30_000);
-    let believer = m.record().iter().find(|e| e.at == doubted).expect("it").host;
-    let name = m.host_name(believer).to_string();
-    line(&mut m, &format!("when {name} n1 ok"));
-    assert_eq!(m.now(), SimTime(doubted.0 - 1));
-    go(&mut m, 30_000);
-    m.observer = Observer::Node(believer);
-    type_keys(&mut m, "1yy");
-    assert_eq!(m.now(), doubted);
-    type_keys(&mut m, "bnnn'\"");
-    assert_eq!(m.now(), doubted, "its bookmark");
+    type_keys(&mut model, "d");
+    let what = |model: &Model| model.record()[model.current().expect("an event")].fact.clone();
+    assert!(matches!(what(&model), Fact::Pfail { .. }), "{:?}", what(&model));
+    assert!(model.timeline().world().beliefs().differ_about(0));
+    let doubted = model.now();
+    go(&mut model, 30_000);
+    let believer = model.record().iter().find(|e| e.at == doubted).expect("it").host;
+    let name = model.host_name(believer).to_string();
+    line(&mut model, &format!("when {name} n1 ok"));
+    assert_eq!(model.now(), SimTime(doubted.0 - 1));
+    go(&mut model, 30_000);
+    model.observer = Observer::Node(believer);
+    type_keys(&mut model, "1yy");
+    assert_eq!(model.now(), doubted);
+    type_keys(&mut model, "bnnn'\"");
+    assert_eq!(model.now(), doubted, "its bookmark");
 }
 
 #[test]
 fn jumps_to_lost_writes() {
-    let mut m = play("@/incidents/partition-without-min-replicas.toml");
+    let mut model = play("@/incidents/partition-without-min-replicas.toml");
     // The whole run is known, but its writes have not been counted yet.
-    type_keys(&mut m, "$0u");
-    let at = m.now();
-    let ledger = m.accounts.at(at).expect("a ledger");
+    type_keys(&mut model, "$0u");
+    let at = model.now();
+    let ledger = model.accounts.at(at).expect("a ledger");
     assert!(ledger.lost > 0, "{ledger:?}");
-    m.show_panel(Panel::Writes);
-    settle(&mut m);
-    let text = screen(&m);
+    model.show_panel(Panel::Writes);
+    settle(&mut model);
+    let text = screen(&model);
     assert!(text.contains("lost") && text.contains("The usual remedy"), "{text}");
-    type_keys(&mut m, "0U");
-    assert!(m.note.is_some(), "nothing before the beginning");
+    type_keys(&mut model, "0U");
+    assert!(model.note.is_some(), "nothing before the beginning");
 }

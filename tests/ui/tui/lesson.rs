@@ -110,8 +110,8 @@ impl Learner {
     }
 
     fn screen(&self) -> String {
-        let (w, h) = self.player.size;
-        let mut terminal = Terminal::new(TestBackend::new(w, h)).expect("in memory");
+        let (width, height) = self.player.size;
+        let mut terminal = Terminal::new(TestBackend::new(width, height)).expect("in memory");
         terminal.draw(|frame| self.player.draw(frame)).expect("in memory");
         rows(terminal.backend().buffer()).join("\n")
     }
@@ -423,11 +423,11 @@ fn enter_pages_through_a_long_summary() {
 fn every_stop_draws_at_every_size() {
     let mut learner = Learner::of(SMALL);
     while !learner.player.has_quit() {
-        for (w, h) in [(1, 1), (79, 24), (400, 23), (260, 100), (80, 24)] {
-            learner.send(Msg::Term(Event::Resize(w, h)));
+        for (width, height) in [(1, 1), (79, 24), (400, 23), (260, 100), (80, 24)] {
+            learner.send(Msg::Term(Event::Resize(width, height)));
             assert_eq!(
                 learner.screen().contains("Lessons need 80 x 24"),
-                w > 1 && (w < 80 || h < 24)
+                width > 1 && (width < 80 || height < 24)
             );
         }
         learner.press(Enter);

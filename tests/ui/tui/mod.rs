@@ -42,79 +42,79 @@ const CHAPTER: &str = "@/cluster/chapter-cluster.toml";
 fn open(scenario: &Scenario) -> Model {
     let theme = Theme::new(Depth::Sixteen);
     let end = Some(scenario.script.end);
-    let mut m = Model::new(scenario.plan.clone(), scenario.seed, end, theme, (120, 40));
-    settle(&mut m);
-    m
+    let mut model = Model::new(scenario.plan.clone(), scenario.seed, end, theme, (120, 40));
+    settle(&mut model);
+    model
 }
 
 /// Opens a file with its source, so that branches can be saved.
 fn play(file: &str) -> Model {
-    let mut m = open(&scenario::load(Path::new(file)).expect("a valid scenario"));
-    m.source = scenario::source(Path::new(file)).ok();
-    m
+    let mut model = open(&scenario::load(Path::new(file)).expect("a valid scenario"));
+    model.source = scenario::source(Path::new(file)).ok();
+    model
 }
 
 /// Goes to a time after the deployment has formed.
-fn go(m: &mut Model, ms: u64) {
-    m.seek(m.timeline().formed_at().expect("formed") + Dur::ms(ms));
-    settle(m);
+fn go(model: &mut Model, ms: u64) {
+    model.seek(model.timeline().formed_at().expect("formed") + Dur::ms(ms));
+    settle(model);
 }
 
 /// Enters a line in the console.
-fn line(m: &mut Model, line: &str) {
-    update(m, Msg::Line(line.into()));
-    settle(m);
+fn line(model: &mut Model, line: &str) {
+    update(model, Msg::Line(line.into()));
+    settle(model);
 }
 
-fn key(m: &mut Model, code: KeyCode) {
-    update(m, Msg::Term(Event::Key(KeyEvent::from(code))));
-    settle(m);
+fn key(model: &mut Model, code: KeyCode) {
+    update(model, Msg::Term(Event::Key(KeyEvent::from(code))));
+    settle(model);
 }
 
-fn click(m: &mut Model, column: u16, row: u16) {
+fn click(model: &mut Model, column: u16, row: u16) {
     let kind = MouseEventKind::Down(MouseButton::Left);
     let event = MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE };
-    update(m, Msg::Term(Event::Mouse(event)));
-    settle(m);
+    update(model, Msg::Term(Event::Mouse(event)));
+    settle(model);
 }
 
-fn screen(m: &Model) -> String {
-    rows(&draw(m)).join("\n")
+fn screen(model: &Model) -> String {
+    rows(&draw(model)).join("\n")
 }
 
 /// Returns the commands and replies in the console.
-fn console_lines(m: &Model) -> Vec<String> {
-    m.transcript().into_iter().map(|(.., text)| text).collect()
+fn console_lines(model: &Model) -> Vec<String> {
+    model.transcript().into_iter().map(|(.., text)| text).collect()
 }
 
 #[track_caller]
-fn assert_note(m: &Model, text: &str) {
-    let note = m.note.as_deref().unwrap_or_default();
+fn assert_note(model: &Model, text: &str) {
+    let note = model.note.as_deref().unwrap_or_default();
     assert!(note.contains(text), "no {text:?} in the note {note:?}");
 }
 
 /// Finishes all pending work and updates the view.
-fn settle(m: &mut Model) {
-    while m.is_working() {
-        update(m, Msg::Work(10_000));
+fn settle(model: &mut Model) {
+    while model.is_working() {
+        update(model, Msg::Work(10_000));
     }
-    update(m, Msg::Present);
+    update(model, Msg::Present);
 }
 
 /// Presses keys one by one, finishing all work after each.
-fn type_keys(m: &mut Model, keys: &str) {
+fn type_keys(model: &mut Model, keys: &str) {
     for c in keys.chars() {
-        press(m, c);
-        settle(m);
+        press(model, c);
+        settle(model);
     }
 }
 
 /// Draws the model.
-fn draw(m: &Model) -> Buffer {
-    let (width, height) = m.size;
+fn draw(model: &Model) -> Buffer {
+    let (width, height) = model.size;
     let mut terminal =
         Terminal::new(TestBackend::new(width, height)).expect("a terminal in memory");
-    terminal.draw(|frame| view(m, frame)).expect("a terminal in memory");
+    terminal.draw(|frame| view(model, frame)).expect("a terminal in memory");
     terminal.backend().buffer().clone()
 }
 
@@ -130,9 +130,9 @@ fn assert_drawn(size: (u16, u16), screen: &str) {
 }
 
 /// Returns the rows of a screen without trailing blanks.
-fn rows(b: &Buffer) -> Vec<String> {
-    let row = |y| (0..b.area.width).map(|x| b[(x, y)].symbol()).collect::<String>();
-    (0..b.area.height).map(|y| row(y).trim_end().to_string()).collect()
+fn rows(buffer: &Buffer) -> Vec<String> {
+    let row = |y| (0..buffer.area.width).map(|x| buffer[(x, y)].symbol()).collect::<String>();
+    (0..buffer.area.height).map(|y| row(y).trim_end().to_string()).collect()
 }
 
 fn look(cell: &Cell) -> String {
@@ -145,13 +145,13 @@ fn look(cell: &Cell) -> String {
 }
 
 /// Returns the characters, a grid with a letter for each cell's style, and a legend.
-fn picture(b: &Buffer) -> String {
+fn picture(buffer: &Buffer) -> String {
     let mut looks: Vec<String> = Vec::new();
     let mut styles = String::new();
-    for y in 0..b.area.height {
+    for y in 0..buffer.area.height {
         let mut line = String::new();
-        for x in 0..b.area.width {
-            let cell = &b[(x, y)];
+        for x in 0..buffer.area.width {
+            let cell = &buffer[(x, y)];
             let name = look(cell);
             let i = looks.iter().position(|l| *l == name).unwrap_or_else(|| {
                 looks.push(name.clone());
@@ -167,7 +167,7 @@ fn picture(b: &Buffer) -> String {
         styles.push_str(line.trim_end());
         styles.push('\n');
     }
-    let mut out = rows(b).join("\n");
+    let mut out = rows(buffer).join("\n");
     out.push_str("\n\n---- styles ----\n");
     out.push_str(&styles);
     out.push_str("---- letters ----\n");

@@ -6,11 +6,11 @@ use super::{go, play, screen, settle};
 
 /// Returns the screen with a panel, at a time in ms.
 fn at(scenario: &str, ms: u64, panel: Panel) -> String {
-    let mut m = play(scenario);
-    go(&mut m, ms);
-    m.show_panel(panel);
-    settle(&mut m);
-    screen(&m)
+    let mut model = play(scenario);
+    go(&mut model, ms);
+    model.show_panel(panel);
+    settle(&mut model);
+    screen(&model)
 }
 
 #[test]
@@ -23,12 +23,12 @@ fn votes_are_counted_once() {
 /// Going back does not reveal how an election ends.
 #[test]
 fn votes_do_not_come_from_the_future() {
-    let mut m = play("18-automatic-failover");
-    go(&mut m, 14_000);
-    go(&mut m, 12_000);
-    m.show_panel(Panel::Votes);
-    settle(&mut m);
-    let text = screen(&m);
+    let mut model = play("18-automatic-failover");
+    go(&mut model, 14_000);
+    go(&mut model, 12_000);
+    model.show_panel(Panel::Votes);
+    settle(&mut model);
+    let text = screen(&model);
     assert!(text.contains("n1 → ?") && text.contains("n7 will ask for votes"), "{text}");
 }
 

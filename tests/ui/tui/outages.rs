@@ -26,19 +26,19 @@ fn fixture(name: &str) -> String {
 
 /// Returns a player that is wide enough for any caption to fit on one line.
 fn wide_player(name: &str) -> Model {
-    let mut m = built_in(name);
-    resize(&mut m, (300, 60));
-    m
+    let mut model = built_in(name);
+    resize(&mut model, (300, 60));
+    model
 }
 
-fn screen_at(m: &mut Model, ms: u64) -> String {
-    go(m, ms);
-    screen(m)
+fn screen_at(model: &mut Model, ms: u64) -> String {
+    go(model, ms);
+    screen(model)
 }
 
 #[track_caller]
-fn assert_shows(m: &mut Model, ms: u64, texts: &[&str]) {
-    let screen = screen_at(m, ms);
+fn assert_shows(model: &mut Model, ms: u64, texts: &[&str]) {
+    let screen = screen_at(model, ms);
     for text in texts {
         assert!(screen.contains(text), "no `{text}` at {ms} ms:\n{screen}");
     }
@@ -60,28 +60,28 @@ fn assert_same_outages(name: &str) {
     let end = scenario::load(Path::new(name)).unwrap_or_else(|e| panic!("{e}")).script.end;
     let outages = outages_of_run(name);
     assert!(!outages.is_empty(), "{name}");
-    let mut m = wide_player(name);
+    let mut model = wide_player(name);
     let mut longest = Dur::ZERO;
     for (from, to) in outages {
         let length = to.unwrap_or(end).saturating_sub(from);
         longest = longest.max(length);
         for tenths in [1, 5, 9] {
-            let during = screen_at(&mut m, (from.0 + length.0 * tenths / 10) / 1000);
+            let during = screen_at(&mut model, (from.0 + length.0 * tenths / 10) / 1000);
             for text in ALL_CLEAR {
                 assert!(!during.contains(text), "{name}: `{text}` in an outage\n{during}");
             }
         }
         let Some(to) = to else { continue };
-        let after = screen_at(&mut m, to.0 / 1000 + 1);
+        let after = screen_at(&mut model, to.0 / 1000 + 1);
         // A scenario's narration takes the place of the caption.
         let figures = ["again after", "replaces"].map(|words| {
             after.lines().any(|row| row.contains(words) && row.contains(&about(length)))
         });
         assert!(figures.contains(&true), "{name}: no outage of {length}\n{after}");
     }
-    go(&mut m, end.0 / 1000);
-    type_keys(&mut m, "|");
-    assert_eq!(m.totals(0).outage, Some(longest), "{name}");
+    go(&mut model, end.0 / 1000);
+    type_keys(&mut model, "|");
+    assert_eq!(model.totals(0).outage, Some(longest), "{name}");
 }
 
 #[test]
@@ -111,67 +111,71 @@ fn the_stage_has_the_outages_of_run() {
 
 #[test]
 fn a_successor_that_refuses_writes_does_not_end_the_outage() {
-    let mut m = wide_player(&fixture("refuses"));
+    let mut model = wide_player(&fixture("refuses"));
     let caption = ["n4 is refusing writes", "NOREPLICAS", "down for 17 s", "writes down"];
-    assert_shows(&mut m, 20_000, &caption);
-    assert_shows(&mut m, 21_000, &["n4 replaces n1: 18 s…"]);
-    key(&mut m, KeyCode::Tab);
-    assert_shows(&mut m, 22_000, &["n1 → n4  outage 19 s…"]);
+    assert_shows(&mut model, 20_000, &caption);
+    assert_shows(&mut model, 21_000, &["n4 replaces n1: 18 s…"]);
+    key(&mut model, KeyCode::Tab);
+    assert_shows(&mut model, 22_000, &["n1 → n4  outage 19 s…"]);
 }
 
 #[test]
 fn says_why_no_replica_takes_over() {
     let stuck = "n1 is down, and n4 does not start a failover";
-    let mut m = wide_player(&fixture("no-failover"));
-    assert_shows(&mut m, 20_000, &[stuck, "cluster-replica-no-failover", "outage 17 s…"]);
-    let mut m = wide_player(&fixture("priority-0"));
-    assert_shows(&mut m, 20_000, &["n1 is down, and no replica can", "priority", "outage 19 s…"]);
+    let mut model = wide_player(&fixture("no-failover"));
+    assert_shows(&mut model, 20_000, &[stuck, "cluster-replica-no-failover", "outage 17 s…"]);
+    let mut model = wide_player(&fixture("priority-0"));
+    assert_shows(
+        &mut model,
+        20_000,
+        &["n1 is down, and no replica can", "priority", "outage 19 s…"],
+    );
 }
 
 #[test]
 fn a_failover_that_will_succeed_is_never_called_stuck() {
     for name in ["late-set", "sentinel-crash"] {
-        let mut m = wide_player(&fixture(name));
+        let mut model = wide_player(&fixture(name));
         for ms in (7_500..11_500).step_by(sweep::choose(250, 20)) {
-            let screen = screen_at(&mut m, ms);
+            let screen = screen_at(&mut model, ms);
             assert!(!screen.contains("n1 is down, and"), "{name} at {ms} ms:\n{screen}");
         }
-        assert_shows(&mut m, 13_000, &["replaces n1"]);
+        assert_shows(&mut model, 13_000, &["replaces n1"]);
     }
 }
 
 #[test]
 fn a_hang_and_the_kill_that_follows_are_one_silence() {
-    let mut m = wide_player(&fixture("hang-then-kill"));
-    assert_shows(&mut m, 10_000, &["n1 is frozen", "silence 5 s…"]);
-    assert_shows(&mut m, 20_100, &["silence 15.1 s"]);
-    assert_shows(&mut m, 30_000, &["✓   5.0 s"]);
+    let mut model = wide_player(&fixture("hang-then-kill"));
+    assert_shows(&mut model, 10_000, &["n1 is frozen", "silence 5 s…"]);
+    assert_shows(&mut model, 20_100, &["silence 15.1 s"]);
+    assert_shows(&mut model, 30_000, &["✓   5.0 s"]);
 }
 
 #[test]
 fn a_pause_of_writes_is_an_outage_that_ends_by_itself() {
-    let mut m = wide_player(&fixture("late-set"));
-    go(&mut m, 1_000);
-    line(&mut m, "n2> CLIENT PAUSE 2000 WRITE");
-    assert_shows(&mut m, 2_000, &["n2 is holding writes back"]);
+    let mut model = wide_player(&fixture("late-set"));
+    go(&mut model, 1_000);
+    line(&mut model, "n2> CLIENT PAUSE 2000 WRITE");
+    assert_shows(&mut model, 2_000, &["n2 is holding writes back"]);
     assert_shows(
-        &mut m,
+        &mut model,
         4_000,
         &["Writes succeeded again after 2.00 s. Until then, n2 paused writes, after"],
     );
-    assert_shows(&mut m, 2_500, &["n2 is holding writes back", "down for 1.50 s"]);
+    assert_shows(&mut model, 2_500, &["n2 is holding writes back", "down for 1.50 s"]);
 }
 
 #[test]
 fn a_master_that_was_replaced_by_hand_is_not_blamed_for_a_later_outage() {
-    let mut m = wide_player(&fixture("promote-by-hand"));
-    go(&mut m, 16_000);
-    line(&mut m, "n2> CLIENT PAUSE 2000 WRITE");
-    assert_shows(&mut m, 17_000, &["n2 is holding writes back"]);
+    let mut model = wide_player(&fixture("promote-by-hand"));
+    go(&mut model, 16_000);
+    line(&mut model, "n2> CLIENT PAUSE 2000 WRITE");
+    assert_shows(&mut model, 17_000, &["n2 is holding writes back"]);
 }
 
 #[test]
 fn two_masters_are_no_recovery() {
-    let mut m = wide_player(&fixture("sentinel-split"));
-    assert_shows(&mut m, 15_000, &["accept writes to the same keys"]);
+    let mut model = wide_player(&fixture("sentinel-split"));
+    assert_shows(&mut model, 15_000, &["accept writes to the same keys"]);
 }

@@ -17,24 +17,25 @@ fn chapter(size: (u16, u16)) -> Model {
     let scenario =
         load(Path::new("@/cluster/chapter-cluster.toml")).expect("a scenario of the program");
     let theme = Theme::new(Depth::True);
-    let mut m = Model::new(
+    let mut model = Model::new(
         Arc::clone(&scenario.plan),
         scenario.seed,
         Some(scenario.script.end),
         theme,
         size,
     );
-    settle(&mut m);
-    m
+    settle(&mut model);
+    model
 }
 
 #[test]
 fn writes_reproducible_asciinema_recordings() {
     let make = || {
-        let mut m = chapter((80, 24));
-        let from = m.now() + Dur::secs(4);
-        let r = Recording { from, to: from + Dur::secs(3), per_second: Dur::secs(1), frames: 4 };
-        cast(&mut m, r).expect("a short recording")
+        let mut model = chapter((80, 24));
+        let from = model.now() + Dur::secs(4);
+        let recording =
+            Recording { from, to: from + Dur::secs(3), per_second: Dur::secs(1), frames: 4 };
+        cast(&mut model, recording).expect("a short recording")
     };
     let text = make();
     assert_eq!(text, make());
@@ -49,18 +50,18 @@ fn writes_reproducible_asciinema_recordings() {
     let mut whole = String::new();
     for line in lines {
         let event: serde_json::Value = serde_json::from_str(line).expect("JSON");
-        let t = event[0].as_f64().expect("a time");
-        assert!(t > last && event[1] == "o");
-        last = t;
+        let time = event[0].as_f64().expect("a time");
+        assert!(time > last && event[1] == "o");
+        last = time;
         whole += event[2].as_str().expect("text");
     }
     assert!(last <= 3.0);
     assert!(whole.contains("is killed"), "what happens is in it");
-    let mut m = chapter((80, 24));
-    let from = m.now();
+    let mut model = chapter((80, 24));
+    let from = model.now();
     let endless =
         Recording { from, to: from + Dur::secs(3600), per_second: Dur::ms(1), frames: 60 };
-    assert_eq!(cast(&mut m, endless), None);
+    assert_eq!(cast(&mut model, endless), None);
 }
 
 fn chromium() -> Option<PathBuf> {

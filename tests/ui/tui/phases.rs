@@ -77,13 +77,13 @@ fn assert_same_numbers(name: &str, names: &[Names]) {
     }
     assert!(texts.len() > 1, "{name}\n{explained}");
 
-    let mut m = built_in(name);
+    let mut model = built_in(name);
     // The chart leaves out labels that have no room.
-    resize(&mut m, (420, 60));
-    go(&mut m, scenario.script.end.0 / 1000);
-    let stage = screen(&m);
-    key(&mut m, KeyCode::Tab);
-    let details = screen(&m);
+    resize(&mut model, (420, 60));
+    go(&mut model, scenario.script.end.0 / 1000);
+    let stage = screen(&model);
+    key(&mut model, KeyCode::Tab);
+    let details = screen(&model);
     for text in texts {
         assert!(stage.contains(&text), "{name}: {text}\n{stage}");
         assert!(details.contains(&text), "{name}: {text}\n{details}");

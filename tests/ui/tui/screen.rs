@@ -14,31 +14,31 @@ use crate::support::sweep;
 
 /// Returns n3's view while it suspects n1.
 fn suspected(size: (u16, u16), depth: Depth) -> Model {
-    let mut m = story::at(4750, size, depth);
-    m.observer = Observer::Node(HostId(2));
-    m.shot = story::as_n3_sees_it();
-    m
+    let mut model = story::at(4750, size, depth);
+    model.observer = Observer::Node(HostId(2));
+    model.shot = story::as_n3_sees_it();
+    model
 }
 
 #[test]
 fn the_screen_at_three_sizes() {
-    for (w, h) in [(80, 24), (120, 40), (200, 60)] {
-        let m = suspected((w, h), Depth::True);
-        insta::assert_snapshot!(format!("suspected_{w}x{h}"), picture(&draw(&m)));
+    for (width, height) in [(80, 24), (120, 40), (200, 60)] {
+        let model = suspected((width, height), Depth::True);
+        insta::assert_snapshot!(format!("suspected_{width}x{height}"), picture(&draw(&model)));
     }
 }
 
 #[test]
 fn the_screen_and_its_menus_in_chinese() {
-    for (w, h) in [(80, 24), (120, 40), (200, 60)] {
-        let mut m = suspected((w, h), Depth::Mono);
-        m.lang = Lang::Zh;
-        insta::assert_snapshot!(format!("chinese_{w}x{h}"), screen(&m));
+    for (width, height) in [(80, 24), (120, 40), (200, 60)] {
+        let mut model = suspected((width, height), Depth::Mono);
+        model.lang = Lang::Zh;
+        insta::assert_snapshot!(format!("chinese_{width}x{height}"), screen(&model));
         for (key, name) in [('?', "help"), ('m', "panels")] {
-            press(&mut m, key);
-            let text = screen(&m);
-            press(&mut m, '\u{1b}');
-            if w == 120 {
+            press(&mut model, key);
+            let text = screen(&model);
+            press(&mut model, '\u{1b}');
+            if width == 120 {
                 insta::assert_snapshot!(format!("chinese_{name}"), text);
             }
         }
@@ -49,40 +49,40 @@ fn the_screen_and_its_menus_in_chinese() {
 #[test]
 fn each_panel_in_chinese() {
     let mut pictures = Vec::new();
-    for p in Panel::ALL {
-        let mut m = panel(p, (100, 40), Depth::Mono);
-        m.lang = Lang::Zh;
-        m.expanded = true;
-        pictures.push(screen(&m));
+    for shown in Panel::ALL {
+        let mut model = panel(shown, (100, 40), Depth::Mono);
+        model.lang = Lang::Zh;
+        model.expanded = true;
+        pictures.push(screen(&model));
     }
     insta::assert_snapshot!("chinese_each_panel", pictures.join("\n"));
 }
 
 /// Returns a panel filled with made-up details.
 fn panel(panel: Panel, size: (u16, u16), depth: Depth) -> Model {
-    let mut m = suspected(size, depth);
+    let mut model = suspected(size, depth);
     if panel == Panel::Votes {
         // There are no votes before the election.
-        m = story::at(6000, size, depth);
-        m.observer = Observer::Node(HostId(2));
+        model = story::at(6000, size, depth);
+        model.observer = Observer::Node(HostId(2));
     }
-    m.node = 2;
-    m.show_panel(panel);
-    settle(&mut m);
-    m.shot = story::as_n3_sees_it();
-    let failovers = std::mem::take(&mut m.details.failovers);
-    m.details = Details { failovers, ..story::details() };
-    m
+    model.node = 2;
+    model.show_panel(panel);
+    settle(&mut model);
+    model.shot = story::as_n3_sees_it();
+    let failovers = std::mem::take(&mut model.details.failovers);
+    model.details = Details { failovers, ..story::details() };
+    model
 }
 
 #[test]
 fn each_panel_at_three_sizes() {
-    for &p in Panel::ALL.iter().filter(|p| **p != Panel::Events) {
-        for (w, h) in [(80, 24), (120, 40), (200, 60)] {
-            let m = panel(p, (w, h), Depth::True);
+    for &shown in Panel::ALL.iter().filter(|it| **it != Panel::Events) {
+        for (width, height) in [(80, 24), (120, 40), (200, 60)] {
+            let model = panel(shown, (width, height), Depth::True);
             insta::assert_snapshot!(
-                format!("{}_{w}x{h}", p.name().to_lowercase()),
-                picture(&draw(&m))
+                format!("{}_{width}x{height}", shown.name().to_lowercase()),
+                picture(&draw(&model))
             );
         }
     }
@@ -90,15 +90,18 @@ fn each_panel_at_three_sizes() {
 
 #[test]
 fn panels_without_colours_use_none_at_any_size() {
-    for p in Panel::ALL {
-        for (w, h) in [(60, 18), (73, 21), (99, 33), (149, 34), (150, 35), (260, 100)] {
-            let mut m = panel(p, (w, h), Depth::Mono);
+    for shown in Panel::ALL {
+        for (width, height) in [(60, 18), (73, 21), (99, 33), (149, 34), (150, 35), (260, 100)] {
+            let mut model = panel(shown, (width, height), Depth::Mono);
             for expanded in [false, true] {
-                m.expanded = expanded;
-                let b = draw(&m);
+                model.expanded = expanded;
+                let buffer = draw(&model);
                 assert!(
-                    b.content.iter().all(|c| c.fg == Color::Reset && c.bg == Color::Reset),
-                    "{p:?}"
+                    buffer
+                        .content
+                        .iter()
+                        .all(|cell| cell.fg == Color::Reset && cell.bg == Color::Reset),
+                    "{shown:?}"
                 );
             }
         }
@@ -107,12 +110,12 @@ fn panels_without_colours_use_none_at_any_size() {
 
 #[test]
 fn sixteen_colours_and_menus() {
-    let m = panel(Panel::Beliefs, (120, 40), Depth::Sixteen);
-    insta::assert_snapshot!("beliefs_16_colours", picture(&draw(&m)));
+    let model = panel(Panel::Beliefs, (120, 40), Depth::Sixteen);
+    insta::assert_snapshot!("beliefs_16_colours", picture(&draw(&model)));
     for (key, name) in [('m', "panels"), ('!', "acts"), ('P', "steps")] {
-        let mut m = suspected((80, 24), Depth::Mono);
-        press(&mut m, key);
-        insta::assert_snapshot!(format!("{name}_80x24"), screen(&m));
+        let mut model = suspected((80, 24), Depth::Mono);
+        press(&mut model, key);
+        insta::assert_snapshot!(format!("{name}_80x24"), screen(&model));
     }
 }
 
@@ -131,14 +134,17 @@ fn the_main_panels_in_every_colour_mode() {
     ];
     for (name, theme) in modes {
         let mut pictures = Vec::new();
-        for p in [Panel::Events, Panel::Beliefs, Panel::Topology, Panel::Votes] {
-            let mut m = panel(p, (100, 36), theme.depth);
-            m.theme = theme;
-            let b = draw(&m);
+        for shown in [Panel::Events, Panel::Beliefs, Panel::Topology, Panel::Votes] {
+            let mut model = panel(shown, (100, 36), theme.depth);
+            model.theme = theme;
+            let buffer = draw(&model);
             if theme.palette == Palette::Brightness {
-                assert!(!b.content.iter().any(|c| has_hue(c.fg) || has_hue(c.bg)), "{p:?}");
+                assert!(
+                    !buffer.content.iter().any(|cell| has_hue(cell.fg) || has_hue(cell.bg)),
+                    "{shown:?}"
+                );
             }
-            pictures.push(picture(&b));
+            pictures.push(picture(&buffer));
         }
         insta::assert_snapshot!(format!("modes_{name}"), pictures.join("\n"));
     }
@@ -146,41 +152,41 @@ fn the_main_panels_in_every_colour_mode() {
 
 #[test]
 fn t_cycles_through_the_palettes() {
-    let mut m = suspected((120, 40), Depth::True);
+    let mut model = suspected((120, 40), Depth::True);
     let mut palettes = Vec::new();
     for _ in 0..3 {
-        press(&mut m, 'T');
-        assert!(m.note.as_ref().is_some_and(|n| n.starts_with("colours")), "{:?}", m.note);
-        palettes.push(m.theme.palette);
+        press(&mut model, 'T');
+        assert!(model.note.as_ref().is_some_and(|n| n.starts_with("colours")), "{:?}", model.note);
+        palettes.push(model.theme.palette);
     }
     assert_eq!(palettes, [Palette::Brightness, Palette::Plain, Palette::OkabeIto]);
 }
 
 #[test]
 fn reserved_space_stays_empty() {
-    let mut m = suspected((120, 40), Depth::True);
-    m.reserved = (40, 6);
-    settle(&mut m);
-    let b = draw(&m);
+    let mut model = suspected((120, 40), Depth::True);
+    model.reserved = (40, 6);
+    settle(&mut model);
+    let buffer = draw(&model);
     let right = (80..120).flat_map(|x| (0..40).map(move |y| (x, y)));
     let below = (0..120).flat_map(|x| (34..40).map(move |y| (x, y)));
-    assert!(right.chain(below).all(|p| b[p].symbol() == " "));
+    assert!(right.chain(below).all(|p| buffer[p].symbol() == " "));
 }
 
 #[test]
 fn the_screen_after_the_failover() {
-    let m = story::at(6000, (120, 40), Depth::Sixteen);
-    insta::assert_snapshot!("after_failover_16_colours", picture(&draw(&m)));
+    let model = story::at(6000, (120, 40), Depth::Sixteen);
+    insta::assert_snapshot!("after_failover_16_colours", picture(&draw(&model)));
 }
 
 #[test]
 fn help_and_causes_cover_the_screen() {
-    let mut m = suspected((120, 40), Depth::Mono);
-    press(&mut m, '?');
-    insta::assert_snapshot!("help_120x40", screen(&m));
-    let mut m = story::at(6000, (80, 24), Depth::Mono);
-    type_keys(&mut m, "pppw");
-    insta::assert_snapshot!("why_80x24", screen(&m));
+    let mut model = suspected((120, 40), Depth::Mono);
+    press(&mut model, '?');
+    insta::assert_snapshot!("help_120x40", screen(&model));
+    let mut model = story::at(6000, (80, 24), Depth::Mono);
+    type_keys(&mut model, "pppw");
+    insta::assert_snapshot!("why_80x24", screen(&model));
 }
 
 #[test]
@@ -195,42 +201,45 @@ fn asks_for_a_larger_terminal() {
 
 #[test]
 fn menus_and_fields_draw_at_every_size() {
-    for w in sweep::every(4, (60..260).step_by(31)) {
-        for h in (18..110).step_by(13) {
-            let mut m = suspected((w, h), Depth::Indexed);
-            let plain = rows(&draw(&m));
-            assert_drawn((w, h), &plain.join("\n"));
+    for width in sweep::every(4, (60..260).step_by(31)) {
+        for height in (18..110).step_by(13) {
+            let mut model = suspected((width, height), Depth::Indexed);
+            let plain = rows(&draw(&model));
+            assert_drawn((width, height), &plain.join("\n"));
             for key in ['?', 'w', 'g', '/'] {
-                press(&mut m, key);
-                assert_ne!(rows(&draw(&m)), plain, "{key} at {w} x {h}");
-                press(&mut m, '\u{1b}');
+                press(&mut model, key);
+                assert_ne!(rows(&draw(&model)), plain, "{key} at {width} x {height}");
+                press(&mut model, '\u{1b}');
             }
-            assert_eq!(rows(&draw(&m)), plain, "{w} x {h} after Esc");
+            assert_eq!(rows(&draw(&model)), plain, "{width} x {height} after Esc");
         }
     }
 }
 
 #[test]
 fn menus_without_colours_use_none() {
-    let mut m = suspected((120, 40), Depth::Mono);
+    let mut model = suspected((120, 40), Depth::Mono);
     for keys in ["", "w", "w?"] {
         for c in keys.chars() {
-            press(&mut m, c);
+            press(&mut model, c);
         }
-        let b = draw(&m);
-        assert!(b.content.iter().all(|c| c.fg == Color::Reset && c.bg == Color::Reset), "{keys:?}");
+        let buffer = draw(&model);
+        assert!(
+            buffer.content.iter().all(|cell| cell.fg == Color::Reset && cell.bg == Color::Reset),
+            "{keys:?}"
+        );
     }
 }
 
 #[test]
 fn characters_tell_as_much_as_colours() {
     // Slot map cells with different colours have different characters.
-    let m = suspected((120, 40), Depth::True);
-    let b = draw(&m);
-    let slots = layout::areas(&m).slots;
+    let model = suspected((120, 40), Depth::True);
+    let buffer = draw(&model);
+    let slots = layout::areas(&model).slots;
     let mut seen: Vec<(String, Color)> = Vec::new();
-    let cells = slots.positions().map(|p| &b[p]);
-    for cell in cells.filter(|c| "■▤▦▥▧▨▩□?×".contains(c.symbol())) {
+    let cells = slots.positions().map(|p| &buffer[p]);
+    for cell in cells.filter(|cell| "■▤▦▥▧▨▩□?×".contains(cell.symbol())) {
         if let Some((_, fg)) = seen.iter().find(|(glyph, _)| glyph == cell.symbol()) {
             assert_eq!(*fg, cell.fg, "{}", cell.symbol());
         } else {
@@ -242,21 +251,24 @@ fn characters_tell_as_much_as_colours() {
 
 #[test]
 fn the_playhead_is_highlighted_in_every_lane() {
-    let mut m = story::at(7500, (120, 40), Depth::Mono);
-    settle(&mut m);
-    let b = draw(&m);
-    let chart = layout::areas(&m).chart;
+    let mut model = story::at(7500, (120, 40), Depth::Mono);
+    settle(&mut model);
+    let buffer = draw(&model);
+    let chart = layout::areas(&model).chart;
     let reversed =
-        chart.positions().filter(|p| b[*p].modifier.contains(Modifier::REVERSED)).count();
+        chart.positions().filter(|p| buffer[*p].modifier.contains(Modifier::REVERSED)).count();
     assert_eq!(reversed, 6, "one cell of each lane");
 }
 
 #[test]
 fn svg_pictures_are_reproducible_and_complete() {
-    let m = suspected((120, 36), Depth::True);
-    let a = svg::picture(&m);
-    assert_eq!(a, svg::picture(&m));
-    assert!(a.starts_with("<svg ") && a.ends_with("</svg>\n"));
-    assert!(a.contains(">suspected</text>") || a.contains("suspected"), "its words are text");
-    assert!(a.contains("#56b4e9"), "its colours are the palette's");
+    let model = suspected((120, 36), Depth::True);
+    let drawing = svg::picture(&model);
+    assert_eq!(drawing, svg::picture(&model));
+    assert!(drawing.starts_with("<svg ") && drawing.ends_with("</svg>\n"));
+    assert!(
+        drawing.contains(">suspected</text>") || drawing.contains("suspected"),
+        "its words are text"
+    );
+    assert!(drawing.contains("#56b4e9"), "its colours are the palette's");
 }

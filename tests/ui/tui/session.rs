@@ -35,9 +35,9 @@ impl Visitor {
         }
         let library = Library::new(lang, Theme::new(Depth::Mono), Some(file));
         let first = library.home().expect("its scenario is there");
-        let mut v = Visitor { session: Session::new(first, Box::new(library)), size, home };
-        v.resize(size);
-        v
+        let mut user = Visitor { session: Session::new(first, Box::new(library)), size, home };
+        user.resize(size);
+        user
     }
 
     pub fn new(lang: Lang, size: (u16, u16)) -> Visitor {
@@ -46,9 +46,9 @@ impl Visitor {
 
     /// Opens the program, and switches from the prompt to shortcuts.
     pub fn with_shortcuts(lang: Lang, size: (u16, u16)) -> Visitor {
-        let mut v = Visitor::new(lang, size);
-        v.press(KeyCode::Esc);
-        v
+        let mut user = Visitor::new(lang, size);
+        user.press(KeyCode::Esc);
+        user
     }
 
     fn settle(&mut self) {
@@ -58,9 +58,9 @@ impl Visitor {
         self.session.update(Msg::Present);
     }
 
-    fn resize(&mut self, (w, h): (u16, u16)) {
-        self.size = (w, h);
-        self.session.update(Msg::Term(Event::Resize(w, h)));
+    fn resize(&mut self, (width, h): (u16, u16)) {
+        self.size = (width, h);
+        self.session.update(Msg::Term(Event::Resize(width, h)));
         self.settle();
     }
 
@@ -151,156 +151,162 @@ impl Visitor {
 
 #[test]
 fn explains_the_first_kill_step_by_step() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.sees("Press K to kill a master.").sees("lesson 1");
-    v.wait(3.0).sees_no("×");
-    v.type_in("K").wait(1.0).sees("n1 is down, but nobody suspects it yet").sees("K start");
-    v.until("so others suspect it (PFAIL)")
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.sees("Press K to kill a master.").sees("lesson 1");
+    user.wait(3.0).sees_no("×");
+    user.type_in("K").wait(1.0).sees("n1 is down, but nobody suspects it yet").sees("K start");
+    user.until("so others suspect it (PFAIL)")
         .until("A majority of the masters agrees")
         .until("Writes succeeded again after");
-    let screen = v.screen();
+    let screen = user.screen();
     let took = screen.split("again after ").nth(1).and_then(|rest| rest.split(" s").next());
     let took: f64 = took.expect("how long").parse().expect("seconds");
     assert!((5.0..9.0).contains(&took), "a timeout of 5 s and an election: {took}\n{screen}");
     // The timeline and the steps say where the seconds went.
-    v.sees("silence").sees("first write").resize((120, 58));
-    v.sees("no reply, so others suspect n1");
-    v.sees("Press Enter to see why in lesson 18")
+    user.sees("silence").sees("first write").resize((120, 58));
+    user.sees("no reply, so others suspect n1");
+    user.sees("Press Enter to see why in lesson 18")
         .sees("l to begin with lesson 1")
         .sees("✓")
         .press(KeyCode::Enter)
         .sees_lesson(18);
     // Leaving the lesson leads to the list, and then back to the cluster.
-    v.type_in("q").sees("lessons completed").press(KeyCode::Esc).sees("n4 took over from n1");
-    v.type_in("K").until("n1 is back as a replica");
+    user.type_in("q").sees("lessons completed").press(KeyCode::Esc).sees("n4 took over from n1");
+    user.type_in("K").until("n1 is back as a replica");
     // Backspace undoes the kill.
-    v.press(KeyCode::Backspace).press(KeyCode::Backspace).sees("Press K to kill a master.");
+    user.press(KeyCode::Backspace).press(KeyCode::Backspace).sees("Press K to kill a master.");
 }
 
 #[test]
 fn explains_an_empty_restart_and_offers_its_lesson() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.wait(3.0).type_in("K").wait(0.5).type_in("K").until("Writes succeeded again");
-    v.until("The cause: a master restarted without data").sees_no("Press K to kill");
-    v.sees("lesson 22").press(KeyCode::Enter).sees_lesson(22);
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.wait(3.0).type_in("K").wait(0.5).type_in("K").until("Writes succeeded again");
+    user.until("The cause: a master restarted without data").sees_no("Press K to kill");
+    user.sees("lesson 22").press(KeyCode::Enter).sees_lesson(22);
 }
 
 #[test]
 fn explains_each_kind_of_kill() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
-    v.press(KeyCode::Down).type_in("K").wait(1.0).sees("If n1 died now, nothing would replace it");
-    v.press(KeyCode::Up).type_in("K").wait(1.0).sees("n1 is down, and n4").sees("K start");
+    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
+    user.press(KeyCode::Down)
+        .type_in("K")
+        .wait(1.0)
+        .sees("If n1 died now, nothing would replace it");
+    user.press(KeyCode::Up).type_in("K").wait(1.0).sees("n1 is down, and n4").sees("K start");
     // The arrows move as the boxes lie, and `k` only moves up.
-    v.press(KeyCode::Right)
+    user.press(KeyCode::Right)
         .press(KeyCode::Down)
         .type_in("kk")
         .wait(1.0)
         .sees_no("it needs the votes");
-    v.type_in("K").wait(1.0).sees("it needs the votes of 2 masters");
-    v.type_in("K").type_in("1K").until("If n1 died now, nothing would replace it");
+    user.type_in("K").wait(1.0).sees("it needs the votes of 2 masters");
+    user.type_in("K").type_in("1K").until("If n1 died now, nothing would replace it");
 }
 
 #[test]
 fn rewinding_pauses() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.wait(1.0).type_in("K").wait(1.0).sees("n1 is down");
-    v.press(KeyCode::Backspace).wait(2.0).sees("‖").sees_no("n1 is down");
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.wait(1.0).type_in("K").wait(1.0).sees("n1 is down");
+    user.press(KeyCode::Backspace).wait(2.0).sees("‖").sees_no("n1 is down");
 }
 
 #[test]
 fn a_long_reply_shows_from_its_first_line() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.wait(1.0).enter(":cluster info").wait(0.5);
-    v.sees("cluster_state:ok").sees("pgdn shows more");
-    v.press(KeyCode::PageDown).sees_no("cluster_state:ok");
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.wait(1.0).enter(":cluster info").wait(0.5);
+    user.sees("cluster_state:ok").sees("pgdn shows more");
+    user.press(KeyCode::PageDown).sees_no("cluster_state:ok");
 }
 
 #[test]
 fn ctrl_c_cancels_a_command_before_it_quits() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.wait(1.0).enter(" :blpop user:1000 0").wait(0.5).sees("Time runs until");
-    assert!(!v.ctrl('c').has_quit());
-    v.sees("Not done after").type_in("a typo").sees("a typo");
-    assert!(!v.ctrl('c').has_quit());
-    v.sees_no("a typo");
-    assert!(v.ctrl('c').has_quit());
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.wait(1.0).enter(" :blpop user:1000 0").wait(0.5).sees("Time runs until");
+    assert!(!user.ctrl('c').has_quit());
+    user.sees("Not done after").type_in("a typo").sees("a typo");
+    assert!(!user.ctrl('c').has_quit());
+    user.sees_no("a typo");
+    assert!(user.ctrl('c').has_quit());
 }
 
 #[test]
 fn ctrl_c_does_not_leave_the_exam_while_a_command_hangs() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.enter("l23").enter("Lpause n4");
-    v.type_in("redis-cli --cluster check n1");
-    v.press(KeyCode::Enter).wait(1.0).sees("which does not respond");
-    assert!(!v.ctrl('c').has_quit());
-    v.sees("stays in the background").enter("ping").sees("PONG");
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.enter("l23").enter("Lpause n4");
+    user.type_in("redis-cli --cluster check n1");
+    user.press(KeyCode::Enter).wait(1.0).sees("which does not respond");
+    assert!(!user.ctrl('c').has_quit());
+    user.sees("stays in the background").enter("ping").sees("PONG");
 }
 
 #[test]
 fn the_blind_stage_of_the_exam_learns_from_a_check() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
-    v.enter("l23").enter("Lkill n5");
-    v.sees("not asked").enter("redis-cli --cluster check n1").wait(1.0);
-    v.sees_no("not asked").sees("unreachable").sees("n1 at 25");
+    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
+    user.enter("l23").enter("Lkill n5");
+    user.sees("not asked").enter("redis-cli --cluster check n1").wait(1.0);
+    user.sees_no("not asked").sees("unreachable").sees("n1 at 25");
 }
 
 #[test]
 fn enter_continues_with_the_next_lesson() {
-    let mut v = Visitor::after(&["01-one-node", "02-architecture"], Lang::En, (80, 24));
-    v.sees("Enter for lesson 3").sees("lessons 2/23").press(KeyCode::Esc).resize((120, 36));
-    v.sees("lessons 2/23").press(KeyCode::Enter).sees_lesson(3);
-    v.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees_lesson(3);
-    assert!(v.home.path().join("lessons").exists());
+    let mut user = Visitor::after(&["01-one-node", "02-architecture"], Lang::En, (80, 24));
+    user.sees("Enter for lesson 3").sees("lessons 2/23").press(KeyCode::Esc).resize((120, 36));
+    user.sees("lessons 2/23").press(KeyCode::Enter).sees_lesson(3);
+    user.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees_lesson(3);
+    assert!(user.home.path().join("lessons").exists());
 }
 
 #[test]
 fn a_solved_lesson_leads_to_the_next() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.type_in("l6").sees("Hash slots (§5.3.1)").press(KeyCode::Enter).sees("Lesson 6 of 23");
-    v.type_in("Ln2> SET {user:1001}:cart pen");
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.type_in("l6").sees("Hash slots (§5.3.1)").press(KeyCode::Enter).sees("Lesson 6 of 23");
+    user.type_in("Ln2> SET {user:1001}:cart pen");
     for _ in 0..10 {
-        if !v.screen().contains("enter next lesson") {
-            v.press(KeyCode::Enter);
+        if !user.screen().contains("enter next lesson") {
+            user.press(KeyCode::Enter);
         }
     }
-    v.press(KeyCode::Enter).sees_lesson(7).type_in("q").sees("1/23");
-    let kept = std::fs::read_to_string(v.home.path().join("lessons")).expect("kept");
+    user.press(KeyCode::Enter).sees_lesson(7).type_in("q").sees("1/23");
+    let kept = std::fs::read_to_string(user.home.path().join("lessons")).expect("kept");
     assert!(kept.contains("06-hash-slots passed"), "{kept}");
 }
 
 #[test]
 fn tab_switches_between_picture_and_tables() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
-    v.press(KeyCode::Tab)
+    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
+    user.press(KeyCode::Tab)
         .sees("Nodes and time")
         .press(KeyCode::Esc)
         .sees("Press K to kill a master.");
-    v.press(KeyCode::Tab)
+    user.press(KeyCode::Tab)
         .sees("Nodes and time")
         .press(KeyCode::Tab)
         .sees("Press K to kill a master.");
     // The console is part of the stage. The view of a node needs the tables.
-    v.type_in(":").sees("5461 slots").sees("n1> ▏").enter("PING");
-    v.press(KeyCode::Esc).sees_no("n1> ▏").sees("PONG").sees("5461 slots");
-    v.type_in("i").sees("as n1 sees it").type_in("t").sees("5461 slots");
+    user.type_in(":").sees("5461 slots").sees("n1> ▏").enter("PING");
+    user.press(KeyCode::Esc).sees_no("n1> ▏").sees("PONG").sees("5461 slots");
+    user.type_in("i").sees("as n1 sees it").type_in("t").sees("5461 slots");
     // Keys of the chart and of exercises have no effect here.
-    let before = v.screen();
-    v.type_in("zxaVWL");
-    assert_eq!(v.screen(), before);
+    let before = user.screen();
+    user.type_in("zxaVWL");
+    assert_eq!(user.screen(), before);
 }
 
 /// Each key opens the same in the details of every screen, also in a lesson.
 #[test]
 fn glossary_and_lessons_open_on_every_screen() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
     for screen in ["cluster/sandbox", "two-clusters", "lost writes"] {
-        v.palette().enter(screen).press(KeyCode::Tab);
-        v.type_in("G")
+        user.palette().enter(screen).press(KeyCode::Tab);
+        user.type_in("G")
             .sees("Glossary")
             .sees("acknowledged")
             .press(KeyCode::Esc)
             .sees_no("Glossary:");
-        v.type_in("l").sees("lessons completed").press(KeyCode::Esc).sees_no("lessons completed");
+        user.type_in("l")
+            .sees("lessons completed")
+            .press(KeyCode::Esc)
+            .sees_no("lessons completed");
     }
 }
 
@@ -308,15 +314,15 @@ fn glossary_and_lessons_open_on_every_screen() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn shows_votes_on_their_way() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (120, 58));
-    v.wait(1.0).type_in("K").wait(0.5).sees("  2x").sees("PING");
-    let screen = v.screen();
+    let mut user = Visitor::with_shortcuts(Lang::En, (120, 58));
+    user.wait(1.0).type_in("K").wait(0.5).sees("  2x").sees("PING");
+    let screen = user.screen();
     let killed = screen.lines().find(|l| l.contains("n1 stops answering")).expect("the first step");
     let at = killed.split_whitespace().nth(1).expect("its time");
     assert!(at.starts_with("1."), "{at}:\n{screen}");
-    v.press(KeyCode::Tab).sees(&format!("at +{at}")).press(KeyCode::Tab);
-    v.until("refuses commands").sees("0.2x").until("vote?").sees("0.0002x").until("yes");
-    v.until("1 of 2 votes")
+    user.press(KeyCode::Tab).sees(&format!("at +{at}")).press(KeyCode::Tab);
+    user.until("refuses commands").sees("0.2x").until("vote?").sees("0.0002x").until("yes");
+    user.until("1 of 2 votes")
         .until("replaced by n4")
         .until("Writes succeeded again")
         .sees_no("vote?");
@@ -325,95 +331,95 @@ fn shows_votes_on_their_way() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn explains_a_partition() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.enter(":cut n1").press(KeyCode::Esc).press(KeyCode::Esc);
-    v.until("n4 took over from n1").sees("◆ cut n1").sees("silence").resize((120, 62));
-    v.sees("n1 stops answering").sees("the other masters elect it");
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.enter(":cut n1").press(KeyCode::Esc).press(KeyCode::Esc);
+    user.until("n4 took over from n1").sees("◆ cut n1").sees("silence").resize((120, 62));
+    user.sees("n1 stops answering").sees("the other masters elect it");
     // Now the client is on the side of the old master.
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.enter(":cut n1 app").press(KeyCode::Esc).press(KeyCode::Esc).wait(1.5);
-    v.sees("n1 is cut off").sees("partitioned").sees("at risk");
-    v.until("n4 asks the masters");
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.enter(":cut n1 app").press(KeyCode::Esc).press(KeyCode::Esc).wait(1.5);
+    user.sees("n1 is cut off").sees("partitioned").sees("at risk");
+    user.until("n4 asks the masters");
 }
 
 /// A replica that was restarted while its master was down has no recent data.
 #[test]
 fn says_why_a_replica_does_not_take_over() {
-    let mut v = Visitor::new(Lang::En, (80, 24));
-    v.enter("kill n4").enter("kill n1").enter("start n4").wait(0.2);
-    v.until("n1 is down, and n4").sees("may not take over");
-    v.sees("Type “advise” to rehearse remedies");
-    v.enter("start n1").until("healthy");
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.enter("kill n4").enter("kill n1").enter("start n4").wait(0.2);
+    user.until("n1 is down, and n4").sees("may not take over");
+    user.sees("Type “advise” to rehearse remedies");
+    user.enter("start n1").until("healthy");
 }
 
 #[test]
 fn explains_a_failover_in_the_terms_of_sentinel() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.palette().enter("sentinel/sandbox").wait(0.5);
-    v.enter("kill n1")
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.palette().enter("sentinel/sandbox").wait(0.5);
+    user.enter("kill n1")
         .until("✗ n1")
         .sees("each sentinel waits for a reply")
         .sees("timers of s1")
         .until("quorum")
         .sees_no("PFAIL");
-    v.until("Writes succeeded again after").sees("see why in lesson 13");
+    user.until("Writes succeeded again after").sees("see why in lesson 13");
 }
 
 #[test]
 fn shows_a_slot_on_its_way_and_the_redirection() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.palette().enter("half-moved").until("slot 5061").until("ASK: go to n2");
-    v.sees("slot 5061");
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.palette().enter("half-moved").until("slot 5061").until("ASK: go to n2");
+    user.sees("slot 5061");
 }
 
 /// An incident begins with a call and ends with an explanation.
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn an_incident_ends() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.palette().enter("two-clusters").sees("You are called");
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.palette().enter("two-clusters").sees("You are called");
     for _ in 0..40 {
-        if v.screen().contains("The end.") {
+        if user.screen().contains("The end.") {
             break;
         }
-        v.wait(3.0);
+        user.wait(3.0);
     }
-    v.sees("The end.").sees("Cause:").sees("60.0 s");
-    let end = v.screen();
-    assert_eq!(v.wait(1.0).screen(), end);
+    user.sees("The end.").sees("Cause:").sees("60.0 s");
+    let end = user.screen();
+    assert_eq!(user.wait(1.0).screen(), end);
 }
 
 #[test]
 fn lists_lessons_and_groups() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.type_in("l").sees("Lessons").sees("0/23").press(KeyCode::End).sees("▸ ");
-    let screen = v.screen();
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.type_in("l").sees("Lessons").sees("0/23").press(KeyCode::End).sees("▸ ");
+    let screen = user.screen();
     assert!(screen.lines().filter(|l| l.contains("▸ ")).count() >= 5, "{screen}");
-    v.sees_no("Rare bugs").sees_no("maintainers").sees_no("finding bugs");
-    v.sees_no("split-vote").press(KeyCode::Enter).press(KeyCode::Down).sees("split-vote");
-    v.type_in("20").sees("▶   20 ★").press(KeyCode::Enter).sees_lesson(20);
-    v.type_in("q").sees("▶ …").type_in("?").sees("Keys of the list").press(KeyCode::Esc);
-    v.press(KeyCode::Esc).sees("Press K to kill a master.");
-    v.type_in("lq");
-    assert!(v.session.has_quit(), "q is for those who want to go");
+    user.sees_no("Rare bugs").sees_no("maintainers").sees_no("finding bugs");
+    user.sees_no("split-vote").press(KeyCode::Enter).press(KeyCode::Down).sees("split-vote");
+    user.type_in("20").sees("▶   20 ★").press(KeyCode::Enter).sees_lesson(20);
+    user.type_in("q").sees("▶ …").type_in("?").sees("Keys of the list").press(KeyCode::Esc);
+    user.press(KeyCode::Esc).sees("Press K to kill a master.");
+    user.type_in("lq");
+    assert!(user.session.has_quit(), "q is for those who want to go");
 }
 
 #[test]
 fn searches_names_titles_and_numbers_in_both_languages() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
+    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
     for (query, found) in [
         ("frozen", "frozen-master"),
         ("split-vote", "split-vote"),
         ("18", "18"),
         ("丢失的写", "20"),
     ] {
-        v.type_in("l/").type_in(query).sees(&format!("slotscope play {found}"));
-        v.press(KeyCode::Esc)
+        user.type_in("l/").type_in(query).sees(&format!("slotscope play {found}"));
+        user.press(KeyCode::Esc)
             .sees("lessons completed")
             .press(KeyCode::Esc)
             .sees("Press K to kill a master.");
     }
-    v.type_in("l/nothing like this")
+    user.type_in("l/nothing like this")
         .sees("No name or title contains")
         .press(KeyCode::Enter)
         .sees("search:");
@@ -421,49 +427,52 @@ fn searches_names_titles_and_numbers_in_both_languages() {
 
 #[test]
 fn the_palette_runs_actions_panels_and_scenarios() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (120, 36));
-    v.palette().sees("Commands: type a few letters").enter("kill n2");
-    v.wait(0.5).sees("n2 is down, but nobody suspects it yet");
-    v.palette().enter("beliefs").sees("How each row's node sees the others").sees("n2");
-    v.palette().enter("heal");
+    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
+    user.palette().sees("Commands: type a few letters").enter("kill n2");
+    user.wait(0.5).sees("n2 is down, but nobody suspects it yet");
+    user.palette().enter("beliefs").sees("How each row's node sees the others").sees("n2");
+    user.palette().enter("heal");
     // Incomplete and unknown commands are passed to the console.
-    v.palette().enter("slow NODE").sees("> slow ▏").press(KeyCode::Esc);
-    v.palette().enter("SET a 1").sees("> SET a 1▏").press(KeyCode::Enter).press(KeyCode::Esc);
-    v.palette().enter("chapter-cluster").sees("A master dies and its replica takes over");
-    v.palette().enter("lost writes").sees_lesson(20);
+    user.palette().enter("slow NODE").sees("> slow ▏").press(KeyCode::Esc);
+    user.palette().enter("SET a 1").sees("> SET a 1▏").press(KeyCode::Enter).press(KeyCode::Esc);
+    user.palette().enter("chapter-cluster").sees("A master dies and its replica takes over");
+    user.palette().enter("lost writes").sees_lesson(20);
     // Opening the palette changes nothing.
-    v.palette()
+    user.palette()
         .sees("lesson")
         .press(KeyCode::Esc)
         .sees_no("Commands: type a few letters")
         .sees_lesson(20);
-    v.palette().palette().sees_no("Commands: type a few letters");
+    user.palette().palette().sees_no("Commands: type a few letters");
 }
 
 /// Esc closes a list that was opened from a lesson and returns there.
 #[test]
 fn esc_returns_to_the_previous_screen() {
-    let mut v = Visitor::with_shortcuts(Lang::En, (80, 24));
-    v.press(KeyCode::Enter).press(KeyCode::Enter).wait(2.0);
-    v.palette().enter("all lessons").sees("lessons completed");
-    v.type_in("/")
+    let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
+    user.press(KeyCode::Enter).press(KeyCode::Enter).wait(2.0);
+    user.palette().enter("all lessons").sees("lessons completed");
+    user.type_in("/")
         .sees("search:")
         .press(KeyCode::Esc)
         .sees("lessons completed")
         .press(KeyCode::Esc);
-    v.sees_lesson(1).sees_no("About this lesson");
+    user.sees_lesson(1).sees_no("About this lesson");
 }
 
 #[test]
 fn the_home_screen_at_three_sizes_in_both_languages() {
     for lang in [Lang::En, Lang::Zh] {
-        for (w, h) in sweep::every(3, SIZES) {
-            let mut v = Visitor::new(lang, (w, h));
-            v.wait(4.0);
-            let mut pictures = vec![v.screen()];
-            pictures.push(v.enter("kill n1").wait(2.0).screen());
-            pictures.push(v.wait(8.0).screen());
-            insta::assert_snapshot!(format!("home_{}_{w}x{h}", lang.name()), pictures.join("\n\n"));
+        for (width, height) in sweep::every(3, SIZES) {
+            let mut user = Visitor::new(lang, (width, height));
+            user.wait(4.0);
+            let mut pictures = vec![user.screen()];
+            pictures.push(user.enter("kill n1").wait(2.0).screen());
+            pictures.push(user.wait(8.0).screen());
+            insta::assert_snapshot!(
+                format!("home_{}_{width}x{height}", lang.name()),
+                pictures.join("\n\n")
+            );
         }
     }
 }
@@ -471,27 +480,30 @@ fn the_home_screen_at_three_sizes_in_both_languages() {
 #[test]
 fn the_list_and_the_palette_at_three_sizes() {
     for lang in [Lang::En, Lang::Zh] {
-        for (w, h) in sweep::every(3, SIZES) {
-            let mut v = Visitor::after(&["01-one-node"], lang, (w, h));
-            let mut pictures = vec![v.enter("lessons").screen()];
-            pictures.push(v.type_in("/failover").screen());
-            v.press(KeyCode::Esc).press(KeyCode::Esc);
-            pictures.push(v.palette().type_in("n3").screen());
-            insta::assert_snapshot!(format!("list_{}_{w}x{h}", lang.name()), pictures.join("\n\n"));
+        for (width, height) in sweep::every(3, SIZES) {
+            let mut user = Visitor::after(&["01-one-node"], lang, (width, height));
+            let mut pictures = vec![user.enter("lessons").screen()];
+            pictures.push(user.type_in("/failover").screen());
+            user.press(KeyCode::Esc).press(KeyCode::Esc);
+            pictures.push(user.palette().type_in("n3").screen());
+            insta::assert_snapshot!(
+                format!("list_{}_{width}x{height}", lang.name()),
+                pictures.join("\n\n")
+            );
         }
     }
 }
 
 #[test]
 fn the_home_screen_draws_at_every_size() {
-    let mut v = Visitor::with_shortcuts(Lang::Zh, (80, 24));
-    v.type_in("K").wait(3.0);
+    let mut user = Visitor::with_shortcuts(Lang::Zh, (80, 24));
+    user.type_in("K").wait(3.0);
     for size in [(60, 18), (72, 22), (73, 23), (99, 30), (260, 100), (400, 20), (20, 5), (1, 1)] {
-        v.resize(size);
+        user.resize(size);
         for keys in ["", "?", "l", "?"] {
-            assert_drawn(size, &v.type_in(keys).screen());
+            assert_drawn(size, &user.type_in(keys).screen());
         }
-        assert_drawn(size, &v.press(KeyCode::Esc).press(KeyCode::Esc).palette().screen());
-        v.press(KeyCode::Esc);
+        assert_drawn(size, &user.press(KeyCode::Esc).press(KeyCode::Esc).palette().screen());
+        user.press(KeyCode::Esc);
     }
 }

@@ -19,11 +19,11 @@ const LARGE: (u16, u16) = (120, 36);
 
 fn stage(scenario: &Scenario) -> Model {
     let theme = Theme::new(Depth::True);
-    let model =
-        Model::new(scenario.plan.clone(), scenario.seed, Some(scenario.script.end), theme, SMALL);
-    let mut m = Home::new(model, &[]).model;
-    settle(&mut m);
-    m
+    let end = Some(scenario.script.end);
+    let player = Model::new(scenario.plan.clone(), scenario.seed, end, theme, SMALL);
+    let mut model = Home::new(player, &[]).model;
+    settle(&mut model);
+    model
 }
 
 pub fn built_in(name: &str) -> Model {
@@ -47,9 +47,9 @@ fn cluster(replicas: u32, more: &str) -> Model {
     stage(&scenario::parse("test", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}")))
 }
 
-pub fn resize(m: &mut Model, (width, height): (u16, u16)) {
-    update(m, Msg::Term(Event::Resize(width, height)));
-    settle(m);
+pub fn resize(model: &mut Model, (width, height): (u16, u16)) {
+    update(model, Msg::Term(Event::Resize(width, height)));
+    settle(model);
 }
 
 struct Place {
@@ -59,24 +59,24 @@ struct Place {
 
 /// Returns where a text first appears below the header.
 #[track_caller]
-fn place(m: &Model, text: &str) -> Place {
-    for (y, row) in rows(&draw(m)).iter().enumerate().skip(1) {
+fn place(model: &Model, text: &str) -> Place {
+    for (y, row) in rows(&draw(model)).iter().enumerate().skip(1) {
         if let Some((before, _)) = row.split_once(text) {
             return Place { column: before.chars().count(), row: y };
         }
     }
-    panic!("no `{text}` in\n{}", screen(m))
+    panic!("no `{text}` in\n{}", screen(model))
 }
 
 #[track_caller]
-fn assert_shows(m: &Model, text: &str) {
-    place(m, text);
+fn assert_shows(model: &Model, text: &str) {
+    place(model, text);
 }
 
 /// Returns the number that stands before a text.
 #[track_caller]
-fn number_before(m: &Model, text: &str) -> u64 {
-    let row = rows(&draw(m)).swap_remove(place(m, text).row);
+fn number_before(model: &Model, text: &str) -> u64 {
+    let row = rows(&draw(model)).swap_remove(place(model, text).row);
     let before = row.split(text).next().unwrap_or_default();
     before.split_whitespace().last().and_then(|n| n.parse().ok()).expect("a number")
 }
@@ -88,14 +88,14 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
     scenarios.retain(|(name, s)| is_shown(name) && s.plan.nodes.len() <= 20);
     assert!(scenarios.len() > 10, "{}", scenarios.len());
     sweep::every(5, scenarios).par_iter().for_each(|(name, s)| {
-        let mut m = stage(s);
-        let is_cluster = m.timeline().world().is_cluster();
+        let mut model = stage(s);
+        let is_cluster = model.timeline().world().is_cluster();
         for ms in [0, 7_000, 14_000] {
-            go(&mut m, ms);
+            go(&mut model, ms);
             for (size, lang) in [(SMALL, Lang::En), (SMALL, Lang::Zh), (LARGE, Lang::En)] {
-                m.lang = lang;
-                resize(&mut m, size);
-                let rows = rows(&draw(&m));
+                model.lang = lang;
+                resize(&mut model, size);
+                let rows = rows(&draw(&model));
                 let at = format!("{name} at {ms} ms:\n{}", rows.join("\n"));
                 let is_map = |pair: &[String]| {
                     pair[0].trim_end().ends_with("16383") && pair[1].contains(['█', '▓', '░', '·'])
@@ -113,23 +113,23 @@ fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
 
 #[test]
 fn elections_in_other_shards_are_not_part_of_a_failover() {
-    let mut m = built_in("@/incidents/several-masters-die.toml");
-    go(&mut m, 14_000);
-    assert_shows(&m, "failover of n3");
-    assert_shows(&m, "n10 asks the masters to vote for it in place of n3");
-    assert_shows(&m, "votes for n10");
+    let mut model = built_in("@/incidents/several-masters-die.toml");
+    go(&mut model, 14_000);
+    assert_shows(&model, "failover of n3");
+    assert_shows(&model, "n10 asks the masters to vote for it in place of n3");
+    assert_shows(&model, "votes for n10");
 }
 
 #[test]
 fn the_phases_of_a_failover_add_up_to_its_outage() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    go(&mut m, 3_000);
-    type_keys(&mut m, "K");
-    go(&mut m, 6_000);
-    assert_shows(&m, "n1 down");
-    assert!(!screen(&m).contains("agreement 2"), "the future is hidden:\n{}", screen(&m));
-    go(&mut m, 15_000);
-    let text = screen(&m);
+    let mut model = built_in("@/cluster/sandbox.toml");
+    go(&mut model, 3_000);
+    type_keys(&mut model, "K");
+    go(&mut model, 6_000);
+    assert_shows(&model, "n1 down");
+    assert!(!screen(&model).contains("agreement 2"), "the future is hidden:\n{}", screen(&model));
+    go(&mut model, 15_000);
+    let text = screen(&model);
     let after = |name: &str| {
         let time: String =
             text.split(name).nth(1).expect(name).split_whitespace().take(2).collect();
@@ -142,86 +142,86 @@ fn the_phases_of_a_failover_add_up_to_its_outage() {
 
 #[test]
 fn labels_phases_and_writes_share_one_scale() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    go(&mut m, 3_000);
-    type_keys(&mut m, "K");
-    go(&mut m, 14_000);
+    let mut model = built_in("@/cluster/sandbox.toml");
+    go(&mut model, 3_000);
+    type_keys(&mut model, "K");
+    go(&mut model, 14_000);
     for size in [SMALL, LARGE, (200, 55)] {
-        resize(&mut m, size);
-        let rows = rows(&draw(&m));
-        let Place { column: left, row: y } = place(&m, "0 s ├");
+        resize(&mut model, size);
+        let rows = rows(&draw(&model));
+        let Place { column: left, row: y } = place(&model, "0 s ├");
         let left = left + "0 s ".len();
-        let width = place(&m, "┤ 15 s").column + 1 - left;
+        let width = place(&model, "┤ 15 s").column + 1 - left;
         let column = |ms: usize| left + ms * width / 15_000;
         // n1 dies at 3 s, is suspected at 8.68 s, and has failed at 10.98 s. n4 wins at 11.81 s.
-        assert_eq!(place(&m, "┣").column, column(3_000));
-        assert_eq!(place(&m, "◆").column, column(3_000));
+        assert_eq!(place(&model, "┣").column, column(3_000));
+        assert_eq!(place(&model, "◆").column, column(3_000));
         let failed = Vec::from_iter(rows[y + 1].chars().enumerate().take(left + width));
         let failed =
             Vec::from_iter(failed.iter().filter(|(_, sign)| *sign == '×').map(|(x, _)| *x));
-        assert!(failed[0].abs_diff(column(3_000)) <= 2, "{}", screen(&m));
-        assert!(failed[failed.len() - 1].abs_diff(column(11_810)) <= 2, "{}", screen(&m));
+        assert!(failed[0].abs_diff(column(3_000)) <= 2, "{}", screen(&model));
+        assert!(failed[failed.len() - 1].abs_diff(column(11_810)) <= 2, "{}", screen(&model));
         for (name, from, to) in
             [("silence", 3_000, 8_680), ("agreement", 8_680, 10_980), ("delay", 10_980, 11_810)]
         {
-            let Place { column: x, row } = place(&m, name);
+            let Place { column: x, row } = place(&model, name);
             let signs = Vec::from_iter(rows[row].chars());
             let leader = (x..signs.len()).find(|&x| signs[x] == '╮');
             let at = if signs[x - 2] == '╭' { x - 2 } else { leader.unwrap_or(x) };
-            assert!((column(from)..=column(to)).contains(&at), "{name}:\n{}", screen(&m));
+            assert!((column(from)..=column(to)).contains(&at), "{name}:\n{}", screen(&model));
         }
     }
 }
 
 #[test]
 fn each_outage_has_a_lane() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    resize(&mut m, LARGE);
+    let mut model = built_in("@/cluster/sandbox.toml");
+    resize(&mut model, LARGE);
     for (ms, action) in [(1_000, "kill n1"), (15_000, "busy n3 2s"), (20_000, "kill n2")] {
-        go(&mut m, ms);
-        line(&mut m, action);
+        go(&mut model, ms);
+        line(&mut model, action);
     }
-    go(&mut m, 22_000);
-    let rows = rows(&draw(&m));
+    go(&mut model, 22_000);
+    let rows = rows(&draw(&model));
     let begins = ["n4 replaces n1", "outage 2 s", "failover of n2"]
-        .map(|title| rows[place(&m, title).row].chars().position(|sign| sign == '┣'));
-    assert!(begins[0].is_some() && begins.is_sorted(), "{}", screen(&m));
+        .map(|title| rows[place(&model, title).row].chars().position(|sign| sign == '┣'));
+    assert!(begins[0].is_some() && begins.is_sorted(), "{}", screen(&model));
 }
 
 #[test]
 fn suspicions_travel_to_the_node_that_counts_them() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    go(&mut m, 3_000);
-    type_keys(&mut m, "K");
-    let filled = |m: &Model| {
-        screen(m)
+    let mut model = built_in("@/cluster/sandbox.toml");
+    go(&mut model, 3_000);
+    type_keys(&mut model, "K");
+    let filled = |model: &Model| {
+        screen(model)
             .split("waits for n1 ")
             .nth(1)
             .map(|it| it.chars().take(5).filter(|c| *c == '▆').count())
     };
-    go(&mut m, 6_000);
-    let early = filled(&m);
-    go(&mut m, 9_000);
-    assert!(early.is_some() && early < filled(&m), "{}", screen(&m));
+    go(&mut model, 6_000);
+    let early = filled(&model);
+    go(&mut model, 9_000);
+    assert!(early.is_some() && early < filled(&model), "{}", screen(&model));
     // Both masters suspect n1 before any node knows that.
-    go(&mut m, 10_900);
-    assert!(!screen(&m).contains("needed) ✓"), "{}", screen(&m));
-    go(&mut m, 11_000);
+    go(&mut model, 10_900);
+    assert!(!screen(&model).contains("needed) ✓"), "{}", screen(&model));
+    go(&mut model, 11_000);
     for text in ["n1 seems down", "counts masters that suspect n1: 2 (2 needed) ✓"] {
-        assert_shows(&m, text);
+        assert_shows(&model, text);
     }
 }
 
 #[test]
 fn no_meter_shows_an_agreement_that_no_node_can_reach() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    resize(&mut m, LARGE);
-    go(&mut m, 1_000);
-    line(&mut m, "cut n1 n5 from n2 n3 n4 n6");
-    line(&mut m, "cut n2 n6 from n3 n4");
-    go(&mut m, 30_000);
-    assert_shows(&m, ": 1 (2 needed)");
-    assert!(!screen(&m).contains("needed) ✓"), "{}", screen(&m));
+    let mut model = built_in("@/cluster/sandbox.toml");
+    resize(&mut model, LARGE);
+    go(&mut model, 1_000);
+    line(&mut model, "cut n1 n5 from n2 n3 n4 n6");
+    line(&mut model, "cut n2 n6 from n3 n4");
+    go(&mut model, 30_000);
+    assert_shows(&model, ": 1 (2 needed)");
+    assert!(!screen(&model).contains("needed) ✓"), "{}", screen(&model));
 }
 
 /// Returns a cluster whose zone a is cut off at 1 s. No replica is in its master's zone.
@@ -250,17 +250,19 @@ fn zone_cut(masters: usize) -> Model {
 #[test]
 fn a_large_cluster_keeps_its_client_its_zones_and_its_wall() {
     for (masters, unserved) in [(6, "✗ 0–2730"), (10, "✗ 0–1637"), (50, "✗ 17 shards")] {
-        let mut m = zone_cut(masters);
-        go(&mut m, 1_500);
-        let wall = place(&m, "┃").column;
-        assert!(place(&m, "zone a: cut off").column < wall && place(&m, "» app").column > wall);
-        let Place { column: x, row: y } = place(&m, "● n1");
-        assert!(x < wall && y == place(&m, unserved).row, "{}", screen(&m));
+        let mut model = zone_cut(masters);
+        go(&mut model, 1_500);
+        let wall = place(&model, "┃").column;
+        assert!(
+            place(&model, "zone a: cut off").column < wall && place(&model, "» app").column > wall
+        );
+        let Place { column: x, row: y } = place(&model, "● n1");
+        assert!(x < wall && y == place(&model, unserved).row, "{}", screen(&model));
         // A node that is not named can still be selected.
         for _ in 1..masters {
-            key(&mut m, KeyCode::Down);
+            key(&mut model, KeyCode::Down);
         }
-        assert_shows(&m, &format!("● n{masters}"));
+        assert_shows(&model, &format!("● n{masters}"));
     }
 }
 
@@ -270,32 +272,32 @@ fn one_side_of_a_partition_is_one_enclosure() {
         ("cluster", "cut n1 n5", ["● n1", "○ n5"], "● n2"),
         ("sentinel", "cut n1 s1 app", ["● n1", "◇ s1"], "○ n2"),
     ] {
-        let mut m = built_in(&format!("@/{sandbox}/sandbox.toml"));
-        go(&mut m, 1_000);
-        line(&mut m, cut);
-        go(&mut m, 2_000);
-        let [first, second] = inside.map(|name| place(&m, name));
+        let mut model = built_in(&format!("@/{sandbox}/sandbox.toml"));
+        go(&mut model, 1_000);
+        line(&mut model, cut);
+        go(&mut model, 2_000);
+        let [first, second] = inside.map(|name| place(&model, name));
         let are_aligned = first.column.abs_diff(second.column) < 5 || first.row == second.row;
-        assert!(are_aligned, "{}", screen(&m));
-        let other = place(&m, outside);
+        assert!(are_aligned, "{}", screen(&model));
+        let other = place(&model, outside);
         let is_beside = other.column > first.column.max(second.column);
         let is_below = other.row > first.row.max(second.row);
-        assert!(is_beside || is_below, "{}", screen(&m));
+        assert!(is_beside || is_below, "{}", screen(&model));
     }
 }
 
 #[test]
 fn going_back_in_time_shows_the_same_picture() {
-    let mut m = built_in("@/incidents/frozen-master.toml");
+    let mut model = built_in("@/incidents/frozen-master.toml");
     let moments = [4_000, 6_000, 7_700, 8_500, 12_500, 16_000];
     let mut seen = Vec::new();
     for ms in moments {
-        go(&mut m, ms);
-        seen.push(screen(&m));
+        go(&mut model, ms);
+        seen.push(screen(&model));
     }
     for (ms, first) in moments.into_iter().zip(seen) {
-        go(&mut m, ms);
-        assert_eq!(screen(&m), first, "at {ms} ms");
+        go(&mut model, ms);
+        assert_eq!(screen(&model), first, "at {ms} ms");
     }
 }
 
@@ -316,27 +318,30 @@ do.cut = { from = ["n1", "shop"] }
 
 #[test]
 fn a_wall_separates_the_sides_and_writes_at_risk_become_lost() {
-    let mut m = cluster(1, PARTITION);
-    go(&mut m, 3_000);
-    let corner = place(&m, "┛");
+    let mut model = cluster(1, PARTITION);
+    go(&mut model, 3_000);
+    let corner = place(&model, "┛");
     for inside in ["» shop", "n1 master"] {
-        let Place { column: x, row: y } = place(&m, inside);
-        assert!(x < corner.column && y < corner.row, "{inside}:\n{}", screen(&m));
+        let Place { column: x, row: y } = place(&model, inside);
+        assert!(x < corner.column && y < corner.row, "{inside}:\n{}", screen(&model));
     }
-    assert!(place(&m, "» blog").column > corner.column && place(&m, "n4 replica").row > corner.row);
-    assert!(screen(&m).contains("partitioned"));
-    assert!((95..=105).contains(&number_before(&m, " writes at risk")), "{}", screen(&m));
+    assert!(
+        place(&model, "» blog").column > corner.column
+            && place(&model, "n4 replica").row > corner.row
+    );
+    assert!(screen(&model).contains("partitioned"));
+    assert!((95..=105).contains(&number_before(&model, " writes at risk")), "{}", screen(&model));
 
     let mut at_risk = 0;
     for ms in (3_000..10_000).step_by(100) {
-        go(&mut m, ms);
-        if screen(&m).contains(" writes at risk") {
-            at_risk = number_before(&m, " writes at risk");
+        go(&mut model, ms);
+        if screen(&model).contains(" writes at risk") {
+            at_risk = number_before(&model, " writes at risk");
         }
     }
-    assert!(!screen(&m).contains("at risk"), "{}", screen(&m));
-    assert_eq!(number_before(&m, " lost"), at_risk);
-    assert!(rows(&draw(&m))[0].contains(&format!("lost {at_risk}")), "{}", screen(&m));
+    assert!(!screen(&model).contains("at risk"), "{}", screen(&model));
+    assert_eq!(number_before(&model, " lost"), at_risk);
+    assert!(rows(&draw(&model))[0].contains(&format!("lost {at_risk}")), "{}", screen(&model));
 }
 
 #[test]
@@ -348,64 +353,68 @@ fn only_writes_that_failed_are_crossed_out() {
         node = "n1"
         rate = 50
     "#;
-    let mut m = cluster(1, client);
-    resize(&mut m, LARGE);
-    go(&mut m, 2_000);
-    assert!(!screen(&m).contains('×'), "{}", screen(&m));
-    line(&mut m, "kill n1");
-    go(&mut m, 4_000);
+    let mut model = cluster(1, client);
+    resize(&mut model, LARGE);
+    go(&mut model, 2_000);
+    assert!(!screen(&model).contains('×'), "{}", screen(&model));
+    line(&mut model, "kill n1");
+    go(&mut model, 4_000);
     let crossed: Vec<String> =
-        rows(&draw(&m)).into_iter().filter(|row| row.contains('×')).collect();
-    assert!(crossed.len() == 1 && crossed[0].contains("writes to n1"), "{}", screen(&m));
+        rows(&draw(&model)).into_iter().filter(|row| row.contains('×')).collect();
+    assert!(crossed.len() == 1 && crossed[0].contains("writes to n1"), "{}", screen(&model));
 }
 
 #[test]
 fn each_replica_has_its_own_arrow_from_the_master() {
-    let mut m = cluster(2, "");
-    go(&mut m, 1_000);
-    let Place { column: x, row: y } = place(&m, "╭ ○ n7");
-    let sign = |x: usize, y: usize| rows(&draw(&m))[y].chars().nth(x).unwrap_or(' ');
+    let mut model = cluster(2, "");
+    go(&mut model, 1_000);
+    let Place { column: x, row: y } = place(&model, "╭ ○ n7");
+    let sign = |x: usize, y: usize| rows(&draw(&model))[y].chars().nth(x).unwrap_or(' ');
     // The line passes n4 on its left, and begins below n1.
     let mut top = y;
     while "│▶".contains(sign(x - 1, top)) {
         top -= 1;
     }
-    assert!(top < place(&m, "n4 replica").row && "─╰".contains(sign(x - 1, top)), "{}", screen(&m));
+    assert!(
+        top < place(&model, "n4 replica").row && "─╰".contains(sign(x - 1, top)),
+        "{}",
+        screen(&model)
+    );
 }
 
 #[test]
 fn a_request_bounces_on_moved() {
-    let mut m = cluster(1, "");
-    go(&mut m, 1_000);
-    line(&mut m, "redis-cli -c -p 7000 set foo 1");
-    assert_eq!(place(&m, "MOVED: go to n3").row, place(&m, "n1 master").row + 1);
-    assert!(place(&m, "gets the second try").column > place(&m, "n2 master").column + 20);
-    assert_shows(&m, " gets MOVED ");
-    assert_shows(&m, "slot 12182 → n1: MOVED → n3: OK");
+    let mut model = cluster(1, "");
+    go(&mut model, 1_000);
+    line(&mut model, "redis-cli -c -p 7000 set foo 1");
+    assert_eq!(place(&model, "MOVED: go to n3").row, place(&model, "n1 master").row + 1);
+    assert!(place(&model, "gets the second try").column > place(&model, "n2 master").column + 20);
+    assert_shows(&model, " gets MOVED ");
+    assert_shows(&model, "slot 12182 → n1: MOVED → n3: OK");
 }
 
 #[test]
 fn sentinels_show_their_opinions_and_two_meters() {
-    let mut m = built_in("@/sentinel/sandbox.toml");
-    go(&mut m, 1_000);
-    line(&mut m, "kill s1 s2");
-    line(&mut m, "s3> SENTINEL SET mymaster quorum 1");
-    line(&mut m, "kill n1");
-    go(&mut m, 9_000);
+    let mut model = built_in("@/sentinel/sandbox.toml");
+    go(&mut model, 1_000);
+    line(&mut model, "kill s1 s2");
+    line(&mut model, "s3> SENTINEL SET mymaster quorum 1");
+    line(&mut model, "kill n1");
+    go(&mut model, 9_000);
     for text in ["n1 ODOWN", "voted for itself", "1 (1 needed) ✓", "votes for s3 in epoch"] {
-        assert_shows(&m, text);
+        assert_shows(&model, text);
     }
-    assert_shows(&m, "No failover can begin");
+    assert_shows(&model, "No failover can begin");
 }
 
 #[test]
 fn says_why_no_replica_takes_over() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    go(&mut m, 1_000);
-    line(&mut m, "kill n1 n2");
-    go(&mut m, 12_000);
-    assert_shows(&m, "n1 and n2 are down. No replica can take over: it needs the votes of 2");
-    assert_shows(&m, "masters, and can get 1");
+    let mut model = built_in("@/cluster/sandbox.toml");
+    go(&mut model, 1_000);
+    line(&mut model, "kill n1 n2");
+    go(&mut model, 12_000);
+    assert_shows(&model, "n1 and n2 are down. No replica can take over: it needs the votes of 2");
+    assert_shows(&model, "masters, and can get 1");
 }
 
 #[test]
@@ -419,103 +428,110 @@ fn names_what_is_wrong_although_writes_succeed() {
         ("sentinel", "kill s1", "a replica would take over in about"),
         ("sentinel", "kill s1 s2 s3", "because no sentinel of mymaster"),
     ] {
-        let mut m = built_in(&format!("@/{sandbox}/sandbox.toml"));
-        go(&mut m, 1_000);
-        line(&mut m, action);
-        go(&mut m, 3_000);
-        assert_shows(&m, says);
+        let mut model = built_in(&format!("@/{sandbox}/sandbox.toml"));
+        go(&mut model, 1_000);
+        line(&mut model, action);
+        go(&mut model, 3_000);
+        assert_shows(&model, says);
     }
 }
 
 #[test]
 fn counts_stale_reads() {
-    let mut m = built_in("stale-reads");
-    go(&mut m, 25_000);
-    assert!(number_before(&m, " of the last ") > 0);
+    let mut model = built_in("stale-reads");
+    go(&mut model, 25_000);
+    assert!(number_before(&model, " of the last ") > 0);
 }
 
 #[test]
 fn a_narration_ends_when_the_state_changes() {
-    let mut m = built_in("takeover-conflict");
-    go(&mut m, 8_000);
-    assert_shows(&m, "Now both sides accept writes");
-    go(&mut m, 20_000);
-    assert!(!screen(&m).contains("Now both sides"), "{}", screen(&m));
-    assert_shows(&m, "Lost: 161 acknowledged writes, 111 of them because a master was replaced");
-    assert_shows(&m, "left writes only to n1, and fails there.");
+    let mut model = built_in("takeover-conflict");
+    go(&mut model, 8_000);
+    assert_shows(&model, "Now both sides accept writes");
+    go(&mut model, 20_000);
+    assert!(!screen(&model).contains("Now both sides"), "{}", screen(&model));
+    assert_shows(
+        &model,
+        "Lost: 161 acknowledged writes, 111 of them because a master was replaced",
+    );
+    assert_shows(&model, "left writes only to n1, and fails there.");
 }
 
 #[test]
 fn one_key_shows_what_a_node_or_a_client_believes() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    go(&mut m, 1_000);
-    line(&mut m, "cut n1 app");
-    go(&mut m, 15_000);
-    let truth = screen(&m);
-    type_keys(&mut m, "i");
+    let mut model = built_in("@/cluster/sandbox.toml");
+    go(&mut model, 1_000);
+    line(&mut model, "cut n1 app");
+    go(&mut model, 15_000);
+    let truth = screen(&model);
+    type_keys(&mut model, "i");
     for text in ["n1's map", "n1 (stale: now n4)", "I own slots 0–5460", "≠ it is master"] {
-        assert_shows(&m, text);
+        assert_shows(&model, text);
     }
-    assert!(place(&m, "I refuse writes").row < place(&m, "≠ n4 took over").row, "{}", screen(&m));
+    assert!(
+        place(&model, "I refuse writes").row < place(&model, "≠ n4 took over").row,
+        "{}",
+        screen(&model)
+    );
     // The view follows the selection, also to a client.
-    type_keys(&mut m, "2");
-    assert!(rows(&draw(&m))[0].contains("as n2 sees it"), "{}", screen(&m));
-    assert_shows(&m, "✗ n1 FAIL");
-    assert!(!rows(&draw(&m))[2].contains("stale"), "{}", screen(&m));
-    key(&mut m, KeyCode::Up);
-    assert_shows(&m, "app's map");
-    assert_shows(&m, "My writes go to n1 n2 n3");
-    assert_shows(&m, "n1 (stale");
-    type_keys(&mut m, "i1");
-    assert_eq!(screen(&m), truth);
+    type_keys(&mut model, "2");
+    assert!(rows(&draw(&model))[0].contains("as n2 sees it"), "{}", screen(&model));
+    assert_shows(&model, "✗ n1 FAIL");
+    assert!(!rows(&draw(&model))[2].contains("stale"), "{}", screen(&model));
+    key(&mut model, KeyCode::Up);
+    assert_shows(&model, "app's map");
+    assert_shows(&model, "My writes go to n1 n2 n3");
+    assert_shows(&model, "n1 (stale");
+    type_keys(&mut model, "i1");
+    assert_eq!(screen(&model), truth);
 }
 
 /// Returns how many cells of a timer in the row of timers are full.
-fn timer(m: &Model, peer: &str) -> usize {
-    let row = rows(&draw(m)).swap_remove(place(m, "timers of ").row);
+fn timer(model: &Model, peer: &str) -> usize {
+    let row = rows(&draw(model)).swap_remove(place(model, "timers of ").row);
     let bar = row.rsplit(&format!("{peer} ")).next().and_then(|it| it.split(' ').next());
     bar.map_or(0, |bar| bar.matches('▆').count())
 }
 
 #[test]
 fn a_pong_resets_a_timer_and_a_kill_lets_it_fill() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    resize(&mut m, LARGE);
+    let mut model = built_in("@/cluster/sandbox.toml");
+    resize(&mut model, LARGE);
     let mut fills = Vec::new();
     for ms in (1_000..6_000).step_by(500) {
-        go(&mut m, ms);
-        fills.push(timer(&m, "n3"));
+        go(&mut model, ms);
+        fills.push(timer(&model, "n3"));
     }
     assert!(!fills.is_sorted(), "{fills:?}");
-    line(&mut m, "kill n3");
+    line(&mut model, "kill n3");
     let highest = fills.iter().copied().max();
     fills.clear();
     for ms in (7_000..14_000).step_by(1_000) {
-        go(&mut m, ms);
-        fills.push(timer(&m, "n3"));
+        go(&mut model, ms);
+        fills.push(timer(&model, "n3"));
     }
     assert!(fills.is_sorted() && fills.last().copied() > highest, "{fills:?}");
 }
 
 #[test]
 fn a_click_opens_a_packet_with_its_gossip() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    resize(&mut m, LARGE);
-    go(&mut m, 3_100);
-    let pong = place(&m, "PONG");
-    click(&mut m, pong.column as u16, pong.row as u16);
-    assert_eq!(place(&m, "gossip").row, place(&m, " kB, takes ").row + 1);
-    assert_shows(&m, " is fine");
-    key(&mut m, KeyCode::Right);
-    assert!(!screen(&m).contains("gossip"), "{}", screen(&m));
-    type_keys(&mut m, "r");
-    assert_shows(&m, "gossip");
+    let mut model = built_in("@/cluster/sandbox.toml");
+    resize(&mut model, LARGE);
+    go(&mut model, 3_100);
+    let pong = place(&model, "PONG");
+    click(&mut model, pong.column as u16, pong.row as u16);
+    assert_eq!(place(&model, "gossip").row, place(&model, " kB, takes ").row + 1);
+    assert_shows(&model, " is fine");
+    key(&mut model, KeyCode::Right);
+    assert!(!screen(&model).contains("gossip"), "{}", screen(&model));
+    type_keys(&mut model, "r");
+    assert_shows(&model, "gossip");
 }
 
 #[test]
 fn any_write_is_followed_by_what_it_has_done_to_its_key() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    resize(&mut m, LARGE);
+    let mut model = built_in("@/cluster/sandbox.toml");
+    resize(&mut model, LARGE);
     for (ms, command, row) in [
         (1_000, "SET ticket 5", "n1: OK → copied to n4"),
         (2_000, "INCR ticket", "■ ticket=6  slot 4549 → n1: (integer) 6 → copied to n4"),
@@ -524,38 +540,41 @@ fn any_write_is_followed_by_what_it_has_done_to_its_key() {
         (5_000, "DEL ticket", "n1: (integer) 1 → deleted"),
         (6_000, "SET ticket 1 PX 100", "n1: OK → expired"),
     ] {
-        go(&mut m, ms);
-        line(&mut m, &format!("n1> {command}"));
-        go(&mut m, ms + 500);
-        assert_shows(&m, row);
+        go(&mut model, ms);
+        line(&mut model, &format!("n1> {command}"));
+        go(&mut model, ms + 500);
+        assert_shows(&model, row);
     }
 }
 
 #[test]
 fn the_sides_of_a_partition_disagree_until_it_heals() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    resize(&mut m, LARGE);
-    go(&mut m, 1_000);
-    line(&mut m, "cut n1 app");
-    go(&mut m, 2_000);
-    line(&mut m, "n1> SET ticket 1");
-    go(&mut m, 4_000);
-    assert_eq!(place(&m, "n1: I own slots 0–5460").row, place(&m, "n4: I copy n1").row);
-    assert_shows(&m, "n1: OK → only on n1");
-    go(&mut m, 13_000);
-    assert_eq!(place(&m, "n1: I own slots 0–5460").row, place(&m, "n4: I own slots 0–5460").row);
-    assert_shows(&m, "only on n1, not on the new master n4");
-    line(&mut m, "heal");
-    go(&mut m, 21_000);
-    assert_eq!(place(&m, "both sides").row, place(&m, "n4 is the master.").row);
-    assert_shows(&m, "gone: no running node has it");
+    let mut model = built_in("@/cluster/sandbox.toml");
+    resize(&mut model, LARGE);
+    go(&mut model, 1_000);
+    line(&mut model, "cut n1 app");
+    go(&mut model, 2_000);
+    line(&mut model, "n1> SET ticket 1");
+    go(&mut model, 4_000);
+    assert_eq!(place(&model, "n1: I own slots 0–5460").row, place(&model, "n4: I copy n1").row);
+    assert_shows(&model, "n1: OK → only on n1");
+    go(&mut model, 13_000);
+    assert_eq!(
+        place(&model, "n1: I own slots 0–5460").row,
+        place(&model, "n4: I own slots 0–5460").row
+    );
+    assert_shows(&model, "only on n1, not on the new master n4");
+    line(&mut model, "heal");
+    go(&mut model, 21_000);
+    assert_eq!(place(&model, "both sides").row, place(&model, "n4 is the master.").row);
+    assert_shows(&model, "gone: no running node has it");
 }
 
 #[test]
 fn the_arrow_keys_follow_the_boxes() {
-    let mut m = built_in("@/cluster/sandbox.toml");
-    go(&mut m, 1_000);
-    let before = m.now();
+    let mut model = built_in("@/cluster/sandbox.toml");
+    go(&mut model, 1_000);
+    let before = model.now();
     for (code, node) in [
         (KeyCode::Right, "n2"),
         (KeyCode::Down, "n5"),
@@ -563,10 +582,10 @@ fn the_arrow_keys_follow_the_boxes() {
         (KeyCode::Left, "n4"),
         (KeyCode::Up, "n1"),
     ] {
-        key(&mut m, code);
-        assert_eq!(m.node_name(m.node), node, "{code:?}");
+        key(&mut model, code);
+        assert_eq!(model.node_name(model.node), node, "{code:?}");
     }
-    assert_eq!(m.now(), before);
+    assert_eq!(model.now(), before);
 }
 
 #[test]
@@ -579,13 +598,13 @@ fn any_size_keeps_the_map_and_the_timeline() {
         form = "nodes.conf"
     "#;
     let many = stage(&scenario::parse("many", many, Path::new("")).expect("a scenario"));
-    for (mut m, ms) in [(cluster(3, PARTITION), 3_000), (many, 0)] {
-        go(&mut m, ms);
+    for (mut model, ms) in [(cluster(3, PARTITION), 3_000), (many, 0)] {
+        go(&mut model, ms);
         for width in sweep::every(3, [60, 61, 79, 80, 101, 200, 400]) {
             for height in [18, 19, 24, 27, 60] {
-                resize(&mut m, (width, height));
-                assert_shows(&m, "16383");
-                assert_shows(&m, "0 s ├");
+                resize(&mut model, (width, height));
+                assert_shows(&model, "16383");
+                assert_shows(&model, "0 s ├");
             }
         }
     }
@@ -593,14 +612,14 @@ fn any_size_keeps_the_map_and_the_timeline() {
 
 #[test]
 fn the_first_minute() {
-    let mut m = built_in("@/cluster/sandbox.toml");
+    let mut model = built_in("@/cluster/sandbox.toml");
     let mut screens = Vec::new();
-    go(&mut m, 3_000);
-    screens.push(screen(&m));
-    type_keys(&mut m, "K");
+    go(&mut model, 3_000);
+    screens.push(screen(&model));
+    type_keys(&mut model, "K");
     for ms in [6_000, 11_500, 14_000] {
-        go(&mut m, ms);
-        screens.push(screen(&m));
+        go(&mut model, ms);
+        screens.push(screen(&model));
     }
     insta::assert_snapshot!(screens.join("\n\n"));
 }

@@ -57,65 +57,67 @@ fn id(node: u32) -> NodeId {
 
 /// n1 is killed at 3 s, and n5 takes over by 6 s. n2 is paused later.
 fn world() -> World {
-    let mut t = TraceBuilder { world: World::new(Arc::new(plan()), 1, Level::Debug) };
+    let mut trace = TraceBuilder { world: World::new(Arc::new(plan()), 1, Level::Debug) };
     for i in 0..6 {
-        let node = t.world.names.node(NodeName([i as u8 + 0xa0; 20]));
-        t.world.names.set_owner(node, HostId(i));
+        let node = trace.world.names.node(NodeName([i as u8 + 0xa0; 20]));
+        trace.world.names.set_owner(node, HostId(i));
     }
-    t.world.run_until(SimTime::ZERO);
+    trace.world.run_until(SimTime::ZERO);
     let none = FactId::NONE;
     for n in 1..=6 {
-        t.add(0, n, none, Fact::Started { boot: 1, pid: 1000 + n });
-        t.add(0, n, none, Fact::Ready { port: 6999 + n as u16 });
-        t.add(0, n, none, Fact::StateChanged { ok: true });
+        trace.add(0, n, none, Fact::Started { boot: 1, pid: 1000 + n });
+        trace.add(0, n, none, Fact::Ready { port: 6999 + n as u16 });
+        trace.add(0, n, none, Fact::StateChanged { ok: true });
         if n <= 3 {
-            t.add(0, n, none, Fact::Promoted { from: id(n) });
+            trace.add(0, n, none, Fact::Promoted { from: id(n) });
         }
     }
     let said =
         "n1 is killed. Nobody knows yet: watch the ping column, then the suspicions on its lane.";
-    t.add(3000, 0, none, Fact::Say { text: said.into() });
-    let killed = t.add(3000, 1, none, Fact::Killed);
-    let lost = t.add(3001, 5, killed, Fact::MasterLinkLost);
-    t.add(3100, 2, none, Fact::Pinged { node: id(3) });
+    trace.add(3000, 0, none, Fact::Say { text: said.into() });
+    let killed = trace.add(3000, 1, none, Fact::Killed);
+    let lost = trace.add(3001, 5, killed, Fact::MasterLinkLost);
+    trace.add(3100, 2, none, Fact::Pinged { node: id(3) });
     for (ms, n) in [(4200, 4), (4300, 6), (4500, 5), (4700, 2)] {
-        t.add(ms, n, killed, Fact::Pfail { node: id(1) });
+        trace.add(ms, n, killed, Fact::Pfail { node: id(1) });
     }
-    let suspected = t.add(4800, 3, killed, Fact::Pfail { node: id(1) });
-    let failed = t.add(4801, 3, suspected, Fact::FailQuorum { node: id(1), reports: 2, needed: 2 });
-    t.add(4801, 3, failed, Fact::StateChanged { ok: false });
+    let suspected = trace.add(4800, 3, killed, Fact::Pfail { node: id(1) });
+    let failed =
+        trace.add(4801, 3, suspected, Fact::FailQuorum { node: id(1), reports: 2, needed: 2 });
+    trace.add(4801, 3, failed, Fact::StateChanged { ok: false });
     for n in [2, 4, 5, 6] {
-        let heard = t.add(4802, n, failed, Fact::FailMessage { from: id(3), node: id(1) });
-        t.add(4802, n, heard, Fact::StateChanged { ok: false });
+        let heard = trace.add(4802, n, failed, Fact::FailMessage { from: id(3), node: id(1) });
+        trace.add(4802, n, heard, Fact::StateChanged { ok: false });
     }
-    let scheduled = t.add(
+    let scheduled = trace.add(
         4840,
         5,
         lost,
         Fact::ElectionScheduled { delay_ms: 620, rank: 0, offset: 37, shard_rank: 0 },
     );
-    let started = t.add(5460, 5, scheduled, Fact::ElectionStarted { epoch: 7, config_epoch: 0 });
-    t.add(5461, 2, started, Fact::VoteGranted { to: id(5), epoch: 7 });
-    t.add(5461, 3, started, Fact::VoteGranted { to: id(5), epoch: 7 });
-    let won = t.add(5462, 5, started, Fact::ElectionWon { kind: FailoverKind::Automatic });
-    t.add(5462, 5, won, Fact::Promoted { from: id(1) });
+    let started =
+        trace.add(5460, 5, scheduled, Fact::ElectionStarted { epoch: 7, config_epoch: 0 });
+    trace.add(5461, 2, started, Fact::VoteGranted { to: id(5), epoch: 7 });
+    trace.add(5461, 3, started, Fact::VoteGranted { to: id(5), epoch: 7 });
+    let won = trace.add(5462, 5, started, Fact::ElectionWon { kind: FailoverKind::Automatic });
+    trace.add(5462, 5, won, Fact::Promoted { from: id(1) });
     for n in [5, 2, 3, 4, 6] {
         if n != 5 {
-            t.add(5510, n, won, Fact::SlotsMoved { to: id(5), from: id(1), count: 5461 });
+            trace.add(5510, n, won, Fact::SlotsMoved { to: id(5), from: id(1), count: 5461 });
         }
-        t.add(5510, n, won, Fact::StateChanged { ok: true });
+        trace.add(5510, n, won, Fact::StateChanged { ok: true });
     }
-    t.add(7000, 2, none, Fact::Paused);
-    t.world
+    trace.add(7000, 2, none, Fact::Paused);
+    trace.world
 }
 
 /// Returns a player at a time in ms.
 pub fn at(ms: u64, size: (u16, u16), depth: Depth) -> Model {
     let mut world = world();
     world.run_until(SimTime(ms * 1000));
-    let mut m = Model::of(Timeline::of(world, 1000), Dur::secs(12), Theme::new(depth), size);
-    settle(&mut m);
-    m
+    let mut model = Model::of(Timeline::of(world, 1000), Dur::secs(12), Theme::new(depth), size);
+    settle(&mut model);
+    model
 }
 
 /// n3's view at 4.75 s, with three slot ranges.

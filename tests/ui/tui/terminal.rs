@@ -274,15 +274,15 @@ fn panics_in_the_player() {
     let scenario =
         load(Path::new("@/cluster/chapter-cluster.toml")).expect("a scenario of the program");
     let theme = Theme::new(Depth::Sixteen);
-    let mut m = Model::new(
+    let mut model = Model::new(
         Arc::clone(&scenario.plan),
         scenario.seed,
         Some(scenario.script.end),
         theme,
         (80, 24),
     );
-    m.node = 1000;
-    slotscope::tui::run(m).expect("a terminal");
+    model.node = 1000;
+    slotscope::tui::run(model).expect("a terminal");
 }
 
 /// The panic happens while drawing. Its message must appear after the terminal has been restored.

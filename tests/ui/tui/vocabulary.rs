@@ -29,38 +29,38 @@ fn cluster_words(text: &str) -> Vec<&'static str> {
 }
 
 /// Returns every panel and popup at this moment, and all events so far.
-fn everything(m: &mut Model) -> Vec<String> {
+fn everything(model: &mut Model) -> Vec<String> {
     let mut texts = Vec::new();
-    for panel in Panel::of(m) {
-        m.show_panel(panel);
-        settle(m);
-        texts.push(screen(m));
+    for panel in Panel::of(model) {
+        model.show_panel(panel);
+        settle(model);
+        texts.push(screen(model));
     }
     for overlay in [Overlay::Help(0), Overlay::Help(1), Overlay::Acts, Overlay::Panels] {
-        m.overlay = overlay;
-        texts.push(screen(m));
+        model.overlay = overlay;
+        texts.push(screen(model));
     }
-    m.overlay = Overlay::None;
-    texts.extend(m.record().iter().map(|event| m.words(event)));
+    model.overlay = Overlay::None;
+    texts.extend(model.record().iter().map(|event| model.words(event)));
     texts
 }
 
 /// Kills the first node, and returns the Cluster words on the screens before and after that.
-fn survey(mut m: Model) -> Vec<String> {
-    m.size = (200, 110);
-    let mut texts = everything(&mut m);
-    go(&mut m, 1_000);
-    type_keys(&mut m, "1K");
-    line(&mut m, "help");
+fn survey(mut model: Model) -> Vec<String> {
+    model.size = (200, 110);
+    let mut texts = everything(&mut model);
+    go(&mut model, 1_000);
+    type_keys(&mut model, "1K");
+    line(&mut model, "help");
     for (ms, lang) in [(6_100, Lang::En), (6_200, Lang::Zh), (12_000, Lang::En)] {
-        go(&mut m, ms);
-        m.lang = lang;
-        for observer in [Observer::Truth, Observer::Node(HostId(m.nodes() as u32 - 1))] {
-            m.observer = observer;
-            texts.extend(everything(&mut m));
+        go(&mut model, ms);
+        model.lang = lang;
+        for observer in [Observer::Truth, Observer::Node(HostId(model.nodes() as u32 - 1))] {
+            model.observer = observer;
+            texts.extend(everything(&mut model));
         }
     }
-    let has_sentinels = m.timeline().world().plan.has_sentinels();
+    let has_sentinels = model.timeline().world().plan.has_sentinels();
     let mut found = Vec::new();
     for row in texts.iter().flat_map(|text| text.lines()) {
         let mut words = cluster_words(row);
@@ -100,43 +100,45 @@ fn only_a_cluster_has_the_words_of_cluster() {
 
 #[test]
 fn headlines_leave_out_the_formation_and_successful_writes() {
-    let mut m = play(CLUSTER);
-    go(&mut m, 2_000);
-    let formed = m.timeline().formed_at().expect("formed");
-    let noise = |m: &Model| {
-        let events = || m.listed.iter().map(|&i| &m.record()[i]);
+    let mut model = play(CLUSTER);
+    go(&mut model, 2_000);
+    let formed = model.timeline().formed_at().expect("formed");
+    let noise = |model: &Model| {
+        let events = || model.listed.iter().map(|&i| &model.record()[i]);
         let writes = events().any(|e| matches!(e.fact, Fact::WriteAccepted { .. }));
         (events().any(|e| e.at < formed), writes)
     };
-    assert_eq!(noise(&m), (false, false));
-    type_keys(&mut m, "M");
-    assert_eq!((m.filter.level, noise(&m)), (Level::Notice, (true, true)));
+    assert_eq!(noise(&model), (false, false));
+    type_keys(&mut model, "M");
+    assert_eq!((model.filter.level, noise(&model)), (Level::Notice, (true, true)));
 }
 
 #[test]
 fn nodes_with_different_states_do_not_agree() {
-    let mut m = play(CLUSTER);
-    m.show_panel(Panel::Beliefs);
-    go(&mut m, 1_000);
-    assert!(screen(&m).contains("all running nodes agree"), "{}", screen(&m));
-    assert!(screen(&m).contains("M2 master with epoch 2"), "{}", screen(&m));
+    let mut model = play(CLUSTER);
+    model.show_panel(Panel::Beliefs);
+    go(&mut model, 1_000);
+    assert!(screen(&model).contains("all running nodes agree"), "{}", screen(&model));
+    assert!(screen(&model).contains("M2 master with epoch 2"), "{}", screen(&model));
     // A master that has just restarted reports `fail` for two seconds.
-    line(&mut m, "restart n1");
-    go(&mut m, 2_500);
-    assert!(screen(&m).contains("they report different states"), "{}", screen(&m));
+    line(&mut model, "restart n1");
+    go(&mut model, 2_500);
+    assert!(screen(&model).contains("they report different states"), "{}", screen(&model));
 }
 
 #[test]
 fn the_first_page_of_the_help_is_for_newcomers() {
-    let mut m = play(CLUSTER);
-    m.size = (80, 24);
-    type_keys(&mut m, "?");
-    assert!(screen(&m).contains("kill the selected node"), "{}", screen(&m));
-    assert!(screen(&m).contains("Press ↓ for all keys") && !screen(&m).contains("serverCron"));
+    let mut model = play(CLUSTER);
+    model.size = (80, 24);
+    type_keys(&mut model, "?");
+    assert!(screen(&model).contains("kill the selected node"), "{}", screen(&model));
+    assert!(
+        screen(&model).contains("Press ↓ for all keys") && !screen(&model).contains("serverCron")
+    );
     let mut rest = String::new();
     for _ in 0..12 {
-        key(&mut m, KeyCode::PageDown);
-        rest += &screen(&m);
+        key(&mut model, KeyCode::PageDown);
+        rest += &screen(&model);
     }
-    assert!(rest.contains("serverCron") && screen(&m).contains("replication"), "{rest}");
+    assert!(rest.contains("serverCron") && screen(&model).contains("replication"), "{rest}");
 }
