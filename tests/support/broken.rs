@@ -12,6 +12,23 @@ const VERSIONS: [&str; 6] =
     ["redis-6.2", "redis-7.0", "redis-7.4", "redis-8.2", "valkey-8.0", "valkey-9.1"];
 const PERSISTENCE: [&str; 3] =
     [r#"save = """#, r#"appendonly = "yes""#, r#"appendonly = "yes", appendfsync = "always""#];
+/// The faults that play a short story, which is over too soon to leave much broken.
+const STORIES: [&str; 6] =
+    ["second-failure", "together", "one-link", "repeated-failover", "replace-node", "reshard"];
+/// Consecutive seeds take these in turn.
+const DEPLOYMENTS: [Deployment; 5] = [
+    Deployment::Sentinel,
+    Deployment::Sentinel,
+    Deployment::Cluster { replicas_per_master: 1 },
+    Deployment::Cluster { replicas_per_master: 1 },
+    Deployment::Cluster { replicas_per_master: 2 },
+];
+
+#[derive(Clone, Copy)]
+enum Deployment {
+    Sentinel,
+    Cluster { replicas_per_master: u32 },
+}
 
 /// Returns the number in an environment variable, if it is set.
 #[allow(clippy::disallowed_methods)]
@@ -23,30 +40,16 @@ pub fn setting(variable: &str) -> Option<u64> {
 pub fn scenario(seed: u64) -> Scenario {
     let mut rng = Rng::named(seed, "broken");
     let version = VERSIONS[rng.below(VERSIONS.len() as u32) as usize];
-    let config = PERSISTENCE[rng.below(PERSISTENCE.len() as u32) as usize];
-    let deployment = match seed % 5 {
-        0 | 1 => format!(
-            "[replication]\nreplicas = 2\nips = '10.0.0.N'\nversion = '{version}'\n\
-             config = {{ {config}, loglevel = 'notice' }}\n\
-             [sentinel]\nips = '10.0.1.N'\ndown-after-milliseconds = 5000\n\
-             failover-timeout = 30000\n\
-             [[client]]\nkind = 'sentinel-writer'\nrate = 5\n"
-        ),
-        kind => format!(
-            "[cluster]\nform = 'nodes.conf'\nreplicas-per-master = {}\nips = '10.0.0.N'\n\
-             version = '{version}'\n\
-             config = {{ {config}, loglevel = 'notice', cluster-node-timeout = 5000 }}\n\
-             [[client]]\nkind = 'app'\nrate = 10\nkeys = 1000000\n",
-            if kind == 4 { 2 } else { 1 }
-        ),
-    };
-    let text = format!("title = 'Broken'\nend = '1s'\n{deployment}");
-    let healthy = scenario::parse("broken", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
-    // A story is over too soon to leave much broken.
-    let fitting = Hunt::new(&healthy, &[]).expect("faults that fit");
-    let storm = fitting.faults().iter().filter(|fault| !fault.doc.starts_with("A story"));
-    let names = Vec::from_iter(storm.map(|fault| fault.name.to_string()));
-    let mut broken = Hunt::new(&healthy, &names).expect("the same faults").scenario(seed);
+    let persistence = PERSISTENCE[rng.below(PERSISTENCE.len() as u32) as usize];
+    let deployment = DEPLOYMENTS[seed as usize % DEPLOYMENTS.len()];
+    let healthy = healthy_scenario(deployment, version, persistence);
+
+    let hunt = Hunt::new(&healthy, &[]).expect("faults that fit");
+    let mut faults = Vec::from_iter(hunt.faults().iter().map(|fault| fault.name.to_string()));
+    faults.retain(|name| !STORIES.contains(&name.as_str()));
+    let mut broken = Hunt::new(&healthy, &faults).expect("the same faults").scenario(seed);
+
+    // Drop the final repairs, and half of the earlier ones.
     let last_fault = Dur::secs(1) + WINDOW;
     Arc::make_mut(&mut broken.plan).steps.retain(|step| {
         let heals = matches!(
@@ -57,4 +60,49 @@ pub fn scenario(seed: u64) -> Scenario {
     });
     broken.script.end = last_fault + Dur::secs(rng.below64(60));
     broken
+}
+
+fn healthy_scenario(deployment: Deployment, version: &str, persistence: &str) -> Scenario {
+    let text = match deployment {
+        Deployment::Sentinel => format!(
+            r#"
+            title = "Broken"
+            end = "1s"
+
+            [replication]
+            replicas = 2
+            ips = "10.0.0.N"
+            version = "{version}"
+            config = {{ {persistence}, loglevel = "notice" }}
+
+            [sentinel]
+            ips = "10.0.1.N"
+            down-after-milliseconds = 5000
+            failover-timeout = 30000
+
+            [[client]]
+            kind = "sentinel-writer"
+            rate = 5
+            "#
+        ),
+        Deployment::Cluster { replicas_per_master } => format!(
+            r#"
+            title = "Broken"
+            end = "1s"
+
+            [cluster]
+            form = "nodes.conf"
+            replicas-per-master = {replicas_per_master}
+            ips = "10.0.0.N"
+            version = "{version}"
+            config = {{ {persistence}, loglevel = "notice", cluster-node-timeout = 5000 }}
+
+            [[client]]
+            kind = "app"
+            rate = 10
+            keys = 1000000
+            "#
+        ),
+    };
+    scenario::parse("broken", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"))
 }

@@ -84,13 +84,24 @@ impl Cluster {
 
     fn trial(self, form: &str, head_start: Dur, seed: u64) -> Vec<(String, f64)> {
         let kill_ms = (head_start + IDLE).as_ms();
+        let end_ms = kill_ms + FAILOVER.as_ms();
+        let masters = self.nodes / 2;
+        let version = self.version;
         let text = format!(
-            "title = 'A master dies'\nend = '{}ms'\n\
-             [cluster]\nmasters = {}\nversion = '{}'\nform = '{form}'\nformations = 0\n\
-             [[step]]\nat = '{kill_ms}ms'\ndo.kill = 'n1'\n",
-            kill_ms + FAILOVER.as_ms(),
-            self.nodes / 2,
-            self.version,
+            r#"
+            title = "A master dies"
+            end = "{end_ms}ms"
+
+            [cluster]
+            masters = {masters}
+            version = "{version}"
+            form = "{form}"
+            formations = 0
+
+            [[step]]
+            at = "{kill_ms}ms"
+            do.kill = "n1"
+            "#
         );
         let scenario = scenario::parse("settled", &text, Path::new("")).expect("a scenario");
         let mut run = Run::new(&scenario.plan, seed, Level::Notice);
