@@ -2,4 +2,4 @@
 
 pub(crate) mod book;
 pub(crate) mod released;
-pub(crate) mod tidy;
+mod tidy;

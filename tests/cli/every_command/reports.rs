@@ -7,8 +7,8 @@ use std::process::Command;
 use rayon::prelude::*;
 use slotscope::tui::lesson::wrap::width;
 
-use crate::repository::tidy::files_ending;
 use crate::support::english::english_in;
+use crate::support::files::files_ending;
 use crate::support::program::{Output, PROGRAM, optimised, output};
 
 const COLUMNS: usize = 80;

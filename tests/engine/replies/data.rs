@@ -232,7 +232,7 @@ fn shutdown_time(writes: &[&str]) -> Dur {
     cluster.ask(0, "CONFIG SET repl-ping-replica-period 1000");
     cluster.run(Dur::ms(2500));
     for write in writes {
-        cluster.ask(0, write);
+        cluster.ask(0, *write);
     }
     let start = cluster.world.now();
     cluster.world.act(&Action::Command { node: "n1".into(), words: vec!["SHUTDOWN".into()] });

@@ -49,7 +49,7 @@ fn a_script_may_go_on_once_it_has_written() {
     let mut cluster = full_cluster();
     let mut eval = |script: &str| {
         let script = script.replace("SET", "return redis.call('set', KEYS[1], 2)");
-        text(&cluster.ask_words(0, &["EVAL", &script, "1", "bar"])).to_string()
+        text(&cluster.ask(0, &["EVAL", &script, "1", "bar"])).to_string()
     };
     assert!(eval("SET").starts_with(&format!("{OOM} script: ")));
     assert_eq!(eval("redis.call('del', KEYS[1]); SET"), "OK");

@@ -274,7 +274,7 @@ fn tracks_the_name_and_protocol_of_a_client() {
     assert_eq!(cluster.ask(0, "CLIENT GETNAME"), Value::Nil);
     assert_eq!(cluster.ask(0, "CLIENT SETNAME tester"), Value::ok());
     assert_eq!(text(&cluster.ask(0, "CLIENT GETNAME")), "tester");
-    assert!(cluster.ask_words(0, &["CLIENT", "SETNAME", "a b"]).is_error());
+    assert!(cluster.ask(0, &["CLIENT", "SETNAME", "a b"]).is_error());
     let hello = cluster.ask(0, "HELLO 3");
     let pairs = hello.as_pairs().unwrap();
     assert_eq!(pairs[2].1, &Value::Int(3));

@@ -14,23 +14,23 @@ const READ: &str = "return redis.call('get', KEYS[1])";
 fn redirects_scripts_by_their_keys() {
     let mut cluster = Cluster::formed(PORTS, 7);
     let replica = cluster.replica_of(0);
-    assert_eq!(cluster.ask_words(0, &["EVAL", WRITE, "1", "bar", "v"]), Value::ok());
+    assert_eq!(cluster.ask(0, &["EVAL", WRITE, "1", "bar", "v"]), Value::ok());
     for (node, keys, why) in
         [(1, &["1", "bar"][..], "MOVED 5061 "), (0, &["2", "bar", "foo"], "CROSSSLOT ")]
     {
-        let answer = cluster.ask_words(node, &[&["EVAL", READ], keys].concat());
+        let answer = cluster.ask(node, [&["EVAL", READ], keys].concat().as_slice());
         assert!(text(&answer).starts_with(why), "{answer:?}");
     }
     cluster.run(Dur::ms(100));
     cluster.ask(replica, "READONLY");
-    assert!(text(&cluster.ask_words(replica, &["EVAL", READ, "1", "bar"])).starts_with('v'));
+    assert!(text(&cluster.ask(replica, &["EVAL", READ, "1", "bar"])).starts_with('v'));
     // A script without flags can run on a replica until its first write.
-    let refused = cluster.ask_words(replica, &["EVAL", WRITE, "1", "bar", "w"]);
+    let refused = cluster.ask(replica, &["EVAL", WRITE, "1", "bar", "w"]);
     assert!(
         text(&refused)
             .starts_with("READONLY You can't write against a read only replica. script: ")
     );
-    let declared = cluster.ask_words(replica, &["EVAL", "#!lua\nreturn 1", "1", "bar"]);
+    let declared = cluster.ask(replica, &["EVAL", "#!lua\nreturn 1", "1", "bar"]);
     assert!(text(&declared).starts_with("MOVED 5061 "), "{declared:?}");
 }
 
@@ -42,9 +42,9 @@ fn refuses_the_first_write_of_a_script_if_the_disk_is_full() {
     cluster.world.act(&Action::DiskFull { node: "n1".into(), full: true });
     cluster.ask(0, "SET bar v");
     cluster.run(Dur::secs(2));
-    let refused = cluster.ask_words(0, &["EVAL", WRITE, "1", "bar", "w"]);
+    let refused = cluster.ask(0, &["EVAL", WRITE, "1", "bar", "w"]);
     assert!(text(&refused).starts_with("MISCONF Errors writing to the AOF file"), "{refused:?}");
-    assert!(!cluster.ask_words(0, &["EVAL", READ, "1", "bar"]).is_error());
+    assert!(!cluster.ask(0, &["EVAL", READ, "1", "bar"]).is_error());
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn ends_an_endless_script_and_counts_its_time() {
         "while true do redis.call('get', KEYS[1]) end",
     ] {
         let before = cluster.world.now();
-        let answer = cluster.ask_words_and_wait(0, &["EVAL", script, "1", "bar"]);
+        let answer = cluster.ask_and_wait(0, &["EVAL", script, "1", "bar"]);
         let killed = "ERR Script killed by user with SCRIPT KILL... script: ";
         assert!(text(&answer).starts_with(killed), "{script}: {answer:?}");
         cluster.wait_until_free(0);
@@ -78,21 +78,21 @@ fn limits_the_memory_of_a_script() {
         "local t = {} while true do t[#t + 1] = string.rep('x' .. #t, 2^24) end",
         "local t = {} for i = 1, 60 do t = {t, t} end return t",
     ] {
-        assert!(cluster.ask_words_and_wait(0, &["EVAL", script, "0"]).is_error(), "{script}");
+        assert!(cluster.ask_and_wait(0, &["EVAL", script, "0"]).is_error(), "{script}");
     }
     // A table that contains itself.
-    let answer = cluster.ask_words_and_wait(0, &["EVAL", "local t = {} t[1] = t return t", "0"]);
+    let answer = cluster.ask_and_wait(0, &["EVAL", "local t = {} t[1] = t return t", "0"]);
     assert!(answer.to_string().ends_with("(error) ERR reached lua stack limit"));
 }
 
 #[test]
 fn loses_the_script_cache_in_a_restart() {
     let mut cluster = Cluster::formed(PORTS, 7);
-    let sha = text(&cluster.ask_words(0, &["SCRIPT", "LOAD", READ])).to_string();
-    assert_eq!(cluster.ask_words(0, &["EVALSHA", &sha, "1", "bar"]), Value::Nil);
+    let sha = text(&cluster.ask(0, &["SCRIPT", "LOAD", READ])).to_string();
+    assert_eq!(cluster.ask(0, &["EVALSHA", &sha, "1", "bar"]), Value::Nil);
     cluster.world.act(&Action::Restart { node: "n1".into(), wipe: false });
     cluster.run(Dur::secs(5));
-    let answer = cluster.ask_words(0, &["EVALSHA", &sha, "1", "bar"]);
+    let answer = cluster.ask(0, &["EVALSHA", &sha, "1", "bar"]);
     assert_eq!(text(&answer), "NOSCRIPT No matching script. Please use EVAL.");
 }
 

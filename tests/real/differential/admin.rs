@@ -227,7 +227,7 @@ impl Pair {
     fn text(&mut self, side: Side, n: usize, words: &[&str]) -> String {
         let reply = match side {
             Side::Real => self.servers.ask(n, words),
-            Side::Sim => self.sim.ask_words(n, words),
+            Side::Sim => self.sim.ask(n, words),
         };
         reply.as_str().expect("a text").to_string()
     }
@@ -242,7 +242,7 @@ impl Pair {
         };
         let real = words(&real);
         let real = self.servers.ask(n, &real.iter().map(String::as_str).collect::<Vec<_>>());
-        let sim = self.sim.ask_and_wait_words(n, &words(&sim));
+        let sim = self.sim.ask_and_wait(n, words(&sim).as_slice());
         assert_eq!(real, sim, "{line}");
         self.sim.run(Dur::ms(10));
     }

@@ -126,7 +126,7 @@ impl Both {
         }
         // Parsed as a client would do it.
         let mut reader = ReplyReader::default();
-        reader.feed(&self.sim.ask_words_and_wait(n, words).to_bytes(self.protocol));
+        reader.feed(&self.sim.ask_and_wait(n, words).to_bytes(self.protocol));
         reader.next_reply().expect("a reply").expect("a whole reply")
     }
 

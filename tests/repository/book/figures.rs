@@ -2,7 +2,7 @@
 
 #![allow(clippy::disallowed_types)] // the figures have decimals
 
-use crate::repository::tidy::read;
+use crate::support::files::read;
 use crate::ui::lessons::lessons;
 
 const README: &str = "README.md";

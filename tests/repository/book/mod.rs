@@ -9,7 +9,9 @@ use std::fs;
 
 use rayon::prelude::*;
 
-use crate::repository::tidy::{book_pages, no_mistakes, read, root};
+use crate::repository::tidy::book_pages;
+use crate::support::files::{read, root};
+use crate::support::no_mistakes;
 use crate::support::program::optimised;
 use crate::support::transcript::{is_blessing, located, page::Page, run};
 

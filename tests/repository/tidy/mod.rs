@@ -17,41 +17,10 @@ mod source;
 mod translations;
 
 use std::fs;
-use std::path::{Path, PathBuf};
 
-/// Returns the folder of the package.
-pub fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-}
-
-/// Reads a file, given by its path from the package root.
-pub fn read(path: &str) -> String {
-    fs::read_to_string(root().join(path)).unwrap_or_else(|e| panic!("{path}: {e}"))
-}
-
-/// Returns all files below a folder, or the file itself, as sorted paths from the package root. A
-/// missing folder has no files. Links to folders are skipped, so that no file is listed twice.
-fn files(below: &str) -> Vec<String> {
-    let mut found = Vec::new();
-    let mut open: Vec<PathBuf> = vec![root().join(below)];
-    while let Some(path) = open.pop() {
-        if path.is_dir() && !path.is_symlink() {
-            let entries = fs::read_dir(&path).expect("a folder of the package");
-            open.extend(entries.map(|e| e.expect("an entry of a folder").path()));
-        } else if path.is_file() {
-            let inside = path.strip_prefix(root()).expect("below the root");
-            let parts: Vec<_> = inside.iter().map(|p| p.to_string_lossy()).collect();
-            found.push(parts.join("/"));
-        }
-    }
-    found.sort();
-    found
-}
-
-/// Returns the files with this ending.
-pub fn files_ending(below: &str, ending: &str) -> Vec<String> {
-    files(below).into_iter().filter(|f| f.ends_with(ending)).collect()
-}
+use crate::support::files::{files_ending, read, root};
+use crate::support::no_mistakes;
+use crate::support::transcript::is_blessing;
 
 /// Returns all Rust files except the fixtures.
 fn rust_files() -> Vec<String> {
@@ -73,7 +42,7 @@ pub fn book_pages() -> Vec<String> {
 /// Compares a generated page with its current text, or writes it if `SLOTSCOPE_BLESS=1`.
 fn page(path: &str, text: &str) {
     let full = root().join(path);
-    if std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1") {
+    if is_blessing() {
         fs::create_dir_all(full.parent().expect("a file has a folder"))
             .expect("can make the folder");
         fs::write(full, text).expect("can write the page");
@@ -93,7 +62,3 @@ fn page(path: &str, text: &str) {
     }
 }
 
-/// Panics with the rule and all violations.
-pub fn no_mistakes(rule: &str, mistakes: &[String]) {
-    assert!(mistakes.is_empty(), "{rule}\n  {}", mistakes.join("\n  "));
-}

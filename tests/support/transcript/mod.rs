@@ -11,7 +11,8 @@ use std::path::Path;
 
 use similar::TextDiff;
 
-use crate::repository::tidy::{no_mistakes, read, root};
+use crate::support::files::{read, root};
+use crate::support::no_mistakes;
 use crate::support::program::PROGRAM;
 use page::Page;
 use session::{Session, can_run};

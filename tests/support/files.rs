@@ -1,0 +1,39 @@
+//! Lists and reads the files of the repository.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// Returns the folder of the package.
+pub fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+/// Reads a file, given by its path from the package root.
+pub fn read(path: &str) -> String {
+    fs::read_to_string(root().join(path)).unwrap_or_else(|e| panic!("{path}: {e}"))
+}
+
+/// Returns all files below a folder, or the file itself, as sorted paths from the package root. A
+/// missing folder has no files. Links to folders are skipped, so that no file is listed twice.
+fn files(below: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    let mut open: Vec<PathBuf> = vec![root().join(below)];
+    while let Some(path) = open.pop() {
+        if path.is_dir() && !path.is_symlink() {
+            let entries = fs::read_dir(&path).expect("a folder of the package");
+            open.extend(entries.map(|e| e.expect("an entry of a folder").path()));
+        } else if path.is_file() {
+            let inside = path.strip_prefix(root()).expect("below the root");
+            let parts: Vec<_> = inside.iter().map(|p| p.to_string_lossy()).collect();
+            found.push(parts.join("/"));
+        }
+    }
+    found.sort();
+    found
+}
+
+/// Returns the files with this ending.
+pub fn files_ending(below: &str, ending: &str) -> Vec<String> {
+    files(below).into_iter().filter(|f| f.ends_with(ending)).collect()
+}
+
