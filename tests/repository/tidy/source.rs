@@ -12,6 +12,7 @@ pub struct Item {
     /// The doc comment, with its line breaks.
     pub doc: String,
     pub line: usize,
+    pub last_line: usize,
     /// Whether it is marked `#[test]`.
     pub is_test: bool,
 }
@@ -26,6 +27,7 @@ pub fn items(file: &str, text: &str) -> Vec<Item> {
         path: String::new(),
         doc: doc(&code.attrs),
         line: 1,
+        last_line: text.lines().count(),
         is_test: false,
     });
     walk.visit_file(&code);
@@ -34,16 +36,16 @@ pub fn items(file: &str, text: &str) -> Vec<Item> {
 
 /// Returns the text of a doc comment.
 pub fn doc(attributes: &[syn::Attribute]) -> String {
-    let lines = attributes.iter().filter_map(|a| {
-        let syn::Meta::NameValue(pair) = &a.meta else { return None };
-        match (&pair.value, pair.path.is_ident("doc")) {
-            (syn::Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(line), .. }), true) => {
-                Some(line.value())
-            }
-            _ => None,
+    let mut lines = Vec::new();
+    for attribute in attributes {
+        if let syn::Meta::NameValue(pair) = &attribute.meta
+            && pair.path.is_ident("doc")
+            && let syn::Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(literal), .. }) = &pair.value
+        {
+            let line = literal.value();
+            lines.push(line.strip_prefix(' ').unwrap_or(&line).to_string());
         }
-    });
-    let lines: Vec<String> = lines.map(|l| l.strip_prefix(' ').unwrap_or(&l).to_string()).collect();
+    }
     lines.join("\n")
 }
 
@@ -61,6 +63,7 @@ impl Walk<'_> {
             path: path.join("::"),
             doc: doc(attributes),
             line: span.start().line,
+            last_line: span.end().line,
             is_test: attributes.iter().any(|a| a.path().is_ident("test")),
         });
     }
@@ -133,8 +136,20 @@ impl<'ast> Visit<'ast> for Walk<'_> {
 
 #[test]
 fn finds_items_with_docs_and_lines() {
-    let text = "//! File.\n\n/// One.\n/// Two.\nfn a() {}\nimpl B {\n    /// C.\n    fn c(&self) \
-                {}\n}\nenum E { /** v */ V }\nmod tests {\n    #[test]\n    fn t() { a(); }\n}\n";
+    let text = "//! File.
+
+        /// One.
+        /// Two.
+        fn a() {}
+        impl B {
+            /// C.
+            fn c(&self) {}
+        }
+        enum E { /** v */ V }
+        mod tests {
+            #[test]
+            fn t() { a(); }
+        }";
     let found = items("src/x.rs", text);
     let seen: Vec<(&str, &str, usize)> =
         found.iter().map(|i| (i.path.as_str(), i.doc.trim(), i.line)).collect();

@@ -2,49 +2,49 @@
 
 use std::collections::BTreeSet;
 
-use proc_macro2::{Delimiter, Literal, TokenStream, TokenTree};
+use proc_macro2::{TokenStream, TokenTree};
 
+use super::source::items;
 use super::{files_ending, no_mistakes, read};
 
-/// Returns the source files with texts for the screen.
-fn sources() -> Vec<String> {
-    let mut all: Vec<String> =
-        ["src/tui/view", "src/tui/model", "src/tui/lesson", "src/player", "src/web"]
-            .iter()
-            .flat_map(|folder| files_ending(folder, ".rs"))
-            .filter(|path| !path.starts_with("src/web/tests") && !path.ends_with("/tests.rs"))
-            .filter(|path| path != "src/tui/lesson/walk.rs") // a report of the command line
-            .collect();
-    for name in [
-        "home", "keys", "layout", "library", "palette", "panel", "picker", "session", "theme",
-        "words",
-    ] {
-        all.push(format!("src/tui/{name}.rs"));
-    }
-    all
-}
-
-/// Macros and methods with texts for programmers or for the book.
-const NOT_SHOWN: [&str; 10] = [
-    "misuse",
-    "expect",
-    "panic",
-    "assert",
-    "assert_eq",
-    "assert_ne",
-    "unreachable",
-    "debug_assert",
-    "matches",
-    "tests",
+/// The folders that draw the screens.
+const SCREENS: &[&str] = &["src/player", "src/tui", "src/web"];
+/// The files whose descriptions of a run appear on the screens.
+const DESCRIPTIONS: &[&str] = &[
+    "src/check/expect.rs",
+    "src/check/judge.rs",
+    "src/explain/sentinel/steps.rs",
+    "src/explain/steps.rs",
+    "src/trace/phase.rs",
+    "src/world/probe/health.rs",
+    "src/world/probe/inspect.rs",
+    "src/world/probe/no_cluster.rs",
+    "src/world/probe/view.rs",
 ];
-/// Macros that take an English and a Chinese text.
-const BILINGUAL_MACROS: [&str; 3] = ["tr", "text", "error"];
-/// A function that writes a page of the book.
-const PAGE: &str = "reference_markdown";
 
+/// Tests, and files whose texts only the command line prints.
+const EXEMPT_PATHS: &[&str] =
+    &["src/tui/lesson/walk.rs", "src/tui/picture/animation.rs", "src/web/tests"];
+/// Tests, and items with texts for JSON or for the book.
+const EXEMPT_ITEMS: &[&str] =
+    &["Phase::key", "WRITE_COUNTS", "WritesWanted::stored_text", "reference_markdown", "tests"];
+/// Macros and methods with texts for programmers.
+const EXEMPT_CALLS: &[&str] = &[
+    "assert!",
+    "assert_eq!",
+    "assert_ne!",
+    "debug_assert!",
+    "expect",
+    "matches",
+    "matches!",
+    "misuse",
+    "misuse!",
+    "panic!",
+    "unreachable!",
+];
 /// Identifiers that are translated where they are shown, and texts that only the command line
 /// prints.
-const NAMES: [&str; 9] = [
+const EXEMPT_TEXTS: &[&str] = &[
     "cannot take over",
     "manual failover",
     "no new try",
@@ -56,19 +56,36 @@ const NAMES: [&str; 9] = [
     "`{text}` is too far away",
 ];
 
-/// Returns the value of a string literal.
-fn text(literal: &Literal) -> Option<String> {
-    syn::parse_str::<syn::LitStr>(&literal.to_string()).ok().map(|s| s.value())
+/// A string literal in the source, with its translation if it has one.
+#[derive(Clone)]
+struct Text {
+    line: usize,
+    value: String,
+    translation: Option<String>,
+}
+
+impl Text {
+    fn translated_as(&self, translation: &Text) -> Text {
+        Text { translation: Some(translation.value.clone()), ..self.clone() }
+    }
+
+    fn mistake(&self) -> Option<&'static str> {
+        match &self.translation {
+            Some(translation) => translation_mistake(&self.value, translation),
+            None if EXEMPT_TEXTS.contains(&self.value.as_str()) => None,
+            None => is_english(&self.value).then_some("no translation"),
+        }
+    }
 }
 
 /// Whether a text has two consecutive English words. Keys, names and Redis terms don't.
 fn is_english(text: &str) -> bool {
-    let is_word = |w: &str| {
-        let bare = w.trim_matches(|c: char| ",.:;()?!'’".contains(c));
+    let is_word = |word: &str| {
+        let bare = word.trim_matches(|c: char| ",.:;()?!'’".contains(c));
         bare.len() >= 2 && bare.chars().all(|c| c.is_ascii_lowercase())
     };
     let words: Vec<&str> = text.split_whitespace().collect();
-    words.windows(2).any(|w| w.iter().all(|w| is_word(w)))
+    words.windows(2).any(|pair| pair.iter().all(|word| is_word(word)))
 }
 
 fn has_chinese(text: &str) -> bool {
@@ -82,7 +99,7 @@ fn placeholders(text: &str) -> BTreeSet<&str> {
 }
 
 /// Returns what is wrong with a translation.
-fn mistake(en: &str, zh: &str) -> Option<&'static str> {
+fn translation_mistake(en: &str, zh: &str) -> Option<&'static str> {
     // A translation may consist of placeholders alone.
     let has_words = zh.chars().any(char::is_alphabetic);
     if en.trim().is_empty() || zh.trim().is_empty() {
@@ -98,247 +115,185 @@ fn mistake(en: &str, zh: &str) -> Option<&'static str> {
     }
 }
 
-fn pairs(path: &str, tokens: TokenStream, mistakes: &mut Vec<String>) -> usize {
-    let texts: Vec<(usize, String)> = tokens
-        .into_iter()
-        .filter_map(|t| match &t {
-            TokenTree::Literal(l) => Some((l.span().start().line, text(l)?)),
-            _ => None,
-        })
-        .collect();
-    let pairs = texts.chunks_exact(2);
-    let count = pairs.len();
-    for pair in pairs {
-        if let Some(what) = mistake(&pair[0].1, &pair[1].1) {
-            mistakes
-                .push(format!("{path}:{}: {what}: “{}”, “{}”", pair[0].0, pair[0].1, pair[1].1));
+/// Returns the texts of a file, except for those in exempt items.
+fn texts_in_file(path: &str, code: &str) -> Vec<Text> {
+    let mut texts = texts_in(code.parse().unwrap_or_else(|e| panic!("{path}: {e}")));
+    for item in items(path, code) {
+        if EXEMPT_ITEMS.contains(&item.path.as_str()) {
+            texts.retain(|text| !(item.line..=item.last_line).contains(&text.line));
         }
     }
-    count
+    texts
 }
 
-/// Checks the string literals in a token stream. Returns the number of translated texts.
-fn walk(path: &str, tokens: TokenStream, mistakes: &mut Vec<String>) -> usize {
-    let mut found = 0;
-    let mut name = String::new();
-    let mut in_page = false;
-    for token in tokens {
+/// Reads tokens, because most texts are in the arguments of macros, which syn does not parse.
+fn texts_in(code: TokenStream) -> Vec<Text> {
+    let tokens = Vec::from_iter(code);
+    let mut texts = Vec::new();
+    for (position, token) in tokens.iter().enumerate() {
+        let before = &tokens[..position];
         match token {
-            TokenTree::Ident(i) => {
-                name = i.to_string();
-                in_page |= name == PAGE;
-            }
-            TokenTree::Group(g) if in_page && g.delimiter() == Delimiter::Brace => in_page = false,
-            // Keeps the name of the macro. The mark tells `text!` from a method of that name.
-            TokenTree::Punct(p) if p.as_char() == '!' => {
-                if BILINGUAL_MACROS.contains(&name.as_str()) {
-                    name.push('!');
+            TokenTree::Literal(literal) => {
+                if let Ok(string) = syn::parse_str::<syn::LitStr>(&literal.to_string()) {
+                    let line = literal.span().start().line;
+                    texts.push(Text { line, value: string.value(), translation: None });
                 }
             }
-            TokenTree::Punct(p) => {
-                name = if p.as_char() == '#' { "#".into() } else { String::new() }
+            TokenTree::Group(group) if !opens_attribute(before) => {
+                let inside = texts_in(group.stream());
+                texts.extend(match callee(before) {
+                    Some(callee) => texts_of_call(&callee, inside),
+                    None => inside,
+                });
             }
-            TokenTree::Group(g) if name == "#" && g.delimiter() == Delimiter::Bracket => {
-                name.clear()
-            }
-            TokenTree::Group(g) if name == "localized" || name == "Localized" => {
-                found += pairs(path, g.stream(), mistakes);
-                name.clear();
-            }
-            // `worded` has a text for JSON before the English one.
-            TokenTree::Group(g) if name.ends_with('!') || name == "worded" => {
-                let mut texts = Vec::new();
-                literals(g.stream(), &mut texts);
-                if let Some(pair) = texts.windows(2).find(|pair| has_chinese(&pair[1])) {
-                    found += 1;
-                    if placeholders(&pair[0]) != placeholders(&pair[1]) {
-                        mistakes.push(format!("{path}: the placeholders differ: {pair:?}"));
-                    }
-                } else if name != "worded" && texts.iter().any(|text| is_english(text)) {
-                    mistakes.push(format!("{path}: the translation is not Chinese: {texts:?}"));
-                }
-                name.clear();
-            }
-            TokenTree::Group(g) if NOT_SHOWN.contains(&name.as_str()) => {
-                if g.delimiter() == Delimiter::Brace {
-                    name.clear();
-                }
-            }
-            TokenTree::Group(g) => {
-                found += walk(path, g.stream(), mistakes);
-                name.clear();
-            }
-            TokenTree::Literal(l) => {
-                if let Some(t) = text(&l).filter(|t| is_english(t) && !NAMES.contains(&t.as_str()))
-                {
-                    mistakes
-                        .push(format!("{path}:{}: no translation: “{t}”", l.span().start().line));
-                }
-                name.clear();
-            }
+            _ => {}
+        }
+    }
+    texts
+}
+
+/// Whether the tokens end with `#` or `#!`.
+fn opens_attribute(tokens: &[TokenTree]) -> bool {
+    let last = tokens.iter().rfind(|token| !is_punct(token, '!'));
+    last.is_some_and(|token| is_punct(token, '#'))
+}
+
+/// Returns the function or macro that the tokens end with, such as `expect` or `tr!`.
+fn callee(tokens: &[TokenTree]) -> Option<String> {
+    match tokens {
+        // A return type, which the body of its function follows.
+        [.., dash, arrow, _] if is_punct(dash, '-') && is_punct(arrow, '>') => None,
+        [.., TokenTree::Ident(name)] => Some(name.to_string()),
+        [.., TokenTree::Ident(name), last] if is_punct(last, '!') => Some(format!("{name}!")),
+        _ => None,
+    }
+}
+
+fn is_punct(token: &TokenTree, wanted: char) -> bool {
+    matches!(token, TokenTree::Punct(punct) if punct.as_char() == wanted)
+}
+
+/// Returns the arguments of a call that can be shown, joined with their translations.
+fn texts_of_call(callee: &str, arguments: Vec<Text>) -> Vec<Text> {
+    let has_translation = arguments.iter().any(|text| has_chinese(&text.value));
+    match callee {
+        "localized" | "localized!" | "Localized" | "said" => {
+            let (mut texts, single): (Vec<_>, Vec<_>) =
+                arguments.into_iter().partition(|text| text.translation.is_some());
+            let (pairs, _) = single.as_chunks();
+            texts.extend(pairs.iter().map(|[en, zh]| en.translated_as(zh)));
+            texts
+        }
+        "tr!" | "text!" | "error!" if has_translation => translated(&arguments),
+        // Only the last two texts are a pair. The first is for JSON, or the singular.
+        "worded!" | "noun" => translated(&arguments),
+        _ if EXEMPT_CALLS.contains(&callee) => Vec::new(),
+        _ => arguments,
+    }
+}
+
+/// Returns the texts that have a translation, or that a Chinese text follows.
+fn translated(texts: &[Text]) -> Vec<Text> {
+    let mut found = texts.to_vec();
+    found.retain(|text| text.translation.is_some());
+    for [text, next] in texts.array_windows() {
+        if has_chinese(&next.value) {
+            found.push(text.translated_as(next));
         }
     }
     found
 }
 
-fn tokens(path: &str, text: &str) -> TokenStream {
-    text.parse().unwrap_or_else(|e| panic!("{path}: {e}"))
+/// The mistakes in several files. The count shows that the search has found their texts.
+#[derive(Default)]
+struct Report {
+    mistakes: Vec<String>,
+    translations: usize,
+}
+
+impl Report {
+    fn of_sources(sources: &[&str]) -> Report {
+        let mut report = Report::default();
+        for source in sources {
+            let paths = files_ending(source, ".rs");
+            assert!(!paths.is_empty(), "{source} does not exist");
+            for path in paths {
+                let is_exempt = EXEMPT_PATHS.iter().any(|exempt| path.starts_with(exempt));
+                if !is_exempt && !path.ends_with("/tests.rs") {
+                    report.add(&path, &texts_in_file(&path, &read(&path)));
+                }
+            }
+        }
+        report
+    }
+
+    fn add(&mut self, path: &str, texts: &[Text]) {
+        for text in texts {
+            self.translations += usize::from(text.translation.is_some());
+            if let Some(mistake) = text.mistake() {
+                self.mistakes.push(format!("{path}:{}: {mistake}: “{}”", text.line, text.value));
+            }
+        }
+    }
 }
 
 #[test]
 fn texts_on_the_screen_are_translated() {
-    let mut mistakes = Vec::new();
-    let mut found = 0;
-    for path in sources() {
-        found += walk(&path, tokens(&path, &read(&path)), &mut mistakes);
-    }
-    no_mistakes("Texts on the screen without a valid translation:", &mistakes);
-    assert!(found > 300, "found only {found} texts");
-}
-
-#[test]
-fn finds_missing_translations() {
-    let wrong = [
-        "fn f() { put(\"there is no other\"); }",
-        "fn f() { format!(\"{n} of {m}, not yet done\") }",
-        "fn f() { localized(\"it is so\", \"it is so\"); }",
-        "fn f() { tr!(\"{node} is so\", \"如此\"); }",
-        "fn f() { tr!(\"it is so\", \"it is so\"); }",
-        "fn f() { error!(\"it is so\", \"it is so\"); }",
-        "fn f() { text!(\"it is so\", \"it is so\"); }",
-        "fn f() { card.text(\"it is so\"); }",
-        "localized! { A: \"it is so\", \"是\"; B: \"\", \"是\"; }",
-    ];
-    for text in wrong {
-        let mut mistakes = Vec::new();
-        walk("it", tokens("it", text), &mut mistakes);
-        assert_eq!(mistakes.len(), 1, "{text}: {mistakes:?}");
-    }
-    let right = "#[doc = \"as it is\"] fn f() { x.expect(\"it is there\"); tr!(\"{n} is \
-                 so\", \"{n} 如此\"); } mod tests { fn g() { h(\"not on a screen\"); } }";
-    let mut mistakes = Vec::new();
-    assert_eq!(walk("it", tokens("it", right), &mut mistakes), 1);
-    assert!(mistakes.is_empty(), "{mistakes:?}");
-}
-
-/// Functions of other files that make texts for the screens.
-const TEXT_FUNCTIONS: [(&str, &[&str]); 9] = [
-    ("src/world/probe/view.rs", &["health", "view_of", "true_view", "view_of_stopped_node"]),
-    ("src/world/probe/no_cluster.rs", &["non_cluster_health"]),
-    ("src/world/probe/health.rs", &["described_in", "text"]),
-    (
-        "src/world/probe/inspect.rs",
-        &["link_state", "inspect_node_in", "inspect_server", "inspect_bus"],
-    ),
-    ("src/trace/phase.rs", &["name"]),
-    (
-        "src/explain/steps.rs",
-        &["recap", "describe_detection", "describe_election_delay", "describe_handover"],
-    ),
-    (
-        "src/explain/sentinel/steps.rs",
-        &["recap", "describe_detection", "describe_promotion", "selected_replica_name"],
-    ),
-    ("src/check/expect.rs", &["describe", "text", "describe_happened", "clause"]),
-    (
-        "src/check/judge.rs",
-        &[
-            "evaluate",
-            "judge_no_failover",
-            "judge_refusal",
-            "judge_migration",
-            "judge_link",
-            "judge_key",
-            "judge_reply",
-            "judge_happened",
-            "judge_writes",
-            "judge_each_node",
-            "says",
-            "judge_redis_cli",
-            "judge_slots",
-            "judge_failover",
-            "judge_order",
-            "judge_agreement",
-        ],
-    ),
-];
-
-/// Checks the string literals in functions with these names. Returns the number of translated
-/// texts.
-fn walk_functions(
-    path: &str,
-    tokens: TokenStream,
-    functions: &[&str],
-    mistakes: &mut Vec<String>,
-) -> usize {
-    let mut found = 0;
-    let mut inside = false;
-    let mut words = [String::new(), String::new()];
-    for token in tokens {
-        match token {
-            TokenTree::Ident(i) => {
-                words.swap(0, 1);
-                words[1] = i.to_string();
-                inside |= words[0] == "fn" && functions.contains(&words[1].as_str());
-            }
-            TokenTree::Group(g) if inside && g.delimiter() == Delimiter::Brace => {
-                inside = false;
-                found += walk(path, g.stream(), mistakes);
-            }
-            TokenTree::Group(g) if !inside => {
-                found += walk_functions(path, g.stream(), functions, mistakes)
-            }
-            _ => {}
-        }
-    }
-    found
-}
-
-fn literals(tokens: TokenStream, found: &mut Vec<String>) {
-    let mut name = String::new();
-    for token in tokens {
-        match token {
-            TokenTree::Ident(i) => name = i.to_string(),
-            TokenTree::Literal(l) => found.extend(text(&l)),
-            TokenTree::Group(g) if !NOT_SHOWN.contains(&name.as_str()) => {
-                literals(g.stream(), found)
-            }
-            _ => {}
-        }
-    }
+    let report = Report::of_sources(SCREENS);
+    no_mistakes("Texts on the screen without a valid translation:", &report.mistakes);
+    assert!(report.translations > 300, "found only {} texts", report.translations);
 }
 
 #[test]
 fn texts_about_a_run_are_translated() {
-    let mut mistakes = Vec::new();
-    let mut found = 0;
-    for (path, functions) in TEXT_FUNCTIONS {
-        let text = read(path);
-        for function in functions {
-            assert!(text.contains(&format!("fn {function}")), "{path} has no function {function}");
-        }
-        found += walk_functions(path, tokens(path, &text), functions, &mut mistakes);
-    }
-    no_mistakes("Texts about a run without a valid translation:", &mistakes);
-    assert!(found > 150, "found only {found} texts");
+    let report = Report::of_sources(DESCRIPTIONS);
+    no_mistakes("Texts about a run without a valid translation:", &report.mistakes);
+    assert!(report.translations > 150, "found only {} texts", report.translations);
 }
 
 /// Events have their translations next to each other in tables.
 #[test]
 fn events_are_translated() {
-    let mut mistakes = Vec::new();
-    let mut count = 0;
-    for path in ["table", "text", "sentinel", "thought"].map(|name| format!("src/trace/{name}.rs"))
-    {
-        let mut all = Vec::new();
-        literals(tokens(&path, &read(&path)), &mut all);
-        for pair in all.windows(2).filter(|pair| has_chinese(&pair[1])) {
-            count += 1;
-            if let Some(what) = mistake(&pair[0], &pair[1]) {
-                mistakes.push(format!("{path}: {what}: “{}”, “{}”", pair[0], pair[1]));
-            }
-        }
+    let mut report = Report::default();
+    for name in ["table", "text", "sentinel", "thought"] {
+        let path = format!("src/trace/{name}.rs");
+        report.add(&path, &translated(&texts_in_file(&path, &read(&path))));
     }
-    no_mistakes("Events without a valid translation:", &mistakes);
-    assert!(count > 250, "found only {count} sentences");
+    no_mistakes("Events without a valid translation:", &report.mistakes);
+    assert!(report.translations > 250, "found only {} sentences", report.translations);
+}
+
+#[test]
+fn finds_missing_translations() {
+    for (code, expected) in [
+        (r#"put("there is no other")"#, "no translation"),
+        (r#"format!("{n} of {m}, not yet done")"#, "no translation"),
+        (r#"localized("it is so", "it is so")"#, "the translation is not Chinese"),
+        (r#"tr!("{node} is so", "如此")"#, "the placeholders differ"),
+        (r#"tr!("it is so", "it is so")"#, "no translation"),
+        (r#"error!("it is so", "it is so")"#, "no translation"),
+        (r#"text!("it is so", "it is so")"#, "no translation"),
+        (r#"card.text("it is so")"#, "no translation"),
+        (r#"localized! { A: "it is so", "是"; B: "", "是"; }"#, "one of the texts is empty"),
+    ] {
+        let texts = texts_in(code.parse().expect("Rust"));
+        assert_eq!(texts.iter().find_map(Text::mistake), Some(expected), "{code}");
+    }
+}
+
+#[test]
+fn ignores_texts_for_programmers() {
+    let code = r#"
+        #[doc = "as it is"]
+        fn show() {
+            node.expect("it is there");
+            tr!("{node} is so", "{node} 如此");
+        }
+        mod tests {
+            fn check() { put("not on a screen"); }
+        }"#;
+    let mut report = Report::default();
+    report.add("example.rs", &texts_in_file("example.rs", code));
+    no_mistakes("False alarms:", &report.mistakes);
+    assert_eq!(report.translations, 1);
 }
