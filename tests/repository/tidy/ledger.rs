@@ -28,25 +28,23 @@ Functions of later versions are marked with the version.
 | --- | --- | --- |
 ";
 
-const VERSION: &str = "@7.0.15";
-/// Later versions that can be named: server, version, title.
-const LATER: [(&str, &str, &str); 2] =
-    [("redis", "8.4", "Redis 8.4"), ("valkey", "9.1", "Valkey 9.1")];
-static LATER_NAMES: LazyLock<[Names; LATER.len()]> =
-    LazyLock::new(|| LATER.map(|(server, version, title)| Names::of(server, version, title)));
-
-/// The names that each file of Redis defines.
+/// The names that each file of a release defines.
 struct Names {
+    server: &'static str,
+    version: &'static str,
     title: &'static str,
     files_of: BTreeMap<String, Vec<String>>,
 }
 
-impl Names {
-    fn read() -> Names {
-        Names::of("redis", "7.0.15", "Redis 7.0.15")
-    }
+/// The release that the simulator follows.
+static BASE: LazyLock<Names> = LazyLock::new(|| Names::read("redis", "7.0.15", "Redis 7.0.15"));
+/// The other releases that a remark can name.
+static LATER: LazyLock<[Names; 2]> = LazyLock::new(|| {
+    [Names::read("redis", "8.4", "Redis 8.4"), Names::read("valkey", "9.1", "Valkey 9.1")]
+});
 
-    fn of(server: &str, version: &str, title: &'static str) -> Names {
+impl Names {
+    fn read(server: &'static str, version: &'static str, title: &'static str) -> Names {
         let mut files_of: BTreeMap<String, Vec<String>> = BTreeMap::new();
         let text = read(&format!("tests/fixtures/{server}-{version}-names.txt"));
         for line in text.lines().filter(|line| !line.starts_with('#')) {
@@ -55,21 +53,21 @@ impl Names {
                 files_of.entry(name.to_string()).or_default().push(file.to_string());
             }
         }
-        Names { title, files_of }
+        Names { server, version, title, files_of }
     }
 
     /// Returns the files that define a name. `REPL_STATE_*` matches all names with that prefix.
     fn files(&self, name: &str) -> BTreeSet<String> {
-        match name.split_once('*') {
-            None => self.files_of.get(name).into_iter().flatten().cloned().collect(),
-            Some((start, end)) => {
-                let from = self
-                    .files_of
-                    .range(start.to_string()..)
-                    .take_while(|(n, _)| n.starts_with(start));
-                from.filter(|(n, _)| n.ends_with(end)).flat_map(|(_, f)| f.clone()).collect()
+        let Some((prefix, suffix)) = name.split_once('*') else {
+            return self.files_of.get(name).into_iter().flatten().cloned().collect();
+        };
+        let mut found = BTreeSet::new();
+        for (name, files) in &self.files_of {
+            if name.starts_with(prefix) && name.ends_with(suffix) {
+                found.extend(files.iter().cloned());
             }
         }
+        found
     }
 
     /// Whether a longer name ends with this word, as in `AUTH_ACK`.
@@ -128,6 +126,39 @@ fn source(text: &str, names: &Names) -> Result<String, String> {
     Ok(out.join(" "))
 }
 
+/// Checks the remarks of a paragraph that name a later release.
+fn later_sources(paragraph: &str) -> Vec<Result<String, String>> {
+    let mut sources = Vec::new();
+    for names in LATER.iter() {
+        let Names { server, version, title, .. } = names;
+        for remark in paragraph.split(&format!("{server}: ")).skip(1) {
+            if let Some((words, _)) = remark.split_once(&format!(" @{version}"))
+                && !words.contains('@')
+            {
+                sources.push(source(words, names).map(|found| format!("{found} ({title})")));
+            }
+        }
+    }
+    sources
+}
+
+/// Checks the other `redis:` remarks of a paragraph, which must name the base release.
+fn base_sources(paragraph: &str) -> Vec<Result<String, String>> {
+    let ending = format!("@{}", BASE.version);
+    let mut sources = Vec::new();
+    for remark in paragraph.split("redis: ").skip(1) {
+        let mut versions = remark.split(' ').filter_map(|word| word.strip_prefix('@'));
+        if versions.any(|version| LATER.iter().any(|later| later.version == version)) {
+            continue;
+        }
+        sources.push(match remark.split_once(&ending) {
+            Some((words, _)) => source(words, &BASE),
+            None => Err(format!("`redis: {remark}` does not end in {ending}")),
+        });
+    }
+    sources
+}
+
 /// The remarks on one item.
 struct Entry {
     item: Item,
@@ -136,39 +167,16 @@ struct Entry {
 }
 
 /// Returns the remarks in a doc comment, or `None` if there are none.
-fn entry(item: Item, names: &Names, mistakes: &mut Vec<String>) -> Option<Entry> {
+fn entry(item: Item, mistakes: &mut Vec<String>) -> Option<Entry> {
     let at = format!("{}:{} {}", item.file, item.line, item.path);
     let mut sources = Vec::new();
     let mut deviations = Vec::new();
     for paragraph in item.doc.split("\n\n") {
         let text = paragraph.split_whitespace().collect::<Vec<_>>().join(" ");
-        for ((server, version, title), names) in LATER.iter().zip(&*LATER_NAMES) {
-            let mark = format!("{server}: ");
-            let parts = text
-                .split(&mark)
-                .skip(1)
-                .filter_map(|part| part.split_once(&format!(" @{version}")));
-            for (words, _) in parts.filter(|(words, _)| !words.contains('@')) {
-                match source(words, names) {
-                    Ok(found) => sources.push(format!("{found} ({title})")),
-                    Err(e) => mistakes.push(format!("{at}: {e}")),
-                }
-            }
-        }
-        for part in text.split("redis: ").skip(1) {
-            if LATER
-                .iter()
-                .any(|(_, version, _)| part.split(' ').any(|word| word == format!("@{version}")))
-            {
-                continue;
-            }
-            let Some((words, _)) = part.split_once(VERSION) else {
-                mistakes.push(format!("{at}: `redis: {part}` does not end in {VERSION}"));
-                continue;
-            };
-            match source(words, names) {
-                Ok(found) => sources.push(found),
-                Err(e) => mistakes.push(format!("{at}: {e}")),
+        for source in later_sources(&text).into_iter().chain(base_sources(&text)) {
+            match source {
+                Ok(source) => sources.push(source),
+                Err(why) => mistakes.push(format!("{at}: {why}")),
             }
         }
         for part in text.split("deviates: ").skip(1) {
@@ -214,14 +222,13 @@ fn ledger(entries: &[Entry]) -> String {
 
 #[test]
 fn the_fidelity_ledger_is_up_to_date() {
-    let names = Names::read();
     let mut entries = Vec::new();
     let mut mistakes = Vec::new();
     for file in files_ending("src", ".rs") {
         let text = read(&file);
         mistakes.extend(stray_deviations(&file, &text));
         for item in items(&file, &text).into_iter().filter(|item| !item.is_test) {
-            entries.extend(entry(item, &names, &mut mistakes));
+            entries.extend(entry(item, &mut mistakes));
         }
     }
     no_mistakes("Wrong remarks about functions of Redis:", &mistakes);
@@ -230,8 +237,7 @@ fn the_fidelity_ledger_is_up_to_date() {
 
 #[test]
 fn checks_names_of_redis_functions() {
-    let names = Names::read();
-    let read = |text: &str| source(text, &names);
+    let read = |text: &str| source(text, &BASE);
     let ok = |text: &str| read(text).expect("a known name");
     assert_eq!(ok("cluster.c clusterGetSlaveRank"), "cluster.c clusterGetSlaveRank");
     assert_eq!(
@@ -255,15 +261,21 @@ fn checks_names_of_redis_functions() {
 
 #[test]
 fn finds_remarks_in_doc_comments() {
-    let names = Names::read();
-    let text = "/// Does it. redis: cluster.c clusterCron @7.0.15: the third part.\n///\n/// \
-                deviates: less\n/// of it.\n///\n/// More.\nfn f() {}\n/// deviates: alone\nfn \
-                g() {}\n/// redis: clusterCron\nfn h() {}\n";
+    let text = "
+        /// Does it. redis: cluster.c clusterCron @7.0.15: the third part.
+        ///
+        /// deviates: less
+        /// of it.
+        ///
+        /// More.
+        fn complete() {}
+        /// deviates: alone
+        fn without_source() {}
+        /// redis: clusterCron
+        fn without_version() {}";
     let mut mistakes = Vec::new();
-    let entries: Vec<Entry> = items("src/x.rs", text)
-        .into_iter()
-        .filter_map(|i| entry(i, &names, &mut mistakes))
-        .collect();
+    let entries: Vec<Entry> =
+        items("src/x.rs", text).into_iter().filter_map(|item| entry(item, &mut mistakes)).collect();
     assert_eq!(entries.len(), 1);
     assert_eq!(entries[0].deviations, ["less of it."]);
     assert_eq!(mistakes.len(), 2, "{mistakes:?}");

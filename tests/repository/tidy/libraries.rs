@@ -11,27 +11,81 @@ use crate::support::program::{output, program};
 const SEEDS: usize = 5;
 const FAULT_AT_S: u64 = 2;
 const END_S: u64 = 92;
-const CLUSTER: &str = "[cluster]\nform = 'nodes.conf'\nconfig = { cluster-node-timeout = 5000 }";
-const SENTINEL: &str = "[replication]\nreplicas = 2\n[sentinel]\ndown-after-milliseconds = 5000";
+const CLUSTER: &str = r#"
+    [cluster]
+    form = "nodes.conf"
+    config = { cluster-node-timeout = 5000 }
+"#;
+const SENTINEL: &str = "
+    [replication]
+    replicas = 2
+
+    [sentinel]
+    down-after-milliseconds = 5000
+";
+
+const FOOTNOTE: &str = "
+\"Measured\" means that CI runs the real library beside its simulated twin against `slotscope \
+serve`, and that both see the same gap
+within a second, or both hang. The effect of the settings was not measured. [Scenario \
+files](scenario.md#client-libraries) lists the
+rules and the other names.
+";
+
+const SENTINEL_INTRODUCTION: &str = "
+## Under sentinels
+
+The same worker writes to a master with two replicas and three sentinels, with \
+`down-after-milliseconds` 5000. All times are simulated.
+[Compare client libraries](../clients.md#under-sentinels) has measurements of real libraries.
+
+| `library` | master killed | master frozen | master cut off |
+| --- | ---: | ---: | ---: |
+";
 
 /// Returns every library, but not the client without one.
 fn libraries() -> impl Iterator<Item = LibraryRules> {
     LibraryRules::ALL.into_iter().filter(|rules| *rules != LibraryRules::PLAIN)
 }
 
-/// Returns the clients' counts for each seed.
-fn simulate(folder: &Path, deployment: &str, fault: &str) -> Vec<Value> {
+/// Returns a scenario with one client for each library, in which the fault hits their master.
+fn scenario(deployment: &str, fault: &str) -> String {
     let mut text = format!(
-        "title = 't'\nend = '{END_S}s'\n{deployment}\n[[step]]\nat = '{FAULT_AT_S}s'\ndo.{fault} = 'n1'\n"
+        r#"
+        title = "Client libraries"
+        end = "{END_S}s"
+        {deployment}
+        [[step]]
+        at = "{FAULT_AT_S}s"
+        do.{fault} = "n1"
+        "#
     );
-    for (i, rules) in LibraryRules::ALL.iter().enumerate() {
+    for rules in LibraryRules::ALL {
+        let name = client_name(rules);
+        let library = rules.name;
         text += &format!(
-            "[[client]]\nkind = 'app'\nname = 'c{i}'\nlibrary = '{}'\nworkers = 1\n\
-             think = '50ms'\ntag = 'bar'\n",
-            rules.name
+            r#"
+            [[client]]
+            kind = "app"
+            name = "{name}"
+            library = "{library}"
+            workers = 1
+            think = "50ms"
+            tag = "bar"
+            "#
         );
     }
-    std::fs::write(folder.join("s.toml"), text).expect("written");
+    text
+}
+
+fn client_name(rules: LibraryRules) -> String {
+    let position = LibraryRules::ALL.iter().position(|other| *other == rules);
+    format!("c{}", position.expect("a preset"))
+}
+
+/// Returns the clients' counts for each seed.
+fn simulate(folder: &Path, deployment: &str, fault: &str) -> Vec<Value> {
+    std::fs::write(folder.join("s.toml"), scenario(deployment, fault)).expect("written");
     let run = |seed: usize| {
         let words = ["run", "s.toml", "--format", "json", "--seed", &seed.to_string()];
         let found = output(program(words).current_dir(folder));
@@ -44,9 +98,8 @@ fn simulate(folder: &Path, deployment: &str, fault: &str) -> Vec<Value> {
 
 /// Returns the median of a library's longest gaps, as text.
 fn gap(runs: &[Value], rules: LibraryRules) -> String {
-    let i = LibraryRules::ALL.iter().position(|other| *other == rules).expect("a preset");
-    let gap_ms =
-        |run: &Value| run[format!("c{i}")]["longest_gap_ms"].as_f64().expect("a gap") as u64;
+    let client = client_name(rules);
+    let gap_ms = |run: &Value| run[&client]["longest_gap_ms"].as_f64().expect("a gap") as u64;
     let mut gaps = Vec::from_iter(runs.iter().map(gap_ms));
     gaps.sort_unstable();
     let tenths = (gaps[SEEDS / 2] + 50) / 100;
@@ -58,13 +111,7 @@ fn gap(runs: &[Value], rules: LibraryRules) -> String {
 
 fn under_sentinels(folder: &Path) -> String {
     let faults = ["kill", "pause", "cut.from"].map(|fault| simulate(folder, SENTINEL, fault));
-    let mut text = String::from(
-        "\n## Under sentinels\n\nThe same worker writes to a master with two replicas and three \
-         sentinels, with `down-after-milliseconds` 5000. All times are simulated.\n[Compare client \
-         libraries](../clients.md#under-sentinels) has measurements of real libraries.\n\n\
-         | `library` | master killed | master frozen | master cut off |\n\
-         | --- | ---: | ---: | ---: |\n",
-    );
+    let mut text = String::from(SENTINEL_INTRODUCTION);
     for rules in libraries() {
         let gaps = faults.each_ref().map(|runs| gap(runs, rules));
         text += &format!("| `{}` | {} |\n", rules.name, gaps.join(" | "));
@@ -104,10 +151,7 @@ fn the_page_of_client_libraries_is_up_to_date() {
             if is_measured { "measured" } else { "read from source" },
         );
     }
-    text += "\n\"Measured\" means that CI runs the real library beside its simulated twin against \
-             `slotscope serve`, and that both see the same gap\nwithin a second, or both hang. The \
-             effect of the settings was not measured. [Scenario \
-             files](scenario.md#client-libraries) lists the\nrules and the other names.\n";
+    text += FOOTNOTE;
     text += &under_sentinels(folder.path());
     page("book/src/reference/libraries.md", &text);
 }

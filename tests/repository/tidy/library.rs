@@ -4,6 +4,9 @@ use std::collections::BTreeMap;
 
 use super::{read, root};
 
+/// Ends the search for a name among glob imports that form a cycle.
+const MAX_STEPS: u8 = 16;
+
 /// The items of a module, without tests.
 pub struct Module {
     pub file: String,
@@ -60,6 +63,10 @@ pub fn head(item: &syn::Item) -> Option<(&[syn::Attribute], &syn::Visibility, St
     })
 }
 
+pub fn name_of(item: &syn::Item) -> Option<String> {
+    head(item).map(|(.., name)| name)
+}
+
 pub fn is_public(visibility: &syn::Visibility) -> bool {
     matches!(visibility, syn::Visibility::Public(_))
 }
@@ -67,22 +74,22 @@ pub fn is_public(visibility: &syn::Visibility) -> bool {
 fn imports(tree: &syn::UseTree, path: &[String], public: bool, found: &mut Vec<Import>) {
     let with = |name: &syn::Ident| [path, &[name.to_string()]].concat();
     let (name, path) = match tree {
-        syn::UseTree::Path(p) => {
-            imports(&p.tree, &with(&p.ident), public, found);
+        syn::UseTree::Path(prefix) => {
+            imports(&prefix.tree, &with(&prefix.ident), public, found);
             return;
         }
-        syn::UseTree::Group(g) => {
-            for tree in &g.items {
+        syn::UseTree::Group(group) => {
+            for tree in &group.items {
                 imports(tree, path, public, found);
             }
             return;
         }
         syn::UseTree::Glob(_) => ("*".to_string(), path.to_vec()),
-        syn::UseTree::Rename(r) => (r.rename.to_string(), with(&r.ident)),
-        syn::UseTree::Name(n) if n.ident == "self" => {
+        syn::UseTree::Rename(renamed) => (renamed.rename.to_string(), with(&renamed.ident)),
+        syn::UseTree::Name(leaf) if leaf.ident == "self" => {
             (path.last().cloned().unwrap_or_default(), path.to_vec())
         }
-        syn::UseTree::Name(n) => (n.ident.to_string(), with(&n.ident)),
+        syn::UseTree::Name(leaf) => (leaf.ident.to_string(), with(&leaf.ident)),
     };
     found.push(Import { public, name, path });
 }
@@ -90,6 +97,11 @@ fn imports(tree: &syn::UseTree, path: &[String], public: bool, found: &mut Vec<I
 /// Returns the names in a path.
 pub fn segments(path: &syn::Path) -> Vec<String> {
     path.segments.iter().map(|s| s.ident.to_string()).collect()
+}
+
+/// Returns the names in a path such as `base::Dur`.
+pub fn split_path(path: &str) -> Vec<String> {
+    path.split("::").map(str::to_string).collect()
 }
 
 impl Module {
@@ -130,6 +142,14 @@ impl Library {
         library
     }
 
+    /// Adds the module in `FOLDER.rs` or `FOLDER/mod.rs`.
+    fn add_file(&mut self, path: &str, folder: &str) {
+        let flat = format!("{folder}.rs");
+        let file = if root().join(&flat).is_file() { flat } else { format!("{folder}/mod.rs") };
+        let code = syn::parse_file(&read(&file)).unwrap_or_else(|e| panic!("{file}: {e}"));
+        self.add(path, &file, folder, code.items);
+    }
+
     /// Adds a module and its submodules, whose files are in `folder`.
     fn add(&mut self, path: &str, file: &str, folder: &str, items: Vec<syn::Item>) {
         let mut own = Vec::new();
@@ -138,24 +158,14 @@ impl Library {
             match item {
                 syn::Item::Use(u) => imports(&u.tree, &[], is_public(&u.vis), &mut used),
                 item if head(&item).is_some_and(|(attributes, ..)| is_test_only(attributes)) => {}
-                syn::Item::Mod(mut m) => {
-                    let name = m.ident.to_string();
-                    let inside = m.content.take();
+                syn::Item::Mod(mut submodule) => {
+                    let name = submodule.ident.to_string();
                     let below = format!("{folder}/{name}");
-                    if let Some((_, items)) = inside {
-                        self.add(&join(path, &name), file, &below, items);
-                    } else {
-                        let flat = format!("{below}.rs");
-                        let file = if root().join(&flat).is_file() {
-                            flat
-                        } else {
-                            format!("{below}/mod.rs")
-                        };
-                        let code =
-                            syn::parse_file(&read(&file)).unwrap_or_else(|e| panic!("{file}: {e}"));
-                        self.add(&join(path, &name), &file, &below, code.items);
+                    match submodule.content.take() {
+                        Some((_, items)) => self.add(&join(path, &name), file, &below, items),
+                        None => self.add_file(&join(path, &name), &below),
                     }
-                    own.push(syn::Item::Mod(m));
+                    own.push(syn::Item::Mod(submodule));
                 }
                 item => own.push(item),
             }
@@ -168,7 +178,7 @@ impl Library {
 
     /// Resolves a path in a module. `None` for items of other crates and macros.
     pub fn find(&self, module: &str, path: &[String]) -> Option<Meaning<'_>> {
-        self.find_within(module, path, 16)
+        self.find_within(module, path, MAX_STEPS)
     }
 
     /// Returns the struct, enum or trait that a path refers to, through any aliases.
@@ -212,8 +222,10 @@ impl Library {
                 _ => return None,
             };
             // A path that starts with its own name belongs to another crate.
-            (import.path.first() != Some(first) || import.path.len() > 1)
-                .then(|| self.find_within(module, &path, depth))?
+            if import.path == [first.as_str()] {
+                return None;
+            }
+            self.find_within(module, &path, depth)
         })
     }
 
@@ -235,10 +247,10 @@ fn finds_names_through_imports() {
          }",
     );
     let of = |module: &str, path: &str| {
-        let path: Vec<String> = path.split("::").map(str::to_string).collect();
+        let path = split_path(path);
         match library.find(module, &path) {
             Some(Meaning::Module(m)) => format!("mod {m}"),
-            Some(Meaning::Item(m, item)) => join(m, &head(item).expect("a name").2),
+            Some(Meaning::Item(m, item)) => join(m, &name_of(item).expect("a name")),
             None => "unknown".into(),
         }
     };

@@ -3,6 +3,7 @@
 //! described and that every described field exists.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use serde::Deserialize;
 use syn::visit::{self, Visit};
@@ -62,7 +63,7 @@ impl Output {
                         meaning: meaning.clone(),
                         rare,
                     };
-                    match reader.rows.iter_mut().find(|r| r.path == *path) {
+                    match reader.rows.iter_mut().find(|row| row.path == *path) {
                         Some(have) => *have = row,
                         None => reader.rows.push(row),
                     }
@@ -71,6 +72,52 @@ impl Output {
             }
         }
         std::mem::take(&mut reader.rows)
+    }
+
+    /// Returns the fields as a run prints them, including those of the outputs in `also`.
+    fn possible_fields(&self, all: &Outputs, reader: &mut Reader<'_>) -> Vec<Field> {
+        let mut rows = self.rows(reader);
+        if self.columns {
+            // A map becomes one column per name.
+            for row in &mut rows {
+                row.kind = "column".into();
+                if row.path == "metrics" {
+                    row.path = "<metric>".into();
+                }
+            }
+        }
+        for name in &self.also {
+            let others = match all.output.iter().find(|other| other.name == *name) {
+                Some(other) => other.rows(reader),
+                None if name == "facts" => facts(reader),
+                None => panic!("outputs.toml: there is no `{name}`"),
+            };
+            rows.extend(others.into_iter().map(|row| Field { rare: true, ..row }));
+        }
+        rows
+    }
+
+    /// Runs the commands in the folder of a release, and returns the fields that they print.
+    fn printed_fields(&self, release: &Path) -> Fields {
+        // The ending of the name selects the parser.
+        let stdout = if self.columns {
+            "x.csv"
+        } else if self.name.contains("jsonl") {
+            "x.jsonl"
+        } else {
+            "x.json"
+        };
+        let mut printed = Fields::new();
+        for run in &self.runs {
+            let run =
+                run.replace("FIXTURES", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures"));
+            let (command, file) = run.split_once(" -> ").unwrap_or((&run, stdout));
+            let fields = fields_of(release, command, file).unwrap_or_else(|e| panic!("{run}: {e}"));
+            for (path, kinds) in fields {
+                printed.entry(path).or_default().extend(kinds);
+            }
+        }
+        printed
     }
 }
 
@@ -104,26 +151,30 @@ fn allowed(row: &Field) -> Vec<(String, BTreeSet<&str>)> {
     }
 }
 
+/// Whether a field is nested in the object at this path.
+fn is_inside(field: &Field, path: &str) -> bool {
+    let parents = field.path.match_indices(['.', '[']).map(|(at, _)| &field.path[..at]);
+    let elements = field.path.match_indices("[]").map(|(at, _)| &field.path[..at + "[]".len()]);
+    parents.chain(elements).any(|outer| !outer.is_empty() && matches_pattern(outer, path))
+}
+
 /// Returns fields that are missing or wrong in the description, and described fields that no output
 /// has.
 fn differences(rows: &[Field], seen: &Fields) -> Vec<String> {
     let described: Vec<_> = rows.iter().flat_map(allowed).collect();
-    let holds_others = |path: &str| {
-        rows.iter().any(|r| {
-            let starts = r.path.match_indices(['.', '[']).map(|(i, _)| &r.path[..i]);
-            let lists = r.path.match_indices("[]").map(|(i, _)| &r.path[..i + 2]);
-            starts.chain(lists).any(|start| !start.is_empty() && matches_pattern(start, path))
-        })
-    };
     let mut found = Vec::new();
     for (path, kinds) in seen {
         // An exact path takes precedence over a pattern.
         let is_named = described.iter().any(|(pattern, _)| pattern == path);
-        let rows = described
-            .iter()
-            .filter(|(p, _)| if is_named { p == path } else { matches_pattern(p, path) });
-        let allowed: BTreeSet<&str> = rows.flat_map(|(_, kinds)| kinds).copied().collect();
-        if kinds.is_subset(&allowed) || (kinds.contains("object") && holds_others(path)) {
+        let mut allowed = BTreeSet::new();
+        for (pattern, kinds) in &described {
+            if pattern == path || (!is_named && matches_pattern(pattern, path)) {
+                allowed.extend(kinds.iter().copied());
+            }
+        }
+        let has_described_fields =
+            kinds.contains("object") && rows.iter().any(|row| is_inside(row, path));
+        if kinds.is_subset(&allowed) || has_described_fields {
             continue;
         }
         found.push(if allowed.is_empty() {
@@ -132,9 +183,11 @@ fn differences(rows: &[Field], seen: &Fields) -> Vec<String> {
             format!("`{path}` is {kinds:?}, not {allowed:?}")
         });
     }
-    let missing =
-        rows.iter().filter(|r| !r.rare && !seen.keys().any(|path| matches_pattern(&r.path, path)));
-    found.extend(missing.map(|r| format!("`{}` is described but appears in no output", r.path)));
+    let missing = rows
+        .iter()
+        .filter(|row| !row.rare && !seen.keys().any(|path| matches_pattern(&row.path, path)));
+    found
+        .extend(missing.map(|row| format!("`{}` is described but appears in no output", row.path)));
     found
 }
 
@@ -147,42 +200,12 @@ fn printed_fields_are_described() {
     // The latest release that has all inputs of the commands.
     let version = versions_with("recording.json").pop().expect("a version");
     let mut mistakes = Vec::new();
-    for o in all.output.iter().filter(|o| !o.runs.is_empty()) {
-        let mut rows = o.rows(&mut reader);
-        if o.columns {
-            // A map becomes one column per name.
-            for row in &mut rows {
-                row.kind = "column".into();
-                if row.path == "metrics" {
-                    row.path = "<metric>".into();
-                }
-            }
+    for output in all.output.iter().filter(|output| !output.runs.is_empty()) {
+        let described = output.possible_fields(&all, &mut reader);
+        let printed = output.printed_fields(&version);
+        for difference in differences(&described, &printed) {
+            mistakes.push(format!("{}: {difference}", output.name));
         }
-        for name in &o.also {
-            let others = match all.output.iter().find(|other| other.name == *name) {
-                Some(other) => other.rows(&mut reader),
-                None if name == "facts" => facts(&library, &mut reader),
-                None => panic!("outputs.toml: there is no `{name}`"),
-            };
-            rows.extend(others.into_iter().map(|r| Field { rare: true, ..r }));
-        }
-        let mut seen = Fields::new();
-        for run in &o.runs {
-            let run =
-                run.replace("FIXTURES", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures"));
-            let (command, file) = run.split_once(" -> ").unwrap_or((&run, ""));
-            let printed = if o.name.contains("jsonl") { "x.jsonl" } else { "x.json" };
-            let name = if o.columns { "x.csv" } else { printed };
-            match fields_of(&version, command, if file.is_empty() { name } else { file }) {
-                Ok(fields) => {
-                    for (at, kinds) in fields {
-                        seen.entry(at).or_default().extend(kinds);
-                    }
-                }
-                Err(e) => mistakes.push(format!("{run}: {e}")),
-            }
-        }
-        mistakes.extend(differences(&rows, &seen).iter().map(|d| format!("{}: {d}", o.name)));
     }
     no_mistakes(
         "Describe these fields in the doc comments of the printed structs, or in \
@@ -205,50 +228,85 @@ fn finds_undescribed_fields() {
     let whole = r#"{"a":1,"b":[{"x":{"c":null}},{"y z":{"c":"t"}}],"d":["t"]}"#;
     assert_eq!(of(whole), Vec::<String>::new());
     for wrong in [
-        whole.replace("\"a\":1", "\"a\":\"1\""),
-        whole.replace("\"a\":1", "\"a\":1,\"new\":2"),
-        whole.replace("\"c\":null", "\"e\":null"),
-        whole.replace("[\"t\"]", "[1]"),
-        whole.replace("\"a\":1,", ""),
+        whole.replace(r#""a":1"#, r#""a":"1""#),
+        whole.replace(r#""a":1"#, r#""a":1,"new":2"#),
+        whole.replace(r#""c":null"#, r#""e":null"#),
+        whole.replace(r#"["t"]"#, "[1]"),
+        whole.replace(r#""a":1,"#, ""),
     ] {
         assert_eq!(of(&wrong).len(), 1, "{wrong}: {:?}", of(&wrong));
     }
-    assert!(
-        matches_pattern("<point>.<metric>", "lab.phase: votes")
-            && !matches_pattern("<a>", "b.c")
-            && !matches_pattern("a", "ab")
-    );
+}
+
+#[test]
+fn a_placeholder_matches_one_name() {
+    assert!(matches_pattern("<point>.<metric>", "lab.phase: votes"));
+    assert!(!matches_pattern("<a>", "b.c"));
+    assert!(!matches_pattern("a", "ab"));
 }
 
 // ---- the page -----------------------------------------------------------------------------------
 
+const INTRODUCTION: &str = "\
+<!-- Generated from the printed structs and tests/repository/tidy/outputs.toml by \
+tests/repository/tidy/outputs.rs. Do not edit. -->
+# Output formats
+
+The fields of JSON, JSON lines and CSV. `rows[].n` is the field `n` of each element of `rows`. \
+Names in `<>` are
+placeholders. New versions may add fields, but never remove them or change their type.
+[Upgrade from an earlier release](upgrading.md) lists the fields whose meaning has changed.
+";
+
+const FACTS_INTRODUCTION: &str = "
+## Fields of facts
+
+The list of [facts](facts.md) shows which fact has which fields. Nodes are host names, or 40 hex \
+digits if no host
+has the id. Null means no node. Durations are in microseconds unless the name ends in another unit.
+
+";
+
+const METRICS_INTRODUCTION: &str = "
+## Metrics
+
+The metrics of a trial of `lab`, except for scenarios that repeat a recording. Times are in \
+milliseconds. If the
+deployment has not recovered, times that could still change have no value.
+
+`first_failover`, `longest_gap`, `failed`, `no_recovery` and `data_wiped` are only names for \
+`--metric`. JSON and CSV have `slots_served` or `new_master`,
+the gap of each client, and `ok` instead. `--metric` also accepts `lost_writes` and `failovers`.
+
+| metric | meaning |
+| --- | --- |
+";
+
 fn table(rows: &[Field]) -> String {
     let mut out = String::from("| field | type | meaning |\n| --- | --- | --- |\n");
-    for r in rows {
-        out.push_str(&format!(
-            "| `{}` | {} | {} |\n",
-            r.path,
-            r.kind,
-            r.meaning.replace('|', "\\|")
-        ));
+    for Field { path, kind, meaning, .. } in rows {
+        out += &format!("| `{path}` | {kind} | {} |\n", meaning.replace('|', "\\|"));
     }
     out
 }
 
 /// Returns the types of each field of a fact, by field name.
-fn facts<'a>(library: &'a Library, reader: &mut Reader<'a>) -> Vec<Field> {
-    let code = library.modules["trace::fact"].items.iter();
-    let fact = code.filter_map(|i| if let syn::Item::Enum(e) = i { Some(e) } else { None });
+fn facts(reader: &mut Reader<'_>) -> Vec<Field> {
+    let Some((_, syn::Item::Enum(fact))) =
+        reader.library.find_type("trace::fact", &["Fact".into()])
+    else {
+        panic!("trace::fact has no enum Fact")
+    };
     let mut all: BTreeMap<String, Field> = BTreeMap::new();
-    for f in fact.filter(|e| e.ident == "Fact").flat_map(|e| &e.variants).flat_map(|v| &v.fields) {
-        let Some(name) = f.ident.as_ref().map(ToString::to_string) else { continue };
+    for field in fact.variants.iter().flat_map(|variant| &variant.fields) {
+        let Some(name) = field.ident.as_ref().map(ToString::to_string) else { continue };
         let Some(meaning) = reader.glossary.get(&name).cloned() else {
             reader.mistakes.push(format!(
                 "tests/repository/tidy/outputs.toml: [facts] does not describe `{name}`"
             ));
             continue;
         };
-        reader.field("trace::fact", &f.ty, &name, &meaning);
+        reader.field("trace::fact", &field.ty, &name, &meaning);
         let mut rows = std::mem::take(&mut reader.rows).into_iter();
         let Some(row) = rows.next() else { continue };
         for below in rows {
@@ -256,14 +314,15 @@ fn facts<'a>(library: &'a Library, reader: &mut Reader<'a>) -> Vec<Field> {
         }
         let have = all.entry(name).or_insert_with(|| row.clone());
         for kind in row.kind.split(" or ") {
-            if !have.kind.split(" or ").any(|h| h == kind) {
+            if !have.kind.split(" or ").any(|known| known == kind) {
                 have.kind = format!("{} or {kind}", have.kind);
             }
         }
-        if row.meaning.len() > meaning.len()
-            && !have.meaning.contains(&row.meaning[meaning.len()..])
+        // The variants of an enum follow the description.
+        if let Some(variants) = row.meaning.get(meaning.len()..)
+            && !have.meaning.contains(variants)
         {
-            have.meaning.push_str(&row.meaning[meaning.len()..]);
+            have.meaning.push_str(variants);
         }
     }
     all.into_values().collect()
@@ -292,14 +351,7 @@ fn metrics() -> String {
     let source = syn::parse_file(&read("src/lab/metric/definitions.rs")).expect("Rust");
     let mut definitions = Definitions::default();
     definitions.visit_file(&source);
-    let mut text = String::from(
-        "\n## Metrics\n\nThe metrics of a trial of `lab`, except for scenarios that repeat a \
-         recording. Times are in milliseconds. If the\ndeployment has not recovered, times that \
-         could still change have no value.\n\n`first_failover`, `longest_gap`, `failed`, \
-         `no_recovery` and `data_wiped` are only names for `--metric`. JSON and CSV have `slots_served` or `new_master`,\nthe gap \
-         of each client, and `ok` instead. `--metric` also accepts `lost_writes` and \
-         `failovers`.\n\n| metric | meaning |\n| --- | --- |\n",
-    );
+    let mut text = String::from(METRICS_INTRODUCTION);
     for definition in definitions.all {
         let [name, meaning, _] = &definition[..] else { panic!("{definition:?}") };
         text.push_str(&format!("| `{name}` | {meaning} |\n"));
@@ -312,28 +364,13 @@ fn the_page_of_outputs_is_up_to_date() {
     let library = Library::read();
     let all = outputs();
     let mut reader = reader(&library, &all);
-    let mut text = String::from(
-        "<!-- Generated from the printed structs and tests/repository/tidy/outputs.toml by \
-         tests/repository/tidy/outputs.rs. Do not edit. -->\n# Output formats\n\nThe fields of \
-         JSON, JSON lines and CSV. `rows[].n` is the field `n` of each element of `rows`. Names \
-         in `<>` are\nplaceholders. New versions may add fields, but never remove them or change \
-         their type.\n[Upgrade from an earlier release](upgrading.md) lists the fields whose \
-         meaning has changed.\n",
-    );
-    for o in &all.output {
-        text.push_str(&format!(
-            "\n## {}\n\n{}\n\n{}",
-            o.name,
-            o.about,
-            table(&o.rows(&mut reader))
-        ));
+    let mut text = String::from(INTRODUCTION);
+    for output in &all.output {
+        let fields = table(&output.rows(&mut reader));
+        text += &format!("\n## {}\n\n{}\n\n{fields}", output.name, output.about);
     }
-    text.push_str(
-        "\n## Fields of facts\n\nThe list of [facts](facts.md) shows which fact has which fields. \
-         Nodes are host names, or 40 hex digits if no host\nhas the id. Null means no node. \
-         Durations are in microseconds unless the name ends in another unit.\n\n",
-    );
-    text.push_str(&table(&facts(&library, &mut reader)));
+    text.push_str(FACTS_INTRODUCTION);
+    text.push_str(&table(&facts(&mut reader)));
     text.push_str(&metrics());
     no_mistakes("Machine-readable output:", &reader.mistakes);
     page("book/src/reference/outputs.md", &text);

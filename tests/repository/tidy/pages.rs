@@ -80,6 +80,16 @@ fn the_page_of_keys_is_up_to_date() {
     );
 }
 
+const FACTS_INTRODUCTION: &str = "\
+# Trace events
+
+Everything that can happen in a run. Each event has a time, a host and the event that caused it. \
+A trace keeps
+events up to its level: headline, notice, debug or packet. \"Self\" is the host of the event. The \
+fields are
+explained with the [outputs](outputs.md#fields-of-facts).
+";
+
 /// Returns the section titles of the enum `Fact` with their lines.
 fn sections(text: &str) -> Vec<(String, usize)> {
     let lines = text.lines().enumerate().filter_map(|(i, line)| {
@@ -108,35 +118,20 @@ fn facts() -> String {
     let table = read("src/trace/table.rs");
     let mut sections = sections(&text).into_iter().peekable();
     let mut out = generated_header("src/trace/fact.rs");
-    out.push_str(
-        "# Trace events\n\nEverything that can happen in a run. Each event has a time, a host and \
-         the event that caused it. A trace keeps\nevents up to its level: headline, notice, debug \
-         or packet. \"Self\" is the host of the event. The fields are\nexplained with the \
-         [outputs](outputs.md#fields-of-facts).\n",
-    );
+    out.push_str(FACTS_INTRODUCTION);
     for variant in &fact.expect("the enum Fact").variants {
         let line = variant.ident.span().start().line;
-        while sections.peek().is_some_and(|(_, at)| *at < line) {
-            let (title, _) = sections.next().expect("peeked");
-            let mut letters = title.chars();
-            let first = letters.next().map(|c| c.to_uppercase().to_string()).unwrap_or_default();
-            out.push_str(&format!(
-                "\n## {first}{}\n\n| event | fields | level | description |\n| --- | --- | --- | \
-                 --- |\n",
-                letters.as_str()
-            ));
+        while let Some((mut title, _)) = sections.next_if(|(_, start)| *start < line) {
+            title[..1].make_ascii_uppercase();
+            out += &format!("\n## {title}\n\n");
+            out += "| event | fields | level | description |\n| --- | --- | --- | --- |\n";
         }
         let name = variant.ident.to_string();
         let fields = variant.fields.iter().filter_map(|f| f.ident.as_ref());
         let fields: Vec<String> = fields.map(|f| format!("`{f}`")).collect();
         let level = level(&table, &name);
         let what = doc(&variant.attrs).replace('\n', " ");
-        out.push_str(&format!(
-            "| `{name}` | {} | {} | {} |\n",
-            fields.join(", "),
-            level,
-            what.trim()
-        ));
+        out += &format!("| `{name}` | {} | {level} | {} |\n", fields.join(", "), what.trim());
     }
     out
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::library::{Library, Meaning};
+use super::library::{Library, Meaning, segments, split_path};
 use super::source::doc;
 
 /// One field of an output.
@@ -16,18 +16,6 @@ pub struct Field {
     /// Short runs may lack it.
     pub rare: bool,
 }
-
-/// Types with hand-written or foreign serialisation.
-const KNOWN: &[(&str, &str)] = &[
-    ("String", "string"),
-    ("str", "string"),
-    ("Ipv4Addr", "string"),
-    ("bool", "boolean"),
-    ("f64", "number"),
-    ("Dur", "integer"),
-    ("HostId", "string"),
-    ("NodeId", "string or null"),
-];
 
 /// Reads types of the library.
 pub struct Reader<'a> {
@@ -44,13 +32,13 @@ pub struct Reader<'a> {
 /// `#[serde(rename_all = "lowercase")]`. Empty for an option without a value.
 fn serde(attributes: &[syn::Attribute], option: &str) -> Option<String> {
     let mut found = None;
-    for a in attributes.iter().filter(|a| a.path().is_ident("serde")) {
-        let _ = a.parse_nested_meta(|m| {
-            let value = match m.value() {
+    for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("serde")) {
+        let _ = attribute.parse_nested_meta(|meta| {
+            let value = match meta.value() {
                 Ok(value) => value.parse::<syn::LitStr>()?.value(),
                 Err(_) => String::new(),
             };
-            if m.path.is_ident(option) {
+            if meta.path.is_ident(option) {
                 found = Some(value);
             }
             Ok(())
@@ -87,6 +75,10 @@ fn sentence(attributes: &[syn::Attribute]) -> String {
     let text = doc(attributes);
     let first = text.split("\n\n").next().unwrap_or_default();
     first.split_whitespace().collect::<Vec<_>>().join(" ").replace("[`", "`").replace("`]", "`")
+}
+
+fn field_path(parent: &str, name: &str) -> String {
+    if parent.is_empty() { name.to_string() } else { format!("{parent}.{name}") }
 }
 
 /// The JSON representation of a type.
@@ -126,17 +118,17 @@ impl Kind<'_> {
 
 /// Lists the variants of an enum with their descriptions. Variants with fields have rows of their
 /// own.
-fn choices(e: &syn::ItemEnum) -> String {
-    let rule = serde(&e.attrs, "rename_all");
-    let one = |v: &syn::Variant| {
-        let name = format!("`{}`", renamed(&v.ident.to_string(), rule.as_deref()));
-        let text = if v.fields.is_empty() { sentence(&v.attrs) } else { String::new() };
+fn choices(definition: &syn::ItemEnum) -> String {
+    let rule = serde(&definition.attrs, "rename_all");
+    let one = |variant: &syn::Variant| {
+        let name = format!("`{}`", renamed(&variant.ident.to_string(), rule.as_deref()));
+        let text = if variant.fields.is_empty() { sentence(&variant.attrs) } else { String::new() };
         match text.trim_end_matches('.') {
             "" => name,
             text => format!("{name} ({text})"),
         }
     };
-    format!("{}.", e.variants.iter().map(one).collect::<Vec<_>>().join(", "))
+    format!("{}.", definition.variants.iter().map(one).collect::<Vec<_>>().join(", "))
 }
 
 impl<'a> Reader<'a> {
@@ -151,7 +143,7 @@ impl<'a> Reader<'a> {
 
     /// Adds the fields of a type, given by its path from the crate root, below `path`.
     pub fn named(&mut self, name: &str, path: &str) {
-        let steps: Vec<String> = name.split("::").map(str::to_string).collect();
+        let steps = split_path(name);
         match self.library.find("", &steps) {
             Some(Meaning::Item(module, item)) => self.item(module, item, path),
             _ => self.mistakes.push(format!("the library has no `{name}`")),
@@ -161,36 +153,45 @@ impl<'a> Reader<'a> {
     /// Adds the fields of a struct, or of each enum variant.
     fn item(&mut self, module: &'a str, item: &'a syn::Item, path: &str) {
         match item {
-            syn::Item::Struct(s) => self.fields(module, &s.ident.to_string(), &s.fields, path),
-            syn::Item::Enum(e) => {
-                for v in &e.variants {
-                    let name = v.ident.to_string();
-                    let whole = format!("{}::{name}", e.ident);
-                    let below =
-                        if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
-                    match &v.fields {
-                        syn::Fields::Unit => {}
-                        syn::Fields::Named(_) => {
-                            let meaning = self.meaning(module, &whole, &name, &v.attrs);
-                            self.add(&below, "object", &meaning);
-                            self.fields(module, &whole, &v.fields, &below);
-                        }
-                        syn::Fields::Unnamed(f) => {
-                            let meaning = self.meaning(module, &whole, &name, &v.attrs);
-                            self.field(module, &f.unnamed[0].ty, &below, &meaning);
-                        }
-                    }
+            syn::Item::Struct(item) => {
+                self.fields(module, &item.ident.to_string(), &item.fields, path)
+            }
+            syn::Item::Enum(item) => {
+                for variant in &item.variants {
+                    self.variant(module, &item.ident, variant, path);
                 }
             }
             _ => self.mistakes.push(format!("{module}: neither a struct nor an enum at `{path}`")),
         }
     }
 
+    fn variant(
+        &mut self,
+        module: &'a str,
+        owner: &syn::Ident,
+        variant: &'a syn::Variant,
+        path: &str,
+    ) {
+        if matches!(variant.fields, syn::Fields::Unit) {
+            return;
+        }
+        let name = variant.ident.to_string();
+        let whole = format!("{owner}::{name}");
+        let below = field_path(path, &name);
+        let meaning = self.meaning(module, &whole, &name, &variant.attrs);
+        if let syn::Fields::Unnamed(fields) = &variant.fields {
+            self.field(module, &fields.unnamed[0].ty, &below, &meaning);
+        } else {
+            self.add(&below, "object", &meaning);
+            self.fields(module, &whole, &variant.fields, &below);
+        }
+    }
+
     fn fields(&mut self, module: &'a str, owner: &str, fields: &'a syn::Fields, path: &str) {
-        for f in fields.iter().filter(|f| serde(&f.attrs, "skip").is_none()) {
-            let Some(ident) = &f.ident else { continue };
-            if serde(&f.attrs, "flatten").is_some() {
-                match self.kind(module, &f.ty).and_then(|kind| kind.inside) {
+        for field in fields.iter().filter(|field| serde(&field.attrs, "skip").is_none()) {
+            let Some(ident) = &field.ident else { continue };
+            if serde(&field.attrs, "flatten").is_some() {
+                match self.kind(module, &field.ty).and_then(|kind| kind.inside) {
                     Some((_, module, item)) => self.item(module, item, path),
                     None => self
                         .mistakes
@@ -198,12 +199,12 @@ impl<'a> Reader<'a> {
                 }
                 continue;
             }
-            let name = serde(&f.attrs, "rename").unwrap_or_else(|| ident.to_string());
-            let below = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
-            let meaning = self.meaning(module, &format!("{owner}.{ident}"), &name, &f.attrs);
-            let may_miss = usize::from(serde(&f.attrs, "skip_serializing_if").is_some());
+            let name = serde(&field.attrs, "rename").unwrap_or_else(|| ident.to_string());
+            let below = field_path(path, &name);
+            let meaning = self.meaning(module, &format!("{owner}.{ident}"), &name, &field.attrs);
+            let may_miss = usize::from(serde(&field.attrs, "skip_serializing_if").is_some());
             self.depth += may_miss;
-            self.field(module, &f.ty, &below, &meaning);
+            self.field(module, &field.ty, &below, &meaning);
             self.depth -= may_miss;
         }
     }
@@ -249,60 +250,72 @@ impl<'a> Reader<'a> {
     }
 
     fn kind(&self, module: &'a str, ty: &'a syn::Type) -> Option<Kind<'a>> {
-        let path = match ty {
-            syn::Type::Reference(r) => return self.kind(module, &r.elem),
-            syn::Type::Slice(s) => return Some(self.kind(module, &s.elem)?.wrap_in("array", "[]")),
+        match ty {
+            syn::Type::Reference(reference) => self.kind(module, &reference.elem),
+            syn::Type::Slice(slice) => self.array_of(module, &slice.elem),
             // 20-byte ids are serialised as 40 hex digits.
-            syn::Type::Array(_) => return Some(Kind::plain("string")),
-            syn::Type::Tuple(t) => {
-                return Some(self.kind(module, t.elems.first()?)?.wrap_in("array", "[]"));
-            }
-            syn::Type::Path(p) => &p.path,
-            _ => return None,
-        };
-        let last = path.segments.last()?;
-        let inner = match &last.arguments {
-            syn::PathArguments::AngleBracketed(a) => a.args.iter().rev().find_map(|a| match a {
-                syn::GenericArgument::Type(t) => Some(t),
-                _ => None,
-            }),
+            syn::Type::Array(_) => Some(Kind::plain("string")),
+            syn::Type::Tuple(tuple) => self.array_of(module, tuple.elems.first()?),
+            syn::Type::Path(named) => self.kind_of_path(module, &named.path),
             _ => None,
-        };
-        let name = last.ident.to_string();
-        match (name.as_str(), inner) {
-            ("Option", Some(t)) => return Some(self.kind(module, t)?.or_null()),
-            ("Box" | "Arc", Some(t)) => return self.kind(module, t),
-            ("Vec" | "BTreeSet", Some(t)) => {
-                return Some(self.kind(module, t)?.wrap_in("array", "[]"));
-            }
-            ("BTreeMap", Some(t)) => {
-                return Some(self.kind(module, t)?.wrap_in("object", ".<name>"));
-            }
-            ("u8" | "u16" | "u32" | "u64" | "usize" | "i32" | "i64", _) => {
-                return Some(Kind::plain("integer"));
-            }
-            _ => {}
         }
-        if let Some((_, word)) = KNOWN.iter().find(|(known, _)| *known == name) {
+    }
+
+    fn array_of(&self, module: &'a str, element: &'a syn::Type) -> Option<Kind<'a>> {
+        Some(self.kind(module, element)?.wrap_in("array", "[]"))
+    }
+
+    fn kind_of_path(&self, module: &'a str, path: &'a syn::Path) -> Option<Kind<'a>> {
+        let last = path.segments.last()?;
+        let name = last.ident.to_string();
+        if let Some(word) = known_type(module, &name) {
             return Some(Kind::plain(word));
         }
-        if (module, name.as_str()) == ("trace::sentinel", "Kind") {
-            return Some(Kind::plain("string"));
+        match (name.as_str(), last_type_argument(last)) {
+            ("Option", Some(inner)) => Some(self.kind(module, inner)?.or_null()),
+            ("Box" | "Arc", Some(inner)) => self.kind(module, inner),
+            ("Vec" | "BTreeSet", Some(element)) => self.array_of(module, element),
+            ("BTreeMap", Some(value)) => {
+                Some(self.kind(module, value)?.wrap_in("object", ".<name>"))
+            }
+            _ => self.kind_in_library(module, path),
         }
-        let steps: Vec<String> = path.segments.iter().map(|s| s.ident.to_string()).collect();
-        let library: &'a Library = self.library;
-        match library.find(module, &steps)? {
+    }
+
+    fn kind_in_library(&self, module: &'a str, path: &syn::Path) -> Option<Kind<'a>> {
+        match self.library.find(module, &segments(path))? {
             Meaning::Item(home, syn::Item::Type(alias)) => self.kind(home, &alias.ty),
-            Meaning::Item(home, item @ syn::Item::Enum(e)) => {
-                let plain = e.variants.iter().all(|v| v.fields.is_empty());
+            Meaning::Item(home, item @ syn::Item::Enum(definition)) => {
+                let plain = definition.variants.iter().all(|variant| variant.fields.is_empty());
                 let word = if plain { "string" } else { "string or object" };
                 let inside = (!plain).then(|| (String::new(), home, item));
-                Some(Kind { choices: choices(e), inside, ..Kind::plain(word) })
+                Some(Kind { choices: choices(definition), inside, ..Kind::plain(word) })
             }
             Meaning::Item(home, item @ syn::Item::Struct(_)) => {
                 Some(Kind { inside: Some((String::new(), home, item)), ..Kind::plain("object") })
             }
             _ => None,
         }
+    }
+}
+
+/// Returns the JSON type of a type with hand-written or foreign serialisation.
+fn known_type(module: &str, name: &str) -> Option<&'static str> {
+    match name {
+        "u8" | "u16" | "u32" | "u64" | "usize" | "i32" | "i64" | "Dur" => Some("integer"),
+        "f64" => Some("number"),
+        "bool" => Some("boolean"),
+        "String" | "str" | "Ipv4Addr" | "HostId" => Some("string"),
+        "Kind" if module == "trace::sentinel" => Some("string"),
+        "NodeId" => Some("string or null"),
+        _ => None,
+    }
+}
+
+fn last_type_argument(segment: &syn::PathSegment) -> Option<&syn::Type> {
+    let syn::PathArguments::AngleBracketed(list) = &segment.arguments else { return None };
+    match list.args.last()? {
+        syn::GenericArgument::Type(ty) => Some(ty),
+        _ => None,
     }
 }

@@ -8,7 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::macros::collect_declared_names;
 use super::spelling::{Tokens, full_name, generics, one_line, resolved, signature, split, tokens};
-use crate::repository::tidy::library::{Library, Meaning, head, is_public, join, segments};
+use crate::repository::tidy::library::{
+    Library, Meaning, head, is_public, join, name_of, segments, split_path,
+};
 
 /// The module that may change, except for the types that other modules expose.
 const INTERNAL: &str = "redis";
@@ -28,7 +30,7 @@ pub struct PublicType<'a> {
 impl PublicType<'_> {
     /// Returns the shortest path, if possible outside `redis` and with the type's own name.
     fn main_path(&self) -> &str {
-        let name = format!("::{}", head(self.item).expect("a name").2);
+        let name = format!("::{}", name_of(self.item).expect("a name"));
         let rank =
             |path: &&String| (path.starts_with(INTERNAL), !path.ends_with(&name), path.len());
         self.paths.iter().min_by_key(rank).expect("a path")
@@ -63,7 +65,7 @@ impl<'a> Listing<'a> {
         let mut impls: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let mut names: BTreeMap<String, BTreeSet<Tokens>> = BTreeMap::new();
         for (path, module) in &library.modules {
-            let own = module.items.iter().filter_map(|item| Some(head(item)?.2));
+            let own = module.items.iter().filter_map(name_of);
             let renamed = module.renamed().map(str::to_string);
             for name in own.chain(renamed) {
                 let means = resolved(library, path, std::slice::from_ref(&name));
@@ -73,7 +75,7 @@ impl<'a> Listing<'a> {
                 let syn::Item::Impl(block) = item else { continue };
                 let syn::Type::Path(of) = &*block.self_ty else { continue };
                 if let Some((home, item)) = library.find_type(path, &segments(&of.path)) {
-                    let name = head(item).map(|(.., name)| name).unwrap_or_default();
+                    let name = name_of(item).unwrap_or_default();
                     impls.entry((home.to_string(), name)).or_default().push((path.as_str(), block));
                 }
             }
@@ -91,7 +93,7 @@ impl<'a> Listing<'a> {
             types: BTreeMap::new(),
             names,
         };
-        listing.module("", "", None);
+        listing.add_module("", "", None);
         listing.add_exposed_types();
         listing
     }
@@ -102,11 +104,11 @@ impl<'a> Listing<'a> {
         let exposed: BTreeSet<String> = words.filter(|word| word.contains("::")).cloned().collect();
         if self.library.modules.contains_key(INTERNAL) {
             self.is_promising = false;
-            self.module(INTERNAL, INTERNAL, None);
+            self.add_module(INTERNAL, INTERNAL, None);
             self.is_promising = true;
         }
         for definition in exposed {
-            let parts: Vec<String> = definition.split("::").map(str::to_string).collect();
+            let parts = split_path(&definition);
             let Some((home, item)) = self.library.find_type("", &parts) else { continue };
             let (_, visibility, name) = head(item).expect("a name");
             let path = match self.public_types.get(&join(home, &name)) {
@@ -116,7 +118,7 @@ impl<'a> Listing<'a> {
                 None => continue,
             };
             let (shown, name) = path.rsplit_once("::").expect("a module");
-            self.item(home, item, shown, Some(name));
+            self.add_item(home, item, shown, Some(name));
         }
     }
 
@@ -143,7 +145,7 @@ impl<'a> Listing<'a> {
 
     /// Whether the item with this full path is not `pub`.
     fn is_private(&self, definition: &str) -> bool {
-        let parts: Vec<String> = definition.split("::").map(str::to_string).collect();
+        let parts = split_path(definition);
         let found = self.library.find_type("", &parts).and_then(|(_, item)| head(item));
         found.is_some_and(|(_, visibility, _)| !is_public(visibility))
     }
@@ -151,8 +153,7 @@ impl<'a> Listing<'a> {
     /// Returns the type that `Self` refers to in `fn world::World::new`.
     fn own_type(&self, name: &str) -> Tokens {
         let path = name.rsplit(' ').next().and_then(|path| path.rsplit_once("::"));
-        let path: Vec<String> =
-            path.map_or("", |(of, _)| of).split("::").map(str::to_string).collect();
+        let path = split_path(path.map_or("", |(of, _)| of));
         self.library
             .find_type("", &path)
             .map_or_else(|| vec!["Self".into()], |(home, item)| full_name(home, item))
@@ -160,7 +161,7 @@ impl<'a> Listing<'a> {
 
     /// Adds all public items of a module under the path `shown`. `by` is the module that re-exports
     /// them with a glob; its own names take precedence.
-    fn module(&mut self, module: &str, shown: &str, by: Option<&str>) {
+    fn add_module(&mut self, module: &str, shown: &str, by: Option<&str>) {
         let library = self.library;
         let hidden = |name: &str| by.is_some_and(|by| library.modules[by].declares(name));
         for item in &library.modules[module].items {
@@ -175,27 +176,27 @@ impl<'a> Listing<'a> {
                 item if head(item)
                     .is_some_and(|(_, vis, name)| is_public(vis) && !hidden(&name)) =>
                 {
-                    self.item(module, item, shown, None)
+                    self.add_item(module, item, shown, None)
                 }
                 _ => {}
             }
         }
         for (name, path) in library.exports(module).filter(|(name, _)| !hidden(name)) {
             match library.find(module, path) {
-                Some(Meaning::Module(m)) if name == "*" => self.module(m, shown, Some(module)),
+                Some(Meaning::Module(m)) if name == "*" => self.add_module(m, shown, Some(module)),
                 Some(Meaning::Module(m)) => {
                     let path = join(shown, name);
                     self.add(module, format!("mod {path}"));
-                    self.module(m, &path, None);
+                    self.add_module(m, &path, None);
                 }
-                Some(Meaning::Item(home, item)) => self.item(home, item, shown, Some(name)),
+                Some(Meaning::Item(home, item)) => self.add_item(home, item, shown, Some(name)),
                 None => self.add(module, format!("made {}", join(shown, name))),
             }
         }
     }
 
     /// Adds an item of the module `home` that is public as `shown::name`.
-    fn item(&mut self, home: &str, item: &'a syn::Item, shown: &str, name: Option<&str>) {
+    fn add_item(&mut self, home: &str, item: &'a syn::Item, shown: &str, name: Option<&str>) {
         let Some((attributes, _, own)) = head(item) else { return };
         let path = join(shown, name.unwrap_or(&own));
         if matches!(item, syn::Item::Struct(_) | syn::Item::Enum(_) | syn::Item::Trait(_)) {
@@ -208,56 +209,71 @@ impl<'a> Listing<'a> {
             syn::Item::Mod(_) if path == INTERNAL => {}
             syn::Item::Mod(_) => {
                 self.add(home, format!("mod {path}"));
-                self.module(&join(home, &own), &path, None);
+                self.add_module(&join(home, &own), &path, None);
             }
-            syn::Item::Const(i) => self.add(home, format!("const {path}: {}", one_line(&*i.ty))),
-            syn::Item::Static(i) => self.add(home, format!("static {path}: {}", one_line(&*i.ty))),
-            syn::Item::Type(i) => {
-                self.add(home, format!("type {path} = {}", one_line(&*i.ty)));
+            syn::Item::Const(item) => {
+                self.add(home, format!("const {path}: {}", one_line(&*item.ty)))
+            }
+            syn::Item::Static(item) => {
+                self.add(home, format!("static {path}: {}", one_line(&*item.ty)))
+            }
+            syn::Item::Type(item) => {
+                self.add(home, format!("type {path} = {}", one_line(&*item.ty)));
                 if let Some((home, item)) = self.library.find_type(home, &[own]) {
                     let name = path.rsplit("::").next();
-                    self.item(home, item, shown, name);
+                    self.add_item(home, item, shown, name);
                 }
             }
-            syn::Item::Fn(i) => self.add(home, format!("fn {path}{}", signature(&i.sig))),
-            syn::Item::Trait(i) => {
+            syn::Item::Fn(item) => self.add(home, format!("fn {path}{}", signature(&item.sig))),
+            syn::Item::Trait(item) => {
                 self.add(home, format!("trait {path}"));
-                for part in &i.items {
-                    if let syn::TraitItem::Fn(f) = part {
-                        self.add(home, format!("fn {path}::{}{}", f.sig.ident, signature(&f.sig)));
+                for part in &item.items {
+                    if let syn::TraitItem::Fn(method) = part {
+                        self.add(
+                            home,
+                            format!("fn {path}::{}{}", method.sig.ident, signature(&method.sig)),
+                        );
                     }
                 }
             }
-            syn::Item::Struct(i) => {
-                self.add(home, format!("struct {path}{}", generics(&i.generics)));
-                self.fields(home, &i.fields, &path, false);
-                self.of_type(home, &own, &path, attributes);
+            syn::Item::Struct(item) => {
+                self.add(home, format!("struct {path}{}", generics(&item.generics)));
+                self.add_fields(home, &item.fields, &path, false);
+                self.add_impls(home, &own, &path, attributes);
             }
-            syn::Item::Enum(i) => {
-                self.add(home, format!("enum {path}{}", generics(&i.generics)));
-                for v in &i.variants {
-                    self.add(home, format!("variant {path}::{}", v.ident));
-                    self.fields(home, &v.fields, &format!("{path}::{}", v.ident), true);
+            syn::Item::Enum(item) => {
+                self.add(home, format!("enum {path}{}", generics(&item.generics)));
+                for variant in &item.variants {
+                    self.add(home, format!("variant {path}::{}", variant.ident));
+                    self.add_fields(
+                        home,
+                        &variant.fields,
+                        &format!("{path}::{}", variant.ident),
+                        true,
+                    );
                 }
-                self.of_type(home, &own, &path, attributes);
+                self.add_impls(home, &own, &path, attributes);
             }
             _ => {}
         }
     }
 
     /// Adds the fields that other crates can name: the public ones, and all fields of a variant.
-    fn fields(&mut self, home: &str, fields: &syn::Fields, path: &str, all: bool) {
-        for (i, f) in fields.iter().enumerate().filter(|(_, f)| all || is_public(&f.vis)) {
-            let name = field_name(i, f);
-            self.add(home, format!("field {path}.{name}: {}", one_line(&f.ty)));
+    fn add_fields(&mut self, home: &str, fields: &syn::Fields, path: &str, all: bool) {
+        for (position, field) in
+            fields.iter().enumerate().filter(|(_, field)| all || is_public(&field.vis))
+        {
+            let name = field_name(position, field);
+            self.add(home, format!("field {path}.{name}: {}", one_line(&field.ty)));
         }
     }
 
     /// Adds the methods, constants and traits of a type.
-    fn of_type(&mut self, home: &str, own: &str, path: &str, attributes: &[syn::Attribute]) {
-        for a in attributes.iter().filter(|a| a.path().is_ident("derive")) {
-            let _ = a.parse_nested_meta(|m| {
-                let name = m.path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
+    fn add_impls(&mut self, home: &str, own: &str, path: &str, attributes: &[syn::Attribute]) {
+        for derive in attributes.iter().filter(|derive| derive.path().is_ident("derive")) {
+            let _ = derive.parse_nested_meta(|derived| {
+                let name =
+                    derived.path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
                 self.add(home, format!("impl {name} for {path}"));
                 Ok(())
             });
@@ -271,14 +287,17 @@ impl<'a> Listing<'a> {
             }
             for part in &block.items {
                 match part {
-                    syn::ImplItem::Fn(f) if is_public(&f.vis) => {
+                    syn::ImplItem::Fn(method) if is_public(&method.vis) => {
                         self.add(
                             module,
-                            format!("fn {path}::{}{}", f.sig.ident, signature(&f.sig)),
+                            format!("fn {path}::{}{}", method.sig.ident, signature(&method.sig)),
                         );
                     }
-                    syn::ImplItem::Const(c) if is_public(&c.vis) => {
-                        self.add(module, format!("const {path}::{}: {}", c.ident, one_line(&c.ty)));
+                    syn::ImplItem::Const(constant) if is_public(&constant.vis) => {
+                        self.add(
+                            module,
+                            format!("const {path}::{}: {}", constant.ident, one_line(&constant.ty)),
+                        );
                     }
                     _ => {}
                 }
@@ -308,7 +327,7 @@ impl<'a> Listing<'a> {
             // A renamed variant stays as a constant, which patterns accept too.
             "variant" => any(&["variant", "const"]),
             "type" if any(&["struct", "enum"]) => {
-                let path: Vec<String> = path.split("::").map(str::to_string).collect();
+                let path = split_path(path);
                 same(&resolved(self.library, "", &path))
             }
             _ => self.types.get(&name).is_some_and(|all| all.iter().any(same)),

@@ -3,7 +3,7 @@
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use syn::spanned::Spanned;
 
-use crate::repository::tidy::library::{Library, Meaning, head, join, segments};
+use crate::repository::tidy::library::{Library, Meaning, join, name_of, segments};
 
 /// Returns the source text in one line, independent of its formatting.
 pub fn one_line(code: &impl Spanned) -> String {
@@ -22,19 +22,26 @@ pub fn one_line(code: &impl Spanned) -> String {
 }
 
 /// Returns the types of a function: `(&self, u64) -> Dur`.
-pub fn signature(s: &syn::Signature) -> String {
-    let inputs = s.inputs.iter().map(|input| match input {
+pub fn signature(function: &syn::Signature) -> String {
+    let inputs = function.inputs.iter().map(|input| match input {
         syn::FnArg::Receiver(me) => one_line(me),
         syn::FnArg::Typed(typed) => one_line(&*typed.ty),
     });
-    let generics = if s.generics.params.is_empty() { String::new() } else { one_line(&s.generics) };
-    let output = match &s.output {
+    let generics = if function.generics.params.is_empty() {
+        String::new()
+    } else {
+        one_line(&function.generics)
+    };
+    let output = match &function.output {
         syn::ReturnType::Default => String::new(),
         syn::ReturnType::Type(_, ty) => format!(" -> {}", one_line(&**ty)),
     };
-    let limits =
-        s.generics.where_clause.as_ref().map_or_else(String::new, |w| format!(" {}", one_line(w)));
-    let constant = if s.constness.is_some() { "const " } else { "" };
+    let limits = function
+        .generics
+        .where_clause
+        .as_ref()
+        .map_or_else(String::new, |w| format!(" {}", one_line(w)));
+    let constant = if function.constness.is_some() { "const " } else { "" };
     format!("{constant}{generics}({}){output}{limits}", inputs.collect::<Vec<_>>().join(", "))
 }
 
@@ -143,15 +150,15 @@ pub fn resolved(library: &Library, module: &str, path: &[String]) -> Tokens {
 }
 
 pub fn full_name(home: &str, item: &syn::Item) -> Tokens {
-    vec![join(home, &head(item).expect("a name").2)]
+    vec![join(home, &name_of(item).expect("a name"))]
 }
 
 /// Parameters with defaults can be left out, so they don't count.
-pub fn generics(g: &syn::Generics) -> String {
+pub fn generics(generics: &syn::Generics) -> String {
     let has_default = |p: &syn::GenericParam| match p {
         syn::GenericParam::Type(t) => t.default.is_some(),
         syn::GenericParam::Const(c) => c.default.is_some(),
         syn::GenericParam::Lifetime(_) => false,
     };
-    if g.params.iter().all(has_default) { String::new() } else { one_line(g) }
+    if generics.params.iter().all(has_default) { String::new() } else { one_line(generics) }
 }
