@@ -31,18 +31,20 @@
 //! again with these rules. A test also checks that the output changes if the first rule keeps its
 //! Redis 7.0 value.
 
-use crate::base::Address;
+mod output;
+mod packets;
 
+use self::output::Activity;
 use super::node::{Flags, Heartbeat, ME, Node};
-use super::nodes_conf::{NodeLine, NodesImage, flags_text};
-use super::packet::{Body, Kind, MessageFlags, Packet};
-use super::{Bus, Host, Order, gossip::Gossip, links::LinkTag, manual::FailoverOption};
+use super::nodes_conf::{NodeLine, NodesImage};
+use super::packet::{Body, Kind, MessageFlags};
+use super::{Bus, Host, Order, links::LinkTag, manual::FailoverOption};
 use super::{receive::Link, time::Mstime};
-use crate::base::Dur;
+use crate::base::{Address, Dur};
 use crate::params::{Config, Source};
 use crate::redis::registry::{Endpoint, NodeName};
 use crate::redis::rig::{Rig, address, play, sections};
-use crate::redis::{DiskWrite, Effect, Message, rules::Rules};
+use crate::redis::{Cx, rules::Rules};
 use crate::slot::SlotSet;
 use crate::trace::{ConnId, HostId, NodeId, text};
 
@@ -99,6 +101,28 @@ fn length(text: &str) -> Dur {
     if unit == "ms" { Dur::ms(number) } else { Dur::secs(number) }
 }
 
+/// Does the server's part of the bus's orders. Returns those that scripts print.
+fn apply_orders(bus: &mut Bus, cx: &mut Cx<'_>, host: &mut Host) -> Vec<String> {
+    let mut ordered = Vec::new();
+    while !bus.orders.is_empty() {
+        for order in std::mem::take(&mut bus.orders) {
+            match order {
+                Order::UpdateState => bus.update_state(cx),
+                Order::Follow { .. } => {
+                    host.has_masterhost = true;
+                    host.repl_connected = false;
+                }
+                Order::Lead => host.has_masterhost = false,
+                _ => {}
+            }
+            if !matches!(order, Order::UpdateState | Order::CloseChannels(_)) {
+                ordered.push(format!("orders {order:?}"));
+            }
+        }
+    }
+    ordered
+}
+
 impl Steps {
     fn new() -> Steps {
         Steps {
@@ -118,6 +142,7 @@ impl Steps {
     fn peer(&self, name: &str) -> usize {
         self.peers.iter().position(|p| p.name == name).unwrap_or_else(|| panic!("who is {name}?"))
     }
+
     /// Returns the row of a peer. During the handshake, finds it by the peer's address, because its
     /// id is not known yet.
     fn row(&self, peer: usize) -> Node {
@@ -136,10 +161,7 @@ impl Steps {
 
     /// Runs one turn of the event loop. Passes an input to the bus, applies the bus's orders to the
     /// server, and calls `before_sleep`. Returns the new trace events and the orders as text.
-    fn turn(
-        &mut self,
-        input: impl FnOnce(&mut Bus, &mut crate::redis::Cx<'_>, &Host),
-    ) -> Vec<String> {
+    fn turn(&mut self, input: impl FnOnce(&mut Bus, &mut Cx<'_>, &Host)) -> Vec<String> {
         let bus = self.bus.as_mut().expect("a script begins with a cluster");
         let mut cx = self.rig.cx();
         self.host.mstime = cx.now.ms();
@@ -148,67 +170,12 @@ impl Steps {
             self.host.repl_last_io = self.host.unixtime;
         }
         input(bus, &mut cx, &self.host);
-        let mut ordered = Vec::new();
-        for last in [false, true] {
-            while !bus.orders.is_empty() {
-                for order in std::mem::take(&mut bus.orders) {
-                    match order {
-                        Order::UpdateState => bus.update_state(&mut cx),
-                        Order::Follow { .. } => {
-                            self.host.has_masterhost = true;
-                            self.host.repl_connected = false;
-                        }
-                        Order::Lead => self.host.has_masterhost = false,
-                        _ => {}
-                    }
-                    if !matches!(order, Order::UpdateState | Order::CloseChannels(_)) {
-                        ordered.push(format!("orders {order:?}"));
-                    }
-                }
-            }
-            if !last {
-                bus.before_sleep(&mut cx, &self.host);
-            }
-        }
+        let mut ordered = apply_orders(bus, &mut cx, &mut self.host);
+        bus.before_sleep(&mut cx, &self.host);
+        ordered.extend(apply_orders(bus, &mut cx, &mut self.host));
         let mut lines =
             self.rig.new_events(|event, names| Some(text::headline(&event.fact, names)));
         lines.extend(ordered);
-        lines
-    }
-
-    /// Describes the node's packets, connections and file writes. Peers with the same description
-    /// are listed together.
-    fn effects(&mut self) -> Vec<(String, Vec<usize>)> {
-        let mut lines: Vec<(String, Vec<usize>)> = Vec::new();
-        for effect in std::mem::take(&mut self.rig.out) {
-            let (what, whom) = match effect {
-                Effect::Send(conn, Message::Bus(packet), _) => {
-                    (self.format(&packet), self.at(conn))
-                }
-                Effect::Connect(conn, addr, _) => {
-                    let known = (0..self.peers.len()).find(|&i| address(i) == addr.ip);
-                    self.links.extend(known.map(|peer| (conn, peer)));
-                    let stranger = format!("connects to {addr}");
-                    (if known.is_none() { stranger } else { "connects".to_string() }, known)
-                }
-                Effect::Close(conn) => ("closes a link".to_string(), self.at(conn)),
-                Effect::Persist(DiskWrite::NodesConf { sync, .. }) => (
-                    if sync { "saves nodes.conf, and waits" } else { "saves nodes.conf" }
-                        .to_string(),
-                    None,
-                ),
-                Effect::Tag(conn, tag) => {
-                    self.inbound_tags.retain(|(c, _)| *c != conn);
-                    self.inbound_tags.push((conn, tag));
-                    continue;
-                }
-                _ => continue,
-            };
-            match lines.iter_mut().find(|(line, _)| *line == what) {
-                Some((_, all)) => all.extend(whom),
-                None => lines.push((what, whom.into_iter().collect())),
-            }
-        }
         lines
     }
 
@@ -267,7 +234,7 @@ impl Steps {
         // Open links in both directions, and wait out the master's startup delay.
         self.run(Dur::secs(3));
         for i in 1..self.peers.len() {
-            self.packet(i, "ping", &[]);
+            self.packet(i, Kind::Ping, &[]);
             self.rig.out.clear();
         }
         let ok = self.bus.as_ref().is_some_and(|b| b.state_ok);
@@ -287,19 +254,12 @@ impl Steps {
                 if effects.is_empty() {
                     break;
                 }
-                for (what, whom) in effects {
-                    let everyday = ["ping", "pong", "connects"]
-                        .contains(&what.split(' ').next().unwrap_or(""));
-                    if !everyday {
-                        seen.push(self.line(&what, &whom));
+                for output in effects {
+                    if !output.is_routine() {
+                        seen.push(self.line(&output));
                     }
-                    for i in whom.into_iter().filter(|&i| !self.peers[i].silent).collect::<Vec<_>>()
-                    {
-                        seen.extend(match what.split(' ').next() {
-                            Some("ping" | "meet") => self.packet(i, "pong", &[]),
-                            Some("connects") => self.accepts(i),
-                            _ => Vec::new(),
-                        });
+                    for peer in output.peers {
+                        seen.extend(self.react(peer, output.activity));
                     }
                 }
             }
@@ -312,178 +272,53 @@ impl Steps {
         lines
     }
 
+    fn react(&mut self, peer: usize, activity: Activity) -> Vec<String> {
+        match activity {
+            _ if self.peers[peer].silent => Vec::new(),
+            Activity::Sends(Kind::Ping | Kind::Meet) => self.packet(peer, Kind::Pong, &[]),
+            Activity::Connects => self.accepts(peer),
+            _ => Vec::new(),
+        }
+    }
+
     fn accepts(&mut self, peer: usize) -> Vec<String> {
         let row = self.row(peer);
         self.turn(|bus, cx, host| bus.link_connected(cx, host, row))
     }
 
-    fn packet_of(&mut self, from: usize, kind: Kind, mflags: MessageFlags, body: Body) -> Packet {
-        let master = self.peers[from].of.as_ref().map(|m| self.peer(m));
-        let peer = &self.peers[from];
-        let role = if master.is_some() { Flags::SLAVE } else { Flags::MASTER };
-        Packet {
-            mflags,
-            flags: role | if peer.master_failed { Flags::MASTER_FAILED } else { Flags::empty() },
-            port: PORT,
-            cport: CPORT,
-            slaveof: master.map(|master| self.peers[master].id),
-            slots: self.rig.names.claim(&self.peers[master.unwrap_or(from)].slots),
-            current_epoch: peer.current,
-            config_epoch: peer.epoch,
-            offset: peer.offset,
-            forgotten: peer.forgotten.iter().map(|&node| (node, 60)).collect(),
-            body,
-            kind,
-            sender: peer.id,
-            myip: None,
-            hostname: None,
-            labels: None,
-            extensions: 0,
-            shard: None,
-        }
-    }
-
-    /// Delivers a packet from a peer. Header fields such as `epoch=7` persist for that peer's later
-    /// packets.
-    fn packet(&mut self, from: usize, what: &str, words: &[&str]) -> Vec<String> {
-        let kind =
-            Kind::ALL.into_iter().find(|kind| kind.name() == what).expect("a kind of packet");
-        let mut about = None;
-        let mut body_epoch = 0;
-        let mut body_slots = SlotSet::EMPTY;
-        let mut mflags = MessageFlags::empty();
-        let mut gossip = Vec::new();
-        let mut of_epoch = false;
-        for word in words {
-            let Some((key, value)) = word.split_once('=') else {
-                match *word {
-                    "master-failed" => self.peers[from].master_failed = true,
-                    "voted" => of_epoch = true,
-                    "force" => mflags |= MessageFlags::FORCEACK,
-                    "paused" => mflags |= MessageFlags::PAUSED,
-                    node => about = Some(self.peers[self.peer(node)].id),
-                }
-                continue;
-            };
-            let number = || value.parse::<u64>().expect("a number");
-            let peer = &mut self.peers[from];
-            match key {
-                "epoch" if about.is_some() => body_epoch = number(),
-                "for" => body_epoch = number(),
-                "slots" if about.is_some() => body_slots = slots(value),
-                "epoch" => peer.epoch = number(),
-                "current" => peer.current = number(),
-                "offset" => peer.offset = number() as i64,
-                "slots" => peer.slots = slots(value),
-                "of" => peer.of = Some(value.to_string()).filter(|v| v != "-"),
-                "forgot" => {
-                    let node = self.peers[self.peer(value)].id;
-                    self.peers[from].forgotten = Some(node);
-                }
-                node => {
-                    let other = self.peer(node);
-                    let now = self.rig.cx().now.unix() as u32;
-                    let failing = Flags::printed().find(|(_, name)| *name == value);
-                    let endpoint = Endpoint { ip: Some(address(other)), port: PORT, cport: CPORT };
-                    gossip.push(Gossip {
-                        id: self.peers[other].id,
-                        endpoint: self.rig.names.endpoint(endpoint),
-                        flags: Flags::MASTER | failing.map_or(Flags::empty(), |(flag, _)| flag),
-                        pong_second: if value == "heard" { now } else { 0 },
-                    });
-                }
-            }
-        }
-        let body = match (kind, about) {
-            (Kind::Fail, Some(node)) => Body::Fail(node),
-            (Kind::Update, Some(node)) => {
-                let slots = self.rig.names.claim(&body_slots);
-                Body::Update { node, config_epoch: body_epoch, slots }
-            }
-            (Kind::AuthNack, _) => Body::Refusal { epoch: body_epoch, of_epoch },
-            (Kind::Ping | Kind::Pong | Kind::Meet, _) => Body::Gossip(gossip),
-            _ => Body::Empty,
-        };
-        let packet = self.packet_of(from, kind, mflags, body);
-        let node = self.row(from);
-        let link = match self.link_to(node) {
-            Some(conn) if kind == Kind::Pong => Link { conn, tag: LinkTag::Out(node) },
-            _ => {
-                let conn = *self.peers[from].inbound.get_or_insert(ConnId(1000 + from as u32));
-                let tag = self.inbound_tags.iter().find(|(other, _)| *other == conn);
-                let tag = tag.and_then(|&(_, tag)| LinkTag::unpack(tag));
-                Link { conn, tag: tag.unwrap_or(LinkTag::Stranger) }
-            }
-        };
-        self.turn(|bus, cx, host| bus.receive(cx, host, link, &packet))
-    }
-
-    fn table(&self) -> Vec<String> {
-        let bus = self.bus.as_ref().expect("a script begins with a cluster");
-        let line = |peer: &Peer| {
-            let row = bus.row(bus.find(peer.id)?);
-            let slots = self.rig.names.slots(row.slots);
-            let slots = if slots.is_empty() { String::new() } else { format!(" {slots}") };
-            Some(format!(
-                "{} {} epoch {}{slots}",
-                peer.name,
-                flags_text(row.flags),
-                bus.shown_epoch(row)
-            ))
-        };
-        self.peers.iter().filter_map(line).collect()
-    }
-
-    fn open_slots(&self) -> Vec<String> {
-        let (migrating, importing) =
-            self.bus.as_ref().expect("a script begins with a cluster").open_slots();
-        let line = |way: &str, (slot, node)| format!("{slot} {way} {}", self.rig.names.nick(node));
-        let lines = migrating.iter().map(|&open| line("migrates to", open));
-        let lines = lines.chain(importing.iter().map(|&open| line("is imported from", open)));
-        lines.collect()
-    }
-
     fn step(&mut self, input: &str) -> Vec<String> {
         let words: Vec<&str> = input.split(' ').collect();
-        let lines = match words[..] {
-            ["rules", ref rules @ ..] => {
-                *self = Steps::new();
-                for (key, value) in rules.iter().filter_map(|rule| rule.split_once('=')) {
-                    self.rules.set(key, value).unwrap_or_else(|e| panic!("{e}"));
+        match words[..] {
+            ["cluster", ref nodes @ ..] => self.cluster(nodes),
+            ["table"] => self.table(),
+            ["open"] => self.open_slots(),
+            ["run", time] => self.run(length(time)),
+            ["reports", who] => {
+                let row = self.row(self.peer(who));
+                let mut count = 0;
+                self.turn(|bus, cx, _| count = bus.count_failure_reports(cx, row));
+                vec![count.to_string()]
+            }
+            _ => match self.node_step(&words).or_else(|| self.peer_step(&words)) {
+                Some(lines) => self.show(lines),
+                None => {
+                    self.prepare(&words);
+                    Vec::new()
                 }
-                return Vec::new();
-            }
-            ["cluster", ref nodes @ ..] => return self.cluster(nodes),
-            ["table"] => return self.table(),
-            ["open"] => return self.open_slots(),
-            ["MIGRATING" | "IMPORTING", slot, who] => {
-                let node = self.peers[self.peer(who)].id;
-                let bus = self.bus.as_mut().expect("a script begins with a cluster");
-                let open = if words[0] == "MIGRATING" {
-                    &mut bus.migrating_to
-                } else {
-                    &mut bus.importing_from
-                };
-                open.insert(slot.parse().expect("a slot"), node);
-                return Vec::new();
-            }
-            ["run", time] => return self.run(length(time)),
-            ["wait", time] => {
-                self.rig.now += length(time);
-                return Vec::new();
-            }
+            },
+        }
+    }
+
+    /// Executes a step in which the node acts. Returns its events, or `None` for any other step.
+    fn node_step(&mut self, words: &[&str]) -> Option<Vec<String>> {
+        Some(match *words {
             ["cron"] => {
                 self.rig.now += Dur::ms(100);
                 self.turn(Bus::cron)
             }
-            ["silent" | "speaks", who] => {
-                let who = self.peer(who);
-                self.peers[who].silent = words[0] == "silent";
-                return Vec::new();
-            }
-            ["offset", n] => {
-                self.host.repl_offset = n.parse().expect("an offset");
-                return Vec::new();
+            ["gossip"] => {
+                self.shows_gossip = true;
+                Vec::new()
             }
             ["FAILOVER", ref how @ ..] => {
                 let how = match how {
@@ -510,43 +345,13 @@ impl Steps {
                 let row = self.row(self.peer(who));
                 self.turn(|bus, cx, host| bus.setslot_node(cx, host, slot, row, false))
             }
-            ["config", name, value] => {
-                self.turn(|bus, cx, _| {
-                    let mut conf = Config::clone(&bus.conf);
-                    conf.set(name, &[value], Source::File).expect("a directive with its value");
-                    bus.reconfigure(cx, conf.into());
-                });
-                return Vec::new();
-            }
-            ["synced"] => {
-                self.host.repl_connected = true;
-                return Vec::new();
-            }
-            ["ids", "fall"] => {
-                self.ids_fall = true;
-                return Vec::new();
-            }
-            ["started"] => {
-                self.turn(|bus, cx, _| {
-                    bus.state_ok = false;
-                    bus.first_call_time = Some(cx.now.into());
-                });
-                return Vec::new();
-            }
-            ["gossip"] => {
-                self.shows_gossip = true;
-                Vec::new()
-            }
-            ["lengths"] => {
-                self.shows_lengths = true;
-                return Vec::new();
-            }
-            ["reports", who] => {
-                let row = self.row(self.peer(who));
-                let mut count = 0;
-                self.turn(|bus, cx, _| count = bus.count_failure_reports(cx, row));
-                return vec![count.to_string()];
-            }
+            _ => return None,
+        })
+    }
+
+    /// Like [`Steps::node_step`], for a step in which a peer acts.
+    fn peer_step(&mut self, words: &[&str]) -> Option<Vec<String>> {
+        Some(match *words {
             [who, "drops", "its", "link"] => {
                 let who = self.peer(who);
                 let row = self.row(who);
@@ -574,69 +379,56 @@ impl Steps {
             }
             [who, what, ref words @ ..] if who.ends_with(':') => {
                 let from = self.peer(who.trim_end_matches(':'));
-                self.packet(from, what, words)
+                let kind = Kind::ALL.into_iter().find(|kind| kind.name() == what);
+                self.packet(from, kind.expect("a kind of packet"), words)
             }
-            _ => panic!("no such step: {input}"),
-        };
-        self.show(lines)
+            _ => return None,
+        })
     }
 
-    /// The index of the peer at the other end of a connection.
-    fn at(&self, conn: ConnId) -> Option<usize> {
-        let mine = self.links.iter().find(|(c, _)| *c == conn).map(|(_, peer)| *peer);
-        mine.or_else(|| self.peers.iter().position(|p| p.inbound == Some(conn)))
-    }
-
-    fn format(&self, packet: &Packet) -> String {
-        let mut text = packet.kind.name().to_string();
-        match &packet.body {
-            Body::Fail(node) => text += &format!(" {}", self.rig.names.nick(*node)),
-            Body::Update { node, config_epoch, slots } => {
-                let node = self.rig.names.nick(*node);
-                let slots = self.rig.names.slots(*slots);
-                text += &format!(" {node} epoch={config_epoch} slots={slots}");
-            }
-            Body::Gossip(section) => {
-                for entry in section.iter().filter(|entry| entry.is_failing()) {
-                    let state = flags_text(entry.flags & Flags::FAILING);
-                    text += &format!(" {}={state}", self.rig.names.nick(entry.id));
+    /// Executes a step that has no output.
+    fn prepare(&mut self, words: &[&str]) {
+        match *words {
+            ["rules", ref rules @ ..] => {
+                *self = Steps::new();
+                for (key, value) in rules.iter().filter_map(|rule| rule.split_once('=')) {
+                    self.rules.set(key, value).unwrap_or_else(|e| panic!("{e}"));
                 }
             }
-            Body::Refusal { epoch, of_epoch } => {
-                text += &format!(" for={epoch}{}", if *of_epoch { " voted" } else { "" })
+            ["MIGRATING" | "IMPORTING", slot, who] => {
+                let node = self.peers[self.peer(who)].id;
+                let bus = self.bus.as_mut().expect("a script begins with a cluster");
+                let open = if words[0] == "MIGRATING" {
+                    &mut bus.migrating_to
+                } else {
+                    &mut bus.importing_from
+                };
+                open.insert(slot.parse().expect("a slot"), node);
             }
-            _ if packet.kind == Kind::AuthRequest => {
-                text += &format!(" current={}", packet.current_epoch)
+            ["wait", time] => self.rig.now += length(time),
+            ["silent" | "speaks", who] => {
+                let who = self.peer(who);
+                self.peers[who].silent = words[0] == "silent";
             }
-            _ => {}
-        }
-        for (bit, word) in [(MessageFlags::PAUSED, " paused"), (MessageFlags::FORCEACK, " force")] {
-            text += if packet.mflags.contains(bit) { word } else { "" };
-        }
-        if packet.flags.contains(Flags::MASTER_FAILED) {
-            text += " master-failed";
-        }
-        if self.shows_gossip {
-            for entry in packet.gossip() {
-                text += &format!(" {}", self.rig.names.nick(entry.id));
+            ["offset", n] => self.host.repl_offset = n.parse().expect("an offset"),
+            ["config", name, value] => {
+                self.turn(|bus, cx, _| {
+                    let mut conf = Config::clone(&bus.conf);
+                    conf.set(name, &[value], Source::File).expect("a directive with its value");
+                    bus.reconfigure(cx, conf.into());
+                });
             }
+            ["synced"] => self.host.repl_connected = true,
+            ["ids", "fall"] => self.ids_fall = true,
+            ["started"] => {
+                self.turn(|bus, cx, _| {
+                    bus.state_ok = false;
+                    bus.first_call_time = Some(cx.now.into());
+                });
+            }
+            ["lengths"] => self.shows_lengths = true,
+            _ => panic!("no such step: {}", words.join(" ")),
         }
-        if self.shows_lengths {
-            text += &format!(" of {} bytes", packet.wire_len());
-        }
-        text
-    }
-
-    /// Formats a line of output. The names of the receivers, if any, follow an arrow.
-    fn line(&self, what: &str, whom: &[usize]) -> String {
-        let names: Vec<&str> = whom.iter().map(|&i| self.peers[i].name.as_str()).collect();
-        if names.is_empty() { what.to_string() } else { format!("{what} -> {}", names.join(" ")) }
-    }
-
-    fn show(&mut self, mut lines: Vec<String>) -> Vec<String> {
-        let effects = self.effects();
-        lines.extend(effects.iter().map(|(what, whom)| self.line(what, whom)));
-        lines
     }
 }
 
@@ -676,42 +468,52 @@ fn play_steps(of: &str) {
 fn steps_of_receive() {
     play_steps("receive");
 }
+
 #[test]
 fn steps_of_ping() {
     play_steps("ping");
 }
+
 #[test]
 fn steps_of_failure() {
     play_steps("failure");
 }
+
 #[test]
 fn steps_of_failover() {
     play_steps("failover");
 }
+
 #[test]
 fn steps_of_manual_failover() {
     play_steps("manual");
 }
+
 #[test]
 fn steps_of_slots() {
     play_steps("slots");
 }
+
 #[test]
 fn steps_of_links() {
     play_steps("links");
 }
+
 #[test]
 fn steps_of_detection_rules() {
     play_rules("detection");
 }
+
 #[test]
 fn steps_of_election_rules() {
     play_rules("elections");
 }
+
 #[test]
 fn steps_of_slot_rules() {
     play_rules("slots");
 }
+
 #[test]
 fn steps_of_membership_rules() {
     play_rules("members");
