@@ -65,7 +65,7 @@ impl Measure {
                 let host = w.host(client)?;
                 let (_, client) = ledger::clients(w).find(|(h, _)| *h == host)?;
                 let now = w.hosts[host].clock.read(w.now());
-                Some(rounded(client.app()?.history.longest_outage(now), TimeUnit::Seconds))
+                Some(rounded(client.app()?.history.outages.longest(now), TimeUnit::Seconds))
             }
             Measure::Writes { client, count } => {
                 let what = *WriteCount::ALL.get(*count)?;

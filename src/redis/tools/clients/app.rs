@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::discovery::Discovery;
-use super::history::{self, History, LONG_WAIT, Setback, Struggle};
+use super::history::{self, History, LONG_WAIT, Outages, Setback, Struggle};
 use super::library::{Backoff, LibraryRules, OnBusy, OnFailure, OnMoved};
 use super::links::{Expected, Links};
 use super::lookup::Lookup;
@@ -170,8 +170,8 @@ pub(super) enum Wake {
 pub(super) struct Refresh {
     /// Nodes to ask if the current one fails, in reverse order.
     pub queue: Vec<Node>,
-    /// The connection of the current request.
-    pub link: u32,
+    /// The connection of the current request. `None` between two requests.
+    pub link: Option<u32>,
     pub deadline: NodeTime,
     /// Indices of the commands waiting for the slot map.
     pub waiting: Vec<u32>,
@@ -183,6 +183,13 @@ pub(super) enum Failure {
     Refused,
     Closed,
     Timeout,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TemporaryError {
+    ClusterDown,
+    /// TRYAGAIN or LOADING.
+    TryAgain,
 }
 
 /// A MOVED or ASK that the client has followed.
@@ -283,11 +290,11 @@ impl App {
         let writes = self.lanes.iter().filter(|lane| lane.is_write && lane.is_in_flight());
         let waiting = writes.filter(|lane| now.since(lane.began) >= LONG_WAIT);
         let waiting = waiting.map(|lane| (self.outage_group(lane.slot), lane.began));
-        self.history.longest_struggle(waiting, now)
+        self.history.outages.longest_struggle(waiting, now)
     }
 
     fn outage_group(&self, slot: u16) -> u16 {
-        self.first_map.as_ref().map_or(0, |map| map.outage_group(slot))
+        self.first_map.as_ref().map_or(Outages::INITIAL_GROUP, |map| map.outage_group(slot))
     }
 
     /// Stops sending new commands.
@@ -412,8 +419,7 @@ impl App {
     /// Routes the command, after requesting the slot map if that is necessary.
     pub(super) fn route(&mut self, cx: &mut Cx<'_>, at: u32) {
         if self.needs_lookup() {
-            self.lanes[at as usize].node = NO_INDEX;
-            self.await_map(cx, at, None);
+            self.reroute_with_new_map(cx, at);
         } else if self.topology.is_known() {
             self.route_by_map(cx, at);
         } else {
@@ -516,14 +522,7 @@ impl App {
             if lane.is_write
                 && let Some((replicas, time)) = self.spec.wait
             {
-                let serial = lane.serial;
-                let lane = &mut self.lanes[at as usize];
-                lane.stage = Activity::WaitSent;
-                lane.deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t + time);
-                let deadline = lane.deadline;
-                let words = request(&["WAIT", &replicas.to_string(), &time.as_ms().to_string()]);
-                self.links.send_command(cx, link, Message::Request(words), at, serial);
-                self.schedule_expiry(cx, deadline);
+                self.send_wait(cx, at, replicas, time);
                 return;
             }
             self.links.release(link);
@@ -537,14 +536,25 @@ impl App {
             return;
         }
         self.links.release(link);
-        let text = reply.as_str().unwrap_or("");
+        self.handle_error(cx, at, reply.as_str().unwrap_or(""));
+    }
+
+    fn send_wait(&mut self, cx: &mut Cx<'_>, at: u32, replicas: u32, time: Dur) {
+        let lane = &mut self.lanes[at as usize];
+        lane.stage = Activity::WaitSent;
+        lane.deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t + time);
+        let Lane { link, serial, deadline, .. } = *lane;
+        let words = request(&["WAIT", &replicas.to_string(), &time.as_ms().to_string()]);
+        self.links.send_command(cx, link, Message::Request(words), at, serial);
+        self.schedule_expiry(cx, deadline);
+    }
+
+    fn handle_error(&mut self, cx: &mut Cx<'_>, at: u32, text: &str) {
         match text.split(' ').next().unwrap_or("") {
             moved @ ("MOVED" | "ASK") => self.handle_redirect(cx, at, moved == "ASK", text),
-            "CLUSTERDOWN" => {
-                self.handle_temporary_error(cx, at, self.spec.rules.on_cluster_down, true, text)
-            }
+            "CLUSTERDOWN" => self.handle_temporary_error(cx, at, TemporaryError::ClusterDown, text),
             "TRYAGAIN" | "LOADING" => {
-                self.handle_temporary_error(cx, at, self.spec.rules.on_try_again, false, text)
+                self.handle_temporary_error(cx, at, TemporaryError::TryAgain, text)
             }
             // The master has become a replica.
             "READONLY" if self.discovery != Discovery::Cluster => {
@@ -586,8 +596,7 @@ impl App {
                 self.moved_since_refresh += 1;
                 if self.moved_since_refresh >= refresh_every {
                     self.moved_since_refresh = 0;
-                    self.lanes[at as usize].node = NO_INDEX;
-                    self.await_map(cx, at, None);
+                    self.reroute_with_new_map(cx, at);
                     return;
                 }
                 self.topology.apply_moved(slot, node);
@@ -608,22 +617,23 @@ impl App {
         &mut self,
         cx: &mut Cx<'_>,
         at: u32,
-        policy: OnBusy,
-        needs_map: bool,
+        error: TemporaryError,
         text: &str,
     ) {
-        match policy {
-            OnBusy::Pause(pause) if self.consume_retry(at) => {
-                if needs_map {
-                    self.lanes[at as usize].node = NO_INDEX;
-                }
-                self.sleep(cx, at, pause);
+        let policy = match error {
+            TemporaryError::ClusterDown => self.spec.rules.on_cluster_down,
+            TemporaryError::TryAgain => self.spec.rules.on_try_again,
+        };
+        if !matches!(policy, OnBusy::Pause(_) | OnBusy::Retry) || !self.consume_retry(at) {
+            self.finish_command(cx, at, Outcome::Refused, text);
+        } else if let OnBusy::Pause(pause) = policy {
+            if error == TemporaryError::ClusterDown {
+                self.lanes[at as usize].node = NO_INDEX;
             }
-            OnBusy::Retry if self.consume_retry(at) => {
-                self.lanes[at as usize].failures += 1;
-                self.back_off(cx, at);
-            }
-            _ => self.finish_command(cx, at, Outcome::Refused, text),
+            self.sleep(cx, at, pause);
+        } else {
+            self.lanes[at as usize].failures += 1;
+            self.back_off(cx, at);
         }
     }
 
@@ -638,7 +648,6 @@ impl App {
         lane.maybe_executed |= matches!(lane.stage, Activity::Sent | Activity::WaitSent);
         lane.failures += 1;
         lane.deadline = NEVER;
-        let failures = lane.failures;
         let node = lane.node;
         self.last_failed = node;
         self.forget_replica(node);
@@ -650,18 +659,26 @@ impl App {
                 client_error::TIMEOUT
             }
         };
-        match rules.on_failure {
+        let retries = match rules.on_failure {
             OnFailure::Fail { refresh_after } => {
                 self.refresh_in_background(cx, refresh_after);
-                self.finish_command(cx, at, Outcome::Refused, text);
+                false
             }
-            OnFailure::Reconnect { .. } | OnFailure::FailAndReconnect { .. } => {
-                self.finish_command(cx, at, Outcome::Refused, text);
-            }
-            _ if !self.consume_retry(at) => self.finish_command(cx, at, Outcome::Refused, text),
+            OnFailure::Reconnect { .. } | OnFailure::FailAndReconnect { .. } => false,
+            _ => self.consume_retry(at),
+        };
+        if retries {
+            self.retry_after_failure(cx, at);
+        } else {
+            self.finish_command(cx, at, Outcome::Refused, text);
+        }
+    }
+
+    fn retry_after_failure(&mut self, cx: &mut Cx<'_>, at: u32) {
+        let Lane { failures, node, .. } = self.lanes[at as usize];
+        match self.spec.rules.on_failure {
             OnFailure::RefreshAndRetry => {
-                self.lanes[at as usize].node = NO_INDEX;
-                self.await_map(cx, at, None);
+                self.reroute_with_new_map(cx, at);
             }
             OnFailure::RetryThenRefresh if failures < 2 => self.send_to(cx, at, node),
             OnFailure::RetryThenRefresh => {
@@ -669,9 +686,7 @@ impl App {
                 self.lanes[at as usize].node = NO_INDEX;
                 self.back_off(cx, at);
             }
-            OnFailure::Retry | OnFailure::BackOff | OnFailure::BackOffThenRefresh => {
-                self.back_off(cx, at);
-            }
+            _ => self.back_off(cx, at),
         }
     }
 
@@ -727,10 +742,6 @@ impl App {
         text: &str,
     ) {
         let lane = &self.lanes[at as usize];
-        let key = lane.key;
-        let version = lane.version;
-        let node = lane.node;
-        let slot = lane.slot;
         // If an earlier attempt may have been executed, a refusal leaves the outcome unknown.
         let outcome = if outcome == Outcome::Refused && lane.maybe_executed {
             Outcome::Unknown
@@ -738,50 +749,57 @@ impl App {
             outcome
         };
         let ok = outcome == Outcome::Acked;
-        let began = lane.began;
-        let setback = lane.setback(ok, cx.now);
         if ok {
-            self.history.latencies.add(cx.now.since(began));
+            self.history.latencies.add(cx.now.since(lane.began));
         }
         if lane.is_write {
-            if ok && self.spec.reads > 0 {
-                self.history.record_ack_time(key, version, cx.now);
-            }
-            match outcome {
-                Outcome::Acked => {
-                    self.history.record_ack(key, version, node);
-                    self.history.record_last_ack(node, cx.now);
-                }
-                Outcome::Refused => self.history.record_refusal(key, version),
-                Outcome::Unknown => self.history.record_unknown(key, version),
-            }
-            let group = self.outage_group(slot);
-            if let Some(setback) = setback {
-                self.history.record_setback(group, setback, began, cx.now);
-            }
-            let has_changed = self.history.record_availability(group, ok, cx.now);
-            let by = cx.host;
-            if outcome == Outcome::Acked {
-                cx.note(Level::Debug, || Fact::WriteAcked { by, key, version, slot });
-            } else {
-                cx.note(Level::Debug, || Fact::WriteFailed {
-                    by,
-                    key,
-                    version,
-                    slot,
-                    error: text.into(),
-                });
-            }
-            if has_changed {
-                cx.emit(if ok {
-                    Fact::WriteAccepted { by, slot }
-                } else {
-                    Fact::WriteRefused { by, slot, error: text.into() }
-                });
-            }
+            self.record_write(cx, at, outcome, text);
         } else if !ok {
             self.history.counts.reads_failed += 1;
         }
         self.release_lane(cx, at, !ok);
+    }
+
+    /// Adds a finished write to the history and the trace.
+    fn record_write(&mut self, cx: &mut Cx<'_>, at: u32, outcome: Outcome, text: &str) {
+        let lane = &self.lanes[at as usize];
+        let Lane { key, version, node, slot, began, .. } = *lane;
+        let ok = outcome == Outcome::Acked;
+        let setback = lane.setback(ok, cx.now);
+        if ok && self.spec.reads > 0 {
+            self.history.record_ack_time(key, version, cx.now);
+        }
+        match outcome {
+            Outcome::Acked => {
+                self.history.record_ack(key, version, node);
+                self.history.record_last_ack(node, cx.now);
+            }
+            Outcome::Refused => self.history.record_refusal(key, version),
+            Outcome::Unknown => self.history.record_unknown(key, version),
+        }
+        let group = self.outage_group(slot);
+        if let Some(setback) = setback {
+            self.history.outages.record_setback(group, setback, began, cx.now);
+        }
+        let has_changed = self.history.outages.record_availability(group, ok, cx.now);
+        let by = cx.host;
+        if outcome == Outcome::Acked {
+            cx.note(Level::Debug, || Fact::WriteAcked { by, key, version, slot });
+        } else {
+            cx.note(Level::Debug, || Fact::WriteFailed {
+                by,
+                key,
+                version,
+                slot,
+                error: text.into(),
+            });
+        }
+        if has_changed {
+            cx.emit(if ok {
+                Fact::WriteAccepted { by, slot }
+            } else {
+                Fact::WriteRefused { by, slot, error: text.into() }
+            });
+        }
     }
 }

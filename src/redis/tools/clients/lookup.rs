@@ -11,7 +11,7 @@ use super::discovery::{
 use super::library::Sharing;
 use super::links::Expected;
 use super::sentinel_rules::{Occasion, OnReadOnly, Question, SentinelRules};
-use super::topology::{NO_INDEX, Node};
+use super::topology::Node;
 use crate::base::{Dur, NodeTime};
 use crate::redis::request::request;
 use crate::redis::{Addr, Cx, Message};
@@ -34,8 +34,14 @@ pub(super) struct Lookup {
     /// When the attempt to open the shared connection fails.
     connect_deadline: NodeTime,
     replicas: Vec<Addr>,
-    /// The sentinels that it listens to. A lost connection is `ConnId::NONE`.
-    subscriptions: Vec<(Node, ConnId)>,
+    subscriptions: Vec<Subscription>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Subscription {
+    sentinel: Node,
+    /// `ConnId::NONE` while the connection is lost.
+    conn: ConnId,
 }
 
 impl App {
@@ -118,7 +124,7 @@ impl App {
             self.drop_link(cx, link);
         }
         if let Some(refresh) = &mut self.refresh {
-            refresh.link = u32::MAX;
+            refresh.link = None;
             if question == Question::OneMaster && !reply.is_error() {
                 refresh.queue.clear();
             }
@@ -137,7 +143,7 @@ impl App {
             return false;
         };
         let Some(refresh) = &mut self.refresh else { return false };
-        refresh.link = u32::MAX;
+        refresh.link = None;
         refresh.deadline = NEVER;
         self.lookup.repetitions += 1;
         let pause = Dur(retries.step.0 * u64::from(self.lookup.repetitions)).min(retries.max);
@@ -147,7 +153,7 @@ impl App {
 
     /// Starts a periodic lookup, or the next round of one that has failed.
     pub(super) fn resume_lookup(&mut self, cx: &mut Cx<'_>) {
-        if self.refresh.as_ref().is_some_and(|refresh| refresh.link != u32::MAX) {
+        if self.refresh.as_ref().is_some_and(|refresh| refresh.link.is_some()) {
             return;
         }
         let waiting = self.refresh.take().map(|refresh| refresh.waiting).unwrap_or_default();
@@ -235,8 +241,7 @@ impl App {
         if policy == OnReadOnly::Fail || !self.consume_retry(lane) {
             self.finish_command(cx, lane, Outcome::Refused, text);
         } else if policy == OnReadOnly::LookUpAndRetry {
-            self.lanes[lane as usize].node = NO_INDEX;
-            self.await_map(cx, lane, None);
+            self.reroute_with_new_map(cx, lane);
         } else {
             self.back_off(cx, lane);
         }
@@ -312,15 +317,15 @@ impl App {
         let Some(wanted) = self.sentinel_rules().and_then(|rules| rules.subscription) else {
             return;
         };
-        if self.lookup.subscriptions.iter().any(|&(sentinel, _)| sentinel == answered) {
+        if self.lookup.subscriptions.iter().any(|it| it.sentinel == answered) {
             return;
         }
-        for (_, conn) in self.lookup.subscriptions.drain(..).filter(|(_, conn)| conn.is_some()) {
-            cx.close(conn);
+        for open in self.lookup.subscriptions.drain(..).filter(|it| it.conn.is_some()) {
+            cx.close(open.conn);
         }
         let count = self.spec.seeds.len() as Node;
         for sentinel in if wanted.to_all { 0..count } else { answered..answered + 1 } {
-            self.lookup.subscriptions.push((sentinel, ConnId::NONE));
+            self.lookup.subscriptions.push(Subscription { sentinel, conn: ConnId::NONE });
             self.subscribe(cx, sentinel);
         }
     }
@@ -330,10 +335,10 @@ impl App {
         let Some(wanted) = self.sentinel_rules().and_then(|rules| rules.subscription) else {
             return;
         };
-        let lost = (sentinel, ConnId::NONE);
+        let lost = Subscription { sentinel, conn: ConnId::NONE };
         let Some(at) = self.lookup.subscriptions.iter().position(|it| *it == lost) else { return };
         let conn = cx.connect(self.addr(sentinel), SUBSCRIPTION_TAG + u32::from(sentinel));
-        self.lookup.subscriptions[at].1 = conn;
+        self.lookup.subscriptions[at].conn = conn;
         if wanted.to_all {
             cx.send(conn, Message::Request(request(&Question::Address.words(&self.group()))));
         }
@@ -344,11 +349,11 @@ impl App {
         let Some(wanted) = self.sentinel_rules().and_then(|rules| rules.subscription) else {
             return;
         };
-        let Some(lost) = self.lookup.subscriptions.iter_mut().find(|it| it.1 == conn) else {
+        let Some(lost) = self.lookup.subscriptions.iter_mut().find(|it| it.conn == conn) else {
             return;
         };
-        lost.1 = ConnId::NONE;
-        let sentinel = lost.0;
+        lost.conn = ConnId::NONE;
+        let sentinel = lost.sentinel;
         self.schedule_wake(cx, wanted.pause, Wake::Subscription(sentinel));
         self.look_up_after_loss(cx);
     }

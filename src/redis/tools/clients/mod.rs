@@ -28,6 +28,7 @@ use crate::redis::pubsub::message_reply;
 use crate::redis::{Addr, ClusterShape, Cx, Input, Message, Timer};
 use crate::resp::Value;
 
+use app::Failure;
 pub use app::{App, AppSpec, ReadFrom};
 pub use discovery::Discovery;
 pub use history::{Counts, History};
@@ -179,7 +180,7 @@ impl Client {
     /// Returns the longest time without a successful write, or `None` if no write ever succeeded.
     pub fn longest_gap(&self, now: NodeTime) -> Option<Dur> {
         if let Some(app) = &self.app {
-            return (app.history.counts.acked > 0).then(|| app.history.longest_outage(now));
+            return (app.history.counts.acked > 0).then(|| app.history.outages.longest(now));
         }
         let successes = self.acked().filter_map(|i| self.writes[i].done).map(|(at, _)| at);
         let ends = successes.clone().skip(1).chain([now]);
@@ -232,8 +233,10 @@ fn handle_app_input(app: &mut App, cx: &mut Cx<'_>, input: Input) {
         Input::Timer(Timer::Tick(EXPIRE)) => app.expire_requests(cx),
         Input::Timer(Timer::Tick(WAKE)) => app.wake_due_workers(cx),
         Input::Connected { conn, tag } => app.on_connected(cx, conn, tag),
-        Input::ConnectFailed { conn, tag, .. } => app.on_connection_lost(cx, conn, tag, true),
-        Input::Closed { conn, tag } => app.on_connection_lost(cx, conn, tag, false),
+        Input::ConnectFailed { conn, tag, .. } => {
+            app.on_connection_lost(cx, conn, tag, Failure::Refused)
+        }
+        Input::Closed { conn, tag } => app.on_connection_lost(cx, conn, tag, Failure::Closed),
         _ => {}
     }
 }

@@ -68,7 +68,7 @@ impl App {
         if self.spec.read_from == ReadFrom::Replica && self.discovery == Discovery::Cluster {
             self.links.send_words(cx, tag, &["READONLY"], Expected::Nothing);
         }
-        if self.refresh.as_ref().is_some_and(|refresh| refresh.link == tag) {
+        if self.refresh.as_ref().is_some_and(|refresh| refresh.link == Some(tag)) {
             self.request_map(cx, tag);
         }
         for lane in waiting {
@@ -82,7 +82,7 @@ impl App {
     pub(super) fn break_link(&mut self, cx: &mut Cx<'_>, link: u32) {
         let conn = self.links.get(link).conn;
         cx.close(conn);
-        self.on_connection_lost(cx, conn, link, false);
+        self.on_connection_lost(cx, conn, link, Failure::Closed);
     }
 
     pub(super) fn on_connection_lost(
@@ -90,15 +90,15 @@ impl App {
         cx: &mut Cx<'_>,
         conn: ConnId,
         tag: u32,
-        refused: bool,
+        why: Failure,
     ) {
         if !self.is_current(conn, tag) {
             return;
         }
-        let refreshing = self.refresh.as_ref().is_some_and(|refresh| refresh.link == tag);
+        let refreshing = self.refresh.as_ref().is_some_and(|refresh| refresh.link == Some(tag));
         let (dials, pause) = self.spec.rules.dials;
         let link = self.links.get_mut(tag);
-        if refused && link.attempts < dials {
+        if why == Failure::Refused && link.attempts < dials {
             link.conn = ConnId::NONE;
             self.schedule_wake(cx, pause, Wake::Link(tag));
             return;
@@ -109,7 +109,6 @@ impl App {
             self.fail_commands_and_reconnect(cx, tag, refresh_after);
         } else {
             let gone = self.links.remove(tag);
-            let why = if refused { Failure::Refused } else { Failure::Closed };
             self.fail_unanswered(cx, gone.expected, why);
             for lane in gone.waiting {
                 if self.lanes[lane as usize].waits_for(tag) {
@@ -243,6 +242,12 @@ impl App {
         }
     }
 
+    /// Forgets a command's node, and parks the command until a new slot map arrives.
+    pub(super) fn reroute_with_new_map(&mut self, cx: &mut Cx<'_>, lane: u32) {
+        self.lanes[lane as usize].node = NO_INDEX;
+        self.await_map(cx, lane, None);
+    }
+
     /// Refreshes the slot map in the background, unless a refresh is in progress or the last
     /// background refresh started less than `min_interval` ago.
     pub(super) fn refresh_in_background(&mut self, cx: &mut Cx<'_>, min_interval: Dur) {
@@ -313,7 +318,7 @@ impl App {
             queue.retain(|&n| n != first);
             queue.push(first);
         }
-        self.refresh = Some(Refresh { queue, link: u32::MAX, deadline: NEVER, waiting });
+        self.refresh = Some(Refresh { queue, link: None, deadline: NEVER, waiting });
         self.ask_next_node(cx);
     }
 
@@ -339,7 +344,7 @@ impl App {
         let timeout = if up { rules.timeout } else { rules.connect_timeout };
         let deadline = rules.map_timeout.or(timeout).map_or(NEVER, |t| cx.now + t);
         if let Some(refresh) = &mut self.refresh {
-            refresh.link = link;
+            refresh.link = Some(link);
             refresh.deadline = deadline;
         }
         self.schedule_expiry(cx, deadline);
@@ -365,7 +370,7 @@ impl App {
 
     fn receive_map(&mut self, cx: &mut Cx<'_>, link: u32, reply: &Value) {
         self.links.release(link);
-        if self.refresh.as_ref().is_none_or(|refresh| refresh.link != link) {
+        if self.refresh.as_ref().is_none_or(|refresh| refresh.link != Some(link)) {
             return;
         }
         let from = self.addr(self.links.get(link).node);
@@ -379,7 +384,7 @@ impl App {
         }
         if self.first_map.is_none() {
             self.first_map = Some(self.topology.clone().into());
-            self.history.start_groups();
+            self.history.outages.start_groups();
         }
         self.history.counts.refreshes += 1;
         self.refreshed_at = cx.now;
@@ -482,8 +487,7 @@ impl App {
             }
             OnFailure::Retry if !first => self.route(cx, lane),
             OnFailure::BackOffThenRefresh => {
-                self.lanes[lane as usize].node = NO_INDEX;
-                self.await_map(cx, lane, None);
+                self.reroute_with_new_map(cx, lane);
             }
             OnFailure::BackOff => {
                 self.refresh_if_old(cx);
@@ -505,13 +509,12 @@ impl App {
     /// Handles all requests that have timed out.
     pub(super) fn expire_requests(&mut self, cx: &mut Cx<'_>) {
         self.expiry_at = NEVER;
-        if let Some(link) = self
-            .refresh
-            .as_ref()
-            .filter(|refresh| refresh.deadline <= cx.now)
-            .map(|refresh| refresh.link)
+        if let Some(refresh) = &self.refresh
+            && refresh.deadline <= cx.now
         {
-            self.drop_link(cx, link);
+            if let Some(link) = refresh.link {
+                self.drop_link(cx, link);
+            }
             self.ask_next_node(cx);
         }
         for lane in 0..self.lanes.len() as u32 {
