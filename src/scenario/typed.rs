@@ -5,9 +5,8 @@ use crate::base::Address;
 use crate::redis::tools::cli::{DEFAULT_PORT, has_subcommand};
 use crate::world::plan::NodeSpec;
 
-/// Splits a line at the first `mark` that stands alone and outside quotes. The second part starts
-/// with the mark, or is empty.
-fn split_at_mark(line: &str, mark: char) -> (&str, &str) {
+/// Returns the position of the first `mark` that stands alone and outside quotes.
+fn find_mark(line: &str, mark: char) -> Option<usize> {
     let mut quote = None;
     let mut previous = ' ';
     let mut chars = line.char_indices().peekable();
@@ -19,22 +18,21 @@ fn split_at_mark(line: &str, mark: char) -> (&str, &str) {
             }
             Some(open) if c == open => quote = None,
             None if c == '"' || c == '\'' => quote = Some(c),
-            None if c == mark && previous.is_whitespace() && ends_word => return line.split_at(i),
+            None if c == mark && previous.is_whitespace() && ends_word => return Some(i),
             _ => {}
         }
         previous = c;
     }
-    (line, "")
+    None
 }
 
 pub(crate) fn without_comment(line: &str) -> &str {
-    split_at_mark(line, '#').0.trim_end()
+    line[..find_mark(line, '#').unwrap_or(line.len())].trim_end()
 }
 
 /// Returns the part of a line that pipes its output into another program.
 pub(crate) fn pipe(line: &str) -> Option<&str> {
-    let (_, pipe) = split_at_mark(line, '|');
-    (!pipe.is_empty()).then_some(pipe)
+    find_mark(line, '|').map(|at| &line[at..])
 }
 
 fn find<'a>(nodes: &'a [NodeSpec], name: &str) -> Option<&'a NodeSpec> {
@@ -82,70 +80,103 @@ pub(crate) fn count_options(words: &[String]) -> usize {
     count.min(words.len())
 }
 
-/// Lets `-h` and `-p` name a node, and adds whichever of the two is needed to reach it. A port
-/// without a host means the first node with that port, as if redis-cli ran on its machine.
-fn options_with_nodes(options: &[String], nodes: &[NodeSpec]) -> Vec<String> {
-    let value_of = |option: &str| {
-        let at = options.iter().rposition(|word| word == option)? + 1;
-        (at < options.len()).then_some(at)
-    };
-    let host = value_of("-h");
-    let port = value_of("-p");
-    let node = match (host, port) {
-        (Some(host), _) if find(nodes, &options[host]).is_some() => find(nodes, &options[host]),
-        (Some(_), Some(port)) => find(nodes, &options[port]),
-        (Some(_), None) => None,
-        (None, Some(port)) => nodes.iter().find(|node| node.is_called_by(&options[port])),
+/// Returns the index of the value of an option. If the option is repeated, the last one counts.
+fn value_index(options: &[String], option: &str) -> Option<usize> {
+    let at = options.iter().rposition(|word| word == option)? + 1;
+    (at < options.len()).then_some(at)
+}
+
+/// Returns the node that the values of `-h` and `-p` mean. A port without a host means the first
+/// node with that port, as if redis-cli ran on its machine.
+fn target<'a>(
+    nodes: &'a [NodeSpec],
+    host: Option<&str>,
+    port: Option<&str>,
+) -> Option<&'a NodeSpec> {
+    match (host, port) {
+        (Some(host), _) => find(nodes, host).or_else(|| find(nodes, port?)),
+        (None, Some(port)) => nodes.iter().find(|node| node.is_called_by(port)),
         (None, None) => nodes.iter().find(|node| node.conf.port == DEFAULT_PORT),
-    };
+    }
+}
+
+/// Returns whether redis-cli reaches a node without `-h`: the node shares the first node's address,
+/// and that is no other loopback address than 127.0.0.1.
+fn is_on_default_host(node: &NodeSpec, nodes: &[NodeSpec]) -> bool {
+    let address = node.address();
+    node.ip == nodes[0].ip && (address == Address::LOCALHOST || !address.is_loopback())
+}
+
+/// Lets `-h` and `-p` name a node, and adds whichever of the two is needed to reach it.
+fn options_with_nodes(options: &[String], nodes: &[NodeSpec]) -> Vec<String> {
+    let host_at = value_index(options, "-h");
+    let port_at = value_index(options, "-p");
+    let value = |at: usize| options[at].as_str();
     let mut out = options.to_vec();
-    let Some(node) = node else { return out };
-    match port {
-        Some(port) if out[port] == node.name => out[port] = node.conf.port.to_string(),
-        None if node.conf.port != DEFAULT_PORT => {
-            out.extend(["-p".into(), node.conf.port.to_string()]);
-        }
+    let Some(node) = target(nodes, host_at.map(value), port_at.map(value)) else { return out };
+    let port = node.conf.port.to_string();
+    match port_at {
+        Some(at) if options[at] == node.name => out[at] = port,
+        None if node.conf.port != DEFAULT_PORT => out.extend(["-p".into(), port]),
         _ => {}
     }
-    match host {
-        Some(host) if out[host] == node.name => out[host] = node.address().to_string(),
-        None if node.ip != nodes[0].ip || node.address().is_loopback() && !is_localhost(node) => {
-            out = [vec!["-h".into(), node.address().to_string()], out].concat();
-        }
+    let host = node.address().to_string();
+    match host_at {
+        Some(at) if options[at] == node.name => out[at] = host,
+        None if !is_on_default_host(node, nodes) => out = [vec!["-h".into(), host], out].concat(),
         _ => {}
     }
     out
 }
 
-fn is_localhost(node: &NodeSpec) -> bool {
-    node.address() == Address::LOCALHOST
+/// What a name stands for in an argument of `redis-cli --cluster`.
+enum Argument<'a> {
+    /// Ids, separated by commas.
+    Ids,
+    Id,
+    Weight {
+        node: &'a str,
+        weight: &'a str,
+    },
+    Address,
+    /// Any other word, such as part of a command. Names stay as they are.
+    Literal,
 }
 
 fn subcommand_with_nodes(words: &[String], nodes: &[NodeSpec]) -> Vec<String> {
     let mut out = Vec::new();
-    let mut subcommand = "";
+    let mut subcommand = None;
+    let mut previous = None;
+    // The operands of a subcommand follow the address of the node that it contacts.
     let mut has_address = false;
-    let mut previous = "";
     for word in words {
-        if previous == "--cluster" {
-            subcommand = word;
+        if previous == Some("--cluster") {
+            subcommand = Some(word.as_str());
         }
-        let node = find(nodes, word);
-        if matches!(previous, "--cluster-from" | "--cluster-to" | "--cluster-master-id") {
-            let ids: Vec<String> =
-                word.split(',').map(|name| id_placeholder(nodes, name)).collect();
-            out.push(ids.join(","));
-        } else if has_address && matches!(subcommand, "call" | "backup") {
-            out.push(word.clone());
-        } else if has_address && subcommand == "del-node" {
-            out.push(id_placeholder(nodes, word));
-        } else if let Some((name, weight)) = word.split_once('=') {
-            out.push(format!("{}={weight}", id_placeholder(nodes, name)));
-        } else {
-            has_address |= node.is_some() || word.contains(':');
-            out.push(node.map_or(word.clone(), |node| node.addr().to_string()));
-        }
-        previous = word;
+        let argument = match (previous, subcommand) {
+            (Some("--cluster-from" | "--cluster-to" | "--cluster-master-id"), _) => Argument::Ids,
+            (_, Some("call" | "backup")) if has_address => Argument::Literal,
+            (_, Some("del-node")) if has_address => Argument::Id,
+            _ if let Some((node, weight)) = word.split_once('=') => {
+                Argument::Weight { node, weight }
+            }
+            _ if find(nodes, word).is_some() || word.contains(':') => Argument::Address,
+            _ => Argument::Literal,
+        };
+        has_address |= matches!(argument, Argument::Address);
+        out.push(argument_with_nodes(word, &argument, nodes));
+        previous = Some(word.as_str());
     }
     out
+}
+
+fn argument_with_nodes(word: &str, argument: &Argument<'_>, nodes: &[NodeSpec]) -> String {
+    let id = |name: &str| id_placeholder(nodes, name);
+    match argument {
+        Argument::Ids => Vec::from_iter(word.split(',').map(id)).join(","),
+        Argument::Id => id(word),
+        Argument::Weight { node, weight } => format!("{}={weight}", id(node)),
+        Argument::Address => find(nodes, word).map_or(word.into(), |node| node.addr().to_string()),
+        Argument::Literal => word.into(),
+    }
 }

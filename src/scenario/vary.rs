@@ -10,19 +10,19 @@
 //! The value `off` removes a key of the scenario, and gives a directive or a rule the value that
 //! turns it off. The key `fault` replaces the steps with a standard fault.
 
+mod edit;
+mod keys;
+
 use std::{path::Path, str::FromStr};
 
 use toml::{Table, Value};
 
+use self::keys::{directive_at, find_directive, path_of, siblings, unknown_setting_error};
 use super::faults::{FAULT, StandardFault};
-use super::{
-    Directives, Scenario, lesson::staging::Staging, parse_staged, schema::File, schema::TABLES,
-};
+use super::{Directives, Scenario, lesson::staging::Staging, parse_staged};
 use crate::base::{Dur, Error, error, text, tr};
-use crate::params::{
-    DIRECTIVES, Directive, Kind, LATER, Number, Unit, did_you_mean, directive, later, nearest,
-};
-use crate::redis::rules::{Rule, Rules, all, rule};
+use crate::params::{Kind, Number, Unit};
+use crate::redis::rules::Rules;
 
 /// The value that turns a setting off.
 pub(crate) const OFF: &str = "off";
@@ -100,7 +100,9 @@ pub(crate) fn vary_staged(
     let changed = try_varied_text(name, text, settings, directives)?;
     parse_staged(name, &changed, dir, directives).map_err(|errors| {
         let Some(first) = errors.problems.first() else { return errors.error() };
-        // Only the file itself has the line numbers that its author sees.
+        // If the file has this problem without the settings, report it with the file's own line
+        // numbers. Rewriting moves every span, and the released `Problem` has no code, so only the
+        // message identifies it.
         if let Err(own) = parse_staged(name, text, dir, directives)
             && own.problems.iter().any(|problem| problem.message == first.message)
         {
@@ -155,12 +157,6 @@ pub(super) fn check_key(
     path_of(key, &file, directives).map(drop)
 }
 
-// ---- helpers ----
-
-/// The name of the table with the keys that come first in a file.
-const TOP_LEVEL: &str = File::TABLE.name;
-const TABLE_LISTS: &[&str] = &["client", "node", "step"];
-
 fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<(), Error> {
     let explain = |error: Error| {
         error.within(|why| text!("cannot set {setting}: {why}", "无法设置 {setting}：{why}"))
@@ -184,7 +180,7 @@ fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<
     };
     let value = text.map(value_of);
     let Some((last, tables)) = path.split_last() else { return Ok(()) };
-    let was_there = set(file, tables, last, value.as_ref()).map_err(explain)?;
+    let was_there = edit::set(file, tables, last, value.as_ref()).map_err(explain)?;
     // The parser rejects other unknown keys, but it never sees one that is removed.
     let siblings = siblings(tables);
     if value.is_none() && !was_there && !siblings.contains(last) {
@@ -193,109 +189,6 @@ fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<
         return Err(unknown_setting_error(&setting.key, &known));
     }
     Ok(())
-}
-
-/// Returns the keys that are allowed in the table at this path.
-fn siblings(tables: &[&str]) -> Vec<&'static str> {
-    let name = match *tables {
-        [] => return keys_of(TOP_LEVEL).collect(),
-        [list, item] if TABLE_LISTS.contains(&list) && keys_of(list).all(|key| key != item) => list,
-        [.., name] => name,
-    };
-    let nested = TABLES.iter().find(|table| table.name.rsplit('.').next() == Some(name));
-    keys_of(nested.map_or(name, |table| table.name)).collect()
-}
-
-/// Resolves `key` to its full path in the TOML file. The key does not have to be present yet.
-fn path_of<'a>(key: &'a str, file: &Table, directives: Directives) -> Result<Vec<&'a str>, Error> {
-    let deployment = if file.contains_key("replication") { "replication" } else { "cluster" };
-    if rule(key).is_some() {
-        return Ok(vec![deployment, "rules", key]);
-    }
-    // Rule names contain dots, so match them before splitting the key.
-    let of_table = |rule: &Rule| Some((key.strip_suffix(rule.key)?.strip_suffix('.')?, rule.key));
-    if let Some((table, rule)) = all().find_map(of_table) {
-        let table = table.strip_suffix(".rules").unwrap_or(table);
-        return Ok(table.split('.').chain(["rules", rule]).collect());
-    }
-    let parts: Vec<&str> = key.split('.').collect();
-    let [one] = parts[..] else {
-        let known = keys_of(parts[0]).next().is_some() || file.contains_key(parts[0]);
-        return if known {
-            Ok(parts)
-        } else if directives == Directives::Any {
-            // The settings of modules have a dot.
-            Ok(vec![deployment, "config", key])
-        } else {
-            Err(unknown_setting_error(key, &known_keys(&[deployment])))
-        };
-    };
-    if keys_of(TOP_LEVEL).any(|key| key == one) {
-        return Ok(parts);
-    }
-    if one == "version" {
-        // Set `version` on the deployment, since it applies to the sentinels too.
-        return Ok(vec![deployment, one]);
-    }
-    if find_directive(one).is_some() {
-        return Ok(vec![deployment, "config", one]);
-    }
-    let tables = ["sentinel", deployment, "network"].into_iter();
-    let tables: Vec<&str> = tables.filter(|t| *t != "sentinel" || file.contains_key(*t)).collect();
-    if let Some(table) = tables.iter().find(|t| keys_of(t).any(|k| k == one)) {
-        return Ok(vec![*table, one]);
-    }
-    if directives == Directives::Any {
-        return Ok(vec![deployment, "config", one]);
-    }
-    Err(unknown_setting_error(key, &known_keys(&tables)))
-}
-
-/// Returns the names of settings, the most common first.
-fn known_keys(tables: &[&str]) -> Vec<String> {
-    let in_tables = tables.iter().flat_map(|table| keys_of(table));
-    let mut known: Vec<String> = in_tables.chain(keys_of(TOP_LEVEL)).map(String::from).collect();
-    known.extend(keys_of("client").map(|key| format!("client.{key}")));
-    known.extend(DIRECTIVES.iter().map(|directive| directive.name.to_string()));
-    known.extend(LATER.iter().map(|directive| directive.name.to_string()));
-    known.extend(all().map(|rule| rule.key.to_string()));
-    known
-}
-
-/// Guesses which setting `key` means. People shorten long names more often than they mistype them.
-fn meant_setting<'a>(key: &str, known: &'a [String]) -> Option<&'a str> {
-    let names = known.iter().map(String::as_str);
-    let is_start = |name: &&str| name.strip_prefix(key).is_some_and(|s| s.starts_with('-'));
-    let is_end = |name: &&str| name.strip_suffix(key).is_some_and(|s| s.ends_with(['-', '.']));
-    let shortened = names.clone().find(is_start).or(names.clone().find(is_end));
-    shortened.or_else(|| nearest(key, names))
-}
-
-fn unknown_setting_error(key: &str, known: &[String]) -> Error {
-    let help = match meant_setting(key, known) {
-        Some(name) => did_you_mean(name),
-        None => tr!(
-            "a setting is a directive of redis.conf, a key of the scenario such as `masters` or \
-             `client.rate`, or a version rule. With --server, it can be any directive of that program",
-            "设置可以是 redis.conf 的配置项、场景中的键（如 `masters`、`client.rate`）或版本规则。\
-             使用 --server 时，还可以是该程序的任何配置项"
-        ),
-    };
-    error!("unknown setting `{key}`", "未知的设置 `{key}`").with_help(help)
-}
-
-/// Returns the keys allowed in `table`.
-fn keys_of(table: &str) -> impl Iterator<Item = &'static str> {
-    let of = TABLES.iter().find(|t| t.name.trim_matches(['[', ']']) == table);
-    of.into_iter().flat_map(|t| t.keys.iter().map(|k| k.name.as_str()))
-}
-
-fn find_directive(name: &str) -> Option<&'static Directive> {
-    directive(name).or_else(|| later(name).map(|later| &**later))
-}
-
-fn directive_at(path: &[&str]) -> Option<&'static Directive> {
-    if let [.., "config", name] = path { find_directive(name) } else { None }
 }
 
 /// Returns the unit of the key at this path, if it is a time that is written as a plain number.
@@ -357,91 +250,9 @@ fn value_of(text: &str) -> Value {
     }
 }
 
-/// Sets the key `last` in the table at `path`, or removes it if there is no value. Returns whether
-/// it was there before.
-fn set(table: &mut Table, path: &[&str], last: &str, value: Option<&Value>) -> Result<bool, Error> {
-    let Some((first, rest)) = path.split_first() else {
-        let before = match value {
-            Some(value) => table.insert(last.into(), value.clone()),
-            None => table.remove(last),
-        };
-        return Ok(before.is_some());
-    };
-    if let ("node", Some(name)) = (*first, rest.first()) {
-        ensure_node_table(table, name);
-    }
-    if TABLE_LISTS.contains(first) && !table.contains_key(*first) {
-        return Err(missing_list_error(first));
-    }
-    if value.is_none() && !table.contains_key(*first) {
-        return Ok(false);
-    }
-    match table.entry(*first).or_insert_with(|| Value::Table(Table::new())) {
-        Value::Table(inner) => set(inner, rest, last, value),
-        Value::Array(items) => set_in_list(items, first, rest, last, value),
-        _ => Err(error!("`{first}` is a value, not a table", "`{first}` 是一个值，不是表")),
-    }
-}
-
-fn missing_list_error(list: &str) -> Error {
-    error!("the scenario has no [[{list}]]", "场景中没有 [[{list}]]")
-}
-
-/// Adds a `[[node]]` table if the file has none for this node.
-fn ensure_node_table(file: &mut Table, name: &str) {
-    let nodes = file.entry("node").or_insert_with(|| Value::Array(Vec::new()));
-    let Value::Array(nodes) = nodes else { return };
-    let known = name.parse::<usize>().is_ok()
-        || keys_of("node").any(|key| key == name)
-        || nodes.iter().any(|node| node.get("name").and_then(Value::as_str) == Some(name));
-    if !known {
-        nodes.push(Value::Table(Table::from_iter([(
-            "name".to_string(),
-            Value::String(name.into()),
-        )])));
-    }
-}
-
-fn set_in_list(
-    items: &mut Vec<Value>,
-    list: &str,
-    path: &[&str],
-    last: &str,
-    value: Option<&Value>,
-) -> Result<bool, Error> {
-    let find = |word: &str| {
-        let named = items.iter().position(|item| item.get("name") == Some(&word.into()));
-        named.or(word.parse().ok().filter(|&index| index < items.len()))
-    };
-    if let ([], None, Some(index)) = (path, value, find(last)) {
-        items.remove(index);
-        return Ok(true);
-    }
-    let (chosen, rest) = match path.split_first() {
-        Some((word, rest)) if let Some(index) = find(word) => (index..index + 1, rest),
-        Some((word, _)) if TABLE_LISTS.contains(&list) && keys_of(list).all(|key| key != *word) => {
-            return Err(error!(
-                "the scenario has no {list} `{word}`",
-                "场景中没有 {list} `{word}`"
-            ));
-        }
-        _ => (0..items.len(), path),
-    };
-    if chosen.is_empty() {
-        return Err(missing_list_error(list));
-    }
-    let mut was_there = false;
-    for item in &mut items[chosen] {
-        let Value::Table(inner) = item else {
-            return Err(error!("`{list}` is not a list of tables", "`{list}` 不是由表组成的列表"));
-        };
-        was_there |= set(inner, rest, last, value)?;
-    }
-    Ok(was_there)
-}
-
 #[cfg(test)]
 mod tests {
+    use super::keys::{TOP_LEVEL, keys_of};
     use super::*;
     use crate::redis::rules::Version;
 
