@@ -36,6 +36,7 @@ use std::sync::Arc;
 
 use serde_spanned::Spanned;
 
+use self::groups::Naming;
 use super::diagnostics::{Diagnostics, MAX_PROBLEMS, Problem};
 use super::lesson::staging::Staging;
 use super::schema;
@@ -45,6 +46,7 @@ use crate::check::invariant::{INVARIANTS, Invariant, Kind};
 use crate::check::{Expectation, Script};
 use crate::params::Unmodelled;
 use crate::redis::rules::Rules;
+use crate::world::net::NetModel;
 use crate::world::plan::{ClientPlan, Formation, HostModel, NodeLayout, NodeSpec, Plan};
 use crate::world::routine::Extreme;
 use crate::world::steps::{DraftStep, encode};
@@ -74,13 +76,15 @@ pub(super) fn scenario(
     directives: Directives,
 ) -> Result<(Scenario, Staging), Box<Diagnostics>> {
     let read = read(shown, &text);
-    let mut lower = Lower {
-        dir: dir.to_path_buf(),
-        directives,
-        text: text.clone(),
-        sources: vec![(shown.to_string(), text)],
+    let gaps = Gaps {
         has_skipped_parts: !read.invalid_keys.is_empty(),
         may_lack_names: read.invalid_keys.iter().any(|top| NAMING_TABLES.contains(&top.as_str())),
+        ..Gaps::default()
+    };
+    let mut lower = Lower {
+        input: Input { dir: dir.to_path_buf(), directives, text: text.clone() },
+        sources: vec![(shown.to_string(), text)],
+        gaps,
         problems: read.problems,
         notes: read.note.iter().map(|note| format!("{shown}:{note}")).collect(),
         ..Lower::default()
@@ -109,17 +113,42 @@ const NAMING_TABLES: [&str; 5] = ["cluster", "replication", "sentinel", "node", 
 /// The state of the conversion.
 #[derive(Default)]
 struct Lower {
-    dir: PathBuf,
-    directives: Directives,
-    text: Arc<str>,
+    input: Input,
+    is_lesson: bool,
+
+    /// The name and text of the scenario, then of each configuration file with errors.
     sources: Vec<(String, Arc<str>)>,
     problems: Vec<Problem>,
     notes: Vec<String>,
-    versioned_directives: Vec<unsupported::VersionedDirective>,
-    /// The directives of `config` tables that have no effect.
-    ignored: Vec<Unmodelled>,
-    /// Number of configuration files read for nodes.
-    conf_files_read: usize,
+    gaps: Gaps,
+    confs: ConfFindings,
+
+    nodes: Vec<NodeSpec>,
+    clients: Vec<ClientPlan>,
+    /// The slots and masters of a cluster's nodes when it is formed.
+    layout: Vec<NodeLayout>,
+    /// Whether cluster mode is disabled on the nodes.
+    is_standalone: bool,
+    /// The rules of the deployment's version.
+    rules: Arc<Rules>,
+
+    timeline: Timeline,
+    /// The plan's user-visible strings, as (English, Chinese) pairs.
+    translations: Vec<[String; 2]>,
+    staging: Staging,
+}
+
+/// The scenario file, and how to read the files that it names.
+#[derive(Clone, Default)]
+struct Input {
+    dir: PathBuf,
+    directives: Directives,
+    text: Arc<str>,
+}
+
+/// What earlier errors have left unknown. Checks consult it to avoid follow-up errors.
+#[derive(Default)]
+struct Gaps {
     /// Whether invalid parts of the file were skipped. If so, missing keys are not reported,
     /// because they may be in those parts.
     has_skipped_parts: bool,
@@ -128,52 +157,49 @@ struct Lower {
     may_lack_names: bool,
     /// Whether errors were found before all nodes and clients were defined.
     has_invalid_hosts: bool,
-    nodes: Vec<NodeSpec>,
     /// Nodes whose configuration file could not be read. Checks that depend on it are skipped.
     unreadable_nodes: Vec<String>,
-    clients: Vec<ClientPlan>,
-    /// The slots and masters of a cluster's nodes when it is formed.
-    layout: Vec<NodeLayout>,
-    /// The nodes to which a step gives another address.
-    moving_nodes: Vec<String>,
-    is_lesson: bool,
-    /// Whether the nodes of the present action may be chosen during the run.
-    takes_selectors: bool,
-    /// The number of faults that routines cause at most.
-    repetitions: usize,
-    /// Whether cluster mode is disabled on the nodes.
-    is_standalone: bool,
-    /// The rules of the deployment's version.
-    rules: Arc<Rules>,
+}
+
+/// What reading the nodes' configurations has found, for the notes.
+#[derive(Default)]
+struct ConfFindings {
+    versioned_directives: Vec<unsupported::VersionedDirective>,
+    /// The directives of `config` tables that have no effect.
+    ignored: Vec<Unmodelled>,
+    /// Number of configuration files read for nodes.
+    files_read: usize,
+}
+
+/// What the steps converted so far amount to.
+#[derive(Default)]
+struct Timeline {
     steps: Vec<DraftStep>,
     expectations: Vec<Expectation>,
     questions: Vec<Question>,
-    /// The plan's user-visible strings, as (English, Chinese) pairs.
-    translations: Vec<[String; 2]>,
-    staging: Staging,
+    /// The nodes to which a step gives another address.
+    moving_nodes: Vec<String>,
+    /// The number of faults that routines cause at most.
+    repetitions: usize,
+}
+
+/// The parts of the plan that no later table refers to.
+struct Environment {
+    formation: Formation,
+    network: NetModel,
+    host: HostModel,
 }
 
 impl Lower {
+    /// Converts the hosts, then the steps that name them, then the lesson about those steps.
     fn file(&mut self, name: &str, file: &schema::File) -> Option<Scenario> {
         let cluster = file.cluster.as_ref().map(Spanned::get_ref);
-        let (late, nodes): (Vec<_>, Vec<_>) =
-            file.node.iter().cloned().partition(|node| node.get_ref().late);
-        let formation = self.servers_and_sentinels(file, nodes);
-        self.note_versions();
-        self.note_unsupported_directives();
-        let network = self.network(&file.network);
-        self.note_lost_names(&network);
-        let machine = self.declare_data(&file.data);
-        self.clients(&file.client);
-        self.late_nodes(&late);
-        self.note_similar_places();
-        self.reject_twins();
-        self.has_invalid_hosts = !self.problems.is_empty();
+        let Environment { formation, network, host } = self.hosts_and_network(file);
         for slow in &file.network.slow {
-            let slow = self.slow(slow.get_ref(), slow.span());
-            self.steps.extend(slow.map(|action| DraftStep::plain(Dur::ZERO, action)));
+            let slow = self.slow(slow.get_ref(), slow.span(), Naming::Fixed);
+            self.timeline.steps.extend(slow.map(|action| DraftStep::plain(Dur::ZERO, action)));
         }
-        let initial = encode(self.steps.clone());
+        let initial = encode(self.timeline.steps.clone());
         self.is_lesson = file.lesson.is_some();
         self.steps(&file.step);
         let lesson = file.lesson.as_ref().and_then(|l| self.lesson(l, initial));
@@ -199,8 +225,8 @@ impl Lower {
             formation,
             formations: 0,
             network,
-            host: HostModel { machine, ..HostModel::default() },
-            steps: encode(self.steps.clone()),
+            host,
+            steps: encode(self.timeline.steps.clone()),
             epoch_us: unix.map_or(EPOCH_US, |secs| secs as u64 * 1_000_000),
         };
         if file.end.is_none() {
@@ -225,13 +251,35 @@ impl Lower {
             model: model.map(|version| version as u32),
             lesson: lesson.map(Arc::new),
             plan: Arc::new(plan),
-            script: Script { expectations: std::mem::take(&mut self.expectations), end, breaks },
-            questions: std::mem::take(&mut self.questions),
+            script: Script {
+                expectations: std::mem::take(&mut self.timeline.expectations),
+                end,
+                breaks,
+            },
+            questions: std::mem::take(&mut self.timeline.questions),
             notes: std::mem::take(&mut self.notes),
             oracle,
         };
         scenario.notes.extend(scenario.model_warning(Lang::current()));
         Some(scenario)
+    }
+
+    /// Creates all nodes and clients.
+    fn hosts_and_network(&mut self, file: &schema::File) -> Environment {
+        let (late, nodes): (Vec<_>, Vec<_>) =
+            file.node.iter().cloned().partition(|node| node.get_ref().late);
+        let formation = self.servers_and_sentinels(file, nodes);
+        self.note_versions();
+        self.note_unsupported_directives();
+        let network = self.network(&file.network);
+        self.note_lost_names(&network);
+        let machine = self.declare_data(&file.data);
+        self.clients(&file.client);
+        self.late_nodes(&late);
+        self.note_similar_places();
+        self.reject_twins();
+        self.gaps.has_invalid_hosts = !self.problems.is_empty();
+        Environment { formation, network, host: HostModel { machine, ..HostModel::default() } }
     }
 
     /// Creates all nodes but the late ones, and returns how the deployment is formed.
@@ -327,8 +375,8 @@ impl Lower {
 
     fn end(&mut self, file: &schema::File) -> Dur {
         let last = self.end_of_steps(Extreme::Shortest);
-        let last = last.max(self.expectations.iter().map(|e| e.at).max());
-        let last = last.max(self.questions.iter().map(|q| q.at).max());
+        let last = last.max(self.timeline.expectations.iter().map(|e| e.at).max());
+        let last = last.max(self.timeline.questions.iter().map(|q| q.at).max());
         let Some(end) = &file.end else {
             return last.map_or(DEFAULT_LENGTH, |last| last + DEFAULT_TAIL);
         };

@@ -73,7 +73,7 @@ fn verify_run(checks: &mut Checks, scenario: &Scenario) {
 
 fn verify_bug(checks: &mut Checks, scenario: &Scenario, bug: &Bug, number: usize) {
     let run = |variant| bug.run(variant, &scenario.plan, scenario.seed);
-    let unfixed = run(0);
+    let unfixed = run(Bug::ORIGINAL);
     checks
         .add(!all_met(&unfixed), tr!("bug {number}: {}", "缺陷 {number}：{}", failures(&unfixed)));
     let passing = Vec::from_iter((1..bug.variants.len()).filter(|&fix| all_met(&run(fix))));

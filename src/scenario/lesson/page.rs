@@ -199,12 +199,12 @@ fn bug_section(scenario: &Scenario, bug: &Bug, lang: Lang) -> String {
     let block = |kind: &str, text: String| format!("```{kind}\n{text}\n```\n\n");
     let title = with_section(BUG.get(lang), &bug.section, lang);
     let mut out = format!("## {title}\n\n{}\n\n", escape(bug.text.get(lang)));
-    let script = &bug.variants[0];
+    let script = &bug.variants[Bug::ORIGINAL];
     out += &block("python", bug.code(script).cloned().collect::<Vec<_>>().join("\n"));
     if !script.prints.is_empty() {
         out += &format!("{}\n\n{}", PRINTS.get(lang), block("text", script.prints.join("\n")));
     }
-    for met in bug.run(0, &scenario.plan, scenario.seed) {
+    for met in bug.run(Bug::ORIGINAL, &scenario.plan, scenario.seed) {
         let _ =
             writeln!(out, "- {} {}", if met.ok { '✓' } else { '✗' }, escape(met.text.get(lang)));
     }

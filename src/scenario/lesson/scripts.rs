@@ -4,13 +4,14 @@
 use serde_json::{Value as Json, json};
 
 use super::exam::replay;
+use super::staging::{Bug, ScriptLine};
 use crate::base::SimTime;
 use crate::check::running_nodes;
 use crate::resp::Value;
 use crate::scenario::Loaded;
 use crate::slot::SlotSet;
-use crate::trace::Fact;
-use crate::world::World;
+use crate::trace::{Fact, HostId};
+use crate::world::{World, plan::Action};
 
 /// Returns an object for each version of each script: its `name`, its `code`, the lines of `does`,
 /// the `replies` to them, and the `owners` of the slots. A reply has a `value` or an `error`, or is
@@ -20,18 +21,16 @@ pub(crate) fn with_replies(loaded: &Loaded) -> Vec<Json> {
     let mut all = Vec::new();
     for (i, bug) in staging.bugs.iter().enumerate() {
         let (at_start, _) =
-            replay(&bug.variants[0].plan(&scenario.plan), scenario.seed, &[], bug.at);
+            replay(&bug.variants[Bug::ORIGINAL].plan(&scenario.plan), scenario.seed, &[], bug.at);
         let owners = owners(&at_start);
         for (version, variant) in bug.variants.iter().enumerate() {
             let (w, _) = replay(&variant.plan(&scenario.plan), scenario.seed, &[], bug.end);
-            let formed = w.formed_at.unwrap_or_default();
             let mut name = format!("{}, bug {}", scenario.name, i + 1);
-            if version > 0 {
+            if version != Bug::ORIGINAL {
                 name += &format!(", fix {version}");
             }
-            let does: Vec<&String> = variant.does.iter().map(|(_, line)| line).collect();
-            let replies: Vec<Json> =
-                variant.does.iter().map(|(at, line)| reply(&w, formed + *at, line)).collect();
+            let does: Vec<&String> = variant.does.iter().map(|line| &line.text).collect();
+            let replies: Vec<Json> = variant.does.iter().map(|line| reply(&w, line)).collect();
             let code = bug.code(variant).cloned().collect::<Vec<_>>().join("\n");
             all.push(json!({
                 "name": name, "code": code, "does": does, "replies": replies, "owners": owners
@@ -52,20 +51,34 @@ fn owners(w: &World) -> Vec<Json> {
     all
 }
 
-fn reply(w: &World, at: SimTime, line: &str) -> Json {
-    let mut since = w.trace.events.iter().filter(|e| e.at >= at);
-    if line.starts_with("redis-cli ") {
-        let output = since.take_while(|e| !matches!(e.fact, Fact::ToolEnded { .. }));
-        let printed = output.filter_map(|e| match &e.fact {
-            Fact::Printed { text, .. } => Some(text.to_string()),
-            _ => None,
-        });
-        return json!({"value": printed.collect::<Vec<_>>().join("\n")});
+fn reply(w: &World, line: &ScriptLine) -> Json {
+    let at = w.formed_at.unwrap_or_default() + line.at;
+    match &line.actions[..] {
+        [Action::RedisCli { .. }] => json!({"value": tool_output(w, at)}),
+        [Action::Command { node, .. }] => {
+            w.host(node).map_or(Json::Null, |host| command_reply(w, at, host))
+        }
+        _ => Json::Null,
     }
-    let Some(host) = line.split_once("> ").and_then(|(node, _)| w.host(node)) else {
-        return Json::Null;
-    };
-    if !since.any(|e| e.at == at && e.host == host && matches!(e.fact, Fact::Command { .. })) {
+}
+
+/// Returns what the redis-cli that started at this time has printed.
+fn tool_output(w: &World, at: SimTime) -> String {
+    let mut lines = Vec::new();
+    for event in w.trace.events.iter().filter(|e| e.at >= at) {
+        match &event.fact {
+            Fact::Printed { text, .. } => lines.push(text.to_string()),
+            Fact::ToolEnded { .. } => break,
+            _ => {}
+        }
+    }
+    lines.join("\n")
+}
+
+fn command_reply(w: &World, at: SimTime, host: HostId) -> Json {
+    // If the node did not get this command, its next reply belongs to a later one.
+    let mut events = w.trace.events.iter();
+    if !events.any(|e| e.at == at && e.host == host && matches!(e.fact, Fact::Command { .. })) {
         return Json::Null;
     }
     match w.replies.iter().find(|(time, from, ..)| *time >= at && *from == host) {

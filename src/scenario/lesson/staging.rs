@@ -15,7 +15,7 @@ use crate::scenario::vary::{Setting, vary_staged};
 use crate::scenario::{Directives, Source};
 use crate::service::Account;
 use crate::world::World;
-use crate::world::plan::{Plan, Step};
+use crate::world::plan::{Action, Plan, Step};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Staging {
@@ -125,12 +125,21 @@ pub(crate) struct Bug {
 pub(crate) struct Variant {
     /// The lines in which the versions differ.
     pub lines: Vec<String>,
-    /// What the script does, as the file lists it, and when.
-    pub does: Vec<(Dur, String)>,
+    pub does: Vec<ScriptLine>,
     pub prints: Vec<String>,
     /// The setup and the script's actions.
     pub steps: Vec<Step>,
     pub why: Option<Text>,
+}
+
+/// One thing that a script does.
+#[derive(Clone, Debug)]
+pub(crate) struct ScriptLine {
+    pub at: Dur,
+    /// The line as the file lists it.
+    pub text: String,
+    /// Empty if the line only prints or sleeps.
+    pub actions: Vec<Action>,
 }
 
 /// What a lesson adds to its [`Exercise`](super::Exercise).
@@ -224,6 +233,9 @@ pub(crate) fn implied_pointers(shown: Shown, nodes: &[&str]) -> Vec<Pointer> {
 }
 
 impl Bug {
+    /// The index of the unfixed script among the variants. A fix has its number as its index.
+    pub const ORIGINAL: usize = 0;
+
     /// Returns the indices of the fixes among the variants, in the order in which they are shown.
     pub fn order(&self, seed: u64) -> Vec<usize> {
         shuffled(self.variants.len() - 1, seed, &self.text.en).into_iter().map(|i| i + 1).collect()

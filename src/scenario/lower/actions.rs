@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::groups::Among;
+use super::groups::{Among, Naming};
 use super::{Lower, NODE_EXAMPLE, routine::is_selector};
 use crate::base::tr;
 use crate::params::choices;
@@ -24,30 +24,42 @@ enum FileOperation {
 
 impl Lower {
     /// Makes one action for each of the nodes.
-    fn on_each(&mut self, nodes: &Words, make: impl Fn(String) -> Action) -> Vec<Action> {
-        self.expand_group(nodes, Among::Nodes).into_iter().map(make).collect()
+    fn on_each(
+        &mut self,
+        nodes: &Words,
+        naming: Naming,
+        make: impl Fn(String) -> Action,
+    ) -> Vec<Action> {
+        self.expand_group(nodes, Among::Nodes, naming).into_iter().map(make).collect()
     }
 
     /// Converts a step's `do` key. Actions such as `kill` expand to one action per node. Returns
     /// `None` if a required key is missing or invalid.
-    pub(super) fn action(&mut self, action: &Do, place: Range<usize>) -> Option<Vec<Action>> {
+    pub(super) fn action(
+        &mut self,
+        action: &Do,
+        place: Range<usize>,
+        naming: Naming,
+    ) -> Option<Vec<Action>> {
         Some(match action {
-            Do::Kill(targets) => self.on_each(targets, |node| Action::Kill { node }),
-            Do::Start(targets) => self.on_each(targets, |node| Action::Start { node, wipe: false }),
-            Do::StartEmpty(targets) => {
-                self.on_each(targets, |node| Action::Start { node, wipe: true })
+            Do::Kill(targets) => self.on_each(targets, naming, |node| Action::Kill { node }),
+            Do::Start(targets) => {
+                self.on_each(targets, naming, |node| Action::Start { node, wipe: false })
             }
-            Do::Stop(targets) => self.on_each(targets, |node| Action::Terminate { node }),
+            Do::StartEmpty(targets) => {
+                self.on_each(targets, naming, |node| Action::Start { node, wipe: true })
+            }
+            Do::Stop(targets) => self.on_each(targets, naming, |node| Action::Terminate { node }),
             Do::Crash(targets) | Do::PowerLoss(targets) => {
-                self.on_each(targets, |node| Action::Crash { node })
+                self.on_each(targets, naming, |node| Action::Crash { node })
             }
             Do::FillDisk(targets) => {
-                self.on_each(targets, |node| Action::DiskFull { node, full: true })
+                self.on_each(targets, naming, |node| Action::DiskFull { node, full: true })
             }
             Do::FreeDisk(targets) => {
-                self.on_each(targets, |node| Action::DiskFull { node, full: false })
+                self.on_each(targets, naming, |node| Action::DiskFull { node, full: false })
             }
-            Do::Restart(restart) => self.restart(restart, place)?,
+            Do::Restart(restart) => self.restart(restart, place, naming)?,
             // Outside lessons, `actions_of_step` makes it a routine.
             Do::RollingRestart(_) => {
                 let message =
@@ -57,25 +69,25 @@ impl Lower {
             Do::SlowDisk(slow) => {
                 let node = self.require(&slow.node, place.clone(), NODE_EXAMPLE)?;
                 let extra = self.require(&slow.extra, place, "extra = \"3s\"")?;
-                self.on_each(node, |node| Action::SlowDisk { node, extra: extra.0 })
+                self.on_each(node, naming, |node| Action::SlowDisk { node, extra: extra.0 })
             }
-            Do::Error(table) => self.error_reply(table, place)?,
-            Do::Pause(targets) => self.on_each(targets, |node| Action::Pause { node }),
-            Do::Resume(targets) => self.on_each(targets, |node| Action::Resume { node }),
-            Do::Heal(targets) => self.heal(targets),
-            Do::Cut(cut) => vec![self.cut(cut, place)?],
-            Do::Slow(slow) => vec![self.slow(slow, place)?],
+            Do::Error(table) => self.error_reply(table, place, naming)?,
+            Do::Pause(targets) => self.on_each(targets, naming, |node| Action::Pause { node }),
+            Do::Resume(targets) => self.on_each(targets, naming, |node| Action::Resume { node }),
+            Do::Heal(targets) => self.heal(targets, naming),
+            Do::Cut(cut) => vec![self.cut(cut, place, naming)?],
+            Do::Slow(slow) => vec![self.slow(slow, place, naming)?],
             Do::ClockJump(jump) => {
-                let node = self.one_node(jump.node.as_ref(), &place, "clock-jump");
+                let node = self.one_node(jump.node.as_ref(), &place, "clock-jump", naming);
                 let by = self.require(&jump.by, place, "by = \"-5s\"")?;
                 vec![Action::ClockJump { node: node?, by_us: by.0 }]
             }
             Do::Busy(busy) => {
-                let node = self.one_node(busy.node.as_ref(), &place, "busy");
+                let node = self.one_node(busy.node.as_ref(), &place, "busy", naming);
                 let time = self.require(&busy.time, place, "time = \"3s\"")?;
                 vec![Action::Busy { node: node?, time: time.0 }]
             }
-            Do::Command(c) => vec![self.command(c, place)?],
+            Do::Command(c) => vec![self.command(c, place, naming)?],
             Do::RedisCli(c) => vec![self.redis_cli(c, place)?],
             Do::Copy(c) => vec![self.copy(c, place)?],
             Do::Remove(files) => {
@@ -85,11 +97,16 @@ impl Lower {
         })
     }
 
-    fn restart(&mut self, restart: &schema::Restart, place: Range<usize>) -> Option<Vec<Action>> {
+    fn restart(
+        &mut self,
+        restart: &schema::Restart,
+        place: Range<usize>,
+        naming: Naming,
+    ) -> Option<Vec<Action>> {
         let node = self.require(&restart.node, place, NODE_EXAMPLE)?;
         let wipe = restart.disk == Some(schema::DiskWord::Empty);
         let ip = restart.ip.as_ref().and_then(|ip| self.ip(ip));
-        let nodes = self.expand_group(node, Among::Nodes);
+        let nodes = self.expand_group(node, Among::Nodes, naming);
         if let Some(ip) = &restart.ip
             && nodes.len() > 1
         {
@@ -118,7 +135,12 @@ impl Lower {
         Some(nodes.into_iter().map(action).collect())
     }
 
-    fn error_reply(&mut self, table: &schema::ErrorOf, place: Range<usize>) -> Option<Vec<Action>> {
+    fn error_reply(
+        &mut self,
+        table: &schema::ErrorOf,
+        place: Range<usize>,
+        naming: Naming,
+    ) -> Option<Vec<Action>> {
         let node = self.require(&table.node, place.clone(), NODE_EXAMPLE)?;
         let command = self.require(&table.command, place, "command = \"GET\"")?;
         if command::lookup(command.get_ref().as_bytes()).is_none() {
@@ -128,7 +150,7 @@ impl Lower {
                 "",
             );
         }
-        Some(self.on_each(node, |node| Action::Error {
+        Some(self.on_each(node, naming, |node| Action::Error {
             node,
             command: command.get_ref().clone(),
             error: table.with.clone(),
@@ -142,36 +164,42 @@ impl Lower {
         from: &Option<Words>,
         to: &Option<Words>,
         place: Range<usize>,
+        naming: Naming,
     ) -> Option<(Vec<String>, Vec<String>)> {
         let from = self.require(from, place, "from = [\"n1\"]")?;
-        let from = self.expand_group(from, Among::NodesAndClients);
+        let from = self.expand_group(from, Among::NodesAndClients, naming);
         let to = match to {
-            Some(to) => self.expand_group(to, Among::NodesAndClients),
+            Some(to) => self.expand_group(to, Among::NodesAndClients, naming),
             None if from.iter().any(|word| is_selector(word)) => Vec::new(),
             None => self.names().into_iter().filter(|name| !from.contains(name)).collect(),
         };
         Some((from, to))
     }
 
-    fn cut(&mut self, table: &schema::Cut, place: Range<usize>) -> Option<Action> {
-        let (from, to) = self.two_groups(&table.from, &table.to, place)?;
+    fn cut(&mut self, table: &schema::Cut, place: Range<usize>, naming: Naming) -> Option<Action> {
+        let (from, to) = self.two_groups(&table.from, &table.to, place, naming)?;
         Some(Action::Cut { from, to, both: !table.one_way })
     }
 
     /// Returns the action that restores every cut link of the given nodes, or of all nodes for
     /// `all`.
-    fn heal(&mut self, names: &Words) -> Vec<Action> {
+    fn heal(&mut self, names: &Words, naming: Naming) -> Vec<Action> {
         if names.0.iter().any(|word| word.get_ref() == "all") {
             return vec![Action::Heal { from: Vec::new(), to: Vec::new() }];
         }
         vec![Action::Heal {
-            from: self.expand_group(names, Among::NodesAndClients),
+            from: self.expand_group(names, Among::NodesAndClients, naming),
             to: self.names(),
         }]
     }
 
-    pub(super) fn slow(&mut self, table: &schema::Slow, place: Range<usize>) -> Option<Action> {
-        let (from, to) = self.two_groups(&table.from, &table.to, place.clone())?;
+    pub(super) fn slow(
+        &mut self,
+        table: &schema::Slow,
+        place: Range<usize>,
+        naming: Naming,
+    ) -> Option<Action> {
+        let (from, to) = self.two_groups(&table.from, &table.to, place.clone(), naming)?;
         let extra = self.require(&table.extra, place, "extra = \"50ms\"")?;
         Some(Action::Slow { from, to, extra: extra.0 })
     }
@@ -209,7 +237,7 @@ impl Lower {
         }
         // Any address will do to check the syntax.
         let mut checked = words.clone();
-        for name in &self.moving_nodes {
+        for name in &self.timeline.moving_nodes {
             for word in &mut checked {
                 *word = word.replace(&format!("{{{name}.ip}}"), "127.0.0.1");
             }
@@ -303,7 +331,7 @@ impl Lower {
             } else if let Some(node) = self.node_index(&Spanned::new(run.span(), inner.to_string()))
             {
                 let node = &self.nodes[node];
-                if self.moving_nodes.contains(&node.name) {
+                if self.timeline.moving_nodes.contains(&node.name) {
                     out += &format!("{{{}.ip}}:{}", node.name, node.conf.port);
                 } else {
                     out += &node.addr().to_string();
@@ -317,8 +345,9 @@ impl Lower {
         &mut self,
         table: &schema::Command,
         place: Range<usize>,
+        naming: Naming,
     ) -> Option<Action> {
-        let node = self.one_node(table.node.as_ref(), &place, "command");
+        let node = self.one_node(table.node.as_ref(), &place, "command", naming);
         let run = self.require(&table.run, place, "run = \"CLUSTER INFO\"")?;
         let words = self.split(run)?;
         let words = words.into_iter().map(|w| self.expand_placeholder(w, run)).collect();
@@ -334,7 +363,7 @@ impl Lower {
         let Some(node) = node.map(|i| &self.nodes[i]) else { return word };
         match what {
             "id" => word,
-            "ip" if self.moving_nodes.contains(&node.name) => word,
+            "ip" if self.timeline.moving_nodes.contains(&node.name) => word,
             "ip" => node.address().to_string(),
             "port" => node.conf.port.to_string(),
             "bus-port" => node.cport().to_string(),

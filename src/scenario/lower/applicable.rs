@@ -52,7 +52,7 @@ impl<'a> Need<'a> {
 impl Lower {
     pub(super) fn check_applicable(&mut self, wanted: &schema::Expect) {
         // The hosts are not known for certain if their definitions have errors.
-        if self.has_invalid_hosts {
+        if self.gaps.has_invalid_hosts {
             return;
         }
         self.check_cluster_expectations(wanted);

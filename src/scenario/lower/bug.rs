@@ -4,9 +4,9 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::lesson::staging::{Bug, Variant};
+use super::super::lesson::staging::{Bug, ScriptLine, Variant};
 use super::super::schema::{self, Do, Words};
-use super::Lower;
+use super::{Lower, groups::Naming};
 use crate::base::{Dur, tr};
 use crate::params::choices;
 use crate::world::plan::Step;
@@ -119,14 +119,15 @@ impl Lower {
         let mut at = setup.at;
         for line in does.iter().take(MAX_ACTIONS) {
             let text = line.get_ref();
+            let mut actions = Vec::new();
             if let Some(printed) = text.strip_prefix("print ") {
                 variant.prints.push(printed.into());
             } else if let Some(seconds) = text.strip_prefix("sleep ") {
                 at += self.sleep(seconds, setup.end, line.span()).unwrap_or_default();
             } else if let Some(action) = action(line) {
                 at += ACTION_INTERVAL;
-                let actions = self.action(&action, line.span()).unwrap_or_default();
-                variant.steps.extend(actions.into_iter().map(|action| Step { at, action }));
+                actions = self.action(&action, line.span(), Naming::Fixed).unwrap_or_default();
+                variant.steps.extend(actions.iter().cloned().map(|action| Step { at, action }));
             } else {
                 self.report(
                     line.span(),
@@ -134,7 +135,7 @@ impl Lower {
                     choices(&FORMS),
                 );
             }
-            variant.does.push((at, text.clone()));
+            variant.does.push(ScriptLine { at, text: text.clone(), actions });
         }
         if at > setup.end {
             let help = tr!(

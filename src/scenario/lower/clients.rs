@@ -162,7 +162,7 @@ impl Lower {
     ) -> Option<ClientSpec> {
         refuse_keys!(self, client: rate count);
         let file = self.require(&client.session, place, "session = \"FILE\"")?;
-        match read_session(&self.dir.join(file.get_ref())) {
+        match read_session(&self.input.dir.join(file.get_ref())) {
             Ok(session) => Some(ClientSpec::Outside(Arc::new(session))),
             Err(wrong) => self.reject(file.span(), format!("{}: {wrong}", file.get_ref()), ""),
         }

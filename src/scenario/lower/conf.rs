@@ -68,8 +68,8 @@ impl Lower {
     }
 
     fn conf_file(&mut self, name: &Spanned<String>, noted: &mut Vec<String>) -> Option<NodeConfig> {
-        self.conf_files_read += 1;
-        let node = format!("n{}", self.conf_files_read);
+        self.confs.files_read += 1;
+        let node = format!("n{}", self.confs.files_read);
         let (shown, read) = self.try_read_conf(name, ConfKind::Server)?;
         self.record_versioned_directives_of_file(&shown, &read, &node);
         let access = self.file_access(name, &shown, &read, noted)?;
@@ -108,7 +108,7 @@ impl Lower {
         name: &Spanned<String>,
         kind: ConfKind,
     ) -> Option<(String, ConfFile)> {
-        let path = self.dir.join(name.get_ref());
+        let path = self.input.dir.join(name.get_ref());
         let files::Text { text, encoding } = match read_conf_text(&path) {
             Ok(text) => text,
             Err(message) => {
@@ -119,7 +119,7 @@ impl Lower {
         self.notes.extend(encoding.map(|e| encoding_note(&shown, e)));
         let whole = follow_includes(&path, text, &mut |path| Ok(read_conf_text(path)?.text));
         self.notes.extend(whole.notes.iter().cloned());
-        let read = if self.directives == Directives::Any {
+        let read = if self.input.directives == Directives::Any {
             parse_for_real_server(&shown, &whole.text, kind == ConfKind::Sentinel)
         } else if kind == ConfKind::Sentinel {
             parse_sentinel_conf(&shown, &whole.text)
@@ -176,7 +176,7 @@ impl Lower {
     pub(super) fn apply_settings(&mut self, config: &mut NodeConfig, settings: &Named<Setting>) {
         for (name, value) in settings {
             match self.apply_setting(config, name, value) {
-                Ok(ignored) => self.ignored.extend(ignored),
+                Ok(ignored) => self.confs.ignored.extend(ignored),
                 Err(problem) => self.problems.push(problem),
             }
         }
@@ -199,13 +199,13 @@ impl Lower {
         access.protected |= name.get_ref().eq_ignore_ascii_case("protected-mode");
         if access::is_access_directive(name.get_ref()) {
             access::set(access, conf, name.get_ref(), value)
-        } else if name.get_ref() == LOAD_MODULE && self.directives == Directives::Any {
+        } else if name.get_ref() == LOAD_MODULE && self.input.directives == Directives::Any {
             for line in value.get_ref().0.trim().lines() {
-                conf.record_module(&self.dir, words_of(line));
+                conf.record_module(&self.input.dir, words_of(line));
             }
             Ok(None)
         } else {
-            set_directive(conf, name, value, self.directives)
+            set_directive(conf, name, value, self.input.directives)
         }
     }
 }

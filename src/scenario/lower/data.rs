@@ -31,7 +31,7 @@ impl Lower {
         let size = self.size(&data.size, 0..=MAX_DECLARED_BYTES, "size").unwrap_or(0);
         if let Some(place) = span(&data.size)
             && (1..SMALLEST_PLAUSIBLE_BYTES).contains(&size)
-            && self.text.get(place).is_some_and(|text| !text.contains(char::is_alphabetic))
+            && self.input.text.get(place).is_some_and(|text| !text.contains(char::is_alphabetic))
         {
             self.notes.push(tr!(
                 "`size` in [data] has no unit, so it is {size} bytes. For more, write \"{size}mb\" or \"{size}gb\"",

@@ -167,7 +167,7 @@ impl Lower {
             match &confs {
                 Some(files) => match in_turn(files, i).flatten() {
                     Some(read) => config = read,
-                    None => self.unreadable_nodes.push(name.clone()),
+                    None => self.gaps.unreadable_nodes.push(name.clone()),
                 },
                 None => config.conf.cluster_enabled = !self.is_standalone,
             }
@@ -254,7 +254,7 @@ impl Lower {
 
     /// Returns false if the node's configuration file has errors.
     pub(super) fn has_valid_conf(&self, node: &NodeSpec) -> bool {
-        !self.unreadable_nodes.contains(&node.name)
+        !self.gaps.unreadable_nodes.contains(&node.name)
     }
 
     /// Checks that ports are unique and that each node could start with its configuration. Call

@@ -41,7 +41,7 @@ impl Lower {
         message: impl Into<Error>,
         help: impl Into<String>,
     ) {
-        if !self.has_skipped_parts {
+        if !self.gaps.has_skipped_parts {
             self.report(span, message, help);
         }
     }

@@ -26,7 +26,11 @@ impl Lower {
     ) {
         self.check_applicable(wanted);
         let found = self.conditions(wanted, place);
-        self.expectations.extend(found.into_iter().map(|expect| Expectation { at, line, expect }));
+        self.timeline.expectations.extend(found.into_iter().map(|expect| Expectation {
+            at,
+            line,
+            expect,
+        }));
     }
 
     /// Converts the expectations of an answer in a lesson. A wrong answer may claim that an event

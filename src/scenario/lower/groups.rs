@@ -21,6 +21,15 @@ pub(super) enum Among {
     NodesAndClients,
 }
 
+/// How an action may name its nodes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Naming {
+    /// The nodes must be known before the run.
+    Fixed,
+    /// Selectors such as `any master` may choose them during the run.
+    WithSelectors,
+}
+
 impl Lower {
     /// Reports an unknown name, unless its definition may have been skipped.
     pub(super) fn report_unknown_name(
@@ -29,7 +38,7 @@ impl Lower {
         what: Localized,
         known: &[String],
     ) {
-        if !self.may_lack_names {
+        if !self.gaps.may_lack_names {
             self.report(name.span(), unknown_name(name.get_ref(), what, known), "");
         }
     }
@@ -66,13 +75,14 @@ impl Lower {
         words: Option<&Words>,
         place: &Range<usize>,
         what: &str,
+        naming: Naming,
     ) -> Option<String> {
         match words.map(|w| w.0.as_slice()) {
             None | Some([]) => {
                 self.report_missing_key(place.clone(), NODE_EXAMPLE);
                 None
             }
-            Some([one]) => Some(self.selector(one).unwrap_or_else(|| self.node(one))),
+            Some([one]) => Some(self.selector(one, naming).unwrap_or_else(|| self.node(one))),
             Some([_, second, ..]) => self.reject(
                 second.span(),
                 tr!("`{what}` takes only one node", "`{what}` 只能指定一个节点"),
@@ -83,7 +93,12 @@ impl Lower {
 
     /// Expands names, `n1..n9`, `all`, `host:h1`, `rack:r1` and `zone:a`. The result is
     /// deduplicated and in deployment order. Selectors come last, as they are.
-    pub(super) fn expand_group(&mut self, words: &Words, among: Among) -> Vec<String> {
+    pub(super) fn expand_group(
+        &mut self,
+        words: &Words,
+        among: Among,
+        naming: Naming,
+    ) -> Vec<String> {
         if words.0.is_empty() {
             self.report(
                 0..0,
@@ -92,19 +107,24 @@ impl Lower {
             );
         }
         let picked: Vec<String> =
-            words.0.iter().flat_map(|word| self.expand_name(word, among)).collect();
+            words.0.iter().flat_map(|word| self.expand_name(word, among, naming)).collect();
         let mut known = self.names();
         known.retain(|name| picked.contains(name));
         known.extend(picked.into_iter().filter(|word| routine::is_selector(word)));
         known
     }
 
-    pub(super) fn expand_name(&mut self, word: &Spanned<String>, among: Among) -> Vec<String> {
+    pub(super) fn expand_name(
+        &mut self,
+        word: &Spanned<String>,
+        among: Among,
+        naming: Naming,
+    ) -> Vec<String> {
         let text = word.get_ref().as_str();
         if text == "all" {
             return self.node_names();
         }
-        if let Some(selector) = self.selector(word) {
+        if let Some(selector) = self.selector(word, naming) {
             return vec![selector];
         }
         if let Some(names) = self.expand_place(word, among) {

@@ -9,8 +9,8 @@ impl Lower {
     /// Adds notes about the ignored directives of `config` tables, steps and recorded sessions.
     /// Configuration files get their notes when they are read.
     pub(super) fn note_ignored(&mut self) {
-        let mut places = vec![("config", std::mem::take(&mut self.ignored))];
-        for action in self.steps.iter().filter_map(DraftStep::action) {
+        let mut places = vec![("config", std::mem::take(&mut self.confs.ignored))];
+        for action in self.timeline.steps.iter().filter_map(DraftStep::action) {
             places.extend(action.request().and_then(ignored_in_command));
         }
         for client in &self.clients {

@@ -94,9 +94,7 @@ impl Lower {
                 return;
             }
             let mut lower = Lower {
-                dir: self.dir.clone(),
-                directives: self.directives,
-                text: self.text.clone(),
+                input: self.input.clone(),
                 sources: std::mem::take(&mut self.sources),
                 ..Lower::default()
             };

@@ -179,7 +179,7 @@ impl Lower {
         let is_there =
             |n: &&NodeSpec| n.sentinel.is_none() && (n.address() == ip || n.is_called(host));
         match self.nodes.iter().find(is_there) {
-            Some(n) if self.conf_files_read == 0 => tr!(
+            Some(n) if self.confs.files_read == 0 => tr!(
                 "{} listens on port {} there, because ports count up unless `config = {{ port = \
                  {port} }}` sets them",
                 "那里的 {} 监听的是端口 {}（端口默认依次递增，可以用 `config = {{ port = {port} \

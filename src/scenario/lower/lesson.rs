@@ -104,11 +104,11 @@ impl Lower {
 
     fn insert_caption(&mut self, at: Dur, text: &Text) {
         // Among the steps of one moment, the texts come first and keep their order.
-        let first = self.steps.partition_point(|s| s.at < at);
+        let first = self.timeline.steps.partition_point(|s| s.at < at);
         let is_text = |s: &&DraftStep| s.at == at && matches!(s.action(), Some(Action::Say { .. }));
-        let place = first + self.steps[first..].iter().take_while(is_text).count();
+        let place = first + self.timeline.steps[first..].iter().take_while(is_text).count();
         let action = Action::Say { text: self.with_translation(text) };
-        self.steps.insert(place, DraftStep::plain(at, action));
+        self.timeline.steps.insert(place, DraftStep::plain(at, action));
     }
 
     fn shown(&mut self, say: &schema::Say) -> Shown {
@@ -281,11 +281,11 @@ impl Lower {
 
     /// Converts the steps of another run than the lesson's own. Their expectations are dropped.
     pub(super) fn separate_steps(&mut self, list: &[Spanned<schema::Step>]) -> Vec<Step> {
-        let own_steps = std::mem::take(&mut self.steps);
-        let own_expectations = self.expectations.len();
+        let own_steps = std::mem::take(&mut self.timeline.steps);
+        let own_expectations = self.timeline.expectations.len();
         self.steps(list);
-        self.expectations.truncate(own_expectations);
-        encode(std::mem::replace(&mut self.steps, own_steps))
+        self.timeline.expectations.truncate(own_expectations);
+        encode(std::mem::replace(&mut self.timeline.steps, own_steps))
     }
 
     pub(super) fn time(

@@ -36,7 +36,8 @@ impl Lower {
             names.extend(sentinel.masters.iter().map(|master| master.name.as_str()));
         }
         let Some(found) = twins(names) else { return };
-        let span = self.text.find(found.unusual).map_or(0..0, |at| at..at + found.unusual.len());
+        let span =
+            self.input.text.find(found.unusual).map_or(0..0, |at| at..at + found.unusual.len());
         let message = found.to_string();
         self.report(
             span,

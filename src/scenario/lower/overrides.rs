@@ -54,7 +54,7 @@ impl Lower {
     }
 
     fn report_unknown_table(&mut self, name: &Spanned<String>) {
-        if self.may_lack_names {
+        if self.gaps.may_lack_names {
             return;
         }
         let error = unknown_name(name.get_ref(), NODE, &self.node_names());

@@ -7,7 +7,8 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::super::schema::{self, AddressWord, DiskWord, Do, ReadyWord, SignalWord};
-use super::{Lower, MAX_STEPS, groups::Among, span};
+use super::groups::{Among, Naming};
+use super::{Lower, MAX_STEPS, span};
 use crate::base::{Dur, tr};
 use crate::world::plan::{Action, NodeSpec};
 use crate::world::routine::{
@@ -30,24 +31,27 @@ impl Lower {
             }
             return Vec::new();
         };
-        let mut actions = Vec::new();
-        let mut routine = None;
-        self.takes_selectors = !self.is_lesson;
-        match action.get_ref() {
-            Do::RollingRestart(options) if !self.is_lesson => {
-                routine = self.rolling_restart(options, action.span());
+        if let Do::RollingRestart(options) = action.get_ref()
+            && !self.is_lesson
+        {
+            let routine = self.rolling_restart(options, action.span());
+            if let Some((key, place)) = timing {
+                self.report_conflict(place, key, "rolling-restart");
             }
-            other => actions = self.action(other, action.span()).unwrap_or_default(),
+            return Vec::from_iter(routine);
         }
-        self.takes_selectors = false;
-        let is_rolling = matches!(action.get_ref(), Do::RollingRestart(_));
-        match timing {
-            Some((key, place)) if is_rolling => self.report_conflict(place, key, "rolling-restart"),
-            Some((key, place)) if self.is_lesson => self.report_conflict(place, key, "[lesson]"),
-            _ if is_rolling || timing.is_none() && !actions.iter().any(has_selector) => {}
-            _ => return Vec::from_iter(self.fault(table, &actions, action.span())),
+        let naming = if self.is_lesson { Naming::Fixed } else { Naming::WithSelectors };
+        let actions = self.action(action.get_ref(), action.span(), naming).unwrap_or_default();
+        if self.is_lesson
+            && let Some((key, place)) = &timing
+        {
+            let is_rolling = matches!(action.get_ref(), Do::RollingRestart(_));
+            let other = if is_rolling { "rolling-restart" } else { "[lesson]" };
+            self.report_conflict(place.clone(), key, other);
+        } else if timing.is_some() || actions.iter().any(has_selector) {
+            return Vec::from_iter(self.fault(table, &actions, action.span()));
         }
-        actions.into_iter().map(StepKind::Action).chain(routine).collect()
+        actions.into_iter().map(StepKind::Action).collect()
     }
 
     /// Turns the same action on several nodes into a routine and its template.
@@ -105,9 +109,9 @@ impl Lower {
     }
 
     fn check_repetitions(&mut self, more: usize, place: Range<usize>) {
-        let before = self.repetitions;
-        self.repetitions += more;
-        if before <= MAX_STEPS && self.repetitions > MAX_STEPS {
+        let before = self.timeline.repetitions;
+        self.timeline.repetitions += more;
+        if before <= MAX_STEPS && self.timeline.repetitions > MAX_STEPS {
             let message = tr!(
                 "the steps would cause more than {MAX_STEPS} faults",
                 "这些步骤造成的故障将超过 {MAX_STEPS} 次"
@@ -125,7 +129,7 @@ impl Lower {
         match &table.nodes {
             Some(words) => {
                 for word in &words.0 {
-                    nodes.extend(self.expand_name(word, Among::Nodes));
+                    nodes.extend(self.expand_name(word, Among::Nodes, Naming::WithSelectors));
                 }
             }
             None => {
@@ -190,9 +194,9 @@ impl Lower {
 
     /// Returns a selector as a routine stores it, and reports one that can never match. `None` if
     /// the word is not meant as a selector.
-    pub(super) fn selector(&mut self, word: &Spanned<String>) -> Option<String> {
+    pub(super) fn selector(&mut self, word: &Spanned<String>, naming: Naming) -> Option<String> {
         let text = word.get_ref().trim();
-        if !self.takes_selectors || self.names().iter().any(|name| name == text) {
+        if naming == Naming::Fixed || self.names().iter().any(|name| name == text) {
             return None;
         }
         let is_only_master = self.is_standalone && ["master", "the master"].contains(&text);
@@ -243,7 +247,7 @@ impl Lower {
             Group::Sentinel => sentinels,
             Group::Host | Group::Rack | Group::Zone => self.count_places(group),
         };
-        if most >= wanted || self.may_lack_names {
+        if most >= wanted || self.gaps.may_lack_names {
             return;
         }
         let text = word.get_ref();
@@ -265,7 +269,7 @@ impl Lower {
     /// Returns when the steps are over if each routine has this length. `None` without steps.
     pub(super) fn end_of_steps(&self, extreme: Extreme) -> Option<Dur> {
         let mut last = None;
-        for step in &self.steps {
+        for step in &self.timeline.steps {
             let length = match &step.kind {
                 StepKind::Routine { routine, template } => routine.length(template, extreme),
                 StepKind::Action(_) | StepKind::Trigger(_) => Dur::ZERO,

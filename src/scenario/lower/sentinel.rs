@@ -154,7 +154,7 @@ impl Lower {
         let is_for_sentinel = words.first().is_some_and(|w| w.eq_ignore_ascii_case("sentinel"));
         match &mut self.nodes[index].sentinel {
             Some(conf) if is_for_sentinel => match Arc::make_mut(conf).amend(&words[1..]) {
-                Ok(()) => self.ignored.extend(ignored_sentinel_option(&words[1])),
+                Ok(()) => self.confs.ignored.extend(ignored_sentinel_option(&words[1])),
                 Err((why, help)) => {
                     self.report(line.span(), reported_by("Redis", why), help.unwrap_or_default());
                 }
@@ -221,7 +221,7 @@ impl Lower {
 
     /// Checks that sentinels have unique addresses and that their masters exist.
     fn check_sentinels(&mut self, table: &Spanned<schema::Sentinel>) {
-        let knows_all_servers = self.unreadable_nodes.is_empty();
+        let knows_all_servers = self.gaps.unreadable_nodes.is_empty();
         if knows_all_servers {
             self.leave_out_masters();
         }
@@ -246,7 +246,8 @@ impl Lower {
                 problems.push(AddressProblem::Shared { other, sentinel: node.name.clone(), addr });
             }
             for &MonitorConf { ref host, port, .. } in &conf.masters {
-                if self.unreadable_nodes.is_empty() && self.guess_server_index(host, port).is_none()
+                if self.gaps.unreadable_nodes.is_empty()
+                    && self.guess_server_index(host, port).is_none()
                 {
                     let sentinel = self.nodes[i].name.clone();
                     problems.push(AddressProblem::NoServer { sentinel, host: host.clone(), port });

@@ -68,7 +68,7 @@ impl Lower {
         for app in self.apps() {
             bytes += keys_written(app, end) * (KEY_BYTES + u64::from(app.value_size));
         }
-        for step in &self.steps {
+        for step in &self.timeline.steps {
             if let Some(on_one_node) = step.action().and_then(populated_bytes) {
                 let nodes = self.nodes_reached(&step.kind) as u64;
                 bytes = bytes.saturating_add(on_one_node.saturating_mul(nodes));

@@ -11,6 +11,7 @@ use super::super::lesson::staging::{Dial, Keys, Mistake, Notch, Quantity, Readin
 use super::super::schema::{self, Words};
 use super::super::vary::{Setting, check_key};
 use super::Lower;
+use super::groups::Naming;
 use crate::base::{Dur, localized, tr};
 
 /// The maximum number of a dial's values and of its measures.
@@ -25,7 +26,7 @@ impl Lower {
             let clients: Vec<&str> = self.clients.iter().map(|c| c.name.as_str()).collect();
             match Pointer::parse(text.get_ref(), &nodes, &clients) {
                 Ok(pointer) => pointers.push(pointer),
-                Err(_) if self.may_lack_names => {}
+                Err(_) if self.gaps.may_lack_names => {}
                 Err(why) => self.report(text.span(), why, ""),
             }
         }
@@ -110,7 +111,7 @@ impl Lower {
 
     fn setting_key(&mut self, key: &str, place: Range<usize>) {
         let has_sentinels = self.nodes.iter().any(|node| node.sentinel.is_some());
-        if let Err(why) = check_key(key, self.is_standalone, has_sentinels, self.directives) {
+        if let Err(why) = check_key(key, self.is_standalone, has_sentinels, self.input.directives) {
             self.report(place, why, "");
         }
     }
@@ -261,7 +262,8 @@ impl Lower {
             self.report_missing_key(spanned.span(), "contains = \"PONG\"");
         }
         let node = node.map(|node| Words(vec![node]));
-        let command = self.command(&schema::Command { node, run }, spanned.span())?;
+        let command =
+            self.command(&schema::Command { node, run }, spanned.span(), Naming::Fixed)?;
         Some(Asks { command, contains, lacks })
     }
 

@@ -6,7 +6,8 @@ use serde_spanned::Spanned;
 
 use super::super::Question;
 use super::super::schema::{self, Do};
-use super::{Lower, MAX_STEPS, errors::too_many, groups::Among};
+use super::groups::{Among, Naming};
+use super::{Lower, MAX_STEPS, errors::too_many};
 use crate::base::{Dur, localized, tr};
 use crate::check::happening::happening;
 use crate::world::plan::Action;
@@ -22,12 +23,13 @@ impl Lower {
         let mut last = Dur::ZERO;
         let mut waiting = Vec::new();
         let mut open_trigger = None;
-        let line_ends: Vec<usize> = memchr::memchr_iter(b'\n', self.text.as_bytes()).collect();
+        let line_ends: Vec<usize> =
+            memchr::memchr_iter(b'\n', self.input.text.as_bytes()).collect();
         for step in list.iter().take(MAX_STEPS) {
             let table = step.get_ref();
             let time = self.time_of_step(step, last);
             last = last.max(time);
-            let first = self.steps.len();
+            let first = self.timeline.steps.len();
             self.step(table, step.span(), time, &line_ends);
             if let Some(trigger) = self.trigger(table) {
                 let kind = StepKind::Trigger(trigger.clone());
@@ -35,14 +37,14 @@ impl Lower {
                 if open_trigger != this {
                     waiting.push(DraftStep { at: time, kind });
                 }
-                waiting.extend(self.steps.drain(first..));
+                waiting.extend(self.timeline.steps.drain(first..));
                 open_trigger = this;
             }
         }
         // A trigger applies to all subsequent steps with the same timestamp, so steps without a
         // trigger must come first.
-        self.steps.append(&mut waiting);
-        self.steps.sort_by_key(|step| step.at);
+        self.timeline.steps.append(&mut waiting);
+        self.timeline.steps.sort_by_key(|step| step.at);
     }
 
     /// `last` is the time of the step before it.
@@ -75,13 +77,13 @@ impl Lower {
         for step in list.iter().take(MAX_STEPS) {
             match step.get_ref().r#do.as_ref().map(Spanned::get_ref) {
                 Some(Do::Restart(schema::Restart { node: Some(nodes), ip: Some(_), .. })) => {
-                    let nodes = self.expand_group(nodes, Among::Nodes);
-                    self.moving_nodes.extend(nodes);
+                    let nodes = self.expand_group(nodes, Among::Nodes, Naming::Fixed);
+                    self.timeline.moving_nodes.extend(nodes);
                 }
                 Some(Do::RollingRestart(rolling))
                     if rolling.ip == Some(schema::AddressWord::New) =>
                 {
-                    self.moving_nodes = self.node_names();
+                    self.timeline.moving_nodes = self.node_names();
                 }
                 _ => {}
             }
@@ -142,10 +144,10 @@ impl Lower {
         }
         if let Some(text) = &table.say {
             let text = self.translatable(text, "say");
-            self.steps.push(DraftStep::plain(at, Action::Say { text }));
+            self.timeline.steps.push(DraftStep::plain(at, Action::Say { text }));
         }
         let actions = self.actions_of_step(table);
-        self.steps.extend(actions.into_iter().map(|kind| DraftStep { at, kind }));
+        self.timeline.steps.extend(actions.into_iter().map(|kind| DraftStep { at, kind }));
         if let Some(e) = &table.expect {
             let line = line_ends.partition_point(|&end| end < e.span().start) as u32 + 1;
             self.expect(e.get_ref(), e.span(), at, line);
@@ -160,7 +162,12 @@ impl Lower {
         let question = self.require(&table.question, ask.span(), "question = \"...\"").cloned();
         let answer = self.require(&table.answer, ask.span(), "answer = \"...\"").cloned();
         if let (Some(question), Some(answer)) = (question, answer) {
-            self.questions.push(Question { at, question, choices: table.choices.clone(), answer });
+            self.timeline.questions.push(Question {
+                at,
+                question,
+                choices: table.choices.clone(),
+                answer,
+            });
         }
     }
 }

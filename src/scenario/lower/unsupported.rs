@@ -29,9 +29,10 @@ impl Lower {
         node: Option<&str>,
     ) {
         for (name, _) in settings.iter().filter(|(name, _)| is_of_versions(name.get_ref())) {
-            let at = format!("{}:{}", self.sources[0].0, line_of(&self.text, name.span().start));
+            let at =
+                format!("{}:{}", self.sources[0].0, line_of(&self.input.text, name.span().start));
             let nodes = node.map(|node| vec![node.to_string()]);
-            self.versioned_directives.push(VersionedDirective {
+            self.confs.versioned_directives.push(VersionedDirective {
                 name: name.get_ref().to_ascii_lowercase(),
                 at,
                 nodes,
@@ -52,14 +53,14 @@ impl Lower {
         let is_whole = read.settings.iter().all(|setting| setting.name != "include");
         for setting in read.settings.iter().filter(|setting| is_of_versions(&setting.name)) {
             if let Some(known) =
-                self.versioned_directives.iter_mut().find(|a| a.name == setting.name)
+                self.confs.versioned_directives.iter_mut().find(|a| a.name == setting.name)
             {
                 known.nodes.get_or_insert_default().push(node.to_string());
                 continue;
             }
             let at =
                 if is_whole { format!("{file}:{}", setting.place.line) } else { file.to_string() };
-            self.versioned_directives.push(VersionedDirective {
+            self.confs.versioned_directives.push(VersionedDirective {
                 name: setting.name.clone(),
                 at,
                 nodes: Some(vec![node.to_string()]),
@@ -68,7 +69,7 @@ impl Lower {
     }
 
     pub(super) fn note_unsupported_directives(&mut self) {
-        for directive in &self.versioned_directives {
+        for directive in &self.confs.versioned_directives {
             for version in Version::ALL {
                 let affected = self
                     .nodes
