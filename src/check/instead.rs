@@ -4,8 +4,9 @@
 use std::sync::Arc;
 
 use super::expect::{Count, Expect, Role, SlotsWanted, WriteCount};
-use super::judge::{holds, role_of, running_nodes};
+use super::judge::holds;
 use super::ledger::{Book, ledger};
+use super::nodes::{role_of, running_nodes};
 use super::{Finding, Run, Script};
 use crate::trace::Level;
 use crate::world::{World, plan::Plan, probe::health::Overall};

@@ -30,6 +30,7 @@ pub mod expect;
 pub mod happening {
     pub use crate::trace::happening::{HAPPENINGS, Happening, Pattern, happening};
 }
+mod agreement;
 mod instead;
 #[doc(hidden)]
 pub mod invariant;
@@ -37,6 +38,7 @@ mod judge;
 #[doc(hidden)]
 pub mod ledger;
 mod mishap;
+mod nodes;
 mod onlooker;
 pub(crate) mod recovery;
 mod routines;
@@ -53,6 +55,7 @@ use crate::base::{Dur, Lang, SimTime, tr};
 use crate::trace::Level;
 use crate::world::{World, plan::Plan};
 
+pub(crate) use agreement::nodes_agree;
 pub use expect::{Count, Expect, Role};
 pub use happening::{Happening, Pattern};
 #[doc(hidden)]
@@ -60,8 +63,9 @@ pub use instead::untrue;
 pub use invariant::{Finding, Invariant, Judgement, Monitor};
 pub(crate) use invariant::{InvariantResult, InvariantStatus};
 pub use judge::judge;
-pub(crate) use judge::{judge_in, last_reply, nodes_agree, role_of, running_nodes};
+pub(crate) use judge::judge_in;
 pub use ledger::{Book, Cause, Ledger, ledger};
+pub(crate) use nodes::{last_reply, role_of, running_nodes};
 pub(crate) use onlooker::Onlooker;
 pub(crate) use service::Downtime;
 #[cfg(feature = "lab")]

@@ -13,37 +13,52 @@ pub(super) fn verdicts(w: &World, wording: Wording) -> Vec<Verdict> {
 }
 
 fn verdict(w: &World, progress: &Progress) -> Option<Verdict> {
-    let since_formed = |at| Dur::ms(w.since_formed(at) as u64 / 1000);
-    let mut at = since_formed(w.now());
-    let mut text = tr!("the rolling restart is completed", "滚动重启得以完成");
-    let seen = match (&progress.setback, progress.holdup()) {
-        (Some((when, Setback::TooFew(selector, found))), _) => {
-            at = since_formed(*when);
-            text = tr!("`{selector}` has a match", "`{selector}` 能匹配到节点");
-            shortage(selector, *found)
+    let completes = || tr!("the rolling restart is completed", "滚动重启得以完成");
+    let (at, text, failure) = match &progress.setback {
+        Some((at, Setback::TooFew(selector, found))) => {
+            let text = tr!("`{selector}` has a match", "`{selector}` 能匹配到节点");
+            (*at, text, Some(shortage(selector, *found)))
         }
-        (Some((when, Setback::GaveUp(node, holdup))), _) => {
-            at = since_formed(*when);
-            let why = describe(w, *node, *holdup);
-            let node = w.names.host_name(*node);
-            tr!(
-                "it gave up at {node} when its `patience` ran out: {why}",
-                "它在 {node} 处等满 `patience` 后放弃了：{why}"
-            )
+        Some((at, Setback::GaveUp(node, holdup))) => {
+            (*at, completes(), Some(why_given_up(w, *node, *holdup)))
         }
-        _ if !matches!(progress.routine, Routine::Rolling(_)) => return None,
-        (None, Some((node, holdup))) => {
+        None if matches!(progress.routine, Routine::Rolling(_)) => {
+            (w.now(), completes(), why_unfinished(w, progress))
+        }
+        None => return None,
+    };
+    Some(Verdict {
+        at: Dur::ms(w.since_formed(at) as u64 / 1000),
+        line: 0, // No line of the scenario states this expectation.
+        text,
+        ok: failure.is_none(),
+        seen: failure.unwrap_or_default(),
+    })
+}
+
+fn why_given_up(w: &World, node: HostId, holdup: Holdup) -> String {
+    let why = describe(w, node, holdup);
+    let node = w.names.host_name(node);
+    tr!(
+        "it gave up at {node} when its `patience` ran out: {why}",
+        "它在 {node} 处等满 `patience` 后放弃了：{why}"
+    )
+}
+
+/// Says how far a rolling restart got, unless it was completed.
+fn why_unfinished(w: &World, progress: &Progress) -> Option<String> {
+    match progress.holdup() {
+        Some((node, holdup)) => {
             let why = describe(w, node, holdup);
             let node = w.names.host_name(node);
-            tr!(
+            Some(tr!(
                 "it was still at {node} when the run ended: {why}",
                 "运行结束时它还停在 {node}：{why}"
-            )
+            ))
         }
-        (None, None) if progress.is_over => String::new(),
-        (None, None) => tr!("it had not begun when the run ended", "运行结束时它还没有开始"),
-    };
-    Some(Verdict { at, line: 0, text, ok: seen.is_empty(), seen })
+        None if progress.is_over => None,
+        None => Some(tr!("it had not begun when the run ended", "运行结束时它还没有开始")),
+    }
 }
 
 fn shortage(selector: &Selector, found: usize) -> String {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{InvariantId, Monitor, master_or_own_id};
 use crate::base::{Dur, SimTime};
-use crate::check::{judge::running_nodes, violation};
+use crate::check::{nodes::running_nodes, violation};
 use crate::redis::NodesFile;
 use crate::redis::bus::{Bus, node::Flags};
 use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId};

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::{InvariantId, Monitor, master_or_own_id};
 use crate::base::Dur;
-use crate::check::judge::running_nodes;
 use crate::check::ledger::{Cause, ledger};
+use crate::check::nodes::running_nodes;
 use crate::check::violation::{self, SkipReason};
 use crate::redis::bus::{Bus, failover::is_too_old};
 use crate::redis::data::keyspace::Databases;

@@ -2,7 +2,7 @@
 
 use super::{InvariantId, Monitor};
 use crate::base::SimTime;
-use crate::check::{judge::running_nodes, violation};
+use crate::check::{nodes::running_nodes, violation};
 use crate::redis::{bus::Bus, registry::ClaimId};
 use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId};
 use crate::world::World;
