@@ -1,6 +1,6 @@
 //! The verdict on the end of a run, which `run`, `explain` and `serve` all print.
 
-use crate::advice::diagnosis::{Diagnosis, ProblemKind};
+use crate::advice::diagnosis::{Diagnosis, Problem, ProblemKind};
 use crate::advice::directory::Directory;
 use crate::advice::json::DiagnosisJson;
 use crate::base::tr;
@@ -92,6 +92,7 @@ impl<'a> Ending<'a> {
         let Some(diagnosis) = &self.diagnosis else { return };
         let mut findings = self.new_findings(diagnosis, lost);
         let explained: Vec<&Lost> = lost.iter().filter(|lost| !lost.causes.is_empty()).collect();
+        // Causes come from another analysis, and may begin with the very words of a finding.
         for cause in explained.iter().flat_map(|lost| &lost.causes) {
             findings.retain(|finding| !cause.starts_with(finding));
         }
@@ -129,39 +130,40 @@ impl<'a> Ending<'a> {
         tr!("At the end, {verdict}", "结束时，{verdict}")
     }
 
-    /// Returns the findings, except that the `lost` masters have not been replaced.
+    /// Describes the problems that do not follow from others, and that the answer leaves out.
     fn new_findings(&self, diagnosis: &Diagnosis, lost: &[Lost]) -> Vec<String> {
+        let problems = root_causes(diagnosis, &self.directory);
+        problems.into_iter().filter_map(|problem| self.finding(diagnosis, problem, lost)).collect()
+    }
+
+    /// Describes a problem, unless the answer or another finding covers it.
+    fn finding(&self, diagnosis: &Diagnosis, problem: &Problem, lost: &[Lost]) -> Option<String> {
         let is_named = |node: &HostId| {
             lost.iter().any(|lost| lost.masters.contains(&self.directory.entry(*node).name))
         };
-        let mut findings = diagnosis.findings(&self.directory, true);
-        for problem in &diagnosis.problems {
-            if problem.kind == ProblemKind::LostMaster && problem.nodes.iter().all(is_named) {
-                let repeated = problem.describe(&self.directory);
-                findings.retain(|finding| *finding != repeated);
+        match problem.kind {
+            ProblemKind::LostMaster if problem.nodes.iter().all(is_named) => None,
+            ProblemKind::TwoMasters if is_fenced(diagnosis) => {
+                Some(describe_fenced(self.world, diagnosis))
             }
-            if problem.kind == ProblemKind::CutOff
-                && let Some(faults) = lasting_faults(self.world)
-            {
-                let vague = problem.describe(&self.directory);
-                for finding in findings.iter_mut().filter(|finding| **finding == vague) {
-                    finding.clone_from(&faults);
-                }
-                findings.retain(|finding| *finding != faults || !is_fenced(diagnosis));
+            ProblemKind::CutOff if let Some(faults) = lasting_faults(self.world) => {
+                // The finding about a fenced master already says that it is cut off.
+                if is_fenced(diagnosis) { None } else { Some(faults) }
             }
-            if problem.kind == ProblemKind::TwoMasters && is_fenced(diagnosis) {
-                let alarm = problem.describe(&self.directory);
-                findings.retain(|finding| *finding != alarm);
-                findings.insert(0, describe_fenced(self.world, diagnosis));
-            }
+            _ => Some(problem.describe(&self.directory)),
         }
-        findings
     }
 
     /// Returns the field `verdict`. Must be called in English.
     pub fn json(&self) -> Option<DiagnosisJson> {
         self.diagnosis.as_ref().map(|diagnosis| diagnosis.json(self.world, &self.directory))
     }
+}
+
+/// Returns the problems behind [`Diagnosis::findings`].
+fn root_causes<'a>(diagnosis: &'a Diagnosis, directory: &Directory) -> Vec<&'a Problem> {
+    let findings = diagnosis.findings(directory, true);
+    diagnosis.problems.iter().filter(|it| findings.contains(&it.describe(directory))).collect()
 }
 
 /// Returns whether there are two masters, but clients can write, and reach only the new one.

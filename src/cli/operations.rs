@@ -36,8 +36,19 @@ pub(super) enum OperationKind {
     Kill,
     Shutdown,
     Start,
-    /// What happens to the hosts, in the plural: "lose power".
-    Predicate(String),
+    Crash,
+    Pause,
+    Resume,
+    Move,
+    Upgrade {
+        release: String,
+    },
+    /// A SIGTERM after which the process does not exit at once.
+    Terminate,
+    Command {
+        command: String,
+        reply: Option<String>,
+    },
     Fact(Discriminant<Fact>),
     Delay,
     EndOfDelay,
@@ -46,14 +57,39 @@ pub(super) enum OperationKind {
 }
 
 impl OperationKind {
+    /// Says what happens to the hosts, in the plural: "lose power".
     pub fn predicate(&self) -> Option<String> {
-        match self {
-            OperationKind::Kill => Some(tr!("are killed", "被杀死")),
-            OperationKind::Shutdown => Some(tr!("shut down", "关闭")),
-            OperationKind::Start => Some(tr!("start", "启动")),
-            OperationKind::Predicate(predicate) => Some(predicate.clone()),
-            _ => None,
-        }
+        Some(match self {
+            OperationKind::Kill => tr!("are killed", "被杀死"),
+            OperationKind::Shutdown => tr!("shut down", "关闭"),
+            OperationKind::Start => tr!("start", "启动"),
+            OperationKind::Crash => tr!("lose power", "断电"),
+            OperationKind::Pause => tr!("are paused", "被暂停"),
+            OperationKind::Resume => tr!("resume", "继续运行"),
+            OperationKind::Move => tr!("get new addresses", "更换地址"),
+            OperationKind::Upgrade { release } => tr!("switch to {release}", "换成 {release} 版本"),
+            OperationKind::Terminate => tr!("are sent SIGTERM", "收到 SIGTERM"),
+            OperationKind::Command { command, reply: Some(reply) } => {
+                tr!("answer `{command}` with `{reply}`", "收到 `{command}`，返回 `{reply}`")
+            }
+            OperationKind::Command { command, reply: None } => {
+                tr!("receive `{command}`", "收到 `{command}`")
+            }
+            _ => return None,
+        })
+    }
+
+    /// Like [`OperationKind::predicate`], for one host. Only changes of a process have this form.
+    fn singular_predicate(&self) -> Option<String> {
+        Some(match self {
+            OperationKind::Kill => tr!("is killed", "被杀死"),
+            OperationKind::Shutdown => tr!("shuts down", "关闭"),
+            OperationKind::Start => tr!("starts", "启动"),
+            OperationKind::Crash => tr!("loses power", "断电"),
+            OperationKind::Pause => tr!("is paused", "被暂停"),
+            OperationKind::Resume => tr!("resumes", "继续运行"),
+            _ => return None,
+        })
     }
 }
 
@@ -109,16 +145,7 @@ fn describe_fault(w: &World, group: &[&Event]) -> Operation {
     let first = group[0];
     let hosts = Vec::from_iter(group.iter().map(|e| e.host));
     let kind = kind_of_fault(group);
-    let singular = match first.fact {
-        Fact::Killed => Some(tr!("is killed", "被杀死")),
-        Fact::Crashed => Some(tr!("loses power", "断电")),
-        Fact::Paused => Some(tr!("is paused", "被暂停")),
-        Fact::Resumed => Some(tr!("resumes", "继续运行")),
-        Fact::Started { .. } => Some(tr!("starts", "启动")),
-        _ if kind == OperationKind::Shutdown => Some(tr!("shuts down", "关闭")),
-        _ => None,
-    };
-    let text = if let Some((singular, plural)) = singular.zip(kind.predicate()) {
+    let text = if let Some((singular, plural)) = kind.singular_predicate().zip(kind.predicate()) {
         let names = target_names(w, first.at, &hosts);
         format!("{names} {}", if hosts.len() == 1 { singular } else { plural })
     } else if matches!(first.fact, Fact::LinkCut { .. } | Fact::LinkHealed { .. }) {
@@ -140,13 +167,11 @@ fn kind_of_fault(group: &[&Event]) -> OperationKind {
         Fact::Exited { .. } if group.iter().all(|e| matches!(e.fact, Fact::Exited { code: 0 })) => {
             OperationKind::Shutdown
         }
-        Fact::Crashed => OperationKind::Predicate(tr!("lose power", "断电")),
-        Fact::Paused => OperationKind::Predicate(tr!("are paused", "被暂停")),
-        Fact::Resumed => OperationKind::Predicate(tr!("resume", "继续运行")),
-        Fact::Moved { .. } => OperationKind::Predicate(tr!("get new addresses", "更换地址")),
-        Fact::Upgraded { release } => {
-            OperationKind::Predicate(tr!("switch to {release}", "换成 {release} 版本"))
-        }
+        Fact::Crashed => OperationKind::Crash,
+        Fact::Paused => OperationKind::Pause,
+        Fact::Resumed => OperationKind::Resume,
+        Fact::Moved { .. } => OperationKind::Move,
+        Fact::Upgraded { release } => OperationKind::Upgrade { release: release.to_string() },
         fact => OperationKind::Fact(discriminant(fact)),
     }
 }
@@ -167,7 +192,7 @@ fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<Operation> {
         }
         let name = target_names(w, at, &[host]);
         let text = tr!("{name} is sent SIGTERM", "{name} 收到 SIGTERM");
-        let kind = OperationKind::Predicate(tr!("are sent SIGTERM", "收到 SIGTERM"));
+        let kind = OperationKind::Terminate;
         operations.push(Operation { at, text, hosts: vec![host], kind, is_command: false });
     }
     operations
@@ -289,20 +314,15 @@ fn commands(w: &World, events: &[Event]) -> Vec<Operation> {
 fn describe_command(w: &World, event: &Event, command: &str, reply: &str) -> Operation {
     let name = w.names.host_name(event.host);
     let command = shorten_command(w, command);
-    let (text, plural) = match short_reply(reply) {
-        Some(reply) => (
-            tr!(
-                "{name} answers `{command}` with `{reply}`",
-                "{name} 收到 `{command}`，返回 `{reply}`"
-            ),
-            tr!("answer `{command}` with `{reply}`", "收到 `{command}`，返回 `{reply}`"),
+    let reply = short_reply(reply);
+    let text = match reply {
+        Some(reply) => tr!(
+            "{name} answers `{command}` with `{reply}`",
+            "{name} 收到 `{command}`，返回 `{reply}`"
         ),
-        None => (
-            tr!("{name} receives `{command}`", "{name} 收到 `{command}`"),
-            tr!("receive `{command}`", "收到 `{command}`"),
-        ),
+        None => tr!("{name} receives `{command}`", "{name} 收到 `{command}`"),
     };
-    let kind = OperationKind::Predicate(plural);
+    let kind = OperationKind::Command { command, reply: reply.map(String::from) };
     Operation { at: event.at, text, hosts: vec![event.host], kind, is_command: true }
 }
 

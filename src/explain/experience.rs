@@ -36,6 +36,22 @@ pub(crate) struct Experience {
     pub tool: Option<(String, Span)>,
 }
 
+/// A part of an [`Experience`] that has its own sentence.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Topic {
+    Tool,
+    StaleReads,
+    Sync,
+    SyncCause,
+    Lag,
+}
+
+/// What a run without failovers and outages was about.
+pub(crate) struct Headline {
+    pub topic: Topic,
+    pub sentence: String,
+}
+
 impl Experience {
     pub fn of(w: &World) -> Experience {
         let readings = w.readings();
@@ -70,30 +86,39 @@ impl Experience {
         self.total.lag >= NOTABLE_LAG
     }
 
-    /// Says what a run without failovers and outages was about, if it was about any of this.
-    pub fn headline(&self, w: &World) -> Option<String> {
+    /// Returns the most important topic on which there is something to say.
+    pub fn headline(&self, w: &World) -> Option<Headline> {
         let is_loop =
             self.syncs.worst_gap().is_some_and(|(_, gap)| !gap.is_over) && self.syncs.full() > 1;
-        let syncs = self.sync_sentence(w);
-        if is_loop {
-            return syncs;
-        }
-        self.tool_sentence()
-            .or_else(|| self.stale_sentence())
-            .or(syncs)
-            .or_else(|| self.lag_sentence())
+        let topics: &[Topic] = if is_loop {
+            &[Topic::Sync]
+        } else {
+            &[Topic::Tool, Topic::StaleReads, Topic::Sync, Topic::Lag]
+        };
+        topics
+            .iter()
+            .find_map(|&topic| Some(Headline { topic, sentence: self.sentence(w, topic)? }))
     }
 
-    /// Returns a sentence about each thing that is worth one, except for the requests.
-    pub fn sentences(&self, w: &World) -> Vec<String> {
-        let mut sentences = Vec::new();
+    /// Returns the sentences about replication, except for a topic that the report already has.
+    pub fn sentences_except(&self, w: &World, covered: Option<Topic>) -> Vec<String> {
+        let mut topics = Vec::new();
         if self.syncs.full() > 0 {
-            sentences.extend(self.sync_sentence(w));
+            topics.push(Topic::Sync);
         }
-        sentences.extend(self.cause_sentence());
-        sentences.extend(self.lag_sentence());
-        sentences.extend(self.stale_sentence());
-        sentences
+        topics.extend([Topic::SyncCause, Topic::Lag, Topic::StaleReads]);
+        topics.retain(|&topic| Some(topic) != covered);
+        topics.into_iter().filter_map(|topic| self.sentence(w, topic)).collect()
+    }
+
+    fn sentence(&self, w: &World, topic: Topic) -> Option<String> {
+        match topic {
+            Topic::Tool => self.tool_sentence(),
+            Topic::StaleReads => self.stale_sentence(),
+            Topic::Sync => self.sync_sentence(w),
+            Topic::SyncCause => self.cause_sentence(),
+            Topic::Lag => self.lag_sentence(),
+        }
     }
 
     pub fn request_sentence(&self) -> Option<String> {

@@ -14,7 +14,7 @@
 //! Outages come from [`crate::service`]. The phases are defined in [`crate::trace::phase`].
 
 use super::blame::just_before;
-use super::experience::{Experience, SYNC_DOMINANCE};
+use super::experience::{Experience, Headline, SYNC_DOMINANCE};
 use super::losses::{LostWrites, lost_sentence, lost_writes};
 use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
@@ -250,7 +250,10 @@ impl Summary {
         let mut sentences = Vec::from_iter(self.replaced_text());
         sentences.extend(self.unreplaced_text());
         if sentences.is_empty() {
-            sentences.push(self.topic(w).unwrap_or_else(|| self.no_failover_text()));
+            sentences.push(match self.headline(w) {
+                Some(headline) => headline.sentence,
+                None => self.no_failover_text(),
+            });
         }
         // The worst harm comes first.
         let mut outages = outages_sentence(&self.account);
@@ -271,7 +274,7 @@ impl Summary {
     }
 
     /// Says what a run was about in which no master had any trouble.
-    pub fn topic(&self, w: &World) -> Option<String> {
+    pub fn headline(&self, w: &World) -> Option<Headline> {
         let has_same_masters = self.failovers.is_empty()
             && self.attempts.is_empty()
             && self.restarts.is_empty()

@@ -72,10 +72,8 @@ pub(super) fn add(
     }
     report.blank();
     outages::add_clients(report, w, summary);
-    if let Some(topic) = summary.topic(w) {
-        let mut sentences = Experience::of(w).sentences(w);
-        sentences.retain(|sentence| *sentence != topic);
-        for sentence in sentences {
+    if let Some(headline) = summary.headline(w) {
+        for sentence in Experience::of(w).sentences_except(w, Some(headline.topic)) {
             report.text(sentence);
         }
     }

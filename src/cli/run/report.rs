@@ -73,12 +73,14 @@ pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &st
             }
         }
     }
+    // Nothing fits on one screen, so aim for `MAX_LINES`, at the cost of faults if necessary.
     let mut report =
         run.short_report(story.table(MOMENTS_BESIDE_CHART, MAX_FAULT_LINES), RequestChart::Shown);
     for faults in (MIN_FAULT_LINES..=MAX_FAULT_LINES).rev() {
-        if report.height() > MAX_LINES {
-            report = run.short_report(story.table(MIN_MOMENTS, faults), RequestChart::Omitted);
+        if report.height() <= MAX_LINES {
+            break;
         }
+        report = run.short_report(story.table(MIN_MOMENTS, faults), RequestChart::Omitted);
     }
     report
 }
@@ -179,12 +181,11 @@ impl RunReport<'_> {
     /// Adds the sentences about replication that are not already in the verdict.
     fn add_replication(&self, report: &mut Report) {
         let w = &self.checked.outcome.world;
-        let in_verdict = self.summary.topic(w);
+        let in_verdict = self.summary.headline(w).map(|headline| headline.topic);
         if in_verdict.is_none() && !self.experience.syncs.is_notable() && !report.is_verbose() {
             return;
         }
-        let mut sentences = self.experience.sentences(w);
-        sentences.retain(|sentence| Some(sentence) != in_verdict.as_ref());
+        let sentences = self.experience.sentences_except(w, in_verdict);
         if !sentences.is_empty() {
             report.text(sentences.join(&tr!(" ", "")));
         }

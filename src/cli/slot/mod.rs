@@ -268,7 +268,7 @@ fn report_on_list(path: &Path, args: &SlotArgs, layout: &SlotOwners) -> Result<(
         return output::json(&distribution);
     }
     let mut report = output::report();
-    summary::describe(&distribution, &mut report);
+    summary::describe(&distribution, measure, &mut report);
     output::show(&report)
 }
 

@@ -4,6 +4,7 @@ use super::heat;
 use crate::base::tr;
 use crate::keys::distribution::{Distribution, MasterRow, MovesReport};
 use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
+use crate::slot::Measure;
 
 /// The number of masters, hash tags and commands that the default report lists.
 const MAX_MASTERS: usize = 8;
@@ -13,8 +14,9 @@ const MAX_COMMANDS: usize = 3;
 const ROUNDING_MARGIN: f64 = 0.05;
 const BAR_WIDTH: usize = 16;
 
-pub fn describe(list: &Distribution, report: &mut Report) {
-    KeyListSummary { list }.describe(report);
+/// Describes a list whose load was calculated by `measure`.
+pub fn describe(list: &Distribution, measure: Measure, report: &mut Report) {
+    KeyListSummary { list, measure }.describe(report);
 }
 
 /// How even the load is after the moves of a plan.
@@ -27,6 +29,7 @@ enum Evenness {
 
 struct KeyListSummary<'a> {
     list: &'a Distribution,
+    measure: Measure,
 }
 
 impl KeyListSummary<'_> {
@@ -65,23 +68,24 @@ impl KeyListSummary<'_> {
         }
     }
 
-    fn is_by_keys(&self) -> bool {
-        self.list.measure == "keys"
-    }
-
     fn load(&self, master: &MasterRow) -> u64 {
-        if self.is_by_keys() { master.keys } else { master.bytes }
+        match self.measure {
+            Measure::Keys => master.keys,
+            Measure::Bytes => master.bytes,
+        }
     }
 
     fn load_per_slot(&self) -> &[u64] {
-        if self.is_by_keys() { &self.list.keys_per_slot } else { &self.list.bytes_per_slot }
+        match self.measure {
+            Measure::Keys => &self.list.keys_per_slot,
+            Measure::Bytes => &self.list.bytes_per_slot,
+        }
     }
 
     fn format_load(&self, load: u64) -> String {
-        if self.is_by_keys() {
-            counted(load, "key", "个键")
-        } else {
-            counted(load, "byte", "字节")
+        match self.measure {
+            Measure::Keys => counted(load, "key", "个键"),
+            Measure::Bytes => counted(load, "byte", "字节"),
         }
     }
 

@@ -18,7 +18,7 @@ fn reports_on_empty_and_uneven_lists() {
     let layout = SlotOwners::even(3);
     let text_of = |distribution: &Distribution| {
         let mut text = Report::default();
-        summary::describe(distribution, &mut text);
+        summary::describe(distribution, Measure::Keys, &mut text);
         text.render(Screen::PLAIN)
     };
     assert_eq!(
