@@ -86,21 +86,15 @@ struct Burst<'a> {
 /// Adds events, collapsing similar events within one second into a single line with a count.
 fn add_collapsed(table: &mut Table, w: &World, events: &[&Event]) {
     let mut bursts: Vec<Burst<'_>> = Vec::new();
-    let mut latest: Vec<usize> = Vec::new();
     for &event in events {
-        let is_alike =
-            |&&i: &&usize| discriminant(&bursts[i].first.fact) == discriminant(&event.fact);
-        let known = latest.iter().find(is_alike).copied();
-        match known.filter(|&i| event.at.since(bursts[i].first.at) <= MERGE_WINDOW) {
-            Some(i) => {
-                bursts[i].more += 1;
-                bursts[i].last = event.at;
+        let mut recent =
+            bursts.iter_mut().rev().take_while(|it| event.at.since(it.first.at) <= MERGE_WINDOW);
+        match recent.find(|it| discriminant(&it.first.fact) == discriminant(&event.fact)) {
+            Some(burst) => {
+                burst.more += 1;
+                burst.last = event.at;
             }
-            None => {
-                latest.retain(|&i| Some(i) != known);
-                latest.push(bursts.len());
-                bursts.push(Burst { first: event, more: 0, last: event.at });
-            }
+            None => bursts.push(Burst { first: event, more: 0, last: event.at }),
         }
     }
     for Burst { first: event, more, last } in bursts {
