@@ -1,10 +1,11 @@
 //! Finds the failovers in a trace and analyses each of them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::story::{StoryIndex, TraceStory, failed_node, is_candidacy};
+use super::timing::{FailoverWindow, Timing};
 use super::votes::{ballots, is_about, losers};
-use super::{Failover, Times, mechanism::mechanisms, recap::Recap, steps};
+use super::{Failover, mechanism::mechanisms, recap::Recap, steps};
 use crate::base::{SimTime, tr};
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, Trace};
@@ -208,8 +209,18 @@ fn build(
     let fault_time = start.injected.and_then(|id| story.time(id));
     let injected_at =
         fault_time.or_else(|| start_without_fault(story, &start, until)).unwrap_or(until);
-    let focus = story.relevant_indexes((start.victim, start.victim_node), winner, injected_at, to);
+    let focus = story.relevant_events(start.victim, start.victim_node, winner, injected_at, to);
     let story = story.limited_to(&focus);
+    let window = FailoverWindow {
+        victim: start.victim,
+        victim_node: start.victim_node,
+        winner,
+        won: won_at,
+        from: injected_at,
+        to,
+    };
+    let Timing { times, served } = Timing::of(story, window);
+    // The public `Failover` holds both the facts and the four lists that are derived from them.
     let mut failover = Failover {
         kind: start.kind,
         victim: start.victim,
@@ -217,22 +228,23 @@ fn build(
         winner,
         injected: start.injected,
         injected_at,
-        times: Times::default(),
+        times,
         phases: Vec::new(),
         chain: Vec::new(),
         ballots: ballots(story, start.victim_node, injected_at, until),
         losers: Vec::new(),
         mechanisms: Vec::new(),
     };
-    let served = fill_times(story, &mut failover, won_at, to);
-    failover.losers = losers(story, &failover, to);
-    let mut recap = steps::recap(story, &failover);
-    let served_by = served.and_then(|id| story.trace.get(id)).map(|e| &e.fact);
-    recap.has_first_write = matches!(served_by, Some(Fact::WriteAccepted { .. }));
-    failover.phases = recap.described_phases();
     failover.chain = causal_chain(story, &failover, promoted, served);
-    failover.mechanisms = mechanisms(story, &failover, to);
-    recap.remarks = remarks(story, &failover);
+    failover.losers = losers(story, &failover, to);
+    failover.mechanisms = mechanisms(story, &failover, to); // Needs the losers.
+    let served_by = served.and_then(|id| story.trace.get(id)).map(|e| &e.fact);
+    let recap = Recap {
+        has_first_write: matches!(served_by, Some(Fact::WriteAccepted { .. })),
+        remarks: remarks(story, &failover),
+        ..steps::recap(story, &failover)
+    };
+    failover.phases = recap.described_phases();
     (failover, recap)
 }
 
@@ -268,88 +280,6 @@ fn remarks(story: TraceStory<'_>, failover: &Failover) -> Vec<String> {
         remarks.extend(losers.map(|loser| tr!("{loser}.", "{loser}。")));
     }
     remarks
-}
-
-/// Extends a period to include `at`, which is later than all times so far.
-fn widen(first: &mut Option<SimTime>, last: &mut Option<SimTime>, at: SimTime) {
-    first.get_or_insert(at);
-    *last = Some(at);
-}
-
-/// Fills in the time of each step of a failover. Returns the event that shows the winner serving
-/// its slots.
-fn fill_times(
-    story: TraceStory<'_>,
-    failover: &mut Failover,
-    won: Option<SimTime>,
-    to: SimTime,
-) -> Option<FactId> {
-    let mut found = Times { won, ..Times::default() };
-    let node = failover.victim_node;
-    let winner = failover.winner;
-    let running = story.running(won.unwrap_or(to));
-    let live = |h: HostId| h != failover.victim && running.contains(&h);
-    let mut suspecting = BTreeSet::new();
-    let mut failing = BTreeSet::new();
-    let mut views = BTreeMap::new();
-    let mut states = BTreeMap::new();
-    let mut served = None;
-    let mut says_ok = None;
-    let is_winner = |n: NodeId| winner.is_some() && story.owner(n) == winner;
-    for (id, e) in story.between(failover.injected_at, to).filter(|(_, e)| live(e.host)) {
-        let before = won.is_none_or(|won| e.at <= won);
-        let after = won.is_some_and(|won| e.at >= won);
-        let on_winner = Some(e.host) == winner;
-        match e.fact {
-            Fact::Pfail { node: n } if n == node && suspecting.insert(e.host) => {
-                widen(&mut found.pfail_first, &mut found.pfail_last, e.at);
-            }
-            Fact::FailQuorum { node: n, .. } | Fact::FailMessage { node: n, .. }
-                if n == node && failing.insert(e.host) =>
-            {
-                widen(&mut found.fail_first, &mut found.fail_last, e.at);
-            }
-            Fact::ElectionScheduled { delay_ms, .. } if on_winner && before => {
-                found.scheduled = Some(e.at);
-                found.announced_delay_ms = Some(delay_ms);
-            }
-            Fact::ElectionStarted { .. } if on_winner && before => {
-                found.election_start = Some(e.at)
-            }
-            Fact::VoteGranted { to, .. } if is_winner(to) && before => {
-                found.vote_first.get_or_insert(e.at);
-            }
-            Fact::SlotsMoved { to, .. } if is_winner(to) && after => {
-                views.insert(e.host, e.at);
-            }
-            Fact::StateChanged { ok } => {
-                states.insert(e.host, (e.at, ok));
-                if ok && on_winner && after {
-                    says_ok.get_or_insert(id);
-                }
-            }
-            Fact::WriteAccepted { by, .. } if on_winner && by != e.host && after => {
-                served.get_or_insert(id);
-            }
-            _ => {}
-        }
-    }
-    let served = served.or(says_ok);
-    if let Some(won) = won
-        && let Some(winner) = winner
-    {
-        // If the winner's cluster state never left ok, it serves its slots as soon as it wins.
-        let was_ok = !states.contains_key(&winner);
-        found.slots_served = served.and_then(|id| story.time(id)).or(was_ok.then_some(won));
-        if running.iter().filter(|&&h| live(h) && h != winner).all(|h| views.contains_key(h)) {
-            found.views_converged = views.values().copied().max().or(Some(won));
-        }
-        if states.values().all(|(_, ok)| *ok) {
-            found.state_ok_last = states.values().map(|(at, _)| *at).max();
-        }
-    }
-    failover.times = found;
-    served
 }
 
 /// Returns the causal chain from the fault or command to the promotion, and on to the first write.

@@ -47,6 +47,7 @@ mod steps;
 mod story;
 pub(crate) mod summary;
 mod syncs;
+mod timing;
 mod votes;
 pub(crate) mod watch;
 mod words;

@@ -1,5 +1,7 @@
 //! The milestones of a failover in a cluster, and what determined the length of each phase.
 
+use std::collections::BTreeMap;
+
 use super::story::{TraceStory, marked_as_failed};
 use super::{Failover, recap::Recap};
 use crate::base::{Dur, SimTime, tr};
@@ -10,28 +12,16 @@ use crate::trace::{Event, Fact, FailoverKind, HostId};
 pub(super) fn recap(story: TraceStory<'_>, failover: &Failover) -> Recap {
     let name = |host: HostId| story.names.host_name(host).to_string();
     let won = failover.ballots.iter().find(|ballot| ballot.won);
-    let mut recap = Recap {
-        milestones: milestones(story, failover),
-        master: name(failover.victim),
-        successor: failover.winner.map(name),
-        trigger: failover.injected.and_then(|id| story.describe_trigger(id)),
-        votes: won.map(|ballot| ballot.votes()),
-        votes_needed: won.map(|ballot| ballot.needed).filter(|needed| *needed > 0),
-        ..Recap::default()
+    let detection = match failover.kind {
+        FailoverKind::Automatic => Detection::of(story, failover),
+        _ => Detection::default(),
     };
-    if let Some((winner, won)) = failover.winner.zip(failover.times.won) {
-        recap.client = failover.times.slots_served.and_then(|at| story.client_of_write(winner, at));
-        recap.rejoined = story.demoted_at(failover.victim, won);
-    }
-    match failover.kind {
-        FailoverKind::Automatic => describe_detection(story, failover, &mut recap),
-        FailoverKind::Manual | FailoverKind::Forced => describe_handover(&mut recap),
-        FailoverKind::Takeover => {}
-    }
-    if failover.kind != FailoverKind::Automatic {
-        recap.milestones.down_since = story.down_since(failover.victim, failover.injected_at);
-    }
-    let winner = recap.successor.as_deref().unwrap_or_default();
+    let mut reasons = match failover.kind {
+        FailoverKind::Automatic => describe_detection(story, failover, &detection),
+        FailoverKind::Manual | FailoverKind::Forced => describe_handover(),
+        FailoverKind::Takeover => BTreeMap::new(),
+    };
+    let winner = failover.winner.map(name).unwrap_or_default();
     let votes = match won {
         Some(ballot) if ballot.needed > 0 => tr!(
             "{} votes for {winner}, {} needed",
@@ -49,10 +39,28 @@ pub(super) fn recap(story: TraceStory<'_>, failover: &Failover) -> Recap {
         "until the last running node knows who serves the slots",
         "直到最后一个运行中的节点知道这些槽由谁负责"
     );
-    let reasons =
-        [(Phase::Votes, votes), (Phase::FirstWrite, serves), (Phase::Propagation, spreads)];
-    recap.reasons.extend(reasons);
-    recap
+    reasons.extend([
+        (Phase::Votes, votes),
+        (Phase::FirstWrite, serves),
+        (Phase::Propagation, spreads),
+    ]);
+    let first_write = failover.winner.zip(failover.times.slots_served);
+    Recap {
+        milestones: milestones(story, failover),
+        master: name(failover.victim),
+        successor: failover.winner.map(name),
+        trigger: failover.injected.and_then(|id| story.describe_trigger(id)),
+        first_to_suspect: detection.suspicion.map(|e| name(e.host)),
+        first_to_confirm: detection.quorum.map(|quorum| name(quorum.seen_by)),
+        agreeing: detection.quorum.map(|quorum| quorum.reports),
+        is_cluster_down: detection.is_cluster_down(),
+        votes: won.map(|ballot| ballot.votes()),
+        votes_needed: won.map(|ballot| ballot.needed).filter(|needed| *needed > 0),
+        client: first_write.and_then(|(winner, at)| story.client_of_write(winner, at)),
+        rejoined: failover.times.won.and_then(|at| story.demoted_at(failover.victim, at)),
+        reasons,
+        ..Recap::default()
+    }
 }
 
 fn milestones(story: TraceStory<'_>, failover: &Failover) -> Milestones {
@@ -81,6 +89,7 @@ fn milestones(story: TraceStory<'_>, failover: &Failover) -> Milestones {
     let time_of = |test: fn(&Fact) -> bool| handover_time(story, failover, test);
     Milestones {
         is_manual: true,
+        down_since: story.down_since(failover.victim, failover.injected_at),
         paused: time_of(|fact| matches!(fact, Fact::ManualRequested { .. })),
         offset_known: time_of(|fact| matches!(fact, Fact::ManualOffset { .. })),
         caught_up: time_of(|fact| matches!(fact, Fact::ManualReady)),
@@ -100,24 +109,51 @@ fn handover_time(
     story.events(failover.injected_at, until).filter(is_own).find(|e| test(&e.fact)).map(|e| e.at)
 }
 
-/// Returns the first event matching `test`, starting at the fault or command that triggered the
-/// failover.
-fn first_event<'a>(
-    story: TraceStory<'a>,
-    failover: &Failover,
-    test: impl Fn(&Fact) -> bool,
-) -> Option<&'a Event> {
-    story
-        .events(failover.injected_at, failover.times.won.unwrap_or(story.end()))
-        .find(|e| test(&e.fact))
+/// How the cluster noticed the failure of a master. Empty for a failover by command.
+#[derive(Default)]
+struct Detection<'a> {
+    /// The first PFAIL.
+    suspicion: Option<&'a Event>,
+    /// The first FAIL.
+    quorum: Option<Quorum>,
+    refusing: Vec<HostId>,
+}
+
+#[derive(Clone, Copy)]
+struct Quorum {
+    seen_by: HostId,
+    reports: u32,
+}
+
+impl<'a> Detection<'a> {
+    fn of(story: TraceStory<'a>, failover: &Failover) -> Detection<'a> {
+        let victim = failover.victim_node;
+        let until = failover.times.won.unwrap_or(story.end());
+        let events = || story.events(failover.injected_at, until);
+        let suspicion = events().find(|e| e.fact == Fact::Pfail { node: victim });
+        let quorum = events().find_map(|e| match e.fact {
+            Fact::FailQuorum { node, reports, .. } if node == victim => {
+                Some(Quorum { seen_by: e.host, reports })
+            }
+            _ => None,
+        });
+        Detection { suspicion, quorum, refusing: refusing_nodes(story, failover) }
+    }
+
+    fn is_cluster_down(&self) -> bool {
+        // Nodes behind a partition refuse writes, too, so ask the node that marked the master FAIL.
+        self.quorum.is_some_and(|quorum| self.refusing.contains(&quorum.seen_by))
+    }
 }
 
 /// Describes the phases up to the election of an automatic failover.
-fn describe_detection(story: TraceStory<'_>, failover: &Failover, recap: &mut Recap) {
-    let victim = failover.victim_node;
-    if let Some(e) =
-        first_event(story, failover, |fact| matches!(fact, Fact::Pfail { node } if *node == victim))
-    {
+fn describe_detection(
+    story: TraceStory<'_>,
+    failover: &Failover,
+    detection: &Detection<'_>,
+) -> BTreeMap<Phase, String> {
+    let mut reasons = BTreeMap::new();
+    if let Some(e) = detection.suspicion {
         let name = story.names.host_name(e.host);
         let timeout = story.node_timeout(e.host);
         let reason = if failover.injected.is_none() && failover.injected_at == e.at {
@@ -132,35 +168,25 @@ fn describe_detection(story: TraceStory<'_>, failover: &Failover, recap: &mut Re
                 "直到 {name} 作为第一个节点等了 {timeout} ms 仍没有回应"
             )
         };
-        recap.first_to_suspect = Some(name.into());
-        recap.reasons.insert(Phase::Silence, reason);
+        reasons.insert(Phase::Silence, reason);
     }
-    let confirms = |fact: &Fact| matches!(fact, Fact::FailQuorum { node, .. } if *node == victim);
-    if let Some(e) = first_event(story, failover, confirms) {
-        let name = story.names.host_name(e.host);
+    if let Some(quorum) = detection.quorum {
+        let name = story.names.host_name(quorum.seen_by);
         let reason = tr!(
             "until {name} knows from gossip that a majority suspects it",
             "直到 {name} 从 gossip 得知多数主节点都怀疑它"
         );
-        if let Fact::FailQuorum { reports, .. } = e.fact {
-            recap.agreeing = Some(reports);
-        }
-        recap.first_to_confirm = Some(name.into());
-        recap.reasons.insert(Phase::Agreement, reason);
+        reasons.insert(Phase::Agreement, reason);
     }
     let reason = tr!(
         "an election without a majority, and the wait before the next one",
         "一次没有得到多数票的选举，以及下一次之前的等待"
     );
-    recap.reasons.insert(Phase::FailedAttempt, reason);
-    let refusing = refusing_nodes(story, failover);
-    // Nodes behind a partition refuse writes, too, so ask the node that marked the master FAIL.
-    let confirmer = recap.first_to_confirm.as_deref();
-    recap.is_cluster_down =
-        refusing.iter().any(|&host| Some(story.names.host_name(host)) == confirmer);
-    if let Some(reason) = describe_election_delay(story, failover, !refusing.is_empty()) {
-        recap.reasons.insert(Phase::ElectionDelay, reason);
+    reasons.insert(Phase::FailedAttempt, reason);
+    if let Some(reason) = describe_election_delay(story, failover, detection) {
+        reasons.insert(Phase::ElectionDelay, reason);
     }
+    reasons
 }
 
 /// Returns the other nodes whose `cluster_state` became `fail` before the election.
@@ -173,7 +199,7 @@ fn refusing_nodes(story: TraceStory<'_>, failover: &Failover) -> Vec<HostId> {
 fn describe_election_delay(
     story: TraceStory<'_>,
     failover: &Failover,
-    is_cluster_down: bool,
+    detection: &Detection<'_>,
 ) -> Option<String> {
     let delay = failover.times.announced_delay_ms?;
     let winner = story.names.host_name(failover.winner?);
@@ -188,7 +214,7 @@ fn describe_election_delay(
             held.as_ms()
         );
     }
-    if is_cluster_down {
+    if !detection.refusing.is_empty() {
         reason = tr!(
             "{reason}; meanwhile, all masters refuse writes",
             "{reason}；这期间所有主节点都拒绝写入"
@@ -214,7 +240,7 @@ fn delay_before_scheduling(story: TraceStory<'_>, failover: &Failover) -> Option
 }
 
 /// Describes the phases up to the election of a manual failover.
-fn describe_handover(recap: &mut Recap) {
+fn describe_handover() -> BTreeMap<Phase, String> {
     let request =
         tr!("until the master gets the request and pauses writes", "直到主节点收到请求并暂停写入");
     let offset = tr!(
@@ -223,10 +249,10 @@ fn describe_handover(recap: &mut Recap) {
     );
     let catch_up =
         tr!("until the replica has all of its master's data", "直到从节点追平主节点的数据");
-    recap.reasons.extend([
+    BTreeMap::from([
         (Phase::Request, request),
         (Phase::Offset, offset),
         (Phase::CatchUp, catch_up),
         (Phase::Start, tr!("until it asks for votes", "直到它请求投票")),
-    ]);
+    ])
 }

@@ -1,5 +1,7 @@
 //! The milestones of a sentinel's attempt, and what determined the length of each phase.
 
+use std::collections::BTreeMap;
+
 use super::attempt::{
     AttemptContext, Suspicion, known_sentinels, ms_reported_as_replica, name_at, node_at,
     sentinel_event, votes_needed,
@@ -12,42 +14,78 @@ use crate::trace::sentinel::{Detail, Kind};
 use crate::trace::{Event, Fact};
 
 pub(super) fn recap(cx: &AttemptContext<'_>, votes: &[Vote]) -> Recap {
-    let milestones = milestones(cx);
-    let master = node_at(cx.story, cx.master);
-    let mut recap = Recap {
+    let detection = if cx.is_manual { Detection::default() } else { Detection::of(cx) };
+    let milestones = milestones(cx, &detection);
+    let tally = VoteCount::of(cx, votes);
+    let mut reasons = describe_detection(cx, &detection);
+    reasons.extend(describe_promotion(cx, votes, tally));
+    let attempt = Recap {
         milestones,
         master: name_at(cx.story, cx.master),
         has_first_write: milestones.writable.is_some(),
         trigger: cx.injected.and_then(|id| cx.story.describe_trigger(id)),
+        first_to_suspect: detection.suspicion.map(|suspicion| cx.name(suspicion.by)),
+        agreeing: detection.agreeing(),
         leader: Some(cx.name(cx.by)),
+        votes: tally.map(|tally| tally.granted),
+        votes_needed: tally.and_then(|tally| tally.needed),
+        reasons,
         ..Recap::default()
     };
-    if let Some((place, at)) = cx.promoted.zip(milestones.promoted) {
-        let write = node_at(cx.story, place).zip(milestones.writable);
-        recap.successor = Some(name_at(cx.story, place));
-        recap.client = write.and_then(|(server, at)| cx.story.client_of_write(server, at));
-        recap.rejoined = master.and_then(|master| cx.story.demoted_at(master, at));
-    } else if cx.outcome != Outcome::Unfinished {
-        let text = tr!("attempt of {}: {}", "{} 的尝试：{}", cx.name(cx.by), cx.outcome.text());
-        recap.ending = Some(KeyMoment { at: cx.ended, text });
+    match cx.promoted.zip(milestones.promoted) {
+        Some((place, at)) => {
+            let master = node_at(cx.story, cx.master);
+            let write = node_at(cx.story, place).zip(milestones.writable);
+            Recap {
+                successor: Some(name_at(cx.story, place)),
+                client: write.and_then(|(server, at)| cx.story.client_of_write(server, at)),
+                rejoined: master.and_then(|master| cx.story.demoted_at(master, at)),
+                ..attempt
+            }
+        }
+        None if cx.outcome == Outcome::Unfinished => attempt,
+        None => {
+            let text = tr!("attempt of {}: {}", "{} 的尝试：{}", cx.name(cx.by), cx.outcome.text());
+            Recap { ending: Some(KeyMoment { at: cx.ended, text }), ..attempt }
+        }
     }
-    if !votes.is_empty() {
-        recap.votes = Some(votes.iter().filter(|vote| vote.granted).count() as u32);
-        recap.votes_needed = votes_needed(cx);
-    }
-    if cx.is_manual {
-        recap.milestones.down_since =
-            master.and_then(|master| cx.story.down_since(master, cx.injected_at));
-        let reason = tr!("SENTINEL FAILOVER needs no quorum", "SENTINEL FAILOVER 不需要 quorum");
-        recap.reasons.insert(Phase::Start, reason);
-    } else {
-        describe_detection(cx, &mut recap);
-    }
-    describe_promotion(cx, votes, &mut recap);
-    recap
 }
 
-fn milestones(cx: &AttemptContext<'_>) -> Milestones {
+/// How the sentinels noticed the failure of a master. Empty for a failover by command.
+#[derive(Default)]
+struct Detection<'a> {
+    /// The first `+sdown` of any sentinel.
+    suspicion: Option<&'a Suspicion>,
+    odown: Option<(SimTime, &'a Detail)>,
+}
+
+impl<'a> Detection<'a> {
+    fn of(cx: &'a AttemptContext<'_>) -> Detection<'a> {
+        Detection { suspicion: cx.suspicions.first(), odown: last_odown(cx) }
+    }
+
+    fn agreeing(&self) -> Option<u32> {
+        let (_, Detail::Agree { count, .. }) = self.odown? else { return None };
+        Some(*count)
+    }
+}
+
+/// The votes for the sentinel that made the attempt.
+#[derive(Clone, Copy, Default)]
+struct VoteCount {
+    granted: u32,
+    needed: Option<u32>,
+}
+
+impl VoteCount {
+    /// Returns `None` if nobody voted.
+    fn of(cx: &AttemptContext<'_>, votes: &[Vote]) -> Option<VoteCount> {
+        let granted = votes.iter().filter(|vote| vote.granted).count() as u32;
+        (!votes.is_empty()).then(|| VoteCount { granted, needed: votes_needed(cx) })
+    }
+}
+
+fn milestones(cx: &AttemptContext<'_>, detection: &Detection<'_>) -> Milestones {
     let elected = cx.time_of(Kind::Elected);
     let instructed = cx.time_of(Kind::WaitPromotion);
     let given_up = match elected {
@@ -61,10 +99,17 @@ fn milestones(cx: &AttemptContext<'_>) -> Milestones {
     let is_undisturbed = |write: &SimTime| {
         !cx.story.events(promoted.unwrap_or(*write), *write).any(|e| e.fact.is_trouble())
     };
-    let mut milestones = Milestones {
+    let down_since = match node_at(cx.story, cx.master) {
+        Some(master) if cx.is_manual => cx.story.down_since(master, cx.injected_at),
+        _ => None,
+    };
+    Milestones {
         by_sentinels: true,
         is_manual: cx.is_manual,
         began: Some(cx.injected_at),
+        down_since,
+        suspected: detection.suspicion.map(|suspicion| suspicion.at),
+        failed: detection.odown.map(|(at, _)| at),
         asked: Some(cx.began),
         elected,
         selected: cx.time_of(Kind::Selected),
@@ -75,19 +120,22 @@ fn milestones(cx: &AttemptContext<'_>) -> Milestones {
         propagated: switches(cx).last().map(|e| e.at),
         given_up,
         ..Milestones::default()
-    };
-    if !cx.is_manual {
-        milestones.suspected = cx.suspicions.first().map(|suspicion| suspicion.at);
-        milestones.failed = last_odown(cx).map(|(at, _)| at);
     }
-    milestones
 }
 
-/// Describes the phases up to the election of an automatic failover.
-fn describe_detection(cx: &AttemptContext<'_>, recap: &mut Recap) {
-    if let Some(&Suspicion { by: host, silent_ms, .. }) = cx.suspicions.first() {
+/// Describes the phases up to the election.
+fn describe_detection(
+    cx: &AttemptContext<'_>,
+    detection: &Detection<'_>,
+) -> BTreeMap<Phase, String> {
+    if cx.is_manual {
+        let reason = tr!("SENTINEL FAILOVER needs no quorum", "SENTINEL FAILOVER 不需要 quorum");
+        return BTreeMap::from([(Phase::Start, reason)]);
+    }
+    let mut reasons = BTreeMap::new();
+    if let Some(&Suspicion { by: host, silent_ms, .. }) = detection.suspicion {
         let first = cx.name(host);
-        let master = &recap.master;
+        let master = name_at(cx.story, cx.master);
         let reason = match ms_reported_as_replica(cx, host) {
             Some(ms) => tr!(
                 "{master} has reported to {first} for {ms} ms that it is a replica: SDOWN",
@@ -98,33 +146,36 @@ fn describe_detection(cx: &AttemptContext<'_>, recap: &mut Recap) {
                 "直到 {first} 作为第一个哨兵 {silent_ms} ms 没有得到回应：SDOWN"
             ),
         };
-        recap.reasons.insert(Phase::Silence, reason);
-        recap.first_to_suspect = Some(first);
+        reasons.insert(Phase::Silence, reason);
     }
-    if let Some((_, Detail::Agree { count, quorum })) = last_odown(cx) {
+    if let Some((_, Detail::Agree { count, quorum })) = detection.odown {
         let reason = tr!(
             "until {} knows that {count} (quorum {quorum}) agree: ODOWN",
             "直到 {} 知道有 {count} 个哨兵同意（quorum 为 {quorum}）：ODOWN",
             cx.name(cx.by)
         );
-        recap.reasons.insert(Phase::Agreement, reason);
-        recap.agreeing = Some(*count);
+        reasons.insert(Phase::Agreement, reason);
     }
     let reason = tr!(
         "it starts a new epoch, at the earliest 2 x failover-timeout after the last attempt",
         "它开始新的纪元，离上次尝试至少 2 倍 failover-timeout"
     );
-    recap.reasons.insert(Phase::ElectionDelay, reason);
+    reasons.insert(Phase::ElectionDelay, reason);
+    reasons
 }
 
 /// Describes the phases from the election on.
-fn describe_promotion(cx: &AttemptContext<'_>, votes: &[Vote], recap: &mut Recap) {
-    let granted = recap.votes.unwrap_or(0);
-    let needed = recap.votes_needed.unwrap_or(0);
+fn describe_promotion(
+    cx: &AttemptContext<'_>,
+    votes: &[Vote],
+    tally: Option<VoteCount>,
+) -> BTreeMap<Phase, String> {
+    let VoteCount { granted, needed } = tally.unwrap_or_default();
+    let needed = needed.unwrap_or(0);
     let voters = known_sentinels(cx, votes);
     let election = if cx.is_manual && votes.is_empty() {
         tr!("needs no votes", "不需要投票")
-    } else if recap.milestones.elected.is_some() {
+    } else if cx.time_of(Kind::Elected).is_some() {
         tr!(
             "{granted} of {voters} votes, {needed} needed; counted once per tick",
             "{voters} 票中得到 {granted} 票，需要 {needed} 票；每个定时周期统计一次"
@@ -154,14 +205,14 @@ fn describe_promotion(cx: &AttemptContext<'_>, votes: &[Vote], recap: &mut Recap
         ),
         _ => tr!("the sentinels announce the new master", "哨兵公布新的主节点"),
     };
-    recap.reasons.extend([
+    BTreeMap::from([
         (Phase::Votes, election),
         (Phase::Selection, tr!("{chosen} is selected", "选中 {chosen}")),
         (Phase::Instruction, instruction),
         (Phase::Promotion, promotion),
         (Phase::Reconfiguration, tr!("until the other replicas follow it", "直到其他从节点跟随它")),
         (Phase::Propagation, propagation),
-    ]);
+    ])
 }
 
 fn selected_replica_name(cx: &AttemptContext<'_>) -> String {

@@ -1,0 +1,104 @@
+//! Finds the faults that affected a host at a given time.
+
+use super::{TraceStory, stops_process};
+use crate::base::{Dur, Id, Lang, SimTime, tr};
+use crate::trace::text::headline_in;
+use crate::trace::{Event, Fact, FactId, HostId};
+use crate::world::plan::Action;
+use crate::world::routine::{Routine, Schedule};
+
+impl TraceStory<'_> {
+    /// Returns whether the event stops or freezes the host, or cuts a link to a voter that worked
+    /// until then.
+    pub fn is_fault_of(self, e: &Event, host: HostId) -> bool {
+        match e.fact {
+            Fact::LinkCut { from, to } => {
+                e.cause == FactId::NONE && self.leads_to_voter(host, (from, to), e.at)
+            }
+            ref fact => {
+                e.host == host && (stops_process(fact) || matches!(fact, Fact::Busy { .. }))
+            }
+        }
+    }
+
+    /// Returns whether a link is between a host and a node that has a say about its failure.
+    fn leads_to_voter(self, host: HostId, (from, to): (HostId, HostId), at: SimTime) -> bool {
+        if from != host && to != host {
+            return false;
+        }
+        let other = if from == host { to } else { from };
+        let node = self.plan.nodes.get(other.index());
+        node.is_some_and(|node| node.sentinel.is_some()) || self.is_master(other, at)
+    }
+
+    /// Returns the host's most recent fault at or before `until`. If the host was already down or
+    /// frozen then, or if several faults happened at the same time, returns the first.
+    pub fn last_fault(self, host: HostId, until: SimTime) -> Option<FactId> {
+        let story = self.without_peer_reports();
+        let at = story.events(SimTime::ZERO, until).rfind(|e| self.is_fault_of(e, host))?.at;
+        let at = self.down_since(host, at).unwrap_or(at);
+        story.between(at, at).find(|(_, e)| self.is_fault_of(e, host)).map(|(id, _)| id)
+    }
+
+    /// Returns whether a node is dead, paused or busy, or cut off from a voter.
+    pub fn is_unreachable(self, host: HostId, at: SimTime) -> bool {
+        let slow_command = self.index.busy.get(&host).and_then(|all| all.range(..=at).next_back());
+        let mut nodes = (0..self.plan.nodes.len()).map(HostId::new);
+        !self.index.running.contains(host, at)
+            || slow_command.is_some_and(|(_, &end)| end >= at)
+            || nodes.any(|node| {
+                self.is_cut(host, node, at) && self.leads_to_voter(host, (host, node), at)
+            })
+    }
+
+    /// Returns whether the link between two hosts is cut in any direction.
+    pub fn is_cut(self, a: HostId, b: HostId, at: SimTime) -> bool {
+        self.index.cuts.contains((a, b), at) || self.index.cuts.contains((b, a), at)
+    }
+
+    /// Returns the fault that explains why a node was found to have failed at `at`. `None` if the
+    /// node could be reached during the timeout before.
+    pub fn fault_behind_failure(self, host: HostId, at: SimTime) -> Option<FactId> {
+        let silent_since = SimTime(at.0.saturating_sub(Dur::ms(self.node_timeout(host)).0));
+        let moment = [at, silent_since].into_iter().find(|&it| self.is_unreachable(host, it))?;
+        self.last_fault(host, moment)
+    }
+
+    /// Returns when the host's process stopped or froze, if it is not running at `at`.
+    pub fn down_since(self, host: HostId, at: SimTime) -> Option<SimTime> {
+        self.index.running.left(host, at)
+    }
+
+    /// Describes the fault or command that began a failover.
+    pub fn describe_trigger(self, id: FactId) -> Option<String> {
+        let e = self.trace.get(id)?;
+        let name = self.names.host_name(e.host);
+        Some(match e.fact {
+            Fact::Killed => tr!("{name} is killed", "{name} 的进程被杀掉"),
+            Fact::LinkCut { .. } => tr!("a network partition begins", "网络分区开始"),
+            _ => format!("{name} {}", headline_in(&e.fact, self.names, Lang::current())),
+        })
+    }
+
+    /// Returns the time of the step that delays a host's messages at time `at`, if a round trip
+    /// then takes at least `timeout_ms`. The trace has no event for such a step.
+    pub fn delayed_since(self, host: HostId, at: SimTime, timeout_ms: u64) -> Option<SimTime> {
+        let name = self.names.host_name(host);
+        let mut delays = Vec::new();
+        for (index, step) in self.plan.steps.iter().enumerate() {
+            let Action::Slow { from, to, extra } = &step.action else { continue };
+            let time = self.trace.time_zero() + step.at;
+            // Messages that were sent just before its end are delayed, too.
+            let is_over = matches!(
+                self.plan.routine_at(index),
+                Some(Routine::Fault(Schedule { lasts: Some(lasts), .. }))
+                    if time + lasts + Dur::ms(timeout_ms) < at
+            );
+            if time <= at && !is_over && from.iter().chain(to).any(|node| node == name) {
+                delays.push((time, *extra));
+            }
+        }
+        let (since, extra) = delays.into_iter().max_by_key(|(time, _)| *time)?;
+        (extra + extra >= Dur::ms(timeout_ms)).then_some(since)
+    }
+}
