@@ -1,0 +1,264 @@
+//! The verdict and the tables for one value of `--killed`.
+
+use super::measure::{KilledCase, VersionRow};
+use crate::base::{Lang, listed, tr};
+use crate::explain::summary::abbreviated_names;
+use crate::lab::bounds;
+use crate::lab::report::Scale;
+use crate::lab::versions::{Cause, Figures, RuleEffect};
+use crate::redis::rules::{Version, rule};
+use crate::report::{Column, Report, Table, counted, grouped};
+
+/// The number of versions and of rules that are listed without `-v`.
+const LISTED_VERSIONS: usize = 10;
+const LISTED_RULES: usize = 3;
+
+/// Returns the text of a column for a row.
+type CellFn = fn(&VersionRow) -> String;
+
+impl KilledCase {
+    pub(super) fn name(&self) -> Option<String> {
+        Some(match self.killed? {
+            1 => tr!("One master dies", "一个主节点宕机"),
+            n => tr!("{n} masters die together", "{n} 个主节点同时宕机"),
+        })
+    }
+
+    pub(super) fn verdict(&self) -> String {
+        let down = self.rows.iter().filter(|row| row.figures.never_recovers());
+        let down: Vec<String> = down.map(|row| row.version.name()).collect();
+        if !down.is_empty() && down.len() == self.rows.len() {
+            return tr!("No trial recovers with any version.", "所有版本都没有一次试验恢复。");
+        } else if !down.is_empty() {
+            let versions = abbreviated_names(&down);
+            return tr!("No trial recovers with {versions}.", "{versions} 没有一次试验恢复。");
+        }
+        self.compare_medians()
+    }
+
+    fn compare_medians(&self) -> String {
+        let known = |row: &VersionRow| Some((row.outage(0.5)?.exact()?, row.version));
+        let medians: Option<Vec<(f64, Version)>> = self.rows.iter().map(known).collect();
+        let Some(mut medians) = medians else {
+            return tr!(
+                "The median outage is not known for every version.",
+                "有些版本的不可用时间中位数未知。"
+            );
+        };
+        medians.sort_by(|(a, _), (b, _)| a.total_cmp(b));
+        let (Some(&(low, fastest)), Some(&(high, slowest))) = (medians.first(), medians.last())
+        else {
+            return tr!("No version was measured.", "还没有测量任何版本。");
+        };
+        let [low, high] = [low, high].map(|ms| Scale::Time.exact(ms));
+        match &self.rows[..] {
+            [_] => tr!(
+                "The median outage is {low} with {fastest}.",
+                "{fastest} 的不可用时间中位数为 {low}。"
+            ),
+            [before, row] => pair_verdict(before.version, row),
+            rows if rows.iter().all(|row| row.change.is_none()) => tr!(
+                "No version differs significantly from the one before it. The median outage is \
+                 between {low} and {high}.",
+                "每个版本与前一个版本都没有显著差异。不可用时间中位数在 {low} 到 {high} 之间。"
+            ),
+            _ => tr!(
+                "The median outage ranges from {low} with {fastest} to {high} with {slowest}.",
+                "不可用时间中位数最短为 {low}（{fastest}），最长为 {high}（{slowest}）。"
+            ),
+        }
+    }
+
+    pub(super) fn write(&self, report: &mut Report, trials: u64) {
+        self.write_table(report);
+        report.blank();
+        let pairs = self.rows.iter().zip(self.rows.iter().skip(1));
+        let mut pairs: Vec<_> = pairs.filter(|(_, row)| row.effects.is_some()).collect();
+        if !report.is_verbose() {
+            let size = |row: &VersionRow| row.change.unwrap_or_default().abs();
+            pairs.sort_by(|(_, a), (_, b)| size(b).total_cmp(&size(a)));
+            pairs.truncate(1);
+        }
+        for (before, row) in pairs {
+            row.write_reason(report, before);
+        }
+        self.write_causes(report);
+        let remarks = self.no_failover_remarks(trials);
+        if report.is_verbose() || remarks.len() == 1 {
+            report.text(remarks.join("\n"));
+        } else if !remarks.is_empty() {
+            report.text(tr!(
+                "With {} versions, some trials recovered without a failover (-v).",
+                "在 {} 个版本中，有试验未经故障转移就恢复了（-v）。",
+                remarks.len()
+            ));
+        }
+    }
+
+    fn write_table(&self, report: &mut Report) {
+        let mut columns: Vec<(String, CellFn)> =
+            vec![(tr!("median outage", "不可用时间中位数"), |row| {
+                Scale::Time.cell(row.outage(0.5))
+            })];
+        if self.rows.iter().all(|row| row.figures.outages().supports(0.99)) {
+            columns.push(("p99".into(), |row| Scale::Time.cell(row.outage(0.99))));
+        }
+        columns.push((tr!("max", "最大"), |row| Scale::Time.cell(row.outage(1.0))));
+        if self.rows.len() > 2 && self.rows.iter().any(|row| row.change.is_some()) {
+            columns.push((tr!("change", "变化"), |row| {
+                row.change.map(format_signed_time).unwrap_or_default()
+            }));
+        }
+        columns.push((tr!("not recovered", "未恢复"), |row| grouped(row.figures.not_recovered)));
+        if self.rows.iter().any(|row| !row.figures.lost.is_empty()) {
+            columns.push((tr!("lost writes", "丢失的写入"), |row| {
+                Scale::Number.cell(row.figures.losses.mean())
+            }));
+        }
+        if report.is_verbose() {
+            columns.push((tr!("elections", "选举次数"), |row| {
+                Scale::Number.cell(row.elections().map(bounds::Value::Exact))
+            }));
+            columns.push((tr!("messages/s", "每秒消息数"), |row| {
+                Scale::Number.exact(row.figures.messages)
+            }));
+        }
+        let titles = columns.iter().map(|(title, _)| Column::right(title));
+        let mut table =
+            Table::new([Column::left(tr!("version", "版本"))].into_iter().chain(titles));
+        let count = if report.is_verbose() { self.rows.len() } else { LISTED_VERSIONS };
+        for row in self.rows.iter().take(count) {
+            let cells = columns.iter().map(|(_, cell)| cell(row));
+            table.row([row.version.name()].into_iter().chain(cells));
+        }
+        report.table(table);
+        if self.rows.len() > count {
+            report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", self.rows.len() - count));
+        }
+    }
+
+    fn write_causes(&self, report: &mut Report) {
+        let mut table = Table::new([
+            Column::left(if self.rows.len() > 2 {
+                tr!("version", "版本")
+            } else {
+                String::new()
+            }),
+            Column::left(tr!("changed rule", "改变的规则")),
+            Column::right(tr!("effect on the outage", "对不可用时间的影响")),
+            Column::left(tr!("mostly in", "主要阶段")),
+        ]);
+        let mut causes = Vec::new();
+        for row in &self.rows {
+            causes.extend(row.significant_effects().map(|effect| (row, effect)));
+        }
+        causes.sort_by(|(_, a), (_, b)| b.cause.worth.abs().total_cmp(&a.cause.worth.abs()));
+        let count = if report.is_verbose() { causes.len() } else { LISTED_RULES };
+        for (row, RuleEffect { cause, without, .. }) in causes.iter().take(count) {
+            let mut phases = row.figures.changed_phases(without);
+            phases.retain(|(_, ms)| -cause.worth * ms > 0.0);
+            let largest = phases.into_iter().max_by(|(_, a), (_, b)| a.abs().total_cmp(&b.abs()));
+            table.row([
+                if self.rows.len() > 2 { row.version.name() } else { String::new() },
+                format!("{}={}", cause.key, cause.to),
+                format_signed_time(-cause.worth),
+                largest.map(|(phase, _)| phase.name().to_string()).unwrap_or_default(),
+            ]);
+        }
+        report.blank();
+        report.table(table);
+        if causes.len() > count {
+            report.item(tr!("and {} more (-v)", "还有 {} 条（-v）", causes.len() - count));
+        }
+        // The descriptions of rules exist only in English.
+        if report.is_verbose() && Lang::current() == Lang::En {
+            for (_, effect) in causes {
+                let Cause { key, from, to, .. } = &effect.cause;
+                report.blank();
+                report.text(format!("{key} changed from `{from}` to `{to}`. {}", rule_doc(key)));
+            }
+        }
+    }
+
+    /// Returns a sentence for each version in which some trials recovered without a failover.
+    pub(super) fn no_failover_remarks(&self, trials: u64) -> Vec<String> {
+        let mut remarks = Vec::new();
+        for VersionRow { version, figures, .. } in &self.rows {
+            let quiet = figures.without_failover;
+            if quiet > 0 {
+                remarks.push(tr!(
+                    "{version}: {quiet} of {} recovered without a failover.",
+                    "{version}：{}中有 {quiet} 次未经故障转移就恢复了。",
+                    counted(trials, "trial", "次试验")
+                ));
+            }
+        }
+        remarks
+    }
+}
+
+pub(super) fn rule_doc(key: &str) -> &'static str {
+    rule(key).map_or("", |rule| rule.doc)
+}
+
+fn pair_verdict(older: Version, row: &VersionRow) -> String {
+    let newer = row.version;
+    let Some(change) = row.change else {
+        return tr!(
+            "The outage does not differ significantly between {older} and {newer}.",
+            "{older} 与 {newer} 的不可用时间没有显著差异。"
+        );
+    };
+    let time = Scale::Time.exact(change.abs());
+    if change > 0.0 {
+        tr!(
+            "The median outage is {time} longer with {newer} than with {older}.",
+            "{newer} 的不可用时间中位数比 {older} 长 {time}。"
+        )
+    } else {
+        tr!(
+            "The median outage is {time} shorter with {newer} than with {older}.",
+            "{newer} 的不可用时间中位数比 {older} 短 {time}。"
+        )
+    }
+}
+
+impl VersionRow {
+    /// Says which phases differ from `before`, and whether a rule is responsible.
+    fn write_reason(&self, report: &mut Report, before: &VersionRow) {
+        let version = self.version;
+        let phases = phase_changes(&self.figures, &before.figures);
+        if !phases.is_empty() {
+            report.text(tr!(
+                "Phases that differ with {version}: {phases}.",
+                "{version} 中有变化的阶段：{phases}。"
+            ));
+        }
+        let Some(change) = self.change else { return };
+        if self.significant_effects().any(|effect| -effect.cause.worth * change > 0.0) {
+            return;
+        }
+        report.text(if change.abs() < self.figures.min_noticeable_change() {
+            tr!(
+                "The change with {version} is too small to trace to a rule.",
+                "{version} 的变化太小，无法归因到某条规则。"
+            )
+        } else {
+            tr!(
+                "In these trials, no single rule explains the change with {version}.",
+                "在这些试验中，没有哪一条规则能单独解释 {version} 的变化。"
+            )
+        });
+    }
+}
+
+fn format_signed_time(ms: f64) -> String {
+    format!("{}{}", if ms > 0.0 { "+" } else { "" }, Scale::Time.exact(ms))
+}
+
+/// Writes `silence +2.31 s and election delay -750 ms`.
+fn phase_changes(figures: &Figures, before: &Figures) -> String {
+    let changes = figures.changed_phases(before).into_iter();
+    let changes = changes.map(|(phase, ms)| format!("{} {}", phase.name(), format_signed_time(ms)));
+    listed(&changes.collect::<Vec<_>>())
+}

@@ -1,0 +1,165 @@
+//! `slotscope lab versions`: compares a failover across Redis and Valkey versions, and finds the
+//! rules behind the differences.
+
+mod case;
+mod json;
+mod markdown;
+mod measure;
+mod report;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use super::no_failover::explain_missing_failover;
+use super::write_chart;
+use crate::base::{Error, Lang, error, text, tr};
+use crate::check::recovery::RunLength;
+use crate::cli::destinations::Destinations;
+use crate::cli::exit::{Exit, finish};
+use crate::cli::notes::note_ignored_directives;
+use crate::cli::options::parse_version;
+use crate::cli::output;
+use crate::cli::overrides::Overrides;
+use crate::cli::progress::Threads;
+use crate::lab::report::verdict::recovery_warning;
+use crate::redis::rules::Version;
+use crate::report::counted;
+use crate::scenario::{Directives, Loaded};
+use measure::{KilledCase, measure};
+
+#[derive(clap::Args, Debug)]
+#[command(
+    about = tr!(
+        "Compare a failover across Redis and Valkey versions, and say why",
+        "比较 Redis 与 Valkey 各版本的故障转移，并说明差异的原因"
+    ),
+    long_about = tr!(
+        "Compare a failover across Redis and Valkey versions, and say why\n\n\
+         All versions run with the same random seeds. Where the outage differs, the trials are \
+         repeated with single rules of the previous version, to find those that cause it.",
+        "比较 Redis 与 Valkey 各版本的故障转移，并说明差异的原因\n\n\
+         所有版本使用相同的随机种子。不可用时间不同时，会逐条换回前一个版本的规则重新试验，\
+         找出造成差异的规则。"
+    ),
+    mut_arg("version", |option| option.hide(true))
+)]
+pub struct VersionsArgs {
+    #[arg(value_name = "FILE", default_value = "chapter-cluster", help = tr!(
+        "Scenario in which a master fails",
+        "有主节点发生故障的场景"
+    ))]
+    file: PathBuf,
+    #[arg(
+        long,
+        value_name = "VERSION,...",
+        value_delimiter = ',',
+        value_parser = parse_version,
+        help = tr!(
+            "Versions to compare, oldest first, such as redis-7.2,valkey-9.1 [default: all]",
+            "要比较的版本，旧的在前，例如 redis-7.2,valkey-9.1 [默认：全部]"
+        )
+    )]
+    versions: Vec<Version>,
+    #[arg(long, value_name = "N,...", value_delimiter = ',', help = tr!(
+        "Kill only the first N of the nodes that the scenario kills, for each N in turn",
+        "只杀死场景要杀死的前 N 个节点，对每个 N 分别比较"
+    ))]
+    killed: Vec<usize>,
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 100,
+        value_parser = clap::value_parser!(u64).range(1..=1_000_000),
+        help = tr!("Number of trials for each version and rule", "每个版本、每条规则的试验次数")
+    )]
+    trials: u64,
+    #[arg(long, value_name = "N", default_value_t = 1, help = tr!(
+        "Random seed of the first trial",
+        "第一次试验的随机种子"
+    ))]
+    seed: u64,
+    #[command(flatten)]
+    overrides: Overrides,
+    #[command(flatten)]
+    threads: Threads,
+    #[arg(long, value_name = "FILE", help = tr!(
+        "Write a chart of the outage of each version",
+        "写出各版本不可用时间的图表"
+    ))]
+    svg: Option<PathBuf>,
+    #[arg(long, value_enum, default_value_t = OutputFormat::Text, help = tr!("Output format", "输出格式"))]
+    format: OutputFormat,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+enum OutputFormat {
+    Text,
+    Markdown,
+    Json,
+}
+
+pub fn run(args: &VersionsArgs) -> ExitCode {
+    finish(try_run(args))
+}
+
+fn try_run(args: &VersionsArgs) -> Result<ExitCode, Error> {
+    args.threads.apply();
+    if args.overrides.version.is_some() {
+        return Err(error!(
+            "--version does not apply to a comparison of versions",
+            "比较版本时不能使用 --version"
+        )
+        .with_help(text!(
+            "name them with `--versions redis-7.0,valkey-9.1`",
+            "请用 `--versions redis-7.0,valkey-9.1` 指定版本"
+        )));
+    }
+    let Loaded { scenario, source, .. } = args.overrides.load(&args.file, Directives::Known)?;
+    let length = args.overrides.run_length(&source);
+    note_ignored_directives(&scenario);
+    if scenario.plan.nodes.iter().any(|node| !node.rules.overrides().is_empty()) {
+        output::note(tr!(
+            "each version runs with its own rules, so the scenario's `rules` have no effect",
+            "每个版本都使用自己的规则，场景中的 `rules` 不起作用"
+        ));
+    }
+    Destinations::default().file("--svg", args.svg.as_deref()).check()?;
+    let comparison = measure(args, &scenario, length)?;
+    let is_stopped = comparison.is_stopped;
+    let all = || comparison.cases.iter().flat_map(|case| &case.rows).map(|row| &row.figures);
+    let not_recovered = all().map(|figures| figures.not_recovered).sum();
+    // A later `end` might help. Otherwise, the scenario has no failover to compare.
+    let is_cut_short = length == RunLength::Fixed && not_recovered > 0;
+    if !is_stopped && !is_cut_short && !all().any(|figures| figures.has_result) {
+        return Err(explain_missing_failover(&scenario, args.seed));
+    }
+    let trials = counted(all().count() as u64 * args.trials, "trial", "次试验");
+    let warning = recovery_warning(not_recovered, &trials, length);
+    let mut report = output::report();
+    comparison.write(&mut report, warning.as_deref());
+    // The result is printed even if the chart cannot be written.
+    let written = write_chart(&mut report, args.svg.as_deref(), || comparison.chart());
+    match args.format {
+        OutputFormat::Text => output::show(&report)?,
+        OutputFormat::Markdown => output::print(|out| Lang::En.scope(|| comparison.markdown(out)))?,
+        OutputFormat::Json => output::json(&comparison.json())?,
+    }
+    if let Some(warning) = warning
+        && args.format != OutputFormat::Text
+    {
+        output::warn(warning);
+    }
+    if is_stopped {
+        output::warn(tr!("stopped; the results are incomplete", "已中止，结果不完整"));
+    }
+    written.map(|()| Exit::Interrupted.when(is_stopped))
+}
+
+/// The result of the command.
+struct VersionComparison<'a> {
+    args: &'a VersionsArgs,
+    title: &'a str,
+    /// Never empty.
+    cases: Vec<KilledCase>,
+    is_stopped: bool,
+}

@@ -1,0 +1,96 @@
+//! The comparison of versions as a report and as a chart.
+
+use super::VersionComparison;
+use super::measure::{KilledCase, VersionRow};
+use crate::base::tr;
+use crate::lab::report::Scale;
+use crate::lab::report::chart::{Axis, Bar, Bars, Chart, Estimate, MAX_BARS, Plot};
+use crate::report::{Report, Tone, counted};
+
+impl VersionComparison<'_> {
+    /// Returns the case that the verdict and the chart are about.
+    fn last_case(&self) -> &KilledCase {
+        &self.cases[self.cases.len() - 1]
+    }
+
+    fn verdict(&self) -> String {
+        if self.is_stopped {
+            return tr!(
+                "Stopped: the comparison is incomplete, so it has no verdict.",
+                "已停止：比较尚未完成，没有结论。"
+            );
+        }
+        let verdict = self.last_case().verdict();
+        match self.last_case().name() {
+            Some(name) => tr!("{name}. {verdict}", "{name}。{verdict}"),
+            None => verdict,
+        }
+    }
+
+    fn subject(&self) -> String {
+        let trials = counted(self.args.trials, "trial", "次试验");
+        tr!("{} ({trials} each, same seeds)", "{}（各 {trials}，种子相同）", self.title)
+    }
+
+    pub(super) fn write(&self, report: &mut Report, warning: Option<&str>) {
+        report.answer(if self.is_stopped { Tone::Warning } else { Tone::Strong }, self.verdict());
+        report.aside(self.subject());
+        if let Some(warning) = warning {
+            report.warning(warning);
+        }
+        report.blank();
+        if report.is_verbose() {
+            for case in &self.cases {
+                report.heading(case.name().unwrap_or_default());
+                case.write(report, self.args.trials);
+            }
+            return;
+        }
+        self.last_case().write(report, self.args.trials);
+        report.blank();
+        let is_explained =
+            |row: &VersionRow| row.change.is_some() && row.significant_effects().next().is_some();
+        report.aside(if self.cases.len() > 1 {
+            tr!(
+                "The other values of --killed, and all details: -v",
+                "--killed 的其他取值和全部细节：-v"
+            )
+        } else if self.last_case().rows.iter().any(is_explained) {
+            tr!(
+                "Each rule was switched back on its own, with the same seeds. Details: -v",
+                "每条规则都在相同的种子下单独换回旧值验证过。细节：-v"
+            )
+        } else {
+            tr!(
+                "More --trials can tell smaller differences from chance. Details: -v",
+                "增加 --trials 可以分辨更小的差异。细节：-v"
+            )
+        });
+    }
+
+    pub(super) fn chart(&self) -> Chart {
+        let bar = |row: &VersionRow| {
+            let outages = row.figures.outages();
+            let never_recovers = row.figures.never_recovers();
+            let estimate = Estimate::median(&outages, outages.len() - outages.exact().len());
+            let estimate = estimate.map(|estimate| Estimate { never_recovers, ..estimate });
+            Bar::new(row.version.name(), estimate)
+        };
+        Chart {
+            title: self.verdict(),
+            subtitle: self.subject(),
+            caption: tr!(
+                "Bars: median. Whiskers: shortest to longest trial.",
+                "条形：中位数。须线：最短到最长的试验。"
+            ),
+            plot: Plot::Bars(Bars {
+                axis: Axis { title: tr!("outage", "不可用时间"), scale: Scale::Time },
+                labels_title: String::new(),
+                legend_title: String::new(),
+                legend: Vec::new(),
+                bars: self.last_case().rows.iter().take(MAX_BARS).map(bar).collect(),
+            })
+            .with_room_for_no_recovery(),
+        }
+    }
+}
