@@ -93,14 +93,19 @@ enum CheckStage {
 
 impl Check {
     /// Creates a check to run as part of a subcommand other than `check` or `fix`.
-    pub fn new(quiet: bool) -> Check {
-        Check { quiet, result: true, ..Check::default() }
+    pub fn new() -> Check {
+        Check { result: true, ..Check::default() }
+    }
+
+    /// Like [`Check::new`], but does not list the nodes.
+    pub fn quiet() -> Check {
+        Check { quiet: true, ..Check::new() }
     }
 
     /// Creates the check for the `check` and `fix` subcommands, where a failed check makes the
     /// subcommand fail.
     pub fn standalone() -> Check {
-        Check { sets_exit_code: true, ..Check::new(false) }
+        Check { sets_exit_code: true, ..Check::new() }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {

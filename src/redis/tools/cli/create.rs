@@ -114,7 +114,7 @@ impl Create {
         for i in 1..tool.cluster_nodes.len() {
             tool.disconnect(cx, tool.cluster_nodes[i]);
         }
-        Flow::ReplaceWith(vec![Load::from(tool.cluster_nodes[0]).into(), Check::new(false).into()])
+        Flow::ReplaceWith(vec![Load::from(tool.cluster_nodes[0]).into(), Check::new().into()])
     }
 }
 

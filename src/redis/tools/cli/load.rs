@@ -179,14 +179,21 @@ fn load_own_line(tool: &mut Tool, node: usize, event: &Event) -> bool {
 #[derive(Clone, Debug)]
 pub(super) struct Inspect {
     node: usize,
-    /// Number of replies so far. The requests are INFO, CLUSTER NODES, INFO and CLUSTER INFO, in
-    /// this order.
-    replies: u8,
+    stage: InspectStage,
+}
+
+/// What the next reply is checked for.
+#[derive(Clone, Copy, Debug)]
+enum InspectStage {
+    ClusterMode,
+    OwnLine,
+    NoKeys,
+    NoOtherNodes,
 }
 
 impl Inspect {
     pub fn node(node: usize) -> Inspect {
-        Inspect { node, replies: 0 }
+        Inspect { node, stage: InspectStage::ClusterMode }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
@@ -201,23 +208,37 @@ impl Inspect {
             }
             _ => {}
         }
-        self.replies += 1;
         let info = match &event {
             Event::Reply(value) => Some(text_of(value)),
             _ => None,
         };
-        match self.replies {
-            1 if is_cluster(tool, cx, node, event.clone()) => Flow::ask(node, "CLUSTER NODES"),
-            2 => match tool.check_reply(cx, node, event.clone()) {
-                Some(_) if load_own_line(tool, node, &event) => Flow::ask(node, "INFO"),
-                _ => Flow::Fail,
-            },
-            3 if info.is_some_and(|info| !info.contains("db0:")) => Flow::ask(node, "CLUSTER INFO"),
-            4 if info.and_then(|info| info_field(info, "cluster_known_nodes")) == Some("1") => {
+        match self.stage {
+            InspectStage::ClusterMode => {
+                if !is_cluster(tool, cx, node, event) {
+                    return Flow::Fail;
+                }
+                self.stage = InspectStage::OwnLine;
+                Flow::ask(node, "CLUSTER NODES")
+            }
+            InspectStage::OwnLine => {
+                if tool.check_reply(cx, node, event.clone()).is_none()
+                    || !load_own_line(tool, node, &event)
+                {
+                    return Flow::Fail;
+                }
+                self.stage = InspectStage::NoKeys;
+                Flow::ask(node, "INFO")
+            }
+            InspectStage::NoKeys if info.is_some_and(|info| !info.contains("db0:")) => {
+                self.stage = InspectStage::NoOtherNodes;
+                Flow::ask(node, "CLUSTER INFO")
+            }
+            InspectStage::NoOtherNodes
+                if info.and_then(|info| info_field(info, "cluster_known_nodes")) == Some("1") =>
+            {
                 Flow::Done
             }
-            1 => Flow::Fail,
-            _ => {
+            InspectStage::NoKeys | InspectStage::NoOtherNodes => {
                 let not_empty = "is not empty. Either the node already knows other nodes (check \
                                  with CLUSTER NODES) or contains some key in database 0.";
                 let error = if let Event::Reply(Value::Error(error)) = &event {
@@ -273,7 +294,14 @@ pub(super) struct Join {
     stage: JoinStage,
     rounds: u32,
     /// Unreachable addresses, each with the nodes that have no link to it.
-    unreachable: Vec<(String, Vec<String>)>,
+    unreachable: Vec<(BusAddress, Vec<Addr>)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct BusAddress {
+    ip: String,
+    port: u16,
+    cport: u16,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -341,8 +369,8 @@ impl Join {
             if line.connected && !line.flags.has(NodeFlags::HANDSHAKE) {
                 continue;
             }
-            let address = format!("{}:{}@{}", line.ip, line.port, line.cport);
-            let from = tool.addr(node).to_string();
+            let address = BusAddress { ip: line.ip.clone(), port: line.port, cport: line.cport };
+            let from = tool.addr(node);
             match self.unreachable.iter_mut().find(|(a, _)| *a == address) {
                 Some((_, list)) => list.push(from),
                 None => self.unreachable.push((address, vec![from])),
@@ -358,9 +386,7 @@ impl Join {
             return;
         }
         say!(tool, cx, "\nWarning: {} node(s) may be unreachable", self.unreachable.len());
-        for (address, from) in &self.unreachable {
-            let (host, cport) = address.rsplit_once('@').unwrap_or((address, ""));
-            let ip = host.rsplit_once(':').map_or(host, |(ip, _)| ip);
+        for (BusAddress { ip, cport, .. }, from) in &self.unreachable {
             say!(tool, cx, " - The port {cport} of node {ip} may be unreachable from:");
             for source in from {
                 say!(tool, cx, "   {source}");

@@ -401,52 +401,16 @@ impl MigrateKeys {
                 }
                 self.fail(tool, cx)
             }
-            (MigrateStage::Keys, Event::Reply(reply)) => {
-                let keys = reply.as_array().unwrap_or_default().iter();
-                self.keys = keys.filter_map(|k| k.as_bytes().map(Bytes::from)).collect();
-                if self.keys.is_empty() && self.db == 0 && cx.declared.shards > 0 {
-                    self.stage = MigrateStage::Declared;
-                    return Flow::Sleep(self.time_for_declared_data(tool, cx));
-                }
-                if self.keys.is_empty() {
-                    return self.next_database(tool, cx);
-                }
-                self.stage = MigrateStage::Migrate;
-                self.migrate(tool, false)
-            }
-
+            (MigrateStage::Keys, Event::Reply(reply)) => self.receive_keys(tool, cx, &reply),
             (MigrateStage::Migrate, Event::Reply(Value::Error(error))) => {
-                let busy = error.contains("BUSYKEY");
-                self.migrate_error = error;
-                if !busy {
-                    self.stage = MigrateStage::Owner;
-                    return Flow::Call(vec![OwnerOf { node: self.source, slot: self.slot }.into()]);
-                }
-                tool.println(cx, "\n*** Target key exists");
-                if tool.options.replace {
-                    return self.replace(tool, cx);
-                }
-                tool.println(cx, "*** Checking key values on both nodes...");
-                self.stage = MigrateStage::SourceDigests;
-                Flow::Ask(self.source, self.with_keys(&["DEBUG", "DIGEST-VALUE"]))
+                self.handle_migrate_error(tool, cx, error)
             }
             // redis-cli ignores a missing reply and carries on. The next request will then fail for
             // the same reason.
             (MigrateStage::Migrate, Event::Lost) => self.ask_keys(tool, cx),
             (MigrateStage::Migrate, _) => self.finish_batch(tool, cx),
             (MigrateStage::Owner, _) if tool.found.is_none() && tool.ok => {
-                self.stage = MigrateStage::SetOwner;
-                if !tool.fixing {
-                    return self.retry_migrate(tool, false);
-                }
-                say!(
-                    tool,
-                    cx,
-                    "*** Slot was not served, setting owner to node {}.",
-                    tool.addr(self.target)
-                );
-                let step = SetSlot::new(self.source, self.slot, "node", self.target);
-                Flow::Call(vec![SetSlot { on_error: OnError::Continue, ..step }.into()])
+                self.retry_unowned_slot(tool, cx)
             }
             (MigrateStage::Owner, _) => {
                 let refusal = std::mem::take(&mut self.migrate_error);
@@ -476,6 +440,51 @@ impl MigrateKeys {
                 self.fail(tool, cx)
             }
         }
+    }
+
+    fn receive_keys(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, reply: &Value) -> Flow {
+        let keys = reply.as_array().unwrap_or_default().iter();
+        self.keys = keys.filter_map(|k| k.as_bytes().map(Bytes::from)).collect();
+        if self.keys.is_empty() && self.db == 0 && cx.declared.shards > 0 {
+            self.stage = MigrateStage::Declared;
+            return Flow::Sleep(self.time_for_declared_data(tool, cx));
+        }
+        if self.keys.is_empty() {
+            return self.next_database(tool, cx);
+        }
+        self.stage = MigrateStage::Migrate;
+        self.migrate(tool, false)
+    }
+
+    fn handle_migrate_error(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, error: String) -> Flow {
+        let busy = error.contains("BUSYKEY");
+        self.migrate_error = error;
+        if !busy {
+            self.stage = MigrateStage::Owner;
+            return Flow::Call(vec![OwnerOf { node: self.source, slot: self.slot }.into()]);
+        }
+        tool.println(cx, "\n*** Target key exists");
+        if tool.options.replace {
+            return self.replace(tool, cx);
+        }
+        tool.println(cx, "*** Checking key values on both nodes...");
+        self.stage = MigrateStage::SourceDigests;
+        Flow::Ask(self.source, self.with_keys(&["DEBUG", "DIGEST-VALUE"]))
+    }
+
+    fn retry_unowned_slot(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        self.stage = MigrateStage::SetOwner;
+        if !tool.fixing {
+            return self.retry_migrate(tool, false);
+        }
+        say!(
+            tool,
+            cx,
+            "*** Slot was not served, setting owner to node {}.",
+            tool.addr(self.target)
+        );
+        let step = SetSlot::new(self.source, self.slot, "node", self.target);
+        Flow::Call(vec![SetSlot { on_error: OnError::Continue, ..step }.into()])
     }
 
     fn ask_keys(&mut self, tool: &Tool, cx: &Cx<'_>) -> Flow {

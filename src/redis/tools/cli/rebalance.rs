@@ -17,7 +17,8 @@ pub(super) struct Rebalance {
     nodes: Vec<usize>,
     total_weight: SoftFloat,
     /// Indices of the current target and source in `nodes`.
-    target_and_source: (usize, usize),
+    target: usize,
+    source: usize,
     /// The slots to move in the current transfer.
     table: Vec<u16>,
 }
@@ -47,7 +48,7 @@ impl Rebalance {
                     return Flow::Fail;
                 }
                 self.stage = RebalanceStage::Checked;
-                Flow::Call(vec![Check::new(true).into()])
+                Flow::Call(vec![Check::quiet().into()])
             }
             RebalanceStage::Checked => {
                 if !tool.errors.is_empty() {
@@ -67,7 +68,8 @@ impl Rebalance {
                 let n = self.nodes.len();
                 let weight = self.total_weight;
                 say!(tool, cx, ">>> Rebalancing across {n} nodes. Total weight = {weight}");
-                self.target_and_source = (0, n - 1);
+                self.target = 0;
+                self.source = n - 1;
                 self.start_transfer(tool, cx)
             }
             RebalanceStage::Moved(i) => {
@@ -131,9 +133,9 @@ impl Rebalance {
     /// Starts the next transfer, from the master with the largest surplus to the one with the
     /// largest deficit.
     fn start_transfer(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        while self.target_and_source.0 < self.target_and_source.1 {
-            let to = self.nodes[self.target_and_source.0];
-            let from = self.nodes[self.target_and_source.1];
+        while self.target < self.source {
+            let to = self.nodes[self.target];
+            let from = self.nodes[self.source];
             let slots =
                 tool.nodes[to].balance.unsigned_abs().min(tool.nodes[from].balance.unsigned_abs());
             if slots == 0 {
@@ -159,8 +161,8 @@ impl Rebalance {
     }
 
     fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        let to = self.nodes[self.target_and_source.0];
-        let from = self.nodes[self.target_and_source.1];
+        let to = self.nodes[self.target];
+        let from = self.nodes[self.source];
         match self.table.get(i) {
             Some(_) if tool.options.atomic => {
                 self.stage = RebalanceStage::Moved(self.table.len());
@@ -187,12 +189,15 @@ impl Rebalance {
     }
 
     fn record_transfer(&mut self, tool: &mut Tool, slots: i32) {
-        let to = self.nodes[self.target_and_source.0];
-        let from = self.nodes[self.target_and_source.1];
+        let to = self.nodes[self.target];
+        let from = self.nodes[self.source];
         tool.nodes[to].balance += slots;
         tool.nodes[from].balance -= slots;
-        self.target_and_source.0 += usize::from(tool.nodes[to].balance == 0);
-        self.target_and_source.1 =
-            self.target_and_source.1.saturating_sub(usize::from(tool.nodes[from].balance == 0));
+        if tool.nodes[to].balance == 0 {
+            self.target += 1;
+        }
+        if tool.nodes[from].balance == 0 {
+            self.source = self.source.saturating_sub(1);
+        }
     }
 }

@@ -71,7 +71,7 @@ impl Tool {
             Operation::Reshard { at } => {
                 vec![
                     self.load_step(at),
-                    check::Check::new(false).into(),
+                    check::Check::new().into(),
                     reshard::Reshard::default().into(),
                 ]
             }
@@ -82,11 +82,7 @@ impl Tool {
                 say!(self, cx, ">>> Adding node {new} to cluster {at}");
                 let load = self.load_step(at);
                 let known = self.nodes.len() - 1;
-                vec![
-                    load,
-                    check::Check::new(false).into(),
-                    members::AddNode::new(new, known).into(),
-                ]
+                vec![load, check::Check::new().into(), members::AddNode::new(new, known).into()]
             }
             Operation::DelNode { at, id } => {
                 say!(self, cx, ">>> Removing node {id} from cluster {at}");
@@ -95,7 +91,7 @@ impl Tool {
             Operation::Backup { at, dir } => {
                 vec![
                     self.load_step(at),
-                    check::Check::new(false).into(),
+                    check::Check::new().into(),
                     backup::Backup::new(dir).into(),
                 ]
             }
