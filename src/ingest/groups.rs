@@ -6,11 +6,11 @@ use std::sync::Arc;
 use super::link::MasterLink;
 use super::process::LoggedProcess;
 use super::servers::{LoggedServers, stopped};
+use super::stuck::unreachable_sentinels;
 use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
-use super::views::{GroupViews, LoggedView, ViewedPeer, unreachable_sentinels};
+use super::views::{GroupViews, LoggedView, ViewedPeer, down_addresses};
 use crate::base::{listed, tr};
 use crate::explain::gate::Gate;
-use crate::explain::watch::votes_needed;
 use crate::trace::HostId;
 
 pub(super) struct GroupJudge<'a> {
@@ -314,15 +314,16 @@ impl<'a> GroupJudge<'a> {
             |view: &LoggedView| view.sentinels.values().filter(|p| p.down.is_none()).count() + 1;
         let (host, view) = supporters.iter().max_by_key(|(_, view)| reached(view))?;
         let first = view.sentinels.values().find(|peer| peer.down.is_some())?;
-        let unreachable = unreachable_sentinels(view.sentinels.values())?;
+        let unreachable = unreachable_sentinels(&down_addresses(view.sentinels.values()))?;
         let line = first.down.as_ref()?;
         let known = view.sentinels.len() + 1;
-        let needed = votes_needed(known, self.views.quorum);
+        let needed = self.views.votes_needed(known);
         let reached = reached(view);
         // A log that begins later names only the sentinels that are down.
         let knows_all = view.sentinels.values().all(|peer| peer.discovered_at.is_some());
         let mut problem = if reached < needed && knows_all {
-            let gate = if reached < self.views.quorum { Gate::Agreement } else { Gate::Votes };
+            let lacks_quorum = self.views.quorum.is_some_and(|quorum| reached < quorum);
+            let gate = if lacks_quorum { Gate::Agreement } else { Gate::Votes };
             let text = tr!(
                 "{} cannot lead a failover: that takes {needed} sentinels, and it reaches \
                  {reached}, counting itself.",

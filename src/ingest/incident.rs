@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::outage::{Outage, Sign, Stretch, UNKNOWN};
 use crate::base::{Dur, SimTime, tr};
 use crate::explain::recap::Recap;
-use crate::trace::phase::{Phase, PhaseTime};
+use crate::trace::phase::{Milestones, Phase, PhaseTime};
 
 /// A failover, a failed attempt, or another outage. All times, including those of the milestones,
 /// are log timestamps in microseconds.
@@ -68,18 +68,7 @@ impl Incident {
     /// Returns the first and the last known time of the outage.
     pub fn span(&self) -> (u64, u64) {
         let reached = &self.recap.milestones;
-        let milestones = [
-            reached.began,
-            reached.suspected,
-            reached.failed,
-            reached.asked,
-            reached.elected,
-            reached.selected,
-            reached.instructed,
-            reached.promoted,
-            reached.writable,
-        ];
-        let known = milestones.into_iter().flatten().map(|at| at.0).chain(self.lasted_until);
+        let known = milestone_times(reached).chain(self.lasted_until);
         let first = reached.began.map(|at| at.0).or(known.clone().min());
         (first.unwrap_or(0), known.max().unwrap_or(0))
     }
@@ -130,6 +119,22 @@ impl Incident {
             remarks: [self.remarks.clone(), self.advice.clone()].concat(),
         }
     }
+}
+
+/// Returns the times of the milestones up to the end of an outage.
+pub(super) fn milestone_times(reached: &Milestones) -> impl Iterator<Item = u64> + Clone {
+    let milestones = [
+        reached.began,
+        reached.suspected,
+        reached.failed,
+        reached.asked,
+        reached.elected,
+        reached.selected,
+        reached.instructed,
+        reached.promoted,
+        reached.writable,
+    ];
+    milestones.into_iter().flatten().map(|at| at.0)
 }
 
 /// Returns the last incident of each master, if the logs show no end to it.

@@ -12,11 +12,11 @@
 //! an [`outage::Outage`]. [`sentinel`] calculates the same failover metrics as the recordings have.
 //!
 //! The `verdict` comes from the state at the end. `process` and `views` follow each server and each
-//! sentinel, `ties` finds out who replicates whom, and `shards`, `groups` and `servers` judge a
+//! sentinel, `ties` finds out who replicates whom, and `shards`, `groups` and `standalone` judge a
 //! cluster, sentinels and plain replication. `lost_master` and `stuck` say why a cluster or
 //! sentinels have not replaced a master. `wipes`, `sync_loops`, `startup` and `handovers` find what
 //! needs no failover, in any kind of deployment, and `warnings` counts the lines that report
-//! trouble and has their `meanings`.
+//! trouble and has their `meanings`. `overall` combines the findings.
 
 mod activity;
 mod causes;
@@ -31,9 +31,11 @@ mod link;
 mod lost_master;
 mod meanings;
 mod merging;
+mod next_steps;
 mod node_history;
 mod numbered;
 pub mod outage;
+mod overall;
 mod process;
 mod scan;
 pub mod sentinel;
@@ -42,6 +44,7 @@ mod servers;
 mod shards;
 mod shared_ids;
 mod source;
+mod standalone;
 mod startup;
 mod stuck;
 mod sync_failure;
@@ -156,7 +159,7 @@ pub(crate) struct Analysis {
     pub span: Option<(u64, u64)>,
 }
 
-/// When a failure was noticed, and by which process.
+/// When something was noticed, and by which process.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Sighting {
     at: u64,

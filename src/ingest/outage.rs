@@ -3,8 +3,7 @@
 
 use super::activity::LogActivity;
 use super::incident::{Incident, unresolved};
-use super::views::USUAL_DETECTION;
-use super::{cluster, handovers, sync_loops, watched, wipes};
+use super::{cluster, handovers, overall, watched, wipes};
 use super::{servers::LoggedServers, verdict::LogVerdict};
 use crate::base::Dur;
 use crate::trace::{Trace, log::Date};
@@ -94,23 +93,9 @@ pub(super) fn find(
     all.extend(of_groups);
     all.extend(handovers::find(trace, servers, &all));
     let parts = of_cluster.into_iter().chain(of_sentinels);
-    let mut verdict = parts.reduce(LogVerdict::and).unwrap_or_else(|| servers.verdict());
-    let detection = (node_timeout * 2).max(USUAL_DETECTION);
-    servers.doubt_unnoticed_losses(&mut verdict, end, detection);
-    for (incident, problem) in wipes::find(servers) {
-        all.push(incident);
-        verdict.problems.push(problem);
-    }
-    verdict.problems.extend(wipes::early_promotion(servers));
-    verdict.problems.extend(wipes::suspect(servers));
-    sync_loops::add_problems(servers, &mut verdict);
-    for process in servers.processes {
-        if let Some(failure) = &process.start_failure {
-            failure.add_to(&mut verdict, servers.name(process.host));
-        }
-    }
-    verdict.excuse_early_end(end);
-    verdict.sort();
+    let (wiped, data_losses): (Vec<_>, Vec<_>) = wipes::find(servers).into_iter().unzip();
+    all.extend(wiped);
+    let verdict = overall::verdict(servers, parts, data_losses, node_timeout, end);
     all.sort_by_key(Incident::first_time);
     let mut lost_masters = verdict.problems.iter().filter(|p| p.is_master_down).peekable();
     let ends_early =

@@ -2,10 +2,9 @@
 
 use super::causes::node_of;
 use super::elapsed;
-use super::link::MasterLink;
 use super::process::LoggedProcess;
 use super::ties::AllTies;
-use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
+use super::verdict::{Harm, LogProblem, Quote};
 use crate::base::{Dur, Id, listed, tr};
 use crate::redis::registry::Registry;
 use crate::trace::{HostId, NodeId};
@@ -80,63 +79,6 @@ impl<'a> LoggedServers<'a> {
         let refusals = self.all().flat_map(|replica| &replica.refusals);
         let its = refusals.filter(|(at, _)| self.directory.host_at(at) == Some(server.host));
         its.map(|(_, line)| line).find(|line| line.clock > server.last)
-    }
-
-    /// Returns the verdict for servers without a cluster and without logs of sentinels.
-    pub fn verdict(self) -> LogVerdict {
-        let mut verdict = LogVerdict::default();
-        let masters: Vec<&LoggedProcess> =
-            self.all().filter(|server| !server.run.is_replica).collect();
-        let mut running = Vec::new();
-        for server in self.all() {
-            let name = self.name(server.host);
-            if let Some(line) = self.exit_evidence(server) {
-                let mut problem = stopped(name, line);
-                if !server.run.is_replica && masters.len() == 1 {
-                    problem.harm = Harm::Doubt;
-                    problem.is_master_down = true;
-                }
-                verdict.problems.push(problem);
-            } else if server.run.is_replica {
-                verdict.problems.extend(server.link_problem(name));
-                verdict.shows_replicas |= server.run.link.synced().is_some();
-            } else {
-                verdict.problems.extend(server.disk_problem(name));
-                running.push(server);
-            }
-        }
-        if let [master] = running[..] {
-            let replicas = self.all().filter(|server| self.master_of(server) == Some(master.host));
-            verdict.witness = latest(replicas.filter_map(|replica| replica.run.link.synced()));
-            verdict.shows_agreement = verdict.witness.is_some();
-            verdict.running = self.directory.address_of(master.host).map(str::to_string);
-        }
-        verdict
-    }
-
-    /// Withdraws "clients can write" if a replica has lost its master after the witness, and the
-    /// logs `end` before others could notice. That takes up to `detection`.
-    pub fn doubt_unnoticed_losses(self, verdict: &mut LogVerdict, end: u64, detection: Dur) {
-        let Some(witnessed) = verdict.writes_evidence().map(|line| line.clock) else { return };
-        for replica in self.all().filter(|replica| !replica.run.is_isolated) {
-            let MasterLink::Down(line) = &replica.run.link else { continue };
-            let Some(since) = replica.contact.silent_since else { continue };
-            let master = self.master_of(replica).and_then(|host| self.get(host));
-            let has_logged_since = master.is_some_and(|master| master.last >= since);
-            let silence = elapsed(since, end);
-            if since < witnessed || silence > detection || has_logged_since {
-                continue;
-            }
-            if let Some(problem) = verdict.problems.iter_mut().find(|p| p.evidence == *line) {
-                problem.harm = Harm::Doubt;
-                problem.details.push(tr!(
-                    "Its master has been silent for {}. If it has failed, the others may not have \
-                     noticed yet.",
-                    "它的主节点已有 {} 没有回应。如果主节点发生了故障，其他节点可能还没有察觉。",
-                    silence.rounded()
-                ));
-            }
-        }
     }
 }
 

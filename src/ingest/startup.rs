@@ -1,6 +1,6 @@
 //! Recognises the line with which a process gives up while it starts.
 
-use super::verdict::{Harm, LogProblem, LogVerdict, Quote};
+use super::verdict::{LogProblem, Quote};
 use crate::base::tr;
 use crate::trace::read::captures;
 
@@ -16,6 +16,7 @@ pub(super) enum StartObstacle {
     Configuration,
 }
 
+/// A `~` matches any text.
 const FATAL_LINES: [(&str, StartObstacle); 25] = [
     ("Bad file format reading the append only file", StartObstacle::AppendOnlyFile),
     ("Unexpected end of file reading the append only file", StartObstacle::AppendOnlyFile),
@@ -80,28 +81,13 @@ pub(super) struct StartFailure {
 }
 
 impl StartFailure {
-    /// Names the failure as the cause in the problem that says that the process `name` is down.
-    /// Adds a problem if there is none.
-    pub fn add_to(&self, verdict: &mut LogVerdict, name: &str) {
+    pub fn describe(&self, name: &str) -> String {
         let why = self.obstacle.clause();
-        let text = tr!("{name} failed to start, because {why}.", "{name} 启动失败，因为{why}。");
-        let is_about_it = |problem: &LogProblem| {
-            problem.evidence == self.line || problem.down_master == Some(self.line.host)
-        };
-        let problem = match verdict.problems.iter().position(is_about_it) {
-            Some(at) => self.as_cause_of(verdict.problems.remove(at), text),
-            None => LogProblem::new(Harm::Replica, text, &self.line),
-        };
-        verdict.problems.insert(0, LogProblem { has_cause: true, ..problem });
+        tr!("{name} failed to start, because {why}.", "{name} 启动失败，因为{why}。")
     }
 
-    /// Returns the problem that `text` describes, and that has the harm of its `consequence`.
-    fn as_cause_of(&self, consequence: LogProblem, text: String) -> LogProblem {
-        let mut details = Vec::new();
-        if consequence.harm == Harm::Outage {
-            details.push(consequence.text);
-        }
-        details.extend(consequence.details);
-        LogProblem { text, details, evidence: self.line.clone(), ..consequence }
+    /// Returns whether a problem says that this process is down.
+    pub fn explains(&self, problem: &LogProblem) -> bool {
+        problem.evidence == self.line || problem.down_master == Some(self.line.host)
     }
 }

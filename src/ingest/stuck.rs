@@ -2,9 +2,10 @@
 
 use super::groups::{GroupJudge, HostAndView};
 use super::verdict::{Harm, LogProblem, Quote};
-use super::views::{LoggedView, unreachable_sentinels};
+use super::views::{LoggedView, MissingQuorum, down_addresses};
 use crate::base::{listed, tr};
 use crate::explain::gate::Gate;
+use crate::redis::registry::Registry;
 use crate::report::counted;
 use crate::trace::sentinel::Kind;
 
@@ -54,7 +55,7 @@ impl<'a> GroupJudge<'a> {
         let address = view.announced_master();
         let server = self.server_at(address);
         let demoted = server.filter(|server| server.run.is_replica);
-        let stuck = if views().any(|view| view.has_quorum) {
+        let stuck = if views().any(LoggedView::has_quorum) {
             self.furthest_attempt(running, first)
         } else {
             StuckFailover {
@@ -96,7 +97,7 @@ impl<'a> GroupJudge<'a> {
         let views = || running.iter().map(|(_, view)| *view);
         let name = self.name;
         let accusers = views().filter(|view| view.announced_master_down().is_some()).count();
-        let is_confirmed = self.views.quorum != 1 && views().any(|view| view.has_quorum);
+        let is_confirmed = self.views.quorum != Some(1) && views().any(LoggedView::has_quorum);
         if accusers == 1 && !is_confirmed {
             tr!(
                 "One sentinel considers the master of {name}, {address}, down.",
@@ -130,7 +131,7 @@ impl<'a> GroupJudge<'a> {
             Kind::AbortMasterTimeout,
             Kind::AbortSlaveTimeout,
         ];
-        let steps = running.iter().filter_map(|&(_, view)| view.progress.as_ref());
+        let steps = running.iter().filter_map(|&(_, view)| view.failure.progress.as_ref());
         let rank = |kind: &Kind| FURTHEST_LAST.iter().position(|other| other == kind);
         let Some((kind, line)) = steps.max_by_key(|(kind, line)| (rank(kind), line.clock)) else {
             return StuckFailover {
@@ -141,7 +142,7 @@ impl<'a> GroupJudge<'a> {
         };
         let view = &self.views.by_host[&line.host];
         let reaches_all = view.sentinels.values().all(|peer| peer.down.is_none());
-        let may_have_rival = view.defeats == [1] && reaches_all && self.lacks_logs(running);
+        let may_have_rival = view.failure.defeats == [1] && reaches_all && self.lacks_logs(running);
         let hindrance = match kind {
             Kind::AbortNotElected if may_have_rival => Hindrance::MaybeOutvoted,
             Kind::TryFailover | Kind::AbortNotElected => Hindrance::NotElected,
@@ -160,7 +161,9 @@ impl<'a> GroupJudge<'a> {
         let view = &self.views.by_host[&stuck.line.host];
         let sentinel = self.servers.name(stuck.line.host);
         match stuck.hindrance {
-            Hindrance::NoQuorum => self.views.without_agreement(self.servers.names),
+            Hindrance::NoQuorum => {
+                describe_missing_quorum(&self.views.missing_quorum(), self.servers.names)
+            }
             Hindrance::NoAttempt => vec![tr!(
                 "A quorum agrees, but no sentinel in these logs has begun a failover.",
                 "已达到 quorum，但这些日志中没有哨兵发起故障转移。"
@@ -174,7 +177,7 @@ impl<'a> GroupJudge<'a> {
                     "No sentinel in these logs has been elected.",
                     "这些日志中没有哨兵当选。"
                 )];
-                details.extend(unreachable_sentinels(view.sentinels.values()));
+                details.extend(unreachable_sentinels(&down_addresses(view.sentinels.values())));
                 details.extend(self.forgotten_peers_hint(sentinel, view));
                 details
             }
@@ -228,7 +231,7 @@ impl<'a> GroupJudge<'a> {
 
     /// Says what to check if a sentinel keeps losing with the same votes. Split votes would vary.
     fn forgotten_peers_hint(&self, sentinel: &str, view: &LoggedView) -> Option<String> {
-        match view.defeats[..] {
+        match view.failure.defeats[..] {
             [_] => Some(tr!(
                 "A leader needs a majority of SENTINEL SENTINELS, which also lists those that \
                  are gone.",
@@ -286,4 +289,45 @@ fn no_replica_hint(sentinel: &str, view: &LoggedView) -> Option<String> {
         "{sentinel} 启动以来没有记录过 +slave，因此除非 sentinel.conf 中列有从节点，\
          否则它不知道任何从节点。"
     ))
+}
+
+/// Says why the sentinels that consider the master down have not agreed on that.
+pub(super) fn describe_missing_quorum(missing: &MissingQuorum, names: &Registry) -> Vec<String> {
+    let sentinels = counted(missing.sentinels, "sentinel", "个哨兵");
+    let say = if missing.sentinels == 1 { "says" } else { "say" };
+    let mut reasons = vec![match missing.quorum {
+        None => tr!(
+            "{sentinels} {say} that it is down, but no line shows a quorum. SENTINEL CKQUORUM \
+             shows whether enough sentinels reach each other.",
+            "{sentinels}认为它已下线，但没有哪行日志表明达到了 quorum。\
+             互相连得上的哨兵是否足够，请看 SENTINEL CKQUORUM。"
+        ),
+        Some(quorum) if missing.sentinels < quorum => tr!(
+            "In these logs, {sentinels} {say} that it is down, and the quorum is {quorum}.",
+            "这些日志中有 {sentinels}认为它已下线，而 quorum 是 {quorum}。"
+        ),
+        Some(_) => tr!(
+            "{sentinels} {say} that it is down, but none has heard that from a quorum.",
+            "{sentinels}认为它已下线，但没有哪个哨兵得到了足够多的确认。"
+        ),
+    }];
+    let reset: Vec<&str> = missing.reset.iter().map(|host| names.host_name(*host)).collect();
+    if !reset.is_empty() {
+        reasons.push(tr!(
+            "After +reset-master, {} found no other sentinel to ask.",
+            "+reset-master 之后，{} 没有发现可以询问的其他哨兵。",
+            listed(&reset)
+        ));
+    }
+    reasons.extend(unreachable_sentinels(&missing.unreachable));
+    reasons
+}
+
+pub(super) fn unreachable_sentinels(addresses: &[String]) -> Option<String> {
+    let who = listed(addresses);
+    match addresses.len() {
+        0 => None,
+        1 => Some(tr!("The sentinel at {who} is unreachable.", "位于 {who} 的哨兵连不上。")),
+        _ => Some(tr!("The sentinels at {who} are unreachable.", "位于 {who} 的哨兵连不上。")),
+    }
 }

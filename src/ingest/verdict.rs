@@ -1,7 +1,7 @@
 //! The state of a deployment when its logs end, and the lines that show it.
 
 use super::elapsed;
-use crate::base::{Dur, tr};
+use crate::base::Dur;
 use crate::explain::gate::Gate;
 use crate::trace::HostId;
 
@@ -71,7 +71,7 @@ pub(crate) struct LogProblem {
     pub evidence: Quote,
     /// Whether a master is down and has not been replaced.
     pub is_master_down: bool,
-    /// That master, if it is known which node it is.
+    /// The master that is considered down, if it is known which node it is.
     pub(super) down_master: Option<HostId>,
     /// When the failover could begin, unless a line shows that it has failed at `gate`.
     pub(super) pending_since: Option<u64>,
@@ -111,15 +111,17 @@ impl LogProblem {
     }
 }
 
-/// The answers to three questions. Each is `None` if the logs do not show it.
+/// Whether clients can write, whether replicas follow their masters, and whether all agree on who
+/// those are. A "no" needs a problem and a "yes" needs evidence. Otherwise the answer is `None`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogVerdict {
     /// The worst problem comes first.
     pub problems: Vec<LogProblem>,
     /// The line that shows a working master. Silence is not enough.
     pub(super) witness: Option<Quote>,
-    /// Whether the logs have positive evidence for the other two answers.
+    /// Whether the logs show that replicas follow.
     pub(super) shows_replicas: bool,
+    /// Whether the logs show that several processes agree on the masters.
     pub(super) shows_agreement: bool,
     /// `HOST:PORT` of a node or sentinel that was running when the logs end.
     pub(super) running: Option<String>,
@@ -168,25 +170,6 @@ impl LogVerdict {
         self.problems.first()?.gate
     }
 
-    /// Returns whether asking the running servers can add to what the logs show.
-    pub fn needs_servers(&self) -> bool {
-        let is_open = |problem: &LogProblem| !problem.has_cause && problem.harm != Harm::Past;
-        self.problems.iter().any(|problem| problem.is_master_down || is_open(problem))
-    }
-
-    /// Names no obstacle for a failover that had only just begun when the logs `end`.
-    pub(super) fn excuse_early_end(&mut self, end: u64) {
-        for problem in &mut self.problems {
-            if problem.early_end(end).is_some() {
-                problem.gate = None;
-                problem.details.push(tr!(
-                    "The logs end too early to show whether anything holds up the failover.",
-                    "日志结束得太早，看不出故障转移是否受阻。"
-                ));
-            }
-        }
-    }
-
     /// Puts the worst problem first. Of equal ones, one with a known cause comes first, and then
     /// the one with the earliest gate.
     pub(super) fn sort(&mut self) {
@@ -203,45 +186,5 @@ impl LogVerdict {
         self.shows_agreement &= other.shows_agreement;
         self.running = self.running.or(other.running);
         self
-    }
-
-    /// Returns the command and the warning.
-    pub fn advice(&self) -> Vec<String> {
-        self.command().into_iter().chain(self.warning()).collect()
-    }
-
-    /// Returns the read-only command that settles what the logs leave open, if something is wrong.
-    pub fn command(&self) -> Option<String> {
-        if self.problems.is_empty() {
-            return None;
-        }
-        let address = self.running.as_deref().and_then(in_url);
-        Some(format!("slotscope what-if {}", address.as_deref().unwrap_or("redis://HOST:PORT")))
-    }
-
-    /// Returns the warning against starting a master that has not been replaced, if one is down.
-    pub fn warning(&self) -> Option<String> {
-        self.problems.iter().any(|problem| problem.is_master_down).then(|| {
-            tr!(
-                "Check a master's files before you start it. Until it has been replaced, its \
-                 replicas copy whatever it loads.",
-                "启动主节点之前请先检查它的文件。主节点如果在被接替之前重启，就仍然是主节点，\
-                 它的从节点会复制它加载的数据。"
-            )
-        })
-    }
-}
-
-/// Returns the URL of `HOST:PORT` as a word for a shell. `None` if it is not a plain address.
-fn in_url(address: &str) -> Option<String> {
-    let (host, port) = address.rsplit_once(':')?;
-    let port: u16 = port.parse().ok().filter(|port| *port > 0)?;
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_' | ':');
-    if host.is_empty() || !host.chars().all(is_plain) {
-        None
-    } else if host.contains(':') {
-        Some(format!("'redis://[{host}]:{port}'"))
-    } else {
-        Some(format!("redis://{host}:{port}"))
     }
 }

@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use super::verdict::Quote;
 use super::{Sighting, elapsed};
-use crate::base::{Dur, listed, tr};
-use crate::redis::registry::Registry;
-use crate::report::counted;
+use crate::base::Dur;
+use crate::explain::watch::votes_needed;
 use crate::trace::HostId;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, Subject, Watched};
 
@@ -24,6 +23,40 @@ pub(super) struct ViewedPeer {
     has_recovered: bool,
 }
 
+/// Whether a quorum considers the master down.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum QuorumState {
+    #[default]
+    Missing,
+    /// The log lacks the `+odown`, but has one of its consequences.
+    Implied,
+    LoggedAt(u64),
+}
+
+/// How far a sentinel has come with a lost master. It starts over when it has a master again.
+#[derive(Default)]
+pub(super) struct ViewedFailure {
+    /// The first line that shows that it considers the master down.
+    pub down: Option<Quote>,
+    /// The time of `down` if that is the `+sdown` itself, and not one of its consequences.
+    suspected_at: Option<u64>,
+    quorum: QuorumState,
+    /// Its votes in each election that it has lost since the master went down.
+    pub defeats: Vec<usize>,
+    /// The last step of its attempts to replace the master.
+    pub progress: Option<(Kind, Quote)>,
+}
+
+/// The state of sentinels that consider the master down, but have not agreed on that.
+pub(super) struct MissingQuorum {
+    pub sentinels: usize,
+    pub quorum: Option<usize>,
+    /// The sentinels that have found no other since a SENTINEL RESET.
+    pub reset: Vec<HostId>,
+    /// The addresses of the sentinels that they do not reach.
+    pub unreachable: Vec<String>,
+}
+
 #[derive(Default)]
 pub(super) struct LoggedView {
     /// The sentinel's own id.
@@ -38,23 +71,13 @@ pub(super) struct LoggedView {
     /// The last line that it could only log because the master answered, unless it has lost the
     /// master since.
     pub up: Option<Quote>,
-    /// The first line that shows that it considers the master down.
-    pub down: Option<Quote>,
-    /// The time of `down` if that is the `+sdown` itself, and not one of its consequences.
-    suspected_at: Option<u64>,
+    pub failure: ViewedFailure,
     last_answer: u64,
     /// When it last lost a master, or voted to replace one.
     /// A restart or a reset keeps this.
     pub last_loss: u64,
-    /// Whether a quorum considers the master down. The log may lack the line for that, `agreed`.
-    pub has_quorum: bool,
-    pub agreed: Option<Quote>,
-    /// Its votes in each election that it has lost since the master went down.
-    pub defeats: Vec<usize>,
-    /// The number of sentinels that considered the master down at `agreed`.
+    /// The number of sentinels that considered the master down at its last `+odown`.
     pub agreeing: Option<u32>,
-    /// The last step of its attempts to replace the master.
-    pub progress: Option<(Kind, Quote)>,
     /// The last event, of any kind.
     pub last: Option<Quote>,
     pub rebooted: Option<u64>,
@@ -69,8 +92,7 @@ pub(super) struct LoggedView {
 #[derive(Default)]
 pub(super) struct GroupViews {
     pub by_host: BTreeMap<HostId, LoggedView>,
-    /// Zero if the logs do not show it.
-    pub quorum: usize,
+    pub quorum: Option<usize>,
     /// The addresses of the masters that were replaced.
     pub former_masters: BTreeSet<String>,
     /// The address of every sentinel that was ever seen, by id.
@@ -108,13 +130,24 @@ impl LoggedView {
     pub fn announced_master_down(&self) -> Option<&Quote> {
         match &self.promoted {
             Some(promoted) => self.replicas.get(promoted.as_str())?.down.as_ref(),
-            None => self.down.as_ref(),
+            None => self.failure.down.as_ref(),
         }
     }
 
     /// Returns the line of a SENTINEL RESET after which it has found no other sentinel.
     pub fn reset_without_peers(&self) -> Option<&Quote> {
         if self.sentinels.is_empty() { self.reset.as_ref() } else { None }
+    }
+
+    pub fn has_quorum(&self) -> bool {
+        self.failure.quorum != QuorumState::Missing
+    }
+
+    pub fn agreed_at(&self) -> Option<u64> {
+        match self.failure.quorum {
+            QuorumState::LoggedAt(at) => Some(at),
+            QuorumState::Missing | QuorumState::Implied => None,
+        }
     }
 
     /// Forgets what a sentinel keeps only in memory.
@@ -128,28 +161,21 @@ impl LoggedView {
 
     fn forget_master(&mut self) {
         self.promoted = None;
-        self.clear_failure();
-    }
-
-    fn clear_failure(&mut self) {
-        self.down = None;
-        self.suspected_at = None;
-        self.has_quorum = false;
-        self.agreed = None;
-        self.progress = None;
-        self.defeats.clear();
+        self.failure = ViewedFailure::default();
     }
 
     fn lose_master(&mut self, line: Quote) {
         self.up = None;
         self.last_loss = line.clock;
-        self.down = Some(line);
+        self.failure.down = Some(line);
     }
 
     /// Records a line that a sentinel only logs once a quorum considers the master down.
     pub fn record_quorum(&mut self, line: Quote) {
-        self.has_quorum = true;
-        if self.down.is_none() {
+        if !self.has_quorum() {
+            self.failure.quorum = QuorumState::Implied;
+        }
+        if self.failure.down.is_none() {
             self.lose_master(line);
         }
     }
@@ -157,7 +183,7 @@ impl LoggedView {
     /// Returns how soon after its start it lost the master, if that may never have answered.
     pub fn down_from_the_start(&self) -> Option<Dur> {
         let since = self.watching_since?;
-        let after = Dur(self.suspected_at?.checked_sub(since)?);
+        let after = Dur(self.failure.suspected_at?.checked_sub(since)?);
         (self.last_answer < since && after <= USUAL_DETECTION).then_some(after)
     }
 
@@ -190,21 +216,18 @@ impl LoggedView {
         match kind {
             Kind::Monitor => self.watching_since = Some(line.clock),
             Kind::Sdown => {
-                self.suspected_at = Some(line.clock);
+                self.failure.suspected_at = Some(line.clock);
                 self.lose_master(line);
             }
             Kind::SdownCleared => {
-                self.clear_failure();
+                self.failure = ViewedFailure::default();
                 self.record_answer(line);
             }
             Kind::Odown => {
-                self.record_quorum(line.clone());
-                self.agreed = Some(line);
+                self.failure.quorum = QuorumState::LoggedAt(line.clock);
+                self.record_quorum(line);
             }
-            Kind::OdownCleared => {
-                self.has_quorum = false;
-                self.agreed = None;
-            }
+            Kind::OdownCleared => self.failure.quorum = QuorumState::Missing,
             Kind::Reboot => self.rebooted = Some(line.clock),
             Kind::Reset => {
                 self.forget_master();
@@ -214,19 +237,33 @@ impl LoggedView {
             }
             // An earlier failure says more than the beginning of the next attempt.
             Kind::TryFailover | Kind::Elected => {
-                if matches!(self.progress, None | Some((Kind::TryFailover, _))) {
-                    self.progress = Some((kind, line));
+                if matches!(self.failure.progress, None | Some((Kind::TryFailover, _))) {
+                    self.failure.progress = Some((kind, line));
                 }
             }
             Kind::AbortNotElected
             | Kind::AbortNoGoodSlave
             | Kind::AbortSlaveTimeout
-            | Kind::AbortMasterTimeout => self.progress = Some((kind, line)),
+            | Kind::AbortMasterTimeout => self.failure.progress = Some((kind, line)),
             _ => {}
         }
     }
 
+    /// Returns whether an event about a replica shows that the master answers. A sentinel learns of
+    /// replicas from the master, and corrects them only while it answers.
+    fn implies_answer(&self, kind: Kind, now: u64) -> bool {
+        match kind {
+            Kind::Promoted => true,
+            Kind::Slave => self.failure.down.is_none() && !self.has_just_switched(now),
+            Kind::ConvertToSlave | Kind::FixSlaveConfig => self.failure.down.is_none(),
+            _ => false,
+        }
+    }
+
     fn apply_peer_event(&mut self, kind: Kind, about: &Subject, line: Quote) {
+        if self.implies_answer(kind, line.clock) {
+            self.record_answer(line.clone());
+        }
         let at = address(&about.at);
         let peer = if about.kind == Watched::Sentinel {
             self.sentinels.entry(about.name.clone()).or_default()
@@ -234,11 +271,6 @@ impl LoggedView {
             self.replicas.entry(at.as_str().into()).or_default()
         };
         peer.address.clone_from(&at);
-        // A sentinel learns of replicas from the master, and corrects them only while it answers.
-        let needs_master =
-            matches!(kind, Kind::Slave | Kind::ConvertToSlave | Kind::FixSlaveConfig);
-        let is_answer = kind == Kind::Promoted || needs_master && self.down.is_none();
-        let answer = is_answer.then(|| line.clone());
         match kind {
             Kind::Slave | Kind::Sentinel => {
                 *peer = ViewedPeer {
@@ -255,11 +287,6 @@ impl LoggedView {
             Kind::Promoted => self.promoted = Some(at),
             _ => {}
         }
-        if let Some(line) = answer
-            && !(kind == Kind::Slave && self.has_just_switched(line.clock))
-        {
-            self.record_answer(line);
-        }
     }
 }
 
@@ -267,7 +294,7 @@ impl GroupViews {
     pub fn apply_event(&mut self, line: Quote, event: &SentinelEvent, about: &Subject) {
         let view = self.by_host.entry(line.host).or_default();
         if let Detail::Agree { quorum, .. } | Detail::Quorum(quorum) = event.detail {
-            self.quorum = usize::try_from(quorum).unwrap_or(0);
+            self.quorum = usize::try_from(quorum).ok().filter(|quorum| *quorum > 0);
         }
         if let Detail::Agree { count, .. } = event.detail {
             view.agreeing = Some(count);
@@ -315,56 +342,29 @@ impl GroupViews {
     /// Returns when the master was first considered down, and by which sentinel.
     pub fn first_down(&self, master: &str) -> Option<Sighting> {
         let views = self.by_host.iter().filter(|(_, view)| view.master == master);
-        views.filter_map(|(&by, view)| Some(Sighting { at: view.suspected_at?, by })).min()
+        views.filter_map(|(&by, view)| Some(Sighting { at: view.failure.suspected_at?, by })).min()
     }
 
-    /// Says why the sentinels that consider the master down have not agreed on that.
-    pub fn without_agreement(&self, names: &Registry) -> Vec<String> {
+    /// Returns the least number of votes that a sentinel needs if it knows `known`, with itself.
+    pub fn votes_needed(&self, known: usize) -> usize {
+        votes_needed(known, self.quorum.unwrap_or(0))
+    }
+
+    pub fn missing_quorum(&self) -> MissingQuorum {
         let mut down = self.running();
-        down.retain(|(_, view)| view.down.is_some());
-        let sentinels = counted(down.len(), "sentinel", "个哨兵");
-        let say = if down.len() == 1 { "says" } else { "say" };
-        let mut reasons = vec![match self.quorum {
-            0 => tr!(
-                "{sentinels} {say} that it is down, but no line shows a quorum. SENTINEL CKQUORUM \
-                 shows whether enough sentinels reach each other.",
-                "{sentinels}认为它已下线，但没有哪行日志表明达到了 quorum。\
-                 互相连得上的哨兵是否足够，请看 SENTINEL CKQUORUM。"
-            ),
-            quorum if down.len() < quorum => tr!(
-                "In these logs, {sentinels} {say} that it is down, and the quorum is {quorum}.",
-                "这些日志中有 {sentinels}认为它已下线，而 quorum 是 {quorum}。"
-            ),
-            _ => tr!(
-                "{sentinels} {say} that it is down, but none has heard that from a quorum.",
-                "{sentinels}认为它已下线，但没有哪个哨兵得到了足够多的确认。"
-            ),
-        }];
+        down.retain(|(_, view)| view.failure.down.is_some());
         let reset = down.iter().filter(|(_, view)| view.reset_without_peers().is_some());
-        let reset: Vec<&str> = reset.map(|(host, _)| names.host_name(*host)).collect();
-        if !reset.is_empty() {
-            reasons.push(tr!(
-                "After +reset-master, {} found no other sentinel to ask.",
-                "+reset-master 之后，{} 没有发现可以询问的其他哨兵。",
-                listed(&reset)
-            ));
+        MissingQuorum {
+            sentinels: down.len(),
+            quorum: self.quorum,
+            reset: reset.map(|(host, _)| *host).collect(),
+            unreachable: down_addresses(down.iter().flat_map(|(_, view)| view.sentinels.values())),
         }
-        let peers = down.iter().flat_map(|(_, view)| view.sentinels.values());
-        reasons.extend(unreachable_sentinels(peers));
-        reasons
     }
 }
 
-/// Names the sentinels among these that are down.
-pub(super) fn unreachable_sentinels<'a>(
-    peers: impl Iterator<Item = &'a ViewedPeer>,
-) -> Option<String> {
-    let down = peers.filter(|peer| peer.down.is_some()).map(|peer| peer.address.as_str());
-    let down: Vec<&str> = down.collect::<BTreeSet<_>>().into_iter().collect();
-    let who = listed(&down);
-    match down.len() {
-        0 => None,
-        1 => Some(tr!("The sentinel at {who} is unreachable.", "位于 {who} 的哨兵连不上。")),
-        _ => Some(tr!("The sentinels at {who} are unreachable.", "位于 {who} 的哨兵连不上。")),
-    }
+/// Returns the addresses of the peers that are down, sorted and each once.
+pub(super) fn down_addresses<'a>(peers: impl Iterator<Item = &'a ViewedPeer>) -> Vec<String> {
+    let down = peers.filter(|peer| peer.down.is_some()).map(|peer| peer.address.clone());
+    down.collect::<BTreeSet<_>>().into_iter().collect()
 }
