@@ -3,8 +3,8 @@
 use super::chart::{Chart, Plot, Strip, StripNote, StripPanel, Strips};
 use super::conclusion::Sentence;
 use super::format::capitalised;
-use super::phrases::Measure;
 use super::scorecard::{Amount, Finding, Row, Side, Strength};
+use super::statistic::Measure;
 use super::takeaway::Exhibit;
 use super::{Scale, plots, study::Study};
 use crate::base::tr;

@@ -27,6 +27,7 @@ pub(crate) mod scorecard;
 mod sheets;
 #[doc(hidden)]
 pub mod spark;
+mod statistic;
 pub(crate) mod study;
 mod takeaway;
 pub(crate) mod terminal;

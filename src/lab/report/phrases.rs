@@ -1,57 +1,14 @@
 //! The clauses of which the conclusion is made. Each begins in lower case, and has no full stop.
 
 use super::Scale;
-use super::scorecard::{Finding, Role, Row, Side, Strength};
+use super::scorecard::{Finding, Role, Row, Side};
+use super::statistic::{HarmRange, Measure, SummaryKind};
 use super::{study::Study, verdict::trials};
 use crate::base::tr;
 use crate::check::recovery::RunLength;
-use crate::lab::bounds::{NOTICEABLE, Value};
+use crate::lab::bounds::Value;
 use crate::lab::metric::Metric;
 use crate::report::grouped;
-
-/// The figure by which two sides are told apart. The sentence and the chart show the same one.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Measure {
-    /// The share of the trials that have the harm at all.
-    Share,
-    /// The share of the trials that reach this value.
-    ShareFrom(f64),
-    Typical,
-    /// For a difference that the typical trials do not show.
-    Mean,
-}
-
-impl Measure {
-    pub fn of(finding: &Finding<'_>) -> Measure {
-        let Finding { row, high, low, level, .. } = *finding;
-        let (Some(above), Some(below)) = (high.typical(), low.typical()) else {
-            return Measure::Share;
-        };
-        if let Some(level) = level {
-            let reaching = high.usual().at_least(level);
-            let is_usual = 2 * reaching > high.usual().len().max(low.usual().len());
-            let is_typical = is_usual && below.low() < level;
-            return if is_typical { Measure::Typical } else { Measure::ShareFrom(level) };
-        }
-        let times_as_often = high.harmed().len() as f64 / low.harmed().len() as f64;
-        let times_as_much = above.low() / below.low();
-        if row.metric.is_flag() || times_as_often > times_as_much.max(1.0) {
-            Measure::Share
-        } else if times_as_much > 1.0 + NOTICEABLE || finding.strength == Strength::Chance {
-            Measure::Typical
-        } else {
-            Measure::Mean
-        }
-    }
-
-    /// Returns the number of trials that a share counts.
-    pub fn count(self, row: &Row, side: &Side) -> usize {
-        match self {
-            Measure::ShareFrom(level) => row.reaching(side, level).len(),
-            Measure::Share | Measure::Typical | Measure::Mean => side.harmed().len(),
-        }
-    }
-}
 
 /// Says where something was seen: `with after.toml, when a master is killed`.
 pub(super) fn situation(row: &Row, variant: &str) -> String {
@@ -92,22 +49,7 @@ pub(super) fn further_contrast(study: &Study<'_>, finding: &Finding<'_>) -> Stri
 fn figures(study: &Study<'_>, finding: &Finding<'_>, low_side: LowSide) -> String {
     let Finding { row, high, low, .. } = *finding;
     let measure = Measure::of(finding);
-    let other = match (measure, measure.count(row, low)) {
-        (Measure::Typical, count) if 2 * count <= low.trials.len() => {
-            let typical = row.metric.scale().cell(low.typical());
-            let some = grouped(count);
-            let all = trials(low.trials.len());
-            tr!("{typical} in {some} of {all}", "{typical}，见于 {all}中的 {some} 次")
-        }
-        (Measure::Typical, _) => row.metric.scale().cell(low.typical()),
-        (Measure::Mean, _) => row.metric.scale().cell(low.sample().mean()),
-        _ if row.metric.is_flag() && event(study, row, low).is_none() => share(low),
-        (_, count) => {
-            let some = grouped(count);
-            let all = trials(low.trials.len());
-            tr!("{some} of {all}", "{all}中的 {some} 次")
-        }
-    };
+    let other = bare_figure(row, low, measure);
     let statement = statement(study, row, high, measure);
     if low_side == LowSide::Implied {
         return tr!("{statement} (against {other})", "{statement}（另一方为 {other}）");
@@ -116,82 +58,93 @@ fn figures(study: &Study<'_>, finding: &Finding<'_>, low_side: LowSide) -> Strin
     tr!("{statement} (against {other} with {name})", "{statement}（{name} 为 {other}）")
 }
 
+/// Gives a figure without its name, for the brackets after a statement.
+fn bare_figure(row: &Row, side: &Side, measure: Measure) -> String {
+    let scale = row.metric.scale();
+    let some = grouped(measure.count(row, side));
+    let all = trials(side.trials.len());
+    match measure {
+        Measure::Typical if side.is_mostly_harmed() => scale.cell(side.typical()),
+        Measure::Typical => {
+            let typical = scale.cell(side.typical());
+            tr!("{typical} in {some} of {all}", "{typical}，见于 {all}中的 {some} 次")
+        }
+        Measure::Mean => scale.cell(side.sample().mean()),
+        Measure::Share | Measure::ShareFrom(_) if is_percentage(&row.metric) => share(side),
+        Measure::Share | Measure::ShareFrom(_) => tr!("{some} of {all}", "{all}中的 {some} 次"),
+    }
+}
+
+/// Returns whether a metric is a flag without a [`predicate`], and so is given as a percentage.
+fn is_percentage(metric: &Metric) -> bool {
+    metric.is_flag() && !matches!(metric, Metric::NoRecovery | Metric::DataWiped)
+}
+
 /// Says what all trials of a side have met.
 pub(super) fn summary(study: &Study<'_>, row: &Row, side: &Side) -> String {
     let quantity = quantity(study, &row.metric);
     let scale = row.metric.scale();
-    let is_event = row.metric.is_flag()
-        || matches!(row.metric, Metric::Lost | Metric::TwoMasters)
-        || row.metric == Metric::TimeToSync && row.role == Role::Harm;
-    let harmed = side.harmed().len();
-    if harmed == 0 && !row.metric.is_flag() {
-        let value = scale.cell(side.sample().quantile(1.0));
-        return tr!("the {quantity} was {value} in all trials", "所有试验的{quantity}都是 {value}");
-    }
-    if is_event || 2 * harmed <= side.trials.len() {
-        return statement(study, row, side, Measure::Share);
-    }
     let typical = scale.cell(side.typical());
-    let worst = scale.cell(side.worst());
-    if typical == worst && harmed == side.trials.len() {
-        return tr!("the {quantity} was {typical}", "{quantity}为 {typical}");
+    match SummaryKind::of(row, side) {
+        SummaryKind::Absent => {
+            let value = scale.cell(side.sample().quantile(1.0));
+            tr!("the {quantity} was {value} in all trials", "所有试验的{quantity}都是 {value}")
+        }
+        SummaryKind::Frequency => statement(study, row, side, Measure::Share),
+        SummaryKind::Constant => tr!("the {quantity} was {typical}", "{quantity}为 {typical}"),
+        SummaryKind::Varying => {
+            let worst = scale.cell(side.worst());
+            tr!(
+                "the typical {quantity} was {typical}, and the maximum {worst}",
+                "{quantity}的典型值为 {typical}，最大为 {worst}"
+            )
+        }
     }
-    tr!(
-        "the typical {quantity} was {typical}, and the maximum {worst}",
-        "{quantity}的典型值为 {typical}，最大为 {worst}"
-    )
 }
 
 fn statement(study: &Study<'_>, row: &Row, side: &Side, measure: Measure) -> String {
     let scale = row.metric.scale();
-    let quantity = quantity(study, &row.metric);
-    let amount = match measure {
-        Measure::Typical if 2 * side.harmed().len() > side.trials.len() => {
-            return typical(study, row, side);
-        }
+    let count = measure.count(row, side);
+    match measure {
+        Measure::Typical if side.is_mostly_harmed() => typical(study, row, side),
         Measure::Typical => {
             let typical = typical(study, row, side);
-            let some = grouped(side.harmed().len());
+            let some = grouped(count);
             let all = trials(side.trials.len());
-            return tr!(
+            tr!(
                 "in the {some} of {all} affected, {typical}",
                 "{all}中有 {some} 次受到影响，{typical}"
-            );
+            )
         }
         Measure::Mean => {
+            let quantity = quantity(study, &row.metric);
             let mean = scale.cell(side.sample().mean());
-            return tr!("the mean {quantity} was {mean}", "{quantity}的平均值为 {mean}");
+            tr!("the mean {quantity} was {mean}", "{quantity}的平均值为 {mean}")
         }
-        Measure::ShareFrom(level) => tr!("{} or more", "至少 {}", scale.exact(level)),
-        Measure::Share => range(side, scale),
-    };
-    let some = grouped(measure.count(row, side));
-    let all = trials(side.trials.len());
-    let event = event(study, row, side);
-    if row.metric.is_flag() && event.is_none() {
-        let label = study.label(&row.metric);
-        return tr!("the share of {label} was {}", "{label}占 {}", share(side));
+        Measure::Share | Measure::ShareFrom(_) if is_percentage(&row.metric) => {
+            let label = study.label(&row.metric);
+            tr!("the share of {label} was {}", "{label}占 {}", share(side))
+        }
+        Measure::Share => frequency(study, row, side, count, &range(side, scale)),
+        Measure::ShareFrom(level) => {
+            let amount = tr!("{} or more", "至少 {}", scale.exact(level));
+            frequency(study, row, side, count, &amount)
+        }
     }
-    let predicate = event.or_else(|| predicate(row, &amount, side.worst()));
-    match predicate {
+}
+
+/// Says that `count` trials had this amount of the harm.
+fn frequency(study: &Study<'_>, row: &Row, side: &Side, count: usize, amount: &str) -> String {
+    let quantity = quantity(study, &row.metric);
+    let some = grouped(count);
+    let all = trials(side.trials.len());
+    match predicate(study, row, side, amount) {
         Some(predicate) => tr!("{some} of {all} {predicate}", "{all}中有 {some} 次{predicate}"),
         None => tr!(
             "in {some} of {all}, the {quantity} was {amount}",
             "{all}中有 {some} 次的{quantity}为 {amount}"
         ),
     }
-}
-
-/// Says what a trial has met, for the flags that are harms of the scorecard.
-fn event(study: &Study<'_>, row: &Row, side: &Side) -> Option<String> {
-    Some(match row.metric {
-        Metric::NoRecovery if study.run_length(side.point) == RunLength::Fixed => {
-            tr!("did not recover before the end", "到结束时仍未恢复")
-        }
-        Metric::NoRecovery => tr!("never recovered", "始终未恢复"),
-        Metric::DataWiped => tr!("lost all data of a master", "丢失了一个主节点的全部数据"),
-        _ => return None,
-    })
 }
 
 fn typical(study: &Study<'_>, row: &Row, side: &Side) -> String {
@@ -234,10 +187,15 @@ fn writes(amount: &str, largest: Option<Value>) -> String {
     }
 }
 
-/// Says in its own words what a trial has met, for the harms that have such words. `largest` is
-/// the greatest value that `amount` covers.
-fn predicate(row: &Row, amount: &str, largest: Option<Value>) -> Option<String> {
+/// Says in its own words what a trial has met, for the harms that have such words.
+fn predicate(study: &Study<'_>, row: &Row, side: &Side, amount: &str) -> Option<String> {
+    let largest = side.worst();
     Some(match &row.metric {
+        Metric::NoRecovery if study.run_length(side.point) == RunLength::Fixed => {
+            tr!("did not recover before the end", "到结束时仍未恢复")
+        }
+        Metric::NoRecovery => tr!("never recovered", "始终未恢复"),
+        Metric::DataWiped => tr!("lost all data of a master", "丢失了一个主节点的全部数据"),
         Metric::Lost => tr!("lost {}", "丢失了 {}", writes(amount, largest)),
         Metric::TwoMasters => tr!("had two masters for {amount}", "出现双主，持续 {amount}"),
         Metric::FailedShare if row.role == Role::Harm => {
@@ -276,22 +234,15 @@ fn share(side: &Side) -> String {
     Scale::Share.exact(side.mean())
 }
 
-/// Describes the values above zero by their end that is known.
 fn range(side: &Side, scale: Scale) -> String {
-    let harmed = side.harmed();
-    let least = harmed.quantile(0.0).map_or(0.0, Value::low);
-    let typical = side.typical().map_or(0.0, Value::low);
-    match harmed.quantile(1.0) {
-        Some(Value::Exact(most)) if scale.exact(most) == scale.exact(least) => scale.exact(most),
-        Some(Value::Exact(most)) if most >= 2.0 * typical => {
+    match HarmRange::of(side, scale) {
+        HarmRange::Single(value) => scale.exact(value),
+        HarmRange::LongTail { typical, most } => {
             let typical = scale.exact(typical);
             tr!("typically {typical} and up to {}", "通常 {typical}、最多 {}", scale.exact(most))
         }
-        Some(Value::Exact(most)) => tr!("up to {}", "最多 {}", scale.exact(most)),
-        // A tiny lower end would hide how much was seen.
-        Some(Value::AtLeast(most)) if most > 2.0 * least => {
-            tr!("as much as {}", "多达 {}", scale.exact(most))
-        }
-        _ => tr!("at least {}", "至少 {}", scale.exact(least)),
+        HarmRange::UpTo(most) => tr!("up to {}", "最多 {}", scale.exact(most)),
+        HarmRange::AsMuchAs(most) => tr!("as much as {}", "多达 {}", scale.exact(most)),
+        HarmRange::AtLeast(least) => tr!("at least {}", "至少 {}", scale.exact(least)),
     }
 }

@@ -33,8 +33,13 @@ pub fn histogram(values: &[f64], low: f64, high: f64, bins: usize) -> Vec<usize>
 
 /// Draws one character per count, from a space for zero to a full block for the maximum.
 pub fn sparkline(counts: &[usize], glyphs: Glyphs) -> String {
+    sparkline_up_to(counts, counts.iter().copied().max().unwrap_or(0), glyphs)
+}
+
+/// Like [`sparkline`], with a full block for `most`, so that several lines can share a scale.
+pub(super) fn sparkline_up_to(counts: &[usize], most: usize, glyphs: Glyphs) -> String {
     let levels = glyphs.levels();
-    let most = counts.iter().copied().max().unwrap_or(0).max(1);
+    let most = most.max(1);
     let draw = |&n: &usize| match n {
         0 => ' ',
         n => levels[(n * levels.len()).div_ceil(most).clamp(1, levels.len()) - 1],

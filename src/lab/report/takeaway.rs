@@ -327,6 +327,6 @@ fn weak_difference<'a>(rows: &[&'a Row]) -> Option<Finding<'a>> {
     };
     let all = Vec::from_iter(rows.iter().filter_map(difference));
     let seen = all.iter().find(|it| it.strength >= Strength::Seen && it.is_sizeable());
-    let common = all.iter().find(|it| 2 * it.high.harmed().len() > it.high.trials.len());
+    let common = all.iter().find(|it| it.high.is_mostly_harmed());
     seen.or(common).or(all.first()).copied()
 }

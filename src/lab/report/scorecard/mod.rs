@@ -1,9 +1,12 @@
 //! The scorecard of an experiment: each harm in each variant, the worst harm first, and which
 //! variant comes out best. The sentences, the table and the chart of a report are made from it.
 
+mod comparison;
+mod finding;
 mod harms;
 mod ranking;
 mod row;
+mod selection;
 mod sheet;
 #[cfg(test)]
 mod tests;
@@ -13,9 +16,11 @@ use std::collections::BTreeSet;
 use super::rows::TrialRow;
 use crate::lab::metric::Metric;
 use crate::scenario::faults::StandardFault;
+pub(crate) use comparison::Verdict;
+pub(crate) use finding::{Finding, Strength};
 use harms::{figures, harms, is_harm_in, row};
 pub(super) use ranking::{Ranking, TradeOff, agreeing, rank};
-pub(crate) use row::{Amount, Finding, Role, Row, Side, Strength, Verdict};
+pub(crate) use row::{Amount, Role, Row, Side};
 pub(super) use sheet::{label, sheet, verdict_legend};
 
 /// The chance that equal variants get any verdict of "better" or "worse", in all rows together.
@@ -78,8 +83,8 @@ impl Scorecard {
     pub fn first_worse(&self, strength: Strength) -> Option<Finding<'_>> {
         let rows = self.rows.iter().filter(|row| row.is_judged());
         let mut all =
-            rows.flat_map(|row| row.measured().flat_map(|it| row.difference(&row.sides[0], it)));
-        all.find(|finding| finding.low.variant == 0 && finding.strength == strength)
+            rows.flat_map(|row| row.measured().flat_map(|it| row.difference(row.baseline(), it)));
+        all.find(|finding| finding.favours_baseline() && finding.strength == strength)
     }
 }
 

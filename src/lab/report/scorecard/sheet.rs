@@ -1,6 +1,7 @@
 //! The scorecard as a table.
 
-use super::{Finding, Role, Row, Side, Strength, Verdict, rank};
+use super::selection::{is_listed, is_listed_under, is_needed, telling_rows};
+use super::{Role, Row, Side, Verdict};
 use crate::base::tr;
 use crate::lab::metric::Metric;
 use crate::lab::report::conclusion::Conclusion;
@@ -14,9 +15,26 @@ use crate::trace::phase::Phase;
 /// The width of the picture of a distribution.
 const SPARK_WIDTH: usize = 16;
 
+#[derive(Default, PartialEq)]
+struct FigureCells {
+    /// The share of the trials that have the harm.
+    share: String,
+    typical: String,
+    worst: String,
+}
+
+impl FigureCells {
+    fn only_share(share: String) -> FigureCells {
+        FigureCells { share, ..FigureCells::default() }
+    }
+}
+
 /// A line of the table.
 struct Line {
-    cells: Vec<String>,
+    label: String,
+    /// `None` if the table has no column for variants.
+    variant: Option<String>,
+    figures: FigureCells,
     /// Its verdict, or the picture of its distribution.
     remark: (Tone, String),
 }
@@ -39,7 +57,10 @@ pub(crate) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, most: Option
     } else {
         single_lines(study, conclusion)
     };
-    for Line { cells, remark } in lines {
+    for Line { label, variant, figures, remark } in lines {
+        let mut cells = vec![label];
+        cells.extend(variant);
+        cells.extend([figures.share, figures.typical, figures.worst]);
         sheet.rows.push(cells);
         sheet.remarks.push(remark);
     }
@@ -110,61 +131,46 @@ pub(crate) fn label(study: &Study<'_>, row: &Row) -> String {
     }
 }
 
-/// Returns the share of the trials that have a harm, the typical one and the worst.
-fn figures(row: &Row, side: &Side) -> Vec<String> {
+fn figures(row: &Row, side: &Side) -> FigureCells {
     let harmed = side.harmed();
     if side.trials.is_empty() {
-        return vec!["-".into(), String::new(), String::new()];
+        return FigureCells::only_share("-".into());
     }
     let share = percent(harmed.len() as u64, side.trials.len() as u64);
     if row.metric.is_flag() || harmed.len() == 0 {
-        return vec![share, String::new(), String::new()];
+        return FigureCells::only_share(share);
     }
     let scale = row.metric.scale();
-    vec![share, scale.cell(side.typical()), scale.cell(side.worst())]
-}
-
-/// Returns whether a row shows some variants to differ.
-fn is_shown(row: &Row) -> bool {
-    rank(&[row]).is_some_and(|ranking| ranking.lead.strength == Strength::Shown)
-}
-
-/// Returns whether a row belongs in the table.
-fn is_listed(study: &Study<'_>, conclusion: &Conclusion<'_>, row: &Row) -> bool {
-    if row.role == Role::Asked || conclusion.cites(row) {
-        return true;
-    }
-    if !study.asked_metrics.is_empty() {
-        return false;
-    }
-    match (&row.metric, row.role) {
-        (Metric::NoRecovery | Metric::Lost | Metric::Downtime, _) => true,
-        (Metric::FullSyncs, _) if !study.scorecard.rows_of(&Metric::TimeToSync).is_empty() => false,
-        (_, Role::Cost | Role::Figure) if study.is_comparison() => is_shown(row),
-        (Metric::LatencyMedian, _) => !study.has_occurred(&study.downtime),
-        // A single one only retells the scenario.
-        (Metric::Failovers | Metric::FullSyncs, _) => row.sides[0].mean() != 1.0,
-        _ => row.has_occurred(),
-    }
+    FigureCells { share, typical: scale.cell(side.typical()), worst: scale.cell(side.worst()) }
 }
 
 /// Returns a line for each variant, or one for all if their figures are the same.
-fn lines_of(study: &Study<'_>, row: &Row, labels: &[String]) -> Vec<Line> {
-    let all = Vec::from_iter(row.sides.iter().map(|side| figures(row, side)));
-    let verdicts = Vec::from_iter(row.sides.iter().map(|side| row.verdict(side)));
-    let is_same = |verdict: &Option<Verdict>| verdict.is_none_or(|it| it == Verdict::Same);
-    if all.iter().all(|cells| *cells == all[0]) && verdicts.iter().all(is_same) && labels.len() == 1
-    {
-        let cells = [labels, &[tr!("all", "全部")], &all[0]].concat();
-        return vec![Line { cells, remark: verdict_cell(Verdict::Same) }];
+fn lines_of(study: &Study<'_>, row: &Row) -> Vec<Line> {
+    let first = figures(row, row.baseline());
+    let is_same = |side: &Side| {
+        figures(row, side) == first && row.verdict(side).is_none_or(|it| it == Verdict::Same)
+    };
+    if row.sides.iter().all(is_same) {
+        return vec![common_line(label(study, row), first)];
     }
-    let mut lines = Vec::new();
-    for ((side, figures), verdict) in row.sides.iter().zip(all).zip(verdicts) {
-        let label = labels.get(side.variant).cloned().unwrap_or_default();
-        let cells = [vec![label, study.variant_label(side.point)], figures].concat();
-        lines.push(Line { cells, remark: verdict.map(verdict_cell).unwrap_or_default() });
+    variant_lines(study, row, &[label(study, row)])
+}
+
+fn common_line(label: String, figures: FigureCells) -> Line {
+    Line {
+        label, variant: Some(tr!("all", "全部")), figures, remark: verdict_cell(Verdict::Same)
     }
-    lines
+}
+
+/// Returns a line for each variant. The lines of the heading run down the first column.
+fn variant_lines(study: &Study<'_>, row: &Row, heading: &[String]) -> Vec<Line> {
+    let line = |side: &Side| Line {
+        label: heading.get(side.variant).cloned().unwrap_or_default(),
+        variant: Some(study.variant_label(side.point)),
+        figures: figures(row, side),
+        remark: row.verdict(side).map(verdict_cell).unwrap_or_default(),
+    };
+    row.sides.iter().map(line).collect()
 }
 
 /// Returns the lines that fit, and the number of those that do not.
@@ -174,14 +180,14 @@ fn comparison_lines(
     most: usize,
 ) -> (Vec<Line>, usize) {
     let rows = study.scorecard.rows.iter().filter(|row| is_listed(study, conclusion, row));
-    let blocks = Vec::from_iter(rows.map(|row| (row, lines_of(study, row, &[label(study, row)]))));
-    let is_needed = |row: &Row| row.role == Role::Asked || conclusion.cites(row);
-    let needed = blocks.iter().filter(|(row, _)| is_needed(row)).map(|(_, lines)| lines.len());
+    let blocks = Vec::from_iter(rows.map(|row| (row, lines_of(study, row))));
+    let needed =
+        blocks.iter().filter(|(row, _)| is_needed(conclusion, row)).map(|(_, lines)| lines.len());
     let mut room = most.saturating_sub(needed.sum());
     let mut lines = Vec::new();
     let mut omitted = 0;
     for (row, mut block) in blocks {
-        if is_needed(row) {
+        if is_needed(conclusion, row) {
             omitted += block.len().saturating_sub(most);
             block.truncate(most);
         } else if block.len() <= room {
@@ -198,63 +204,35 @@ fn comparison_lines(
 fn review_lines(study: &Study<'_>, conclusion: &Conclusion<'_>, is_whole: bool) -> Vec<Line> {
     let mut lines = Vec::new();
     for fault in &study.faults {
-        let mut rows = Vec::from_iter(study.scorecard.rows.iter().filter(|row| {
-            let is_of_fault = row.fault.is_some_and(|it| it.name == fault.name);
-            let is_telling = match row.role {
-                Role::Asked | Role::Harm => row.has_occurred(),
-                Role::Cost => is_shown(row),
-                Role::Figure => false,
-            };
-            is_of_fault && (is_telling || conclusion.cites(row))
-        }));
+        let mut rows = Vec::from_iter(&study.scorecard.rows);
+        rows.retain(|row| is_listed_under(fault, conclusion, row));
         if rows.is_empty() {
-            let no_harm = [tr!("all", "全部"), percent(0, 1), String::new(), String::new()];
-            let cells = [&[fault.text.to_string()], &no_harm[..]].concat();
-            lines.push(Line { cells, remark: verdict_cell(Verdict::Same) });
+            let no_harm = FigureCells::only_share(percent(0, 1));
+            lines.push(common_line(fault.text.to_string(), no_harm));
             continue;
         }
         if !is_whole {
             rows = telling_rows(&rows, conclusion);
         }
         for row in rows {
-            let labels = [fault.text.to_string(), format!("  {}", label(study, row))];
-            lines.extend(lines_of(study, row, &labels));
+            let heading = [fault.text.to_string(), format!("  {}", label(study, row))];
+            lines.extend(variant_lines(study, row, &heading));
         }
     }
     lines
-}
-
-/// Returns the worst harm in which the variants differ, or else the worst one that they have. For
-/// each direction, these are added: the worst harm with a verdict, the worst large difference, and
-/// the worst disaster that a few trials of only one side had.
-fn telling_rows<'a>(rows: &[&'a Row], conclusion: &Conclusion<'_>) -> Vec<&'a Row> {
-    let mut chosen = vec![rank(rows).map_or(rows[0], |ranking| ranking.lead.row)];
-    let mut findings = Vec::new();
-    for row in rows {
-        findings.extend(row.measured().filter_map(|side| row.difference(&row.sides[0], side)));
-    }
-    let (worse, better): (Vec<_>, Vec<_>) =
-        findings.into_iter().partition(|it| it.low.variant == 0);
-    for mut alike in [worse, better] {
-        let is_disaster =
-            |it: &&Finding<'_>| it.strength == Strength::Seen && it.is_large() && it.is_sizeable();
-        chosen.extend(alike.iter().find(is_disaster).map(|it| it.row));
-        alike.retain(|it| it.strength >= Strength::Suspected);
-        chosen.extend(alike.iter().find(|it| it.strength == Strength::Shown).map(|it| it.row));
-        chosen.extend(alike.iter().find(|it| it.is_large()).map(|it| it.row));
-    }
-    let is_chosen = |row: &Row| chosen.iter().any(|it| std::ptr::eq(*it, row));
-    let is_listed = |row: &&Row| is_chosen(row) || row.role == Role::Asked || conclusion.cites(row);
-    rows.iter().copied().filter(is_listed).collect()
 }
 
 /// Lists the harms of an experiment without sweeps, with the parts that they consist of.
 fn single_lines(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Vec<Line> {
     let mut lines = Vec::new();
     for row in study.scorecard.rows.iter().filter(|row| is_listed(study, conclusion, row)) {
-        let side = &row.sides[0];
-        let cells = [vec![label(study, row)], figures(row, side)].concat();
-        lines.push(Line { cells, remark: (Tone::Plain, picture(row, side)) });
+        let side = row.baseline();
+        lines.push(Line {
+            label: label(study, row),
+            variant: None,
+            figures: figures(row, side),
+            remark: (Tone::Plain, picture(row, side)),
+        });
         if row.role == Role::Harm && row.has_occurred() {
             for (name, metric) in parts(study, &row.metric) {
                 let sample = study.sample(0, &metric);
@@ -294,6 +272,11 @@ fn parts(study: &Study<'_>, harm: &Metric) -> Vec<(String, Metric)> {
 
 fn part_line(name: &str, values: &[f64], scale: Scale) -> Line {
     let [typical, worst] = [0.5, 1.0].map(|q| scale.cell(quantile(values, q).map(Value::Exact)));
-    let cells = vec![format!("  {name}"), String::new(), typical, worst];
-    Line { cells, remark: (Tone::Plain, String::new()) }
+    let figures = FigureCells { share: String::new(), typical, worst };
+    Line {
+        label: format!("  {name}"),
+        variant: None,
+        figures,
+        remark: (Tone::Plain, String::new()),
+    }
 }

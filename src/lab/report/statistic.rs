@@ -1,0 +1,114 @@
+//! Chooses the figures that describe the trials of a variant.
+
+use super::Scale;
+use super::scorecard::{Finding, Role, Row, Side, Strength};
+use crate::lab::bounds::{NOTICEABLE, Value};
+use crate::lab::metric::Metric;
+
+/// The figure by which two sides are told apart. The sentence and the chart show the same one.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Measure {
+    /// The share of the trials that have the harm at all.
+    Share,
+    /// The share of the trials that reach this value.
+    ShareFrom(f64),
+    Typical,
+    /// For a difference that the typical trials do not show.
+    Mean,
+}
+
+impl Measure {
+    pub fn of(finding: &Finding<'_>) -> Measure {
+        let Finding { row, high, low, level, .. } = *finding;
+        let (Some(above), Some(below)) = (high.typical(), low.typical()) else {
+            return Measure::Share;
+        };
+        if let Some(level) = level {
+            let reaching = high.usual().at_least(level);
+            let is_usual = 2 * reaching > high.usual().len().max(low.usual().len());
+            let is_typical = is_usual && below.low() < level;
+            return if is_typical { Measure::Typical } else { Measure::ShareFrom(level) };
+        }
+        let times_as_often = high.harmed().len() as f64 / low.harmed().len() as f64;
+        let times_as_much = above.low() / below.low();
+        if row.metric.is_flag() || times_as_often > times_as_much.max(1.0) {
+            Measure::Share
+        } else if times_as_much > 1.0 + NOTICEABLE || finding.strength == Strength::Chance {
+            Measure::Typical
+        } else {
+            Measure::Mean
+        }
+    }
+
+    /// Returns the number of trials that a share counts.
+    pub fn count(self, row: &Row, side: &Side) -> usize {
+        match self {
+            Measure::ShareFrom(level) => row.reaching(side, level).len(),
+            Measure::Share | Measure::Typical | Measure::Mean => side.harmed().len(),
+        }
+    }
+}
+
+/// The way to sum up a side that is not compared with another.
+pub(super) enum SummaryKind {
+    /// No trial has the harm.
+    Absent,
+    /// The harm is an event, or most trials do not have it.
+    Frequency,
+    /// All trials have it, and the worst one rounds to the typical one.
+    Constant,
+    Varying,
+}
+
+impl SummaryKind {
+    pub fn of(row: &Row, side: &Side) -> SummaryKind {
+        let scale = row.metric.scale();
+        let is_event = row.metric.is_flag()
+            || matches!(row.metric, Metric::Lost | Metric::TwoMasters)
+            || row.metric == Metric::TimeToSync && row.role == Role::Harm;
+        let harmed = side.harmed().len();
+        if harmed == 0 && !row.metric.is_flag() {
+            SummaryKind::Absent
+        } else if is_event || !side.is_mostly_harmed() {
+            SummaryKind::Frequency
+        } else if harmed == side.trials.len()
+            && scale.cell(side.typical()) == scale.cell(side.worst())
+        {
+            SummaryKind::Constant
+        } else {
+            SummaryKind::Varying
+        }
+    }
+}
+
+/// The values above zero of a side, by their end that is known.
+pub(super) enum HarmRange {
+    Single(f64),
+    LongTail {
+        typical: f64,
+        most: f64,
+    },
+    UpTo(f64),
+    /// The upper end is open, but a tiny lower end would hide how much was seen.
+    AsMuchAs(f64),
+    AtLeast(f64),
+}
+
+impl HarmRange {
+    pub fn of(side: &Side, scale: Scale) -> HarmRange {
+        let harmed = side.harmed();
+        let least = harmed.quantile(0.0).map_or(0.0, Value::low);
+        let typical = side.typical().map_or(0.0, Value::low);
+        match harmed.quantile(1.0) {
+            Some(Value::Exact(most)) if scale.exact(most) == scale.exact(least) => {
+                HarmRange::Single(most)
+            }
+            Some(Value::Exact(most)) if most >= 2.0 * typical => {
+                HarmRange::LongTail { typical, most }
+            }
+            Some(Value::Exact(most)) => HarmRange::UpTo(most),
+            Some(Value::AtLeast(most)) if most > 2.0 * least => HarmRange::AsMuchAs(most),
+            _ => HarmRange::AtLeast(least),
+        }
+    }
+}
