@@ -1,13 +1,26 @@
 //! Finds out which servers of a compose file form a cluster, or a master with replicas.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::container::Container;
 use super::deployment::ComposeDeployment;
 use super::process::{AddressMatch, ServerCopy};
-use super::server::{ComposeAddress, ServerConfig};
+use super::server::{ComposeAddress, Creation, ServerConfig};
 use crate::base::tr;
 use crate::report::counted;
+
+/// `redis-cli --cluster create` refuses fewer masters.
+const MIN_MASTERS: usize = 3;
+/// The budget that it takes to compare an address with one server.
+const MATCH_COST: usize = 8;
+
+/// How the master of a replica or sentinel was found.
+enum MasterSource {
+    Address,
+    /// The address is that of one of the master's replicas.
+    Chain,
+    Guess,
+}
 
 /// A replica or sentinel, with what it says about its master.
 struct MasterReference<'p, 'a> {
@@ -17,25 +30,26 @@ struct MasterReference<'p, 'a> {
     name: Option<&'a str>,
 }
 
+/// Its methods identify a server by its index in `servers`.
 pub(super) struct Finder<'a> {
     servers: Vec<ServerCopy<'a>>,
     sentinels: Vec<ServerCopy<'a>>,
-    /// Whether each server belongs to a cluster.
-    is_taken: Vec<bool>,
+    /// The servers that belong to a cluster.
+    assigned: BTreeSet<usize>,
 }
 
 impl<'a> Finder<'a> {
     pub fn new(processes: Vec<ServerCopy<'a>>) -> Finder<'a> {
         let (sentinels, servers): (Vec<_>, Vec<_>) =
             processes.into_iter().partition(|process| process.server.is_sentinel);
-        Finder { is_taken: vec![false; servers.len()], servers, sentinels }
+        Finder { servers, sentinels, assigned: BTreeSet::new() }
     }
 
     pub fn deployments(mut self, containers: &'a [Container<'a>]) -> Vec<ComposeDeployment<'a>> {
         let mut found = Vec::new();
         for container in containers {
             for creation in &container.creations {
-                found.extend(self.created_cluster(container, &creation.nodes, creation.replicas));
+                found.extend(self.created_cluster(container, creation));
             }
         }
         if found.is_empty() {
@@ -48,12 +62,13 @@ impl<'a> Finder<'a> {
 
     fn unassigned(&self, is_suitable: impl Fn(&ServerConfig) -> bool) -> Vec<usize> {
         let all = 0..self.servers.len();
-        all.filter(|&i| !self.is_taken[i] && is_suitable(self.servers[i].server)).collect()
+        all.filter(|&i| !self.assigned.contains(&i) && is_suitable(self.servers[i].server))
+            .collect()
     }
 
     /// Returns the one server that a container reaches at an address.
     fn resolve(&self, address: &ComposeAddress, from: &Container<'_>) -> Option<usize> {
-        if !from.project.budget.spend(self.servers.len() * 8) {
+        if !from.project.budget.spend(self.servers.len() * MATCH_COST) {
             return None;
         }
         AddressMatch::BEST_FIRST.into_iter().find_map(|how| {
@@ -64,65 +79,67 @@ impl<'a> Finder<'a> {
         })
     }
 
-    /// Returns the cluster that a container creates. If the addresses do not tell the servers
-    /// apart, it consists of those that may be nodes of a cluster.
+    /// Returns the cluster that a container creates.
     fn created_cluster(
         &mut self,
         creator: &'a Container<'a>,
-        nodes: &[ComposeAddress],
-        replicas: Option<usize>,
+        creation: &Creation,
     ) -> Option<ComposeDeployment<'a>> {
         let mut members = Vec::new();
         let mut warnings = Vec::new();
-        for address in nodes {
+        for address in &creation.nodes {
             let Some(i) = self.resolve(address, creator) else { continue };
             warnings.extend(self.servers[i].wrong_port_warning(address));
             if !members.contains(&i) {
                 members.push(i);
             }
         }
-        let is_exact = !nodes.is_empty() && members.len() == nodes.len();
-        if !is_exact {
-            members = self.unassigned(|server| server.is_cluster_node() || server.is_incomplete);
-            if nodes.len() >= 3 {
-                members.truncate(nodes.len());
-            }
-        }
-        if members.iter().any(|&i| self.is_taken[i]) {
-            return None;
-        }
-        let mut cluster = self.cluster(&members, replicas)?;
-        cluster.helpers.push(creator);
-        if is_exact {
+        let mut cluster = if !members.is_empty() && members.len() == creation.nodes.len() {
+            let cluster = self.cluster(&members, creation.replicas)?;
             warnings.extend(cluster.creation_warning());
-        }
+            cluster
+        } else {
+            self.guessed_cluster(creation)?
+        };
+        cluster.helpers.push(creator);
         for warning in warnings {
             cluster.remarks.warn(warning);
-        }
-        if !is_exact {
-            let nodes = counted(members.len(), "node", "个节点");
-            cluster.remarks.assume(tr!(
-                "The cluster has {nodes}. Its addresses could not be matched to services.",
-                "集群有 {nodes}。创建集群时用的地址无法与服务一一对应。"
-            ));
         }
         Some(cluster)
     }
 
+    /// Returns a cluster of the servers that may be nodes, if addresses do not tell them apart.
+    fn guessed_cluster(&mut self, creation: &Creation) -> Option<ComposeDeployment<'a>> {
+        let mut members =
+            self.unassigned(|server| server.is_cluster_node() || server.is_incomplete);
+        // Fewer addresses cannot be the whole list.
+        if creation.nodes.len() >= MIN_MASTERS {
+            members.truncate(creation.nodes.len());
+        }
+        let mut cluster = self.cluster(&members, creation.replicas)?;
+        let nodes = counted(members.len(), "node", "个节点");
+        cluster.remarks.assume(tr!(
+            "The cluster has {nodes}. Its addresses could not be matched to services.",
+            "集群有 {nodes}。创建集群时用的地址无法与服务一一对应。"
+        ));
+        Some(cluster)
+    }
+
+    /// Assigns the servers to a new cluster, unless one of them has a cluster already.
     fn cluster(
         &mut self,
         members: &[usize],
         replicas: Option<usize>,
     ) -> Option<ComposeDeployment<'a>> {
-        if members.is_empty() {
+        if members.is_empty() || members.iter().any(|i| self.assigned.contains(i)) {
             return None;
         }
         let mut cluster = ComposeDeployment::default();
         for &i in members {
-            self.is_taken[i] = true;
+            self.assigned.insert(i);
             cluster.nodes.push(self.servers[i].clone());
         }
-        let per_master = replicas.unwrap_or(usize::from(members.len() >= 6));
+        let per_master = replicas.unwrap_or(usize::from(members.len() >= 2 * MIN_MASTERS));
         let masters = (members.len() / per_master.saturating_add(1)).max(1);
         cluster.masters = Some(masters);
         if replicas.is_none() {
@@ -138,19 +155,21 @@ impl<'a> Finder<'a> {
     /// Returns each master that has replicas or sentinels.
     fn replications(&self) -> Vec<ComposeDeployment<'a>> {
         let members = self.unassigned(|server| !server.is_cluster_node());
-        let (replicas, mut masters): (Vec<usize>, Vec<usize>) =
+        let (replicas, masters): (Vec<usize>, Vec<usize>) =
             members.into_iter().partition(|&i| self.servers[i].is_replica());
-        // This one is meant if an address leads nowhere.
-        if masters.len() > 1 {
-            masters.retain(|&i| self.servers[i].is_called(["master", "primary"]));
-        }
-        let likely = if let [only] = masters[..] { Some(only) } else { None };
-
+        let likely = self.likely_master(masters);
         let mut found: BTreeMap<usize, ComposeDeployment<'a>> = BTreeMap::new();
         for MasterReference { process, address, name } in self.references(&replicas) {
             let exact = address.as_ref().and_then(|at| self.resolve(at, process.container));
             let top = exact.and_then(|server| self.top_master(server));
-            let Some(master) = top.or(likely) else { continue };
+            let (master, source) = match (top, likely) {
+                (Some(master), _) | (None, Some(master)) if exact == Some(master) => {
+                    (master, MasterSource::Address)
+                }
+                (Some(master), _) => (master, MasterSource::Chain),
+                (None, Some(master)) => (master, MasterSource::Guess),
+                (None, None) => continue,
+            };
             let deployment = found.entry(master).or_insert_with(|| ComposeDeployment {
                 nodes: vec![self.servers[master].clone()],
                 ..ComposeDeployment::default()
@@ -166,12 +185,21 @@ impl<'a> Finder<'a> {
             {
                 deployment.remarks.warn(warning);
             }
-            if exact != Some(master) {
-                let master = &self.servers[master].host;
-                deployment.remarks.assume(explain_guess(process, address, top.is_some(), master));
+            if let Some(assumption) =
+                assumption(process, address, source, &self.servers[master].host)
+            {
+                deployment.remarks.assume(assumption);
             }
         }
         found.into_values().collect()
+    }
+
+    /// Returns the master that is meant if an address leads nowhere.
+    fn likely_master(&self, mut masters: Vec<usize>) -> Option<usize> {
+        if masters.len() > 1 {
+            masters.retain(|&i| self.servers[i].is_called(["master", "primary"]));
+        }
+        if let [only] = masters[..] { Some(only) } else { None }
     }
 
     /// Returns the references of these replicas, and then those of all sentinels.
@@ -201,7 +229,9 @@ impl<'a> Finder<'a> {
             let process = &self.servers[server];
             match &process.master {
                 Some(address) => server = self.resolve(address, process.container)?,
-                None if process.server.is_cluster_node() || self.is_taken[server] => break,
+                None if process.server.is_cluster_node() || self.assigned.contains(&server) => {
+                    break;
+                }
                 None => return Some(server),
             }
         }
@@ -209,32 +239,34 @@ impl<'a> Finder<'a> {
     }
 }
 
-/// Says why a replica or sentinel was given this master.
-fn explain_guess(
+/// Says why a replica or sentinel was given this master, unless its address says so.
+fn assumption(
     process: &ServerCopy<'_>,
     address: Option<ComposeAddress>,
-    is_chain: bool,
+    source: MasterSource,
     master: &str,
-) -> String {
-    match address.map(|address| address.shown()) {
-        Some(address) if is_chain => tr!(
+) -> Option<String> {
+    let is_computed = address.as_ref().is_some_and(ComposeAddress::is_computed);
+    Some(match (source, address.map(|address| address.shown())) {
+        (MasterSource::Address, _) => return None,
+        (MasterSource::Chain, Some(address)) => tr!(
             "{master} takes the place of its replica {address} as a master.",
             "以从节点 {address} 为主节点的配置，改为直接指向 {master}。"
         ),
-        Some(address) if address.starts_with("$(") => tr!(
+        _ if is_computed => tr!(
             "The address that a script computes is that of {master}.",
             "脚本算出的地址是 {master} 的地址。"
         ),
-        Some(address) => {
+        (_, Some(address)) => {
             tr!("`{address}` is the address of {master}.", "`{address}` 是 {master} 的地址。")
         }
-        None if process.server.is_sentinel => tr!(
+        (_, None) if process.server.is_sentinel => tr!(
             "The sentinels monitor {master}. Their settings are not known.",
             "哨兵监控的是 {master}，但不知道它们的设置。"
         ),
-        None => tr!(
+        (_, None) => tr!(
             "Services that are named like replicas are replicas of {master}.",
             "名字像从节点的服务是 {master} 的从节点。"
         ),
-    }
+    })
 }

@@ -56,6 +56,11 @@ impl ComposeAddress {
         let host = shown(&self.host);
         self.port.map_or(host.clone(), |port| format!("{host}:{port}"))
     }
+
+    /// Returns whether the host begins with a command substitution, which may be quoted.
+    pub fn is_computed(&self) -> bool {
+        shown(&self.host).starts_with("$(")
+    }
 }
 
 impl ServerConfig {
