@@ -3,6 +3,7 @@
 //! `cluster` and `sentinel` write a [`Procedure`]. Only its rehearsal yields a script.
 
 pub(crate) mod cluster;
+mod extract;
 mod order;
 pub(crate) mod sentinel;
 

@@ -1,14 +1,10 @@
-//! The order of the changes to a cluster, and the part of a large cluster that is rehearsed.
+//! The order of the changes to a cluster.
 
 use std::collections::BTreeSet;
 
-use super::super::grow::MIN_MASTERS;
-use super::super::layout::{Layout, Member};
-use super::super::moves::{Deed, Move};
 use super::cluster::ClusterChange;
-
-/// An extract takes further changes until it has this many nodes.
-const EXTRACT: usize = 40;
+use crate::what_if::layout::Layout;
+use crate::what_if::moves::{Deed, Move};
 
 /// Returns the tasks in the order that keeps the shards replicated best. Nodes join first. Slots
 /// move as late as possible, so that their new masters already have replicas.
@@ -26,16 +22,13 @@ pub(super) fn ordered(layout: &Layout, tasks: &[ClusterChange]) -> Vec<ClusterCh
             }
         }
     }
+    // A failover changes who the masters are, so no move may pass one.
     for run in moves.chunk_by(|a, b| !is_failover(a) && !is_failover(b)) {
-        let is_final = |&i: &usize| run[i + 1..].iter().all(|later| later.node != run[i].node);
-        let mut left: Vec<&Move> = (0..run.len()).filter(is_final).map(|i| &run[i]).collect();
-        left.retain(|m| {
-            after.members[m.node].master.is_none_or(|at| m.deed != Deed::Replicate(at))
-        });
+        let mut left = effective_moves(&after, run);
         while !left.is_empty() {
-            // A replica that another one has relieved goes first. Only a cycle has none.
-            let relieved = left.iter().position(|change| is_relieved(&after, change.node));
-            let next = left.remove(relieved.unwrap_or(0));
+            // A replica that its shard can spare goes first. Only a cycle has none.
+            let spare = left.iter().position(|change| can_leave(&after, change.node));
+            let next = left.remove(spare.unwrap_or(0));
             next.apply(&mut after);
             ordered.push(ClusterChange::Move(next.clone()));
         }
@@ -49,12 +42,26 @@ pub(super) fn ordered(layout: &Layout, tasks: &[ClusterChange]) -> Vec<ClusterCh
     ordered
 }
 
+/// Returns the last move of each node, unless that leaves it with the master that it has.
+fn effective_moves<'a>(layout: &Layout, moves: &'a [Move]) -> Vec<&'a Move> {
+    let mut effective = Vec::new();
+    for (i, change) in moves.iter().enumerate() {
+        let is_last = moves[i + 1..].iter().all(|later| later.node != change.node);
+        let master = layout.members[change.node].master;
+        let stays = master.is_some_and(|master| change.deed == Deed::Replicate(master));
+        if is_last && !stays {
+            effective.push(change);
+        }
+    }
+    effective
+}
+
 fn is_failover(change: &Move) -> bool {
     change.deed == Deed::Failover
 }
 
 /// Returns whether a node can leave its shard without taking away the last running replica.
-fn is_relieved(layout: &Layout, node: usize) -> bool {
+fn can_leave(layout: &Layout, node: usize) -> bool {
     layout.members[node].master.is_none_or(|master| running_replicas(layout, master).len() > 1)
 }
 
@@ -67,55 +74,4 @@ pub(super) fn orphans(layout: &Layout) -> Vec<usize> {
     let running = layout.members.iter().filter(|m| !m.failing);
     let followed: BTreeSet<usize> = running.filter_map(|m| m.master).collect();
     layout.voters().filter(|master| !followed.contains(master)).collect()
-}
-
-/// Returns the shards that the first moves affect, with enough other masters for an election, and
-/// the tasks in them. `tasks` are in order, and do not move slots.
-pub(super) fn extract(layout: &Layout, tasks: &[ClusterChange]) -> (Layout, Vec<ClusterChange>) {
-    let mut after = layout.clone();
-    let orphans_before = orphans(layout).len();
-    let mut kept = BTreeSet::new();
-    let mut moves = Vec::new();
-    for task in tasks {
-        task.apply(&mut after);
-        let ClusterChange::Move(change) = task else { continue };
-        moves.push(change);
-        let target = match change.deed {
-            Deed::Replicate(master) => master,
-            Deed::Failover => change.node,
-        };
-        for node in [change.node, target] {
-            let master = layout.members.get(node).and_then(|m| m.master).unwrap_or(node);
-            kept.extend(layout.replicas(master).chain([master]));
-        }
-        if kept.len() >= EXTRACT && orphans(&after).len() <= orphans_before {
-            break;
-        }
-    }
-    let others: Vec<usize> = layout.voters().filter(|master| !kept.contains(master)).collect();
-    for &master in others.iter().take(MIN_MASTERS) {
-        kept.extend(layout.replicas(master).chain([master]));
-    }
-
-    let kept = Vec::from_iter(kept);
-    let place = |node: usize| kept.partition_point(|&other| other < node);
-    let mut members = Vec::new();
-    let mut part = Vec::new();
-    for &node in &kept {
-        match layout.members.get(node) {
-            Some(m) => members.push(Member { master: m.master.map(place), ..m.clone() }),
-            None => part.push(ClusterChange::Join(after.members[node].host.clone())),
-        }
-    }
-    for &master in others.iter().skip(MIN_MASTERS) {
-        members[place(others[0])].slots.extend(&layout.members[master].slots);
-    }
-    for change in moves {
-        let deed = match change.deed {
-            Deed::Replicate(master) => Deed::Replicate(place(master)),
-            Deed::Failover => Deed::Failover,
-        };
-        part.push(ClusterChange::Move(Move { node: place(change.node), deed }));
-    }
-    (Layout { members, notes: Vec::new(), version: layout.version }, part)
 }
