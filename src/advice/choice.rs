@@ -149,9 +149,9 @@ impl<'a> Contest<'a> {
                 printed.push(chosen);
                 if let Some(remedy) = self.fallback(chosen, &all) {
                     printed.push(remedy);
-                    fallback = Some(self.plan(remedy, &all, ""));
+                    fallback = Some(self.plan(remedy, &all, None));
                 }
-                Recommendation::Plan(Box::new(self.plan(chosen, &all, "")))
+                Recommendation::Plan(Box::new(self.plan(chosen, &all, None)))
             }
             None => {
                 let mut plans = Vec::new();
@@ -193,10 +193,10 @@ impl<'a> Contest<'a> {
     }
 
     /// Returns each finding with its cases.
-    fn findings(&self) -> Vec<(&str, Vec<usize>)> {
-        let mut findings: Vec<(&str, Vec<usize>)> = Vec::new();
+    fn findings(&self) -> Vec<(Option<&str>, Vec<usize>)> {
+        let mut findings: Vec<(Option<&str>, Vec<usize>)> = Vec::new();
         for (index, case) in self.cases.iter().enumerate() {
-            let finding = case.finding.as_str();
+            let finding = case.finding.as_deref();
             match findings.iter_mut().find(|(known, _)| *known == finding) {
                 Some((_, cases)) => cases.push(index),
                 None => findings.push((finding, vec![index])),
@@ -205,9 +205,9 @@ impl<'a> Contest<'a> {
         findings
     }
 
-    fn plan(&self, remedy: usize, cases: &[usize], finding: &str) -> RepairPlan {
+    fn plan(&self, remedy: usize, cases: &[usize], finding: Option<&str>) -> RepairPlan {
         RepairPlan {
-            finding: finding.into(),
+            finding: finding.map(String::from),
             remedy: self.candidates[remedy].remedy.clone(),
             outcome: self.worst_outcome(remedy, cases),
             case: cases[0],

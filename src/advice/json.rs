@@ -108,11 +108,11 @@ impl Advice {
 impl RepairPlan {
     fn json(&self, directory: &Directory) -> PlanJson {
         let name = |node: &HostId| directory.entry(*node).name.clone();
-        let branch = ScriptBranch { condition: String::new(), ..self.branch(directory) };
+        let branch = ScriptBranch { condition: None, ..self.branch(directory) };
         PlanJson {
             discards_data_of: self.outcome.discards.keys().map(name).collect(),
             healthy_ms: self.outcome.healthy_after.map(Dur::as_ms),
-            r#if: (!self.finding.is_empty()).then(|| self.finding.clone()),
+            r#if: self.finding.clone(),
             keeps: self.kept.iter().map(name).collect(),
             lost_writes: self.outcome.lost,
             restarts_from_files: self.outcome.restarted.iter().map(name).collect(),

@@ -77,10 +77,10 @@ pub(crate) struct Case {
     /// have them too. Unless one of those ends as a master, the writes count as discarded.
     pub unchecked: BTreeMap<HostId, Vec<HostId>>,
     /// What this case assumes, as a clause such as "n1 has stopped, and its files are empty".
-    pub supposition: String,
+    pub supposition: Option<String>,
     /// What the operator would find on looking, or would decide, as a clause. Cases with the same
     /// finding get one plan.
-    pub finding: String,
+    pub finding: Option<String>,
 }
 
 impl Case {
@@ -110,8 +110,8 @@ impl Case {
             dispensable: Vec::new(),
             may_lack_epoch: Vec::new(),
             unchecked: BTreeMap::new(),
-            supposition: String::new(),
-            finding: String::new(),
+            supposition: None,
+            finding: None,
         }
     }
 }
@@ -145,8 +145,8 @@ pub(crate) enum Recommendation {
 
 #[derive(Clone, Debug)]
 pub(crate) struct RepairPlan {
-    /// See [`Case::finding`]. Empty if the plan holds in all cases.
-    pub finding: String,
+    /// See [`Case::finding`]. `None` if the plan holds in all cases.
+    pub finding: Option<String>,
     pub remedy: Remedy,
     /// The worst outcome over its cases and seeds.
     pub outcome: RehearsalOutcome,
@@ -162,7 +162,7 @@ pub(crate) struct HarmfulRemedy {
     /// The steps that do the harm. They are all alike.
     steps: Vec<RemedyStep>,
     /// See [`Case::supposition`].
-    supposition: String,
+    supposition: Option<String>,
     lost: Option<u64>,
     /// The nodes that lose data which the best remedy keeps.
     victims: Vec<HostId>,
@@ -195,13 +195,18 @@ impl Advice {
 
     /// Returns one script for all plans and the fallback. Empty if there is nothing to do.
     pub fn script(&self, directory: &Directory) -> Vec<String> {
-        let mut branches = Vec::from_iter(self.plans().iter().map(|plan| plan.branch(directory)));
-        if let (Some(fallback), [plan]) = (&self.fallback, &mut branches[..]) {
-            plan.condition =
-                tr!("the processes and the network can be repaired", "进程和网络能够修复");
-            let condition = tr!("they cannot be repaired", "无法修复");
-            branches.push(ScriptBranch { condition, ..fallback.branch(directory) });
-        }
+        let branches = match (self.plans(), &self.fallback) {
+            ([plan], Some(fallback)) => {
+                let can_repair =
+                    tr!("the processes and the network can be repaired", "进程和网络能够修复");
+                let cannot = tr!("they cannot be repaired", "无法修复");
+                vec![
+                    ScriptBranch { condition: Some(can_repair), ..plan.branch(directory) },
+                    ScriptBranch { condition: Some(cannot), ..fallback.branch(directory) },
+                ]
+            }
+            (plans, _) => plans.iter().map(|plan| plan.branch(directory)).collect(),
+        };
         script::lines(&branches, directory)
     }
 }

@@ -171,11 +171,11 @@ impl RepairPlan {
     fn add_to(&self, report: &mut Report, directory: &Directory) {
         if listing::numbered_steps(&self.remedy, directory).is_empty() {
             report.paragraph(Tone::Strong, self.headline(directory));
-        } else if self.finding.is_empty() {
-            report.paragraph(Tone::Strong, tr!("Plan:", "方案："));
-        } else {
-            let condition = tr!("If {}:", "如果{}：", self.finding);
+        } else if let Some(finding) = &self.finding {
+            let condition = tr!("If {finding}:", "如果{finding}：");
             report.paragraph(Tone::Strong, space_latin_words(&condition));
+        } else {
+            report.paragraph(Tone::Strong, tr!("Plan:", "方案："));
         }
         listing::add_to(report, &self.remedy, directory);
         report.text(self.effect(directory));
@@ -184,14 +184,13 @@ impl RepairPlan {
     /// Says what to do, and under which condition.
     pub fn headline(&self, directory: &Directory) -> String {
         let summary = self.summary(directory);
-        let finding = &self.finding;
-        if finding.is_empty() && listing::numbered_steps(&self.remedy, directory).is_empty() {
-            return tr!("Nothing needs to be done.", "什么都不用做。");
+        if let Some(finding) = &self.finding {
+            space_latin_words(&tr!("If {finding}: {summary}.", "如果{finding}：{summary}。"))
+        } else if listing::numbered_steps(&self.remedy, directory).is_empty() {
+            tr!("Nothing needs to be done.", "什么都不用做。")
+        } else {
+            space_latin_words(&tr!("Plan: {summary}.", "方案：{summary}。"))
         }
-        if finding.is_empty() {
-            return space_latin_words(&tr!("Plan: {summary}.", "方案：{summary}。"));
-        }
-        space_latin_words(&tr!("If {finding}: {summary}.", "如果{finding}：{summary}。"))
     }
 
     fn way_out(&self, directory: &Directory) -> String {
@@ -202,8 +201,8 @@ impl RepairPlan {
         let summary =
             self.summary_after(copies.map(|_| tr!("copy the data", "备份数据")), directory);
         let losers = directory.names(&Vec::from_iter(self.outcome.discards.keys().copied()));
-        space_latin_words(&if !self.finding.is_empty() {
-            tr!("If {}: {summary}.", "如果{}：{summary}。", self.finding)
+        space_latin_words(&if let Some(finding) = &self.finding {
+            tr!("If {finding}: {summary}.", "如果{finding}：{summary}。")
         } else if losers.is_empty() {
             tr!("Way out: {summary}.", "出路：{summary}。")
         } else {
@@ -387,11 +386,9 @@ impl HarmfulRemedy {
     pub fn text(&self, directory: &Directory) -> Option<String> {
         let step = clauses::clause(&self.steps, directory)?;
         let harm = self.describe_harm(directory);
-        let supposition = &self.supposition;
-        let reason = if supposition.is_empty() {
-            sentence(&harm)
-        } else {
-            tr!("If {supposition}, {harm}.", "如果{supposition}，{harm}。")
+        let reason = match &self.supposition {
+            Some(supposition) => tr!("If {supposition}, {harm}.", "如果{supposition}，{harm}。"),
+            None => sentence(&harm),
         };
         let ban = match self.until {
             Until::TheirTurn => {

@@ -16,7 +16,7 @@ pub(crate) fn scenario(history: &Scenario, case: &Case, plan: &RepairPlan) -> Sc
     let formed = case.world.formed_at.unwrap_or_default();
     let now = case.world.now().since(formed);
     // The scenario has its own names for the nodes, and only the remedy is told in them.
-    let told = RepairPlan { finding: String::new(), ..plan.clone() };
+    let told = RepairPlan { finding: None, ..plan.clone() };
     let directory = Directory::of_run(&case.world);
     let caption = Lang::ALL.map(|lang| lang.scope(|| told.headline(&directory)));
 

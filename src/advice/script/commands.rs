@@ -24,35 +24,72 @@ pub(crate) fn downloads(nodes: &[HostId], directory: &Directory) -> Vec<String> 
 
 pub(super) struct CommandWriter<'a> {
     directory: &'a Directory,
-    /// The environment variables that the lines so far use, each with a comment that explains it.
-    variables: BTreeMap<String, String>,
-    /// The shell variables that hold a setting of a node from before the first step.
-    settings: BTreeMap<String, (HostId, &'static str)>,
+    /// The variables for unknown addresses that the lines so far use.
+    addresses: BTreeMap<AddressVariables, HostId>,
+    /// The variables for passwords that they use, each with the first node that needed it.
+    passwords: BTreeMap<&'a str, HostId>,
+    /// By the name of the shell variable that holds the value.
+    settings: BTreeMap<String, SavedSetting>,
+}
+
+/// The names of the environment variables in which the operator gives an address.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct AddressVariables {
+    host: String,
+    port: String,
+}
+
+/// A setting that is read before the first step.
+pub(super) struct SavedSetting {
+    pub node: HostId,
+    pub name: &'static str,
 }
 
 impl<'a> CommandWriter<'a> {
     pub fn new(directory: &'a Directory) -> CommandWriter<'a> {
-        CommandWriter { directory, variables: BTreeMap::new(), settings: BTreeMap::new() }
+        CommandWriter {
+            directory,
+            addresses: BTreeMap::new(),
+            passwords: BTreeMap::new(),
+            settings: BTreeMap::new(),
+        }
     }
 
+    /// Explains the environment variables that have been used.
     pub fn comments(&self) -> Vec<String> {
-        self.variables.values().cloned().collect()
+        let mut comments = Vec::new();
+        for (AddressVariables { host, port }, &node) in &self.addresses {
+            comments.push(tr!(
+                "# Set {host} and {port} to the address of {}.",
+                "# 请先把 {host} 和 {port} 设为 {} 的地址。",
+                self.directory.entry(node).name.replace('\n', " ")
+            ));
+        }
+        for (variable, &node) in &self.passwords {
+            let entry = self.directory.entry(node);
+            comments.push(tr!(
+                "# Export {variable} with the password of {}, if it has one.",
+                "# 如果 {} 有密码，请先把它导出到 {variable}。",
+                entry.name
+            ));
+        }
+        comments
     }
 
     /// Returns the lines that end a script if an address has not been set.
     pub fn address_checks(&self) -> Vec<String> {
-        let numbers = self.variables.keys().filter_map(|name| name.strip_prefix("HOST"));
-        numbers.map(|n| format!(": \"${{HOST{n}:?}}\" \"${{PORT{n}:?}}\"")).collect()
+        let addresses = self.addresses.keys();
+        addresses.map(|at| format!(": {} {}", required(&at.host), required(&at.port))).collect()
     }
 
-    pub fn take_settings(&mut self) -> BTreeMap<String, (HostId, &'static str)> {
+    pub fn take_settings(&mut self) -> BTreeMap<String, SavedSetting> {
         std::mem::take(&mut self.settings)
     }
 
     /// Returns the lines that explain or set the variables which have been used.
     pub fn preamble(&mut self) -> Vec<String> {
         let mut lookups = Vec::new();
-        for (variable, (node, name)) in self.take_settings() {
+        for (variable, SavedSetting { node, name }) in self.take_settings() {
             lookups.push(format!("{variable}=$({} config get {name} | tail -1)", self.cli(node)));
         }
         [self.comments(), lookups].concat()
@@ -60,7 +97,7 @@ impl<'a> CommandWriter<'a> {
 
     /// Returns whether a line so far uses the variables for the unknown address of a node.
     pub fn mentions(&self, node: HostId) -> bool {
-        self.variables.contains_key(&format!("HOST{}", self.variable_number(node)))
+        self.addresses.values().any(|&used| used == node)
     }
 
     pub fn lines(&mut self, step: &RemedyStep) -> Vec<String> {
@@ -158,11 +195,11 @@ impl<'a> CommandWriter<'a> {
             },
             StepArgument::Host(node) => match &directory.entry(*node).address {
                 Some((host, _)) => shell_quote(host).to_string(),
-                None => self.address_variable(*node, "HOST"),
+                None => required(&self.use_address(*node).host),
             },
             StepArgument::Port(node) => match &directory.entry(*node).address {
                 Some((_, port)) => port.to_string(),
-                None => self.address_variable(*node, "PORT"),
+                None => required(&self.use_address(*node).port),
             },
             StepArgument::Address(node) => {
                 format!(
@@ -173,40 +210,32 @@ impl<'a> CommandWriter<'a> {
             }
             StepArgument::Setting(node, name) => {
                 let variable = name.replace('-', "_");
-                self.settings.insert(variable.clone(), (*node, name));
+                self.settings.insert(variable.clone(), SavedSetting { node: *node, name });
                 format!("\"${variable}\"")
             }
             StepArgument::User(_) => {
                 shell_quote(directory.user.as_deref().unwrap_or("default")).to_string()
             }
             StepArgument::Password(node) => {
-                let entry = directory.entry(*node);
-                let variable = entry.password.as_deref().unwrap_or(PASSWORD);
-                let comment = tr!(
-                    "# Export {variable} with the password of {}, if it has one.",
-                    "# 如果 {} 有密码，请先把它导出到 {variable}。",
-                    entry.name
-                );
-                self.variables.entry(variable.into()).or_insert(comment);
+                let variable = directory.entry(*node).password.as_deref().unwrap_or(PASSWORD);
+                self.passwords.entry(variable).or_insert(*node);
                 format!("\"${variable}\"")
             }
         }
     }
 
-    fn variable_number(&self, node: HostId) -> usize {
+    /// Returns the variables for the unknown address of a node, and records their use.
+    fn use_address(&mut self, node: HostId) -> AddressVariables {
         let earlier = self.directory.entries[..node.index()].iter();
-        1 + earlier.filter(|entry| entry.address.is_none()).count()
+        let number = 1 + earlier.filter(|entry| entry.address.is_none()).count();
+        let variables =
+            AddressVariables { host: format!("HOST{number}"), port: format!("PORT{number}") };
+        self.addresses.insert(variables.clone(), node);
+        variables
     }
+}
 
-    /// Returns the variable that stands for a part of an unknown address.
-    fn address_variable(&mut self, node: HostId, part: &str) -> String {
-        let number = self.variable_number(node);
-        let comment = tr!(
-            "# Set HOST{number} and PORT{number} to the address of {}.",
-            "# 请先把 HOST{number} 和 PORT{number} 设为 {} 的地址。",
-            self.directory.entry(node).name.replace('\n', " ")
-        );
-        self.variables.insert(format!("HOST{number}"), comment);
-        format!("\"${{{part}{number}:?}}\"")
-    }
+/// Returns the expansion of a variable, which ends the script if it is not set.
+fn required(variable: &str) -> String {
+    format!("\"${{{variable}:?}}\"")
 }

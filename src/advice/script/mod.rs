@@ -14,7 +14,7 @@ use super::remedy::{Condition, Remedy, RemedyStep, StepArgument};
 use crate::base::tr;
 use crate::files::shell_quote;
 use crate::trace::HostId;
-use commands::CommandWriter;
+use commands::{CommandWriter, SavedSetting};
 use listing::{Content, numbered_steps};
 
 /// The rate at which a dataset is assumed to be saved, sent or loaded, for the deadlines.
@@ -23,7 +23,7 @@ const BYTES_PER_SECOND: u64 = 10 << 20;
 /// One plan of a script.
 pub(crate) struct ScriptBranch<'a> {
     /// When it applies, as a clause.
-    pub condition: String,
+    pub condition: Option<String>,
     pub remedy: &'a Remedy,
     /// For each step, the roles that the servers had before it in all rehearsals.
     pub roles: &'a [Roles],
@@ -36,7 +36,7 @@ pub(crate) struct ScriptBranch<'a> {
 impl ScriptBranch<'_> {
     pub fn of(remedy: &Remedy) -> ScriptBranch<'_> {
         ScriptBranch {
-            condition: String::new(),
+            condition: None,
             remedy,
             roles: &[],
             abandoned: Vec::new(),
@@ -175,7 +175,7 @@ impl ScriptWriter<'_> {
             }
         }
         let settings = self.commands.take_settings();
-        let lookups = settings.into_iter().map(|(variable, (node, name))| {
+        let lookups = settings.into_iter().map(|(variable, SavedSetting { node, name })| {
             format!("    {variable}=$(value_of {} config get {name})", self.address(node))
         });
         let lookups = Vec::from_iter(lookups);
@@ -266,11 +266,12 @@ impl ScriptWriter<'_> {
     fn add_main(&mut self, branches: &[ScriptBranch<'_>]) {
         self.lines.push(String::new());
         if let [only] = branches
-            && only.condition.is_empty()
+            && only.condition.is_none()
         {
             self.lines.push("plan_1".into());
         } else {
-            let cases = branches.iter().map(|b| shell_quote(&sentence(&b.condition)).to_string());
+            let conditions = branches.iter().map(|b| b.condition.as_deref().unwrap_or_default());
+            let cases = conditions.map(|clause| shell_quote(&sentence(clause)).to_string());
             self.lines.push(format!("choose {}", Vec::from_iter(cases).join(" \\\n    ")));
             self.lines.push("\"plan_$answer\"".into());
         }

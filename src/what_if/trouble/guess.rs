@@ -86,9 +86,9 @@ impl Guess {
     }
 
     /// Says what is assumed about the nodes whose fate matters.
-    pub fn supposition(&self, picture: &Picture) -> String {
+    pub fn supposition(&self, picture: &Picture) -> Option<String> {
         let lost = picture.indices_where(PicturedNode::is_lost_master);
-        match self.fate {
+        Some(match self.fate {
             _ if !self.has_files && lost.len() == 1 => {
                 tr!("its files are out of date", "它的文件不是最新的")
             }
@@ -96,18 +96,18 @@ impl Guess {
             SilentFate::Frozen | SilentFate::CutOff => {
                 tr!("a master is still running", "主节点仍在运行")
             }
-            SilentFate::Stopped => self.fate_clause(picture).unwrap_or_default(),
-        }
+            SilentFate::Stopped => self.fate_clause(picture)?,
+        })
     }
 
-    /// Says what the operator would find on looking, or would choose. Empty if there is neither.
-    pub fn finding(&self, picture: &Picture) -> String {
+    /// Says what the operator would find on looking, or would choose. `None` if there is neither.
+    pub fn finding(&self, picture: &Picture) -> Option<String> {
         let mut clauses = Vec::from_iter(self.fate_clause(picture));
         if !self.chosen.is_empty() {
             let names = picture.names(&self.chosen);
             clauses.push(tr!("you keep the data of {names}", "保留 {names} 的数据"));
         }
-        clauses.join(&tr!(", and ", "，并且"))
+        (!clauses.is_empty()).then(|| clauses.join(&tr!(", and ", "，并且")))
     }
 
     fn fate_clause(&self, picture: &Picture) -> Option<String> {
