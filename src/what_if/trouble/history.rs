@@ -66,7 +66,7 @@ impl<'a> HealthyDeployment<'a> {
         let mut world = self.reconstruct(&Guess::all(picture)[0]).case.world;
         for replica in picture.indices_where(|node| node.is_running() && is_unlinked(node)) {
             let Some(master) = picture.nodes[replica].master else { continue };
-            let tag = picture.nodes[master].tag.as_deref().unwrap_or_default();
+            let tag = picture.nodes[master].served.tag();
             world.act(&picture.command(replica, "CONFIG SET masterauth wrong"));
             world.act(&picture.command(replica, "CLIENT KILL TYPE master"));
             world.run_for(INSTANT);
@@ -383,7 +383,7 @@ impl HistoryWriter<'_> {
         for &master in masters {
             for node in self.picture.shard(master) {
                 if self.node(node).presence.is_unsure() {
-                    let tag = self.node(master).tag.as_deref().unwrap_or_default();
+                    let tag = self.node(master).served.tag();
                     self.command(node, &format!("SET {{{tag}}}unseen 1"));
                 }
             }
@@ -391,7 +391,9 @@ impl HistoryWriter<'_> {
     }
 
     fn set(&mut self, master: usize, key: &str) {
-        if let Some(tag) = &self.picture.nodes[master].tag {
+        let node = &self.picture.nodes[master];
+        if node.heads_shard() {
+            let tag = node.served.tag();
             self.command(master, &format!("SET {{{tag}}}{key} 1"));
         }
     }
@@ -421,7 +423,8 @@ impl HistoryWriter<'_> {
 /// Brings out the trouble that waits for the next write, such as a replica that cannot save.
 pub(super) fn write_to_each_master(picture: &Picture, world: &mut World) {
     for (master, node) in picture.nodes.iter().enumerate().filter(|(_, node)| node.is_running()) {
-        if let Some(tag) = &node.tag {
+        if node.heads_shard() {
+            let tag = node.served.tag();
             world.act(&picture.command(master, &format!("SET {{{tag}}}next 1")));
         }
     }

@@ -43,14 +43,33 @@ pub(super) struct PicturedNode {
     pub may_be_server: bool,
     /// The node that it followed when all was well.
     pub master: Option<usize>,
-    /// For a master, a hash tag of keys that it serves.
-    pub tag: Option<String>,
+    pub served: ServedKeys,
     /// What INFO has shown, or what a sentinel knows of it.
     pub fields: Fields,
     /// Whether it may be frozen, and will only copy the data of a running master when it is back.
     pub is_dispensable: bool,
     pub peer_view: PeerView,
     pub faults: Faults,
+}
+
+/// The keys that a node served as a master when all was well.
+#[derive(Clone)]
+pub(super) enum ServedKeys {
+    Nothing,
+    /// They include the keys with this hash tag.
+    Tagged(String),
+    /// All its slots are open or unclaimed, so no hash tag is sure to reach it.
+    Disputed,
+}
+
+impl ServedKeys {
+    /// Returns the text between the braces of a key for this node. Redis ignores empty braces.
+    pub fn tag(&self) -> &str {
+        match self {
+            ServedKeys::Tagged(tag) => tag,
+            ServedKeys::Nothing | ServedKeys::Disputed => "",
+        }
+    }
 }
 
 /// What the other processes say about a process.
@@ -169,7 +188,7 @@ impl PicturedNode {
             named_master: None,
             may_be_server: false,
             master: None,
-            tag: None,
+            served: ServedKeys::Nothing,
             fields: Fields::new(),
             is_dispensable: false,
             peer_view: PeerView::default(),
@@ -222,7 +241,7 @@ impl PicturedNode {
 
     /// Returns whether it served keys as a master when all was well.
     pub fn heads_shard(&self) -> bool {
-        self.tag.is_some()
+        !matches!(self.served, ServedKeys::Nothing)
     }
 
     pub fn is_lost_master(&self) -> bool {

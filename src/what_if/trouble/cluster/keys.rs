@@ -1,7 +1,8 @@
 //! Finds the keys that are on another node than the owner of their slot.
 
 use super::roster::ClusterRoster;
-use super::shards::{Hoarder, ShardLayout, slots_of};
+use super::shards::{ShardLayout, UnaccountedKeys};
+use super::tables::slots_of;
 use crate::base::tr;
 use crate::redis_output::{OpenSlot, subfields};
 use crate::report::counted;
@@ -93,9 +94,9 @@ fn add_strays(picture: &mut Picture) {
 /// Describes the keys that no slot accounts for. If they are all in one shard, and slots have no
 /// owner, these slots were that shard's.
 fn add_hidden_keys(picture: &mut Picture, shards: &ShardLayout) {
-    let has_unowned = shards.claimed.len() < SLOTS;
-    let is_explained = has_unowned && shards.hoarders.len() == 1;
-    for &Hoarder { node, keys: count } in shards.hoarders.values() {
+    let has_unowned = shards.claims.slots.len() < SLOTS;
+    let is_explained = has_unowned && shards.unaccounted_keys.len() == 1;
+    for &UnaccountedKeys { node, count } in shards.unaccounted_keys.values() {
         let name = picture.names(&[node]);
         let keys = counted(count, "key", "个键");
         if !has_unowned && picture.nodes[node].is_master() {

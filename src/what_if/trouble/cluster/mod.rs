@@ -1,9 +1,12 @@
 //! Reads the picture of a cluster from the tables of its nodes.
 
 mod keys;
+mod members;
 mod node;
 mod roster;
 mod shards;
+mod tables;
+mod tags;
 mod views;
 
 use super::Assumptions;
@@ -17,9 +20,10 @@ use crate::report::counted;
 use crate::slot::SLOTS;
 use crate::what_if::evidence::{Evidence, SlotClaims};
 use crate::world::plan::Formation;
-use roster::{ClusterRoster, TableView};
-pub(super) use shards::slots_of;
-use shards::{ShardLayout, count_slots};
+use roster::ClusterRoster;
+use shards::ShardLayout;
+pub(super) use tables::slots_of;
+use tables::{TableView, count_slots};
 
 const FULL_COVERAGE: &str = "cluster-require-full-coverage";
 
@@ -33,16 +37,16 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Picture {
         }
         return Picture { is_divided: true, ..Picture::new(nodes, Formation::None) };
     }
-    if shards.claimed.is_empty() {
+    if shards.claims.slots.is_empty() {
         let mut picture = Picture::new(nodes, Formation::None);
         picture.facts.push(describe_empty_cluster(&roster));
         return picture;
     }
-    let mut picture = Picture::new(nodes, Formation::Seats(shards.layout.clone()));
+    let mut picture = Picture::new(nodes, shards.formation());
     if shards.has_gap {
         picture.is_cut_short = !picture.is_complete();
     }
-    picture.is_coverage_unknown = roster.views.iter().any(lacks_coverage)
+    picture.is_coverage_unknown = roster.tables.views.iter().any(lacks_coverage)
         && picture.nodes.iter().all(|node| node.field(FULL_COVERAGE).is_none());
     picture.slots_in_doubt = SlotClaims::of(evidence.witnesses.iter()).in_doubt();
     add_eligibility(&mut picture, &roster);
@@ -64,7 +68,7 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Picture {
 }
 
 fn describe_empty_cluster(roster: &ClusterRoster<'_>) -> String {
-    let has_met = roster.views.iter().any(|view| view.table.nodes.len() > 1);
+    let has_met = roster.tables.views.iter().any(|view| view.table.nodes.len() > 1);
     if has_met {
         tr!(
             "no slot is assigned, but the nodes know each other, so `redis-cli --cluster \
@@ -85,7 +89,8 @@ fn describe_empty_cluster(roster: &ClusterRoster<'_>) -> String {
 fn add_gaps(picture: &mut Picture, shards: &ShardLayout, evidence: &Evidence) {
     let holds_keys =
         |node: &PicturedNode| picture.slots_in_doubt.iter().any(|s| node.keys_in(s) > Some(0));
-    if shards.has_gap && !picture.nodes.iter().any(holds_keys) && shards.hoarders.is_empty() {
+    if shards.has_gap && !picture.nodes.iter().any(holds_keys) && shards.unaccounted_keys.is_empty()
+    {
         picture.caveats.push(tr!(
             "a master that is not listed may have had these slots, and their keys",
             "这些槽和其中的键，可能原本属于一个没有列出的主节点"
@@ -125,7 +130,7 @@ fn add_leftovers(picture: &mut Picture) {
 
 /// Describes a node that has been met, and has not answered.
 fn unanswered_handshake(roster: &ClusterRoster<'_>) -> Option<String> {
-    let mut lines = roster.views.iter().flat_map(|view| &view.table.nodes);
+    let mut lines = roster.tables.all_lines();
     let line = lines.find(|line| line.flags.has(NodeFlags::HANDSHAKE))?;
     let host = &line.ip;
     let port = if line.cport > 0 { line.cport } else { usual_bus_port(line) };
@@ -138,7 +143,7 @@ fn unanswered_handshake(roster: &ClusterRoster<'_>) -> Option<String> {
 
 /// Describes a silent node whose bus port is not where others have theirs.
 fn unusual_bus_port(roster: &ClusterRoster<'_>) -> Option<String> {
-    let lines = || roster.views.iter().flat_map(|view| &view.table.nodes).filter(|it| it.cport > 0);
+    let lines = || roster.tables.all_lines().filter(|it| it.cport > 0);
     let is_usual = |line: &NodeLine| line.cport == usual_bus_port(line);
     let NodeLine { ip, port, cport, .. } = lines().find(|it| is_flagged(it) && !is_usual(it))?;
     lines().any(is_usual).then(|| {
@@ -218,7 +223,8 @@ fn add_links(picture: &mut Picture, roster: &ClusterRoster) {
             continue;
         }
         for (view, line) in roster.lines(i) {
-            if let Some(viewer) = view.owner.filter(|&viewer| picture.nodes[viewer].is_running())
+            if let Some(viewer) =
+                roster.writer(view).filter(|&viewer| picture.nodes[viewer].is_running())
                 && !view.gets_replies_from(line)
             {
                 picture.cuts.insert((viewer, i));
@@ -253,7 +259,7 @@ fn add_age(picture: &mut Picture, roster: &ClusterRoster, timeout: Dur) {
         else {
             continue;
         };
-        let Some(witness) = view.owner else { continue };
+        let Some(witness) = roster.writer(view) else { continue };
         let address = format!("{}:{}@{}", line.ip, line.port, line.cport);
         picture.citation.get_or_insert((witness, format!("{address} {}", line.flags)));
     }
@@ -261,8 +267,8 @@ fn add_age(picture: &mut Picture, roster: &ClusterRoster, timeout: Dur) {
 
 /// Names the masters that may be down only because their own table gives slots to a failed node.
 fn add_stale_tables(picture: &mut Picture, roster: &ClusterRoster) {
-    for view in &roster.views {
-        let Some(master) = view.owner else { continue };
+    for view in &roster.tables.views {
+        let Some(master) = roster.writer(view) else { continue };
         if !picture.nodes[master].faults.sees_cluster_down && !picture.is_coverage_unknown {
             continue;
         }
@@ -340,10 +346,8 @@ fn add_emptied_nodes(picture: &mut Picture) {
 }
 
 fn add_orphans(picture: &mut Picture, roster: &ClusterRoster) {
-    let is_forgotten = |i: &usize| roster.members[*i].id.is_none();
-    let forgotten: Vec<usize> = (0..picture.nodes.len()).filter(is_forgotten).collect();
     let orphans: Vec<usize> =
-        forgotten.iter().flat_map(|&master| picture.replicas(master)).collect();
+        roster.unlisted().iter().flat_map(|&master| picture.replicas(master)).collect();
     if !orphans.is_empty() {
         let names = picture.names(&orphans);
         picture.facts.push(tr!(

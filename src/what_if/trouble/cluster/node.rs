@@ -1,7 +1,8 @@
 //! Reads the picture of each node of a cluster, from its own replies and the tables of the others.
 
-use super::roster::{ClusterRoster, TableView};
-use super::shards::{ShardLayout, slots_of};
+use super::roster::ClusterRoster;
+use super::shards::ShardLayout;
+use super::tables::{TableView, slots_of};
 use super::{FULL_COVERAGE, is_flagged, lacks_coverage};
 use crate::base::{Dur, tr};
 use crate::redis_output::{NodeFlags, NodeLine};
@@ -18,9 +19,9 @@ pub(super) fn all(
     let mut nodes = Vec::new();
     for i in 0..roster.members.len() {
         let mut node = node(i, roster, evidence, assumed);
-        node.master = shards.layout[i].master.map(|master| master as usize);
-        node.tag = shards.tag(i);
-        node.faults.is_contested = shards.losers.contains(&i);
+        node.master = shards.layout[i].master;
+        node.served = shards.served_keys(i);
+        node.faults.is_contested = shards.claims.contested.contains(&i);
         nodes.push(node);
     }
     for i in 0..nodes.len() {
@@ -50,7 +51,7 @@ fn node(
     if member.address.is_none() {
         node.entry.name = id.iter().flat_map(|id| id.chars().take(8)).collect();
     }
-    if member.is_leftover {
+    if member.is_leftover() {
         node.presence = Presence::Gone;
         node.entry.former_id = id;
         return node;
@@ -69,10 +70,16 @@ fn node(
     node.peer_view = peer_view(roster, i);
     node.faults.sees_cluster_down = match node.field("cluster_state") {
         Some(state) => state != "ok",
-        None => roster.views.iter().any(|view| view.owner == Some(i) && is_down(view, &node)),
+        None => roster
+            .tables
+            .views
+            .iter()
+            .any(|view| roster.writer(view) == Some(i) && is_down(view, &node)),
     };
-    node.faults.is_emptied = member.is_replaced && member.new_id.is_some();
-    if member.is_replaced && !node.was_asked && lines().any(|(_, l)| l.flags.has(NodeFlags::NOADDR))
+    node.faults.is_emptied = member.new_id().is_some();
+    if member.is_replaced()
+        && !node.was_asked
+        && lines().any(|(_, l)| l.flags.has(NodeFlags::NOADDR))
     {
         // Some node answers at its address, or the flag would not be set.
         node.faults.is_emptied = true;
@@ -83,7 +90,7 @@ fn node(
     node.entry.is_tls = lines().any(|(_, line)| line.client_port().1);
     if node.faults.is_emptied {
         node.entry.former_id = id;
-        node.entry.id = member.new_id.map(|id| evidence.shown_id(id));
+        node.entry.id = member.new_id().map(|id| evidence.shown_id(id));
     } else {
         node.entry.id = id;
     }

@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use super::roster::{ClusterRoster, TableView};
-use super::shards::{ShardLayout, slots_of, tag_of};
+use super::roster::ClusterRoster;
+use super::shards::ShardLayout;
+use super::tables::{TableView, slots_of};
+use super::tags::tag_of;
 use crate::advice::diagnosis::{Problem, ProblemKind};
 use crate::base::{Dur, tr};
 use crate::redis_output::{NodeFlags, NodeLine, OpenSlot};
@@ -18,10 +20,10 @@ const MAX_SLOTS: usize = 16;
 const TAKEOVER: &str = "CLUSTER FAILOVER TAKEOVER";
 
 pub(super) fn add(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
-    for &usurper in &shards.usurpers {
-        picture.replay.consequences.push(picture.command(usurper, TAKEOVER));
-        let new = picture.names(&[usurper]);
-        let old = picture.names(picture.nodes[usurper].master.as_slice());
+    for &promoted in &shards.claims.promoted {
+        picture.replay.consequences.push(picture.command(promoted, TAKEOVER));
+        let new = picture.names(&[promoted]);
+        let old = picture.names(picture.nodes[promoted].master.as_slice());
         picture.facts.push(tr!(
             "{old} claims slots that {new} has with a higher epoch",
             "{old} 声称拥有的槽，{new} 也以更高的纪元持有"
@@ -60,7 +62,8 @@ fn add_problem(picture: &mut Picture, kind: ProblemKind, nodes: &[usize], slots:
 /// Returns the index of each node's table. A node that was not asked is taken to agree with the
 /// first one.
 fn views_by_node(roster: &ClusterRoster<'_>) -> Vec<usize> {
-    let view_of = |node| roster.views.iter().position(|view| view.owner == Some(node));
+    let view_of =
+        |node| roster.tables.views.iter().position(|view| roster.writer(view) == Some(node));
     (0..roster.members.len()).map(|node| view_of(node).unwrap_or(0)).collect()
 }
 
@@ -97,8 +100,9 @@ impl TableDeviations {
 }
 
 fn add_slot_views(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
-    let beliefs =
-        Vec::from_iter(roster.views.iter().map(|view| TableDeviations::of(view, roster, shards)));
+    let beliefs = Vec::from_iter(
+        roster.tables.views.iter().map(|view| TableDeviations::of(view, roster, shards)),
+    );
     let views = views_by_node(roster);
     let mut has_disagreement = false;
     // An owner has to give a slot up before the others, or they learn of it again.
@@ -124,7 +128,7 @@ fn add_slot_views(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &Sh
             picture.send_last(node, &delete_command(range));
         }
     }
-    let free = SlotSet::from_range(0..=SLOTS - 1).without(&shards.claimed);
+    let free = SlotSet::from_range(0..=SLOTS - 1).without(&shards.claims.slots);
     if !free.is_empty() {
         picture.facts.push(describe_unowned(picture, roster, free));
     } else if has_disagreement {
@@ -147,7 +151,7 @@ fn describe_unowned(picture: &Picture, roster: &ClusterRoster<'_>, slots: SlotSe
     let problem = Problem { kind: ProblemKind::Unassigned, nodes: Vec::new(), slots };
     let fact = problem.describe(&picture.directory(Dur::ZERO));
     // redis-cli lists only the nodes that it reaches.
-    if roster.views.iter().all(|view| view.is_check) {
+    if roster.tables.views.iter().all(|view| view.is_check) {
         return tr!("{fact} among the listed nodes", "在列出的节点中，{fact}");
     }
     fact
@@ -170,7 +174,7 @@ fn add_keys(picture: &mut Picture, shards: &ShardLayout) {
         let holders = picture.indices_where(|node| node.keys_in(slot) > Some(0));
         let masters = holders.iter().map(|&holder| picture.nodes[holder].master.unwrap_or(holder));
         let mut masters = BTreeSet::from_iter(masters);
-        if !picture.nodes[owner].is_running() || shards.hoarders.contains_key(&owner) {
+        if !picture.nodes[owner].is_running() || shards.unaccounted_keys.contains_key(&owner) {
             masters.insert(owner);
         }
         for node in masters {
@@ -197,7 +201,7 @@ struct Replacement {
 /// its successor. A node ignores what others say about a slot that it imports.
 fn replaced_sources(picture: &Picture, roster: &ClusterRoster<'_>) -> BTreeSet<Replacement> {
     let mut sources = BTreeSet::new();
-    for table in roster.views.iter().map(|view| view.table) {
+    for table in roster.tables.views.iter().map(|view| view.table) {
         for open in table.myself().iter().flat_map(|line| &line.open) {
             let OpenSlot::Importing(slot, _) = *open else { continue };
             let owner = table.nodes.iter().find(|line| slots_of(line).contains(slot));
@@ -280,8 +284,9 @@ fn stale_claims(picture: &Picture, roster: &ClusterRoster<'_>, node: usize) -> O
     if line.slots.is_empty() || line.epoch < roster.best_line(master)?.epoch {
         return None;
     }
-    let loaded = key_slot(picture.nodes[master].tag.as_ref()?.as_bytes());
-    Some(StaleClaims { slots: slots_of(line), loaded })
+    let head = &picture.nodes[master];
+    let loaded = key_slot(head.served.tag().as_bytes());
+    head.heads_shard().then(|| StaleClaims { slots: slots_of(line), loaded })
 }
 
 /// Resets a node. If it has stale claims, it keeps them, and its keys.
@@ -305,8 +310,11 @@ fn add_strangers(picture: &mut Picture, roster: &ClusterRoster<'_>) {
     let views = views_by_node(roster);
     let lacks = |node: usize, other: usize| {
         let member = &roster.members[other];
-        roster.views.get(views[node]).is_some_and(|view| {
-            node != other && view.line(member.id).is_none() && !member.is_leftover && !view.is_check
+        roster.tables.views.get(views[node]).is_some_and(|view| {
+            node != other
+                && view.line(member.id).is_none()
+                && !member.is_leftover()
+                && !view.is_check
         })
     };
     for &node in &running {

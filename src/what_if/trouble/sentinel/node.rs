@@ -12,7 +12,7 @@ use crate::params::{Config, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf}
 use crate::slot::{SLOTS, SlotSet};
 use crate::what_if::evidence::{Address, Fields, Witness};
 use crate::what_if::trouble::Assumptions;
-use crate::what_if::trouble::node::{PORT, PicturedNode, Presence, ip};
+use crate::what_if::trouble::node::{PORT, PicturedNode, Presence, ServedKeys, ip};
 
 pub(super) fn node(i: usize, roster: &SentinelRoster<'_>, assumed: &Assumptions) -> PicturedNode {
     let mut node = PicturedNode::new(i, roster.addresses[i].as_ref(), assumed.version);
@@ -67,8 +67,11 @@ fn add_role(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
         address(record, "master-host", "master-port")
             .is_some_and(|at| Some(at) == roster.addresses[MASTER])
     });
-    node.master = (i != MASTER).then_some(MASTER);
-    node.tag = (i == MASTER).then(|| "key".into());
+    if i == MASTER {
+        node.served = ServedKeys::Tagged("key".into());
+    } else {
+        node.master = Some(MASTER);
+    }
 }
 
 fn add_faults(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
