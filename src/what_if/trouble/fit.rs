@@ -6,8 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::node::{PicturedNode, Presence};
 use super::picture::{OWN_SETTINGS, Picture};
+use super::statements::{ReplyDifference, Statements, TopicNode};
 use super::symptom::Symptom;
-use crate::base::{Dur, Id as _, tr};
+use crate::base::{Dur, Id as _};
 use crate::redis::Addr;
 use crate::redis_output::{NodeFlags, NodeLine, parse_info};
 use crate::trace::HostId;
@@ -67,36 +68,8 @@ const HARMLESS_FIELDS: [&str; 13] = [
 /// The flags of a sentinel's record that come and go during such attempts.
 const PASSING_FLAGS: [&str; 3] = ["failover_in_progress", "master_down", "force_failover"];
 
-/// The topic that says that a process replies, or that another one lists it.
-const LISTED: &str = "";
-/// The topic that says what a write would get.
-const WRITES: &str = "SET";
-
+/// For how long a question waits for a simulated process that is busy.
 const MAX_BUSY_TIME: Dur = Dur::ms(500);
-
-pub(super) struct ReplyDifference {
-    /// The process whose replies differ.
-    pub node: usize,
-    topic: ReplyTopic,
-    real: Option<String>,
-    simulated: Option<String>,
-}
-
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct ReplyTopic {
-    /// The process that a table or a sentinel speaks about. `None` for the speaker's own fields.
-    subject: Option<TopicNode>,
-    name: String,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct TopicNode {
-    node: usize,
-    /// Whether the node is listed under an id that it no longer has.
-    is_former: bool,
-}
-
-type Statements = BTreeMap<ReplyTopic, String>;
 
 /// Returns the differences between the real replies and those of a world.
 pub(super) fn differences(
@@ -113,18 +86,7 @@ pub(super) fn differences(
         let (witness, harmless) = ask(&mut world, picture, node);
         let names = NodeLookup::simulated(&world, node, &witness);
         let simulated = statements(picture, node, &witness, &names);
-        for topic in BTreeSet::from_iter(real.keys().chain(simulated.keys())) {
-            let real = real.get(topic);
-            let simulated = simulated.get(topic);
-            // Versions have different fields, and a text may have only some of them.
-            let is_shared = real.is_some() && simulated.is_some() || topic.name == LISTED;
-            let is_harmless = topic.subject.is_none() && harmless.contains(&topic.name);
-            if real != simulated && is_shared && !is_harmless {
-                let real = real.cloned();
-                let simulated = simulated.cloned();
-                differences.push(ReplyDifference { node, topic: topic.clone(), real, simulated });
-            }
-        }
+        differences.extend(real.compare(&simulated, node, &harmless));
     }
     differences
 }
@@ -159,6 +121,7 @@ fn ask(w: &mut World, picture: &Picture, node: usize) -> (Witness, BTreeSet<Stri
         }
         transcript += &format!("node:1> {}\n{reply}\n", question.join(" "));
     }
+    // The reader of the real replies reads these too, so that both are normalised alike.
     let witnesses = Evidence::read("", &transcript).unwrap_or_default().witnesses;
     (witnesses.into_iter().next().unwrap_or_default(), harmless)
 }
@@ -218,24 +181,22 @@ fn statements(
     witness: &Witness,
     names: &NodeLookup,
 ) -> Statements {
-    let mut all = Statements::new();
-    let mut add = |subject: Option<TopicNode>, pairs: Vec<(String, String)>| {
-        all.insert(ReplyTopic { subject, name: LISTED.into() }, String::new());
-        all.extend(pairs.into_iter().map(|(name, value)| (ReplyTopic { subject, name }, value)));
-    };
+    let mut all = Statements::default();
     if witness.has_replied() && witness.silence.is_none() {
-        add(None, own_fields(picture, speaker, &witness.fields, names));
+        all.add(None, own_fields(picture, speaker, &witness.fields, names));
+        let symptom = Symptom::of(&witness.fields);
+        all.add_reply_to_writes(symptom.map_or("OK", |symptom| symptom.code().unwrap_or("-")));
     }
     for line in witness.table.iter().flat_map(|table| &table.nodes) {
         if let Some(&subject) = names.ids.get(line.name.as_str())
             && picture.nodes[subject.node].presence != Presence::Gone
         {
-            add(Some(subject), line_fields(picture, subject, line, names));
+            all.add(Some(subject), line_fields(picture, subject, line, names));
         }
     }
     for record in &witness.records {
         if let Some(&node) = Address::of_record(record).and_then(|at| names.addresses.get(&at)) {
-            add(
+            all.add(
                 Some(TopicNode { node, is_former: false }),
                 record_fields(&picture.nodes[node], record),
             );
@@ -253,12 +214,7 @@ fn is_harmless(name: &str, value: &str) -> bool {
     !is_status && (is_number && has(&HARMLESS_NUMBERS) || has(&HARMLESS_FIELDS) || is_repeated)
 }
 
-fn own_fields(
-    picture: &Picture,
-    speaker: usize,
-    fields: &Fields,
-    names: &NodeLookup,
-) -> Vec<(String, String)> {
+fn own_fields(picture: &Picture, speaker: usize, fields: &Fields, names: &NodeLookup) -> Fields {
     let node = &picture.nodes[speaker];
     let mut kept = fields.clone();
     kept.retain(|name, value| !is_harmless(name, value) && name != HELLO && name != "dir");
@@ -285,9 +241,7 @@ fn own_fields(
             kept.insert(name, if has_keys { "1+" } else { "0" }.into());
         }
     }
-    let reply = Symptom::of(fields).map_or("OK", |symptom| symptom.code().unwrap_or("-"));
-    kept.insert(WRITES.into(), reply.into());
-    Vec::from_iter(kept)
+    kept
 }
 
 fn line_fields(
@@ -295,28 +249,28 @@ fn line_fields(
     subject: TopicNode,
     line: &NodeLine,
     names: &NodeLookup,
-) -> Vec<(String, String)> {
+) -> Fields {
     let node = &picture.nodes[subject.node];
     let slots = super::cluster::slots_of(line).to_string();
-    let mut fields = vec![("slots".to_string(), slots)];
+    let mut fields = Fields::from([("slots".into(), slots)]);
     // A silent node without slots takes no part in elections.
     if line.slots.is_empty() && (subject.is_former || !node.is_running()) {
         return fields;
     }
     let flags = line.flags.to_string();
     let flags = if node.faults.is_too_old { flags.replace(",nofailover", "") } else { flags };
-    fields.push(("flags".into(), flags));
+    fields.insert("flags".into(), flags);
     let master = line.master.and_then(|id| names.ids.get(id.as_str()));
-    fields.push(("master".into(), master.map_or("-".into(), |m| picture.names(&[m.node]))));
+    fields.insert("master".into(), master.map_or("-".into(), |m| picture.names(&[m.node])));
     if line.flags.has(NodeFlags::MASTER) {
         let open = BTreeSet::from_iter(line.open.iter().map(|open| open.slot()));
         let open = Vec::from_iter(open.iter().map(u16::to_string));
-        fields.push(("open slots".into(), open.join(" ")));
+        fields.insert("open slots".into(), open.join(" "));
     }
     fields
 }
 
-fn record_fields(subject: &PicturedNode, record: &Fields) -> Vec<(String, String)> {
+fn record_fields(subject: &PicturedNode, record: &Fields) -> Fields {
     let mut kept = record.clone();
     kept.retain(|name, value| !is_harmless(name, value) && name != "ip" && name != "port");
     let flags = kept.remove("flags").unwrap_or_default();
@@ -328,39 +282,5 @@ fn record_fields(subject: &PicturedNode, record: &Fields) -> Vec<(String, String
         flags.retain(|flag| *flag != "disconnected" && (is_master || *flag != "s_down"));
     }
     kept.insert("flags".into(), flags.join(","));
-    Vec::from_iter(kept)
-}
-
-impl ReplyDifference {
-    /// Returns a sentence without a full stop.
-    pub fn describe(&self, picture: &Picture) -> String {
-        let speaker = picture.names(&[self.node]);
-        let subject = self.topic.subject.map(|subject| picture.names(&[subject.node]));
-        let name = &self.topic.name;
-        match (subject, &self.real, &self.simulated) {
-            (None, Some(real), Some(simulated)) if name == WRITES => tr!(
-                "{speaker} would answer a write with `{real}`, and the simulation with `{simulated}`",
-                "{speaker} 会对写入回复 `{real}`，模拟中却是 `{simulated}`"
-            ),
-            (None, Some(real), Some(simulated)) => tr!(
-                "{speaker} has {name} `{real}`, and the simulation `{simulated}`",
-                "{speaker} 的 {name} 是 `{real}`，模拟中却是 `{simulated}`"
-            ),
-            (None, ..) => {
-                tr!("{speaker} does not reply in the simulation", "{speaker} 在模拟中没有回复")
-            }
-            (Some(subject), Some(real), Some(simulated)) => tr!(
-                "{speaker} lists {subject} with {name} `{real}`, and the simulation `{simulated}`",
-                "{speaker} 记录的 {subject} 的 {name} 是 `{real}`，模拟中却是 `{simulated}`"
-            ),
-            (Some(subject), Some(_), None) => tr!(
-                "{speaker} lists {subject}, but not in the simulation",
-                "{speaker} 列出了 {subject}，模拟中却没有"
-            ),
-            (Some(subject), None, _) => tr!(
-                "{speaker} lists {subject} only in the simulation",
-                "{speaker} 只在模拟中列出了 {subject}"
-            ),
-        }
-    }
+    kept
 }

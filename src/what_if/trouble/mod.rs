@@ -17,6 +17,7 @@ mod cluster;
 mod contacts;
 mod datasets;
 mod examiner;
+mod facts;
 mod fit;
 mod guess;
 mod heirs;
@@ -25,10 +26,12 @@ mod known;
 mod meanings;
 mod node;
 mod picture;
+mod process;
 mod question;
 mod remarks;
 mod report;
 mod sentinel;
+mod statements;
 mod symptom;
 mod table;
 mod verdict;
@@ -38,15 +41,14 @@ mod way_out;
 use crate::advice::directory::Directory;
 use crate::advice::rehearsal::recovery_limit;
 use crate::advice::{Advice, advise, saved};
-use crate::base::{Dur, tr};
-use crate::explain::gate::Gate;
+use crate::base::Dur;
 use crate::redis::rules::Version;
 use crate::rerun::{Workers, map_with};
 use crate::scenario::Scenario;
-use crate::what_if::evidence::{Complaint, Evidence};
+use crate::what_if::evidence::Evidence;
 pub(crate) use clues::clues;
 pub(crate) use examiner::{Examiner, Objection, Surveyed};
-use fit::ReplyDifference;
+use facts::TroubleFacts;
 use guess::Guess;
 use history::{HealthyDeployment, Reconstruction};
 use known::KnownTrouble;
@@ -54,6 +56,7 @@ use node::{LONG_SILENCE, PicturedNode};
 use picture::Picture;
 pub(crate) use question::FollowUp;
 pub(crate) use report::TroubleJson;
+use statements::ReplyDifference;
 use verdict::WriteVerdict;
 
 /// The largest number of processes for which a deployment is rebuilt.
@@ -83,14 +86,8 @@ pub(crate) struct Calm {
 pub(crate) struct Trouble {
     picture: Picture,
     verdict: WriteVerdict,
-    /// Sentences without a full stop, the cause first.
-    facts: Vec<String>,
-    /// Those of the facts that need `-v`, because the table or a warning has their gist.
-    details: Vec<String>,
+    facts: TroubleFacts,
     known: Vec<KnownTrouble>,
-    gate: Option<Gate>,
-    /// Whether an error may hide that clients cannot write, or that no failover would work.
-    has_errors: bool,
     outlook: Outlook,
 }
 
@@ -133,60 +130,13 @@ impl Present {
         let Some(picture) = picture(evidence, assumed) else {
             return Present::Calm(Calm::default());
         };
-        let (mut facts, gate) = causes::of_masters(&picture);
-        if let Some(gap) = evidence.gap.as_ref().filter(|gap| gap.hides_nodes()) {
-            facts.insert(0, gap.describe());
-        }
-        let errors = causes::errors(&picture);
-        let lacks_config = !picture.is_cluster() && picture.nodes.iter().any(causes::lacks_config);
-        let has_errors = lacks_config || !errors.is_empty();
-        facts.extend(errors);
-        if lacks_config {
-            facts.push(tr!(
-                "CONFIG is disabled or renamed, so no promotion works unless sentinel.conf has \
-                 `rename-command` with its new name",
-                "CONFIG 已被禁用或改名，除非 sentinel.conf 用 `rename-command` 给出了新名字，\
-                 否则任何提升都不会成功"
-            ));
-        }
         let known = KnownTrouble::all(&picture);
-        facts.extend(known.iter().map(|trouble| trouble.fact(&picture)));
-        facts.extend(picture.signs_of_others.iter().chain(&picture.facts).cloned());
         let obstacle = obstacle(&picture, &known);
-        let mut details = Vec::new();
-        if matches!(obstacle, None | Some(ForecastObstacle::Known | ForecastObstacle::TooLarge)) {
-            facts.extend(picture.conflict_in_memory());
-            details = picture.conflicts_with_files();
-        }
-        facts.extend(causes::symptoms(&picture, |node| !node.heads_shard()));
-        details.extend(picture.absences());
-        facts.extend(details.clone());
-        facts.extend(causes::evictions(&picture));
-        facts.extend(causes::stray_keys(&picture));
-        facts.extend(evidence.complaints.iter().map(quote));
-        facts.extend(picture.caveats.iter().cloned());
         let verdict = WriteVerdict::of(&picture);
-        if facts.is_empty() {
-            if verdict.standing().is_none_or(|standing| standing.is_writable()) {
-                return Present::Calm(Calm::of(picture));
-            }
-            facts.push(tr!("the replies do not show the cause", "从这些回复看不出原因"));
-        }
-        facts.extend(causes::refusals(&picture));
-        if let Some(gap) = evidence.gap.as_ref().filter(|gap| !gap.hides_nodes()) {
-            facts.insert(if gap.forbids_plans() { 0 } else { facts.len() }, gap.describe());
-        }
+        let facts = TroubleFacts::of(&picture, evidence, &verdict, &known, obstacle.as_ref());
+        let Some(facts) = facts else { return Present::Calm(Calm::of(picture)) };
         let outlook = obstacle.map_or(Outlook::Pending, Outlook::Blocked);
-        Present::Troubled(Box::new(Trouble {
-            picture,
-            verdict,
-            facts,
-            details,
-            known,
-            gate,
-            has_errors,
-            outlook,
-        }))
+        Present::Troubled(Box::new(Trouble { picture, verdict, facts, known, outlook }))
     }
 }
 
@@ -212,14 +162,14 @@ impl Trouble {
     }
 
     /// Rebuilds the deployment, and rehearses the remedies if the result fits the evidence.
-    /// Returns `None` if the work was cancelled.
-    pub fn rehearse(&mut self, evidence: &Evidence, workers: &dyn Workers) -> Option<()> {
+    /// The outlook stays pending if the work is cancelled.
+    pub fn rehearse(&mut self, evidence: &Evidence, workers: &dyn Workers) {
         if matches!(self.outlook, Outlook::Pending) {
-            self.outlook = self.find_outlook(evidence, workers)?;
+            self.outlook = self.find_outlook(evidence, workers).unwrap_or(Outlook::Pending);
         }
-        Some(())
     }
 
+    /// Returns `None` if the work was cancelled.
     fn find_outlook(&self, evidence: &Evidence, workers: &dyn Workers) -> Option<Outlook> {
         let picture = &self.picture;
         let Some(healthy) = HealthyDeployment::new(picture) else {
@@ -308,15 +258,6 @@ fn obstacle(picture: &Picture, known: &[KnownTrouble]) -> Option<ForecastObstacl
         Some(ForecastObstacle::HiddenKeys)
     } else {
         (picture.nodes.len() > MAX_REBUILT).then_some(ForecastObstacle::TooLarge)
-    }
-}
-
-fn quote(Complaint { line, text }: &Complaint) -> String {
-    let text = text.trim_end_matches('.');
-    let quote = tr!("line {line} says: `{text}`", "第 {line} 行的原话：`{text}`");
-    match meanings::meaning(text) {
-        Some(meaning) => tr!("{quote}. {}", "{quote}。{}", meaning.trim_end_matches(['.', '。'])),
-        None => quote,
     }
 }
 

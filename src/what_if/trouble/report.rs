@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::fit::ReplyDifference;
 use super::node::PicturedNode;
 use super::picture::hosts;
+use super::statements::ReplyDifference;
 use super::{
     FollowUp, ForecastObstacle, MAX_REBUILT, Outlook, RehearsedAdvice, Trouble, remarks, table,
     warnings, way_out,
@@ -32,7 +32,7 @@ pub(crate) struct TroubleJson<'a> {
     evidence: Option<CitationJson>,
     facts: &'a [String],
     gate: Option<&'static str>,
-    processes: Vec<table::ProcessRow>,
+    processes: Vec<table::ProcessJson>,
     promise: Promise,
     standing: Option<&'static str>,
     verdict: String,
@@ -59,7 +59,7 @@ impl Trouble {
     /// Returns whether clients may be unable to write, so that further failures hardly matter.
     pub fn is_urgent(&self) -> bool {
         self.verdict.standing().is_some_and(|standing| !standing.is_writable())
-            || self.has_errors
+            || self.facts.has_errors
             || self.picture.is_divided
             || self.picture.masters().iter().any(|&m| self.picture.nodes[m].faults.may_be_paused)
             || self.picture.has_misled_clients()
@@ -72,19 +72,19 @@ impl Trouble {
     }
 
     pub fn facts(&self) -> &[String] {
-        &self.facts
+        &self.facts.all
     }
 
     /// Adds what needs no simulation: the verdict, the cause, the processes, and what not to do.
     pub fn add_facts(&self, report: &mut Report) {
         let is_outage = self.verdict.standing().is_some_and(|standing| !standing.is_writable());
         report.answer(if is_outage { Tone::Bad } else { Tone::Warning }, self.verdict());
-        report.answer(Tone::Plain, sentence(&self.facts[0]));
+        report.answer(Tone::Plain, sentence(&self.facts.all[0]));
         report.blank();
-        table::add_to(report, table::rows(&self.picture));
+        table::add_to(report, &self.picture);
         report.blank();
-        let mut facts = self.facts[1..].to_vec();
-        facts.retain(|fact| report.is_verbose() || !self.details.contains(fact));
+        let mut facts = self.facts.all[1..].to_vec();
+        facts.retain(|fact| report.is_verbose() || !self.facts.details.contains(fact));
         add_list(report, &facts, MAX_FACTS);
         for warning in warnings::all(&self.picture) {
             report.warning(warning);
@@ -328,15 +328,15 @@ impl Trouble {
         TroubleJson {
             advice: self.advice_json(),
             ask_again_ms: self.picture.ask_again.map(Dur::as_ms),
-            cause: &self.facts[0],
+            cause: &self.facts.all[0],
             differences: self.differences(),
             evidence: self.picture.citation.as_ref().map(|(witness, line)| CitationJson {
                 from: self.picture.nodes[*witness].entry.name.clone(),
                 line: line.clone(),
             }),
-            facts: &self.facts,
-            gate: self.gate.map(|gate| gate.name()),
-            processes: table::rows(&self.picture),
+            facts: &self.facts.all,
+            gate: self.facts.gate.map(|gate| gate.name()),
+            processes: table::json(&self.picture),
             promise: self.promise(),
             standing: self.verdict.standing().map(Standing::name),
             verdict: self.verdict(),

@@ -1,0 +1,88 @@
+//! Puts the facts about a deployment in the order in which they are reported.
+
+use super::known::KnownTrouble;
+use super::picture::Picture;
+use super::verdict::WriteVerdict;
+use super::{ForecastObstacle, causes, meanings};
+use crate::base::tr;
+use crate::explain::gate::Gate;
+use crate::what_if::evidence::{Complaint, Evidence};
+
+pub(super) struct TroubleFacts {
+    /// Sentences without a full stop, the cause first. Never empty.
+    pub all: Vec<String>,
+    /// Those of the facts that need `-v`, because the table or a warning has their gist.
+    pub details: Vec<String>,
+    pub gate: Option<Gate>,
+    /// Whether an error may hide that clients cannot write, or that no failover would work.
+    pub has_errors: bool,
+}
+
+impl TroubleFacts {
+    /// Returns `None` if nothing is known to be wrong.
+    pub fn of(
+        picture: &Picture,
+        evidence: &Evidence,
+        verdict: &WriteVerdict,
+        known: &[KnownTrouble],
+        obstacle: Option<&ForecastObstacle>,
+    ) -> Option<TroubleFacts> {
+        let knows_all_data =
+            matches!(obstacle, None | Some(ForecastObstacle::Known | ForecastObstacle::TooLarge));
+        let mut details = if knows_all_data { picture.conflicts_with_files() } else { Vec::new() };
+        details.extend(picture.absences());
+        let errors = errors(picture);
+        let has_errors = !errors.is_empty();
+
+        let (mut all, gate) = causes::of_masters(picture);
+        all.extend(errors);
+        all.extend(known.iter().map(|trouble| trouble.fact(picture)));
+        all.extend(picture.signs_of_others.iter().chain(&picture.facts).cloned());
+        if knows_all_data {
+            all.extend(picture.conflict_in_memory());
+        }
+        all.extend(causes::symptoms(picture, |node| !node.heads_shard()));
+        all.extend(details.iter().cloned());
+        all.extend(causes::evictions(picture));
+        all.extend(causes::stray_keys(picture));
+        all.extend(evidence.complaints.iter().map(quote));
+        all.extend(picture.caveats.iter().cloned());
+
+        // Refused questions, and a gap in the text that hides no node, are not trouble themselves.
+        if all.is_empty() && !evidence.gap.as_ref().is_some_and(|gap| gap.hides_nodes()) {
+            if verdict.standing().is_none_or(|standing| standing.is_writable()) {
+                return None;
+            }
+            all.push(tr!("the replies do not show the cause", "从这些回复看不出原因"));
+        }
+        all.extend(causes::refusals(picture));
+        match &evidence.gap {
+            Some(gap) if gap.hides_nodes() || gap.forbids_plans() => all.insert(0, gap.describe()),
+            Some(gap) => all.push(gap.describe()),
+            None => {}
+        }
+        Some(TroubleFacts { all, details, gate, has_errors })
+    }
+}
+
+fn errors(picture: &Picture) -> Vec<String> {
+    let mut errors = causes::errors(picture);
+    if !picture.is_cluster() && picture.nodes.iter().any(causes::lacks_config) {
+        errors.push(tr!(
+            "CONFIG is disabled or renamed, so no promotion works unless sentinel.conf has \
+             `rename-command` with its new name",
+            "CONFIG 已被禁用或改名，除非 sentinel.conf 用 `rename-command` 给出了新名字，\
+             否则任何提升都不会成功"
+        ));
+    }
+    errors
+}
+
+fn quote(Complaint { line, text }: &Complaint) -> String {
+    let text = text.trim_end_matches('.');
+    let quote = tr!("line {line} says: `{text}`", "第 {line} 行的原话：`{text}`");
+    match meanings::meaning(text) {
+        Some(meaning) => tr!("{quote}. {}", "{quote}。{}", meaning.trim_end_matches(['.', '。'])),
+        None => quote,
+    }
+}
