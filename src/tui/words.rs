@@ -67,6 +67,31 @@ localized! {
     PICK_QUIT: " quit", " 退出";
 }
 
+/// Translates the name that Sentinel has for the state of a failover. The released `GroupView`
+/// offers states and timers only by name.
+pub(super) fn failover_state(name: &'static str) -> Localized {
+    let zh = match name {
+        "none" => "无",
+        "wait_start" => "等待当选",
+        "select_slave" => "挑选从节点",
+        "send_slaveof_noone" => "发送提升命令",
+        "wait_promotion" => "等待提升完成",
+        "reconf_slaves" => "重新配置从节点",
+        "update_config" => "更新配置",
+        other => other,
+    };
+    localized(name, zh)
+}
+
+/// Translates the name of a sentinel's timer, unless it is that of a setting.
+pub(super) fn sentinel_timer(name: &'static str) -> Localized {
+    match name {
+        "election" => localized("election", "选举"),
+        "no new try" => localized("retry delay", "暂不重试"),
+        setting => localized(setting, setting),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

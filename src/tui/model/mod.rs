@@ -73,6 +73,7 @@ pub(crate) struct Navigation {
 }
 
 /// The state of the player.
+// The public fields are released API, so only the private ones are grouped by subject.
 pub struct Model {
     pub seed: u64,
     pub theme: Theme,

@@ -70,6 +70,10 @@ impl Model {
         }
     }
 
+    fn is_prompt_empty(&self) -> bool {
+        self.prompt_line().is_some_and(str::is_empty)
+    }
+
     /// Whether a line must wait, because the deployment is not ready for it yet.
     pub(super) fn is_forming_for_prompt(&self) -> bool {
         self.is_forming() && self.prompt_has_focus()
@@ -86,7 +90,7 @@ impl Model {
 
     /// Whether Esc would switch from the prompt to shortcuts, because nothing else is open.
     pub(crate) fn esc_leaves_prompt(&self) -> bool {
-        self.is_plain_stage() && self.prompt_line() == Some("")
+        self.is_plain_stage() && self.is_prompt_empty()
     }
 
     /// Whether the stage shows the truth, with neither advice nor a long reply.
@@ -103,17 +107,19 @@ impl Model {
     pub(super) fn is_for_prompt(&self, key: KeyEvent) -> bool {
         let is_held = key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
         let begins_line = !is_held && key.code.as_char().is_some_and(|c| !matches!(c, ' ' | '?'));
-        match self.prompt_line() {
-            Some("") => match key.code {
-                // Backspace must not undo an action when it is held down to empty the line.
-                KeyCode::Backspace | KeyCode::PageUp | KeyCode::PageDown => true,
-                KeyCode::Up => !self.history.is_empty(),
-                KeyCode::Tab => self.consultation().is_some_and(|it| it.next_line().is_some()),
-                _ => begins_line,
-            },
-            Some(_) => true,
+        if self.prompt_line().is_none() {
             // A command closes a popup that is only there to be read.
-            None => self.prompt_has_focus() && !self.overlay.takes_letters() && begins_line,
+            return self.prompt_has_focus() && !self.overlay.takes_letters() && begins_line;
+        }
+        if !self.is_prompt_empty() {
+            return true;
+        }
+        match key.code {
+            // Backspace must not undo an action when it is held down to empty the line.
+            KeyCode::Backspace | KeyCode::PageUp | KeyCode::PageDown => true,
+            KeyCode::Up => !self.history.is_empty(),
+            KeyCode::Tab => self.consultation().is_some_and(|it| it.next_line().is_some()),
+            _ => begins_line,
         }
     }
 
@@ -133,7 +139,7 @@ impl Model {
             KeyCode::PageUp if self.panel != Panel::Console => self.show_panel(Panel::Console),
             _ => self.console_key(key, line),
         }
-        if self.prompt_line() == Some("") {
+        if self.is_prompt_empty() {
             self.overlay = Overlay::None;
         }
     }

@@ -68,12 +68,26 @@ const OUTAGE_WIDTH: usize = 12;
 /// The names leave this width for one failover in the last column.
 const FAILOVER_WIDTH: usize = 24;
 const MAX_NAME: usize = 30;
-// Markers for the first difference, for later ones, and for events common to both branches.
-const FIRST: char = '◆';
-const DIFFERENT: char = '▸';
-const SAME: char = ' ';
 /// Number of header lines above the events.
 const HEADER_ROWS: u16 = 4;
+
+/// How the two branches compare in a row of events.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RowMark {
+    Same,
+    FirstDifference,
+    LaterDifference,
+}
+
+impl RowMark {
+    fn sign(self) -> char {
+        match self {
+            RowMark::Same => ' ',
+            RowMark::FirstDifference => '◆',
+            RowMark::LaterDifference => '▸',
+        }
+    }
+}
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let rows = totals_table(m, frame, area);
@@ -211,9 +225,10 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
     });
     let begin = now.saturating_sub(shown * 2 / 3).min(rows.len().saturating_sub(shown));
     for (y, index) in (HEADER_ROWS..area.height).zip(begin..rows.len()) {
-        let difference = if Some(index) == first { FIRST } else { DIFFERENT };
+        let difference =
+            if Some(index) == first { RowMark::FirstDifference } else { RowMark::LaterDifference };
         let (their_event, our_event, mark) = match rows[index] {
-            Row::Both(i, j) => (Some(&their_events[i]), Some(&our_events[j]), SAME),
+            Row::Both(i, j) => (Some(&their_events[i]), Some(&our_events[j]), RowMark::Same),
             Row::Left(i) => (Some(&their_events[i]), None, difference),
             Row::Right(j) => (None, Some(&our_events[j]), difference),
         };
@@ -299,16 +314,20 @@ fn event(
     m: &Model,
     event: Option<&Event>,
     branch: &Timeline,
-    mark: char,
+    mark: RowMark,
     width: u16,
 ) -> Vec<Span<'static>> {
-    let sign = m.theme.span(format!(" {mark}"), Ink::Accent);
-    let Some(event) = event else { return if mark == FIRST { vec![sign] } else { Vec::new() } };
-    let ink =
-        if mark == SAME || event.at > m.now() { Ink::Faint } else { events::ink_of(&event.fact) };
+    let is_first = mark == RowMark::FirstDifference;
+    let sign = m.theme.span(format!(" {}", mark.sign()), Ink::Accent);
+    let Some(event) = event else { return if is_first { vec![sign] } else { Vec::new() } };
+    let ink = if mark == RowMark::Same || event.at > m.now() {
+        Ink::Faint
+    } else {
+        events::ink_of(&event.fact)
+    };
     let host = shorten(branch.names().host_name(event.host), 6);
     let text =
         format!("{:>11} {host:<6} {}", seconds(m.relative(event.at), 4), m.words_of(branch, event));
-    let style = if mark == FIRST { m.theme.style(ink).bold() } else { m.theme.style(ink) };
+    let style = if is_first { m.theme.style(ink).bold() } else { m.theme.style(ink) };
     vec![sign, Span::styled(shorten(&text, usize::from(width).saturating_sub(3)), style)]
 }

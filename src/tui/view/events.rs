@@ -4,13 +4,19 @@ use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect, style::Modifier};
 
 use super::{padded, put_line, shorten};
-use crate::base::{Dur, tr};
+use crate::base::{Dur, Id, tr};
 use crate::trace::{Event, Fact, Level, text::Topic};
 use crate::tui::model::{Model, is_landmark};
 use crate::tui::text::{about, level_word, seconds};
 use crate::tui::words;
 use crate::tui::{layout::Areas, panel::Panel, theme::Ink};
 use crate::world::probe::view::Observer;
+
+const HOST_WIDTH: usize = 9;
+/// The columns of a row's symbol, and of the blanks around its host and its text.
+const DECORATION_WIDTH: usize = 4;
+/// The columns of a timestamp with its blanks.
+const TIME_WIDTH: usize = 14;
 
 /// Describes the event list's active filter.
 pub fn filter_text(m: &Model) -> String {
@@ -68,8 +74,8 @@ fn spans(m: &Model, event: &Event, width: usize) -> Vec<Span<'static>> {
     let theme = m.theme;
     let ink = ink_of(&event.fact);
     let time = format!(" {:>12} ", seconds(m.relative(event.at), 6));
-    let name = padded(&shorten(m.who(event), 9), 9);
-    let room = width.saturating_sub(time.len() + 13);
+    let name = padded(&shorten(m.who(event), HOST_WIDTH), HOST_WIDTH);
+    let room = width.saturating_sub(time.len() + HOST_WIDTH + DECORATION_WIDTH);
     vec![
         theme.span(time, Ink::Faint),
         theme.span(format!("{} ", Topic::of(&event.fact).mark()), Ink::Faint),
@@ -110,8 +116,7 @@ pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<u
     let event = &m.record()[i];
     let width = usize::from(area.width).saturating_sub(2);
     let causes = cause_texts(m, i);
-    let why =
-        if causes.is_empty() { String::new() } else { format!("  ⟵ {}", causes.join("  ⟵ ")) };
+    let why = causes.iter().flat_map(|cause| ["  ⟵ ", cause.as_str()]).collect::<String>();
     let what = format!("{} {}", m.who(event), m.words(event));
     if area.height == 1 {
         let line = theme.line(format!(" {}", shorten(&format!("{what}{why}"), width)), Ink::Text);
@@ -120,23 +125,24 @@ pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<u
     }
     let first = vec![
         theme.span(format!(" {} ", seconds(m.relative(event.at), 6)), Ink::Accent),
-        theme.span(shorten(&what, width.saturating_sub(14)), Ink::Strong),
+        theme.span(shorten(&what, width.saturating_sub(TIME_WIDTH)), Ink::Strong),
     ];
     put_line(frame, area, 0, Line::from(first));
-    let text = if why.is_empty() { format!("  {}", origin(m, event)) } else { why };
+    let text =
+        if causes.is_empty() { format!("  {}", origin(m, event).unwrap_or_default()) } else { why };
     put_line(frame, area, 1, theme.line(shorten(&text, width), Ink::Faint));
 }
 
 /// Returns a label that attributes the event to the user or the scenario, if either acted at that
-/// time, or else an empty string.
-pub fn origin(m: &Model, event: &Event) -> &'static str {
+/// time.
+pub fn origin(m: &Model, event: &Event) -> Option<&'static str> {
     let timeline = m.timeline();
     if timeline.actions().iter().any(|(at, _)| *at == event.at) {
-        m.say(words::BY_USER)
+        Some(m.say(words::BY_USER))
     } else if timeline.world().step_times().any(|(at, _)| at == event.at) {
-        m.say(words::BY_SCENARIO)
+        Some(m.say(words::BY_SCENARIO))
     } else {
-        ""
+        None
     }
 }
 
@@ -156,6 +162,12 @@ fn cause_texts(m: &Model, i: usize) -> Vec<String> {
 
 /// Returns the indices of an event's causes, the latest first.
 pub fn causes(m: &Model, i: usize) -> Vec<usize> {
-    let cause = |i: &usize| Some(m.record()[*i].cause.0 as usize).filter(|c| *c < m.record().len());
-    std::iter::successors(cause(&i), cause).collect()
+    let record = m.record();
+    let mut causes = Vec::new();
+    let mut cause = record[i].cause;
+    while let Some(event) = record.get(cause.index()) {
+        causes.push(cause.index());
+        cause = event.cause;
+    }
+    causes
 }

@@ -162,7 +162,8 @@ fn chain_lines(m: &Model, i: usize, room: usize) -> Vec<Line<'static>> {
         }
     }
     if chain.len() == 1 {
-        lines.push(theme.line(format!("     {}", origin(m, &m.record()[i])), Ink::Faint));
+        let origin = origin(m, &m.record()[i]).unwrap_or_default();
+        lines.push(theme.line(format!("     {origin}"), Ink::Faint));
     }
     lines
 }

@@ -1,7 +1,8 @@
 //! Draws a sequence diagram of the cluster bus, with a column per node, a row per packet, and time
 //! running downwards.
 
-use ratatui::{Frame, layout::Rect, style::Modifier, text::Span};
+use ratatui::style::{Modifier, Style};
+use ratatui::{Frame, layout::Rect, text::Span};
 
 use super::put;
 use crate::base::Id;
@@ -14,11 +15,65 @@ use crate::world::probe::messages::Flight;
 /// Widths of the timestamp column on the left and the latency column on the right.
 const TIME_WIDTH: u16 = 13;
 const LATENCY_WIDTH: u16 = 9;
+/// The limits for the width of a node's column, and the position of its lifeline in it.
+const MIN_COLUMN: u16 = 4;
+const MAX_COLUMN: u16 = 22;
+const LIFELINE_OFFSET: u16 = 2;
+
+enum DiagramRow<'a> {
+    Packet(&'a Flight),
+    Now,
+}
+
+/// The columns of the nodes.
+struct Lifelines {
+    nodes: Vec<HostId>,
+    left: u16,
+    spacing: u16,
+}
+
+impl Lifelines {
+    fn column_start(&self, index: usize) -> u16 {
+        self.left + index as u16 * self.spacing
+    }
+
+    fn x_at(&self, index: usize) -> u16 {
+        self.column_start(index) + LIFELINE_OFFSET
+    }
+
+    fn x_of(&self, host: HostId) -> Option<u16> {
+        self.nodes.iter().position(|node| *node == host).map(|index| self.x_at(index))
+    }
+
+    /// Returns `None` unless both the sender and the receiver are shown.
+    fn arrow(&self, flight: &Flight) -> Option<PacketArrow> {
+        Some(PacketArrow { from: self.x_of(flight.from)?, to: self.x_of(flight.to?)? })
+    }
+}
+
+/// An arrow between two columns of the screen.
+#[derive(Clone, Copy)]
+struct PacketArrow {
+    from: u16,
+    to: u16,
+}
+
+impl PacketArrow {
+    fn shaft_width(self) -> usize {
+        usize::from(self.from.abs_diff(self.to)).saturating_sub(1)
+    }
+
+    /// A name needs a blank and a dash on each side.
+    fn has_room_for(self, name: &str) -> bool {
+        self.shaft_width() >= name.len() + 4
+    }
+}
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let theme = m.theme;
     let all = &m.details.flights;
-    let nodes = columns(m, all, area);
+    let room = area.width.saturating_sub(TIME_WIDTH + LATENCY_WIDTH);
+    let nodes = shown_nodes(m, all, usize::from(room / MIN_COLUMN));
     if nodes.is_empty() || area.height < 3 {
         let none = if m.has_packets() {
             localized(" There are no packets around this moment.", " 此刻前后没有报文。")
@@ -28,51 +83,23 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         put(frame, area, 0, m.say(none), theme.style(Ink::Faint));
         return;
     }
-    let step =
-        (area.width.saturating_sub(TIME_WIDTH + LATENCY_WIDTH) / nodes.len() as u16).clamp(4, 22);
-    let x_of = |host: HostId| -> Option<u16> {
-        let i = nodes.iter().position(|n| *n == host)?;
-        Some(area.x + TIME_WIDTH + i as u16 * step + 2)
-    };
-    for (i, &host) in nodes.iter().enumerate() {
-        let at = Rect { x: area.x + TIME_WIDTH + i as u16 * step, width: step, ..area };
-        let mut style = theme.style(Ink::Node(host.index()));
-        if host.index() == m.node {
-            style = style.add_modifier(Modifier::UNDERLINED | Modifier::BOLD);
+    let spacing = (room / nodes.len() as u16).clamp(MIN_COLUMN, MAX_COLUMN);
+    let lifelines = Lifelines { nodes, left: area.x + TIME_WIDTH, spacing };
+    draw_names(m, frame, area, &lifelines);
+    let mut contents = Vec::from_iter(all.iter().map(DiagramRow::Packet));
+    contents.insert(all.partition_point(|flight| flight.begins() <= m.now()), DiagramRow::Now);
+    for (y, content) in (area.y + 1..area.bottom()).zip(contents) {
+        let row = Rect { y, height: 1, ..area };
+        match content {
+            DiagramRow::Packet(flight) => draw_flight(m, frame, row, flight, &lifelines),
+            DiagramRow::Now => draw_now(m, frame, row),
         }
-        put(
-            frame,
-            at,
-            0,
-            &m.host_name(host).chars().take(usize::from(step) - 1).collect::<String>(),
-            style,
-        );
-    }
-    let now_row = all.partition_point(|flight| flight.begins() <= m.now());
-    let mut y = 1;
-    for (i, flight) in all.iter().enumerate() {
-        if y >= area.height {
-            break;
-        }
-        if i == now_row {
-            now_line(m, frame, area, y);
-            y += 1;
-        }
-        if y < area.height {
-            lifelines(m, frame, area, y, &nodes, step);
-            draw_flight(m, frame, area, y, flight, x_of(flight.from).zip(flight.to.and_then(x_of)));
-        }
-        y += 1;
-    }
-    if now_row >= all.len() && y < area.height {
-        now_line(m, frame, area, y);
     }
 }
 
 /// Returns the nodes to show. If not all fit, only the selected node and nodes with packets are
 /// shown.
-fn columns(m: &Model, all: &[Flight], area: Rect) -> Vec<HostId> {
-    let most = usize::from(area.width.saturating_sub(TIME_WIDTH + LATENCY_WIDTH) / 4);
+fn shown_nodes(m: &Model, all: &[Flight], most: usize) -> Vec<HostId> {
     if m.nodes() <= most {
         return (0..m.nodes()).map(HostId::new).collect();
     }
@@ -87,21 +114,30 @@ fn columns(m: &Model, all: &[Flight], area: Rect) -> Vec<HostId> {
     out
 }
 
-fn now_line(m: &Model, frame: &mut Frame<'_>, area: Rect, y: u16) {
-    let style = m.theme.style(Ink::Strong);
-    let text = format!("{:>12} ", seconds(m.relative(m.now()), 6));
-    put(frame, area, y, &text, style);
-    let x = area.x + TIME_WIDTH;
-    let rest = Rect { x, width: area.right().saturating_sub(x), ..area };
-    put(frame, rest, y, &"━".repeat(usize::from(rest.width)), style);
-    put(frame, Rect { x: x + 1, width: 6, ..area }, y, m.say(localized(" now ", " 现在 ")), style);
+/// Returns the part of a row from column `x` on.
+fn from_column(row: Rect, x: u16) -> Rect {
+    Rect { x, width: row.right().saturating_sub(x), ..row }
 }
 
-fn lifelines(m: &Model, frame: &mut Frame<'_>, area: Rect, y: u16, nodes: &[HostId], step: u16) {
-    for i in 0..nodes.len() {
-        let at = Rect { x: area.x + TIME_WIDTH + i as u16 * step + 2, width: 1, ..area };
-        put(frame, at, y, "│", m.theme.style(Ink::Faint));
+fn draw_names(m: &Model, frame: &mut Frame<'_>, row: Rect, lifelines: &Lifelines) {
+    let width = lifelines.spacing;
+    for (index, &host) in lifelines.nodes.iter().enumerate() {
+        let mut style = m.theme.style(Ink::Node(host.index()));
+        if host.index() == m.node {
+            style = style.add_modifier(Modifier::UNDERLINED | Modifier::BOLD);
+        }
+        let name: String = m.host_name(host).chars().take(usize::from(width) - 1).collect();
+        put(frame, Rect { x: lifelines.column_start(index), width, ..row }, 0, &name, style);
     }
+}
+
+fn draw_now(m: &Model, frame: &mut Frame<'_>, row: Rect) {
+    let style = m.theme.style(Ink::Strong);
+    put(frame, row, 0, &format!("{:>12} ", seconds(m.relative(m.now()), 6)), style);
+    let line = from_column(row, row.x + TIME_WIDTH);
+    put(frame, line, 0, &"━".repeat(usize::from(line.width)), style);
+    let label = Rect { x: line.x + 1, width: 6, ..row };
+    put(frame, label, 0, m.say(localized(" now ", " 现在 ")), style);
 }
 
 fn ink_of(kind: u16) -> Ink {
@@ -114,69 +150,66 @@ fn ink_of(kind: u16) -> Ink {
     }
 }
 
-/// Draws a packet. `ends` are the columns of its sender and its receiver, if both are shown.
 fn draw_flight(
     m: &Model,
     frame: &mut Frame<'_>,
-    area: Rect,
-    y: u16,
+    row: Rect,
     flight: &Flight,
-    ends: Option<(u16, u16)>,
+    lifelines: &Lifelines,
 ) {
-    let theme = m.theme;
+    let faint = m.theme.style(Ink::Faint);
+    for index in 0..lifelines.nodes.len() {
+        put(frame, Rect { x: lifelines.x_at(index), width: 1, ..row }, 0, "│", faint);
+    }
+    put(frame, row, 0, &format!("{:>12}", seconds(m.relative(flight.begins()), 6)), faint);
+
     let is_future = flight.begins() > m.now();
-    let style = theme.style(if is_future { Ink::Faint } else { ink_of(flight.kind) });
-    put(
-        frame,
-        area,
-        y,
-        &format!("{:>12}", seconds(m.relative(flight.begins()), 6)),
-        theme.style(Ink::Faint),
-    );
+    let style = if is_future { faint } else { m.theme.style(ink_of(flight.kind)) };
     let name = packet_kind(flight.kind).to_string();
-    let Some((from, to)) = ends else {
-        let at = Rect {
-            x: area.x + TIME_WIDTH + 3,
-            width: area.width.saturating_sub(TIME_WIDTH + 3),
-            ..area
-        };
+    let Some(arrow) = lifelines.arrow(flight) else {
         let to = flight.to.map_or("?", |host| m.host_name(host));
-        put(frame, at, y, &format!("{} {name} → {to}", m.host_name(flight.from)), style);
+        let text = format!("{} {name} → {to}", m.host_name(flight.from));
+        put(frame, from_column(row, lifelines.x_at(0) + 1), 0, &text, style);
         return;
     };
-    let left = from.min(to);
-    let right = from.max(to);
-    let inner = usize::from(right - left).saturating_sub(1);
-    // Centre the packet name on the arrow if there is room.
-    let body = if inner >= name.len() + 4 {
-        let pad = inner - name.len() - 2;
-        format!("{} {name} {}", "─".repeat(pad / 2), "─".repeat(pad - pad / 2))
-    } else {
-        "─".repeat(inner)
-    };
-    put(frame, Rect { x: left + 1, width: inner as u16, ..area }, y, &body, style);
+    draw_arrow(frame, row, arrow, flight, &name, style);
+
+    // The note stands at the right edge, unless it would touch the arrow.
+    let took = latency(m, flight);
+    let note = if arrow.has_room_for(&name) { took } else { format!("{name} {took}") };
+    let x = row.right().saturating_sub(Span::raw(note.as_str()).width() as u16 + 1);
+    if x > arrow.from.max(arrow.to) + 1 {
+        put(frame, from_column(row, x), 0, &note, faint);
+    }
+}
+
+fn draw_arrow(
+    frame: &mut Frame<'_>,
+    row: Rect,
+    arrow: PacketArrow,
+    flight: &Flight,
+    name: &str,
+    style: Style,
+) {
+    let PacketArrow { from, to } = arrow;
+    let width = arrow.shaft_width();
+    let label = if arrow.has_room_for(name) { format!(" {name} ") } else { String::new() };
+    let shaft = format!("{label:─^width$}");
     let tail = if flight.sent.is_some() { "●" } else { "◌" };
     let tip = match flight.read {
         None => "…",
         Some(_) if to > from => "▶",
         Some(_) => "◀",
     };
-    put(frame, Rect { x: from, width: 1, ..area }, y, tail, style);
-    put(frame, Rect { x: to, width: 1, ..area }, y, tip, style);
-    let took = match (flight.sent, flight.read) {
-        (Some(a), Some(b)) => about(b.since(a)),
+    put(frame, Rect { x: from.min(to) + 1, width: width as u16, ..row }, 0, &shaft, style);
+    put(frame, Rect { x: from, width: 1, ..row }, 0, tail, style);
+    put(frame, Rect { x: to, width: 1, ..row }, 0, tip, style);
+}
+
+fn latency(m: &Model, flight: &Flight) -> String {
+    match (flight.sent, flight.read) {
+        (Some(sent), Some(read)) => about(read.since(sent)),
         (Some(_), None) => m.say(localized("on its way", "传输中")).into(),
-        _ => String::new(),
-    };
-    let label = if inner < name.len() + 4 { format!("{name} {took}") } else { took };
-    let at = area.right().saturating_sub(Span::raw(label.as_str()).width() as u16 + 1);
-    if at > right + 1 {
-        put(
-            frame,
-            Rect { x: at, width: area.right() - at, ..area },
-            y,
-            &label,
-            theme.style(Ink::Faint),
-        );
+        (None, _) => String::new(),
     }
 }

@@ -5,7 +5,7 @@ use ratatui::{Frame, layout::Rect};
 
 use super::{bar, lines, padded};
 use crate::base::{Id, tr};
-use crate::tui::words::{self, Localized, localized};
+use crate::tui::words::{self, localized};
 use crate::tui::{model::Model, text::about, theme::Ink};
 use crate::world::probe::sentinels::{GroupView, SentinelView};
 use crate::world::probe::view::Process;
@@ -53,21 +53,6 @@ fn sentinel_box(m: &Model, sentinel: &SentinelView, width: u16) -> Vec<Line<'sta
     out
 }
 
-/// Translates the name that Sentinel has for the state of a failover.
-fn failover_state(name: &'static str) -> Localized {
-    let zh = match name {
-        "none" => "无",
-        "wait_start" => "等待当选",
-        "select_slave" => "挑选从节点",
-        "send_slaveof_noone" => "发送提升命令",
-        "wait_promotion" => "等待提升完成",
-        "reconf_slaves" => "重新配置从节点",
-        "update_config" => "更新配置",
-        other => other,
-    };
-    localized(name, zh)
-}
-
 fn push_master(m: &Model, group: &GroupView, out: &mut Vec<Line<'static>>) {
     let theme = m.theme;
     let (down, ink) = match (group.master.o_down, group.master.s_down) {
@@ -94,7 +79,7 @@ fn push_master(m: &Model, group: &GroupView, out: &mut Vec<Line<'static>>) {
     let promoted = group.promoted.as_ref().map_or(String::new(), |p| format!(" {p}"));
     out.push(Line::from(vec![
         theme.span(m.say(localized("  failover: ", "  故障转移：")), Ink::Faint),
-        theme.span(format!("{}{promoted}", m.say(failover_state(group.state))), state_ink),
+        theme.span(format!("{}{promoted}", m.say(words::failover_state(group.state))), state_ink),
         theme.span(epoch, Ink::Faint),
     ]));
 }
@@ -124,11 +109,7 @@ fn push_timers(m: &Model, group: &GroupView, width: u16, out: &mut Vec<Line<'sta
     for wait in &group.waits {
         let cells = width.saturating_sub(40).clamp(6, 24);
         let ink = if wait.passed >= wait.whole { Ink::Bad } else { Ink::Node(0) };
-        let name = match wait.name {
-            "election" => m.say(localized("election", "选举")),
-            "no new try" => m.say(localized("retry delay", "暂不重试")),
-            setting => setting,
-        };
+        let name = m.say(words::sentinel_timer(wait.name));
         let mut spans = vec![theme.span(format!("  {}", padded(name, 17)), Ink::Faint)];
         spans.extend(bar(m, wait.passed.0, wait.whole.0, cells, ink));
         let part = format!(" {} / {}", about(wait.passed), about(wait.whole));
