@@ -1,11 +1,16 @@
 //! Everything that the page shows of one moment: the stage, and the text and buttons beside it.
 
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::Session;
 use crate::base::{Id, Lang, Localized, SimTime, localized};
+use crate::player::adviser::SheetEntry;
+use crate::player::path::Card;
 use crate::player::speed::Speed;
-use crate::player::stage::{PacketChoice, Scene, Situation, Span, StageFrame, visible_time};
+use crate::player::stage::{
+    PacketChoice, Scene, Situation, Span, StageFrame, StageTable, visible_time,
+};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::HostId;
 use crate::world::World;
@@ -31,8 +36,34 @@ pub(super) struct ViewOptions {
     pub packet: Option<PacketChoice>,
 }
 
+/// One moment, as `page/types.d.ts` declares it.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct PageFrame {
+    t: i64,
+    pub stage: PageStage,
+    points: Vec<String>,
+    pub speed: Option<Speed>,
+    card: Option<Card>,
+    guide: Vec<Span>,
+    situation: &'static str,
+    lesson: Option<&'static str>,
+    has_trouble: bool,
+    advice: Option<Vec<SheetEntry>>,
+    coach: Value,
+    actions: Vec<Value>,
+    is_unfinished: bool,
+}
+
+#[derive(Serialize)]
+pub(super) struct PageStage {
+    #[serde(flatten)]
+    pub parts: StageFrame,
+    table: Option<StageTable>,
+}
+
 impl Session {
-    pub(super) fn frame(&mut self, t: SimTime, options: ViewOptions) -> Value {
+    pub(super) fn frame(&mut self, t: SimTime, options: ViewOptions) -> PageFrame {
         let lang = self.lang;
         self.branch_mut().prepare(t);
         self.follow_advice();
@@ -65,27 +96,28 @@ impl Session {
         };
         let mut stage = scene.stage(&cue);
         self.coach.hide_unneeded_zones(&mut stage);
-        json!({
-            "t": branch.relative(t),
-            "stage": stage_json(&stage, options.selected, lang),
-            "points": cue.pointers.iter().map(Pointer::to_string).collect::<Vec<_>>(),
-            "speed": speed,
-            "card": card,
-            "guide": guide,
-            "situation": situation,
-            "lesson": scene.lesson(),
-            "hasTrouble": card.is_none() && scene.has_trouble(),
-            "advice": self.consultation.as_ref().map(|advice| advice.sheet(lang)),
-            "coach": coach,
-            "actions": actions,
-            "isUnfinished": is_unfinished,
-        })
+        let has_trouble = card.is_none() && scene.has_trouble();
+        PageFrame {
+            t: branch.relative(t),
+            stage: page_stage(stage, options.selected, lang),
+            points: cue.pointers.iter().map(Pointer::to_string).collect(),
+            speed,
+            card,
+            guide,
+            situation,
+            lesson: scene.lesson(),
+            has_trouble,
+            advice: self.consultation.as_ref().map(|advice| advice.sheet(lang)),
+            coach,
+            actions,
+            is_unfinished,
+        }
     }
 
     /// Like [`Session::frame`], with all the time that it needs.
-    pub(super) fn finished_frame(&mut self, t: SimTime, options: ViewOptions) -> Value {
+    pub(super) fn finished_frame(&mut self, t: SimTime, options: ViewOptions) -> PageFrame {
         let frame = self.frame(t, options);
-        if frame["isUnfinished"] == false {
+        if !frame.is_unfinished {
             return frame;
         }
         while self.branch_mut().judge_protection(u64::MAX) {}
@@ -104,17 +136,16 @@ impl Session {
 }
 
 /// Adds a table to a stage whose cards may not fit.
-fn stage_json(stage: &StageFrame, selected: Option<usize>, lang: Lang) -> Value {
+fn page_stage(stage: StageFrame, selected: Option<usize>, lang: Lang) -> PageStage {
     let nodes = stage.actors().count() - stage.clients.len();
     let is_large = stage.shards.len() > MAX_SHARDS_AS_CARDS || nodes > MAX_NODES_AS_CARDS;
-    let mut json = json!(stage);
-    json["table"] = json!(is_large.then(|| stage.table(TABLE_ROWS, selected, lang)));
-    json
+    let table = is_large.then(|| stage.table(TABLE_ROWS, selected, lang));
+    PageStage { parts: stage, table }
 }
 
 /// Names the situations in which the page offers something.
 fn situation_name(scene: &Scene<'_>) -> &'static str {
-    match scene.situation {
+    match scene.situation() {
         _ if scene.is_stuck() => "stuck",
         Situation::Healthy | Situation::Restored => "calm",
         _ => "",

@@ -29,6 +29,7 @@ pub use deprecated::*;
 
 use std::sync::Arc;
 
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use self::{branch::Branch, frame::ViewOptions};
@@ -152,7 +153,7 @@ impl Session {
                     Some(since) => self.branch_mut().play(since, t),
                     None => t,
                 };
-                Ok(self.frame(t, options))
+                Ok(json!(self.frame(t, options)))
             }
             "panel" | "beliefs" | "totals" if self.is_blind() => Ok(json!([])),
             "panel" => {
@@ -232,7 +233,7 @@ impl Session {
             "sentinels": self.plan.has_sentinels(),
             "nodes": self.plan.nodes.iter().map(|node| &node.name).collect::<Vec<_>>(),
             "clients": self.plan.clients.iter().map(|client| &client.name).collect::<Vec<_>>(),
-            "settings": settings(&self.plan),
+            "settings": FailureTimeouts::of(&self.plan),
             "hasFaults": self.plan.steps.iter().any(|step| steps::changes(&step.action)),
             "lesson": lesson.map(|lesson| path::title(lesson, self.lang)),
             "terms": lesson.map(|lesson| lesson::terms(lesson, self.lang)),
@@ -330,14 +331,30 @@ fn host_index(value: &Value, count: usize) -> Result<Option<usize>, Error> {
     }
 }
 
-/// Returns the settings that determine how long a failover takes.
-fn settings(plan: &Plan) -> Value {
-    let conf = plan.nodes.iter().find(|n| n.sentinel.is_none()).map(|n| &n.conf);
-    let sentinel = plan.nodes.iter().find_map(|n| n.sentinel.as_ref());
-    json!({
-        "cluster-node-timeout": conf.filter(|c| c.cluster_enabled).map(|c| c.cluster_node_timeout),
-        "down-after-milliseconds": sentinel.and_then(|s| s.masters.first()).map(|m| m.down_after_ms),
-    })
+/// The settings that determine how long a failover takes, in milliseconds.
+#[derive(Serialize)]
+#[serde(rename_all = "kebab-case")]
+struct FailureTimeouts {
+    cluster_node_timeout: Option<u64>,
+    down_after_milliseconds: Option<i64>,
+}
+
+impl FailureTimeouts {
+    fn of(plan: &Plan) -> FailureTimeouts {
+        let conf = plan.nodes.iter().find(|n| n.sentinel.is_none()).map(|n| &n.conf);
+        let cluster = conf.filter(|conf| conf.cluster_enabled);
+        let sentinel = plan.nodes.iter().find_map(|n| n.sentinel.as_ref());
+        let monitor = sentinel.and_then(|sentinel| sentinel.masters.first());
+        FailureTimeouts {
+            cluster_node_timeout: cluster.map(|conf| conf.cluster_node_timeout),
+            down_after_milliseconds: monitor.map(|monitor| monitor.down_after_ms),
+        }
+    }
+
+    /// Returns the one that applies, if anything detects failures.
+    fn detection_ms(&self) -> Option<u64> {
+        self.cluster_node_timeout.or_else(|| self.down_after_milliseconds?.try_into().ok())
+    }
 }
 
 /// Returns the error for an invalid request, which only a bug in the page can cause.

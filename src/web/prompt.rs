@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::{Session, settings};
+use super::{FailureTimeouts, Session};
 use crate::base::{Dur, Error, SimTime, error};
 use crate::player::adviser::{self, AdviceQuestion};
 use crate::player::coach::Coach;
@@ -145,8 +145,7 @@ impl Session {
         let branch = self.branch_mut();
         branch.act(t, actions);
         let end = branch.simulated_to().since(branch.formed_at()) + TIME_AFTER_ACTION;
-        let timeout =
-            settings(&self.plan).as_object().and_then(|all| all.values().find_map(Value::as_u64));
+        let timeout = FailureTimeouts::of(&self.plan).detection_ms();
         self.end = self.end.max(end + Dur::ms(2 * timeout.unwrap_or(0)));
         Ok(())
     }
@@ -158,6 +157,7 @@ impl Session {
         let Some(dropped) = branches::add(&mut self.branches, &mut self.current, new) else {
             return;
         };
+        // An old branch has made room, so the indices after it have moved down.
         for branch in &mut self.branches {
             branch.parent = match branch.parent {
                 Some(parent) if parent == dropped => None,

@@ -2,9 +2,10 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{Session, frame::ViewOptions};
+use super::{Session, branch::Branch, frame::ViewOptions};
 use crate::base::{Dur, SimTime};
 use crate::player::speed::Speed;
+use crate::player::stage::{ArrowKind, StageFrame};
 use crate::trace::Level;
 
 /// The wall-clock time between frames while the stage sets the speed, as it does in a failover.
@@ -22,17 +23,15 @@ const MAX_PERIODS: u64 = 240;
 pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
     let end = session.end_time();
     let mut t = session.branch().formed_at();
-    let period = PERIOD.max(Dur(end.since(t).0 / MAX_PERIODS));
-    let record = session.branch().timeline().record().iter();
-    let headlines: Vec<SimTime> =
-        record.filter(|event| event.fact.level() == Level::Headline).map(|e| e.at).collect();
+    let mut schedule = FrameSchedule::new(session.branch(), end);
     let mut text = String::from("[");
-    let mut stage = Map::new();
-    let mut busy_frames = 0;
+    let mut shown = Map::new();
     loop {
         let mut frame = session.finished_frame(t, ViewOptions::default());
-        frame["stage"] = changed_parts(&mut stage, frame["stage"].take());
-        text.push_str(&frame.to_string());
+        remove_traffic(&mut frame.stage.parts);
+        let mut encoded = json!(frame);
+        encoded["stage"] = changed_parts(&mut shown, &encoded["stage"]);
+        text.push_str(&encoded.to_string());
         if text.len() > most {
             return None;
         }
@@ -40,34 +39,57 @@ pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
             return Some(text + "]");
         }
         text.push(',');
-        let periodic = end.min(t + period);
-        let mut next = periodic;
-        if busy_frames < MAX_BUSY_FRAMES {
-            if let Some(headline) = headlines.get(headlines.partition_point(|at| *at <= t)) {
-                next = next.min(*headline.max(&(t + HEADLINES_APART)));
-            }
-            let speed = frame["speed"][0].as_u64().zip(frame["speed"][1].as_u64());
-            if let Some(speed) = speed.map(Speed::from) {
-                next = next.min(t + speed.simulated_in(BUSY_PERIOD).max(Dur::us(1)));
-            }
-            next = session.branch_mut().play(t, next);
-            busy_frames += usize::from(next < periodic);
+        t = schedule.next_after(t, frame.speed, session.branch_mut());
+    }
+}
+
+/// Chooses the times of the frames.
+struct FrameSchedule {
+    end: SimTime,
+    period: Dur,
+    headlines: Vec<SimTime>,
+    /// The number of frames so far that came before their period was over.
+    busy_frames: usize,
+}
+
+impl FrameSchedule {
+    fn new(branch: &Branch, end: SimTime) -> FrameSchedule {
+        let period = PERIOD.max(Dur(end.since(branch.formed_at()).0 / MAX_PERIODS));
+        let record = branch.timeline().record().iter();
+        let headlines =
+            record.filter(|event| event.fact.level() == Level::Headline).map(|e| e.at).collect();
+        FrameSchedule { end, period, headlines, busy_frames: 0 }
+    }
+
+    /// Returns the time of the frame after the one at `t`, whose stage asks for `speed`.
+    fn next_after(&mut self, t: SimTime, speed: Option<Speed>, branch: &mut Branch) -> SimTime {
+        let periodic = self.end.min(t + self.period);
+        if self.busy_frames >= MAX_BUSY_FRAMES {
+            return periodic;
         }
-        t = next;
+        let mut next = periodic;
+        if let Some(&headline) = self.headlines.get(self.headlines.partition_point(|at| *at <= t)) {
+            next = next.min(headline.max(t + HEADLINES_APART));
+        }
+        if let Some(speed) = speed {
+            next = next.min(t + speed.simulated_in(BUSY_PERIOD).max(Dur::us(1)));
+        }
+        let reached = branch.play(t, next);
+        self.busy_frames += usize::from(reached < periodic);
+        reached
+    }
+}
+
+/// Frames are too far apart for packets, and for the dots that keep flowing along links.
+fn remove_traffic(stage: &mut StageFrame) {
+    stage.packets.clear();
+    for arrow in stage.arrows.iter_mut().filter(|arrow| arrow.kind != ArrowKind::Message) {
+        arrow.way = None;
     }
 }
 
 /// Returns the parts of `stage` that differ from `shown`, and updates `shown`.
-fn changed_parts(shown: &mut Map<String, Value>, mut stage: Value) -> Value {
-    // Frames are too far apart for packets, and for the dots that keep flowing along links.
-    stage["packets"] = json!([]);
-    if let Some(arrows) = stage["arrows"].as_array_mut() {
-        for arrow in arrows {
-            if arrow["kind"] != "message" {
-                arrow["way"] = Value::Null;
-            }
-        }
-    }
+fn changed_parts(shown: &mut Map<String, Value>, stage: &Value) -> Value {
     let mut changed = json!({});
     for (name, part) in stage.as_object().into_iter().flatten() {
         if shown.get(name) != Some(part) {

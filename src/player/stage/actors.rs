@@ -1,7 +1,8 @@
 //! What each server is doing, in a few words, and what all actors have in common.
 
+use super::hosts::StageHost;
 use super::timers::fill;
-use super::{Actor, AtRisk, Cue, Phrase, Scene, format_bytes};
+use super::{Actor, ActorKind, AtRisk, Cue, Phrase, Scene, format_bytes};
 use crate::base::{Dur, Id, SimTime, localized, tr};
 use crate::player::{panels::Ink, text::about, words};
 use crate::scenario::lesson::pointer::Pointer;
@@ -23,24 +24,24 @@ enum Candidacy {
 
 impl Scene<'_> {
     /// Returns an actor that has a name and an address, but nothing else to say.
-    pub(super) fn bare_actor(&self, host: usize, sign: char, cue: &Cue) -> Actor {
+    pub(super) fn bare_actor(&self, host: usize, kind: ActorKind, cue: &Cue) -> Actor {
         let nodes = &self.world.plan.nodes;
         let address = nodes.get(host).map_or(String::new(), |node| {
             let address = node.addr();
             let is_shared = nodes.iter().filter(|n| n.addr().port == address.port).count() > 1;
             if is_shared { address.ip.to_string() } else { format!(":{}", address.port) }
         });
-        let place = match host.checked_sub(nodes.len()) {
-            None => Some(&nodes[host].place),
-            Some(client) => self.world.plan.clients.get(client).map(|client| &client.place),
+        let zone = match self.kind_of(host) {
+            StageHost::Node(index) => nodes[index].place.zone.as_ref(),
+            StageHost::Client(index) => self.world.plan.clients[index].place.zone.as_ref(),
+            StageHost::Operator => None,
         };
-        let zone = place.and_then(|place| place.zone.as_ref());
         let zone = zone.map(|zone| tr!(self.lang, "zone {zone}", "可用区 {zone}"));
         let name = self.name(host);
         Actor {
             host,
             name: name.into(),
-            sign,
+            kind,
             role: String::new(),
             address,
             zone: zone.unwrap_or_default(),
@@ -63,7 +64,9 @@ impl Scene<'_> {
         if !self.was_started(node) {
             let line = Phrase::new(tr!(self.lang, "not started", "未启动"), Ink::Faint);
             return Actor {
-                ink: Ink::Faint, lines: vec![line], ..self.bare_actor(node, '·', cue)
+                ink: Ink::Faint,
+                lines: vec![line],
+                ..self.bare_actor(node, ActorKind::NotStarted, cue)
             };
         }
         let role =
@@ -72,7 +75,7 @@ impl Scene<'_> {
             role: role.get(self.lang).to_string(),
             ink: if process == Process::Paused { Ink::Paused } else { Ink::Bad },
             lines: self.opinion_line(node).into_iter().collect(),
-            ..self.bare_actor(node, '✗', cue)
+            ..self.bare_actor(node, ActorKind::Silent, cue)
         }
     }
 
@@ -84,14 +87,14 @@ impl Scene<'_> {
                 role: tr!(self.lang, "master", "主节点"),
                 ink: self.colour(node),
                 lines: self.master_lines(node),
-                ..self.bare_actor(node, '●', cue)
+                ..self.bare_actor(node, ActorKind::Master, cue)
             }
         } else {
             Actor {
                 role: tr!(self.lang, "replica", "从节点"),
                 ink: Ink::Faint,
                 lines: self.replica_lines(node),
-                ..self.bare_actor(node, '○', cue)
+                ..self.bare_actor(node, ActorKind::Replica, cue)
             }
         };
         if at_risk.on(node) > 0 {
@@ -269,7 +272,7 @@ impl Scene<'_> {
         !self.client_hosts().is_empty()
             || self.followed_write().is_some()
             || self.world.servers().any(|(_, server)| server.db.has_keys())
-            || (0..self.node_count()).any(has_dump)
+            || self.node_hosts().any(has_dump)
     }
 
     fn keys_line(&self, node: usize) -> Phrase {
@@ -361,7 +364,7 @@ impl Scene<'_> {
 
     /// Returns the nodes of which `holder` has this opinion, unless all have been replaced.
     fn open_doubts(&self, holder: usize, opinion: Opinion) -> Vec<usize> {
-        let all = 0..self.node_count();
+        let all = self.node_hosts();
         let doubted = Vec::from_iter(all.filter(|&other| self.opinion(holder, other) == opinion));
         let is_open = doubted.iter().any(|&other| self.successor(other).is_none());
         if is_open { doubted } else { Vec::new() }
@@ -442,7 +445,7 @@ impl Scene<'_> {
 
     /// Returns `None` unless the node is a replica whose election is scheduled or open.
     fn candidacy(&self, node: usize) -> Option<Candidacy> {
-        if self.failover.is_none() || !self.is_responsive(node) || self.is_master(node) {
+        if self.failover().is_none() || !self.is_responsive(node) || self.is_master(node) {
             return None;
         }
         for event in self.recent_events_of(node) {
@@ -486,7 +489,7 @@ impl Scene<'_> {
 
     /// Returns the candidate that a master has just voted for.
     fn voted_for(&self, node: usize) -> Option<usize> {
-        self.failover.as_ref()?;
+        self.failover()?;
         self.recent_events_of(node).iter().find_map(|event| match event.fact {
             Fact::VoteGranted { to, .. } if event.at >= self.ago(VOTE_SHOWN) => self.owner(to),
             _ => None,

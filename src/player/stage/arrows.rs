@@ -100,7 +100,7 @@ impl Scene<'_> {
 
     fn replication_arrows(&self) -> Vec<Arrow> {
         let mut arrows = Vec::new();
-        for replica in 0..self.node_count() {
+        for replica in self.node_hosts() {
             if self.successor(replica).is_some() && !self.is_responsive(replica) {
                 continue;
             }
@@ -129,9 +129,9 @@ impl Scene<'_> {
         let mut arrows: Vec<Arrow> = Vec::new();
         for (from, to) in self.world.net.cuts.keys().map(|(from, to)| (from.index(), to.index())) {
             let is_same_side =
-                self.sides.iter().any(|side| side.contains(&from) && side.contains(&to));
+                self.sides().iter().any(|side| side.contains(&from) && side.contains(&to));
             let is_drawn = arrows.iter().any(|arrow| (arrow.to, arrow.from) == (from, to));
-            let runs = |node: usize| node < self.node_count() && self.node(node).process.runs();
+            let runs = |node: usize| self.is_node(node) && self.node(node).process.runs();
             if runs(from) && runs(to) && is_same_side && !is_drawn {
                 let label = tr!(self.lang, "cut", "断开");
                 arrows.push(broken_link(from, to, label, Ink::Bad));
@@ -212,7 +212,8 @@ impl Scene<'_> {
             let Pointer::Arrow(a, b) = pointer else { continue };
             if let Some(a) = self.host_named(a)
                 && let Some(b) = self.host_named(b)
-                && a.max(b) < self.node_count()
+                && self.is_node(a)
+                && self.is_node(b)
                 && !arrows.iter().any(|arrow| [(a, b), (b, a)].contains(&(arrow.from, arrow.to)))
             {
                 pings.extend(self.ping_between(a, b));

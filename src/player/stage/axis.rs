@@ -44,15 +44,14 @@ impl Scene<'_> {
                 trouble.push(at..at);
             }
         }
-        let mut axis = self.empty_axis(trouble, cue);
-        marks.retain(|mark| mark.at >= axis.from);
-        axis.marks = marks;
-        axis.lane = lanes.pop();
-        axis.other_lanes = fold_lanes(&lanes, MAX_OTHER_LANES, self.lang);
-        axis.writes = self.writes_figure(&writes, &axis, cue.has(&Pointer::Writes));
-        let is_blank = axis.lane.is_none() && axis.marks.is_empty() && axis.writes.is_none();
-        axis.is_hidden = cue.is_lesson && is_blank && !axis.lit;
-        axis
+        let scale = self.empty_axis(trouble, cue);
+        marks.retain(|mark| mark.at >= scale.from);
+        let lane = lanes.pop();
+        let other_lanes = fold_lanes(&lanes, MAX_OTHER_LANES, self.lang);
+        let writes = self.writes_figure(&writes, &scale, cue.has(&Pointer::Writes));
+        let is_blank = lane.is_none() && marks.is_empty() && writes.is_none();
+        let is_hidden = cue.is_lesson && is_blank && !scale.lit;
+        TimeAxis { lane, other_lanes, marks, writes, is_hidden, ..scale }
     }
 
     /// Returns an axis around the latest trouble or, without any, from the beginning until now.
@@ -79,83 +78,125 @@ pub(crate) fn past_marks(w: &World) -> Vec<TimeMark> {
     let mut steps = Vec::from_iter(w.step_times().filter(|(at, _)| *at <= w.now()));
     steps.sort_by_key(|(at, _)| *at);
     let formed = w.formed_at.unwrap_or_default();
-    let mut actions: Vec<(Dur, Action)> = Vec::new();
+    let mut marks = Vec::new();
     let mut stopped = BTreeSet::new();
     for (at, step) in steps {
-        let mut action = step.action.clone();
-        match &step.action {
+        let at = at.since(formed);
+        let action = &step.action;
+        let mark = match action {
             Action::Kill { node } | Action::Terminate { node } | Action::Crash { node } => {
                 stopped.insert(node);
+                ActionMark::of(at, action)
             }
             // For a stopped node, a new address or version is just its start.
             Action::Start { node, wipe }
             | Action::Restart { node, wipe }
             | Action::Move { node, wipe, .. }
             | Action::Upgrade { node, wipe, .. }
-                if stopped.remove(node) =>
+                if stopped.contains(node) =>
             {
-                action = Action::Start { node: node.clone(), wipe: *wipe };
+                stopped.remove(node);
+                ActionMark::of(at, &Action::Start { node: node.clone(), wipe: *wipe })
             }
             Action::Cut { from, to, both } => {
-                let hosts = from.iter().filter_map(|name| w.host(name));
-                let nodes = hosts.filter(|host| host.index() < w.plan.nodes.len()).collect();
-                if let Some(zone) = zone_of(w, &nodes) {
-                    let from = vec![format!("zone {zone}")];
-                    action = Action::Cut { from, to: to.clone(), both: *both };
-                }
+                Some(ActionMark::of_cut(at, &side_names(w, from), to, *both))
             }
-            _ => {}
-        }
-        actions.push((at.since(formed), action));
+            _ => ActionMark::of(at, action),
+        };
+        marks.extend(mark);
     }
-    time_marks(actions.iter().map(|(at, action)| (*at, action)))
+    merged(marks)
 }
 
-/// Returns a mark for each fault or repair. The same action on several nodes gets one mark.
+/// Returns a mark for each fault or repair, without regard to the state of the nodes.
 pub(super) fn time_marks<'a>(actions: impl Iterator<Item = (Dur, &'a Action)>) -> Vec<TimeMark> {
-    let mut marks: Vec<TimeMark> = Vec::new();
-    for (at, action) in actions {
-        let Some(label) = mark_label(action) else { continue };
-        let at = at.0 as i64;
-        if let Some(last) =
-            marks.last_mut().filter(|last| last.at.abs_diff(at) < SAME_MARK_WITHIN.0)
-            && let Some((verb, rest)) = label.text.split_once(' ')
-            && last.label.text.split(' ').next() == Some(verb)
-        {
-            // Two cuts are not one cut around all their hosts.
-            let comma = if action.node().is_some() { "" } else { "," };
-            last.label.text += &format!("{comma} {rest}");
+    merged(actions.filter_map(|(at, action)| ActionMark::of(at, action)).collect())
+}
+
+/// Names one side of a cut by its zone if it is a whole one, and otherwise by its hosts.
+fn side_names(w: &World, names: &[String]) -> Vec<String> {
+    let hosts = names.iter().filter_map(|name| w.host(name));
+    let nodes = hosts.filter(|host| host.index() < w.plan.nodes.len()).collect();
+    match zone_of(w, &nodes) {
+        Some(zone) => vec![format!("zone {zone}")],
+        None => names.to_vec(),
+    }
+}
+
+/// A fault or a repair, labelled like its command in the console.
+struct ActionMark {
+    at: Dur,
+    command: String,
+    arguments: Option<String>,
+    /// Whether it affects links instead of a node.
+    is_network: bool,
+    ink: Ink,
+}
+
+impl ActionMark {
+    /// Returns `None` unless the action is a fault or a repair.
+    fn of(at: Dur, action: &Action) -> Option<ActionMark> {
+        let ink = match action {
+            Action::Say { .. }
+            | Action::Command { .. }
+            | Action::RedisCli { .. }
+            | Action::Copy { .. } => return None,
+            Action::Start { .. } | Action::Resume { .. } | Action::Heal { .. } => Ink::Good,
+            _ => Ink::Bad,
+        };
+        let line = match action {
+            Action::Cut { from, to, both } => return Some(ActionMark::of_cut(at, from, to, *both)),
+            Action::Slow { from, to, extra } if to.len() == 1 => {
+                format!("slow {}–{} {extra}", from.join(" "), to[0])
+            }
+            _ => steps::short(action),
+        };
+        // The line is shortened as a whole, so it can only be divided afterwards.
+        let (command, arguments) = match line.split_once(' ') {
+            Some((command, arguments)) => (command.into(), Some(arguments.into())),
+            None => (line, None),
+        };
+        Some(ActionMark { at, command, arguments, is_network: action.node().is_none(), ink })
+    }
+
+    fn of_cut(at: Dur, from: &[String], to: &[String], both: bool) -> ActionMark {
+        let sides = if from.len() > MAX_NAMES {
+            format!("{} +{}", from[0], from.len() - 1)
+        } else if to.len() < MAX_NAMES {
+            format!("{}{}{}", from.join(" "), if both { "–" } else { "→" }, to.join(" "))
+        } else if both {
+            from.join(" ")
         } else {
-            marks.push(TimeMark { at, label });
+            format!("{}→", from.join(" "))
+        };
+        let arguments = Some(sides);
+        ActionMark { at, command: "cut".into(), arguments, is_network: true, ink: Ink::Bad }
+    }
+
+    fn can_join(&self, first: &ActionMark) -> bool {
+        self.command == first.command
+            && self.arguments.is_some()
+            && self.at.0.abs_diff(first.at.0) < SAME_MARK_WITHIN.0
+    }
+}
+
+/// Gives the same action on several hosts one mark, such as `kill n1 n2`.
+fn merged(actions: Vec<ActionMark>) -> Vec<TimeMark> {
+    let mut marks = Vec::new();
+    let mut actions = actions.into_iter().peekable();
+    while let Some(first) = actions.next() {
+        let mut parts = vec![match &first.arguments {
+            Some(arguments) => format!("{} {arguments}", first.command),
+            None => first.command.clone(),
+        }];
+        while let Some(next) = actions.next_if(|next| next.can_join(&first)) {
+            parts.extend(next.arguments);
         }
+        // Two cuts are not one cut around all their hosts.
+        let text = parts.join(if first.is_network { ", " } else { " " });
+        marks.push(TimeMark { at: first.at.0 as i64, label: Span::new(text, first.ink) });
     }
     marks
-}
-
-/// Returns `None` unless the action is a fault or a repair.
-fn mark_label(action: &Action) -> Option<Span> {
-    let ink = match action {
-        Action::Say { .. }
-        | Action::Command { .. }
-        | Action::RedisCli { .. }
-        | Action::Copy { .. } => return None,
-        Action::Start { .. } | Action::Resume { .. } | Action::Heal { .. } => Ink::Good,
-        _ => Ink::Bad,
-    };
-    let text = match action {
-        Action::Cut { from, .. } if from.len() > MAX_NAMES => {
-            format!("cut {} +{}", from[0], from.len() - 1)
-        }
-        Action::Cut { from, to, both } if to.len() < MAX_NAMES => {
-            format!("cut {}{}{}", from.join(" "), if *both { "–" } else { "→" }, to.join(" "))
-        }
-        Action::Cut { from, both: false, .. } => format!("cut {}→", from.join(" ")),
-        Action::Slow { from, to, extra } if to.len() == 1 => {
-            format!("slow {}–{} {extra}", from.join(" "), to[0])
-        }
-        _ => steps::short(action),
-    };
-    Some(Span::new(text, ink))
 }
 
 /// Joins the latest span of time with those that went shortly before it.

@@ -9,7 +9,7 @@ use crate::trace::phase::Phase;
 impl Scene<'_> {
     /// Returns `None` unless the failover is an automatic one.
     pub(super) fn checklist(&self) -> Option<Figure> {
-        let failover = self.failover.as_ref().filter(|failover| !failover.is_manual)?;
+        let failover = self.failover().filter(|failover| !failover.is_manual)?;
         // The steps describe a master that has gone silent, and a failover that was not forced.
         let silence = failover.end_of(Phase::Silence);
         let is_forced = failover.current.is_none_or(|phase| phase >= Phase::Votes)

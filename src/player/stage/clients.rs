@@ -1,7 +1,7 @@
 //! How each client's writes are going, in a few words.
 
 use super::writes::{only_reads, waits_for_replicas};
-use super::{Actor, Cue, Phrase, Scene};
+use super::{Actor, ActorKind, Cue, Phrase, Scene};
 use crate::base::{Dur, tr};
 use crate::player::{last_action::is_command, panels::Ink};
 use crate::redis::tools::clients::ClientSpec;
@@ -17,17 +17,20 @@ impl Scene<'_> {
             let lines = self.client_lines(client, succeeded.len(), failed.len());
             let targets = self.write_targets(client);
             let target = if let [only] = targets[..] { Some(only) } else { None };
-            actors.push(Actor { lines, target, ..self.bare_actor(client, '»', cue) });
+            actors.push(Actor { lines, target, ..self.bare_actor(client, ActorKind::Client, cue) });
         }
         if self.world.plan.steps.iter().any(|step| is_command(&step.action)) {
-            actors.push(Actor { ink: Ink::Accent, ..self.bare_actor(self.operator(), '»', cue) });
+            actors.push(Actor {
+                ink: Ink::Accent,
+                ..self.bare_actor(self.operator(), ActorKind::Client, cue)
+            });
         }
         actors
     }
 
     /// Describes a client by its writes in the last second.
     fn client_lines(&self, client: usize, succeeded: usize, failed: usize) -> Vec<Phrase> {
-        let spec = &self.world.plan.clients[client - self.node_count()].spec;
+        let spec = self.client_spec(client);
         let is_silent = matches!(spec, ClientSpec::Prober { .. } | ClientSpec::Outside(_));
         if is_silent || self.world.formed_at.is_none() {
             return Vec::new();

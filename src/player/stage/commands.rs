@@ -36,7 +36,7 @@ impl Scene<'_> {
     fn recent_commands(&self) -> impl Iterator<Item = AnsweredCommand<'_>> {
         let events = self.events_since(self.ago(COMMAND_SHOWN)).iter().rev();
         events.filter_map(|event| match &event.fact {
-            Fact::Command { text, reply } if event.host.index() < self.node_count() => {
+            Fact::Command { text, reply } if self.is_node(event.host.index()) => {
                 Some(AnsweredCommand { node: event.host.index(), text, reply, at: event.at })
             }
             _ => None,

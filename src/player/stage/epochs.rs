@@ -32,7 +32,7 @@ impl Scene<'_> {
         if claims(node) && shard.any(|&other| other != node && claims(other)) {
             return true;
         }
-        if self.failover.as_ref().is_some_and(|failover| failover.is_manual) {
+        if self.failover().is_some_and(|failover| failover.is_manual) {
             return false;
         }
         let recently = self.ago(DECISION_SHOWN)..=self.now();

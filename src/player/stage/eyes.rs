@@ -2,7 +2,7 @@
 //! is stale.
 
 use super::arrows::arrow;
-use super::{Actor, ArrowKind, Cue, Fill, Phrase, Scene, SlotMap, Span, StageFrame};
+use super::{Actor, ActorKind, ArrowKind, Cue, Fill, Phrase, Scene, SlotMap, Span, StageFrame};
 use crate::base::{Id, localized, tr};
 use crate::player::panels::Ink;
 use crate::trace::HostId;
@@ -77,7 +77,7 @@ impl Scene<'_> {
     /// Returns the caption of a view: what the host believes, in its own words.
     pub(super) fn view_caption(&self, eyes: usize) -> Vec<Span> {
         let observer = self.name(eyes);
-        let words: String = if eyes >= self.node_count() {
+        let words: String = if !self.is_node(eyes) {
             let masters = self.names(&self.write_targets(eyes));
             if masters.is_empty() {
                 tr!(self.lang, "I know no master.", "我不知道主节点是谁。")
@@ -110,7 +110,7 @@ impl Scene<'_> {
     }
 
     fn beliefs_of(&self, eyes: usize) -> Vec<NodeBelief> {
-        if eyes >= self.node_count() {
+        if !self.is_node(eyes) {
             return self.beliefs_of_client(eyes);
         }
         let view = self.world.view(Observer::Node(HostId::new(eyes)));
@@ -145,16 +145,16 @@ impl Scene<'_> {
     }
 
     fn believed_actor(&self, node: usize, belief: NodeBelief, cue: &Cue) -> Actor {
-        let (sign, role, ink) = match belief.role {
-            Role::Master => ('●', localized("master", "主节点"), self.colour(node)),
-            Role::Replica => ('○', localized("replica", "从节点"), Ink::Faint),
-            Role::Sentinel => ('◇', localized("sentinel", "哨兵"), Ink::Paused),
-            Role::Unknown => ('?', localized("unknown", "不认识"), Ink::Faint),
+        let (kind, role, ink) = match belief.role {
+            Role::Master => (ActorKind::Master, localized("master", "主节点"), self.colour(node)),
+            Role::Replica => (ActorKind::Replica, localized("replica", "从节点"), Ink::Faint),
+            Role::Sentinel => (ActorKind::Sentinel, localized("sentinel", "哨兵"), Ink::Paused),
+            Role::Unknown => (ActorKind::Unknown, localized("unknown", "不认识"), Ink::Faint),
         };
         let mut actor = Actor {
             role: role.get(self.lang).to_string(),
             ink,
-            ..self.bare_actor(node, sign, cue)
+            ..self.bare_actor(node, kind, cue)
         };
         if belief.opinion == Opinion::Unknown {
             return actor;
@@ -167,7 +167,7 @@ impl Scene<'_> {
             actor.role.clone_from(&verdict);
         }
         if belief.opinion == Opinion::Failed {
-            actor.sign = '✗';
+            actor.kind = ActorKind::Silent;
             actor.ink = Ink::Bad;
         }
         actor.lines.push(match belief.opinion {
@@ -213,7 +213,7 @@ impl Scene<'_> {
     fn truth_against(&self, node: usize, belief: NodeBelief) -> Option<Correction> {
         let is_doubted = matches!(belief.opinion, Opinion::Suspected | Opinion::Failed);
         let process = self.node(node).process;
-        let is_leader = self.is_master(node) && self.shards.iter().any(|it| it.master == node);
+        let is_leader = self.is_master(node) && self.shards().iter().any(|it| it.master == node);
         if belief.role == Role::Master
             && let Some(successor) = self.successor(node)
             && !is_doubted

@@ -53,11 +53,15 @@ impl FailoverProgress {
 impl Scene<'_> {
     /// Returns the failover that is under way or, if there is none, the last one, unless another
     /// outage has begun since.
-    pub(super) fn find_failover(&self) -> Option<FailoverProgress> {
-        if !self.can_fail_over() {
+    pub(super) fn failover(&self) -> Option<&FailoverProgress> {
+        self.derived.failover.get_or_init(|| self.find_failover()).as_ref()
+    }
+
+    fn find_failover(&self) -> Option<FailoverProgress> {
+        if self.world.formed_at.is_none() || !self.can_fail_over() {
             return None;
         }
-        let masters = self.shards.iter().map(|shard| shard.master);
+        let masters = self.shards().iter().map(|shard| shard.master);
         let mut troubled = masters.filter(|&master| self.needs_replacing(master)).peekable();
         if troubled.peek().is_some() {
             return troubled.find_map(|master| self.open_failover(master));
@@ -88,10 +92,10 @@ impl Scene<'_> {
                 all.extend(self.finished_failover(known));
             }
         }
-        for shard in self.shards.iter().filter(|shard| self.needs_replacing(shard.master)) {
+        for shard in self.shards().iter().filter(|shard| self.needs_replacing(shard.master)) {
             all.extend(self.open_failover(shard.master));
         }
-        if let Some(followed) = &self.failover {
+        if let Some(followed) = self.failover() {
             all.retain(|other| (other.victim, other.began) != (followed.victim, followed.began));
         }
         all
@@ -192,7 +196,7 @@ impl Scene<'_> {
         let victim = known.victim.index();
         let winner = known.winner?.index();
         let won = known.won?;
-        if victim.max(winner) >= self.node_count() {
+        if !self.is_node(victim) || !self.is_node(winner) {
             return None;
         }
         let mut milestones = self.lanes.milestones(known);
@@ -251,7 +255,7 @@ impl Scene<'_> {
     }
 
     fn is_slot_of(&self, slot: u16, node: usize) -> bool {
-        self.shard_for(slot).is_some_and(|shard| self.shards[shard].nodes.contains(&node))
+        self.shard_for(slot).is_some_and(|shard| self.shards()[shard].nodes.contains(&node))
     }
 
     /// Whether a client's write to the winner's shard has succeeded since it won.

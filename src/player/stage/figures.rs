@@ -53,7 +53,7 @@ impl Scene<'_> {
             figures.extend(self.checklist());
             let lags =
                 |&node: &usize| self.master_of(node).is_some_and(|master| at_risk.on(master) > 0);
-            if let Some(node) = (0..self.node_count()).find(lags)
+            if let Some(node) = self.node_hosts().find(lags)
                 && let Some(rows) = self.lag_rows(node)
             {
                 figures.push(Figure::new(rows, false));
@@ -94,7 +94,7 @@ impl Scene<'_> {
         ];
         if let Some(shard) = self.shard_for(slot) {
             sum.push(Span::new(
-                format!(" → {}", self.name(self.shards[shard].master)),
+                format!(" → {}", self.name(self.shards()[shard].master)),
                 Ink::Node(shard),
             ));
         }
@@ -131,7 +131,7 @@ impl Scene<'_> {
 
     fn keys_per_master(&self) -> Option<Vec<FigureRow>> {
         let keys = |node: usize| self.world.dataset(HostId::new(node)).keys();
-        let masters = (0..self.node_count()).filter(|&node| self.is_master(node));
+        let masters = self.node_hosts().filter(|&node| self.is_master(node));
         let masters: Vec<usize> = masters.collect();
         let most = masters.iter().map(|&master| keys(master)).max()?;
         let row = |&master: &usize| {
@@ -230,9 +230,7 @@ impl Scene<'_> {
     /// Groups the other nodes, or the sentinels, by what they think of one node.
     fn opinions_of(&self, node: usize) -> Option<Vec<FigureRow>> {
         let mut holders = BTreeMap::<Opinion, Vec<usize>>::new();
-        for other in
-            (0..self.node_count()).filter(|&other| other != node && self.is_responsive(other))
-        {
+        for other in self.node_hosts().filter(|&other| other != node && self.is_responsive(other)) {
             if self.is_cluster() || self.is_sentinel(other) {
                 let view = self.world.view(Observer::Node(HostId::new(other)));
                 holders.entry(view.nodes[node].opinion).or_default().push(other);

@@ -100,7 +100,7 @@ impl Scene<'_> {
                 Some(FollowedWrite { exchange, key })
             })
         };
-        self.followed_write.get_or_init(find).as_ref()
+        self.derived.followed_write.get_or_init(find).as_ref()
     }
 
     /// Returns the key of the latest write, those that the cue points at, those of other commands
@@ -178,7 +178,7 @@ impl Scene<'_> {
         };
         let holds =
             |node: &usize| self.stored(*node, key).is_some_and(|it| it.object == after.object);
-        (0..self.node_count()).filter(holds).collect()
+        self.node_hosts().filter(holds).collect()
     }
 
     pub(super) fn followed_slot(&self) -> Option<SlotMark> {
@@ -247,7 +247,7 @@ impl Scene<'_> {
             return WriteFate::Gone;
         }
         let shard = match self.shard_for(key_slot(&effect.key)) {
-            Some(shard) if self.is_cluster() => self.shards.get(shard),
+            Some(shard) if self.is_cluster() => self.shards().get(shard),
             _ => self.shard_of(taker),
         };
         if let Some(master) = shard.map(|shard| shard.master)
@@ -268,7 +268,7 @@ impl Scene<'_> {
 
     fn fate_of_deletion(&self, key: &[u8]) -> WriteFate {
         let has_it = |node: &usize| self.stored(*node, key).is_some();
-        let holders = Vec::from_iter((0..self.node_count()).filter(has_it));
+        let holders = Vec::from_iter(self.node_hosts().filter(has_it));
         if holders.is_empty() { WriteFate::Deleted } else { WriteFate::DeletedExceptOn(holders) }
     }
 

@@ -91,7 +91,7 @@ impl Scene<'_> {
         let heard =
             Vec::from_iter(self.discoveries_since(SimTime::ZERO).filter(|it| it.hearer == node));
         let mut by_teller: BTreeMap<Option<usize>, Vec<usize>> = BTreeMap::new();
-        for other in (0..self.node_count()).filter(|&other| other != node) {
+        for other in self.node_hosts().filter(|&other| other != node) {
             if self.opinion(node, other) != Opinion::Unknown {
                 let discovery = heard.iter().rfind(|it| it.newcomer == other);
                 by_teller.entry(discovery.map(|it| it.teller)).or_default().push(other);
@@ -115,7 +115,7 @@ impl Scene<'_> {
 
     /// Returns the messages with which a replica that has just won tells the masters of its slots.
     pub(super) fn claim_arrows(&self) -> Vec<Arrow> {
-        let Some(failover) = &self.failover else { return Vec::new() };
+        let Some(failover) = self.failover() else { return Vec::new() };
         let won = failover.last_phase_end();
         let Some(winner) = failover.winner.filter(|&node| self.is_master(node)) else {
             return Vec::new();

@@ -44,7 +44,7 @@ impl Scene<'_> {
         let watcher = self.watcher(cue);
         let knows = |node: usize, other: usize| self.silence(node, other).is_some();
         let mut links = Vec::new();
-        for a in 0..self.node_count() {
+        for a in self.node_hosts() {
             for b in a + 1..self.node_count() {
                 let both_run = self.node(a).process.runs() && self.node(b).process.runs();
                 if both_run && !self.is_cut(a, b) && (knows(a, b) || knows(b, a)) {
@@ -84,7 +84,7 @@ impl Scene<'_> {
 
     /// Returns the latest heartbeats between nodes, the oldest first.
     pub(super) fn beats(&self) -> impl DoubleEndedIterator<Item = (&Tapped, Kind)> {
-        let is_between_nodes = |it: &&Tapped| it.from.max(it.to).index() < self.node_count();
+        let is_between_nodes = |it: &&Tapped| self.is_node(it.from.max(it.to).index());
         let packets = self.world.tapped().filter(is_between_nodes);
         packets.filter_map(|packet| Some((packet, beat_of(&packet.message)?)))
     }

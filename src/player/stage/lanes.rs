@@ -16,13 +16,13 @@ impl Scene<'_> {
             lanes.push(self.failover_lane(failover, &Cue::default()));
         }
         for outage in &self.account.outages {
-            let mut failovers = others.iter().chain(&self.failover);
+            let mut failovers = others.iter().chain(self.failover());
             if !failovers.any(|failover| failover.outage == Some(outage.span)) {
                 lanes.extend(self.outage_lane(outage));
             }
         }
         lanes.sort_by_key(|lane| lane.phases[0].from);
-        lanes.extend(self.failover.as_ref().map(|failover| self.failover_lane(failover, cue)));
+        lanes.extend(self.failover().map(|failover| self.failover_lane(failover, cue)));
         lanes
     }
 
@@ -39,10 +39,10 @@ impl Scene<'_> {
     }
 
     fn phase_name(&self, failover: &FailoverProgress, phase: Phase, is_over: bool) -> Localized {
-        let is_blocked = !is_over && self.situation == Situation::ShardLost(failover.victim);
+        let is_blocked = !is_over && self.situation() == Situation::ShardLost(failover.victim);
         match phase {
             Phase::ElectionDelay | Phase::Votes if is_blocked => localized("stuck", "无法接替"),
-            Phase::Votes if !is_over && self.situation == Situation::Failed(failover.victim) => {
+            Phase::Votes if !is_over && self.situation() == Situation::Failed(failover.victim) => {
                 localized("wait for a retry", "等待重试")
             }
             Phase::Agreement if !is_over => localized(phase.name().en, "等待共识"),
@@ -96,7 +96,7 @@ impl Scene<'_> {
         let Some(winner) = failover.winner else {
             if let Some(outage) = outage
                 && self.is_stuck()
-                && self.situation.victim() == Some(failover.victim)
+                && self.situation().victim() == Some(failover.victim)
             {
                 return self.outage_title(outage);
             }

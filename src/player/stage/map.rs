@@ -109,7 +109,7 @@ impl Scene<'_> {
             let (slot, to) = self.world.bus(HostId::new(from))?.migrating_to.first_key_value()?;
             Some(MovingSlot { slot: *slot, from, to: self.world.names.owner(*to)?.index() })
         };
-        (0..self.node_count()).filter_map(moving).collect()
+        self.node_hosts().filter_map(moving).collect()
     }
 
     fn range_service(&self, run: &SlotRun, owner: usize) -> RangeService {
@@ -233,7 +233,7 @@ impl Scene<'_> {
     }
 
     pub(super) fn believed_range(&self, first: u16, last: u16, owner: Option<usize>) -> SlotRange {
-        match owner.filter(|&owner| owner < self.node_count()) {
+        match owner.filter(|&owner| self.is_node(owner)) {
             Some(owner) => {
                 let label = Phrase::new(self.name(owner), self.colour(owner));
                 SlotRange { first, last, fill: Fill::Served, label }
@@ -266,7 +266,7 @@ impl Scene<'_> {
         if !self.is_cluster() {
             return None;
         }
-        let runs = if host < self.node_count() {
+        let runs = if self.is_node(host) {
             self.world.view(Observer::Node(HostId::new(host))).slots
         } else {
             self.client_slots(host).unwrap_or_default()
@@ -311,7 +311,7 @@ impl Scene<'_> {
     /// Returns a range as somebody believes it to be, and says so if the belief is stale.
     fn compared_range(&self, believed: SlotRun, actual: Option<usize>) -> SlotRange {
         let range = self.believed_range(believed.first, believed.last, believed.owner);
-        let Some(owner) = believed.owner.filter(|&node| node < self.node_count()) else {
+        let Some(owner) = believed.owner.filter(|&node| self.is_node(node)) else {
             return range;
         };
         let name = self.name(owner);

@@ -66,7 +66,7 @@ impl Scene<'_> {
     }
 
     fn is_failover_open(&self) -> bool {
-        self.failover.as_ref().is_some_and(|failover| failover.winner.is_none())
+        self.failover().is_some_and(|failover| failover.winner.is_none())
     }
 
     fn meter(
@@ -193,7 +193,7 @@ impl Scene<'_> {
     fn cluster_meters(&self, cue: &Cue) -> Vec<FigureRow> {
         let all = self.empty_tally();
         let mut rows = Vec::new();
-        if !self.failover.as_ref().is_some_and(|failover| failover.is_manual) {
+        if !self.failover().is_some_and(|failover| failover.is_manual) {
             rows.push(self.agreement_meter(all, cue));
         }
         rows.push(self.election_meter(ELECTION, all, self.cluster_ballot()));
@@ -254,7 +254,7 @@ impl Scene<'_> {
     }
 
     fn cluster_ballot(&self) -> Option<LatestBallot<'_>> {
-        let failover = self.failover.as_ref()?;
+        let failover = self.failover()?;
         let request = self.latest_request_about(failover.victim);
         let (candidate, asked) = request.filter(|(_, asked)| *asked >= failover.began)?;
         let mut ballot = LatestBallot { candidate: self.name(candidate), epoch: 0, votes: 0 };

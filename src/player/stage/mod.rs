@@ -22,6 +22,8 @@ mod figures;
 mod followed;
 mod gossip;
 mod heartbeat;
+mod hosts;
+mod inquiry;
 mod lanes;
 mod map;
 mod meters;
@@ -59,9 +61,9 @@ use super::{accounts::Accounts, protection::Prospect};
 use crate::base::{Dur, Id, Lang, SimTime};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::service::{Account, Service};
-use crate::trace::{Event, HostId, NodeId};
+use crate::trace::{Event, HostId};
 use crate::world::probe::lanes::Lanes;
-use crate::world::probe::view::{ClusterView, NodeView, Observer, Process, Role};
+use crate::world::probe::view::{ClusterView, Observer};
 use crate::world::probe::waits::Wait;
 use crate::world::{World, timeline::Timeline};
 
@@ -121,22 +123,27 @@ pub(crate) struct Scene<'a> {
     service: Service,
     account: Account,
     prospects: &'a [Prospect],
-    shards: Vec<StageShard>,
-    /// The groups of hosts that can reach each other, the main one first.
-    sides: Vec<Vec<usize>>,
-    failover: Option<FailoverProgress>,
-    overdue: Vec<Wait>,
-    /// See [`Scene::recent_events_of`].
-    recent_events: OnceCell<BTreeMap<HostId, Vec<&'a Event>>>,
+    derived: SceneCache<'a>,
+}
+
+/// What follows from the rest of a [`Scene`]. The method of the same name works each value out on
+/// first use.
+#[derive(Default)]
+struct SceneCache<'a> {
+    shards: OnceCell<Vec<StageShard>>,
+    sides: OnceCell<Vec<Vec<usize>>>,
+    failover: OnceCell<Option<FailoverProgress>>,
+    situation: OnceCell<Situation>,
+    overdue_pings: OnceCell<Vec<Wait>>,
+    recent_events_of: OnceCell<BTreeMap<HostId, Vec<&'a Event>>>,
     followed_write: OnceCell<Option<FollowedWrite>>,
-    pub situation: Situation,
 }
 
 impl<'a> Scene<'a> {
     pub fn new(moment: RunMoment<'a>) -> Scene<'a> {
         let world = moment.timeline.world();
         let (service, account) = moment.accounts.service(moment.timeline);
-        let mut scene = Scene {
+        let scene = Scene {
             timeline: moment.timeline,
             world,
             lanes: moment.lanes,
@@ -147,21 +154,11 @@ impl<'a> Scene<'a> {
             service,
             account,
             prospects: moment.accounts.prospects(moment.timeline),
-            shards: Vec::new(),
-            sides: Vec::new(),
-            failover: None,
-            overdue: Vec::new(),
-            recent_events: OnceCell::new(),
-            followed_write: OnceCell::new(),
-            situation: Situation::Forming,
+            derived: SceneCache::default(),
         };
-        scene.shards = scene.find_shards();
-        scene.sides = scene.find_sides();
-        if world.formed_at.is_some() {
-            scene.failover = scene.find_failover();
-            scene.overdue = scene.overdue_pings();
-            scene.situation = scene.find_situation();
-        }
+        // The accounts keep the obstacles to a failover from the moment at which they are first
+        // asked, which must not depend on the parts that are drawn.
+        scene.situation();
         scene
     }
 
@@ -171,8 +168,7 @@ impl<'a> Scene<'a> {
             return self.blind_stage(cue);
         }
         let at_risk = self.writes_at_risk(cue);
-        let is_wall = self.sides.len() > 1;
-        let wall = || Wall { sides: self.sides[1..].to_vec(), lit: cue.has(&Pointer::Wall) };
+        let wall = || Wall { sides: self.cut_off_sides().to_vec(), lit: cue.has(&Pointer::Wall) };
         let named_keys = self.named_keys(cue);
         let actor = |node: usize| Actor {
             foot: self.keys_on(node, &named_keys),
@@ -187,7 +183,7 @@ impl<'a> Scene<'a> {
             clients: self.client_actors(cue),
             shards: columns.into_iter().map(column).collect(),
             sentinels: self.sentinel_actors(&sentinels, cue),
-            wall: is_wall.then(wall),
+            wall: self.is_partitioned().then(wall),
             mesh: self.mesh(cue),
             packets: self.packets(cue),
             arrows: self.arrows(cue),
@@ -200,8 +196,6 @@ impl<'a> Scene<'a> {
         }
         stage
     }
-
-    // ---- the run --------------------------------------------------------------------------------
 
     fn now(&self) -> SimTime {
         self.world.now()
@@ -225,7 +219,7 @@ impl<'a> Scene<'a> {
 
     /// Returns what a node has done in the time for which elections are shown, the latest first.
     fn recent_events_of(&self, node: usize) -> &[&'a Event] {
-        let by_host = self.recent_events.get_or_init(|| {
+        let by_host = self.derived.recent_events_of.get_or_init(|| {
             let mut by_host: BTreeMap<HostId, Vec<&Event>> = BTreeMap::new();
             for event in self.events_since(self.ago(actors::ELECTION_SHOWN)).iter().rev() {
                 by_host.entry(event.host).or_default().push(event);
@@ -237,81 +231,6 @@ impl<'a> Scene<'a> {
 
     fn ago(&self, span: Dur) -> SimTime {
         SimTime(self.now().0.saturating_sub(span.0))
-    }
-
-    // ---- hosts ----------------------------------------------------------------------------------
-
-    fn node_count(&self) -> usize {
-        self.world.plan.nodes.len()
-    }
-
-    /// The hosts of the scenario's clients.
-    fn client_hosts(&self) -> std::ops::Range<usize> {
-        self.node_count()..self.operator()
-    }
-
-    /// The number that represents the operator's redis-cli among the hosts.
-    fn operator(&self) -> usize {
-        self.node_count() + self.world.plan.clients.len()
-    }
-
-    fn node(&self, node: usize) -> &NodeView {
-        &self.view.nodes[node]
-    }
-
-    fn name(&self, host: usize) -> &'a str {
-        let plan = &self.world.plan;
-        match host.checked_sub(plan.nodes.len()) {
-            None => &plan.nodes[host].name,
-            Some(client) => plan.clients.get(client).map_or("redis-cli", |client| &client.name),
-        }
-    }
-
-    fn host_named(&self, name: &str) -> Option<usize> {
-        (0..self.operator()).find(|&host| self.name(host) == name)
-    }
-
-    /// Returns the node at an address such as `127.0.0.1:7000`.
-    fn node_at(&self, address: &str) -> Option<usize> {
-        self.world.plan.nodes.iter().position(|node| node.addr().to_string() == address)
-    }
-
-    /// Returns the node that has or had this ID.
-    fn owner(&self, id: NodeId) -> Option<usize> {
-        self.world.names.owner(id).map(HostId::index).filter(|&node| node < self.node_count())
-    }
-
-    /// Joins the names of hosts with spaces.
-    fn names(&self, hosts: &[usize]) -> String {
-        let names: Vec<&str> = hosts.iter().map(|&host| self.name(host)).collect();
-        names.join(" ")
-    }
-
-    fn is_cluster(&self) -> bool {
-        !self.view.slots.is_empty()
-    }
-
-    fn is_sentinel(&self, node: usize) -> bool {
-        self.world.plan.nodes[node].sentinel.is_some()
-    }
-
-    fn is_master(&self, node: usize) -> bool {
-        self.node(node).role == Role::Master
-    }
-
-    /// Whether the node replies to commands, if only after a slow one.
-    fn is_responsive(&self, node: usize) -> bool {
-        matches!(self.node(node).process, Process::Up | Process::Busy)
-    }
-
-    fn was_started(&self, node: usize) -> bool {
-        self.world.hosts[HostId::new(node)].boots > 0
-    }
-
-    /// Whether a master rejects commands for its own slots.
-    fn is_refusing(&self, node: usize) -> bool {
-        let view = self.node(node);
-        view.role == Role::Master && view.state_ok == Some(false) && view.slots > 0
     }
 }
 

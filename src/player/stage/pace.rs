@@ -62,8 +62,8 @@ impl Scene<'_> {
             let is_fast_enough = |speed: &Speed| took <= speed.simulated_in(SLOW_VOTE);
             return SLOWEST.into_iter().chain(SPEEDS).map(Speed::from).find(is_fast_enough);
         }
-        let agreed = self.failover.as_ref().and_then(|f| f.end_of(Phase::Agreement));
-        match self.situation {
+        let agreed = self.failover().and_then(|f| f.end_of(Phase::Agreement));
+        match self.situation() {
             Situation::Failed(_) if agreed > Some(self.ago(AGREEMENT_SHOWN)) => {
                 Some(Speed { simulated: 2, real: 10 })
             }

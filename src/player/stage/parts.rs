@@ -93,8 +93,8 @@ pub(crate) struct SlotMark {
 pub(crate) struct Actor {
     pub host: usize,
     pub name: String,
-    /// `●` master, `○` replica, `◇` sentinel, `✗` down, `»` client, `?` unknown.
-    pub sign: char,
+    #[serde(rename = "sign")]
+    pub kind: ActorKind,
     /// "master", "replica", "sentinel" or "down", translated. Empty for a client.
     pub role: String,
     /// The port, or the IP address if ports are not unique. Empty for a client.
@@ -126,6 +126,19 @@ pub(crate) struct Actor {
     #[serde(skip)]
     pub is_served: Option<bool>,
     pub lit: bool,
+}
+
+/// What an actor appears as. The page receives its sign.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ActorKind {
+    Unknown,
+    NotStarted,
+    Client,
+    Sentinel,
+    Replica,
+    Master,
+    /// A node that does not reply, or is believed to have failed.
+    Silent,
 }
 
 /// A partition.
@@ -340,6 +353,26 @@ impl Serialize for Ink {
         match self {
             Ink::Node(shard) => serializer.serialize_str(&format!("node{shard}")),
             other => serializer.serialize_str(&format!("{other:?}").to_lowercase()),
+        }
+    }
+}
+
+impl Serialize for ActorKind {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_char(self.sign())
+    }
+}
+
+impl ActorKind {
+    pub fn sign(self) -> char {
+        match self {
+            ActorKind::Unknown => '?',
+            ActorKind::NotStarted => '·',
+            ActorKind::Client => '»',
+            ActorKind::Sentinel => '◇',
+            ActorKind::Replica => '○',
+            ActorKind::Master => '●',
+            ActorKind::Silent => '✗',
         }
     }
 }

@@ -1,7 +1,7 @@
 //! What each sentinel thinks of its master, and whom it has voted for.
 
 use super::timers::PING_OVERDUE_AFTER;
-use super::{Actor, Cue, Phrase, Scene, format_clock};
+use super::{Actor, ActorKind, Cue, Phrase, Scene, format_clock};
 use crate::base::{Id, Localized, localized, tr};
 use crate::player::panels::Ink;
 use crate::world::probe::sentinels::{GroupView, SentinelView};
@@ -42,7 +42,14 @@ impl Scene<'_> {
             .first()
             .filter(|opinion| opinion.ink != Ink::Text)
             .map(|opinion| Phrase::new(&opinion.forms[opinion.forms.len() - 1], opinion.ink));
-        Actor { role, ink: Ink::Paused, lines, timer, state, ..self.bare_actor(node, '◇', cue) }
+        Actor {
+            role,
+            ink: Ink::Paused,
+            lines,
+            timer,
+            state,
+            ..self.bare_actor(node, ActorKind::Sentinel, cue)
+        }
     }
 
     /// Returns how full a sentinel's timer for its master is, while that is silent.

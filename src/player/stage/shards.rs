@@ -38,7 +38,7 @@ impl Scene<'_> {
     pub(super) fn master_of(&self, node: usize) -> Option<usize> {
         if self.node(node).role != Role::Unknown {
             let master = self.node(node).master.as_ref()?;
-            return self.host_named(master).filter(|&host| host < self.node_count());
+            return self.host_named(master).filter(|&host| self.is_node(host));
         }
         let host = HostId::new(node);
         if !self.is_cluster() {
@@ -75,9 +75,13 @@ impl Scene<'_> {
     }
 
     /// Returns the shards. Cluster nodes without slots, replicas or a master belong to none.
-    pub(super) fn find_shards(&self) -> Vec<StageShard> {
+    pub(super) fn shards(&self) -> &[StageShard] {
+        self.derived.shards.get_or_init(|| self.find_shards())
+    }
+
+    fn find_shards(&self) -> Vec<StageShard> {
         let mut shards: Vec<StageShard> = Vec::new();
-        for node in (0..self.node_count()).filter(|&node| !self.is_sentinel(node)) {
+        for node in self.node_hosts().filter(|&node| !self.is_sentinel(node)) {
             let master = self.root_master(node);
             match shards.iter_mut().find(|shard| shard.master == master) {
                 Some(shard) => shard.nodes.push(node),
@@ -96,21 +100,21 @@ impl Scene<'_> {
     }
 
     pub(super) fn shard_of(&self, node: usize) -> Option<&StageShard> {
-        self.shards.iter().find(|shard| shard.nodes.contains(&node))
+        self.shards().iter().find(|shard| shard.nodes.contains(&node))
     }
 
     /// Returns the shard that serves a slot. Without cluster mode, that is the first one.
     pub(super) fn shard_for(&self, slot: u16) -> Option<usize> {
         if !self.is_cluster() {
-            return (!self.shards.is_empty()).then_some(0);
+            return (!self.shards().is_empty()).then_some(0);
         }
         let owner = self.view.slots[self.view.slots.partition_point(|run| run.last < slot)].owner?;
-        self.shards.iter().position(|shard| shard.nodes.contains(&owner))
+        self.shards().iter().position(|shard| shard.nodes.contains(&owner))
     }
 
     /// Returns the colour of a node's shard.
     pub(super) fn colour(&self, node: usize) -> Ink {
-        let shard = self.shards.iter().position(|shard| shard.nodes.contains(&node));
+        let shard = self.shards().iter().position(|shard| shard.nodes.contains(&node));
         shard.map_or(Ink::Text, Ink::Node)
     }
 
@@ -118,9 +122,9 @@ impl Scene<'_> {
     /// and then form columns of two.
     pub(super) fn columns(&self) -> Vec<Vec<usize>> {
         let mut columns: Vec<Vec<usize>> =
-            self.shards.iter().map(|shard| shard.nodes.clone()).collect();
+            self.shards().iter().map(|shard| shard.nodes.clone()).collect();
         let is_alone = |node: &usize| !self.is_sentinel(*node) && self.shard_of(*node).is_none();
-        let mut alone: Vec<usize> = (0..self.node_count()).filter(is_alone).collect();
+        let mut alone: Vec<usize> = self.node_hosts().filter(is_alone).collect();
         let width = (columns.len() + alone.len()).div_ceil(2).max(columns.len());
         for column in columns.iter_mut().filter(|column| column.len() == 1) {
             // Prefer the node that stood below this one before it had slots.

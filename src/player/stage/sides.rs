@@ -24,22 +24,38 @@ impl Scene<'_> {
 
     /// Whether a node is behind a wall, apart from the main side.
     pub(super) fn is_cut_off(&self, node: usize) -> bool {
-        !self.sides[0].contains(&node)
+        !self.main_side().contains(&node)
     }
 
     /// Returns the groups of nodes that can reach each other, the main one first. A client is on
     /// the first side that it can reach.
-    pub(super) fn find_sides(&self) -> Vec<Vec<usize>> {
+    pub(super) fn sides(&self) -> &[Vec<usize>] {
+        self.derived.sides.get_or_init(|| self.find_sides())
+    }
+
+    pub(super) fn main_side(&self) -> &[usize] {
+        &self.sides()[0]
+    }
+
+    pub(super) fn cut_off_sides(&self) -> &[Vec<usize>] {
+        &self.sides()[1..]
+    }
+
+    pub(super) fn is_partitioned(&self) -> bool {
+        !self.cut_off_sides().is_empty()
+    }
+
+    fn find_sides(&self) -> Vec<Vec<usize>> {
         if self.world.net.cuts.is_empty() {
             return vec![(0..=self.operator()).collect()];
         }
         self.sides_under(|a, b| self.is_cut(a, b))
     }
 
-    /// Like [`Scene::find_sides`], for any cuts.
+    /// Like [`Scene::sides`], for any cuts.
     pub(super) fn sides_under(&self, is_cut: impl Fn(usize, usize) -> bool) -> Vec<Vec<usize>> {
         let mut sides: Vec<Vec<usize>> = Vec::new();
-        for node in 0..self.node_count() {
+        for node in self.node_hosts() {
             let reaches = |side: &Vec<usize>| side.iter().any(|&other| !is_cut(node, other));
             let (reached, others): (Vec<_>, Vec<_>) = sides.into_iter().partition(reaches);
             sides = others;
@@ -52,7 +68,7 @@ impl Scene<'_> {
         };
         sides.sort_by_key(|side| std::cmp::Reverse((has_majority(side), side.len())));
         for client in self.client_hosts() {
-            let is_reached = |&host: &usize| host < self.node_count() && !is_cut(client, host);
+            let is_reached = |&host: &usize| self.is_node(host) && !is_cut(client, host);
             match sides.iter_mut().find(|side| side.iter().any(is_reached)) {
                 Some(side) => side.push(client),
                 None => sides.push(vec![client]),
@@ -68,7 +84,7 @@ impl Scene<'_> {
 
     /// Orders hosts by their side, the main one last.
     fn side_rank(&self, host: usize) -> usize {
-        let side = self.sides[1..].iter().position(|side| side.contains(&host));
+        let side = self.cut_off_sides().iter().position(|side| side.contains(&host));
         side.unwrap_or(usize::MAX)
     }
 
@@ -76,9 +92,9 @@ impl Scene<'_> {
     /// would split a side of the wall into islands.
     pub(super) fn seating(&self) -> (Vec<Vec<usize>>, Vec<usize>) {
         let mut columns = self.columns();
-        let mut sentinels = Vec::from_iter((0..self.node_count()).filter(|&n| self.is_sentinel(n)));
+        let mut sentinels = Vec::from_iter(self.node_hosts().filter(|&n| self.is_sentinel(n)));
         let is_shared = |side: &Vec<usize>| side.len() > 1;
-        if !sentinels.is_empty() && self.sides[1..].iter().any(is_shared) {
+        if !sentinels.is_empty() && self.cut_off_sides().iter().any(is_shared) {
             sentinels.sort_by_key(|&sentinel| self.side_rank(sentinel));
             if let [servers] = &columns[..] {
                 columns = servers.iter().map(|&server| vec![server]).collect();
@@ -99,14 +115,14 @@ impl Scene<'_> {
 
     /// Whether some hosts behind a wall do not stand next to the others of their side.
     fn has_islands(&self, columns: &[Vec<usize>]) -> bool {
-        for side in &self.sides[1..] {
+        for side in self.cut_off_sides() {
             let mut seats = Vec::new();
             for (x, column) in columns.iter().enumerate() {
                 let rows = (0..column.len()).filter(|&y| side.contains(&column[y]));
                 seats.extend(rows.map(|y| (x, y)));
             }
             // Clients stand above the first row.
-            let has_client = side.iter().any(|&host| host >= self.node_count());
+            let has_client = side.iter().any(|&host| !self.is_node(host));
             let is_apart = has_client && !seats.is_empty() && seats.iter().all(|(_, y)| *y > 0);
             if is_apart || !are_connected(seats) {
                 return true;

@@ -1,7 +1,5 @@
 //! The state of the deployment in one word, from which the guide and the playback speed follow.
 
-use std::collections::BTreeSet;
-
 use super::sentinels::is_leading;
 use super::{Scene, shards::StageShard};
 use crate::base::Id;
@@ -95,7 +93,14 @@ impl Situation {
 }
 
 impl Scene<'_> {
-    pub(super) fn find_situation(&self) -> Situation {
+    pub fn situation(&self) -> Situation {
+        *self.derived.situation.get_or_init(|| self.find_situation())
+    }
+
+    fn find_situation(&self) -> Situation {
+        if self.world.formed_at.is_none() {
+            return Situation::Forming;
+        }
         match self.failover_situation() {
             Some(Situation::CutOff(_)) | None if self.service.has_two_masters() => {
                 Situation::TwoMasters
@@ -109,10 +114,10 @@ impl Scene<'_> {
     /// Returns `None` unless a master is being replaced, or would have to be.
     fn failover_situation(&self) -> Option<Situation> {
         let is_troubled = |shard: &&StageShard| self.needs_replacing(shard.master);
-        if let Some(shard) = self.shards.iter().find(is_troubled) {
+        if let Some(shard) = self.shards().iter().find(is_troubled) {
             return self.shard_situation(shard);
         }
-        let failover = self.failover.as_ref()?;
+        let failover = self.failover()?;
         let victim = failover.victim;
         let Some(winner) = failover.winner else { return self.election(victim) };
         // The other nodes need a moment to learn of the promotion.
@@ -122,7 +127,7 @@ impl Scene<'_> {
 
     /// A failover or an outage that is over remains the subject until the next command or fault.
     fn served_situation(&self) -> Situation {
-        if let Some(failover) = &self.failover
+        if let Some(failover) = self.failover()
             && let Some(winner) = failover.winner
         {
             let victim = failover.victim;
@@ -139,13 +144,13 @@ impl Scene<'_> {
             }
         } else if self.account.outages.last().is_some_and(|outage| self.is_news(outage.span.to)) {
             return Situation::Restored;
-        } else if (0..self.node_count()).any(|node| self.is_stray(node))
+        } else if self.node_hosts().any(|node| self.is_stray(node))
             // After SENTINEL FAILOVER, the new master is one before any sentinel names it.
-            && let Some(promotion) = (0..self.node_count()).find_map(|it| self.election(it))
+            && let Some(promotion) = self.node_hosts().find_map(|it| self.election(it))
         {
             return promotion;
         }
-        if !self.faults(&BTreeSet::new()).is_empty() {
+        if self.has_faults() {
             Situation::Weakened
         } else if self.loss().is_some() {
             Situation::Damaged
@@ -160,7 +165,7 @@ impl Scene<'_> {
         if let Some(situation) = self.missing_majority(shard.master) {
             return Some(situation);
         }
-        let Some(failover) = &self.failover else {
+        let Some(failover) = self.failover() else {
             return self.situation_without_failover(shard.master);
         };
         let victim = failover.victim;
@@ -190,7 +195,7 @@ impl Scene<'_> {
     /// Returns the worst that a running node thinks of a master.
     fn verdict_on(&self, master: usize) -> Opinion {
         let mut opinions = Vec::new();
-        for node in (0..self.node_count()).filter(|&node| self.is_responsive(node)) {
+        for node in self.node_hosts().filter(|&node| self.is_responsive(node)) {
             opinions.push(self.opinion(node, master));
         }
         for (_, group) in self.watchers_of(master) {
@@ -224,7 +229,7 @@ impl Scene<'_> {
         if let Some(&(candidate, _)) = watchers.iter().find(|(_, group)| group.in_failover) {
             return Some(Situation::Voting { victim, candidate });
         }
-        let failover = self.failover.as_ref()?;
+        let failover = self.failover()?;
         let (candidate, asked) = self.latest_request_about(victim)?;
         let election = &self.world.bus(HostId::new(candidate))?.election;
         let is_open = asked >= failover.began
@@ -240,7 +245,7 @@ impl Scene<'_> {
         let has_vote = |node: &usize| {
             self.is_sentinel(*node) || self.view.slots.iter().any(|run| run.owner == Some(*node))
         };
-        (0..self.node_count()).filter(has_vote).collect()
+        self.node_hosts().filter(has_vote).collect()
     }
 
     /// Returns [`Situation::NoMajority`] if too few voters can take part in an election.
@@ -252,7 +257,7 @@ impl Scene<'_> {
                 .filter(|node| side.contains(node) && self.is_responsive(**node))
                 .count()
         };
-        let left = self.sides.iter().map(present).max().unwrap_or(0);
+        let left = self.sides().iter().map(present).max().unwrap_or(0);
         let needed = majority(electorate.len());
         let is_missing = left < needed && electorate.len() > 1;
         is_missing.then_some(Situation::NoMajority { victim, left, needed })

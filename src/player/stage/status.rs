@@ -33,11 +33,11 @@ impl Scene<'_> {
 
     fn find_status(&self) -> Status {
         let is_missing = |node: &usize| !self.is_responsive(*node) && self.was_started(*node);
-        let missing = (0..self.node_count()).filter(is_missing).count();
-        if self.sides.len() > 1 {
+        let missing = self.node_hosts().filter(is_missing).count();
+        if self.is_partitioned() {
             return Status::Partitioned;
         }
-        if self.is_cluster() && self.shards.is_empty() && missing == 0 {
+        if self.is_cluster() && self.shards().is_empty() && missing == 0 {
             return Status::NoClusterYet;
         }
         if self.world.servers().any(|(_, server)| server.is_out_of_memory()) {

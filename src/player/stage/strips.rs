@@ -63,13 +63,13 @@ impl Scene<'_> {
         let length = axis.to - axis.from;
         let cells = (length / MIN_CELL.0 as i64).min(MAX_CELLS);
         let by_shard =
-            self.client_hosts().len() == 1 && (2..=MAX_STRIPS).contains(&self.shards.len());
+            self.client_hosts().len() == 1 && (2..=MAX_STRIPS).contains(&self.shards().len());
         let mut strips = self.empty_strips(by_shard, cells as usize);
         for (write, texture) in writes {
             let row = if by_shard {
                 write.slot.and_then(|slot| self.shard_for(slot))
             } else {
-                write.client.checked_sub(self.node_count())
+                self.client_hosts().position(|client| client == write.client)
             };
             let Some(strip) = row.and_then(|row| strips.get_mut(row)) else { continue };
             strip.latest = strip.latest.max(write.at);
@@ -91,11 +91,8 @@ impl Scene<'_> {
     }
 
     fn empty_strips(&self, by_shard: bool, cells: usize) -> Vec<Strip> {
-        let clients = &self.world.plan.clients;
-        let strip = |host: usize, ink| Strip {
-            uses_wait: clients
-                .get(host.saturating_sub(self.node_count()))
-                .is_some_and(|client| waits_for_replicas(&client.spec)),
+        let strip = |host: usize, writer: usize, ink| Strip {
+            uses_wait: waits_for_replicas(self.client_spec(writer)),
             label: match self.name(host) {
                 name if name.len() > MAX_NAME => name.into(),
                 name if by_shard => tr!(self.lang, "writes to {name}", "写入 {name}"),
@@ -107,10 +104,14 @@ impl Scene<'_> {
             latest: SimTime::ZERO,
         };
         if by_shard {
-            let masters = self.shards.iter().map(|shard| shard.master);
-            return masters.map(|master| strip(master, self.colour(master))).collect();
+            let only_client = self.client_hosts().start;
+            let masters = self.shards().iter().map(|shard| shard.master);
+            return masters.map(|master| strip(master, only_client, self.colour(master))).collect();
         }
-        self.client_hosts().take(MAX_STRIPS).map(|client| strip(client, Ink::Good)).collect()
+        self.client_hosts()
+            .take(MAX_STRIPS)
+            .map(|client| strip(client, client, Ink::Good))
+            .collect()
     }
 
     fn strip_row(&self, strip: Strip) -> FigureRow {

@@ -29,7 +29,7 @@ impl Scene<'_> {
         if !self.is_cluster() {
             return None;
         }
-        let suspect = match &self.failover {
+        let suspect = match self.failover() {
             Some(failover) if failover.is_manual => return None,
             Some(failover) => failover.victim,
             None => {
@@ -37,12 +37,12 @@ impl Scene<'_> {
                 doubted.max_by_key(|&node| self.node(node).doubts)?
             }
         };
-        let eyes = cue.eyes.filter(|&host| host < self.node_count());
+        let eyes = cue.eyes.filter(|&host| self.is_node(host));
         let may_count = |node: usize| eyes.is_none_or(|eyes| eyes == node);
         if let Some(declared) = self.declaration(suspect, may_count) {
             return Some(declared);
         }
-        let nodes = (0..self.node_count()).rev().filter(|&node| may_count(node));
+        let nodes = self.node_hosts().rev().filter(|&node| may_count(node));
         let counters = nodes.filter(|&node| node != suspect && self.is_responsive(node));
         counters.map(|node| self.count_at(node, suspect)).max_by_key(|it| {
             (self.suspects(it.counter, suspect), it.count, self.is_master(it.counter))
@@ -63,7 +63,7 @@ impl Scene<'_> {
 
     /// Returns what the first node that declared the suspect failed knew at that moment.
     fn declaration(&self, suspect: usize, may_count: impl Fn(usize) -> bool) -> Option<Suspicion> {
-        let events = self.events_since(self.failover.as_ref()?.began);
+        let events = self.events_since(self.failover()?.began);
         let (declared, count) = events.iter().find_map(|event| match event.fact {
             Fact::FailQuorum { node, reports, .. }
                 if self.owner(node) == Some(suspect) && may_count(event.host.index()) =>
@@ -90,7 +90,7 @@ impl Scene<'_> {
     /// Returns the reports that the counter has, or else those that another master has.
     pub(super) fn report_arrows(&self, suspicion: &Suspicion) -> Vec<Arrow> {
         let Suspicion { suspect, counter, declared, .. } = *suspicion;
-        let is_replaced = self.failover.as_ref().is_some_and(|it| it.winner.is_some());
+        let is_replaced = self.failover().is_some_and(|it| it.winner.is_some());
         let is_told = declared.is_none() && self.opinion(counter, suspect) == Opinion::Failed;
         if is_replaced || is_told || declared.is_some_and(|at| at < self.ago(NEWS_SHOWN)) {
             return Vec::new();

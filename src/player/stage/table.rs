@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 
-use super::{Actor, Phrase, StageFrame};
+use super::{Actor, ActorKind, Phrase, StageFrame};
 use crate::base::{Lang, localized, tr};
 use crate::player::panels::Ink;
 
@@ -38,7 +38,8 @@ pub(crate) struct StageRow {
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct NodeGroup {
     pub hosts: Vec<usize>,
-    pub sign: char,
+    #[serde(rename = "sign")]
+    pub kind: ActorKind,
     pub ink: Ink,
     pub state: Option<Phrase>,
 }
@@ -60,7 +61,7 @@ type Fold<'a> = Vec<&'a [Actor]>;
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct NodeTrouble<'a> {
     column: usize,
-    sign: char,
+    kind: ActorKind,
     state: Option<&'a str>,
     is_served: Option<bool>,
 }
@@ -144,7 +145,7 @@ impl<'a> ColumnPlaces<'a> {
         for node in shard {
             nodes.push(NodeTrouble {
                 column: self.column(node),
-                sign: node.sign,
+                kind: node.kind,
                 state: node.state.as_ref().map(|state| state.forms[0].as_str()),
                 is_served: node.is_served,
             });
@@ -197,18 +198,18 @@ impl<'a> ColumnPlaces<'a> {
         for node in fold.iter().copied().flatten() {
             let cell = &mut cells[self.column(node)];
             let state = if node.lit { node.lines.first().cloned() } else { node.state.clone() };
-            match cell.iter_mut().find(|group| group.sign == node.sign && group.state == state) {
+            match cell.iter_mut().find(|group| group.kind == node.kind && group.state == state) {
                 Some(group) if selected == Some(node.host) => group.hosts.insert(0, node.host),
                 Some(group) => group.hosts.push(node.host),
                 None => {
                     let has_colour = fold.len() == 1 || !matches!(node.ink, Ink::Node(_));
                     let ink = if has_colour { node.ink } else { Ink::Text };
-                    cell.push(NodeGroup { hosts: vec![node.host], sign: node.sign, ink, state });
+                    cell.push(NodeGroup { hosts: vec![node.host], kind: node.kind, ink, state });
                 }
             }
         }
         for cell in &mut cells {
-            cell.sort_by_key(|group| group.sign == '○');
+            cell.sort_by_key(|group| group.kind == ActorKind::Replica);
         }
         StageRow { label, cells }
     }

@@ -32,14 +32,14 @@ impl Scene<'_> {
             _ => None,
         });
         let has_timers = |&node: &usize| {
-            node < self.node_count()
+            self.is_node(node)
                 && self.is_responsive(node)
                 && (self.is_cluster() || self.is_sentinel(node))
         };
         if cue.eyes.is_some() || cue.is_lesson {
             return cue.eyes.or(pointed).filter(has_timers);
         }
-        [cue.selected].into_iter().chain(0..self.node_count()).find(has_timers)
+        [cue.selected].into_iter().chain(self.node_hosts()).find(has_timers)
     }
 
     /// Returns for how long a node has not heard from a peer that it knows.
@@ -50,7 +50,7 @@ impl Scene<'_> {
 
     /// Returns each peer that a node watches, with its silence.
     pub(super) fn silences(&self, node: usize) -> Vec<(usize, Silence)> {
-        let peers = (0..self.node_count()).filter(|&peer| peer != node);
+        let peers = self.node_hosts().filter(|&peer| peer != node);
         peers.filter_map(|peer| Some((peer, self.silence(node, peer)?))).collect()
     }
 
@@ -99,8 +99,7 @@ impl Scene<'_> {
     /// Returns the node or the sentinel whose timer for a master has run out first, while its
     /// failover is under way.
     pub(super) fn first_to_suspect(&self, victim: usize) -> Option<usize> {
-        let failover =
-            self.failover.as_ref().filter(|it| it.victim == victim && it.winner.is_none());
+        let failover = self.failover().filter(|it| it.victim == victim && it.winner.is_none());
         let suspected = failover?.end_of(Phase::Silence)?;
         let port = self.world.plan.nodes[victim].addr().port;
         let mut events = self.events_since(suspected).iter().take_while(|it| it.at == suspected);
@@ -116,8 +115,15 @@ impl Scene<'_> {
     }
 
     /// Returns the PINGs of running cluster nodes that have gone unanswered for a while.
-    pub(super) fn overdue_pings(&self) -> Vec<Wait> {
-        let mut waits = if self.is_cluster() { self.world.waits() } else { Vec::new() };
+    fn overdue_pings(&self) -> &[Wait] {
+        self.derived.overdue_pings.get_or_init(|| self.find_overdue_pings())
+    }
+
+    fn find_overdue_pings(&self) -> Vec<Wait> {
+        if self.world.formed_at.is_none() || !self.is_cluster() {
+            return Vec::new();
+        }
+        let mut waits = self.world.waits();
         waits.retain(|wait| {
             let by = wait.by.index();
             let timeout = Dur::ms(self.world.plan.nodes[by].conf.cluster_node_timeout);
@@ -130,7 +136,7 @@ impl Scene<'_> {
 
     /// Says for whom a cluster node has waited longest, and how full that timer is.
     pub(super) fn ping_timer(&self, node: usize) -> Option<(Phrase, u32)> {
-        let own = self.overdue.iter().filter(|wait| wait.by.index() == node);
+        let own = self.overdue_pings().iter().filter(|wait| wait.by.index() == node);
         let peer = own.min_by_key(|wait| wait.left)?.of.index();
         let silent = self.name(peer);
         let forms = [

@@ -153,8 +153,8 @@ impl Scene<'_> {
 
     /// Lets a node of each side speak, during a partition and until the sides have just merged.
     pub(super) fn beliefs_figure(&self, cue: &Cue) -> Option<Figure> {
-        let is_split = self.sides.len() > 1;
-        let sides = if is_split { self.sides.clone() } else { self.sides_before_healing()? };
+        let is_split = self.is_partitioned();
+        let sides = if is_split { self.sides().to_vec() } else { self.sides_before_healing()? };
         let speakers = self.speakers(&sides);
         if speakers.len() < 2 || cue.eyes.is_some() {
             return None;
@@ -212,12 +212,12 @@ impl Scene<'_> {
 
     /// Returns for each side, the main one last, the node that knows most about the shard at stake.
     fn speakers(&self, sides: &[Vec<usize>]) -> Vec<usize> {
-        let can_speak = |node: &usize| *node < self.node_count() && self.is_responsive(*node);
+        let can_speak = |node: &usize| self.is_node(*node) && self.is_responsive(*node);
         let is_or_was_master = |node: usize| self.is_master(node) || self.successor(node).is_some();
         let cut_off = sides[1..].iter().flatten().copied().filter(can_speak);
         let at_stake =
             cut_off.min_by_key(|&node| (!is_or_was_master(node), self.is_sentinel(node)));
-        let shard = at_stake.and_then(|node| self.shard_of(node)).or(self.shards.first());
+        let shard = at_stake.and_then(|node| self.shard_of(node)).or(self.shards().first());
         let weight = |&node: &usize| {
             let is_in_shard = shard.is_some_and(|shard| shard.nodes.contains(&node));
             let is_master = is_or_was_master(node);

@@ -143,7 +143,7 @@ impl Scene<'_> {
         /// Enough keys to meet every master of a deployment whose arrows can be drawn.
         const SAMPLE: usize = 300;
         let host = HostId::new(client);
-        let address = match &self.world.plan.clients[client - self.node_count()].spec {
+        let address = match self.client_spec(client) {
             ClientSpec::Writer { node, .. } | ClientSpec::Prober { node, .. } => Some(*node),
             ClientSpec::Sentinel(_) => self.world.sentinel_client(host).and_then(|c| c.master()),
             ClientSpec::App(_) | ClientSpec::Outside(_) => None,
@@ -163,7 +163,7 @@ impl Scene<'_> {
         // Before its first write, a client without a slot map has only one choice.
         let has_begun = self.now() > self.formed_at() + Dur::ms(100);
         if targets.is_empty() && !has_begun && !self.is_cluster() {
-            targets.extend(self.shards.first().map(|shard| shard.master));
+            targets.extend(self.shards().first().map(|shard| shard.master));
         }
         targets.sort_unstable();
         targets
@@ -210,7 +210,7 @@ impl Scene<'_> {
     /// which only counts if the cue asks for its lag.
     pub(super) fn writes_at_risk(&self, cue: &Cue) -> AtRisk {
         let mut at_risk = AtRisk::default();
-        for (index, shard) in self.shards.iter().enumerate() {
+        for (index, shard) in self.shards().iter().enumerate() {
             let master = shard.master;
             let replicas = self.electable_replicas(shard);
             let lags = |&replica: &usize| {

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use super::figure::timer_bar;
 use super::{StageCanvas, columns, fitting};
 use crate::base::localized;
-use crate::player::stage::Actor;
+use crate::player::stage::{Actor, ActorKind};
 use crate::tui::{model::Model, theme::Ink};
 
 /// The corners from the top left to the bottom right, then the horizontal and the vertical line.
@@ -37,43 +37,63 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
         return;
     }
     border(actor, canvas, area);
-    let right = area.right() - 1;
-    let bottom = area.bottom() - 1;
+    let top_edge = Rect { x: area.x + 1, width: area.width - 2, height: 1, ..area };
+    let inner_rows = area.height - 2;
+    if inner_rows < essential_lines(actor) {
+        // A line takes the bottom edge, so the foot moves to the top.
+        body(actor, canvas, area, inner_rows + 1);
+        let foot_width = foot_beside_name(actor, canvas, top_edge);
+        heading(m, actor, canvas, Rect { width: top_edge.width - foot_width, ..top_edge });
+    } else {
+        body(actor, canvas, area, inner_rows);
+        heading(m, actor, canvas, top_edge);
+        footer(m, actor, canvas, Rect { y: area.bottom() - 1, ..top_edge });
+    }
+}
 
-    // The bottom border holds a line if there is no other room for it.
-    let inside = area.height - 2;
-    let rows = if inside < essential_lines(actor) { inside + 1 } else { inside };
-    let room = area.width - 3;
-    for (y, (text, ink)) in (area.y + 1..=area.y + rows).zip(lines(actor, room)) {
+/// Writes up to `rows` lines below the top edge of a box.
+fn body(actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect, rows: u16) {
+    for (y, (text, ink)) in (area.y + 1..=area.y + rows).zip(lines(actor, area.width - 3)) {
         let end = canvas.text(area.x + 1, y, &format!(" {text}"), ink);
-        if end < right {
+        if end < area.right() - 1 {
             canvas.sign(end, y, ' ', ink);
-        }
-    }
-    let mut title_area = Rect { x: area.x + 1, width: area.width - 2, ..area };
-    let mut taken = area.x;
-    if rows == inside {
-        taken = foot(actor, canvas, Rect { y: bottom, ..title_area });
-    } else if let Some(phrase) = &actor.foot {
-        let room = title_area.width.saturating_sub(columns(&actor.name) + 5);
-        let wide = fitting(phrase, room).map_or(0, |text| columns(text) + 2);
-        title_area.width -= wide;
-        foot(actor, canvas, Rect { x: title_area.right(), width: wide, ..area });
-    }
-    title_area.width -= mark(actor, canvas, title_area);
-    title(m, actor, canvas, title_area);
-    if is_selected(m, actor) && rows == inside && !m.prompt_has_focus() {
-        let key = kill_key(m);
-        let x = right.saturating_sub(columns(key) + 1).max(area.x + 1);
-        if x >= taken {
-            canvas.text(x, bottom, key, Ink::Accent);
         }
     }
 }
 
+fn heading(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) {
+    let mark_width = mark(actor, canvas, row);
+    title(m, actor, canvas, Rect { width: row.width - mark_width, ..row });
+}
+
+/// Writes the foot and, if that leaves room, the key for the selected node.
+fn footer(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) {
+    let foot_end = foot(actor, canvas, row);
+    if is_selected(m, actor) && !m.prompt_has_focus() {
+        let key = kill_key(m);
+        let x = row.right().saturating_sub(columns(key) + 1).max(row.x);
+        if x >= foot_end {
+            canvas.text(x, row.y, key, Ink::Accent);
+        }
+    }
+}
+
+/// Writes the foot at the right of a row, and returns its columns.
+fn foot_beside_name(actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) -> u16 {
+    let Some(phrase) = &actor.foot else { return 0 };
+    let width = fitting(phrase, room_beside_name(actor, row)).map_or(0, |text| columns(text) + 2);
+    foot(actor, canvas, Rect { x: row.right() - width, width, ..row });
+    width
+}
+
+/// Returns the columns that the sign, the name and their blanks leave for another text.
+fn room_beside_name(actor: &Actor, row: Rect) -> u16 {
+    row.width.saturating_sub(columns(&actor.name) + 5)
+}
+
 /// Returns the number of lines that must be shown. A sentinel has two.
 pub(super) fn essential_lines(actor: &Actor) -> u16 {
-    if actor.sign == '◇' { 2 } else { 1 }
+    if actor.kind == ActorKind::Sentinel { 2 } else { 1 }
 }
 
 fn border(actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
@@ -110,7 +130,7 @@ fn kill_key(m: &Model) -> &'static str {
 /// role and the address unless the mark is a warning.
 fn mark(actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) -> u16 {
     let Some(phrase) = &actor.mark else { return 0 };
-    let beside_name = row.width.saturating_sub(columns(&actor.name) + 5);
+    let beside_name = room_beside_name(actor, row);
     let details = [&actor.role, &actor.zone, &actor.address].map(|text| columns(text) + 1);
     let room = match phrase.ink {
         Ink::Good => beside_name.saturating_sub(details.iter().sum()),
@@ -140,7 +160,7 @@ pub(super) fn name(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, x: u1
 }
 
 fn sign_and_name(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, x: u16, y: u16) -> u16 {
-    let x = canvas.text(x, y, &format!("{} ", actor.sign), actor.ink);
+    let x = canvas.text(x, y, &format!("{} ", actor.kind.sign()), actor.ink);
     name(m, actor, canvas, x, y)
 }
 
@@ -150,10 +170,10 @@ fn title(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
     canvas.sign(area.x, area.y, ' ', Ink::Text);
     let mut x = sign_and_name(m, actor, canvas, area.x + 1, area.y);
     let room = area.right().saturating_sub(x);
-    let role = (&actor.role, if actor.sign == '✗' { actor.ink } else { Ink::Text });
+    let role = (&actor.role, if actor.kind == ActorKind::Silent { actor.ink } else { Ink::Text });
     let address = (&actor.address, Ink::Faint);
     let place = if actor.zone.is_empty() { address } else { (&actor.zone, Ink::Faint) };
-    let last_resort = if actor.sign == '✗' { role } else { place };
+    let last_resort = if actor.kind == ActorKind::Silent { role } else { place };
     let all = vec![role, (&actor.zone, Ink::Faint), address];
     let choices = [all, vec![role, place], vec![last_resort], Vec::new()];
     let wide =

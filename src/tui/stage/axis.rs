@@ -1,17 +1,20 @@
 //! Draws the timeline: a lane for each outage, the scale, and the writes beneath it. The same
 //! column means the same time in all of them.
 
+use std::ops::Range;
+
 use ratatui::layout::Rect;
 
 use super::labels::{self, Extent};
-use super::{StageCanvas, columns, figure, fitting};
+use super::{StageCanvas, columns, figure, fitting, span_columns};
 use crate::base::Lang;
 use crate::player::stage::{FigureRow, Gauge, OutageLane, Texture, TimeAxis, TimeMark, fold_lanes};
 use crate::tui::{theme::Ink, view::shorten};
 
 /// The columns to the right of the scale, for one count of writes or for more. They do not follow
 /// each digit, so that the scale stands still.
-const MARGINS: [u16; 2] = [15, 27];
+const NARROW_MARGIN: u16 = 15;
+const WIDE_MARGIN: u16 = 27;
 /// The columns to the left of the scale, if there is a lane.
 const TITLE_WIDTH: u16 = 14;
 
@@ -75,12 +78,8 @@ impl AxisRows {
     }
 
     pub fn total(self) -> u16 {
-        self.labels
-            + u16::from(self.labels > 0)
-            + self.other_lanes
-            + self.scale
-            + self.marks
-            + self.strips
+        let labelled_lane = u16::from(self.labels > 0);
+        self.labels + labelled_lane + self.other_lanes + self.scale + self.marks + self.strips
     }
 }
 
@@ -91,6 +90,12 @@ fn strips(axis: &TimeAxis) -> &[FigureRow] {
 fn has_losses(strip: &FigureRow) -> bool {
     let Some(Gauge::Bar(segments)) = &strip.gauge else { return false };
     segments.iter().any(|segment| segment.texture == Texture::Lost)
+}
+
+/// Returns the columns to the right of the scale that the counts of a strip need.
+fn margin_for(strip: &FigureRow) -> u16 {
+    let needed = span_columns(&strip.text) + 1;
+    if needed <= NARROW_MARGIN { NARROW_MARGIN } else { needed.max(WIDE_MARGIN) }
 }
 
 fn seconds(time: i64) -> String {
@@ -110,12 +115,11 @@ impl<'a> AxisScale<'a> {
         let mut margin = columns(&seconds(axis.to)) + 1;
         if axis.lane.is_some() {
             gutter = TITLE_WIDTH.max(area.width / 5);
-            margin = MARGINS[0];
+            margin = NARROW_MARGIN;
         }
         for strip in strips(axis) {
-            let text: u16 = strip.text.iter().map(|span| columns(&span.text)).sum();
             gutter = gutter.max(columns(&strip.label).min(area.width / 4));
-            margin = margin.max(MARGINS.into_iter().find(|room| text < *room).unwrap_or(text + 1));
+            margin = margin.max(margin_for(strip));
         }
         let width = area.width.saturating_sub(gutter + 1 + margin).max(2);
         AxisScale { axis, left: area.x + gutter + 1, width }
@@ -186,7 +190,15 @@ pub(super) fn draw(
         labels::draw_inside(&scale.extents(lane), canvas, y);
         y += 1;
     }
-    draw_scale(&scale, rows.marks > 0, canvas, y);
+    let mut scale_row = ScaleRow::draw(&scale, canvas, y);
+    for mark in &axis.marks {
+        if scale.has_room_for(mark) {
+            scale_row.label_in_full(mark, canvas);
+        } else if rows.marks == 0 {
+            scale_row.label_briefly(mark, canvas);
+        }
+    }
+    scale_row.add_ticks(canvas);
     if rows.marks > 0 {
         y += 1;
         draw_crowded_marks(&scale, canvas, Rect { y, ..area });
@@ -234,50 +246,70 @@ fn draw_lane(lane: &OutageLane, scale: &AxisScale<'_>, canvas: &mut StageCanvas<
     }
 }
 
-/// Draws the scale with the present, then the marks, then the ticks for which there is room.
-fn draw_scale(scale: &AxisScale<'_>, has_row_below: bool, canvas: &mut StageCanvas<'_>, y: u16) {
-    let axis = scale.axis;
-    let column = |time: i64| scale.inner_column(time);
-    let now = column(axis.now);
-    canvas.repeat(scale.left, y, '┄', scale.width, Ink::Faint);
-    canvas.repeat(scale.left, y, '─', now - scale.left, Ink::Accent);
-    let start = format!("{} ├", seconds(axis.from));
-    canvas.text((scale.left + 1).saturating_sub(columns(&start)), y, &start, Ink::Faint);
-    canvas.text(scale.right() - 1, y, &format!("┤ {}", seconds(axis.to)), Ink::Faint);
-    let mut taken = vec![(scale.left, 1), (scale.right() - 1, 1), (now, 1)];
-    if axis.now <= axis.to {
-        canvas.sign(now, y, '▸', Ink::Accent);
+/// The row of the scale. A text is left out if an earlier one has taken any of its columns.
+struct ScaleRow<'a> {
+    scale: &'a AxisScale<'a>,
+    y: u16,
+    taken: Vec<Range<u16>>,
+}
+
+impl<'a> ScaleRow<'a> {
+    /// Draws the line with its ends, and the signs for the present and the marks.
+    fn draw(scale: &'a AxisScale<'a>, canvas: &mut StageCanvas<'_>, y: u16) -> ScaleRow<'a> {
+        let axis = scale.axis;
+        let now = scale.inner_column(axis.now);
+        let end = scale.right() - 1;
+        canvas.repeat(scale.left, y, '┄', scale.width, Ink::Faint);
+        canvas.repeat(scale.left, y, '─', now - scale.left, Ink::Accent);
+        let start = format!("{} ├", seconds(axis.from));
+        canvas.text((scale.left + 1).saturating_sub(columns(&start)), y, &start, Ink::Faint);
+        canvas.text(end, y, &format!("┤ {}", seconds(axis.to)), Ink::Faint);
+        if axis.now <= axis.to {
+            canvas.sign(now, y, '▸', Ink::Accent);
+        }
+        let mut signs = vec![scale.left, end, now];
+        for mark in &axis.marks {
+            let x = scale.inner_column(mark.at);
+            canvas.sign(x, y, '◆', mark.label.ink);
+            signs.push(x);
+        }
+        ScaleRow { scale, y, taken: signs.into_iter().map(|x| x..x + 1).collect() }
     }
-    for mark in &axis.marks {
-        canvas.sign(column(mark.at), y, '◆', mark.label.ink);
-        taken.push((column(mark.at), 1));
+
+    /// Writes a label after its mark, or else after the present. To the left of the mark, it would
+    /// seem to belong to the one before.
+    fn label_in_full(&mut self, mark: &TimeMark, canvas: &mut StageCanvas<'_>) {
+        let places = [mark.at, self.scale.axis.now].map(|time| self.scale.inner_column(time) + 1);
+        self.write(&places, &format!(" {} ", mark.label.text), mark.label.ink, canvas);
     }
-    let mut claim = |x: u16, wide: u16| {
-        let is_inside = x >= scale.left && x + wide <= scale.right();
-        let is_free = taken.iter().all(|&(from, length)| x + wide <= from || from + length <= x);
-        if is_inside && is_free {
-            taken.push((x, wide));
-        }
-        is_inside && is_free
-    };
-    // A label follows its mark. To the left, it would seem to belong to the mark before.
-    for mark in axis.marks.iter().filter(|mark| scale.has_room_for(mark) || !has_row_below) {
-        let label = &mark.label.text;
-        let mut places = vec![column(mark.at) + 1];
-        let mut text = label.split(' ').next().unwrap_or_default();
-        if scale.has_room_for(mark) {
-            places.push(now + 1);
-            text = label;
-        }
-        if let Some(x) = places.into_iter().find(|&x| claim(x, columns(text) + 2)) {
-            canvas.text(x, y, &format!(" {text} "), mark.label.ink);
+
+    fn label_briefly(&mut self, mark: &TimeMark, canvas: &mut StageCanvas<'_>) {
+        let first_word = mark.label.text.split(' ').next().unwrap_or_default();
+        let x = self.scale.inner_column(mark.at) + 1;
+        self.write(&[x], &format!(" {first_word} "), mark.label.ink, canvas);
+    }
+
+    fn add_ticks(&mut self, canvas: &mut StageCanvas<'_>) {
+        let axis = self.scale.axis;
+        for time in (axis.from..axis.to).step_by(axis.step as usize).skip(1) {
+            let text = format!("┼ {} ", seconds(time));
+            self.write(&[self.scale.column(time)], &text, Ink::Faint, canvas);
         }
     }
-    for time in (axis.from..axis.to).step_by(axis.step as usize).skip(1) {
-        let text = format!("┼ {} ", seconds(time));
-        if claim(scale.column(time), columns(&text)) {
-            canvas.text(scale.column(time), y, &text, Ink::Faint);
+
+    /// Writes a text at the first of these columns where it has room, if any.
+    fn write(&mut self, places: &[u16], text: &str, ink: Ink, canvas: &mut StageCanvas<'_>) {
+        let mut places = places.iter().map(|&x| x..x + columns(text));
+        if let Some(place) = places.find(|place| self.is_free(place)) {
+            canvas.text(place.start, self.y, text, ink);
+            self.taken.push(place);
         }
+    }
+
+    fn is_free(&self, place: &Range<u16>) -> bool {
+        place.start >= self.scale.left
+            && place.end <= self.scale.right()
+            && self.taken.iter().all(|other| place.end <= other.start || other.end <= place.start)
     }
 }
 

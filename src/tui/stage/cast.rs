@@ -19,6 +19,10 @@ const WIDEST_BOX: u16 = 42;
 const COMFORTABLE_BOX: u16 = 18;
 /// Replicas that stand below each other leave this many columns for the link from their master.
 const INDENT: u16 = 3;
+/// The columns that a box needs besides the name: its borders, the sign and blanks.
+const AROUND_NAME: u16 = 6;
+/// If the width allows, this many clients are shown even above fewer shards.
+const GUARANTEED_CLIENTS: usize = 4;
 
 /// The rows that a table takes even from figures that could use them.
 const GUARANTEED_TABLE: u16 = 7;
@@ -27,38 +31,42 @@ const GUARANTEED_TABLE: u16 = 7;
 #[derive(Clone, Copy)]
 struct RowHeights {
     client: u16,
-    top: u16,
-    below: u16,
     /// The free rows below the clients.
     lane: u16,
+    /// The first node of each shard, its head.
+    top: u16,
     /// The free rows between two rows of nodes.
     gap: u16,
+    /// Each of the other nodes.
+    below: u16,
 }
 
-/// Takes the heights in the order of the screen.
-const fn size(client: u16, lane: u16, top: u16, gap: u16, below: u16) -> RowHeights {
-    RowHeights { client, top, below, lane, gap }
+impl RowHeights {
+    /// A sentinel is a line of text, or a box with room for its opinion and its vote.
+    fn sentinel(self) -> u16 {
+        if self.top == 1 { 1 } else { self.top.max(3) }
+    }
 }
 
 /// From the smallest to the largest.
 const SIZES: [RowHeights; 17] = [
-    size(1, 0, 1, 0, 1),
-    size(1, 1, 1, 1, 1),
-    size(1, 1, 2, 1, 1),
-    size(1, 1, 2, 1, 2),
-    size(1, 1, 3, 1, 2),
-    size(1, 1, 3, 1, 3),
-    size(1, 1, 3, 2, 3),
-    size(1, 1, 3, 3, 3),
-    size(1, 1, 3, 4, 3),
-    size(1, 2, 3, 4, 3),
-    size(1, 2, 4, 4, 3),
-    size(1, 2, 4, 4, 4),
-    size(1, 2, 4, 5, 4),
-    size(3, 2, 4, 5, 4),
-    size(3, 2, 4, 7, 4),
-    size(3, 3, 4, 8, 4),
-    size(3, 3, 5, 10, 5),
+    RowHeights { client: 1, lane: 0, top: 1, gap: 0, below: 1 },
+    RowHeights { client: 1, lane: 1, top: 1, gap: 1, below: 1 },
+    RowHeights { client: 1, lane: 1, top: 2, gap: 1, below: 1 },
+    RowHeights { client: 1, lane: 1, top: 2, gap: 1, below: 2 },
+    RowHeights { client: 1, lane: 1, top: 3, gap: 1, below: 2 },
+    RowHeights { client: 1, lane: 1, top: 3, gap: 1, below: 3 },
+    RowHeights { client: 1, lane: 1, top: 3, gap: 2, below: 3 },
+    RowHeights { client: 1, lane: 1, top: 3, gap: 3, below: 3 },
+    RowHeights { client: 1, lane: 1, top: 3, gap: 4, below: 3 },
+    RowHeights { client: 1, lane: 2, top: 3, gap: 4, below: 3 },
+    RowHeights { client: 1, lane: 2, top: 4, gap: 4, below: 3 },
+    RowHeights { client: 1, lane: 2, top: 4, gap: 4, below: 4 },
+    RowHeights { client: 1, lane: 2, top: 4, gap: 5, below: 4 },
+    RowHeights { client: 3, lane: 2, top: 4, gap: 5, below: 4 },
+    RowHeights { client: 3, lane: 2, top: 4, gap: 7, below: 4 },
+    RowHeights { client: 3, lane: 3, top: 4, gap: 8, below: 4 },
+    RowHeights { client: 3, lane: 3, top: 5, gap: 10, below: 5 },
 ];
 /// The cast takes the rows for the sizes up to this one even from figures that could use them.
 const GUARANTEED_SIZE: usize = 3;
@@ -72,22 +80,38 @@ pub(super) struct HostArea {
 pub(super) struct Cast {
     pub area: Rect,
     pub places: Vec<HostArea>,
-    /// The free rows below the first row of nodes or, with sentinels, above those.
-    pub gap: Rect,
-    /// Whether there is room for arrows between the hosts.
-    has_lanes: bool,
-    /// The number of clients for which there is no room.
-    left_out: usize,
-    /// The table that replaces the boxes if there is no room for them.
-    table: Option<TableLayout>,
+    form: CastForm,
+}
+
+enum CastForm {
+    Boxes {
+        /// See [`Cast::gap`].
+        gap: Rect,
+        /// Whether there is room for arrows between the hosts.
+        has_lanes: bool,
+        /// The number of clients for which there is no room.
+        left_out: usize,
+    },
+    /// There is no room for boxes.
+    Table(TableLayout),
+}
+
+/// A part of the clients' row.
+struct ClientSpot<'a> {
+    area: Rect,
+    /// The nearest node below it.
+    head: Option<usize>,
+    clients: Vec<&'a Actor>,
 }
 
 impl Cast {
     /// Places the hosts at the top of `room`, in no more than `wanted` rows if that is enough.
     pub fn place(m: &Model, stage: &StageFrame, room: Rect, wanted: u16) -> Cast {
-        // A wall needs a lane.
-        let smallest = usize::from(stage.wall.is_some());
-        for (index, size) in SIZES.iter().enumerate().skip(smallest).rev() {
+        for (index, size) in SIZES.iter().enumerate().rev() {
+            // A wall needs a lane.
+            if stage.wall.is_some() && size.lane == 0 {
+                continue;
+            }
             let most = if index <= GUARANTEED_SIZE { room.height } else { wanted.min(room.height) };
             if let Some(cast) =
                 Cast::with_boxes(stage, room, *size).filter(|c| c.area.height <= most)
@@ -97,13 +121,19 @@ impl Cast {
         }
         let height = wanted.max(GUARANTEED_TABLE).min(room.height);
         let table = TableLayout::new(m, stage, Rect { height, ..room });
-        let places = table.places();
-        let gap = Rect::default();
-        Cast { area: table.area, places, gap, has_lanes: false, left_out: 0, table: Some(table) }
+        Cast { area: table.area, places: table.places(), form: CastForm::Table(table) }
     }
 
     pub fn is_table(&self) -> bool {
-        self.table.is_some()
+        matches!(self.form, CastForm::Table(_))
+    }
+
+    /// Returns the free rows below the first row of nodes or, with sentinels, above those.
+    pub fn gap(&self) -> Rect {
+        match self.form {
+            CastForm::Boxes { gap, .. } => gap,
+            CastForm::Table(_) => Rect::ZERO,
+        }
     }
 
     pub fn area_of(&self, host: usize) -> Option<Rect> {
@@ -112,49 +142,43 @@ impl Cast {
 
     /// Returns `None` if the boxes would be too narrow.
     fn with_boxes(stage: &StageFrame, room: Rect, size: RowHeights) -> Option<Cast> {
-        let mut places = Vec::new();
         let has_boxes = stage.clients.iter().any(|client| !client.lines.is_empty());
-        let size = RowHeights { client: if has_boxes { size.client } else { 1 }, ..size };
-        let client_rows = if stage.clients.is_empty() { 0 } else { size.client + size.lane };
-        let top = Rect { y: room.y + client_rows, height: size.top, ..room };
-        match &stage.shards[..] {
-            // Above the sentinels, the first node stands between the others to save rows.
-            [nodes] if !stage.sentinels.is_empty() && nodes.len() <= 3 => {
-                let mut nodes: Vec<&Actor> = nodes.iter().collect();
-                if nodes.len() == 3 {
-                    nodes.swap(0, 1);
-                }
-                places.extend(in_a_row(&nodes, top, 2 * GUTTER)?);
-            }
-            shards => {
-                for (nodes, cell) in shards.iter().zip(cells(top, shards.len())) {
-                    places.extend(place_shard(nodes, cell, size)?);
-                }
-            }
-        }
-        let heads: Vec<HostArea> = places.iter().copied().filter(|p| p.area.y == top.y).collect();
-        let mut bottom = places.iter().map(|place| place.area.bottom()).max().unwrap_or(top.y);
-        let mut gap = Rect { y: top.bottom(), height: size.gap, ..room };
-        if !stage.sentinels.is_empty() {
-            gap.y = bottom;
-            let height = if size.top == 1 { 1 } else { size.top.max(3) };
-            let row = Rect { y: gap.bottom(), height, ..room };
-            places.extend(in_a_row(&stage.sentinels.iter().collect::<Vec<_>>(), row, GUTTER)?);
-            bottom = row.bottom();
-        } else if bottom == top.bottom() && heads.len() > 1 {
-            bottom = gap.bottom();
-        }
-        let clients = place_clients(stage, &heads, Rect { height: size.client, ..room });
+        let client_row = Rect { height: if has_boxes { size.client } else { 1 }, ..room };
+        let above = if stage.clients.is_empty() { 0 } else { client_row.height + size.lane };
+        let top = Rect { y: room.y + above, height: size.top, ..room };
+
+        let servers = place_servers(stage, top, size)?;
+        let servers_end = servers.iter().map(|place| place.area.bottom()).max().unwrap_or(top.y);
+        let heads =
+            Vec::from_iter(servers.iter().filter(|it| it.area.y == top.y).map(|it| it.host));
+        let clients = place_clients(stage, &heads, client_row);
+
+        let has_sentinels = !stage.sentinels.is_empty();
+        let gap_y = if has_sentinels { servers_end } else { top.bottom() };
+        let gap = Rect { y: gap_y, height: size.gap, ..room };
+        let sentinel_row = Rect { y: gap.bottom(), height: size.sentinel(), ..room };
+        let sentinels = in_a_row(&Vec::from_iter(&stage.sentinels), sentinel_row, GUTTER)?;
+
+        let bottom = if has_sentinels {
+            sentinel_row.bottom()
+        } else if servers_end == top.bottom() && heads.len() > 1 {
+            // The lines between the nodes of a single row hang below it.
+            gap.bottom()
+        } else {
+            servers_end
+        };
         let left_out = stage.clients.len() - clients.len();
-        places.extend(clients);
-        let area = Rect { height: bottom - room.y, ..room };
-        Some(Cast { area, places, gap, has_lanes: size.lane > 0, left_out, table: None })
+        Some(Cast {
+            area: Rect { height: bottom - room.y, ..room },
+            places: [servers, sentinels, clients].concat(),
+            form: CastForm::Boxes { gap, has_lanes: size.lane > 0, left_out },
+        })
     }
 
     /// Returns the wall and the ways of the arrows.
     pub fn board(&self, stage: &StageFrame) -> Board {
         let mut board = Board::new(self.area, &self.places);
-        if !self.has_lanes {
+        if !matches!(self.form, CastForm::Boxes { has_lanes: true, .. }) {
             return board;
         }
         if let Some(wall) = &stage.wall {
@@ -192,10 +216,19 @@ impl Cast {
     }
 
     pub fn draw(&self, m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>) {
-        if let Some(table) = &self.table {
-            table.draw(m, stage, canvas);
-            return;
+        match &self.form {
+            CastForm::Boxes { left_out, .. } => self.draw_boxes(m, stage, *left_out, canvas),
+            CastForm::Table(table) => table.draw(m, stage, canvas),
         }
+    }
+
+    fn draw_boxes(
+        &self,
+        m: &Model,
+        stage: &StageFrame,
+        left_out: usize,
+        canvas: &mut StageCanvas<'_>,
+    ) {
         let board = self.board(stage);
         mesh::draw(stage, self, &board, canvas);
         if let Some(wall) = &stage.wall {
@@ -208,8 +241,8 @@ impl Cast {
                 actor::draw(m, actor, canvas, area);
             }
         }
-        if self.left_out > 0 && self.area.height > 0 {
-            let text = tr!(m.lang, "and {} more", "另有 {} 个", self.left_out);
+        if left_out > 0 && self.area.height > 0 {
+            let text = tr!(m.lang, "and {} more", "另有 {} 个", left_out);
             let y = self.area.y;
             canvas.text(self.area.right().saturating_sub(columns(&text)), y, &text, Ink::Faint);
         }
@@ -232,8 +265,9 @@ fn centred(cell: Rect, width: u16) -> Rect {
 
 /// Returns a box for an actor in the middle of a cell, unless the cell is too narrow.
 fn boxed(actor: &Actor, cell: Rect) -> Option<HostArea> {
-    let fits = cell.width >= NARROWEST_BOX.max(columns(&actor.name) + 6);
-    let width = (cell.width * 3 / 4).clamp(WIDE_BOX, WIDEST_BOX).max(columns(&actor.name) + 6);
+    let fits = cell.width >= NARROWEST_BOX.max(columns(&actor.name) + AROUND_NAME);
+    let width =
+        (cell.width * 3 / 4).clamp(WIDE_BOX, WIDEST_BOX).max(columns(&actor.name) + AROUND_NAME);
     fits.then(|| HostArea { host: actor.host, area: centred(cell, width) })
 }
 
@@ -241,6 +275,26 @@ fn in_a_row(actors: &[&Actor], row: Rect, gutter: u16) -> Option<Vec<HostArea>> 
     let narrowed = |cell: Rect| centred(cell, cell.width.saturating_sub(gutter - GUTTER));
     let cells = cells(row, actors.len()).into_iter().map(narrowed);
     actors.iter().zip(cells).map(|(actor, cell)| boxed(actor, cell)).collect()
+}
+
+/// Places the shards side by side, with their heads in the row `top`.
+fn place_servers(stage: &StageFrame, top: Rect, size: RowHeights) -> Option<Vec<HostArea>> {
+    // Above the sentinels, a small shard takes one row, with its first node between the others.
+    if let [nodes] = &stage.shards[..]
+        && !stage.sentinels.is_empty()
+        && nodes.len() <= 3
+    {
+        let nodes = match &nodes[..] {
+            [first, second, third] => vec![second, first, third],
+            fewer => fewer.iter().collect(),
+        };
+        return in_a_row(&nodes, top, 2 * GUTTER);
+    }
+    let mut places = Vec::new();
+    for (nodes, cell) in stage.shards.iter().zip(cells(top, stage.shards.len())) {
+        places.extend(place_shard(nodes, cell, size)?);
+    }
+    Some(places)
 }
 
 /// Places the first node of a shard in `cell`, and the others below it.
@@ -264,13 +318,15 @@ fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<Host
 }
 
 /// Places each client above the node that it writes to, and on its own side of any wall.
-fn place_clients(stage: &StageFrame, heads: &[HostArea], row: Rect) -> Vec<HostArea> {
-    // A single node has room for a client on either side.
-    let spots = cells(row, if heads.len() < 2 { 3 } else { heads.len() });
-    let groups = group_clients(stage, heads, spots.len(), row.width);
+fn place_clients(stage: &StageFrame, heads: &[usize], row: Rect) -> Vec<HostArea> {
+    let mut spots = client_spots(heads, row);
+    let most = spots.len().max(GUARANTEED_CLIENTS).min(usize::from(row.width / COMFORTABLE_BOX));
+    for client in shown_clients(stage, most) {
+        seat_client(stage, client, &mut spots);
+    }
     let mut places = Vec::new();
-    for (spot, clients) in spots.into_iter().zip(groups) {
-        for (client, cell) in clients.iter().zip(cells(spot, clients.len())) {
+    for ClientSpot { area, clients, .. } in spots {
+        for (client, cell) in clients.iter().zip(cells(area, clients.len())) {
             // A client with nothing to say needs no box.
             let height = if client.lines.is_empty() { 1 } else { cell.height };
             let cell = Rect { y: cell.y + (cell.height - height) / 2, height, ..cell };
@@ -283,41 +339,44 @@ fn place_clients(stage: &StageFrame, heads: &[HostArea], row: Rect) -> Vec<HostA
     places
 }
 
-/// Distributes the clients that fit into `width` columns over a number of spots.
-fn group_clients<'a>(
-    stage: &'a StageFrame,
-    heads: &[HostArea],
-    spots: usize,
-    width: u16,
-) -> Vec<Vec<&'a Actor>> {
-    let mut groups: Vec<Vec<&Actor>> = vec![Vec::new(); spots];
-    let homes = stage.clients.iter().map(|client| (home_column(stage, heads, client), client));
-    let mut homes: Vec<(Option<usize>, &Actor)> = homes.collect();
-    homes.sort_by_key(|(home, client)| (!client.lit, home.is_none()));
-    // The order of the first few must not depend on what the lesson points at.
-    homes.truncate(spots.max(4).min(usize::from(width / COMFORTABLE_BOX)));
-    homes.sort_by_key(|(home, client)| (home.is_none(), client.host));
-    for (home, client) in homes {
-        let home = if heads.len() < 2 { None } else { home }.unwrap_or(spots / 2);
-        let cost = |spot: usize| {
-            let head = heads.get(if heads.len() < 2 { 0 } else { spot });
-            let is_astray =
-                head.is_some_and(|head| stage.side_of(head.host) != stage.side_of(client.host));
-            (is_astray, groups[spot].len(), spot.abs_diff(home), spot < home)
-        };
-        if let Some(spot) = (0..spots).min_by_key(|&spot| cost(spot)) {
-            groups[spot].push(client);
-        }
-    }
-    groups
+/// Returns a spot above each head. A single node has one on either side, too.
+fn client_spots<'a>(heads: &[usize], row: Rect) -> Vec<ClientSpot<'a>> {
+    let below = match heads {
+        [] | [_] => vec![heads.first().copied(); 3],
+        several => several.iter().copied().map(Some).collect(),
+    };
+    let areas = cells(row, below.len()).into_iter();
+    areas.zip(below).map(|(area, head)| ClientSpot { area, head, clients: Vec::new() }).collect()
 }
 
-/// Returns the index of the head above the only shard that a client writes to.
-fn home_column(stage: &StageFrame, heads: &[HostArea], client: &Actor) -> Option<usize> {
-    if stage.shards.len() < 2 {
+/// Returns the clients that matter most, in the order in which they get a spot.
+fn shown_clients(stage: &StageFrame, most: usize) -> Vec<&Actor> {
+    let mut clients = Vec::from_iter(&stage.clients);
+    clients.sort_by_key(|client| (!client.lit, home_column(stage, client).is_none()));
+    clients.truncate(most);
+    // The order must not depend on what the lesson points at.
+    clients.sort_by_key(|client| (home_column(stage, client).is_none(), client.host));
+    clients
+}
+
+/// Adds a client to the emptiest spot on its side of the wall, as near to its shard as possible.
+fn seat_client<'a>(stage: &StageFrame, client: &'a Actor, spots: &mut [ClientSpot<'a>]) {
+    let home = home_column(stage, client).unwrap_or(spots.len() / 2);
+    let side = stage.side_of(client.host);
+    let best = spots.iter_mut().enumerate().min_by_key(|(column, spot)| {
+        let is_across_wall = spot.head.is_some_and(|head| stage.side_of(head) != side);
+        (is_across_wall, spot.clients.len(), column.abs_diff(home), *column < home)
+    });
+    if let Some((_, spot)) = best {
+        spot.clients.push(client);
+    }
+}
+
+/// Returns the column of the only shard that a client writes to, if there are several shards.
+fn home_column(stage: &StageFrame, client: &Actor) -> Option<usize> {
+    if stage.shards.len() == 1 {
         return None;
     }
     let target = client.target?;
-    let shard = stage.shards.iter().find(|shard| shard.iter().any(|node| node.host == target))?;
-    heads.iter().position(|head| head.host == shard[0].host)
+    stage.shards.iter().position(|shard| shard.iter().any(|node| node.host == target))
 }

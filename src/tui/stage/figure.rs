@@ -1,12 +1,16 @@
 //! Turns figures into lines: labels, gauges and texts in three columns.
 
-use super::{MarkedLine, columns};
+use super::{MarkedLine, columns, span_columns};
 use crate::player::stage::{
     FULL_LENGTH, Figure, FigureRow, FigureShape, Gauge, PeerTimer, Segment, Span,
 };
 use crate::player::text::padded;
 use crate::tui::{lesson::wrap::wrap, theme::Ink};
 
+/// The blank columns after a label, a gauge or a cell of a table.
+const GAP: u16 = 2;
+/// Text wraps at no fewer columns, even if that overflows.
+const MIN_TEXT: u16 = 10;
 const MIN_BAR: u16 = 12;
 const MAX_BAR: u16 = 50;
 /// The room that a bar leaves for its text, so that it keeps its length while numbers change.
@@ -24,6 +28,41 @@ const TIMER_TEXT: u16 = 7;
 /// A cell of a timer, from empty to full.
 const TIMER_LEVELS: [char; 6] = ['▁', '▂', '▃', '▄', '▅', '▆'];
 
+/// The widths of a row, and of the label and the bar in it. The text gets the rest.
+#[derive(Clone, Copy)]
+struct RowWidths {
+    total: u16,
+    label: u16,
+    bar: u16,
+}
+
+impl RowWidths {
+    /// Returns the widths that align all rows of these figures.
+    fn shared_by(figures: &[&Figure], total: u16) -> RowWidths {
+        let mut label = GAP;
+        let mut text = TEXT_BESIDE_BAR;
+        for row in figures.iter().flat_map(|figure| &figure.rows) {
+            label = label.max(columns(&row.label) + GAP);
+            text = text.max(span_columns(&row.text));
+        }
+        let bar = total.saturating_sub(label + GAP + text).clamp(MIN_BAR, MAX_BAR);
+        RowWidths { total, label, bar }
+    }
+
+    /// Returns the widths for a label that the text follows directly.
+    fn of_paragraph(row: &FigureRow, total: u16) -> RowWidths {
+        RowWidths { total, label: columns(&row.label) + 1, bar: 0 }
+    }
+
+    fn after_label(self) -> u16 {
+        self.total.saturating_sub(self.label)
+    }
+}
+
+fn blank(width: u16) -> Span {
+    Span::new(" ".repeat(width.into()), Ink::Text)
+}
+
 /// Returns the lines of the figures. With `is_airy`, an empty line separates the larger ones.
 pub(super) fn lines<'a>(
     figures: impl Iterator<Item = &'a Figure>,
@@ -37,18 +76,14 @@ pub(super) fn lines<'a>(
         if is_airy && !lines.is_empty() {
             lines.push(MarkedLine::default());
         }
-        let rows = || group.iter().flat_map(|figure| &figure.rows);
-        let labels = rows().map(|row| columns(&row.label)).max().unwrap_or(0) + 2;
-        let text = |row: &FigureRow| row.text.iter().map(|span| columns(&span.text)).sum::<u16>();
-        let texts = rows().map(text).max().unwrap_or(0).max(TEXT_BESIDE_BAR);
-        let bar = width.saturating_sub(labels + texts + 2).clamp(MIN_BAR, MAX_BAR);
+        let widths = RowWidths::shared_by(group, width);
         for figure in group {
             let rows = match figure.shape {
                 FigureShape::Rows => {
-                    figure.rows.iter().flat_map(|row| row_lines(row, labels, bar, width)).collect()
+                    figure.rows.iter().flat_map(|row| row_lines(row, widths)).collect()
                 }
                 FigureShape::SideBySide => side_by_side(&figure.rows, width),
-                FigureShape::Table => table(&figure.rows, labels, width),
+                FigureShape::Table => table(&figure.rows, widths),
             };
             lines.extend(rows.into_iter().map(|spans| MarkedLine { spans, lit: figure.lit }));
         }
@@ -66,7 +101,7 @@ fn is_aligned(figure: &Figure) -> bool {
 fn side_by_side(rows: &[FigureRow], width: u16) -> Vec<Vec<Span>> {
     let count = rows.len() as u16;
     let share = (width + columns(WALL)) / count - columns(WALL);
-    let paragraph = |row: &FigureRow| row_lines(row, columns(&row.label) + 1, 0, share);
+    let paragraph = |row: &FigureRow| row_lines(row, RowWidths::of_paragraph(row, share));
     let paragraphs: Vec<Vec<Vec<Span>>> = rows.iter().map(paragraph).collect();
     let mut lines = Vec::new();
     for y in 0..paragraphs.iter().map(Vec::len).max().unwrap_or(0) {
@@ -76,10 +111,10 @@ fn side_by_side(rows: &[FigureRow], width: u16) -> Vec<Vec<Span>> {
             if let Some(last) = part.last_mut() {
                 last.text.truncate(last.text.trim_end().len());
             }
-            let used: u16 = part.iter().map(|span| columns(&span.text)).sum();
+            let used = span_columns(&part);
             spans.extend(part);
             if index + 1 < paragraphs.len() {
-                spans.push(Span::new(" ".repeat(share.saturating_sub(used).into()), Ink::Text));
+                spans.push(blank(share.saturating_sub(used)));
                 spans.push(Span::new(WALL, Ink::Bad));
             }
         }
@@ -89,19 +124,22 @@ fn side_by_side(rows: &[FigureRow], width: u16) -> Vec<Vec<Span>> {
 }
 
 /// Aligns the spans of all rows. The bars get the room that is left.
-fn table(rows: &[FigureRow], labels: u16, width: u16) -> Vec<Vec<Span>> {
-    let widest = |index: usize| rows.iter().map(|row| columns(&row.text[index].text)).max();
-    let widths =
-        Vec::from_iter((0..rows[0].text.len()).map(|index| widest(index).unwrap_or(0) + 2));
-    let bar = width.saturating_sub(labels + widths.iter().sum::<u16>()).min(MAX_BAR);
+fn table(rows: &[FigureRow], widths: RowWidths) -> Vec<Vec<Span>> {
+    let mut cells = vec![GAP; rows[0].text.len()];
+    for row in rows {
+        for (cell, span) in cells.iter_mut().zip(&row.text) {
+            *cell = (*cell).max(columns(&span.text) + GAP);
+        }
+    }
+    let bar = widths.after_label().saturating_sub(cells.iter().sum()).min(MAX_BAR);
     let mut lines = Vec::new();
     for row in rows {
-        let mut line = vec![Span::new(padded(&row.label, labels.into()), Ink::Strong)];
+        let mut line = vec![Span::new(padded(&row.label, widths.label.into()), Ink::Strong)];
         match &row.gauge {
             Some(gauge) if bar > 0 => line.extend(gauge_spans(gauge, bar, bar)),
-            _ => line.push(Span::new(" ".repeat(bar.into()), Ink::Text)),
+            _ => line.push(blank(bar)),
         }
-        for (span, &wide) in row.text.iter().zip(&widths) {
+        for (span, &wide) in row.text.iter().zip(&cells) {
             line.push(Span::new(padded(&format!("  {}", span.text), wide.into()), span.ink));
         }
         lines.push(line);
@@ -109,65 +147,69 @@ fn table(rows: &[FigureRow], labels: u16, width: u16) -> Vec<Vec<Span>> {
     lines
 }
 
-fn row_lines(row: &FigureRow, labels: u16, bar: u16, width: u16) -> Vec<Vec<Span>> {
-    let mut line = vec![Span::new(padded(&row.label, usize::from(labels)), Ink::Strong)];
+/// Returns the label and the gauge, with the text wrapped beside them.
+fn row_lines(row: &FigureRow, widths: RowWidths) -> Vec<Vec<Span>> {
+    let mut line = vec![Span::new(padded(&row.label, widths.label.into()), Ink::Strong)];
     if let Some(gauge) = &row.gauge {
-        line.extend(gauge_spans(gauge, bar, width.saturating_sub(labels)));
-        line.push(Span::new("  ", Ink::Text));
+        line.extend(gauge_spans(gauge, widths.bar, widths.after_label()));
+        line.push(blank(GAP));
     }
-    let indent: u16 = line.iter().map(|span| columns(&span.text)).sum();
-    let room = width.saturating_sub(indent).max(10);
+    let indent = span_columns(&line);
+    let room = widths.total.saturating_sub(indent).max(MIN_TEXT);
     let mut lines = Vec::new();
-    let mut used = 0;
-    for span in &row.text {
-        let wide = columns(span.text.trim_end());
-        let mut parts = vec![span.text.clone()];
-        if wide > room {
-            parts = wrap(&span.text, usize::from(room));
-            if let Some(last) = parts.last_mut() {
-                last.push_str(&span.text[span.text.trim_end().len()..]);
-            }
+    for mut piece in row.text.iter().flat_map(|span| pieces(span, room)) {
+        let used = span_columns(&line) - indent;
+        if used > 0 && used + columns(piece.text.trim_end()) > room {
+            lines.push(line);
+            line = vec![blank(indent)];
+            piece.text = piece.text.trim_start().into();
         }
-        for mut part in parts {
-            if used > 0 && used + columns(part.trim_end()) > room {
-                let margin = Span::new(" ".repeat(usize::from(indent)), Ink::Text);
-                lines.push(std::mem::replace(&mut line, vec![margin]));
-                part = part.trim_start().into();
-                used = 0;
-            }
-            used += columns(&part);
-            line.push(Span::new(part, span.ink));
-        }
+        line.push(piece);
     }
     lines.push(line);
     lines
+}
+
+/// Breaks up a span that is wider than a line. It keeps the blanks that separate it from the next.
+fn pieces(span: &Span, room: u16) -> Vec<Span> {
+    let (words, blanks) = span.text.split_at(span.text.trim_end().len());
+    if columns(words) <= room {
+        return vec![span.clone()];
+    }
+    let mut texts = wrap(&span.text, room.into());
+    if let Some(last) = texts.last_mut() {
+        last.push_str(blanks);
+    }
+    texts.into_iter().map(|text| Span::new(text, span.ink)).collect()
 }
 
 fn gauge_spans(gauge: &Gauge, bar: u16, room: u16) -> Vec<Span> {
     match *gauge {
         Gauge::Timers(ref timers) => timer_spans(timers, room),
         Gauge::Bar(ref segments) => bar_spans(segments, bar),
-        Gauge::Meter { count, needed, voters, ink } => {
-            let voters = voters.max(needed);
-            let dots = voters.min(MAX_DOTS);
-            let gap = if dots <= SPACED_VOTERS { " " } else { "" };
-            let mut spans = Vec::new();
-            for dot in 0..dots {
-                let is_given = dot < (count * dots).div_ceil(voters);
-                let (sign, ink) = if is_given { ('●', ink) } else { ('○', Ink::Faint) };
-                spans.push(Span::new(sign, ink));
-                let is_hurdle = dot + 1 == (needed * dots).div_ceil(voters);
-                spans.push(Span::new(if is_hurdle { "│" } else { gap }, Ink::Text));
-            }
-            spans
-        }
+        Gauge::Meter { count, needed, voters, ink } => meter_spans(count, needed, voters, ink),
     }
+}
+
+/// Returns a meter such as `● ○│○`.
+fn meter_spans(count: usize, needed: usize, voters: usize, ink: Ink) -> Vec<Span> {
+    let voters = voters.max(needed);
+    let dots = voters.min(MAX_DOTS);
+    let dots_for = |votes: usize| (votes * dots).div_ceil(voters);
+    let gap = if dots <= SPACED_VOTERS { " " } else { "" };
+    let mut spans = Vec::new();
+    for dot in 1..=dots {
+        let (sign, ink) = if dot <= dots_for(count) { ('●', ink) } else { ('○', Ink::Faint) };
+        spans.push(Span::new(sign, ink));
+        spans.push(Span::new(if dot == dots_for(needed) { "│" } else { gap }, Ink::Text));
+    }
+    spans
 }
 
 /// Gives each timer an equal share of the room. Their texts need a wide screen.
 fn timer_spans(timers: &[PeerTimer], room: u16) -> Vec<Span> {
     let name = timers.iter().map(|timer| columns(&timer.name)).max().unwrap_or(0);
-    let share = (room / timers.len() as u16).saturating_sub(name + 3);
+    let share = (room / timers.len() as u16).saturating_sub(name + 1 + GAP);
     let text = if share >= 2 * TIMER_TEXT { TIMER_TEXT } else { 0 };
     let cells = (share - text).clamp(MIN_TIMER, MAX_TIMER);
     let mut spans = Vec::new();
@@ -177,7 +219,7 @@ fn timer_spans(timers: &[PeerTimer], room: u16) -> Vec<Span> {
         if text > 0 {
             spans.push(Span::new(padded(&format!(" {}", timer.text), text.into()), timer.ink));
         }
-        spans.push(Span::new("  ", Ink::Text));
+        spans.push(blank(GAP));
     }
     spans
 }

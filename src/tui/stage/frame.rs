@@ -142,7 +142,7 @@ fn sentences(m: &Model, scene: &Scene<'_>) -> Sentences {
     if m.narration().is_some() {
         return Sentences { facts, hints: Vec::new() };
     }
-    if scene.situation == Situation::Healthy && !m.is_sandbox() {
+    if scene.situation() == Situation::Healthy && !m.is_sandbox() {
         // Only a sandbox introduces itself.
         let facts = if is_introduction { Vec::new() } else { facts };
         return Sentences { facts, hints: Vec::new() };
@@ -162,7 +162,7 @@ fn with_review(m: &Model, scene: &Scene<'_>, sentences: Sentences) -> Sentences 
             "按 Esc 回到你自己的运行，按 Ctrl-R 看其他改动。",
         );
         hints = Vec::from_iter(m.esc_ends_replay().then(|| Span::new(m.say(keys), Ink::Voice)));
-    } else if m.coach.offers_review() && scene.situation.is_calm() && !m.has_advice() {
+    } else if m.coach.offers_review() && scene.situation().is_calm() && !m.has_advice() {
         let offer = localized(
             "Press Ctrl-R to see what would have helped.",
             "按 Ctrl-R 复盘，看看怎样才能减少损失。",

@@ -29,7 +29,7 @@ pub(super) fn invitations<'a>(
 }
 
 fn key_to_press(scene: &Scene<'_>) -> Option<Invitation<'static>> {
-    match scene.situation {
+    match scene.situation() {
         _ if scene.is_stuck() => Some(Invitation::PressForAdvice),
         _ if scene.lesson().is_some() => None,
         Situation::Healthy | Situation::Restored | Situation::Damaged => {
@@ -44,7 +44,7 @@ fn command_to_type<'a>(m: &'a Model, scene: &Scene<'_>) -> Option<Invitation<'a>
     if scene.is_stuck() {
         return Some(Invitation::TypeForAdvice);
     }
-    if scene.lesson().is_some() || !scene.situation.is_calm() {
+    if scene.lesson().is_some() || !scene.situation().is_calm() {
         return None;
     }
     let is_master = |node: &usize| {
@@ -69,7 +69,7 @@ fn lesson_to_open<'a>(m: &'a Model, scene: &Scene<'_>) -> Option<Invitation<'a>>
     match scene.lesson() {
         Some(_) if m.prompt_has_focus() => Some(Invitation::SeeWhyOrType { number }),
         Some(_) => Some(Invitation::SeeWhyOrPress { number }),
-        None if !scene.situation.is_calm() => None,
+        None if !scene.situation().is_calm() => None,
         None if m.navigation.offers.has_begun => Some(Invitation::Continue { number, title }),
         None => Some(Invitation::Start { number, title }),
     }

@@ -171,18 +171,20 @@ fn note_lines(m: &Model, stage: &StageFrame, area: Rect, is_tight: bool) -> Vec<
     let for_transcript = transcript_rows(m, stage, area.width, is_tight);
     let gap = usize::from(!is_tight && for_transcript > 0);
 
-    let mut shown: Vec<bool> = stage.figures.iter().map(|figure| figure.lit).collect();
-    let draw = |shown: &[bool]| {
-        let figures = stage.figures.iter().zip(shown).filter(|(_, shown)| **shown);
-        figure::lines(figures.map(|(figure, _)| figure), area.width, !is_tight)
+    let draw = |added: &[usize]| {
+        let all = stage.figures.iter().enumerate();
+        let shown = all.filter(|(index, figure)| figure.lit || added.contains(index));
+        figure::lines(shown.map(|(_, figure)| figure), area.width, !is_tight)
     };
-    for index in 0..shown.len() {
-        if !shown[index] {
-            shown[index] = true;
-            shown[index] = draw(&shown).len() + gap + for_transcript <= rows;
+    // Neighbours align with each other, so a figure's height is known only beside the others.
+    let mut added = Vec::new();
+    for index in (0..stage.figures.len()).filter(|&index| !stage.figures[index].lit) {
+        added.push(index);
+        if draw(&added).len() + gap + for_transcript > rows {
+            added.pop();
         }
     }
-    let mut lines = draw(&shown);
+    let mut lines = draw(&added);
     if !lines.is_empty() && gap > 0 {
         lines.push(MarkedLine::default());
     }

@@ -53,8 +53,8 @@ impl Wire {
                 sag: 0,
             });
         }
-        let hangs = from.bottom() == cast.gap.y;
-        let depth = i32::from(cast.gap.height) * DOT_ROWS * i32::from(from.x.abs_diff(to.x))
+        let hangs = from.bottom() == cast.gap().y;
+        let depth = i32::from(cast.gap().height) * DOT_ROWS * i32::from(from.x.abs_diff(to.x))
             / i32::from(cast.area.width)
             * 2
             / 3;
@@ -120,7 +120,7 @@ fn patterns(dots: impl Iterator<Item = Dot>, board: &Board) -> Vec<(Position, ch
 
 /// Whether a host stands directly above or below the gap.
 fn is_at_gap(cast: &Cast, host: usize) -> bool {
-    let touches = |area: Rect| area.bottom() == cast.gap.y || area.y == cast.gap.bottom();
+    let touches = |area: Rect| area.bottom() == cast.gap().y || area.y == cast.gap().bottom();
     cast.area_of(host).is_some_and(touches)
 }
 
@@ -128,7 +128,7 @@ fn is_at_gap(cast: &Cast, host: usize) -> bool {
 pub(super) fn is_straight(arrow: &Arrow, stage: &StageFrame, cast: &Cast) -> bool {
     let is_sentinel = |host: usize| stage.sentinels.iter().any(|actor| actor.host == host);
     arrow.kind >= ArrowKind::Cut
-        && cast.gap.height >= ROWS_FOR_LINES
+        && cast.gap().height >= ROWS_FOR_LINES
         && is_sentinel(arrow.from) != is_sentinel(arrow.to)
         && is_at_gap(cast, arrow.from)
         && is_at_gap(cast, arrow.to)
@@ -138,7 +138,7 @@ pub(super) fn is_straight(arrow: &Arrow, stage: &StageFrame, cast: &Cast) -> boo
 /// messages.
 fn visible_links(stage: &StageFrame, cast: &Cast) -> Vec<MeshLink> {
     let has_arrows = stage.arrows.iter().any(|arrow| is_straight(arrow, stage, cast));
-    if cast.gap.height < ROWS_FOR_LINES || has_arrows {
+    if cast.gap().height < ROWS_FOR_LINES || has_arrows {
         return Vec::new();
     }
     let has_watcher = stage.mesh.iter().any(|link| link.is_watched);
@@ -149,7 +149,7 @@ fn visible_links(stage: &StageFrame, cast: &Cast) -> Vec<MeshLink> {
     if has_watcher && is_busy && !is_sparse {
         return Vec::new();
     }
-    let shows_all = is_sparse || cast.gap.height >= needed;
+    let shows_all = is_sparse || cast.gap().height >= needed;
     let mut links = stage.mesh.clone();
     links.retain(|link| shows_all || link.is_watched);
     links.retain(|link| is_at_gap(cast, link.a) && is_at_gap(cast, link.b));

@@ -185,6 +185,10 @@ fn columns(text: &str) -> u16 {
     width(text).min(usize::from(u16::MAX)) as u16
 }
 
+fn span_columns(spans: &[Span]) -> u16 {
+    spans.iter().map(|span| columns(&span.text)).sum()
+}
+
 /// Returns the longest form of a phrase that fits into `room` columns.
 fn fitting(phrase: &Phrase, room: u16) -> Option<&str> {
     phrase.forms.iter().map(String::as_str).find(|form| columns(form) <= room)

@@ -115,7 +115,7 @@ impl TableLayout {
             actor::draw(m, find(stage, client.host), canvas, client.area);
         }
         for Listing { group, x, y, named, more, state } in &self.listings {
-            canvas.sign(*x, *y, group.sign, group.ink);
+            canvas.sign(*x, *y, group.kind.sign(), group.ink);
             let mut end = *x;
             for place in named {
                 end = actor::name(m, find(stage, place.host), canvas, place.area.x, *y);

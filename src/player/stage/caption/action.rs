@@ -67,7 +67,7 @@ impl Scene<'_> {
         let changes = self.describe_changes(&last);
         report.has_changed_something = reply.is_none() || !changes.is_empty();
         report.sentences.extend(changes);
-        let is_undisturbed = self.situation == Situation::Healthy && self.are_writes_fine();
+        let is_undisturbed = self.situation() == Situation::Healthy && self.are_writes_fine();
         if !is_command(last.action) && is_undisturbed && report.sentences.is_empty() {
             report.sentences.push(tr!(
                 self.lang,
@@ -114,7 +114,7 @@ impl Scene<'_> {
     fn is_part_of_failover(&self, change: &Change, since: SimTime) -> bool {
         let is_recent = |won: SimTime| since <= won && won <= self.now();
         let mut failovers = self.lanes.failovers.iter().filter(|it| it.won.is_some_and(is_recent));
-        match (change, self.situation) {
+        match (change, self.situation()) {
             (
                 Change::Back { node, .. } | Change::Role { node },
                 Situation::Returned { victim, .. },

@@ -9,7 +9,7 @@ use crate::trace::{CantFailover, Fact, HostId, sentinel::Kind};
 
 impl Scene<'_> {
     pub(super) fn background(&self) -> Option<String> {
-        match self.situation {
+        match self.situation() {
             Situation::Unserved => self.service.causes.iter().find_map(|it| self.behind(*it)),
             Situation::Failed(master) if self.is_cluster() => self.explain_lost_election(master),
             Situation::Failed(_) => self.explain_wait_after_attempt(),
@@ -35,7 +35,7 @@ impl Scene<'_> {
 
     /// Says why sentinels still name a master that has become a replica.
     fn explain_patient_sentinels(&self, master: usize) -> Option<String> {
-        if self.watchers_of(master).is_empty() || self.failover.is_some() {
+        if self.watchers_of(master).is_empty() || self.failover().is_some() {
             return None;
         }
         Some(tr!(
@@ -73,7 +73,7 @@ impl Scene<'_> {
     }
 
     fn explain_wait_after_attempt(&self) -> Option<String> {
-        let mut events = self.events_since(self.failover.as_ref()?.began).iter().rev();
+        let mut events = self.events_since(self.failover()?.began).iter().rev();
         let why = events.find_map(|event| match &event.fact {
             Fact::Sentinel(logged) if logged.event == Kind::AbortNoGoodSlave => {
                 Some(tr!(self.lang, "found no suitable replica", "没有找到合适的从节点"))

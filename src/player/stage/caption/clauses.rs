@@ -67,7 +67,7 @@ impl Scene<'_> {
     /// Returns the running nodes whose link to this one is cut.
     pub(super) fn nodes_apart_from(&self, node: usize) -> BTreeSet<HostId> {
         let is_apart = |other: &usize| self.is_responsive(*other) && self.is_cut(*other, node);
-        (0..self.node_count()).filter(is_apart).map(HostId::new).collect()
+        self.node_hosts().filter(is_apart).map(HostId::new).collect()
     }
 
     pub(super) fn sentence(&self, clause: &str) -> String {
@@ -88,7 +88,7 @@ impl Scene<'_> {
         let clients = BTreeSet::from_iter(pairs.map(|(client, _)| *client));
         let are_isolated = masters.iter().all(|master| self.is_cut_off(master.index()));
         let holds_client = |side: &&Vec<usize>| clients.iter().any(|it| side.contains(&it.index()));
-        match self.sides[1..].iter().find(holds_client) {
+        match self.cut_off_sides().iter().find(holds_client) {
             Some(side) => self.describe_side(side),
             None if are_isolated => self.describe_isolation(masters),
             None if clients.is_empty() => self.describe_state(reason, &subject),
@@ -105,7 +105,7 @@ impl Scene<'_> {
 
     fn describe_isolation(&self, nodes: &BTreeSet<HostId>) -> String {
         let subject = self.with_verb(nodes, "is", "are");
-        let on_main_side = self.sides[0].iter().filter(|&&host| host < self.node_count()).count();
+        let on_main_side = self.main_side().iter().filter(|&&host| self.is_node(host)).count();
         if self.is_cluster() && on_main_side * 2 < self.node_count() {
             tr!(self.lang, "{subject} cut off from most masters", "{subject} 与多数主节点断开了")
         } else {

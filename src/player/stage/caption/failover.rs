@@ -166,7 +166,7 @@ impl Scene<'_> {
     }
 
     pub(super) fn what_to_watch(&self) -> Option<String> {
-        Some(match self.situation {
+        Some(match self.situation() {
             _ if self.is_stuck() => return None,
             Situation::Silent(victim) if self.is_cluster() => {
                 let timeout = Dur::ms(self.world.plan.nodes[victim].conf.cluster_node_timeout);

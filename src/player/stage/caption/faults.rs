@@ -17,7 +17,7 @@ impl Scene<'_> {
     /// silent or cut off.
     pub(in crate::player::stage) fn faults(&self, told: &Hosts) -> Vec<String> {
         let mut faults = self.silent_nodes(told);
-        for side in &self.sides[1..] {
+        for side in self.cut_off_sides() {
             let (nodes, clients) = self.members_of(side);
             let is_told = nodes.is_subset(told)
                 && clients.is_empty()
@@ -30,6 +30,16 @@ impl Scene<'_> {
         faults.extend(self.hindrances());
         faults.extend(self.tilted_sentinels());
         faults
+    }
+
+    /// Whether [`Scene::faults`] has anything to say. Unlike its wording, this does not depend on
+    /// the situation.
+    pub(in crate::player::stage) fn has_faults(&self) -> bool {
+        !self.silent_by_reason().is_empty()
+            || self.cut_off_sides().iter().flatten().any(|&host| self.is_in_use(host))
+            || !self.cuts_within_sides().is_empty()
+            || !self.hindrances().is_empty()
+            || self.tilted_sentinels().is_some()
     }
 
     /// Returns the names with the form of a verb that English needs: "n1 is", "n1 and n2 are".
@@ -47,9 +57,9 @@ impl Scene<'_> {
         }
     }
 
-    fn silent_nodes(&self, told: &Hosts) -> Vec<String> {
+    fn silent_by_reason(&self) -> BTreeMap<Reason, Hosts> {
         let mut silent: BTreeMap<Reason, Hosts> = BTreeMap::new();
-        for node in (0..self.node_count()).filter(|&node| self.was_started(node)) {
+        for node in self.node_hosts().filter(|&node| self.was_started(node)) {
             let reason = match self.node(node).process {
                 Process::Stopped | Process::Off => Reason::Down,
                 Process::Paused => Reason::Frozen,
@@ -58,8 +68,12 @@ impl Scene<'_> {
             };
             silent.entry(reason).or_default().insert(HostId::new(node));
         }
+        silent
+    }
+
+    fn silent_nodes(&self, told: &Hosts) -> Vec<String> {
         let mut faults = Vec::new();
-        for (reason, all) in silent {
+        for (reason, all) in self.silent_by_reason() {
             let nodes = if zone_of(self.world, &all).is_some() { all } else { &all - told };
             if !nodes.is_empty() {
                 faults.push(self.describe_state(reason, &self.subject(&nodes)));
@@ -71,12 +85,12 @@ impl Scene<'_> {
     /// Returns the nodes and the clients on a side of a partition.
     fn members_of(&self, side: &[usize]) -> (Hosts, Hosts) {
         let hosts = side.iter().copied().filter(|&host| self.is_in_use(host));
-        hosts.map(HostId::new).partition(|host| host.index() < self.node_count())
+        hosts.map(HostId::new).partition(|host| self.is_node(host.index()))
     }
 
     /// Whether a host is a client, or a node that has run.
     fn is_in_use(&self, host: usize) -> bool {
-        self.client_hosts().contains(&host) || host < self.node_count() && self.was_started(host)
+        self.client_hosts().contains(&host) || self.is_node(host) && self.was_started(host)
     }
 
     /// Describes a side of a partition other than the main one.
@@ -117,7 +131,7 @@ impl Scene<'_> {
 
     /// Returns for each host the others on its own side that it cannot reach.
     fn cuts_within_sides(&self) -> BTreeMap<HostId, Hosts> {
-        let side_of = |host: usize| self.sides.iter().position(|side| side.contains(&host));
+        let side_of = |host: usize| self.sides().iter().position(|side| side.contains(&host));
         let mut apart: BTreeMap<HostId, Hosts> = BTreeMap::new();
         for &(from, to) in self.world.net.cuts.keys() {
             let a = from.index();
@@ -132,7 +146,7 @@ impl Scene<'_> {
 
     /// Says why nothing follows from the suspicion of a few against a master that runs.
     fn lone_suspicion(&self, master: usize) -> Option<String> {
-        if master >= self.node_count() || !self.is_responsive(master) || !self.situation.is_calm() {
+        if !self.is_node(master) || !self.is_responsive(master) || !self.situation().is_calm() {
             return None;
         }
         let name = self.name(master);

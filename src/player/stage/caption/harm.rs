@@ -172,7 +172,7 @@ impl Scene<'_> {
     /// Names a client that fails because the scenario ties it to one node.
     fn tied_client(&self) -> Option<String> {
         let is_tied = |client: usize| {
-            let spec = &self.world.plan.clients[client - self.node_count()].spec;
+            let spec = self.client_spec(client);
             matches!(spec, ClientSpec::Writer { .. })
         };
         let tied = Vec::from_iter(self.client_hosts().filter(|&client| is_tied(client)));

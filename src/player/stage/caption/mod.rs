@@ -60,7 +60,7 @@ impl Scene<'_> {
         let state = self.state();
         // The worst harm comes first. Without one, the learner wants to know what the action did.
         let mut facts = Vec::new();
-        if self.situation.is_calm() && harm.is_empty() {
+        if self.situation().is_calm() && harm.is_empty() {
             facts.extend(action.sentences.into_iter().chain(state).map(plain));
         } else {
             facts.extend(state.into_iter().map(plain).chain(harm));
@@ -83,7 +83,7 @@ impl Scene<'_> {
         sentences.extend(self.further_trouble());
         let faults = self.faults(&self.explained_hosts()).into_iter().take(MAX_FAULTS);
         sentences.extend(faults.map(|clause| self.sentence(&clause)));
-        if self.situation == Situation::Weakened && self.are_writes_fine() {
+        if self.situation() == Situation::Weakened && self.are_writes_fine() {
             sentences.push(tr!(self.lang, "Writes still succeed.", "写入照常成功。"));
         }
         if self.is_at_rest() {
@@ -96,13 +96,14 @@ impl Scene<'_> {
     fn explained_hosts(&self) -> BTreeSet<HostId> {
         let mut told = self.service.absent_masters();
         told.extend(self.service.cut_pairs.iter().map(|(client, _)| *client));
-        told.extend(self.situation.victim().map(HostId::new));
-        if let Situation::Won { victim, .. } | Situation::Recovered { victim, .. } = self.situation
+        told.extend(self.situation().victim().map(HostId::new));
+        if let Situation::Won { victim, .. } | Situation::Recovered { victim, .. } =
+            self.situation()
             && !self.is_responsive(victim)
         {
             told.insert(HostId::new(victim));
         }
-        if let Situation::ShardLost(master) = self.situation {
+        if let Situation::ShardLost(master) = self.situation() {
             told.extend(self.silent_replicas_of_lost(master));
         }
         told
@@ -110,11 +111,11 @@ impl Scene<'_> {
 
     /// Whether writes are served, and no failover is under way.
     fn is_at_rest(&self) -> bool {
-        self.has_recovered() || self.situation.is_calm()
+        self.has_recovered() || self.situation().is_calm()
     }
 
     fn has_recovered(&self) -> bool {
-        matches!(self.situation, Situation::Recovered { .. } | Situation::Returned { .. })
+        matches!(self.situation(), Situation::Recovered { .. } | Situation::Returned { .. })
     }
 
     /// Returns the name of the lesson about what has just happened, once that is over.
@@ -132,12 +133,12 @@ impl Scene<'_> {
 
     /// Whether a master is lost, and something stands in the way of a failover.
     pub fn is_stuck(&self) -> bool {
-        matches!(self.situation, Situation::ShardLost(_) | Situation::NoMajority { .. })
+        matches!(self.situation(), Situation::ShardLost(_) | Situation::NoMajority { .. })
     }
 
     /// Whether something is wrong that the user may want advice on.
     pub fn has_trouble(&self) -> bool {
-        match self.situation {
+        match self.situation() {
             Situation::Forming => false,
             Situation::Healthy
             | Situation::Restored
@@ -149,7 +150,7 @@ impl Scene<'_> {
     }
 
     fn explanation(&self) -> Option<String> {
-        Some(match self.situation {
+        Some(match self.situation() {
             Situation::Forming => {
                 tr!(self.lang, "The nodes are starting…", "节点正在启动……")
             }

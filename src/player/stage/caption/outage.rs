@@ -99,12 +99,12 @@ impl Scene<'_> {
 
     /// Returns the number of failovers in the outage of the latest one.
     fn failovers_in_outage(&self) -> usize {
-        let outage = self.failover.as_ref().and_then(|failover| failover.outage);
+        let outage = self.failover().and_then(|failover| failover.outage);
         1 + self.other_failovers().iter().filter(|other| other.outage == outage).count()
     }
 
     pub(super) fn explain_return(&self, victim: usize, winner: usize) -> String {
-        let had_outage = self.failover.as_ref().is_some_and(|failover| failover.outage.is_some());
+        let had_outage = self.failover().is_some_and(|failover| failover.outage.is_some());
         let count = self.failovers_in_outage();
         let victim = self.name(victim);
         let winner = self.name(winner);
@@ -125,7 +125,7 @@ impl Scene<'_> {
     }
 
     pub(super) fn explain_recovery(&self, victim: usize, winner: usize) -> String {
-        let Some(failover) = &self.failover else { return String::new() };
+        let Some(failover) = self.failover() else { return String::new() };
         let count = self.failovers_in_outage();
         let victim = self.name(victim);
         let winner = self.name(winner);
@@ -202,14 +202,14 @@ impl Scene<'_> {
     /// Describes the trouble that the sentence about the situation leaves out.
     pub(super) fn further_trouble(&self) -> Vec<String> {
         let mut sentences = Vec::from_iter(self.background());
-        if !matches!(self.situation, Situation::Unserved | Situation::NoMajority { .. }) {
-            let causes = self.describe_causes(self.situation.victim());
+        if !matches!(self.situation(), Situation::Unserved | Situation::NoMajority { .. }) {
+            let causes = self.describe_causes(self.situation().victim());
             sentences.extend(causes.map(|clause| self.sentence(&clause)));
         }
         sentences
             .extend(self.explain_stranded_clients().or_else(|| self.explain_stopped_cluster()));
         sentences.extend(self.explain_partial_coverage());
-        if self.service.has_two_masters() && self.situation != Situation::TwoMasters {
+        if self.service.has_two_masters() && self.situation() != Situation::TwoMasters {
             sentences.push(self.explain_two_masters());
         }
         sentences.extend(self.explain_needless_failover());
@@ -220,7 +220,7 @@ impl Scene<'_> {
     /// Says why no failover comes to clients that are cut off from working masters.
     fn explain_stranded_clients(&self) -> Option<String> {
         let pairs = &self.service.cut_pairs;
-        if self.situation != Situation::Unserved || pairs.is_empty() {
+        if self.situation() != Situation::Unserved || pairs.is_empty() {
             return None;
         }
         let clients = BTreeSet::from_iter(pairs.iter().map(|(client, _)| *client));
@@ -264,7 +264,7 @@ impl Scene<'_> {
             return None;
         }
         let refuse = self.with_verb(&masters, "refuses", "refuse");
-        match self.situation {
+        match self.situation() {
             Situation::NoMajority { .. } => Some(tr!(
                 self.lang,
                 "Without a majority, {refuse} writes too.",
@@ -298,7 +298,7 @@ impl Scene<'_> {
 
     /// Says what a master that has just started is waiting for.
     fn explain_fresh_master(&self) -> Option<String> {
-        if self.situation != Situation::Unserved {
+        if self.situation() != Situation::Unserved {
             return None;
         }
         let is_fresh = |master: &HostId| {
@@ -316,7 +316,7 @@ impl Scene<'_> {
 
     /// Says why a master was replaced that still runs, and that most nodes can reach.
     fn explain_needless_failover(&self) -> Option<String> {
-        let failover = self.failover.as_ref().filter(|it| it.winner.is_some() && !it.is_manual)?;
+        let failover = self.failover().filter(|it| it.winner.is_some() && !it.is_manual)?;
         let victim = failover.victim;
         if !self.is_responsive(victim) || self.is_cut_off(victim) {
             return None;
