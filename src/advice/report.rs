@@ -20,10 +20,15 @@ const MAX_PROBLEMS: usize = 3;
 const MAX_CLAUSES: usize = 4;
 
 impl Diagnosis {
-    /// Describes the problems that do not follow from more severe ones.
+    /// Returns the problems that do not follow from more severe ones.
+    pub fn root_causes(&self) -> Vec<&Problem> {
+        root_causes(&self.problems)
+    }
+
+    /// Describes the root causes.
     pub fn findings(&self, directory: &Directory, all: bool) -> Vec<String> {
         let most = if all { usize::MAX } else { MAX_PROBLEMS };
-        root_causes(&self.problems).into_iter().take(most).map(|p| p.describe(directory)).collect()
+        self.root_causes().into_iter().take(most).map(|p| p.describe(directory)).collect()
     }
 
     /// Says where the failover is stuck, and cites the line that shows it.

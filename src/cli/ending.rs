@@ -132,7 +132,7 @@ impl<'a> Ending<'a> {
 
     /// Describes the problems that do not follow from others, and that the answer leaves out.
     fn new_findings(&self, diagnosis: &Diagnosis, lost: &[Lost]) -> Vec<String> {
-        let problems = root_causes(diagnosis, &self.directory);
+        let problems = diagnosis.root_causes();
         problems.into_iter().filter_map(|problem| self.finding(diagnosis, problem, lost)).collect()
     }
 
@@ -158,12 +158,6 @@ impl<'a> Ending<'a> {
     pub fn json(&self) -> Option<DiagnosisJson> {
         self.diagnosis.as_ref().map(|diagnosis| diagnosis.json(self.world, &self.directory))
     }
-}
-
-/// Returns the problems behind [`Diagnosis::findings`].
-fn root_causes<'a>(diagnosis: &'a Diagnosis, directory: &Directory) -> Vec<&'a Problem> {
-    let findings = diagnosis.findings(directory, true);
-    diagnosis.problems.iter().filter(|it| findings.contains(&it.describe(directory))).collect()
 }
 
 /// Returns whether there are two masters, but clients can write, and reach only the new one.
