@@ -72,4 +72,3 @@ impl LogActivity {
         ends.filter(|end| *end <= missed).max()
     }
 }
-

@@ -450,4 +450,3 @@ pub struct Step {
     pub at: Dur,
     pub action: Action,
 }
-

@@ -36,4 +36,3 @@ fn files(below: &str) -> Vec<String> {
 pub fn files_ending(below: &str, ending: &str) -> Vec<String> {
     files(below).into_iter().filter(|f| f.ends_with(ending)).collect()
 }
-

@@ -172,4 +172,3 @@ impl Ending {
         Some(&run.invariants.iter().find(|result| result.invariant.name == *invariant)?.status)
     }
 }
-

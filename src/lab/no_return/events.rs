@@ -94,4 +94,3 @@ fn describe_fact(w: &World, fact: &Fact) -> String {
         _ => headline_in(fact, &w.names, Lang::current()),
     }
 }
-

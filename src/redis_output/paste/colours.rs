@@ -44,4 +44,3 @@ fn colour_without_escape(line: &str) -> Option<usize> {
     (len > 0 && inside[len..].starts_with('m') && !inside[len..].starts_with("m]"))
         .then_some(len + 2)
 }
-

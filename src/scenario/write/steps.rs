@@ -214,4 +214,3 @@ pub fn command_line(words: &[String]) -> String {
     let quote = |w: &String| if plain(w) { w.clone() } else { crate::resp::quote(w.as_bytes()) };
     words.iter().map(quote).collect::<Vec<_>>().join(" ")
 }
-

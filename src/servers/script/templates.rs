@@ -263,4 +263,3 @@ fi
 echo "The defect occurred:"
 echo "$found"
 "#;
-

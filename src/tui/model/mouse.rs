@@ -91,4 +91,3 @@ impl Model {
         self.seek(t);
     }
 }
-

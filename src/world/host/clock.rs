@@ -45,4 +45,3 @@ impl Clock {
         self.base = now;
     }
 }
-

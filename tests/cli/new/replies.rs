@@ -51,4 +51,3 @@ fn translates_the_replies_of_a_sentinel() {
         printed(&in_inputs("what-if", &["new", "--from", file]));
     }
 }
-

@@ -82,11 +82,3 @@ fn raw_keeps_quotes_and_cr_in_keys() {
     let output = report("keys-half-quoted.txt", &[]);
     assert_eq!(slots(&output), slots_of(&["\"user:1\"", "\"user:2\"", "{cart}:7"]));
 }
-
-
-
-
-
-
-
-

@@ -62,4 +62,3 @@ fn commands_print_what_the_pages_quote() {
     let mistakes: Vec<String> = selected_pages().par_iter().flat_map(check).collect();
     no_mistakes("Commands of the book (SLOTSCOPE_BLESS=1 updates quoted output):", &mistakes);
 }
-

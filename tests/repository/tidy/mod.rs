@@ -61,4 +61,3 @@ fn page(path: &str, text: &str) {
         );
     }
 }
-

@@ -187,4 +187,3 @@ pub fn calls(command: &str, program: &str) -> Vec<Vec<String>> {
     let parts = words.split(is_operator).filter(|part| part.first().is_some_and(|w| w == program));
     parts.map(<[String]>::to_vec).collect()
 }
-

@@ -22,4 +22,3 @@ static TAGS: LazyLock<Vec<u32>> = LazyLock::new(|| {
 pub(super) fn tag_of(slot: u16) -> String {
     TAGS[usize::from(slot)].to_string()
 }
-
