@@ -83,8 +83,16 @@ const FEEDS: [(Feed, &[Feed]); 2] = [
     ),
 ];
 
-/// Runs a command, and returns its exit code, its output and the files that it has written.
-fn results(name: &str, text: &str, rest: &str, feed: &Feed) -> BTreeMap<String, String> {
+/// What a command has done, with `FILE` in place of the scenario's path.
+#[derive(Debug, PartialEq)]
+struct Results {
+    code: Option<i32>,
+    printed: String,
+    /// The sorted lines of each file that it has written.
+    files: BTreeMap<String, String>,
+}
+
+fn results(name: &str, text: &str, rest: &str, feed: &Feed) -> Results {
     let Feed { path, script } = *feed;
     let dir = tempfile::tempdir().expect("a folder");
     for (file, text) in [("text", text), ("other.toml", CUT_SHORT), ("redis.conf", "port 7000\n")] {
@@ -101,14 +109,12 @@ fn results(name: &str, text: &str, rest: &str, feed: &Feed) -> BTreeMap<String, 
         let output = output(&mut shell);
         (output.code, output.text())
     };
-    let mut results = BTreeMap::new();
-    results.insert("exit code".into(), format!("{code:?}"));
-    results.insert("output".into(), printed);
-    add_files(dir.path(), Path::new("out"), &mut results);
-    for text in results.values_mut() {
+    let mut files = BTreeMap::new();
+    add_files(dir.path(), Path::new("out"), &mut files);
+    for text in files.values_mut() {
         *text = text.replace(path, "FILE");
     }
-    results
+    Results { code, printed: printed.replace(path, "FILE"), files }
 }
 
 /// Returns the exit code and the first line of a command that runs until Ctrl-C.
@@ -121,17 +127,17 @@ fn greeting(command: &mut Command) -> (Option<i32>, String) {
     (child.wait().expect("it ends").code(), line)
 }
 
-fn add_files(root: &Path, folder: &Path, results: &mut BTreeMap<String, String>) {
+fn add_files(root: &Path, folder: &Path, files: &mut BTreeMap<String, String>) {
     for entry in fs::read_dir(root.join(folder)).expect("a folder") {
         let path = folder.join(entry.expect("an entry").file_name());
         if root.join(&path).is_dir() {
-            add_files(root, &path, results);
+            add_files(root, &path, files);
         } else if path.extension().is_none_or(|end| end != "lock") {
             let text = fs::read_to_string(root.join(&path)).expect("a text");
             // Trials are stored in the order in which they finish.
             let mut lines = Vec::from_iter(text.lines());
             lines.sort_unstable();
-            results.insert(path.display().to_string(), lines.join("\n"));
+            files.insert(path.display().to_string(), lines.join("\n"));
         }
     }
 }
@@ -144,8 +150,7 @@ fn a_pipe_gives_the_same_result_as_a_file() {
         let rest = rest.replace("PORT", &row[0].to_string());
         for (file, pipes) in FEEDS {
             let wanted = results(name, text, &rest, &file);
-            let printed = &wanted["output"];
-            assert_eq!(wanted["exit code"], format!("Some({code})"), "{name} {rest}: {printed}");
+            assert_eq!(wanted.code, Some(code), "{name} {rest}: {}", wanted.printed);
             for pipe in pipes {
                 assert_eq!(results(name, text, &rest, pipe), wanted, "{name} {} {rest}", pipe.path);
             }

@@ -127,27 +127,23 @@ fn cluster_failovers(world: &World) -> Vec<Failover> {
     for (i, event) in events.iter().enumerate() {
         let Fact::Promoted { from } = event.fact else { continue };
         let earlier = || events[..i].iter().rev().filter(|other| other.host == event.host);
-        let kind = earlier().find_map(|other| match other.fact {
-            Fact::TakingOver => Some(None),
-            Fact::ElectionWon { kind } => Some(Some(kind)),
-            _ => None,
-        });
-        let elected = kind.expect("a reason");
+        let is_reason = |fact: &&Fact| matches!(fact, Fact::TakingOver | Fact::ElectionWon { .. });
+        let reason = earlier().map(|other| &other.fact).find(is_reason).expect("a reason");
         // A forced failover can win with the votes of an earlier one, without asking again.
         let mut since_last =
             earlier().take_while(|other| !matches!(other.fact, Fact::Promoted { .. }));
         let epoch = since_last.find_map(|other| match other.fact {
-            Fact::ElectionStarted { epoch, .. } => elected.and(Some(epoch)),
+            Fact::ElectionStarted { epoch, .. } if *reason != Fact::TakingOver => Some(epoch),
             _ => None,
         });
         let voters = events.iter().filter(|other| {
             matches!(other.fact, Fact::VoteGranted { to, epoch: its }
                 if Some(its) == epoch && world.names.owner(to) == Some(event.host))
         });
-        let option = match elected {
-            None => Some("TAKEOVER"),
-            Some(FailoverKind::Forced) => Some("FORCE"),
-            Some(_) => None,
+        let option = match reason {
+            Fact::TakingOver => Some("TAKEOVER"),
+            Fact::ElectionWon { kind: FailoverKind::Forced } => Some("FORCE"),
+            _ => None,
         };
         all.push(Failover {
             master: world.names.owner(from).map(name),
@@ -161,26 +157,22 @@ fn cluster_failovers(world: &World) -> Vec<Failover> {
 
 /// Like [`cluster_failovers`], with addresses instead of names.
 fn sentinel_failovers(world: &World) -> Vec<Failover> {
-    let mut hosts = Vec::new();
     let mut events = Vec::new();
     for event in &world.trace.events {
         if let Fact::Sentinel(fact) = &event.fact {
-            hosts.push(event.host);
-            events.push(fact);
+            events.push((event.host, fact));
         }
     }
     let mut all = Vec::new();
-    for (i, event) in events.iter().enumerate() {
+    for (i, (leader, event)) in events.iter().enumerate() {
         let (Kind::Promoted, Some(about)) = (event.event, &event.about) else { continue };
-        let is_own = |at: usize, kind: Kind| hosts[at] == hosts[i] && events[at].event == kind;
-        let began = (0..i).rfind(|&at| is_own(at, Kind::TryFailover)).expect("an attempt");
-        let own_vote = (began..i).find(|&at| is_own(at, Kind::Vote)).map(|at| &events[at].detail);
-        let mut voters = BTreeSet::new();
-        for (host, other) in hosts.iter().zip(&events) {
-            if Some(&other.detail) == own_vote {
-                voters.insert(host);
-            }
-        }
+        let own = events[..i].iter().filter(|(host, _)| host == leader);
+        let own = Vec::from_iter(own.map(|(_, fact)| fact));
+        let began = own.iter().rposition(|it| it.event == Kind::TryFailover).expect("an attempt");
+        // The detail of a vote names the candidate and the epoch.
+        let own_vote = own[began..].iter().find(|it| it.event == Kind::Vote).map(|it| &it.detail);
+        let same_votes = events.iter().filter(|(_, fact)| Some(&fact.detail) == own_vote);
+        let voters = BTreeSet::from_iter(same_votes.map(|(host, _)| host));
         let votes = count_if_several(voters.len());
         let old = format!("{} ({}:{})", about.group, about.master.ip, about.master.port);
         let winner = format!("{}:{}", about.at.ip, about.at.port);
@@ -245,7 +237,8 @@ fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict()
         for (scenario, is_settled) in [(settled(seed), true), (broken::scenario(seed), false)] {
             let mut world = scenario.run(seed, Level::Notice).world;
             let folder = tempfile::tempdir().expect("a folder");
-            write_logs(&world, folder.path(), seed % 5 < 3);
+            let has_ports = seed % 5 < 3;
+            write_logs(&world, folder.path(), has_ports);
             let timeout = world.plan.nodes[0].conf.cluster_node_timeout.to_string();
             let args = ["ingest", "--format", "json", "--node-timeout", &timeout];
             let read = output(Command::new(optimised()).args(args).arg(folder.path()));

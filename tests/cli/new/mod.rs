@@ -86,7 +86,8 @@ fn no_replica_shares_a_host_or_zone_with_its_master() {
     assert_eq!(places.len(), 36);
     for (i, place) in places.iter().enumerate() {
         for (j, other) in places.iter().enumerate().take(i) {
-            assert!(i % 12 != j % 12 || place.zone != other.zone, "n{} and n{}", j + 1, i + 1);
+            let is_same_shard = i % 12 == j % 12;
+            assert!(!is_same_shard || place.zone != other.zone, "n{} and n{}", j + 1, i + 1);
             assert!(place.host != other.host || place.zone == other.zone);
         }
     }
@@ -105,23 +106,23 @@ fn only_comments_and_the_title_depend_on_the_language() {
     assert_eq!(values("en")["sentinel"]["quorum"], 3.into());
 }
 
-/// Returns a line of CLUSTER NODES. `master` is 0 for a master.
-fn node_line(number: u32, flags: &str, master: u32, slots: &str) -> String {
-    let master = if master == 0 { "-".into() } else { format!("{master:040x}") };
+/// Returns a line of CLUSTER NODES.
+fn node_line(number: u32, flags: &str, master: Option<u32>, slots: &str) -> String {
+    let master = master.map_or("-".into(), |master| format!("{master:040x}"));
     format!("{number:040x} 10.0.0.{number}:6379@16379 {flags} {master} 0 0 1 connected {slots}\n")
 }
 
 #[test]
 fn translates_a_cluster_whose_masters_have_different_numbers_of_replicas() {
     let nodes = [
-        node_line(1, "slave,nofailover", 4, ""),
-        node_line(2, "myself,master", 0, "10000-16383"),
-        node_line(3, "slave", 2, ""),
-        node_line(4, "master", 0, "0-1999"),
-        node_line(5, "master", 0, "2000-9999"),
-        node_line(6, "slave", 4, ""),
-        node_line(7, "slave,fail", 5, ""),
-        node_line(8, "slave", 5, ""),
+        node_line(1, "slave,nofailover", Some(4), ""),
+        node_line(2, "myself,master", None, "10000-16383"),
+        node_line(3, "slave", Some(2), ""),
+        node_line(4, "master", None, "0-1999"),
+        node_line(5, "master", None, "2000-9999"),
+        node_line(6, "slave", Some(4), ""),
+        node_line(7, "slave,fail", Some(5), ""),
+        node_line(8, "slave", Some(5), ""),
     ];
     let paste = format!("$ redis-cli -a hunter2 cluster nodes\n{}", nodes.concat());
     let output = run_with(&[("nodes", &paste)], "new --from nodes --timeout 1s");

@@ -92,36 +92,24 @@ fn reads_scenarios_and_configurations_in_every_encoding() {
     }
 }
 
-/// Returns three masters, each with its replica on the next host.
-fn nodes() -> String {
-    let id = |i: usize| format!("{i:040x}");
-    let master = |i: usize| {
-        let first = i * 5462;
-        let last = (i * 5462 + 5461).min(16_383);
-        format!(
-            "{} 10.0.0.{}:7000@17000 master - 0 0 {} connected {first}-{last}\n",
-            id(i),
-            i + 1,
-            i + 1
-        )
-    };
-    let replica = |i: usize| {
-        format!(
-            "{} 10.0.0.{}:7001@17001 slave {} 0 0 {} connected\n",
-            id(3 + i),
-            (i + 1) % 3 + 1,
-            id(i),
-            i + 1
-        )
-    };
-    (0..3).map(master).chain((0..3).map(replica)).collect()
-}
+/// Three masters, each with its replica on the next host.
+const NODES: &str = "\
+0000000000000000000000000000000000000000 10.0.0.1:7000@17000 master - 0 0 1 connected 0-5461
+0000000000000000000000000000000000000001 10.0.0.2:7000@17000 master - 0 0 2 connected 5462-10923
+0000000000000000000000000000000000000002 10.0.0.3:7000@17000 master - 0 0 3 connected 10924-16383
+0000000000000000000000000000000000000003 10.0.0.2:7001@17001 slave \
+    0000000000000000000000000000000000000000 0 0 1 connected
+0000000000000000000000000000000000000004 10.0.0.3:7001@17001 slave \
+    0000000000000000000000000000000000000001 0 0 2 connected
+0000000000000000000000000000000000000005 10.0.0.1:7001@17001 slave \
+    0000000000000000000000000000000000000002 0 0 3 connected
+";
 
 #[test]
 fn reads_host_maps_from_spreadsheets() {
     let dir = tempfile::tempdir().expect("a folder");
     let path = |name: &str| dir.path().join(name);
-    fs::write(path("nodes.txt"), nodes()).expect("written");
+    fs::write(path("nodes.txt"), NODES).expect("written");
     let what_if = |map: &[u8]| {
         fs::write(path("map"), map).expect("written");
         let words = "what-if nodes.txt --single -v --trials 1 --node-timeout 1000 --hosts map";
@@ -147,7 +135,7 @@ fn reads_host_maps_from_spreadsheets() {
     }
     // PowerShell saves the output of redis-cli as UTF-16.
     for Encoding { encode, .. } in ENCODINGS {
-        let bytes = encode(&nodes());
+        let bytes = encode(NODES);
         fs::write(path("nodes.txt"), bytes).expect("written");
         assert_eq!(what_if(table.as_bytes()), typed);
     }

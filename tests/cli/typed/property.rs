@@ -17,18 +17,30 @@ const INVISIBLE: &str = "\u{ad}\u{34f}\u{61c}\u{180e}\u{200b}\u{200c}\u{200d}\u{
 const SPACES: &str = "\u{a0}\u{1680}\u{2002}\u{2007}\u{2009}\u{2028}\u{202f}\u{205f}\u{3000}";
 
 /// A command and its files. Names stand between `«` and `»`, in the files or in the arguments.
+#[derive(Clone, Debug)]
 struct Sample {
-    /// The arguments, separated by `|`.
-    arguments: String,
+    arguments: Vec<String>,
     files: Vec<(&'static str, String)>,
     /// Whether the names are Redis keys.
     has_keys: bool,
 }
 
+/// The position of a name's `«`.
+#[derive(Clone, Copy)]
+struct Mark {
+    source: Source,
+    offset: usize,
+}
+
+#[derive(Clone, Copy)]
+enum Source {
+    Argument(usize),
+    File(usize),
+}
+
 impl Sample {
-    /// `command` is split at spaces. `~` stands for a space within an argument.
     fn new(command: &str, files: &[(&'static str, &str)]) -> Sample {
-        let arguments = command.replace(' ', "|").replace('~', " ");
+        let arguments = shlex::split(command).expect("balanced quotes");
         let files = files.iter().map(|&(name, text)| (name, text.to_string())).collect();
         Sample { arguments, files, has_keys: false }
     }
@@ -37,59 +49,81 @@ impl Sample {
         Sample { has_keys: true, ..Sample::new(command, &[("keys", text)]) }
     }
 
-    /// Returns the arguments and all files as one text.
-    fn text(&self) -> String {
-        let texts = self.files.iter().map(|(_, text)| text.as_str());
-        [self.arguments.as_str()].into_iter().chain(texts).collect::<Vec<_>>().join("\0")
+    fn marks(&self) -> Vec<Mark> {
+        let arguments = self.arguments.iter().zip((0..).map(Source::Argument));
+        let files = self.files.iter().map(|(_, text)| text).zip((0..).map(Source::File));
+        let mut marks = Vec::new();
+        for (text, source) in arguments.chain(files) {
+            marks.extend(text.match_indices('«').map(|(offset, _)| Mark { source, offset }));
+        }
+        marks
     }
 
-    /// Runs a changed version of [`Sample::text`]. The file `out.svg` counts as output.
-    fn run(&self, dir: &Path, text: &str) -> Output {
-        let text = text.replace(['«', '»'], "");
-        let mut parts = text.split('\0');
-        let arguments = parts.next().expect("arguments");
-        for ((name, _), content) in self.files.iter().zip(parts) {
-            fs::write(dir.join(name), content).expect("written");
+    fn text_mut(&mut self, source: Source) -> &mut String {
+        match source {
+            Source::Argument(index) => &mut self.arguments[index],
+            Source::File(index) => &mut self.files[index].1,
+        }
+    }
+
+    /// Runs the command without the marks. The file `out.svg` counts as output.
+    fn run(&self, dir: &Path) -> Output {
+        let unmarked = |text: &String| text.replace(['«', '»'], "");
+        for (name, text) in &self.files {
+            fs::write(dir.join(name), unmarked(text)).expect("written");
         }
         let picture = dir.join("out.svg");
         fs::write(&picture, "").expect("written");
-        let mut result = output(program(arguments.split('|')).current_dir(dir));
+        let mut result = output(program(self.arguments.iter().map(unmarked)).current_dir(dir));
         result.out += &fs::read_to_string(picture).expect("a file");
         result
     }
 
     fn check(&self) {
         let dir = tempfile::tempdir().expect("a folder");
-        let text = self.text();
-        let clean = self.run(dir.path(), &text);
+        let clean = self.run(dir.path());
         assert_ne!(clean.code, Some(2), "{}", clean.text());
-        let is_clean = |got: &Output| got.code == clean.code && got.out == clean.out;
-        let renamed = self.run(dir.path(), &text.replacen('»', "x", 1));
-        assert!(!is_clean(&renamed), "the first name has no effect: {text}");
+
+        let marks = self.marks();
+        let mut renamed = self.clone();
+        let text = renamed.text_mut(marks[0].source);
+        *text = text.replacen('»', "x", 1);
+        let has_effect = !is_same(&renamed.run(dir.path()), &clean);
+        assert!(has_effect, "the first name has no effect: {self:?}");
 
         let cases = std::env::var("SLOTSCOPE_FUZZ_CASES").ok().and_then(|n| n.parse().ok());
         let rounds = cases.map_or(1, |cases: usize| cases.div_ceil(100_000));
-        let mut rng = Rng::named(SEED, &text);
-        for (start, _) in sweep::every(4, text.match_indices('«')) {
+        let mut rng = self.own_rng();
+        for Mark { source, offset } in sweep::every(4, marks) {
             for garbling in sweep::every(2, GARBLINGS.repeat(rounds)) {
-                let (garbled, character) = garble(&text, start, garbling, &mut rng);
-                let got = self.run(dir.path(), &garbled);
-                let is_named = got.text().contains(&format!("U+{:04X} (", u32::from(character)));
-                let is_reported = is_named && (self.has_keys || got.code == Some(2));
-                // A byte order mark at the start of a file is not part of a key.
-                let may_be_clean = !self.has_keys || garbled.contains("\0\u{feff}");
-                let is_clean_but_noted =
-                    is_named && got.code == clean.code && without_name_note(&got.out) == clean.out;
-                let is_right = is_reported || is_clean_but_noted || may_be_clean && is_clean(&got);
-                assert!(
-                    is_right,
-                    "{character:?} in {garbled:?}:\n{}\nclean:\n{}",
-                    got.text(),
-                    clean.text()
-                );
+                let mut garbled = self.clone();
+                let character = garble(garbled.text_mut(source), offset, garbling, &mut rng);
+                garbled.assert_read_or_named(character, &garbled.run(dir.path()), &clean);
             }
         }
     }
+
+    /// Returns random numbers that differ from those of every other sample.
+    fn own_rng(&self) -> Rng {
+        let files = String::from_iter(self.files.iter().map(|(_, text)| format!("\0{text}")));
+        Rng::named(SEED, &(self.arguments.join("|") + &files))
+    }
+
+    fn assert_read_or_named(&self, character: char, got: &Output, clean: &Output) {
+        let is_named = got.text().contains(&format!("U+{:04X} (", u32::from(character)));
+        let is_reported = is_named && (self.has_keys || got.code == Some(2));
+        let is_clean_but_noted =
+            is_named && got.code == clean.code && without_name_note(&got.out) == clean.out;
+        // A byte order mark at the start of a file is not part of a key.
+        let may_be_clean =
+            !self.has_keys || self.files.iter().any(|(_, text)| text.starts_with('\u{feff}'));
+        let is_right = is_reported || is_clean_but_noted || may_be_clean && is_same(got, clean);
+        assert!(is_right, "{character:?} in {self:?}:\n{}\nclean:\n{}", got.text(), clean.text());
+    }
+}
+
+fn is_same(got: &Output, clean: &Output) -> bool {
+    got.code == clean.code && got.out == clean.out
 }
 
 /// Removes the note that a scenario gets for a name with only one spelling.
@@ -107,17 +141,16 @@ enum Garbling {
 
 const GARBLINGS: [Garbling; 3] = [Garbling::Add(INVISIBLE), Garbling::Add(SPACES), Garbling::Widen];
 
-/// Garbles the name whose `«` is at `start`. Returns the text and the new character.
-fn garble(text: &str, start: usize, garbling: Garbling, rng: &mut Rng) -> (String, char) {
+/// Garbles the name whose `«` is at `start`. Returns the new character.
+fn garble(text: &mut String, start: usize, garbling: Garbling, rng: &mut Rng) -> char {
     let end = start + text[start..].find('»').expect("the end of the name");
     let mut pick = |count: usize| rng.below(count as u32) as usize;
-    let mut text = text.to_string();
     match garbling {
         Garbling::Add(choices) => {
             let choices: Vec<char> = choices.chars().collect();
             let character = choices[pick(choices.len())];
             text.insert([start, end][pick(2)], character);
-            (text, character)
+            character
         }
         Garbling::Widen => {
             let around = start.saturating_sub(1)..(end + '»'.len_utf8() + 1).min(text.len());
@@ -130,7 +163,7 @@ fn garble(text: &str, start: usize, garbling: Garbling, rng: &mut Rng) -> (Strin
                 ascii => char::from_u32(0xfee0 + u32::from(ascii)).expect("a full-width form"),
             };
             text.replace_range(at..=at, &character.to_string());
-            (text, character)
+            character
         }
     }
 }
@@ -290,9 +323,9 @@ do.kill = "host:h1"
     let files = [("s.toml", scenario), ("nodes", NODES), ("n1.log", log)];
     for command in [
         "lab s.toml --trials 1 --format csv --set «node».«n2».host=«h1» --sweep «hz»=«10»,20",
-        "«what-if» nodes «--single» --trials «1» --node-timeout 200 --gate «fatal»~=~«0»",
-        "ingest -v «n1.log» --fault «n1»=20~Dec~2026~«10:00:00.000»",
-        "shot s.toml --svg out.svg --at 1s --as «n2» --do «kill»~«n4»",
+        "«what-if» nodes «--single» --trials «1» --node-timeout 200 --gate '«fatal» = «0»'",
+        "ingest -v «n1.log» --fault '«n1»=20 Dec 2026 «10:00:00.000»'",
+        "shot s.toml --svg out.svg --at 1s --as «n2» --do '«kill» «n4»'",
     ] {
         Sample::new(command, &files).check();
     }
