@@ -9,6 +9,7 @@ use std::path::Path;
 use std::process::Command;
 
 use rayon::prelude::*;
+use serde::Deserialize;
 use serde_json::Value;
 use slotscope::base::{Dur, Rng};
 use slotscope::scenario;
@@ -29,6 +30,26 @@ enum Ending {
     Untrue(String),
 }
 
+/// What the advice is based on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Evidence {
+    Run,
+    AllNodes,
+    OneNode,
+    Logs,
+}
+
+/// What the advice says that its plan achieves for certain.
+#[derive(Clone, Copy, PartialEq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Promise {
+    Nothing,
+    #[serde(rename = "writes if slots are kept")]
+    WritesIfSlotsAreKept,
+    Writes,
+    Health,
+}
+
 /// The number of states that the advice of one command has made healthy.
 #[derive(Default)]
 struct Repaired {
@@ -45,29 +66,38 @@ fn optimised_advice_holds_when_it_is_followed() {
     let seeds: Vec<u64> = (first..).filter(is_broken).take(states).collect();
     let ends: Vec<_> = seeds.par_iter().map(|&seed| (seed, follow_all(seed))).collect();
 
-    let mut counts: BTreeMap<&str, Repaired> = BTreeMap::new();
+    let mut counts: BTreeMap<Evidence, Repaired> = BTreeMap::new();
     let mut untrue = Vec::new();
     for (seed, ends_of_seed) in &ends {
-        for (tool, end) in ends_of_seed {
-            let count = counts.entry(tool).or_default();
+        for (evidence, end) in ends_of_seed {
+            let count = counts.entry(*evidence).or_default();
             match end {
                 Ending::HealthyAtOnce => count.at_once += 1,
                 Ending::HealthyAfterQuestion => count.after_question += 1,
-                Ending::NotHealthy(state) if state.is_empty() => {}
-                Ending::NotHealthy(state) => println!("seed {seed}, {tool}: not healthy ({state})"),
-                Ending::Untrue(what) => untrue.push(format!("seed {seed}, {tool}: {what}")),
+                Ending::NotHealthy(state) => {
+                    println!("seed {seed}, {evidence:?}: not healthy ({state})")
+                }
+                Ending::Untrue(what) => untrue.push(format!("seed {seed}, {evidence:?}: {what}")),
             }
         }
     }
     println!("{states} broken states; healthy after the first plan, or after one question:");
-    for (tool, Repaired { at_once, after_question }) in &counts {
-        println!("{tool:>10} {at_once:>5} {after_question:>5}");
+    for (evidence, Repaired { at_once, after_question }) in &counts {
+        println!("{at_once:>5} {after_question:>5}  {evidence:?}");
     }
     assert!(untrue.is_empty(), "{}", untrue.join("\n"));
     // `explain` knows the true world. The others refuse a plan where their simulation does not fit.
-    for (tool, least_percent) in [("run", 90), ("all nodes", 60), ("one node", 50), ("logs", 40)] {
-        let healthy = counts[tool].at_once + counts[tool].after_question;
-        assert!(healthy * 100 >= states * least_percent, "{tool}: too few plans restore health");
+    for (evidence, least_percent) in [
+        (Evidence::Run, 90),
+        (Evidence::AllNodes, 60),
+        (Evidence::OneNode, 50),
+        (Evidence::Logs, 40),
+    ] {
+        let healthy = counts[&evidence].at_once + counts[&evidence].after_question;
+        assert!(
+            healthy * 100 >= states * least_percent,
+            "{evidence:?}: too few plans restore health"
+        );
     }
 }
 
@@ -87,18 +117,18 @@ fn optimised_advice_holds_in_rare_states() {
     }
 }
 
-fn follow_all(seed: u64) -> Vec<(&'static str, Ending)> {
+fn follow_all(seed: u64) -> Vec<(Evidence, Ending)> {
     let folder = tempfile::tempdir().expect("a folder");
     let scenario = broken::scenario(seed);
     let text = scenario::write(&scenario).expect("it can be written");
     std::fs::write(folder.path().join("run.toml"), &text).expect("a file");
     let case = Case { folder: folder.path(), truth: Truth::after(&scenario), seed };
-    let mut ends = vec![("run", case.with_the_run())];
+    let mut ends = vec![(Evidence::Run, case.with_the_run())];
     if let Some(replies) = case.one_view() {
         let all = case.with_all_views();
-        ends.push(("one node", case.with_one_view(&replies)));
-        ends.push(("logs", case.with_the_logs(&all)));
-        ends.push(("all nodes", all));
+        ends.push((Evidence::OneNode, case.with_one_view(&replies)));
+        ends.push((Evidence::Logs, case.with_the_logs(&all)));
+        ends.push((Evidence::AllNodes, all));
     }
     ends
 }
@@ -138,7 +168,7 @@ impl Case<'_> {
         let mut truth = self.truth.clone();
         let plan = &advice["plans"][0];
         let followed = Shell::new(&mut truth).follow(&lines(&plan["script"]));
-        let end = judge(advice, plan, "health", followed, &self.truth, &mut truth);
+        let end = judge(advice, plan, Promise::Health, followed, &self.truth, &mut truth);
         let lost = truth.lost().saturating_sub(self.truth.lost());
         match plan["lost_writes"].as_u64() {
             Some(said) if lost > said => Ending::Untrue(format!("lost {lost} writes, not {said}")),
@@ -199,11 +229,11 @@ impl Case<'_> {
             return if is_enough {
                 Ending::HealthyAfterQuestion
             } else {
-                Ending::NotHealthy(String::new())
+                Ending::NotHealthy("asking all nodes is not enough".into())
             };
         }
         let is_healthy = self.truth.clone().wait_until(Truth::is_healthy);
-        if is_healthy { Ending::HealthyAtOnce } else { Ending::NotHealthy(String::new()) }
+        if is_healthy { Ending::HealthyAtOnce } else { Ending::NotHealthy("no advice".into()) }
     }
 
     /// Follows the plan of `what-if` whose condition is true.
@@ -213,9 +243,9 @@ impl Case<'_> {
         let advice = &answer["trouble"]["advice"];
         let mut plans = advice["plans"].as_array().into_iter().flatten();
         let plan = plans.find(|plan| is_true(truth, &plan["if"])).unwrap_or(&Value::Null);
-        let promise = match answer["trouble"]["promise"].as_str() {
-            Some("writes if slots are kept") if truth.hides_given_up_slots() => "nothing",
-            promise => promise.unwrap_or("nothing"),
+        let promise = match Option::deserialize(&answer["trouble"]["promise"]).expect("a promise") {
+            Some(Promise::WritesIfSlotsAreKept) if truth.hides_given_up_slots() => Promise::Nothing,
+            promise => promise.unwrap_or(Promise::Nothing),
         };
         let script = lines(&plan["script"]);
         let followed = Shell::new(truth).follow(&script);
@@ -225,28 +255,32 @@ impl Case<'_> {
             let reason = format!("no plan: {} {}", trouble["differences"], trouble["facts"]);
             return if let Ending::NotHealthy(_) = end { Ending::NotHealthy(reason) } else { end };
         }
-        let given_up =
-            [lines(&plan["discards_data_of"]), lines(&plan["restarts_from_files"])].concat();
-        if given_up.is_empty() && truth.lost() > before.lost() {
-            return Ending::Untrue(format!("lost {} writes, not 0", truth.lost() - before.lost()));
-        }
-        let kept = truth.all_keys();
-        for node in before.world.node_hosts() {
-            let address = before.address(node);
-            let lost = before.keys(node).difference(&kept).count();
-            if lost > 0 && !given_up.contains(&&*address) {
-                return Ending::Untrue(format!("{address} lost {lost} keys"));
-            }
-        }
-        end
+        unannounced_loss(plan, &before, truth).map_or(end, Ending::Untrue)
     }
+}
+
+/// Describes data that a plan has lost without saying so.
+fn unannounced_loss(plan: &Value, before: &Truth, after: &Truth) -> Option<String> {
+    let given_up = [lines(&plan["discards_data_of"]), lines(&plan["restarts_from_files"])].concat();
+    if given_up.is_empty() && after.lost() > before.lost() {
+        return Some(format!("lost {} writes, not 0", after.lost() - before.lost()));
+    }
+    let kept = after.all_keys();
+    for node in before.world.node_hosts() {
+        let address = before.address(node);
+        let lost = before.keys(node).difference(&kept).count();
+        if lost > 0 && !given_up.contains(&&*address) {
+            return Some(format!("{address} lost {lost} keys"));
+        }
+    }
+    None
 }
 
 /// Compares what the advice has promised with what has happened.
 fn judge(
     advice: &Value,
     plan: &Value,
-    promise: &str,
+    promise: Promise,
     followed: Result<(), String>,
     before: &Truth,
     after: &mut Truth,
@@ -254,14 +288,17 @@ fn judge(
     let is_healthy = after.wait_until(Truth::is_healthy);
     let recovers_alone = advice["writable_by_itself_ms"].as_u64() > Some(0);
     let ends_outage = plan["writable_ms"].as_u64() > Some(0);
-    if promise != "nothing" && recovers_alone && !before.clone().wait_until(Truth::is_writable) {
+    if promise != Promise::Nothing
+        && recovers_alone
+        && !before.clone().wait_until(Truth::is_writable)
+    {
         return Ending::Untrue("it does not recover by itself".into());
     }
     let state = format!("{followed:?}, {:?}", slotscope::explain::waits_for(&after.world));
-    if promise != "nothing" && ends_outage && !after.is_writable() {
+    if promise != Promise::Nothing && ends_outage && !after.is_writable() {
         return Ending::Untrue(format!("clients cannot write after the plan ({state})"));
     }
-    if promise == "health"
+    if promise == Promise::Health
         && plan["standing"] == "healthy"
         && !is_healthy
         && !after.has_unlisted_nodes()

@@ -30,14 +30,14 @@ const SPARES: u32 = 6;
 fn scripts_lead_to_the_promised_layout_with_all_keys() {
     let first = setting("SLOTSCOPE_FIRST").unwrap_or(sweep::choose(6, 1));
     let seeds = first..first + setting("SLOTSCOPE_LAYOUTS").unwrap_or(sweep::choose(1, 8));
-    let scripts: Vec<String> = seeds.into_par_iter().map(rearrange).collect();
+    let scripts: Vec<String> = seeds.into_par_iter().filter_map(rearrange).collect();
     for command in sweep::every(3, ["sentinel reset", "cluster replicate", "cluster failover"]) {
         assert!(scripts.iter().any(|script| script.contains(command)), "no script has {command}");
     }
 }
 
-/// Returns the script that was followed.
-fn rearrange(seed: u64) -> String {
+/// Returns the script that was followed, or `None` if the report proposes no change.
+fn rearrange(seed: u64) -> Option<String> {
     let folder = tempfile::tempdir().expect("a folder");
     let mut site = Site::new(seed, folder.path());
     let keys = site.truth.all_keys();
@@ -45,27 +45,31 @@ fn rearrange(seed: u64) -> String {
     let report = site.what_if(&["--save", "saved.toml", "--script", "plan.sh"]);
     let context = format!("seed {seed}: {:?}\n{report}", site.hosts);
     assert!(!single_spaced(&report).contains("failed its rehearsal"), "{context}");
-    let Some(heading) = report.lines().find(|line| is_heading(line)) else { return String::new() };
-    let text = std::fs::read_to_string(folder.path().join("plan.sh")).expect("a script");
-    let script: Vec<&str> = text.lines().collect();
+    let script_path = folder.path().join("plan.sh");
+    let heading = report.lines().find(|line| is_heading_of_changes(line));
+    assert_eq!(heading.is_some(), script_path.exists(), "changes come with a script: {context}");
+    let heading = heading?;
+    let script = std::fs::read_to_string(script_path).expect("a script");
 
-    assert_eq!(site.follow(&script), Ok(()), "{context}");
+    assert_eq!(site.follow(&Vec::from_iter(script.lines())), Ok(()), "{context}");
     site.truth.advance(Dur::secs(20));
     site.check_keys(&keys, &context);
-    let left = heading.split_once("but leave").and_then(|(_, rest)| rest.split(' ').nth(1));
-    let promised = left.map_or(0, |number| number.parse().expect("a number"));
+
     let after: Value = serde_json::from_str(&site.what_if(&["--format", "json"])).expect("JSON");
+    assert_eq!(after["trouble"], Value::Null, "{context}");
     let singles = after["single"].as_array().expect("failures");
-    let fatal = singles.iter().filter(|failure| failure["class"] == "fatal").count();
-    assert_eq!((fatal, &after["trouble"]), (promised, &Value::Null), "{context}");
+    match singles.iter().filter(|failure| failure["class"] == "fatal").count() {
+        0 => assert!(!heading.contains("but leave"), "none is left: {context}"),
+        left => assert!(heading.contains(&format!(" {left} single point")), "{left}: {context}"),
+    }
 
     let saved = scenario::load(&folder.path().join("saved.toml")).expect("a valid scenario");
     assert_eq!(replicas(&Truth::after(&saved)), replicas(&site.truth), "saved, {context}");
-    println!("seed {seed}: {heading} {} lines", script.len());
-    script.join("\n")
+    Some(script)
 }
 
-fn is_heading(line: &str) -> bool {
+/// This line promises how many single points of failure remain. The JSON has no such field.
+fn is_heading_of_changes(line: &str) -> bool {
     line.starts_with("This change") || line.starts_with("These ")
 }
 
@@ -143,6 +147,7 @@ impl Site<'_> {
     }
 
     /// Sets the variables for the processes without a known address, and runs the script.
+    /// Like an operator, it learns of them from the script's comments.
     fn follow(&mut self, script: &[&str]) -> Result<(), String> {
         let asked = self.witness();
         let mut processes = Vec::new();

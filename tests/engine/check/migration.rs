@@ -54,15 +54,20 @@ fn run(dialect: &Dialect, later_steps: &str) -> Outcome {
 }
 
 /// Returns when each phase starts, relative to the formation of the cluster.
-fn phases(outcome: &Outcome) -> Vec<(String, Dur)> {
+fn phases(outcome: &Outcome) -> Vec<(&'static str, Dur)> {
     let formed = outcome.world.formed_at.expect("formed");
     let mut phases = Vec::new();
     for event in &outcome.world.trace.events {
-        let fact = format!("{:?}", event.fact);
-        if fact.starts_with("SlotMove") && !matches!(event.fact, Fact::SlotMoveLog { .. }) {
-            let name = fact.split_once([' ', '{']).map_or(&*fact, |(name, _)| name);
-            phases.push((name.to_string(), event.at.since(formed)));
-        }
+        let name = match event.fact {
+            Fact::SlotMoveBegun { .. } => "the start",
+            Fact::SlotMoveCopies { .. } => "the copy",
+            Fact::SlotMoveStreams { .. } => "the stream",
+            Fact::SlotMovePauses { .. } => "the pause",
+            Fact::SlotMoveTaken { .. } => "the handover",
+            Fact::SlotMoveDone { .. } | Fact::SlotMoveFailed { .. } => "the end",
+            _ => continue,
+        };
+        phases.push((name, event.at.since(formed)));
     }
     phases
 }

@@ -167,6 +167,30 @@ fn replaces(later: &Incident, fault: &Incident) -> bool {
     later.kind == fault.kind && later.lasts.is_none() && fault.lasts.is_none()
 }
 
+fn pick(rng: &mut Rng, kinds: &[Kind]) -> Kind {
+    kinds[rng.below(kinds.len() as u32) as usize]
+}
+
+/// Draws the target and the size of an incident that happens at the start and has no `for`.
+fn draw_incident(rng: &mut Rng, kind: Kind) -> Incident {
+    let node = match kind {
+        Stop => STOPPED_NODE,
+        Pause => rng.below(STOPPED_NODE),
+        _ => rng.below(NODES),
+    };
+    let peer = Some(rng.below(NODES)).filter(|&peer| peer != node);
+    Incident { kind, node, peer, size: 1 + rng.below64(40), at: 0, lasts: None }
+}
+
+/// Draws a fault with `for`. Its `number` keeps it from beginning or ending together with another.
+fn draw_temporary_fault(rng: &mut Rng, kinds: &[Kind], number: u64) -> Incident {
+    let kind = pick(rng, kinds);
+    let incident = draw_incident(rng, kind);
+    let offset_ms = if kind == Stop { 300 } else { 600 };
+    let at = rng.below64(SECONDS) * 1000 + offset_ms + 2 * number;
+    Incident { at, lasts: Some((1 + rng.below64(5)) * 1000 - 1), ..incident }
+}
+
 /// Draws a scenario. In each second, a step without `for` comes first, then SIGTERMs begin and end,
 /// and then all other faults, so close together that some of them meet a process that is starting.
 fn draw(seed: u64) -> (String, Schedule) {
@@ -176,29 +200,16 @@ fn draw(seed: u64) -> (String, Schedule) {
         Incident { kind: Slow, node: 0, peer: Some(1), size: DISTANCE, at: 0, lasts: None };
     let mut incidents = vec![distance];
     // A few kinds at a time, so that they meet.
-    let kinds = [(); 4].map(|()| FAULTS[rng.below(FAULTS.len() as u32) as usize]);
-    for number in 1..=2 * SECONDS {
-        let mut kind = kinds[rng.below(4) as usize];
-        let has_duration = number > SECONDS;
-        if !has_duration && rng.below(3) > 0 {
-            kind = REPAIRS[rng.below(REPAIRS.len() as u32) as usize];
-        }
-        let node = match kind {
-            Stop => STOPPED_NODE,
-            Pause => rng.below(STOPPED_NODE),
-            _ => rng.below(NODES),
-        };
-        let peer = Some(rng.below(NODES)).filter(|&peer| peer != node);
-        let size = 1 + rng.below64(40);
-        let mut incident = Incident { kind, node, peer, size, at: number * 1000, lasts: None };
-        if !has_duration {
-            steps.push((incident.at, incident.to_toml()));
-            incidents.push(incident);
-            continue;
-        }
-        let offset = if kind == Stop { 300 } else { 600 };
-        incident.at = rng.below64(SECONDS) * 1000 + offset + 2 * (number - SECONDS);
-        incident.lasts = Some((1 + rng.below64(5)) * 1000 - 1);
+    let kinds = [(); 4].map(|()| pick(&mut rng, &FAULTS));
+    for second in 1..=SECONDS {
+        let fault = pick(&mut rng, &kinds);
+        let kind = if rng.below(3) == 0 { fault } else { pick(&mut rng, &REPAIRS) };
+        let incident = Incident { at: second * 1000, ..draw_incident(&mut rng, kind) };
+        steps.push((incident.at, incident.to_toml()));
+        incidents.push(incident);
+    }
+    for number in 1..=SECONDS {
+        let incident = draw_temporary_fault(&mut rng, &kinds, number);
         let times = 1 + rng.below64(3);
         let every = 1 + rng.below64(4);
         let text = format!("{}times = {times}\nevery = '{every}s'\n", incident.to_toml());
