@@ -23,6 +23,10 @@ use crate::support::{Cluster, SETTINGS, skip};
 const NODES: usize = 8;
 /// The first six nodes form the cluster.
 const MEMBERS: usize = 6;
+// The indexes of the nodes that commands call `{n1}`, `{n2}` and `{n7}`.
+const N1: usize = 0;
+const N2: usize = 1;
+const N7: usize = 6;
 /// Maximum duration of one run.
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -61,35 +65,36 @@ fn redis_cli_sends_the_same_commands_as_the_real_one() {
     }
     let mut pair = Pair::start();
     let six: Vec<String> = (1..=MEMBERS).map(|n| format!("{{n{n}}}")).collect();
-    pair.run(&format!("--cluster create {} --cluster-replicas 1 --cluster-yes", six.join(" ")), "");
+    pair.run(&format!("--cluster create {} --cluster-replicas 1 --cluster-yes", six.join(" ")));
     pair.settle();
-    pair.fill(0, 0..300, 2);
-    pair.run("--cluster check {n1}", "");
-    pair.run("--cluster info {n2}", "");
-    pair.run("--cluster add-node {n7} {n1}", "");
+    for slot in 0..300 {
+        pair.fill(slot, 2);
+    }
+    pair.run("--cluster check {n1}");
+    pair.run("--cluster info {n2}");
+    pair.run("--cluster add-node {n7} {n1}");
     pair.members = 7;
     pair.settle();
     pair.run(
         "--cluster reshard {n1} --cluster-from {n1.id} --cluster-to {n7.id} --cluster-slots 1000 \
          --cluster-yes",
-        "",
     );
     pair.settle();
     fix_half_moved_slot(&mut pair);
     fix_uncovered_slot(&mut pair);
-    pair.run("--cluster rebalance {n1} --cluster-use-empty-masters --cluster-threshold 1", "");
+    pair.run("--cluster rebalance {n1} --cluster-use-empty-masters --cluster-threshold 1");
     pair.settle();
-    pair.run("--cluster rebalance {n1}", "");
+    pair.run("--cluster rebalance {n1}");
     backup(&mut pair);
-    pair.run("--cluster add-node {n8} {n1} --cluster-slave --cluster-master-id {n7.id}", "");
+    pair.run("--cluster add-node {n8} {n1} --cluster-slave --cluster-master-id {n7.id}");
     pair.members = 8;
     pair.settle();
-    pair.run("--cluster call {n1} CLUSTER COUNTKEYSINSLOT 3 --cluster-only-masters", "");
-    pair.run("--cluster call {n1} NONSENSE", "");
-    pair.run("--cluster del-node {n1} {n1.id}", "");
-    pair.run("--cluster del-node {n1} {n8.id}", "");
+    pair.run("--cluster call {n1} CLUSTER COUNTKEYSINSLOT 3 --cluster-only-masters");
+    pair.run("--cluster call {n1} NONSENSE");
+    pair.run("--cluster del-node {n1} {n1.id}");
+    pair.run("--cluster del-node {n1} {n8.id}");
     pair.members = 7;
-    pair.run("--cluster set-timeout {n1} 2500", "");
+    pair.run("--cluster set-timeout {n1} 2500");
     pair.compare_views();
     let shown = pair.differences.join("\n");
     assert!(
@@ -103,27 +108,28 @@ fn redis_cli_sends_the_same_commands_as_the_real_one() {
 
 /// An interrupted migration: both nodes still have the slot open, and half of its keys have moved.
 fn fix_half_moved_slot(pair: &mut Pair) {
-    let (slot, keys) = pair.fill(0, 2_000..2_001, 4).remove(0);
-    pair.ask(6, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
-    pair.ask(0, &format!("CLUSTER SETSLOT {slot} MIGRATING {{n7.id}}"));
-    let port = pair.ports[6];
-    pair.ask(0, &format!("MIGRATE 127.0.0.1 {port} \"\" 0 5000 KEYS {} {}", keys[0], keys[1]));
-    pair.run("--cluster check {n1}", "");
+    let slot = 2_000;
+    let keys = pair.fill(slot, 4);
+    pair.ask(N7, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
+    pair.ask(N1, &format!("CLUSTER SETSLOT {slot} MIGRATING {{n7.id}}"));
+    let port = pair.ports[N7];
+    pair.ask(N1, &format!("MIGRATE 127.0.0.1 {port} \"\" 0 5000 KEYS {} {}", keys[0], keys[1]));
+    pair.run("--cluster check {n1}");
     pair.run(
         "--cluster reshard {n1} --cluster-from {n1.id} --cluster-to {n7.id} --cluster-slots 1 \
          --cluster-yes",
-        "",
     );
-    pair.run("--cluster fix {n1}", "");
+    pair.run("--cluster fix {n1}");
     pair.settle();
-    pair.run("--cluster check {n7}", "");
+    pair.run("--cluster check {n7}");
     // The owner migrates a slot that no node imports.
-    pair.ask(0, "CLUSTER SETSLOT 2100 MIGRATING {n7.id}");
-    pair.run("--cluster fix {n1}", "");
+    pair.ask(N1, "CLUSTER SETSLOT 2100 MIGRATING {n7.id}");
+    pair.run("--cluster fix {n1}");
     // A node imports a slot and has keys in it, but the owner does not migrate it.
-    let (slot, _) = pair.fill(0, 2_200..2_201, 2).remove(0);
-    pair.ask(1, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
-    pair.run("--cluster fix {n1}", "");
+    let slot = 2_200;
+    pair.fill(slot, 2);
+    pair.ask(N2, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
+    pair.run("--cluster fix {n1}");
     pair.settle();
 }
 
@@ -131,11 +137,11 @@ fn fix_half_moved_slot(pair: &mut Pair) {
 fn backup(pair: &mut Pair) {
     for broken in [false, true] {
         if broken {
-            pair.ask(0, "CLUSTER SETSLOT 2100 MIGRATING {n7.id}");
+            pair.ask(N1, "CLUSTER SETSLOT 2100 MIGRATING {n7.id}");
         }
         let dir = tempfile::tempdir().expect("a temporary folder");
         let path = dir.path().to_str().expect("a plain path").to_string();
-        pair.run(&format!("--cluster backup {{n1}} {path}"), "");
+        pair.run(&format!("--cluster backup {{n1}} {path}"));
         let files = std::fs::read_dir(&path).expect("a folder");
         let mut real: Vec<String> =
             files.map(|f| f.expect("a file").file_name().to_string_lossy().into_owned()).collect();
@@ -152,7 +158,7 @@ fn backup(pair: &mut Pair) {
         let Some(File::Text(sim)) = pair.sim.world.files.get(&layout) else { panic!("no layout") };
         assert_eq!(nodes_json(&real, &real_ids), nodes_json(sim, &sim_ids));
         if broken {
-            pair.ask(0, "CLUSTER SETSLOT 2100 STABLE");
+            pair.ask(N1, "CLUSTER SETSLOT 2100 STABLE");
         }
     }
 }
@@ -179,14 +185,15 @@ fn nodes_json(text: &str, names: &[String]) -> Vec<String> {
 
 /// Removes the owner of a slot, once with keys and once without.
 fn fix_uncovered_slot(pair: &mut Pair) {
-    let (slot, _) = pair.fill(0, 3_000..3_001, 2).remove(0);
-    for n in 0..7 {
+    let slot = 3_000;
+    pair.fill(slot, 2);
+    for n in 0..pair.members {
         pair.ask(n, &format!("CLUSTER DELSLOTS {slot}"));
     }
-    pair.run("--cluster fix {n1}", "");
-    pair.run("--cluster fix {n1}", "yes\n");
+    pair.run("--cluster fix {n1}");
+    pair.run_with_input("--cluster fix {n1}", "yes\n");
     pair.settle();
-    pair.run("--cluster check {n1}", "");
+    pair.run("--cluster check {n1}");
 }
 
 impl Pair {
@@ -247,59 +254,39 @@ impl Pair {
         self.sim.run(Dur::ms(10));
     }
 
-    /// Writes keys to each of these slots of a node, on both sides.
-    fn fill(
-        &mut self,
-        n: usize,
-        slots: std::ops::Range<u16>,
-        keys: usize,
-    ) -> Vec<(u16, Vec<String>)> {
-        let mut made = Vec::new();
-        for slot in slots {
-            let tag = (0..)
-                .map(|i| format!("t{i}"))
-                .find(|t| key_slot(t.as_bytes()) == slot)
-                .expect("a tag");
-            let keys: Vec<String> = (0..keys).map(|i| format!("{{{tag}}}:{i}")).collect();
-            for key in &keys {
-                self.ask(n, &format!("SET {key} value-of-{slot}"));
-            }
-            made.push((slot, keys));
+    /// Writes keys to a slot of n1 on both sides, and returns them.
+    fn fill(&mut self, slot: u16, count: usize) -> Vec<String> {
+        let mut tags = (0..).map(|i| format!("t{i}"));
+        let tag = tags.find(|tag| key_slot(tag.as_bytes()) == slot).expect("a tag");
+        let keys: Vec<String> = (0..count).map(|i| format!("{{{tag}}}:{i}")).collect();
+        for key in &keys {
+            self.ask(N1, &format!("SET {key} value-of-{slot}"));
         }
-        made
+        keys
     }
 
     /// Runs redis-cli on both sides and compares the results.
-    fn run(&mut self, line: &str, input: &str) {
+    fn run(&mut self, line: &str) {
+        self.run_with_input(line, "");
+    }
+
+    fn run_with_input(&mut self, line: &str, input: &str) {
         let real = self.run_real(line, input);
         let sim = self.run_sim(line, input);
-        let mut differ = |what: String, real: &str, sim: &str| {
-            self.differences
-                .push(format!("redis-cli {line}: {what}\n  real: {real}\n  sim:  {sim}"));
-        };
         if real.code != sim.code {
-            differ("exit code".into(), &real.code.to_string(), &sim.code.to_string());
+            self.differences.push(format!("{line}: exit code {}, not {}", sim.code, real.code));
         }
-        for n in 0..NODES {
-            let a = &real.asked[n];
-            let b = &sim.asked[n];
-            self.compared += a.len();
-            if let Some(i) = (0..a.len().max(b.len())).find(|&i| a.get(i) != b.get(i)) {
-                let show = |list: &[String]| {
-                    list.get(i).map_or("nothing".to_string(), |l| l.chars().take(300).collect())
-                };
-                differ(
-                    format!("command {i} of n{} ({} and {})", n + 1, a.len(), b.len()),
-                    &show(a),
-                    &show(b),
-                );
-            }
+        for (n, (real, sim)) in real.asked.iter().zip(&sim.asked).enumerate() {
+            self.compared += real.len();
+            self.note_first_difference(&format!("{line}: n{}, command", n + 1), real, sim);
         }
-        let a = &real.lines;
-        let b = &sim.lines;
-        if let Some(i) = (0..a.len().max(b.len())).find(|&i| a.get(i) != b.get(i)) {
-            let show = |list: &[String]| list.get(i).cloned().unwrap_or_else(|| "nothing".into());
-            differ(format!("line {i} in sorted order"), &show(a), &show(b));
+        self.note_first_difference(&format!("{line}: sorted line"), &real.lines, &sim.lines);
+    }
+
+    fn note_first_difference(&mut self, what: &str, real: &[String], sim: &[String]) {
+        if let Some(i) = (0..real.len().max(sim.len())).find(|&i| real.get(i) != sim.get(i)) {
+            let [real, sim] = [real, sim].map(|list| list.get(i).map_or("nothing", String::as_str));
+            self.differences.push(format!("{what} {i}\n  real: {real:.300}\n  sim:  {sim:.300}"));
         }
     }
 

@@ -27,8 +27,12 @@ const SEQUENCES: u32 = 400;
 /// The slot of `{bar}`. In some sequences, m0 migrates it to m1.
 const SLOT: &str = "5061";
 const ROLES: [&str; 4] = ["m0", "m1", "m2", "r0"];
-/// The index of r0 in [`ROLES`].
+// Indexes into `ROLES`.
+const SOURCE: usize = 0;
+const TARGET: usize = 1;
+const OTHER_MASTER: usize = 2;
 const REPLICA: usize = 3;
+const MASTERS: [usize; 3] = [SOURCE, TARGET, OTHER_MASTER];
 
 #[derive(Clone, Debug)]
 enum Step {
@@ -84,7 +88,7 @@ fn key() -> impl Strategy<Value = String> {
 
 /// Mostly generates the node that owns most keys.
 fn node() -> impl Strategy<Value = usize> {
-    prop_oneof![10 => Just(0usize), 4 => Just(1usize), 1 => Just(2usize), 1 => Just(3usize)]
+    prop_oneof![10 => Just(SOURCE), 4 => Just(TARGET), 1 => Just(OTHER_MASTER), 1 => Just(REPLICA)]
 }
 
 fn number() -> impl Strategy<Value = String> {
@@ -680,7 +684,7 @@ impl Run {
 
     fn offsets(&mut self) -> [[i64; 3]; 2] {
         [REAL, SIM].map(|side| {
-            [0, 1, 2].map(|m| {
+            MASTERS.map(|m| {
                 let n = self.both.node(side, ROLES[m]);
                 let info = self.both.raw(side, n, &["INFO", "replication"]);
                 let info = parse_info(info.as_str().expect("a text")).expect("INFO").remove(0);
@@ -691,20 +695,20 @@ impl Run {
 
     /// Undoes the previous sequence, and opens the slot if this one migrates it.
     fn prepare(&mut self, sequence: &Sequence) {
-        for n in 0..4 {
+        for n in 0..ROLES.len() {
             for line in ["DISCARD", "UNWATCH", "READWRITE"] {
                 self.ask_line(n, line);
             }
         }
-        for n in [0, 1] {
+        for n in [SOURCE, TARGET] {
             self.ask_line(n, &format!("CLUSTER SETSLOT {SLOT} STABLE"));
         }
-        for n in 0..3 {
+        for n in MASTERS {
             self.ask_line(n, "FLUSHALL");
         }
         if sequence.migrates {
-            self.ask_line(1, &format!("CLUSTER SETSLOT {SLOT} IMPORTING {{m0}}"));
-            self.ask_line(0, &format!("CLUSTER SETSLOT {SLOT} MIGRATING {{m1}}"));
+            self.ask_line(TARGET, &format!("CLUSTER SETSLOT {SLOT} IMPORTING {{m0}}"));
+            self.ask_line(SOURCE, &format!("CLUSTER SETSLOT {SLOT} MIGRATING {{m1}}"));
         }
     }
 
@@ -765,7 +769,7 @@ impl Run {
                 }
             }
         }
-        for n in 0..4 {
+        for n in 0..ROLES.len() {
             self.ask_line(n, "DISCARD");
         }
         let short = |step: &Step| matches!(step, Step::Ask(_, words) if expires_soon(words));
@@ -774,7 +778,7 @@ impl Run {
             self.both.advance(250);
         }
         let after = self.offsets();
-        let grown = |side: usize| [0, 1, 2].map(|m| after[side][m] - before[side][m]);
+        let grown = |side: usize| MASTERS.map(|m| after[side][m] - before[side][m]);
         if grown(REAL) != grown(SIM) {
             return Err(TestCaseError::fail(format!(
                 "the replication offsets grew by {:?}, in the simulation by {:?}",
@@ -841,7 +845,7 @@ fn runs_data_commands_like_a_real_cluster() {
         RefCell::new(Run { both, asked: 0, sequences: 0, began: Instant::now(), failed: false });
     {
         let mut run = run.borrow_mut();
-        for n in 0..4 {
+        for n in 0..ROLES.len() {
             // Keep PINGs out of the replication streams.
             run.ask_line(n, "CONFIG SET repl-ping-replica-period 3600");
         }

@@ -10,6 +10,9 @@ use super::side::{self, Chapter, Side};
 use crate::support::{SETTINGS, skip};
 
 const NODES: usize = 3;
+const N1: usize = 0;
+const N2: usize = 1;
+const N3: usize = 2;
 /// Maximum time to reach a state, on either side.
 const PATIENCE: Duration = Duration::from_secs(15);
 /// Fields that don't depend on ids, ports or timing.
@@ -32,6 +35,8 @@ const FIELDS: [&str; 16] = [
     "repl_backlog_histlen",
 ];
 const COUNTERS: [&str; 3] = ["sync_full", "sync_partial_ok", "sync_partial_err"];
+/// The position of the master's port in a replica's reply to ROLE.
+const PORT_IN_ROLE: usize = 2;
 
 impl Side {
     /// Waits until the replica has everything and its master knows.
@@ -112,7 +117,7 @@ impl Side {
                 .enumerate()
                 .map(|(i, v)| match v {
                     Value::Array(rows) => format!("{} replicas", rows.len()),
-                    _ if i == 2 => "port".into(),
+                    _ if i == PORT_IN_ROLE => "port".into(),
                     v => v.to_string(),
                 })
                 .collect();
@@ -123,8 +128,11 @@ impl Side {
 }
 
 fn settings() -> Vec<(&'static str, &'static str)> {
-    let ours = [("repl-ping-replica-period", "3600")];
-    SETTINGS.iter().copied().filter(|(name, _)| *name != ours[0].0).chain(ours).collect()
+    // Keeps PINGs out of the replication stream, so that offsets can be compared.
+    let mut settings = SETTINGS.to_vec();
+    settings.retain(|(name, _)| *name != "repl-ping-replica-period");
+    settings.push(("repl-ping-replica-period", "3600"));
+    settings
 }
 
 /// Runs all steps. Returns the state after each.
@@ -138,48 +146,48 @@ fn story(side: &mut Side, ports: &[u16]) -> Vec<Chapter> {
     };
     out.push(("three masters", side.state()));
 
-    side.ask(0, &["SET", "before", "1"]);
-    side.ask(1, &["REPLICAOF", "127.0.0.1", &port(0)]);
-    side.wait_for_sync(1, 0);
-    fill(side, 0, 10);
-    side.wait_for_sync(1, 0);
+    side.ask(N1, &["SET", "before", "1"]);
+    side.ask(N2, &["REPLICAOF", "127.0.0.1", &port(N1)]);
+    side.wait_for_sync(N2, N1);
+    fill(side, N1, 10);
+    side.wait_for_sync(N2, N1);
     out.push(("a first synchronisation", side.state()));
 
-    side.ask(1, &["REPLICAOF", "127.0.0.1", &port(0)]);
-    side.ask(0, &["CLIENT", "KILL", "TYPE", "replica"]);
-    fill(side, 0, 3);
-    side.wait_for_sync(1, 0);
+    side.ask(N2, &["REPLICAOF", "127.0.0.1", &port(N1)]);
+    side.ask(N1, &["CLIENT", "KILL", "TYPE", "replica"]);
+    fill(side, N1, 3);
+    side.wait_for_sync(N2, N1);
     out.push(("a killed link resumes", side.state()));
 
-    side.ask(2, &["REPLICAOF", "127.0.0.1", &port(1)]);
-    side.wait_for_sync(2, 1);
-    fill(side, 0, 5);
-    side.wait_for_sync(1, 0);
-    side.wait_for_sync(2, 1);
+    side.ask(N3, &["REPLICAOF", "127.0.0.1", &port(N2)]);
+    side.wait_for_sync(N3, N2);
+    fill(side, N1, 5);
+    side.wait_for_sync(N2, N1);
+    side.wait_for_sync(N3, N2);
     out.push(("a chain has one history", side.state()));
 
-    side.ask(1, &["REPLICAOF", "NO", "ONE"]);
-    side.wait_for_sync(2, 1);
-    fill(side, 1, 4);
-    side.wait_for_sync(2, 1);
+    side.ask(N2, &["REPLICAOF", "NO", "ONE"]);
+    side.wait_for_sync(N3, N2);
+    fill(side, N2, 4);
+    side.wait_for_sync(N3, N2);
     out.push(("the middle is promoted, its replica resumes", side.state()));
 
-    side.ask(0, &["REPLICAOF", "127.0.0.1", &port(1)]);
-    side.wait_for_sync(0, 1);
+    side.ask(N1, &["REPLICAOF", "127.0.0.1", &port(N2)]);
+    side.wait_for_sync(N1, N2);
     out.push(("the old master resumes under the second id", side.state()));
 
-    side.ask(0, &["REPLICAOF", "NO", "ONE"]);
-    fill(side, 0, 2);
-    side.ask(0, &["REPLICAOF", "127.0.0.1", &port(1)]);
-    side.wait_for_sync(0, 1);
+    side.ask(N1, &["REPLICAOF", "NO", "ONE"]);
+    fill(side, N1, 2);
+    side.ask(N1, &["REPLICAOF", "127.0.0.1", &port(N2)]);
+    side.wait_for_sync(N1, N2);
     out.push(("what was written apart is thrown away", side.state()));
 
-    side.ask(1, &["CONFIG", "SET", "repl-backlog-size", "16384"]);
-    side.ask(2, &["REPLICAOF", "127.0.0.1", "1"]);
-    fill(side, 1, 400);
-    side.wait_for_sync(0, 1);
-    side.ask(2, &["REPLICAOF", "127.0.0.1", &port(1)]);
-    side.wait_for_sync(2, 1);
+    side.ask(N2, &["CONFIG", "SET", "repl-backlog-size", "16384"]);
+    side.ask(N3, &["REPLICAOF", "127.0.0.1", "1"]);
+    fill(side, N2, 400);
+    side.wait_for_sync(N1, N2);
+    side.ask(N3, &["REPLICAOF", "127.0.0.1", &port(N2)]);
+    side.wait_for_sync(N3, N2);
     out.push(("too much was missed for the backlog", side.state()));
     failovers(side, ports, &mut out);
     out
@@ -199,50 +207,48 @@ fn failovers(side: &mut Side, ports: &[u16], out: &mut Vec<Chapter>) {
         "FAILOVER FORCE",
     ];
     let mut lines: Vec<String> = lines.map(String::from).into();
-    lines.push(format!("{} FORCE", to(0)));
+    lines.push(format!("{} FORCE", to(N1)));
     lines.push("FAILOVER TO 127.0.0.1 1".into());
     lines.push("FAILOVER TO 127.0.0.1 x".into());
     lines.push("PSYNC ? -1 FAILOVER".into());
-    let refused = answers(side, 1, &lines);
-    out.push(("what is refused", [refused, answers(side, 0, &["FAILOVER".into()])].concat()));
+    let refused = answers(side, N2, &lines);
+    out.push(("what is refused", [refused, answers(side, N1, &["FAILOVER".into()])].concat()));
 
-    side.wait_for_sync(0, 1);
-    let done = answers(side, 1, &[to(0)]);
-    side.wait_for_swap(1, 0);
+    side.wait_for_sync(N1, N2);
+    let done = answers(side, N2, &[to(N1)]);
+    side.wait_for_swap(N2, N1);
     // Replicas acknowledge once a second, at different moments.
-    side.wait_for_sync(1, 0);
-    side.wait_for_sync(2, 1);
+    side.wait_for_sync(N2, N1);
+    side.wait_for_sync(N3, N2);
     out.push(("the roles are turned", [done, side.state()].concat()));
 
-    side.ask_line(0, "SET after failover");
-    side.wait_for_sync(1, 0);
-    side.wait_for_sync(2, 1);
+    side.ask_line(N1, "SET after failover");
+    side.wait_for_sync(N2, N1);
+    side.wait_for_sync(N3, N2);
     out.push(("a write goes down the chain", side.state()));
 
     // The next acknowledgement is up to a second away.
-    side.ask_line(0, "SET unacknowledged 1");
-    let lines =
-        [to(1), to(1), format!("REPLICAOF 127.0.0.1 {}", ports[1]), "INFO replication".into()];
-    let mut waiting = answers(side, 0, &lines);
-    waiting.pop();
-    waiting.push(side.field(0, "replication", "master_failover_state"));
-    waiting.extend(answers(side, 0, &["FAILOVER ABORT".into()]));
-    side.wait_for_sync(1, 0);
-    side.wait_for_sync(2, 1);
+    side.ask_line(N1, "SET unacknowledged 1");
+    let lines = [to(N2), to(N2), format!("REPLICAOF 127.0.0.1 {}", ports[N2])];
+    let mut waiting = answers(side, N1, &lines);
+    waiting.push(side.field(N1, "replication", "master_failover_state"));
+    waiting.extend(answers(side, N1, &["FAILOVER ABORT".into()]));
+    side.wait_for_sync(N2, N1);
+    side.wait_for_sync(N3, N2);
     out.push(("it waits, and is aborted", [waiting, side.state()].concat()));
 
-    side.wait_for_sync(1, 0);
-    side.ask_line(0, "SET unacknowledged 2");
-    let mut late = answers(side, 0, &[format!("{} TIMEOUT 1", to(1))]);
+    side.wait_for_sync(N2, N1);
+    side.ask_line(N1, "SET unacknowledged 2");
+    let mut late = answers(side, N1, &[format!("{} TIMEOUT 1", to(N2))]);
     side.wait(500);
-    late.push(side.field(0, "replication", "master_failover_state"));
+    late.push(side.field(N1, "replication", "master_failover_state"));
     out.push(("it takes too long", late));
 
-    side.wait_for_sync(1, 0);
-    let any = answers(side, 0, &["FAILOVER TIMEOUT 5000".into()]);
-    side.wait_for_swap(0, 1);
-    side.wait_for_sync(0, 1);
-    side.wait_for_sync(2, 1);
+    side.wait_for_sync(N2, N1);
+    let any = answers(side, N1, &["FAILOVER TIMEOUT 5000".into()]);
+    side.wait_for_swap(N1, N2);
+    side.wait_for_sync(N1, N2);
+    side.wait_for_sync(N3, N2);
     out.push(("to any replica", [any, side.state()].concat()));
 }
 

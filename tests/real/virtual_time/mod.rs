@@ -14,6 +14,7 @@ mod work;
 use std::path::PathBuf;
 use std::process::Command;
 
+use slotscope::base::Dur;
 use tempfile::TempDir;
 
 use crate::support::program::{Output, output, program};
@@ -140,18 +141,17 @@ impl Folder {
 
 /// Returns [`CLUSTER`] with more steps, each given as its second and its line.
 fn cluster_with(more: &[(u32, &str)]) -> String {
-    let mut parts = CLUSTER.split("[[step]]\nat = \"");
-    let mut text = parts.next().expect("a deployment").to_string();
-    let mut steps = more.to_vec();
-    for step in parts {
-        let (second, line) = step.split_once("s\"\n").expect("a time");
-        steps.push((second.parse().expect("seconds"), line));
+    let mut scenario: toml::Table = CLUSTER.parse().expect("TOML");
+    let mut steps = Vec::new();
+    for (second, line) in more {
+        let mut step: toml::Table = line.parse().expect("TOML");
+        step.insert("at".into(), format!("{second}s").into());
+        steps.push(toml::Value::Table(step));
     }
-    steps.sort_by_key(|&(second, _)| second);
-    for (second, line) in steps {
-        text += &format!("[[step]]\nat = \"{second}s\"\n{line}\n");
-    }
-    text
+    steps.extend_from_slice(scenario["step"].as_array().expect("steps"));
+    steps.sort_by_key(|step| Dur::parse(step["at"].as_str().expect("a time")).expect("a duration"));
+    scenario["step"] = steps.into();
+    scenario.to_string()
 }
 
 #[test]

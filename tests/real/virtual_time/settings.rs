@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use slotscope::params::{Config, Kind, Source, directive, later};
+use slotscope::redis_output::parse_cli;
+use slotscope::resp::Value;
 
 use super::{Folder, servers};
 use crate::support::program::{output, program};
@@ -12,6 +14,13 @@ const ONE_SERVER: &str = r#"
     title = "Settings"
     end = "1s"
     [replication]
+"#;
+
+const WITH_CONF_FILE: &str = r#"
+    title = "Settings"
+    end = "1s"
+    replication.conf-files = ["n1.conf"]
+    step = [{ at = "100ms", do.command = { node = "n1", run = "CONFIG GET *" } }]
 "#;
 
 /// The directives that Slotscope overrides, each with a value that it would not choose.
@@ -45,29 +54,28 @@ const KEEP_THEIR_VALUE: [&str; 10] = [
     "repl-mptcp",
 ];
 
+fn with_conf_file(lines: &str) -> Folder {
+    let folder = Folder::with(WITH_CONF_FILE);
+    fs::write(folder.path("n1.conf"), lines).expect("a file");
+    folder
+}
+
 /// Runs a server with these lines. Returns its reply to `CONFIG GET *`, and the run's report.
 fn settings_after(server: &str, lines: &str) -> (BTreeMap<String, String>, String) {
-    let step = r#"
-        [[step]]
-        at = "100ms"
-        do.command = { node = "n1", run = "CONFIG GET *" }
-    "#;
-    let folder = Folder::with(&format!("{ONE_SERVER}conf-files = ['n1.conf']{step}"));
-    fs::write(folder.path("n1.conf"), lines).expect("a file");
+    let folder = with_conf_file(lines);
     let run = folder.run("run", server, &["--trace", "trace.ndjson"]);
     assert_eq!(run.code, Some(0), "{}", run.text());
     let trace = fs::read_to_string(folder.path("trace.ndjson")).expect("a trace");
-    (pairs_in(&trace), run.text())
+    (settings_in(&trace), run.text())
 }
 
-fn pairs_in(trace: &str) -> BTreeMap<String, String> {
-    let line = trace.lines().find(|line| line.contains("maxmemory-policy")).expect("a reply");
-    let event: serde_json::Value = serde_json::from_str(line).expect("JSON");
-    let fields = event.as_object().expect("an event").values();
-    let mut texts = fields.filter_map(serde_json::Value::as_str);
-    let reply = texts.find(|text| text.contains("maxmemory-policy")).expect("a reply");
-    let words = Vec::from_iter(reply.split('"').skip(1).step_by(2));
-    words.chunks_exact(2).map(|pair| (pair[0].into(), pair[1].into())).collect()
+fn settings_in(trace: &str) -> BTreeMap<String, String> {
+    let mut events = trace.lines().map(|line| line.parse::<serde_json::Value>().expect("JSON"));
+    let event = events.find(|event| event["text"] == "CONFIG GET *").expect("the command");
+    let reply = parse_cli(event["reply"].as_str().expect("a reply")).expect("a valid reply");
+    let text = |value: &Value| value.as_str().expect("a text").to_string();
+    let pairs = reply.as_pairs().expect("names and values");
+    pairs.into_iter().map(|(name, value)| (text(name), text(value))).collect()
 }
 
 /// Returns a value other than the default, if one follows from it.
@@ -126,9 +134,14 @@ fn config_get_returns_every_setting_of_the_scenario() {
 
 #[test]
 fn an_unknown_option_is_for_the_server_to_reject() {
-    let in_table = Folder::with(&format!("{ONE_SERVER}config = {{ brand-new-option = 1 }}"));
-    let in_file = Folder::with(&format!("{ONE_SERVER}conf-files = ['n1.conf']"));
-    fs::write(in_file.path("n1.conf"), "brand-new-option 1\n").expect("a file");
+    let in_table = Folder::with(
+        r#"
+        title = "Settings"
+        end = "1s"
+        replication.config.brand-new-option = 1
+        "#,
+    );
+    let in_file = with_conf_file("brand-new-option 1\n");
     let plain = Folder::with(ONE_SERVER);
     let set = ["--set", "brand-new-option=1"];
     for (folder, options) in [(&in_table, &[][..]), (&in_file, &[]), (&plain, &set)] {
@@ -145,8 +158,7 @@ fn an_unknown_option_is_for_the_server_to_reject() {
 
 #[test]
 fn a_server_that_exits_says_why_in_every_command() {
-    let folder = Folder::with(&format!("{ONE_SERVER}conf-files = ['n1.conf']"));
-    fs::write(folder.path("n1.conf"), "loadmodule missing.so\n").expect("a file");
+    let folder = with_conf_file("loadmodule missing.so\n");
     let commands = [("run", &[][..]), ("lab", &["--trials", "2"]), ("hunt", &["--seeds", "1..1"])];
     for server in servers() {
         for (verb, options) in commands {

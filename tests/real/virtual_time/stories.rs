@@ -1,6 +1,8 @@
 //! Stories that must end the same way on the model and on real servers. Each was a difference that
 //! the servers' own test suites have revealed.
 
+use slotscope::redis_output::parse_nodes;
+
 use super::{Folder, servers};
 use crate::support::program::{output, program};
 
@@ -95,10 +97,10 @@ fn a_full_synchronisation_of_valkey_brings_the_open_slots() {
         2500ms n1 CLUSTER SETSLOT 609 MIGRATING {n2.id}
         3s n6 CLUSTER REPLICATE {n1.id}
         15s n6 CLUSTER FAILOVER
-        17s n6 GET {aga}x => ";
-    holds(&["valkey-9.1"], &scenario(CLUSTER, "", &format!("{story}ASK 609")));
+        17s n6 GET {aga}x => REPLY";
+    holds(&["valkey-9.1"], &scenario(CLUSTER, "", &story.replace("REPLY", "ASK 609")));
     // In Redis 7.0, the cluster never agrees on this slot again.
-    let until_the_reply = scenario(CLUSTER, "", &format!("{story}nil"));
+    let until_the_reply = scenario(CLUSTER, "", &story.replace("REPLY", "nil"));
     holds(&["redis-7.0"], &format!("end = '18s'\n{until_the_reply}"));
 }
 
@@ -145,12 +147,10 @@ fn all_nodes_of_valkey_list_the_replicas_of_a_master_in_the_same_order() {
     let scenario = slotscope::scenario::parse("s", &scenario, "".as_ref()).expect("a scenario");
     for seed in 1..=3 {
         let outcome = scenario.run(seed, slotscope::trace::Level::Headline);
-        let (.., run, _) = outcome.world.replies.last().expect("a reply");
-        let words = run.split(|c: char| !c.is_ascii_hexdigit());
-        let ids = Vec::from_iter(words.filter(|word| word.len() == 40));
-        // Each line has the id of the replica, and then that of its master.
-        let replicas = Vec::from_iter(ids.into_iter().step_by(2));
-        assert!(replicas.len() == 3 && replicas.is_sorted(), "{run}");
+        let (.., reply) = outcome.world.replies.last().expect("a reply");
+        let replicas = parse_nodes(reply.to_raw()).expect("lines of CLUSTER NODES").nodes;
+        assert_eq!(replicas.len(), 3, "{reply}");
+        assert!(replicas.iter().map(|replica| replica.name.as_str()).is_sorted(), "{reply}");
     }
 }
 
@@ -159,9 +159,9 @@ fn later_replicas_publish_to_their_shard_in_a_transaction() {
     let story = "\
         1s n6 MULTI
         1s n6 SPUBLISH foo x
-        1s n6 EXEC => ";
-    holds(&["redis-7.0"], &scenario(CLUSTER, "", &format!("{story}MOVED")));
-    holds(&VERSIONS[1..], &scenario(CLUSTER, "", &format!("{story}(integer) 0")));
+        1s n6 EXEC => REPLY";
+    holds(&["redis-7.0"], &scenario(CLUSTER, "", &story.replace("REPLY", "MOVED")));
+    holds(&VERSIONS[1..], &scenario(CLUSTER, "", &story.replace("REPLY", "(integer) 0")));
 }
 
 #[test]
@@ -170,9 +170,9 @@ fn later_replicas_unsubscribe_their_clients_when_they_change_shards() {
         1s n6 HELLO 3
         1s n6 SSUBSCRIBE foo
         2s n6 CLUSTER REPLICATE {n1.id}
-        3s n6 PUBSUB SHARDNUMSUB foo => (integer) ";
-    holds(&["redis-7.0"], &scenario(CLUSTER, "", &format!("{story}1")));
-    holds(&VERSIONS[1..], &scenario(CLUSTER, "", &format!("{story}0")));
+        3s n6 PUBSUB SHARDNUMSUB foo => (integer) REPLY";
+    holds(&["redis-7.0"], &scenario(CLUSTER, "", &story.replace("REPLY", "1")));
+    holds(&VERSIONS[1..], &scenario(CLUSTER, "", &story.replace("REPLY", "0")));
 }
 
 #[test]
@@ -254,10 +254,13 @@ fn a_replica_goes_on_or_aborts_when_a_command_of_its_master_fails() {
     let story = "\
         1s n1 DEBUG REPLICATE no-such-command
         2s n1 SET k v
-        3s n1 INFO replication => ";
-    holds(&VERSIONS, &scenario(PAIR, "", &format!("{story}connected_slaves:1")));
+        3s n1 INFO replication => REPLY";
+    holds(&VERSIONS, &scenario(PAIR, "", &story.replace("REPLY", "connected_slaves:1")));
     let config = "propagation-error-behavior = 'panic'";
-    holds_on_the_model("redis-7.0", &scenario(PAIR, config, &format!("{story}connected_slaves:0")));
+    holds_on_the_model(
+        "redis-7.0",
+        &scenario(PAIR, config, &story.replace("REPLY", "connected_slaves:0")),
+    );
 }
 
 #[test]
@@ -274,9 +277,9 @@ fn valkey_tells_clients_the_address_that_a_node_announces_for_them() {
 
 #[test]
 fn valkey_pings_its_first_replica_at_once() {
-    let story = "3s n1 INFO replication => master_repl_offset:";
-    holds(&["redis-7.0"], &scenario(PAIR, "", &format!("{story}0")));
-    holds(&["valkey-9.1"], &scenario(PAIR, "", &format!("{story}14")));
+    let story = "3s n1 INFO replication => master_repl_offset:REPLY";
+    holds(&["redis-7.0"], &scenario(PAIR, "", &story.replace("REPLY", "0")));
+    holds(&["valkey-9.1"], &scenario(PAIR, "", &story.replace("REPLY", "14")));
 }
 
 #[test]
@@ -294,9 +297,9 @@ fn a_replica_of_valkey_says_at_once_what_it_waits_for() {
 
 #[test]
 fn a_cluster_node_of_later_redis_has_one_database() {
-    let story = "1s n1 CONFIG GET databases => ";
-    holds(&["redis-7.0", "valkey-9.1"], &scenario(CLUSTER, "", &format!("{story}\"16\"")));
-    holds(&["redis-8.8"], &scenario(CLUSTER, "", &format!("{story}\"1\"")));
+    let story = "1s n1 CONFIG GET databases => REPLY";
+    holds(&["redis-7.0", "valkey-9.1"], &scenario(CLUSTER, "", &story.replace("REPLY", "\"16\"")));
+    holds(&["redis-8.8"], &scenario(CLUSTER, "", &story.replace("REPLY", "\"1\"")));
 }
 
 #[test]
