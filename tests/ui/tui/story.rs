@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use slotscope::base::{Dur, SimTime};
 use slotscope::params::Config;
+use slotscope::redis::bus::packet::Kind;
 use slotscope::redis::registry::NodeName;
 use slotscope::redis_output::ClusterInfo;
 use slotscope::trace::{Event, Fact, FactId, FailoverKind, HostId, Level, NodeId};
@@ -53,6 +54,44 @@ impl TraceBuilder {
 /// Returns the id of a node, numbered from 1.
 fn id(node: u32) -> NodeId {
     NodeId(node - 1)
+}
+
+/// Returns the number of a replica's master before the failover.
+fn master_of(node: u32) -> Option<u32> {
+    match node {
+        4 => Some(3),
+        5 => Some(1),
+        6 => Some(2),
+        _ => None,
+    }
+}
+
+/// Each shard has the number of its master as its epoch.
+fn epoch_of(node: u32) -> u64 {
+    master_of(node).unwrap_or(node).into()
+}
+
+/// Returns a node as n3 sees it while all is well.
+fn healthy_node(node: u32) -> NodeView {
+    let master = master_of(node);
+    NodeView {
+        host: Some(HostId(node - 1)),
+        name: format!("n{node}"),
+        role: if master.is_some() { Role::Replica } else { Role::Master },
+        master: master.map(|master| format!("n{master}")),
+        process: Process::Up,
+        opinion: Opinion::Fine,
+        doubts: 0,
+        is_observer: false,
+        flags: if master.is_some() { "slave" } else { "master" }.into(),
+        epoch: epoch_of(node),
+        offset: 37,
+        lag: master.and(Some(0)),
+        slots: if master.is_some() { 0 } else { 5461 },
+        link: Some(true),
+        pong_age: Some(Dur::ms(u64::from(node) * 130)),
+        state_ok: Some(true),
+    }
 }
 
 /// n1 is killed at 3 s, and n5 takes over by 6 s. n2 is paused later.
@@ -122,44 +161,29 @@ pub fn at(ms: u64, size: (u16, u16), depth: Depth) -> Model {
 
 /// n3's view at 4.75 s, with three slot ranges.
 pub fn as_n3_sees_it() -> ClusterView {
-    let nodes = (1..=6u32).map(|n| {
-        let master = [0, 0, 0, 3, 1, 2][n as usize - 1];
-        NodeView {
-            host: Some(HostId(n - 1)),
-            name: format!("n{n}"),
-            role: if master == 0 { Role::Master } else { Role::Replica },
-            master: (master > 0).then(|| format!("n{master}")),
-            process: if n == 1 { Process::Stopped } else { Process::Up },
-            opinion: if n == 1 { Opinion::Suspected } else { Opinion::Fine },
-            doubts: u32::from(n == 1),
-            is_observer: n == 3,
-            flags: if n == 3 {
-                "myself,master"
-            } else if master == 0 {
-                "master"
-            } else {
-                "slave"
-            }
-            .into(),
-            epoch: u64::from(if master == 0 { n } else { master }),
-            offset: 37,
-            lag: (master > 0).then_some(if n == 6 { 14 } else { 0 }),
-            slots: if n <= 3 { 5461 } else { 0 },
-            link: (n != 3).then_some(n != 1),
-            pong_age: (n != 3).then_some(if n == 1 {
-                Dur::ms(2210)
-            } else {
-                Dur::ms(u64::from(n) * 130)
-            }),
-            state_ok: (n != 1).then_some(true),
-        }
-    });
+    let killed = NodeView {
+        process: Process::Stopped,
+        opinion: Opinion::Suspected,
+        doubts: 1,
+        link: Some(false),
+        pong_age: Some(Dur::ms(2210)),
+        state_ok: None,
+        ..healthy_node(1)
+    };
+    let observer = NodeView {
+        is_observer: true,
+        flags: "myself,master".into(),
+        link: None,
+        pong_age: None,
+        ..healthy_node(3)
+    };
+    let lagging = NodeView { lag: Some(14), ..healthy_node(6) };
     let run = |first, last, owner, state| SlotRun { first, last, owner: Some(owner), state };
     ClusterView {
         at: SimTime(4_750_000),
         observer: Observer::Node(HostId(2)),
         observer_runs: true,
-        nodes: nodes.collect(),
+        nodes: vec![killed, healthy_node(2), observer, healthy_node(4), healthy_node(5), lagging],
         slots: vec![
             run(0, 5460, 0, SlotState::Suspected),
             run(5461, 10922, 1, SlotState::Served),
@@ -182,8 +206,8 @@ fn beliefs() -> Beliefs {
     let belief = |by: u32, of: u32| Belief {
         opinion: if suspected(of, by) { Opinion::Suspected } else { Opinion::Fine },
         role: if of <= 3 { Role::Master } else { Role::Replica },
-        epoch: u64::from([0u32, 1, 2, 3, 3, 1, 2][of as usize]),
-        master: (of > 3).then(|| HostId([0, 0, 0, 0, 2, 0, 1][of as usize])),
+        epoch: epoch_of(of),
+        master: master_of(of).map(|master| HostId(master - 1)),
         reports: u32::from(of == 1),
         pong_age: (of != by).then_some(Dur::ms(130 * u64::from(of))),
         is_self: of == by,
@@ -217,12 +241,12 @@ fn link(a: u32, b: u32) -> LinkView {
 }
 
 /// Returns a packet that takes 200 µs. n1 reads none.
-fn flight(from: u32, to: u32, kind: u16, offset_us: u64) -> Flight {
+fn flight(from: u32, to: u32, kind: Kind, offset_us: u64) -> Flight {
     let sent = SimTime(4_749_100 + offset_us);
     Flight {
         from: HostId(from - 1),
         to: Some(HostId(to - 1)),
-        kind,
+        kind: kind as u16,
         bytes: 2256,
         sent: Some(sent),
         read: if to == 1 { None } else { Some(sent + Dur::us(200)) },
@@ -294,11 +318,11 @@ pub fn details() -> Details {
         ],
         sentinels: (4..=6).map(sentinel).collect(),
         flights: vec![
-            flight(2, 3, 0, 0),
-            flight(3, 2, 1, 200),
-            flight(5, 1, 0, 400),
-            flight(4, 6, 0, 2000),
-            flight(6, 4, 1, 2200),
+            flight(2, 3, Kind::Ping, 0),
+            flight(3, 2, Kind::Pong, 200),
+            flight(5, 1, Kind::Ping, 400),
+            flight(4, 6, Kind::Ping, 2000),
+            flight(6, 4, Kind::Pong, 2200),
         ],
         health: (0..6)
             .map(|i| {
