@@ -10,23 +10,38 @@ use crate::trace::{Event, Fact, FactId, HostId, NodeId};
 /// State for inferring causes: events that may cause later ones, and each replica's master.
 #[derive(Default)]
 pub(super) struct Causes {
-    /// For each host, the event in which it learned of a node's FAIL state, and the failed node.
-    failed: BTreeMap<HostId, (FactId, NodeId)>,
-    /// For each replica, the event in which it accepted a manual failover.
-    manual_accepted: BTreeMap<HostId, FactId>,
-    /// The last election that each host scheduled.
-    scheduled: BTreeMap<HostId, FactId>,
-    /// The last election that each host started, with its epoch.
-    started: BTreeMap<HostId, (FactId, u64)>,
-    /// For each host, the last event in which it won an election or took over without one.
-    won: BTreeMap<HostId, FactId>,
-    /// The master that each replica asked for a manual failover.
-    manual_masters: BTreeMap<HostId, HostId>,
-    /// The master of each replica, if the user or the replica's log names it.
-    masters: BTreeMap<HostId, NodeId>,
-    /// The masters that each host replaced, in the order of its log. They are collected in advance,
+    hosts: BTreeMap<HostId, HostCauses>,
+}
+
+/// The latest events of one host that can lead to its promotion.
+#[derive(Default)]
+struct HostCauses {
+    failure: Option<KnownFailure>,
+    manual_accepted: Option<FactId>,
+    /// The master that it asked for a manual failover.
+    asked_master: Option<HostId>,
+    scheduled: Option<FactId>,
+    election: Option<StartedElection>,
+    /// The event in which it won an election, or took over without one.
+    won: Option<FactId>,
+    /// Its master, if the user or its log names it.
+    master: Option<NodeId>,
+    /// The masters that it replaced, in the order of its log. They are collected in advance,
     /// because the logs may name them later than the promotion.
-    replaced_masters: BTreeMap<HostId, VecDeque<Option<NodeId>>>,
+    replaced_masters: VecDeque<Option<NodeId>>,
+}
+
+/// The event in which a host learned that a node is marked FAIL.
+#[derive(Clone, Copy)]
+struct KnownFailure {
+    event: FactId,
+    node: NodeId,
+}
+
+#[derive(Clone, Copy)]
+struct StartedElection {
+    event: FactId,
+    epoch: u64,
 }
 
 pub(super) fn node_of(host: HostId, names: &Registry) -> Option<NodeId> {
@@ -57,7 +72,7 @@ impl Causes {
         for (replica, master) in &known.masters {
             let node = names.find_host(master).and_then(|master| node_of(master, names));
             if let (Some(replica), Some(node)) = (names.find_host(replica), node) {
-                causes.masters.insert(replica, node);
+                causes.of(replica).master = Some(node);
             }
         }
         for winner in servers.all() {
@@ -66,10 +81,14 @@ impl Causes {
                 let old = old
                     .or_else(|| node_of(servers.stepped_down_for(winner.host, *at)?, names))
                     .or_else(|| seen_replaced(winner.host, *at, events, servers));
-                causes.replaced_masters.entry(winner.host).or_default().push_back(old);
+                causes.of(winner.host).replaced_masters.push_back(old);
             }
         }
         causes
+    }
+
+    fn of(&mut self, host: HostId) -> &mut HostCauses {
+        self.hosts.entry(host).or_default()
     }
 
     /// Expands a logged fact into the facts to record. An election win or takeover is followed by
@@ -82,12 +101,13 @@ impl Causes {
             Fact::Promoted { .. } => return Vec::new(),
             _ => return vec![fact],
         }
-        let logged = self.replaced_masters.get_mut(&host).and_then(VecDeque::pop_front).flatten();
-        let asked = || node_of(*self.manual_masters.get(&host)?, names);
-        let failed = self.failed.get(&host).map(|(_, node)| *node);
-        let is_by_command = self.manual_accepted.contains_key(&host) || fact == Fact::TakingOver;
+        let own = self.of(host);
+        let logged = own.replaced_masters.pop_front().flatten();
+        let asked = || node_of(own.asked_master?, names);
+        let failed = own.failure.map(|failure| failure.node);
+        let is_by_command = own.manual_accepted.is_some() || fact == Fact::TakingOver;
         // A command needs no failure, so a node that has failed may belong to another shard.
-        let likely = if is_by_command { self.masters.get(&host).copied() } else { failed };
+        let likely = if is_by_command { own.master } else { failed };
         match logged.or_else(asked).or(likely) {
             Some(from) => vec![fact, Fact::Promoted { from }],
             None => vec![fact],
@@ -95,78 +115,77 @@ impl Causes {
     }
 
     pub(super) fn cause_of(&self, host: HostId, fact: &Fact) -> FactId {
-        let last = |map: &BTreeMap<HostId, FactId>| map.get(&host).copied();
-        let failed = || self.failed.get(&host).map(|(id, _)| *id);
-        let found = match fact {
-            Fact::ElectionScheduled { .. } => last(&self.manual_accepted).or_else(failed),
-            Fact::CantFailover { .. } | Fact::StateChanged { ok: false } => failed(),
-            Fact::ManualReady | Fact::ManualOffset { .. } => last(&self.manual_accepted),
-            Fact::ElectionStarted { .. } => {
-                last(&self.scheduled).or(last(&self.manual_accepted)).or_else(failed)
-            }
-            Fact::VoteGranted { epoch, .. } => {
-                self.started.values().find(|(_, e)| e == epoch).map(|(id, _)| *id)
-            }
-            Fact::ElectionWon { .. } => self.started.get(&host).map(|(id, _)| *id),
-            Fact::Promoted { .. } | Fact::EpochSet { .. } | Fact::StateChanged { ok: true } => {
-                last(&self.won)
-            }
-            _ => None,
+        let found = if let Fact::VoteGranted { epoch, .. } = *fact {
+            let mut elections = self.hosts.values().filter_map(|candidate| candidate.election);
+            elections.find(|election| election.epoch == epoch).map(|election| election.event)
+        } else {
+            self.hosts.get(&host).and_then(|own| own.cause_of(fact))
         };
         found.unwrap_or(FactId::NONE)
     }
 
     pub(super) fn record(&mut self, id: FactId, event: &Event, names: &Registry) {
-        let host = event.host;
-        match event.fact {
+        self.of(event.host).record(id, &event.fact);
+        if let Fact::ManualRequested { by } | Fact::Successor { node: by } = event.fact
+            && let Some(replica) = names.owner(by)
+        {
+            self.of(replica).asked_master = Some(event.host);
+        }
+    }
+}
+
+impl HostCauses {
+    fn cause_of(&self, fact: &Fact) -> Option<FactId> {
+        let failure = self.failure.map(|failure| failure.event);
+        match fact {
+            Fact::ElectionScheduled { .. } => self.manual_accepted.or(failure),
+            Fact::CantFailover { .. } | Fact::StateChanged { ok: false } => failure,
+            Fact::ManualReady | Fact::ManualOffset { .. } => self.manual_accepted,
+            Fact::ElectionStarted { .. } => self.scheduled.or(self.manual_accepted).or(failure),
+            Fact::ElectionWon { .. } => self.election.map(|election| election.event),
+            Fact::Promoted { .. } | Fact::EpochSet { .. } | Fact::StateChanged { ok: true } => {
+                self.won
+            }
+            _ => None,
+        }
+    }
+
+    fn record(&mut self, event: FactId, fact: &Fact) {
+        match *fact {
             // A replica only schedules an election after its own master has failed. Once the
             // election is scheduled, ignore failures of other nodes.
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. }
-                if !self.scheduled.contains_key(&host) || !self.failed.contains_key(&host) =>
+                if self.scheduled.is_none() || self.failure.is_none() =>
             {
-                self.failed.insert(host, (id, node));
+                self.failure = Some(KnownFailure { event, node });
             }
-            Fact::FailCleared { node, .. }
-                if self.failed.get(&host).is_some_and(|(_, n)| *n == node) =>
-            {
-                self.failed.remove(&host);
-                self.scheduled.remove(&host);
+            Fact::FailCleared { node, .. } if self.failure.is_some_and(|it| it.node == node) => {
+                self.failure = None;
+                self.scheduled = None;
             }
             Fact::Reconfigured { master } | Fact::MigratingTo { master } => {
-                self.masters.insert(host, master);
-                self.manual_accepted.remove(&host);
-                self.manual_masters.remove(&host);
-                self.failed.remove(&host);
-                self.scheduled.remove(&host);
+                self.master = Some(master);
+                self.end_failover();
             }
             Fact::ManualAccepted { .. } => {
-                self.manual_accepted.insert(host, id);
-                self.scheduled.remove(&host);
+                self.manual_accepted = Some(event);
+                self.scheduled = None;
             }
-            Fact::ManualRequested { by } | Fact::Successor { node: by } => {
-                if let Some(replica) = names.owner(by) {
-                    self.manual_masters.insert(replica, host);
-                }
-            }
-            Fact::ElectionScheduled { .. } => {
-                self.scheduled.insert(host, id);
-            }
+            Fact::ElectionScheduled { .. } => self.scheduled = Some(event),
             Fact::ElectionStarted { epoch, .. } => {
-                self.started.insert(host, (id, epoch));
+                self.election = Some(StartedElection { event, epoch });
             }
-            Fact::ElectionWon { .. } | Fact::TakingOver => {
-                self.won.insert(host, id);
-            }
-            Fact::ManualTimedOut => {
-                self.manual_accepted.remove(&host);
-            }
-            Fact::Promoted { .. } => {
-                self.manual_accepted.remove(&host);
-                self.manual_masters.remove(&host);
-                self.scheduled.remove(&host);
-                self.failed.remove(&host);
-            }
+            Fact::ElectionWon { .. } | Fact::TakingOver => self.won = Some(event),
+            Fact::ManualTimedOut => self.manual_accepted = None,
+            Fact::Promoted { .. } => self.end_failover(),
             _ => {}
         }
+    }
+
+    fn end_failover(&mut self) {
+        self.failure = None;
+        self.manual_accepted = None;
+        self.asked_master = None;
+        self.scheduled = None;
     }
 }

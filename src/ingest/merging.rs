@@ -29,19 +29,10 @@ fn writers<'a>(logs: &[impl Source], log_scans: &'a [LogScan]) -> Vec<LogWriter<
     let mut out: Vec<LogWriter<'_>> = Vec::new();
     for (log, log_scan) in logs.iter().zip(log_scans) {
         let of_log = log.name();
-        let names = &log_scan.writers.names;
-        // Names have the form `host/program`. If they all have the same program, use just the host.
-        let program = |name: &str| name.split_once('/').map(|(_, program)| program.to_string());
-        let is_common =
-            names.iter().all(|n| program(n).is_some() && program(n) == program(&names[0]));
-        for (name, scan) in names.iter().zip(&log_scan.processes) {
-            let short = if is_common { name.split('/').next().unwrap_or(name) } else { name };
-            let name = match short {
-                _ if names.len() == 1 || short.is_empty() => of_log.to_string(),
-                pid if pid.starts_with('#') => format!("{of_log}{pid}"),
-                short => short.to_string(),
-            };
-            let is_taken = out.iter().any(|w| w.name == name) && names.len() > 1;
+        let is_shared = log_scan.processes.len() > 1;
+        let names = log_scan.writers.display_names(of_log);
+        for (name, scan) in names.into_iter().zip(&log_scan.processes) {
+            let is_taken = is_shared && out.iter().any(|other| other.name == name);
             let name = if is_taken { format!("{of_log}/{name}") } else { name };
             out.push(LogWriter { name, scan });
         }

@@ -21,6 +21,7 @@
 mod activity;
 mod causes;
 mod cluster;
+mod data_history;
 mod failed_starts;
 mod groups;
 mod gunzip;
@@ -33,6 +34,7 @@ mod meanings;
 mod merging;
 mod next_steps;
 mod node_history;
+mod not_a_log;
 mod numbered;
 pub mod outage;
 mod overall;
@@ -55,6 +57,7 @@ mod views;
 pub(crate) mod warnings;
 mod watched;
 mod wipes;
+mod writers;
 
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;

@@ -1,20 +1,19 @@
 //! The first pass over a log, which identifies the processes that wrote it, the ids they mention
 //! and any unparsable lines.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::failed_starts::FailedStarts;
+use super::not_a_log::not_a_log;
+use super::writers::{PidHistory, Writers};
 use super::{Source, meanings::meaning, numbered::has_line_numbers};
-use crate::base::{Bilingual, Error, error, listed, localized, text, tr};
-use crate::redis_output::paste::{KubernetesFile, line_number, log::Unwrapper};
-use crate::trace::NodeId;
+use crate::base::{Bilingual, Error, text};
+use crate::redis_output::paste::log::Unwrapper;
 use crate::trace::read::{self, Line, is_broken, is_id, line};
 
 /// Maximum number of node ids to remember from a log. If any log contains more, writers are not
 /// identified by elimination.
 pub(super) const MAX_IDS: usize = 100_000;
-/// Processes in different containers often share a lower pid.
-const LOWEST_DISTINCT_PID: u32 = 1000;
 
 /// The result of the first pass over a log.
 #[derive(Debug, Default)]
@@ -24,11 +23,10 @@ pub(super) struct LogScan {
     /// The results for each process.
     pub processes: Vec<ProcessScan>,
     /// Number of lines that could not be parsed and were ignored.
-    pub skipped: u64,
-    /// The first ignored line, with its line number.
-    pub first_skipped: Option<(u64, String)>,
-    /// The first ignored line that reports trouble, with its line number.
-    skipped_trouble: Option<(u64, String)>,
+    skipped: u64,
+    first_skipped: Option<SkippedLine>,
+    /// The first ignored line that reports trouble.
+    skipped_trouble: Option<SkippedLine>,
     /// The year from the first timestamp that includes a year.
     pub year: Option<u64>,
     /// The time of the last line.
@@ -38,6 +36,12 @@ pub(super) struct LogScan {
     steps_back: u64,
     /// Whether the output of several processes with the same name is interleaved.
     is_interleaved: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct SkippedLine {
+    pub number: u64,
+    pub text: String,
 }
 
 /// The result of the first pass for one process.
@@ -62,12 +66,7 @@ pub(super) struct ProcessScan {
     pub failed_starts: FailedStarts,
     pub is_server: bool,
     pub is_sentinel: bool,
-    /// The pids seen so far, for detecting interleaved output from several processes.
-    pids: BTreeSet<u32>,
-    /// Pids that reappeared after a line from another process.
-    returned_pids: BTreeSet<u32>,
-    last_pid: u32,
-    expects_new_process: bool,
+    pids: PidHistory,
 }
 
 #[derive(Debug)]
@@ -82,90 +81,30 @@ pub(super) struct ScannedDemotion {
     pub successor_id: String,
 }
 
-/// Distinguishes the processes that write to one log.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Writers {
-    pub names: Vec<String>,
-    /// Whether to tell processes apart by pid, because their output is interleaved and their names
-    /// are missing or identical.
-    by_pid: bool,
-    /// Whether the lines begin with line numbers, which are not names.
-    is_numbered: bool,
-    /// The process with which an excerpt begins, before any heading. A later heading may name it.
-    unnamed_pid: Option<u32>,
-    last: usize,
-}
-
-impl Writers {
-    /// Returns the index of the process that wrote a line. Adds the process if it is new.
-    pub fn index_of(&mut self, from: Option<&str>, pid: u32) -> usize {
-        let from = from.filter(|label| !self.is_numbered || line_number(label).is_none());
-        if self.names.is_empty() && from.is_none() && pid >= LOWEST_DISTINCT_PID {
-            self.unnamed_pid = Some(pid);
-        }
-        let from = if self.unnamed_pid == Some(pid) { "" } else { from.unwrap_or("") };
-        let is_it = |name: &str| match name.strip_prefix(from) {
-            Some(rest) if self.by_pid => {
-                rest.strip_prefix('#').is_some_and(|n| n.parse() == Ok(pid))
-            }
-            Some(rest) => rest.is_empty(),
-            None => false,
-        };
-        if self.names.get(self.last).is_some_and(|name| is_it(name)) {
-            return self.last;
-        }
-        self.last = self.names.iter().position(|name| is_it(name)).unwrap_or_else(|| {
-            self.names.push(if self.by_pid { format!("{from}#{pid}") } else { from.into() });
-            self.names.len() - 1
-        });
-        self.last
-    }
-}
-
 impl LogScan {
     /// Scans a log and appends any error to `errors`. At least one line must come from a server.
     /// Other lines are tolerated, because they occur in crash reports.
     pub fn scan(log: &impl Source, errors: &mut Vec<Error>) -> LogScan {
         let mut scan = LogScan::default();
-        let is_numbered = match has_line_numbers(log) {
-            Ok(is_numbered) => is_numbered,
-            Err(e) => {
-                errors.push(e);
-                return scan;
-            }
-        };
-        scan.writers.is_numbered = is_numbered;
-        let mut read = scan.read(log);
-        if read.is_ok() && scan.is_interleaved {
-            scan = LogScan::default();
-            scan.writers = Writers { by_pid: true, is_numbered, ..Writers::default() };
-            read = scan.read(log);
-        }
-        if let Err(e) = read {
-            errors.push(e);
+        if let Err(error) = scan.identify_writers(log) {
+            errors.push(error);
         } else if scan.processes.is_empty() {
-            errors.push(scan.not_a_log(log));
+            errors.push(not_a_log(log, scan.first_skipped.as_ref()));
         }
         scan
     }
 
-    /// Returns the error for a text without any line of a server.
-    fn not_a_log(&self, log: &impl Source) -> Error {
-        if let Some(file) = KubernetesFile::of(&beginning_of(log)) {
-            let help = text!(
-                "save the log of each server and sentinel: `kubectl logs POD -c CONTAINER > \
-                 NAME.log`. After a restart, add that of `--previous`",
-                "请保存每台服务器和每个哨兵的日志：`kubectl logs POD -c CONTAINER > NAME.log`。\
-                 如果发生过重启，请一并提供 `--previous` 的输出"
-            );
-            return file.refusal().at(log.name()).with_help(help);
+    /// Reads the log, and starts over if labels turn out not to tell its writers apart.
+    fn identify_writers(&mut self, log: &impl Source) -> Result<(), Error> {
+        let is_numbered = has_line_numbers(log)?;
+        self.writers = Writers::by_label(is_numbered);
+        self.read(log)?;
+        if self.is_interleaved {
+            *self =
+                LogScan { writers: Writers::by_label_and_pid(is_numbered), ..LogScan::default() };
+            self.read(log)?;
         }
-        let (number, text) = self.first_skipped.clone().unwrap_or((1, String::new()));
-        let error = missing_parts_error(&text)
-            .unwrap_or_else(|| error!("this is not a Redis log", "这不是 Redis 的日志"));
-        let example = "1234:M 23 Nov 2026 09:48:33.119 * Ready";
-        let help = text!("a log line looks like `{example}`", "日志行应该形如 `{example}`");
-        error.at(format!("{}:{number}", log.name())).with_help(help)
+        Ok(())
     }
 
     fn read(&mut self, log: &impl Source) -> Result<(), Error> {
@@ -189,10 +128,12 @@ impl LogScan {
             if writer == self.processes.len() {
                 self.processes.push(ProcessScan::default());
             }
+            let process = &mut self.processes[writer];
+            process.process_line(&line);
             // In Redis 2.8 and earlier, lines start with `[` and do not identify child processes,
             // so multiple pids do not imply that multiple servers share the log.
-            let is_marked = !unwrapped.text.starts_with('[');
-            self.is_interleaved |= self.processes[writer].process_line(&line) && is_marked;
+            let may_be_child = line.role == 'C' || unwrapped.text.starts_with('[');
+            self.is_interleaved |= process.pids.is_interleaved() && !may_be_child;
             Ok(())
         })?;
         Ok(())
@@ -205,10 +146,12 @@ impl LogScan {
             || text.contains(":signal-handler (");
         if !is_known {
             self.skipped += 1;
-            self.first_skipped
-                .get_or_insert_with(|| (number, text.trim_end().chars().take(200).collect()));
+            self.first_skipped.get_or_insert_with(|| SkippedLine {
+                number,
+                text: text.trim_end().chars().take(200).collect(),
+            });
             if self.skipped_trouble.is_none() && meaning(text).is_some() && line(text).is_none() {
-                self.skipped_trouble = Some((number, text.into()));
+                self.skipped_trouble = Some(SkippedLine { number, text: text.into() });
             }
         }
     }
@@ -222,7 +165,7 @@ impl LogScan {
     /// Returns the notes about ignored lines.
     pub fn notes(&self, log: &str) -> Vec<Bilingual> {
         let mut notes = Vec::from_iter(self.skipped_note(log));
-        if let Some((number, text)) = &self.skipped_trouble {
+        if let Some(SkippedLine { number, text }) = &self.skipped_trouble {
             let meaning = Bilingual::new(|| meaning(text).unwrap_or_default());
             notes.push(text!(
                 "{log}: line {number} has no time, but reports trouble. {meaning}",
@@ -233,7 +176,7 @@ impl LogScan {
     }
 
     fn skipped_note(&self, log: &str) -> Option<Bilingual> {
-        let (number, text) = self.first_skipped.as_ref()?;
+        let SkippedLine { number, text } = self.first_skipped.as_ref()?;
         let cut: String = text.chars().take(120).collect();
         let dots = if cut.len() < text.len() { "..." } else { "" };
         Some(match self.skipped {
@@ -249,86 +192,18 @@ impl LogScan {
     }
 }
 
-/// Returns enough of a text to tell what kind of file it is.
-fn beginning_of(log: &impl Source) -> String {
-    const MAX_BYTES: usize = 1 << 20;
-    let mut text = String::new();
-    // The error only stops the reading.
-    let _ = log.read(&mut |_, line| {
-        text.push_str(line.trim_end());
-        text.push('\n');
-        if text.len() < MAX_BYTES { Ok(()) } else { Err(String::new()) }
-    });
-    text
-}
-
-/// If a line looks like a server log line with parts stripped off, returns an error that names the
-/// missing parts.
-fn missing_parts_error(text: &str) -> Option<Error> {
-    let message = text.trim_start_matches(['#', '*', ' ']);
-    if message.starts_with(['+', '-']) && read::fact(message, &mut |_| None).is_some() {
-        return Some(error!(
-            "these are Sentinel events without times: pass the lines as the sentinel logged them",
-            "这些是缺少时间的哨兵事件：请提供哨兵写下的原始日志行"
-        ));
-    }
-    if read::fact(message, &mut |_| Some(NodeId::NONE)).is_some() || is_start_up(message) {
-        return Some(error!(
-            "these are messages of a server without times: pass the lines as it logged them",
-            "这些是缺少时间的服务器消息：请提供服务器写下的原始日志行"
-        ));
-    }
-    let words: Vec<&str> = text.split_ascii_whitespace().collect();
-    let has_date = words.iter().any(|word| is_date(word))
-        || words[..words.len().min(8)].windows(2).any(|pair| is_date(&pair.join(" ")));
-    let has_process = words.iter().any(|word| is_pid_and_role(word));
-    let has_time = words.iter().any(|word| read::clock(&format!("2000-01-01 {word}")).is_some());
-    if !(has_process || has_time && words.iter().any(|word| matches!(*word, "*" | "#"))) {
-        return None;
-    }
-    let has_level = words.iter().any(|word| matches!(*word, "." | "-" | "*" | "#"));
-    let parts = [
-        (localized("the process and its role", "进程号及角色"), has_process),
-        (localized("the date", "日期"), has_date),
-        (localized("the time", "时间"), has_time),
-        (localized("the mark of the log level", "日志级别标记"), has_level),
-    ];
-    let gone = Bilingual::new(|| {
-        let missing = parts.iter().filter(|(_, is_there)| !is_there);
-        let names: Vec<String> = missing.map(|(name, _)| name.to_string()).collect();
-        if names.is_empty() { tr!("a part", "某一部分") } else { listed(&names) }
-    });
-    Some(error!(
-        "this is a line of a Redis log without {gone}",
-        "这一行像是 Redis 的日志，但缺少{gone}"
-    ))
-}
-
-fn is_date(text: &str) -> bool {
-    read::clock(&format!("{text} 00:00:00")).is_some()
-}
-
-/// Returns whether a word looks like the start of a log line, such as `1234:M`.
-fn is_pid_and_role(word: &str) -> bool {
-    let Some((pid, role)) = word.split_once(':') else { return false };
-    pid.parse::<u32>().is_ok() && matches!(role, "M" | "S" | "X" | "C")
-}
-
 impl ProcessScan {
-    /// Processes a line. Returns true if the log interleaves the output of several processes. At
-    /// least two pids must have reappeared, because a single one could be due to a corrupt line.
-    fn process_line(&mut self, line: &Line<'_>) -> bool {
+    fn process_line(&mut self, line: &Line<'_>) {
         self.is_server |= matches!(line.role, 'M' | 'S');
         self.is_sentinel |= line.role == 'X';
         self.was_replica |= line.role == 'S';
         self.earliest = Some(self.earliest.map_or(line.clock, |at| at.min(line.clock)));
         self.failed_starts.process_line(line);
-        if let Some(id) = own_id_in(line)
-            && let Some(before) = self.own_id.replace(id.to_string())
-            && before != id
-            && self.former_ids.len() < MAX_IDS
-        {
-            self.former_ids.push(before);
+        if let Some(id) = own_id_in(line) {
+            let before = self.own_id.replace(id.to_string());
+            if self.former_ids.len() < MAX_IDS {
+                self.former_ids.extend(before.filter(|before| before != id));
+            }
         }
         for (id, name) in mentioned(line.text) {
             if self.mentioned.len() <= MAX_IDS
@@ -343,19 +218,7 @@ impl ProcessScan {
         if self.marked.len() < MAX_IDS {
             self.record_failure(line);
         }
-        let is_start = is_start(line.text);
-        self.expects_new_process |= is_start;
-        if line.role == 'C' {
-            return false;
-        }
-        if line.pid != self.last_pid && !self.pids.insert(line.pid) && !self.expects_new_process {
-            self.returned_pids.insert(line.pid);
-        }
-        // This is the last line that a process logs, so the next one must come from a new process.
-        let says_bye = line.text.ends_with(" is now ready to exit, bye bye...");
-        self.last_pid = line.pid;
-        self.expects_new_process = is_start || says_bye;
-        self.returned_pids.len() > 1
+        self.pids.process_line(line);
     }
 
     fn record_failure(&mut self, line: &Line<'_>) {
@@ -456,15 +319,28 @@ fn mentioned(text: &str) -> impl Iterator<Item = (&str, &str)> {
         Some((_, most)) => *most,
         None => 0,
     };
-    let text = if most > 0 { text } else { "" };
-    let ids = text.split([' ', ',', '.', ':']).filter(|word| is_id(word)).take(most);
-    ids.map(move |id| {
-        let after = &text[id.as_ptr() as usize - text.as_ptr() as usize + id.len()..];
-        let name =
-            after.strip_prefix(" (").and_then(|t| t.split_once(')')).map_or("", |(name, _)| name);
-        // A remark that somebody has added to the line is no name.
-        (id, if name.contains(' ') { "" } else { name })
+    ids_with_names(text).take(most)
+}
+
+/// Returns each id in a text, with the name that follows it in parentheses, which may be empty.
+fn ids_with_names(mut text: &str) -> impl Iterator<Item = (&str, &str)> {
+    std::iter::from_fn(move || {
+        while !text.is_empty() {
+            let (word, after) =
+                text.split_at(text.find([' ', ',', '.', ':']).unwrap_or(text.len()));
+            text = after.get(1..).unwrap_or_default();
+            if is_id(word) {
+                return Some((word, name_in_parentheses(after).unwrap_or_default()));
+            }
+        }
+        None
     })
+}
+
+fn name_in_parentheses(text: &str) -> Option<&str> {
+    let (name, _) = text.strip_prefix(" (")?.split_once(')')?;
+    // A remark that somebody has added to the line is no name.
+    (!name.contains(' ')).then_some(name)
 }
 
 #[cfg(test)]
@@ -482,12 +358,12 @@ mod tests {
     #[test]
     fn distinguishes_alternating_processes_from_restarts() {
         let line = |pid: u32, text: &str| format!("{pid}:M 23 Nov 2026 09:48:33.119 * {text}\n");
-        let turns = |pids: [u32; 5]| scan(&pids.map(|pid| line(pid, "x")).concat()).writers.names;
+        let turns = |pids: [u32; 5]| scan(&pids.map(|pid| line(pid, "x")).concat()).writers.names();
         assert_eq!(turns([1, 2, 1, 2, 3]), ["#1", "#2", "#3"]);
         assert_eq!(turns([1, 2, 1, 3, 1]), [""]);
         let starts =
             |pid| line(pid, "oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo") + &line(pid, "x");
-        assert_eq!(scan(&[starts(1), starts(2), starts(1)].concat()).writers.names, [""]);
+        assert_eq!(scan(&[starts(1), starts(2), starts(1)].concat()).writers.names(), [""]);
         assert_eq!(
             scan(
                 "[9] 20 Dec 10:00:00.000 * a\n[8] 20 Dec 10:00:00.000 * b\n[9] 20 Dec \

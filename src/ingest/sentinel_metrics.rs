@@ -177,14 +177,19 @@ pub fn extract(events: &[Line], old_name: &str, old: &str, marks: &Marks) -> Ext
     put(&mut metrics, "try_first", attempts.first().map(|a| a.began));
     let win = attempts.iter().find(|a| a.steps.contains_key("switch-master"));
     if let Some(win) = win {
-        leader(&mut metrics, win, &first);
+        add_leader_steps(&mut metrics, win, &first);
     }
-    let promoted = replicas(&mut metrics, events, old_name, win.map(|w| w.began));
+    add_reconfiguration(&mut metrics, events);
+    let promotion = promotion(events, win);
+    if let Some(promotion) = promotion {
+        put(&mut metrics, "replica_master_mode", promotion.ms);
+        put(&mut metrics, "replica_resync_last", last_resync(events, promotion, old_name));
+    }
     let back = ["restart", "cont", "heal"].iter().find_map(|k| marks.get(*k)).copied();
     if back.is_some() || metrics.contains_key("convert_to_slave_first") {
-        old_master(&mut metrics, events, old_name, old, back.unwrap_or(0.0));
+        add_return(&mut metrics, events, old_name, old, back.unwrap_or(0.0));
     }
-    Extract { metrics, promoted, attempts }
+    Extract { metrics, promoted: promotion.map(|line| line.node.clone()), attempts }
 }
 
 /// Adds a metric if it has a value.
@@ -259,7 +264,7 @@ fn attempts(events: &[Line], old: &str) -> Vec<Attempt> {
 
 /// Adds metrics for when the leader reached each failover step, and for the intervals between
 /// steps.
-fn leader(metrics: &mut Metrics, win: &Attempt, first: &FirstTimes<'_>) {
+fn add_leader_steps(metrics: &mut Metrics, win: &Attempt, first: &FirstTimes<'_>) {
     let at = |tag: &str| first.get(win.by.as_str())?.get(tag).copied();
     put(metrics, "leader_sdown", at("+sdown"));
     put(metrics, "leader_odown", at("+odown"));
@@ -281,45 +286,39 @@ fn leader(metrics: &mut Metrics, win: &Attempt, first: &FirstTimes<'_>) {
     );
 }
 
-/// Adds the replica metrics and returns the name of the promoted replica.
-fn replicas(
-    metrics: &mut Metrics,
-    events: &[Line],
-    old: &str,
-    won_from: Option<f64>,
-) -> Option<String> {
-    let mut reconf: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
-    let mut promotion: Option<(f64, &str)> = None;
+/// Adds when the first and the last replica reached each step of following the new master.
+fn add_reconfiguration(metrics: &mut Metrics, events: &[Line]) {
     for line in events {
         if let Some(step) = line.tag().strip_prefix("+slave-reconf-") {
-            reconf.entry(step).or_default().push(line.ms);
-        }
-        let later = |(at, _): (f64, &str)| won_from.is_some_and(|w| at < w && w <= line.ms);
-        if !line.by_sentinel() && line.text.contains(PROMOTED) && promotion.is_none_or(later) {
-            promotion = Some((line.ms, &line.node));
+            metrics.entry(format!("slave_reconf_{step}_first")).or_insert(Some(line.ms));
+            put(metrics, &format!("slave_reconf_{step}_last"), line.ms);
         }
     }
-    for (step, times) in reconf {
-        metrics.insert(format!("slave_reconf_{step}_first"), times.first().copied());
-        metrics.insert(format!("slave_reconf_{step}_last"), times.last().copied());
-    }
-    let (at, promoted) = promotion?;
-    metrics.insert("replica_master_mode".into(), Some(at));
+}
+
+/// Returns the first promotion since the successful attempt began, or else the first of all.
+fn promotion<'a>(events: &'a [Line], win: Option<&Attempt>) -> Option<&'a Line> {
+    let mut all = events.iter().filter(|line| !line.by_sentinel() && line.text.contains(PROMOTED));
+    let by_winner = win.and_then(|win| all.clone().find(|line| line.ms >= win.began));
+    by_winner.or_else(|| all.next())
+}
+
+/// Returns when the last of the other replicas had synced after a promotion.
+fn last_resync(events: &[Line], promotion: &Line, old_name: &str) -> Option<f64> {
+    const DONE: [&str; 2] =
+        ["sync: Finished with success", "Successful partial resynchronization with master"];
     let mut synced: BTreeMap<&str, f64> = BTreeMap::new();
-    for line in events.iter().filter(|line| !line.by_sentinel() && line.ms > at) {
-        let is_other_replica = line.node != old && line.node != promoted;
-        let done =
-            ["sync: Finished with success", "Successful partial resynchronization with master"];
-        if is_other_replica && done.iter().any(|text| line.text.contains(text)) {
+    for line in events.iter().filter(|line| !line.by_sentinel() && line.ms > promotion.ms) {
+        let is_other_replica = line.node != old_name && line.node != promotion.node;
+        if is_other_replica && DONE.iter().any(|text| line.text.contains(text)) {
             synced.entry(&line.node).or_insert(line.ms);
         }
     }
-    put(metrics, "replica_resync_last", synced.into_values().max_by(f64::total_cmp));
-    Some(promoted.to_string())
+    synced.into_values().max_by(f64::total_cmp)
 }
 
 /// Adds metrics for the old master, which came back at time `since`.
-fn old_master(metrics: &mut Metrics, events: &[Line], name: &str, addr: &str, since: f64) {
+fn add_return(metrics: &mut Metrics, events: &[Line], name: &str, addr: &str, since: f64) {
     let replica = addr.replace(' ', ":");
     let convert = format!("+convert-to-slave slave {replica} ");
     let cleared = format!("-sdown slave {replica} ");

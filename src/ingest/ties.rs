@@ -29,10 +29,6 @@ pub(super) struct Ties {
 
 impl Ties {
     pub fn process_line(&mut self, line: &Line<'_>, fact: Option<&Fact>) {
-        let word = |phrase: &str, at: usize| {
-            let word = captures(phrase, line.text)?.words[at];
-            word.split(' ').next().map(str::to_string)
-        };
         if let Some(
             Fact::Reconfigured { master }
             | Fact::SubReplica { master }
@@ -45,25 +41,20 @@ impl Ties {
                 self.upstream = Upstream::default();
             }
             self.upstream.address = Some(address.into());
-        } else if let Some(replid) = word("Full resync from master: ~:", 0)
-            .or_else(|| word("Master replication ID changed to ~$", 0))
-        {
-            self.upstream.replid = Some(replid);
+        } else if let Some(replid) = replid_of_master(line.text) {
+            self.upstream.replid = Some(replid.into());
         } else {
-            if let Some(found) = captures("Running mode=~, port=%", line.text) {
-                self.port = Some(found.numbers[0]);
-            }
-            let created = word("Replication backlog created, my new replication IDs are '~'", 0)
-                .or_else(|| word("Setting secondary replication ID~New replication ID is ~$", 1));
-            self.replids.extend(created);
-            // A replica that serves replicas names the id of its own master here.
-            if line.role == 'M' {
-                let refusal = "Partial resynchronization not accepted~my replication IDs are '~'";
-                self.replids.extend(word(refusal, 1));
-            }
+            self.record_own_identity(line);
             return;
         }
         self.followed.insert(self.upstream.clone());
+    }
+
+    fn record_own_identity(&mut self, line: &Line<'_>) {
+        if let Some(found) = captures("Running mode=~, port=%", line.text) {
+            self.port = Some(found.numbers[0]);
+        }
+        self.replids.extend(created_replid(line).map(String::from));
     }
 
     /// Returns the master that a promoted replica has had until now.
@@ -83,6 +74,30 @@ pub(super) fn connects_to(text: &str) -> Option<&str> {
     let found = captures("Connecting to master ~$", text)
         .or_else(|| captures("Reconnecting to master ~$", text))?;
     found.words[0].split(' ').next()
+}
+
+fn replid_of_master(text: &str) -> Option<&str> {
+    let found = captures("Full resync from master: ~:", text)
+        .or_else(|| captures("Master replication ID changed to ~$", text))?;
+    found.words[0].split(' ').next()
+}
+
+/// Returns the replication id that the writer of a line has created, if the line names it.
+fn created_replid<'a>(line: &Line<'a>) -> Option<&'a str> {
+    const BACKLOG: &str = "Replication backlog created, my new replication IDs are '~'";
+    const PROMOTION: &str = "Setting secondary replication ID~New replication ID is ~$";
+    const REFUSAL: &str = "Partial resynchronization not accepted~my replication IDs are '~'";
+    let id = if let Some(found) = captures(BACKLOG, line.text) {
+        found.words[0]
+    } else if let Some(found) = captures(PROMOTION, line.text) {
+        found.words[1]
+    } else if line.role == 'M' {
+        // A replica that serves replicas would name the id of its own master here.
+        captures(REFUSAL, line.text)?.words[1]
+    } else {
+        return None;
+    };
+    id.split(' ').next()
 }
 
 /// The ties of all logs together.

@@ -3,278 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use super::data_history::{CopySize, EmptyStart, HeldData, ReceivedCopy, Redirection, SOON};
 use super::incident::Incident;
 use super::outage::{Sign, time_of_day};
 use super::process::LoggedProcess;
 use super::servers::LoggedServers;
-use super::ties::Upstream;
 use super::verdict::{Harm, LogProblem, Quote};
 use super::{distance, elapsed};
 use crate::base::{Dur, listed, tr};
 use crate::report::counted;
-use crate::trace::read::{Line, captures};
-use crate::trace::{Fact, HostId};
-
-/// A replica that waits for its master copies it within this time after its start.
-const SOON: Dur = Dur::secs(300);
-/// A limit that keeps the memory constant.
-const MAX_RECORDS: usize = 10_000;
-
-/// What a log shows of the data that a process has.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum HeldData {
-    /// The log begins after the process did.
-    #[default]
-    Unknown,
-    Nothing,
-    /// It has loaded files or followed a master. The number of keys is that of its last load.
-    Something(Option<u64>),
-}
-
-#[derive(Clone, Copy, Debug)]
-enum CopySize {
-    Keys(u64),
-    /// Before Redis 6.2, replicas log only the size of the file.
-    Bytes(u64),
-}
-
-/// What gave a replica another master since its last sync.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Redirection {
-    Command,
-    /// A replica that moves to another shard gives up only data that the old shard still has.
-    Cluster,
-}
-
-/// A full sync, as its replica has logged it.
-struct ReceivedCopy {
-    source: Upstream,
-    redirection: Option<Redirection>,
-    before: HeldData,
-    /// Whether the master had replicated nothing yet, as after a restart.
-    is_new_history: bool,
-    size: Option<CopySize>,
-    /// The line with the size, or else the last one.
-    line: Quote,
-}
-
-/// A process that began to serve without having loaded a key.
-struct EmptyStart {
-    is_restart: bool,
-    started: u64,
-    line: Quote,
-    /// When it was promoted, if it was a replica that had never synced.
-    promoted: Option<u64>,
-    /// When it restarted again, or got data from a master.
-    until: Option<u64>,
-    /// The addresses of the replicas that copied it soon after, and the lines that say so.
-    copied_by: Vec<(String, Quote)>,
-    /// Whether a replica asked it for another history, and so may have had data.
-    refused_history: bool,
-}
-
-/// Where the data of one server came from.
-#[derive(Default)]
-pub(super) struct DataHistory {
-    held: HeldData,
-    redirection: Option<Redirection>,
-    receiving: Option<ReceivedCopy>,
-    copies: Vec<ReceivedCopy>,
-    empty_starts: Vec<EmptyStart>,
-    /// When it began to serve, if the log does not show what it had loaded.
-    unexplained_start: Option<u64>,
-    /// The line with which it refused a replica's history soon after that.
-    early_refusal: Option<Quote>,
-    /// The line with which it became a master, empty and in the middle of its first sync.
-    early_promotion: Option<Quote>,
-}
-
-impl EmptyStart {
-    fn lasts_beyond(&self, clock: u64) -> bool {
-        self.until.is_none_or(|until| clock < until)
-    }
-}
-
-impl ReceivedCopy {
-    /// Returns whether the replica's log alone shows that it gave up data for an empty copy.
-    fn is_wipe(&self) -> bool {
-        /// The size of a snapshot that has little more than its header.
-        const HEADER_BYTES: u64 = 200;
-        let is_empty =
-            matches!(self.size, Some(CopySize::Keys(0) | CopySize::Bytes(..=HEADER_BYTES)));
-        if self.redirection == Some(Redirection::Cluster) {
-            return false;
-        }
-        match self.before {
-            HeldData::Something(Some(1..)) => is_empty,
-            HeldData::Something(_) => is_empty && self.is_new_history,
-            HeldData::Unknown | HeldData::Nothing => false,
-        }
-    }
-
-    /// Says what the replica `name` had before and after the copy.
-    fn describe(&self, name: &str) -> String {
-        let at = time_of_day(self.line.clock);
-        let copy = match self.size {
-            Some(CopySize::Keys(keys)) => counted(keys, "key", "个键"),
-            Some(CopySize::Bytes(bytes)) => {
-                tr!("a snapshot of {}", "一份 {}的快照", counted(bytes, "byte", "字节"))
-            }
-            None => tr!("the copy", "这份副本"),
-        };
-        let replaced = tr!(
-            "{name} replaced its data with {copy} at {at}",
-            "{name} 在 {at} 把自己的数据换成了：{copy}"
-        );
-        let HeldData::Something(Some(keys @ 1..)) = self.before else { return replaced };
-        let keys = counted(keys, "key", "个键");
-        tr!("{replaced}. Its previous load had {keys}", "{replaced}。它上一次加载的数据有 {keys}")
-    }
-}
-
-impl DataHistory {
-    /// Records that a process begins. Its log may begin too late to show what it loads.
-    pub fn start(&mut self, now: u64, shows_loading: bool) {
-        self.held = if shows_loading { HeldData::Nothing } else { HeldData::Unknown };
-        self.receiving = None;
-        self.end_empty_start(now);
-    }
-
-    fn end_empty_start(&mut self, now: u64) {
-        if let Some(start) = self.empty_starts.last_mut() {
-            start.until = Some(start.until.unwrap_or(now).min(now));
-        }
-    }
-
-    /// Records the `line` with which a process that `started` earlier begins to serve.
-    pub fn record_ready(&mut self, line: Quote, started: u64, is_restart: bool) {
-        self.unexplained_start = (self.held == HeldData::Unknown).then_some(line.clock);
-        if self.held == HeldData::Nothing && self.empty_starts.len() < MAX_RECORDS {
-            self.empty_starts.push(EmptyStart {
-                is_restart,
-                started,
-                line,
-                promoted: None,
-                until: None,
-                copied_by: Vec::new(),
-                refused_history: false,
-            });
-        }
-    }
-
-    pub fn process_line(
-        &mut self,
-        host: HostId,
-        line: &Line<'_>,
-        fact: Option<&Fact>,
-        upstream: &Upstream,
-    ) {
-        let quote = || Quote::new(host, line.clock, line.text);
-        match fact {
-            Some(Fact::FullResync { offset, .. }) => {
-                self.receiving = Some(ReceivedCopy {
-                    source: upstream.clone(),
-                    redirection: self.redirection,
-                    before: self.held,
-                    is_new_history: *offset == 0,
-                    size: None,
-                    line: quote(),
-                });
-            }
-            Some(Fact::SyncDone) => self.finish_copy(quote()),
-            Some(Fact::MasterLinkLost) => self.record_some_data(),
-            Some(Fact::PartialResync { .. }) => {
-                self.redirection = None;
-                self.record_some_data();
-            }
-            Some(Fact::MasterModeEnabled { .. } | Fact::ElectionWon { .. } | Fact::TakingOver) => {
-                if self.receiving.is_some() && self.held == HeldData::Nothing {
-                    self.early_promotion = Some(quote());
-                }
-                if let Some(start) = self.empty_starts.last_mut()
-                    && start.lasts_beyond(line.clock)
-                {
-                    start.promoted.get_or_insert(line.clock);
-                }
-            }
-            Some(Fact::ReplicaofEnabled { .. }) => self.redirection = Some(Redirection::Command),
-            Some(
-                Fact::Reconfigured { .. } | Fact::MigratingTo { .. } | Fact::SubReplica { .. },
-            ) => {
-                self.redirection = Some(Redirection::Cluster);
-            }
-            Some(_) => {}
-            None => self.process_text(host, line),
-        }
-    }
-
-    fn process_text(&mut self, host: HostId, line: &Line<'_>) {
-        let quote = || Quote::new(host, line.clock, line.text);
-        let find = |phrase: &str| captures(phrase, line.text);
-        let number = |phrase: &str| u64::try_from(find(phrase)?.numbers[0]).ok();
-        if let Some(keys) = number("Done loading RDB, keys loaded: %") {
-            self.record_size(CopySize::Keys(keys), quote());
-        } else if let Some(bytes) = number("MASTER <-> REPLICA sync: receiving % bytes") {
-            self.record_size(CopySize::Bytes(bytes), quote());
-        } else if find("DB loaded from append only file").is_some() {
-            // The count of keys leaves out the commands that follow the snapshot in the file.
-            self.held = HeldData::Something(None);
-        } else if find("DB loaded from disk").is_some() {
-            if self.held == HeldData::Something(Some(0)) {
-                self.held = HeldData::Nothing;
-            } else {
-                self.record_some_data();
-            }
-        } else if find("Partial resynchronization not accepted: Replication ID").is_some() {
-            if self.unexplained_start.is_some_and(|at| elapsed(at, line.clock) < SOON) {
-                self.early_refusal.get_or_insert_with(quote);
-            }
-            if let Some(start) = self.empty_starts.last_mut() {
-                start.refused_history |= start.copied_by.is_empty();
-            }
-        } else if let Some(found) = find("Synchronization with replica ~ succeeded")
-            && let Some(start) = self.empty_starts.last_mut()
-            && start.lasts_beyond(line.clock)
-            && elapsed(start.started, line.clock) < SOON
-            && start.copied_by.iter().all(|(known, _)| known != found.words[0])
-        {
-            start.copied_by.push((found.words[0].into(), quote()));
-        }
-    }
-
-    fn record_some_data(&mut self) {
-        if !matches!(self.held, HeldData::Something(_)) {
-            self.held = HeldData::Something(None);
-        }
-    }
-
-    fn record_size(&mut self, size: CopySize, line: Quote) {
-        if let Some(copy) = &mut self.receiving {
-            copy.size = Some(size);
-            copy.line = line;
-        } else if let CopySize::Keys(keys) = size {
-            self.held = HeldData::Something(Some(keys));
-        }
-    }
-
-    fn finish_copy(&mut self, line: Quote) {
-        self.end_empty_start(line.clock);
-        self.redirection = None;
-        let Some(mut copy) = self.receiving.take() else {
-            self.record_some_data();
-            return;
-        };
-        self.held = HeldData::Something(None);
-        match copy.size {
-            Some(CopySize::Keys(keys)) => self.held = HeldData::Something(Some(keys)),
-            Some(CopySize::Bytes(_)) => {}
-            None => copy.line = line,
-        }
-        if self.copies.len() < MAX_RECORDS {
-            self.copies.push(copy);
-        }
-    }
-}
 
 /// A loss of data, with the lines of the master, of its replicas, or of both.
 struct Wipe<'a> {
@@ -375,11 +112,48 @@ fn copy_of<'a>(
         is_soon || replica.log_start <= start.started
     };
     let had_data = match copy.before {
-        HeldData::Something(_) => true,
+        HeldData::Loaded { .. } | HeldData::Uncounted => true,
         HeldData::Unknown => start.is_restart,
         HeldData::Nothing => false,
     };
     (copies_the_start && had_data).then_some(copy)
+}
+
+impl ReceivedCopy {
+    /// Returns whether the replica's log alone shows that it gave up data for an empty copy.
+    fn is_wipe(&self) -> bool {
+        /// The size of a snapshot that has little more than its header.
+        const HEADER_BYTES: u64 = 200;
+        let is_empty =
+            matches!(self.size, Some(CopySize::Keys(0) | CopySize::Bytes(..=HEADER_BYTES)));
+        if self.redirection == Some(Redirection::Cluster) {
+            return false;
+        }
+        match self.before {
+            HeldData::Loaded { keys: 1.. } => is_empty,
+            HeldData::Loaded { keys: 0 } | HeldData::Uncounted => is_empty && self.is_new_history,
+            HeldData::Unknown | HeldData::Nothing => false,
+        }
+    }
+
+    /// Says what the replica `name` had before and after the copy.
+    fn describe(&self, name: &str) -> String {
+        let at = time_of_day(self.line.clock);
+        let copy = match self.size {
+            Some(CopySize::Keys(keys)) => counted(keys, "key", "个键"),
+            Some(CopySize::Bytes(bytes)) => {
+                tr!("a snapshot of {}", "一份 {}的快照", counted(bytes, "byte", "字节"))
+            }
+            None => tr!("the copy", "这份副本"),
+        };
+        let replaced = tr!(
+            "{name} replaced its data with {copy} at {at}",
+            "{name} 在 {at} 把自己的数据换成了：{copy}"
+        );
+        let HeldData::Loaded { keys: keys @ 1.. } = self.before else { return replaced };
+        let keys = counted(keys, "key", "个键");
+        tr!("{replaced}. Its previous load had {keys}", "{replaced}。它上一次加载的数据有 {keys}")
+    }
 }
 
 impl<'a> Wipe<'a> {

@@ -5,6 +5,7 @@ mod problems;
 
 use std::collections::BTreeMap;
 
+use super::data_history::DataHistory;
 use super::failed_starts::is_ready;
 use super::link::{MasterContact, MasterLink, is_sync_error};
 use super::scan::{is_start, is_start_up};
@@ -13,7 +14,6 @@ use super::sync_failure::{SyncCause, SyncFailure};
 use super::sync_loops::FullSyncs;
 use super::ties::{Ties, Upstream, connects_to};
 use super::verdict::Quote;
-use super::wipes::DataHistory;
 use super::{distance, elapsed};
 use crate::base::Dur;
 use crate::explain::gate::Gate;

@@ -1,0 +1,237 @@
+//! Follows where the data of one server came from: its files, a master, or nowhere.
+
+use super::elapsed;
+use super::ties::Upstream;
+use super::verdict::Quote;
+use crate::base::Dur;
+use crate::trace::read::{Line, captures};
+use crate::trace::{Fact, HostId};
+
+/// A replica that waits for its master copies it within this time after its start.
+pub(super) const SOON: Dur = Dur::secs(300);
+/// A limit that keeps the memory constant.
+const MAX_RECORDS: usize = 10_000;
+
+/// What a log shows of the data that a process has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum HeldData {
+    /// The log begins after the process did.
+    #[default]
+    Unknown,
+    Nothing,
+    /// It has loaded files or followed a master, and no line counts the keys.
+    Uncounted,
+    /// Its last load had this many keys. It may have got more since.
+    Loaded {
+        keys: u64,
+    },
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum CopySize {
+    Keys(u64),
+    /// Before Redis 6.2, replicas log only the size of the file.
+    Bytes(u64),
+}
+
+/// What gave a replica another master since its last sync.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Redirection {
+    Command,
+    /// A replica that moves to another shard gives up only data that the old shard still has.
+    Cluster,
+}
+
+/// A full sync, as its replica has logged it.
+pub(super) struct ReceivedCopy {
+    pub source: Upstream,
+    pub redirection: Option<Redirection>,
+    pub before: HeldData,
+    /// Whether the master had replicated nothing yet, as after a restart.
+    pub is_new_history: bool,
+    pub size: Option<CopySize>,
+    /// The line with the size, or else the last one.
+    pub line: Quote,
+}
+
+/// A process that began to serve without having loaded a key.
+pub(super) struct EmptyStart {
+    pub is_restart: bool,
+    pub started: u64,
+    pub line: Quote,
+    /// When it was promoted, if it was a replica that had never synced.
+    pub promoted: Option<u64>,
+    /// When it restarted again, or got data from a master.
+    until: Option<u64>,
+    /// The addresses of the replicas that copied it soon after, and the lines that say so.
+    pub copied_by: Vec<(String, Quote)>,
+    /// Whether a replica asked it for another history, and so may have had data.
+    pub refused_history: bool,
+}
+
+/// Where the data of one server came from.
+#[derive(Default)]
+pub(super) struct DataHistory {
+    held: HeldData,
+    redirection: Option<Redirection>,
+    receiving: Option<ReceivedCopy>,
+    pub copies: Vec<ReceivedCopy>,
+    pub empty_starts: Vec<EmptyStart>,
+    /// When it began to serve, if the log does not show what it had loaded.
+    unexplained_start: Option<u64>,
+    /// The line with which it refused a replica's history soon after that.
+    pub early_refusal: Option<Quote>,
+    /// The line with which it became a master, empty and in the middle of its first sync.
+    pub early_promotion: Option<Quote>,
+}
+
+impl EmptyStart {
+    pub fn lasts_beyond(&self, clock: u64) -> bool {
+        self.until.is_none_or(|until| clock < until)
+    }
+}
+
+impl DataHistory {
+    /// Records that a process begins. Its log may begin too late to show what it loads.
+    pub fn start(&mut self, now: u64, shows_loading: bool) {
+        self.held = if shows_loading { HeldData::Nothing } else { HeldData::Unknown };
+        self.receiving = None;
+        self.end_empty_start(now);
+    }
+
+    fn end_empty_start(&mut self, now: u64) {
+        if let Some(start) = self.empty_starts.last_mut() {
+            start.until = Some(start.until.unwrap_or(now).min(now));
+        }
+    }
+
+    /// Records the `line` with which a process that `started` earlier begins to serve.
+    pub fn record_ready(&mut self, line: Quote, started: u64, is_restart: bool) {
+        self.unexplained_start = (self.held == HeldData::Unknown).then_some(line.clock);
+        if self.held == HeldData::Nothing && self.empty_starts.len() < MAX_RECORDS {
+            self.empty_starts.push(EmptyStart {
+                is_restart,
+                started,
+                line,
+                promoted: None,
+                until: None,
+                copied_by: Vec::new(),
+                refused_history: false,
+            });
+        }
+    }
+
+    pub fn process_line(
+        &mut self,
+        host: HostId,
+        line: &Line<'_>,
+        fact: Option<&Fact>,
+        upstream: &Upstream,
+    ) {
+        let quote = || Quote::new(host, line.clock, line.text);
+        match fact {
+            Some(Fact::FullResync { offset, .. }) => {
+                self.receiving = Some(ReceivedCopy {
+                    source: upstream.clone(),
+                    redirection: self.redirection,
+                    before: self.held,
+                    is_new_history: *offset == 0,
+                    size: None,
+                    line: quote(),
+                });
+            }
+            Some(Fact::SyncDone) => self.finish_copy(quote()),
+            Some(Fact::MasterLinkLost) => self.record_some_data(),
+            Some(Fact::PartialResync { .. }) => {
+                self.redirection = None;
+                self.record_some_data();
+            }
+            Some(Fact::MasterModeEnabled { .. } | Fact::ElectionWon { .. } | Fact::TakingOver) => {
+                if self.receiving.is_some() && self.held == HeldData::Nothing {
+                    self.early_promotion = Some(quote());
+                }
+                if let Some(start) = self.empty_starts.last_mut()
+                    && start.lasts_beyond(line.clock)
+                {
+                    start.promoted.get_or_insert(line.clock);
+                }
+            }
+            Some(Fact::ReplicaofEnabled { .. }) => self.redirection = Some(Redirection::Command),
+            Some(
+                Fact::Reconfigured { .. } | Fact::MigratingTo { .. } | Fact::SubReplica { .. },
+            ) => {
+                self.redirection = Some(Redirection::Cluster);
+            }
+            Some(_) => {}
+            None => self.process_text(host, line),
+        }
+    }
+
+    fn process_text(&mut self, host: HostId, line: &Line<'_>) {
+        let quote = || Quote::new(host, line.clock, line.text);
+        let find = |phrase: &str| captures(phrase, line.text);
+        let number = |phrase: &str| u64::try_from(find(phrase)?.numbers[0]).ok();
+        if let Some(keys) = number("Done loading RDB, keys loaded: %") {
+            self.record_size(CopySize::Keys(keys), quote());
+        } else if let Some(bytes) = number("MASTER <-> REPLICA sync: receiving % bytes") {
+            self.record_size(CopySize::Bytes(bytes), quote());
+        } else if find("DB loaded from append only file").is_some() {
+            // The count of keys leaves out the commands that follow the snapshot in the file.
+            self.held = HeldData::Uncounted;
+        } else if find("DB loaded from disk").is_some() {
+            if matches!(self.held, HeldData::Loaded { keys: 0 }) {
+                self.held = HeldData::Nothing;
+            } else {
+                self.record_some_data();
+            }
+        } else if find("Partial resynchronization not accepted: Replication ID").is_some() {
+            if self.unexplained_start.is_some_and(|at| elapsed(at, line.clock) < SOON) {
+                self.early_refusal.get_or_insert_with(quote);
+            }
+            if let Some(start) = self.empty_starts.last_mut() {
+                start.refused_history |= start.copied_by.is_empty();
+            }
+        } else if let Some(found) = find("Synchronization with replica ~ succeeded")
+            && let Some(start) = self.empty_starts.last_mut()
+            && start.lasts_beyond(line.clock)
+            && elapsed(start.started, line.clock) < SOON
+            && start.copied_by.iter().all(|(known, _)| known != found.words[0])
+        {
+            start.copied_by.push((found.words[0].into(), quote()));
+        }
+    }
+
+    fn record_some_data(&mut self) {
+        if matches!(self.held, HeldData::Unknown | HeldData::Nothing) {
+            self.held = HeldData::Uncounted;
+        }
+    }
+
+    fn record_size(&mut self, size: CopySize, line: Quote) {
+        if let Some(copy) = &mut self.receiving {
+            copy.size = Some(size);
+            copy.line = line;
+        } else if let CopySize::Keys(keys) = size {
+            self.held = HeldData::Loaded { keys };
+        }
+    }
+
+    fn finish_copy(&mut self, line: Quote) {
+        self.end_empty_start(line.clock);
+        self.redirection = None;
+        let Some(mut copy) = self.receiving.take() else {
+            self.record_some_data();
+            return;
+        };
+        self.held = match copy.size {
+            Some(CopySize::Keys(keys)) => HeldData::Loaded { keys },
+            _ => HeldData::Uncounted,
+        };
+        if copy.size.is_none() {
+            copy.line = line;
+        }
+        if self.copies.len() < MAX_RECORDS {
+            self.copies.push(copy);
+        }
+    }
+}

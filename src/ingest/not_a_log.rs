@@ -1,0 +1,92 @@
+//! Says what is wrong with a text in which no log line was found.
+
+use super::Source;
+use super::scan::{SkippedLine, is_start_up};
+use crate::base::{Bilingual, Error, error, listed, localized, text, tr};
+use crate::redis_output::paste::KubernetesFile;
+use crate::trace::{NodeId, read};
+
+/// Returns the error for a text without any line of a server.
+pub(super) fn not_a_log(log: &impl Source, first: Option<&SkippedLine>) -> Error {
+    if let Some(file) = KubernetesFile::of(&beginning_of(log)) {
+        let help = text!(
+            "save the log of each server and sentinel: `kubectl logs POD -c CONTAINER > \
+             NAME.log`. After a restart, add that of `--previous`",
+            "请保存每台服务器和每个哨兵的日志：`kubectl logs POD -c CONTAINER > NAME.log`。\
+             如果发生过重启，请一并提供 `--previous` 的输出"
+        );
+        return file.refusal().at(log.name()).with_help(help);
+    }
+    let (number, text) = first.map_or((1, ""), |line| (line.number, line.text.as_str()));
+    let error = missing_parts_error(text)
+        .unwrap_or_else(|| error!("this is not a Redis log", "这不是 Redis 的日志"));
+    let example = "1234:M 23 Nov 2026 09:48:33.119 * Ready";
+    let help = text!("a log line looks like `{example}`", "日志行应该形如 `{example}`");
+    error.at(format!("{}:{number}", log.name())).with_help(help)
+}
+
+/// Returns enough of a text to tell what kind of file it is.
+fn beginning_of(log: &impl Source) -> String {
+    const MAX_BYTES: usize = 1 << 20;
+    let mut text = String::new();
+    // The error only stops the reading.
+    let _ = log.read(&mut |_, line| {
+        text.push_str(line.trim_end());
+        text.push('\n');
+        if text.len() < MAX_BYTES { Ok(()) } else { Err(String::new()) }
+    });
+    text
+}
+
+/// If a line looks like a server log line with parts stripped off, returns an error that names the
+/// missing parts.
+fn missing_parts_error(text: &str) -> Option<Error> {
+    let message = text.trim_start_matches(['#', '*', ' ']);
+    if message.starts_with(['+', '-']) && read::fact(message, &mut |_| None).is_some() {
+        return Some(error!(
+            "these are Sentinel events without times: pass the lines as the sentinel logged them",
+            "这些是缺少时间的哨兵事件：请提供哨兵写下的原始日志行"
+        ));
+    }
+    if read::fact(message, &mut |_| Some(NodeId::NONE)).is_some() || is_start_up(message) {
+        return Some(error!(
+            "these are messages of a server without times: pass the lines as it logged them",
+            "这些是缺少时间的服务器消息：请提供服务器写下的原始日志行"
+        ));
+    }
+    let words: Vec<&str> = text.split_ascii_whitespace().collect();
+    let has_date = words.iter().any(|word| is_date(word))
+        || words[..words.len().min(8)].windows(2).any(|pair| is_date(&pair.join(" ")));
+    let has_process = words.iter().any(|word| is_pid_and_role(word));
+    let has_time = words.iter().any(|word| read::clock(&format!("2000-01-01 {word}")).is_some());
+    if !(has_process || has_time && words.iter().any(|word| matches!(*word, "*" | "#"))) {
+        return None;
+    }
+    let has_level = words.iter().any(|word| matches!(*word, "." | "-" | "*" | "#"));
+    let parts = [
+        (localized("the process and its role", "进程号及角色"), has_process),
+        (localized("the date", "日期"), has_date),
+        (localized("the time", "时间"), has_time),
+        (localized("the mark of the log level", "日志级别标记"), has_level),
+    ];
+    let gone = Bilingual::new(|| {
+        let missing = parts.iter().filter(|(_, is_there)| !is_there);
+        let names: Vec<String> = missing.map(|(name, _)| name.to_string()).collect();
+        if names.is_empty() { tr!("a part", "某一部分") } else { listed(&names) }
+    });
+    Some(error!(
+        "this is a line of a Redis log without {gone}",
+        "这一行像是 Redis 的日志，但缺少{gone}"
+    ))
+}
+
+fn is_date(text: &str) -> bool {
+    read::clock(&format!("{text} 00:00:00")).is_some()
+}
+
+/// Returns whether a word looks like the start of a log line, such as `1234:M`.
+fn is_pid_and_role(word: &str) -> bool {
+    let Some((pid, role)) = word.split_once(':') else { return false };
+    pid.parse::<u32>().is_ok() && matches!(role, "M" | "S" | "X" | "C")
+}
+
