@@ -6,6 +6,7 @@
 //! scripts (`shell`). `startup` checks that they would start. `finder` finds out which servers
 //! form a `deployment`, and `translate` makes the draft. Start with [`read`].
 
+mod bitnami;
 mod container;
 mod deployment;
 mod dockerfile;

@@ -15,7 +15,7 @@ use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
 use crate::scenario::draft::{Directives, Draft, DraftNode, Remarks, Sentinels, Settings};
 
 /// The names of a setting of sentinels for which `[sentinel]` has no key.
-pub(super) const REBOOT_PERIODS: [&str; 2] =
+const REBOOT_PERIODS: [&str; 2] =
     ["master-reboot-down-after-period", "primary-reboot-down-after-period"];
 
 /// `wanted` replaces the versions of all images.

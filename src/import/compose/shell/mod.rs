@@ -2,18 +2,20 @@
 //! servers that they start.
 //!
 //! `syntax` splits a script into commands, this file follows its blocks, `words` replaces quotes
-//! and variables, and `programs` has the few programs that are understood. All others do nothing,
-//! and whether they succeed is unknown. If a condition is unknown, every branch is followed.
+//! and variables, and `programs` and `utilities` have the few programs that are understood. All
+//! others do nothing, and whether they succeed is unknown. If a condition is unknown, every branch
+//! is followed.
 
 mod programs;
 mod sed;
 mod syntax;
+mod utilities;
 mod words;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use self::syntax::{Connector, FUNCTION, InputRedirect, PATTERN, ShellCommand};
+use self::syntax::{Connector, InputRedirect, Keyword, ShellCommand, block_len, sections};
 use super::MAX_DEPTH;
 use super::container::Container;
 use super::service::MountSource;
@@ -52,6 +54,7 @@ struct Shell<'c, 'a> {
 #[derive(Default)]
 struct CommandResult {
     printed: String,
+    /// `None` if it is unknown.
     success: Option<bool>,
 }
 
@@ -93,7 +96,7 @@ impl<'c, 'a> Shell<'c, 'a> {
         result
     }
 
-    /// Does something that the real shell does if `condition` holds.
+    /// Does something that the real shell does if `condition` holds, which is `None` if unknown.
     fn run_if(
         &mut self,
         condition: Option<bool>,
@@ -183,46 +186,54 @@ impl<'c, 'a> Shell<'c, 'a> {
         let head = &block[0];
         let inside = block.get(1..block.len() - 1).unwrap_or_default();
         match (head.keyword(), head.words.as_slice()) {
-            ("if", _) => self.branches(block),
-            ("for", [_, name, _, values @ ..]) => {
-                let mut printed = String::new();
-                for value in self.expand_fields(values) {
-                    self.container.is_uncertain |= is_unknown(&value);
-                    self.container.variables.set(name, value);
-                    printed += &self.sequence(inside).printed;
-                }
-                CommandResult::printing(printed)
+            (Some(Keyword::If), _) => self.branches(block),
+            (Some(Keyword::For), [_for, name, _in, values @ ..]) => {
+                self.for_loop(name, values, inside)
             }
-            ("case", [_, word, _]) => self.case(word, inside),
-            ("for" | "while" | "until", _) => self.run_if(None, |shell| shell.sequence(inside)),
-            ("{", _) => self.sequence(inside),
-            (FUNCTION, [_, name]) => {
+            (Some(Keyword::Case), [_case, word, _in]) => self.case(word, inside),
+            (Some(Keyword::For | Keyword::While), _) => {
+                self.run_if(None, |shell| shell.sequence(inside))
+            }
+            (Some(Keyword::OpenBrace), _) => self.sequence(inside),
+            (Some(Keyword::Function), [_, name]) => {
                 self.functions.insert(name.clone(), block[1..].into());
                 CommandResult::printing("")
             }
-            ("do" | "", _) => CommandResult::printing(""),
+            (Some(Keyword::Do), _) | (None, []) => CommandResult::printing(""),
             _ => self.command(&head.words, input),
         }
     }
 
-    fn branches(&mut self, block: &[ShellCommand]) -> CommandResult {
+    fn for_loop(&mut self, name: &str, values: &[String], body: &[ShellCommand]) -> CommandResult {
         let mut printed = String::new();
-        // Whether no branch has been taken yet, and whether the next one is.
-        let mut is_open = Some(true);
+        for value in self.expand_fields(values) {
+            self.container.is_uncertain |= is_unknown(&value);
+            self.container.variables.set(name, value);
+            printed += &self.sequence(body).printed;
+        }
+        CommandResult::printing(printed)
+    }
+
+    /// Follows each branch of an `if` that may be taken.
+    fn branches(&mut self, block: &[ShellCommand]) -> CommandResult {
+        use Keyword::{Elif, Else, Fi, If, Then};
+        let mut printed = String::new();
+        let mut is_choice_unknown = false;
         let mut condition = Some(true);
-        for (head, body) in sections(block, &["if", "then", "elif", "else", "fi"]) {
-            if matches!(head.keyword(), "if" | "elif") {
+        for (head, body) in sections(block, &[Then, Elif, Else, Fi]) {
+            if matches!(head.keyword(), Some(If | Elif)) {
                 condition = self.sequence(body).success;
                 continue;
             }
+            is_choice_unknown |= condition.is_none();
             if condition != Some(false) {
-                printed += &self.run_if(is_open.and(condition), |s| s.sequence(body)).printed;
+                let is_taken = if is_choice_unknown { None } else { condition };
+                printed += &self.run_if(is_taken, |shell| shell.sequence(body)).printed;
             }
-            match condition {
-                Some(true) => break,
-                Some(false) => {}
-                None => is_open = None,
+            if condition == Some(true) {
+                break;
             }
+            // An `else` has no condition of its own.
             condition = Some(true);
         }
         CommandResult::printing(printed)
@@ -230,7 +241,7 @@ impl<'c, 'a> Shell<'c, 'a> {
 
     fn case(&mut self, word: &str, inside: &[ShellCommand]) -> CommandResult {
         let value = without_unset(&self.expand_word(word));
-        for (head, body) in sections(inside, &[PATTERN]) {
+        for (head, body) in sections(inside, &[Keyword::Pattern]) {
             let patterns = self.expand_fields(head.words.get(1..).unwrap_or_default());
             if is_unknown(&value) {
                 self.run_if(None, |shell| shell.sequence(body));
@@ -240,36 +251,4 @@ impl<'c, 'a> Shell<'c, 'a> {
         }
         CommandResult::printing("")
     }
-}
-
-/// Returns the number of commands in the first command, block or function.
-fn block_len(commands: &[ShellCommand]) -> usize {
-    let mut depth = 0;
-    for (i, command) in commands.iter().enumerate() {
-        depth += command.nesting();
-        if depth <= 0 && command.keyword() != FUNCTION {
-            return i + 1;
-        }
-    }
-    commands.len()
-}
-
-/// Splits commands at keywords, except inside blocks. Returns each keyword with what follows it.
-fn sections<'a>(
-    commands: &'a [ShellCommand],
-    keywords: &[&str],
-) -> Vec<(&'a ShellCommand, &'a [ShellCommand])> {
-    let mut sections = Vec::new();
-    let mut rest = commands;
-    while let Some((head, after)) = rest.split_first() {
-        let mut len = 0;
-        while let Some(next) = after.get(len)
-            && (next.nesting() > 0 || !keywords.contains(&next.keyword()))
-        {
-            len += block_len(&after[len..]);
-        }
-        sections.push((head, &after[..len]));
-        rest = &after[len..];
-    }
-    sections
 }

@@ -1,11 +1,10 @@
-//! The programs whose effects are followed: those that write configuration files, start other
-//! programs, or belong to Redis.
+//! Follows the programs of Redis, and those that start other programs.
 
 use super::super::container::file_name;
 use super::super::images::{ENTRYPOINT, is_for_the_image};
 use super::super::server::{ComposeAddress, Creation};
-use super::super::variables::{UNKNOWN, is_empty, is_name, is_unknown, without_unset};
-use super::{CommandResult, Shell, sed};
+use super::super::variables::{is_empty, is_name, is_unknown};
+use super::{CommandResult, Shell};
 
 /// The file from which a server reads if its configuration is `-`.
 const STANDARD_INPUT: &str = "/dev/stdin";
@@ -68,62 +67,9 @@ impl Shell<'_, '_> {
                 let outcome = self.program(arguments, input);
                 CommandResult { success: outcome.success.map(|success| !success), ..outcome }
             }
-            ("[" | "[[" | "test", _) => {
-                CommandResult { success: self.test(arguments), ..CommandResult::default() }
-            }
-            ("echo", _) => CommandResult::printing(echo(arguments)),
-            ("printf", _) => CommandResult::printing(self.printf(arguments)),
-            ("cat", []) => CommandResult::printing(input),
-            ("cat", paths) => CommandResult::printing(
-                paths.iter().map(|path| self.contents(path)).collect::<String>(),
-            ),
-            ("tee", [path, ..]) => {
-                self.write(path, input.into(), arguments.iter().any(|word| word == "-a"));
-                CommandResult::printing(input)
-            }
-            ("cp" | "mv", [from, to]) => {
-                self.container.copy(from, &format!("{to}/{}", file_name(from)));
-                if !to.ends_with(['/', '.']) {
-                    self.container.copy(from, to);
-                }
-                CommandResult::printing("")
-            }
-            ("cd", [dir]) => {
-                self.container.dir = self.container.absolute(dir);
-                CommandResult::printing("")
-            }
-            ("envsubst", _) => {
-                let budget = &self.container.project.budget;
-                CommandResult::printing(self.container.variables.interpolate(input, budget))
-            }
-            ("sed", _) => self.sed(arguments, input),
-            ("seq", [.., last]) if operands.len() <= 2 => {
-                let first = if operands.len() == 2 { operands[0] } else { "1" };
-                let Some(numbers) = self.numbers(first, last) else {
-                    return CommandResult::unknown();
-                };
-                CommandResult::printing(
-                    numbers.iter().map(|n| format!("{n}\n")).collect::<String>(),
-                )
-            }
-            // A name is as good as its address, also after it was cut out of the reply.
-            ("getent", [_, host]) => CommandResult::printing(*host),
-            ("dig" | "nslookup" | "host" | "ping", _) => {
-                let is_host = |word: &&str| !word.starts_with('+') && word.parse::<u32>().is_err();
-                CommandResult::printing(operands.into_iter().find(is_host).unwrap_or(UNKNOWN))
-            }
-            ("hostname", _) => CommandResult::printing(&self.container.service.name),
-            ("awk" | "cut" | "head" | "tail" | "tr" | "grep" | "sort", _) if !input.is_empty() => {
-                let is_one_word = input.split_whitespace().count() == 1;
-                CommandResult {
-                    printed: if is_one_word { input } else { UNKNOWN }.into(),
-                    success: None,
-                }
-            }
-            (":" | "true" | "sleep" | "mkdir" | "chmod" | "chown" | "set" | "rm" | "touch", _) => {
-                CommandResult::printing("")
-            }
-            _ => self.other_program(program, arguments),
+            _ => self
+                .utility(&name, arguments, &operands, input)
+                .unwrap_or_else(|| self.other_program(program, arguments)),
         }
     }
 
@@ -220,113 +166,35 @@ impl Shell<'_, '_> {
     }
 
     fn redis_cli(&mut self, arguments: &[String]) -> CommandResult {
-        let is = |word: &String, names: &[&str]| names.iter().any(|n| word.eq_ignore_ascii_case(n));
-        if let Some(start) = arguments.iter().position(|word| word == "create") {
-            let mut creation = Creation { nodes: Vec::new(), replicas: Some(0) };
-            for (i, word) in arguments.iter().enumerate().skip(1) {
-                let option = &arguments[i - 1];
-                if is(option, &["--cluster-replicas", "--replicas"]) {
-                    creation.replicas = self.container.parse_number(option, word);
-                } else if i > start && !is(option, &["-a", "--pass", "-u", "--user"]) {
-                    let is_node = word.contains(':') || is_unknown(word);
-                    if is_node {
-                        creation.nodes.push(ComposeAddress::read(word));
-                    }
-                }
-            }
+        if arguments.iter().any(|word| word == "create") {
+            let creation = self.creation(arguments);
             self.container.creations.push(creation);
         } else {
             let changes =
                 ["replicaof", "slaveof", "meet", "replicate", "add-node", "monitor", "set"];
-            self.container.is_uncertain |= arguments.iter().any(|word| is(word, &changes));
+            self.container.is_uncertain |= arguments.iter().any(|word| is_one_of(word, &changes));
         }
         CommandResult::unknown()
     }
 
-    /// Evaluates the common forms of `test`.
-    fn test(&self, arguments: &[String]) -> Option<bool> {
-        let words: Vec<String> = arguments.iter().map(|word| without_unset(word)).collect();
-        let mut words: Vec<&str> = words.iter().map(String::as_str).collect();
-        words.retain(|word| !matches!(*word, "]" | "]]"));
-        let is_negated = words.first() == Some(&"!");
-        let holds = match words[usize::from(is_negated)..] {
-            _ if words.iter().any(|word| is_unknown(word)) => return None,
-            [value] | ["-n", value] => !value.is_empty(),
-            ["-z", value] => value.is_empty(),
-            ["-f" | "-e" | "-s" | "-r", path] => self.container.has_file(path),
-            [left, "=" | "==" | "-eq", right] => left == right,
-            [left, "!=" | "-ne", right] => left != right,
-            [left, comparison @ ("-lt" | "-le" | "-gt" | "-ge"), right] => {
-                let order = left.parse::<i64>().ok()?.cmp(&right.parse().ok()?);
-                match comparison {
-                    "-lt" => order.is_lt(),
-                    "-le" => order.is_le(),
-                    "-gt" => order.is_gt(),
-                    _ => order.is_ge(),
-                }
-            }
-            _ => return None,
-        };
-        Some(holds != is_negated)
-    }
-
-    fn printf(&self, arguments: &[String]) -> String {
-        let Some((format, values)) = arguments.split_first() else { return String::new() };
-        let format = unescaped(format).replace("%d", "%s");
-        let parts: Vec<&str> = format.split("%s").collect();
-        let mut values = values.iter().peekable();
-        let mut out = String::new();
-        // The format is repeated until the values are used up.
-        while self.spend(format.len()) {
-            out += parts[0];
-            for part in &parts[1..] {
-                out += values.next().map_or("", String::as_str);
-                out += part;
-            }
-            if parts.len() == 1 || values.peek().is_none() {
-                break;
+    /// Reads the arguments of `redis-cli --cluster create`.
+    fn creation(&self, arguments: &[String]) -> Creation {
+        let mut creation = Creation { nodes: Vec::new(), replicas: Some(0) };
+        let mut is_after_create = false;
+        for (previous, word) in arguments.iter().zip(&arguments[1..]) {
+            is_after_create |= previous == "create";
+            let is_credential = is_one_of(previous, &["-a", "--pass", "-u", "--user"]);
+            let may_be_address = word.contains(':') || is_unknown(word);
+            if is_one_of(previous, &["--cluster-replicas", "--replicas"]) {
+                creation.replicas = self.container.parse_number(previous, word);
+            } else if is_after_create && may_be_address && !is_credential {
+                creation.nodes.push(ComposeAddress::read(word));
             }
         }
-        out
-    }
-
-    fn sed(&mut self, arguments: &[String], input: &str) -> CommandResult {
-        let mut scripts = Vec::new();
-        let mut files = Vec::new();
-        for (i, word) in arguments.iter().enumerate().filter(|(_, word)| !word.starts_with('-')) {
-            let is_script = scripts.is_empty() || arguments[i - 1] == "-e";
-            if is_script {
-                scripts.push(word);
-            } else {
-                files.push(word);
-            }
-        }
-        let mut text = files.first().map_or(input.into(), |path| self.contents(path));
-        for command in scripts.iter().flat_map(|script| script.split([';', '\n'])) {
-            if command.trim().is_empty() || !self.spend(text.len()) {
-                continue;
-            }
-            match sed::substitute(command, &text) {
-                Some(changed) => text = changed,
-                None => self.container.is_uncertain |= !files.is_empty(),
-            }
-        }
-        if let Some(path) = files.first()
-            && arguments.iter().any(|word| word.starts_with("-i"))
-        {
-            self.write(path, std::mem::take(&mut text), false);
-        }
-        CommandResult::printing(text)
+        creation
     }
 }
 
-fn echo(arguments: &[String]) -> String {
-    let is_option = |word: &&String| matches!(word.as_str(), "-e" | "-n" | "-ne" | "-en");
-    let (options, words) = arguments.split_at(arguments.iter().take_while(is_option).count());
-    let end = if options.iter().any(|option| option.contains('n')) { "" } else { "\n" };
-    unescaped(&words.join(" ")) + end
-}
-
-fn unescaped(text: &str) -> String {
-    text.replace("\\n", "\n").replace("\\t", "\t")
+fn is_one_of(word: &str, names: &[&str]) -> bool {
+    names.iter().any(|name| word.eq_ignore_ascii_case(name))
 }

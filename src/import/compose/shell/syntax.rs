@@ -5,9 +5,9 @@
 use super::super::variables::enclosed_len;
 
 /// The first word of the command that a pattern of `case` becomes.
-pub(super) const PATTERN: &str = ")";
+const PATTERN: &str = ")";
 /// The first word of the command that begins a function. Its name is the second.
-pub(super) const FUNCTION: &str = "()";
+const FUNCTION: &str = "()";
 /// The keywords that are directly followed by a command.
 const INTRODUCERS: [&str; 8] = ["if", "then", "elif", "else", "while", "until", "do", "{"];
 
@@ -46,9 +46,47 @@ pub(super) struct OutputRedirect {
     pub appends: bool,
 }
 
+/// The part that a command plays in the structure of a script.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Keyword {
+    If,
+    Then,
+    Elif,
+    Else,
+    Fi,
+    For,
+    /// `while` or `until`.
+    While,
+    Do,
+    Done,
+    Case,
+    Pattern,
+    Esac,
+    OpenBrace,
+    CloseBrace,
+    Function,
+}
+
 impl ShellCommand {
-    pub fn keyword(&self) -> &str {
-        self.words.first().map_or("", String::as_str)
+    pub fn keyword(&self) -> Option<Keyword> {
+        Some(match self.words.first()?.as_str() {
+            "if" => Keyword::If,
+            "then" => Keyword::Then,
+            "elif" => Keyword::Elif,
+            "else" => Keyword::Else,
+            "fi" => Keyword::Fi,
+            "for" => Keyword::For,
+            "while" | "until" => Keyword::While,
+            "do" => Keyword::Do,
+            "done" => Keyword::Done,
+            "case" => Keyword::Case,
+            PATTERN => Keyword::Pattern,
+            "esac" => Keyword::Esac,
+            "{" => Keyword::OpenBrace,
+            "}" => Keyword::CloseBrace,
+            FUNCTION => Keyword::Function,
+            _ => return None,
+        })
     }
 
     /// Returns the length of its words and its input.
@@ -64,13 +102,14 @@ impl ShellCommand {
         input + self.words.iter().map(String::len).sum::<usize>()
     }
 
-    /// Returns 1 if the command opens a block, -1 if it closes one, and otherwise 0.
-    pub fn nesting(&self) -> i32 {
-        match self.keyword() {
-            "if" | "for" | "while" | "until" | "case" | "{" => 1,
-            "fi" | "done" | "esac" | "}" => -1,
-            _ => 0,
-        }
+    fn opens_block(&self) -> bool {
+        use Keyword::{Case, For, If, OpenBrace, While};
+        matches!(self.keyword(), Some(If | For | While | Case | OpenBrace))
+    }
+
+    fn closes_block(&self) -> bool {
+        use Keyword::{CloseBrace, Done, Esac, Fi};
+        matches!(self.keyword(), Some(Fi | Done | Esac | CloseBrace))
     }
 }
 
@@ -234,4 +273,37 @@ impl<'a> Lexer<'a> {
         self.rest = rest;
         word
     }
+}
+
+/// Returns the number of commands in the first command, block or function.
+pub(super) fn block_len(commands: &[ShellCommand]) -> usize {
+    let mut depth = 0;
+    for (i, command) in commands.iter().enumerate() {
+        depth += i32::from(command.opens_block()) - i32::from(command.closes_block());
+        if depth <= 0 && command.keyword() != Some(Keyword::Function) {
+            return i + 1;
+        }
+    }
+    commands.len()
+}
+
+/// Splits commands at keywords, except inside blocks. Returns the first command of each part, with
+/// what follows it.
+pub(super) fn sections<'a>(
+    commands: &'a [ShellCommand],
+    keywords: &[Keyword],
+) -> Vec<(&'a ShellCommand, &'a [ShellCommand])> {
+    let mut sections = Vec::new();
+    let mut rest = commands;
+    while let Some((head, after)) = rest.split_first() {
+        let mut len = 0;
+        while let Some(next) = after.get(len)
+            && next.keyword().is_none_or(|keyword| !keywords.contains(&keyword))
+        {
+            len += block_len(&after[len..]);
+        }
+        sections.push((head, &after[..len]));
+        rest = &after[len..];
+    }
+    sections
 }
