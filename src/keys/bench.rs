@@ -338,41 +338,30 @@ pub fn measure(
     const MAX_SLOWDOWN: f64 = 1.08;
     const MIN_ROUNDS: usize = 5;
     let mut out = vec![0; workload.len()];
-    let parts = workload.chunks();
-    let calmest = warm_up();
-    let repeats: Vec<u128> = contenders
-        .iter_mut()
-        .map(|contender| passes_per_sample(workload, contender, &mut out, effort))
-        .collect();
-    let is_steady = |sample: &&Sample| sample.noise < calmest * MAX_SLOWDOWN;
-    // The samples of each contender, for each part of the keys.
-    let mut samples = vec![vec![Vec::<Sample>::new(); parts.len()]; contenders.len()];
-    let enough = |of_part: &Vec<Sample>| of_part.iter().filter(is_steady).count() >= effort.rounds;
+    let noise_limit = warm_up() * MAX_SLOWDOWN;
+    let mut all = Vec::new();
+    for contender in contenders {
+        let passes = passes_per_sample(workload, contender, &mut out, effort);
+        let parts =
+            workload.chunks().into_iter().map(|keys| PartSamples { keys, samples: Vec::new() });
+        all.push(ContenderSamples { contender, passes, parts: parts.collect() });
+    }
     let begin = Instant::now();
-    let mut rounds = 0;
-    while !samples.iter().flatten().all(enough)
-        && (begin.elapsed() < effort.patience || rounds < MIN_ROUNDS)
-    {
-        rounds += 1;
-        for ((contender, &n), samples) in contenders.iter_mut().zip(&repeats).zip(&mut samples) {
-            let mut before = time_fixed_work();
-            for (part, samples) in parts.iter().zip(samples) {
-                let start = Instant::now();
-                for _ in 0..n {
-                    contender.run_part(workload, part.clone(), &mut out[part.clone()]);
-                }
-                let ns = start.elapsed().as_nanos() as f64 / n as f64;
-                let after = time_fixed_work();
-                samples.push(Sample { noise: f64::max(before, after), ns });
-                before = after;
-            }
+    for round in 0.. {
+        let mut parts = all.iter().flat_map(|timed| &timed.parts);
+        let has_enough = parts.all(|part| part.undisturbed(noise_limit) >= effort.rounds);
+        if has_enough || (round >= MIN_ROUNDS && begin.elapsed() >= effort.patience) {
+            break;
+        }
+        for timed in &mut all {
+            timed.sample_each_part(workload, &mut out);
         }
     }
     let mut rows = Vec::new();
     let mut baseline_ns = None;
-    for (contender, parts) in contenders.iter().zip(&mut samples) {
-        let calm = parts.iter().map(|of_part| of_part.iter().filter(is_steady).count()).min();
-        let ns: f64 = parts.iter_mut().map(|of_part| median_of_steady(of_part, is_steady)).sum();
+    for ContenderSamples { contender, parts, .. } in all {
+        let calm = parts.iter().map(|part| part.undisturbed(noise_limit)).min();
+        let ns: f64 = parts.into_iter().map(|part| part.median_ns(noise_limit)).sum();
         let ns_per_key = ns / workload.len() as f64;
         rows.push(Measured {
             workload: workload.name.clone(),
@@ -404,15 +393,49 @@ fn passes_per_sample(
     (effort.slice.as_nanos() / once.as_nanos().max(1)).max(1)
 }
 
-/// Returns the median time of the undisturbed samples. If fewer than a quarter are undisturbed,
-/// uses the least disturbed quarter.
-fn median_of_steady(samples: &mut [Sample], is_steady: impl Fn(&&Sample) -> bool) -> f64 {
-    samples.sort_by(|a, b| a.noise.total_cmp(&b.noise));
-    let calm = samples.iter().filter(is_steady).count();
-    let enough = calm.max(samples.len() / 4).max(1);
-    let kept = &mut samples[..enough];
-    kept.sort_by(|a, b| a.ns.total_cmp(&b.ns));
-    kept[kept.len() / 2].ns
+struct ContenderSamples<'c, 'a> {
+    contender: &'c mut Contender<'a>,
+    /// The number of passes over the keys in one sample.
+    passes: u128,
+    parts: Vec<PartSamples>,
+}
+
+impl ContenderSamples<'_, '_> {
+    fn sample_each_part(&mut self, workload: &Workload, out: &mut [u16]) {
+        let mut before = time_fixed_work();
+        for PartSamples { keys, samples } in &mut self.parts {
+            let start = Instant::now();
+            for _ in 0..self.passes {
+                self.contender.run_part(workload, keys.clone(), &mut out[keys.clone()]);
+            }
+            let ns = start.elapsed().as_nanos() as f64 / self.passes as f64;
+            let after = time_fixed_work();
+            samples.push(Sample { noise: f64::max(before, after), ns });
+            before = after;
+        }
+    }
+}
+
+/// The samples of one function on one part of the keys.
+struct PartSamples {
+    keys: Range<usize>,
+    samples: Vec<Sample>,
+}
+
+impl PartSamples {
+    fn undisturbed(&self, noise_limit: f64) -> usize {
+        self.samples.iter().filter(|sample| sample.noise < noise_limit).count()
+    }
+
+    /// Returns the median time of the undisturbed samples. If fewer than a quarter are
+    /// undisturbed, uses the least disturbed quarter.
+    fn median_ns(mut self, noise_limit: f64) -> f64 {
+        let enough = self.undisturbed(noise_limit).max(self.samples.len() / 4).max(1);
+        self.samples.sort_by(|a, b| a.noise.total_cmp(&b.noise));
+        let kept = &mut self.samples[..enough];
+        kept.sort_by(|a, b| a.ns.total_cmp(&b.ns));
+        kept[kept.len() / 2].ns
+    }
 }
 
 /// Formats the results as a table.

@@ -7,7 +7,7 @@ use super::{InputError, KeyCounts};
 use crate::base::{listed, tr};
 use crate::files::decode_lossy;
 use crate::files::lookalike::{Lookalike, is_wide_separator, normalized};
-use crate::files::table::{Row, Shape, TableError, whole_number};
+use crate::files::table::{Header, Row, Shape, TableError, whole_number};
 use crate::slot::Load;
 
 /// Known column names: key, count and bytes, followed by the columns that identify the output of
@@ -23,19 +23,55 @@ const COLUMNS: [&[&str]; 8] = [
     &["expiry", "ttl", "expires"],
 ];
 
-/// Positions of the [`COLUMNS`] in rdb-tools output, which has [`RDB_TOOLS_WIDTH`] columns.
+/// Where a table has the [`COLUMNS`].
+#[derive(Default, PartialEq, Eq)]
+struct KeyColumns {
+    key: Option<usize>,
+    count: Option<usize>,
+    bytes: Option<usize>,
+    database: Option<usize>,
+    value_type: Option<usize>,
+    encoding: Option<usize>,
+    elements: Option<usize>,
+    expiry: Option<usize>,
+    /// The number of all columns, known or not.
+    width: usize,
+}
+
 /// rdb-tools does not quote keys, so a key that contains commas spans several cells.
-const RDB_TOOLS: [Option<usize>; 8] =
-    [Some(2), None, Some(3), Some(0), Some(1), Some(4), Some(5), Some(7)];
-const RDB_TOOLS_WIDTH: usize = 8;
+const RDB_TOOLS: KeyColumns = KeyColumns {
+    database: Some(0),
+    value_type: Some(1),
+    key: Some(2),
+    bytes: Some(3),
+    encoding: Some(4),
+    elements: Some(5),
+    expiry: Some(7),
+    count: None,
+    width: 8,
+};
 
-/// Indexes into [`COLUMNS`].
-const KEY: usize = 0;
-const COUNT: usize = 1;
-const BYTES: usize = 2;
-const TYPE: usize = 4;
+impl KeyColumns {
+    fn without_header() -> KeyColumns {
+        KeyColumns { key: Some(0), count: Some(1), bytes: Some(2), width: 3, ..Self::default() }
+    }
 
-const COLUMNS_WITHOUT_HEADER: [Option<usize>; 3] = [Some(KEY), Some(COUNT), Some(BYTES)];
+    fn of(header: &Header) -> KeyColumns {
+        let [key, count, bytes, database, value_type, encoding, elements, expiry] =
+            header.columns[..]
+        else {
+            unreachable!("a header has a position for each of the wanted columns");
+        };
+        let width = header.width;
+        KeyColumns { key, count, bytes, database, value_type, encoding, elements, expiry, width }
+    }
+
+    fn positions(&self) -> impl Iterator<Item = usize> {
+        let Self { key, count, bytes, database, value_type, encoding, elements, expiry, .. } =
+            *self;
+        [key, count, bytes, database, value_type, encoding, elements, expiry].into_iter().flatten()
+    }
+}
 
 /// Detects the columns of a table. Without a header, they are key, count and bytes.
 pub fn detect_shape(start: &[u8]) -> Shape {
@@ -52,7 +88,7 @@ pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
     let shape = detect_shape(&start);
     let mut rows = shape.rows(BufReader::with_capacity(1 << 18, start.as_slice().chain(input)))?;
     let header = shape.header.as_ref();
-    let columns = header.map_or(&COLUMNS_WITHOUT_HEADER[..], |h| &h.columns);
+    let columns = header.map_or_else(KeyColumns::without_header, KeyColumns::of);
     let mut counted = KeyCounts::default();
     if header.is_none() && shape.separator != b',' {
         let by = shape.separator.escape_ascii();
@@ -61,14 +97,9 @@ pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
             "按键、数量和字节数三列读取，分隔符为 '{by}'"
         ));
     }
-    counted.notes.extend(header_notes(&shape.column_names(&start, &COLUMNS), columns));
-    let mut counter = RowCounter {
-        columns,
-        width: header.map_or(COLUMNS_WITHOUT_HEADER.len(), |header| header.width),
-        has_header: header.is_some(),
-        counted,
-        odd_rows: OddRows::default(),
-    };
+    counted.notes.extend(header_notes(&shape.column_names(&start, &COLUMNS), &columns));
+    let mut counter =
+        RowCounter { columns, has_header: header.is_some(), counted, odd_rows: OddRows::default() };
     while let Some(row) = rows.next()? {
         counter.add(&row)?;
     }
@@ -79,29 +110,28 @@ pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
     Ok(counted)
 }
 
-struct RowCounter<'a> {
-    /// The positions of the [`COLUMNS`].
-    columns: &'a [Option<usize>],
-    width: usize,
+struct RowCounter {
+    columns: KeyColumns,
     has_header: bool,
     counted: KeyCounts,
     odd_rows: OddRows,
 }
 
-impl RowCounter<'_> {
+impl RowCounter {
     fn add(&mut self, row: &Row<'_>) -> Result<(), TableError> {
         if is_one_bare_cell(row) && row.get(0).is_some_and(|cell| is_fence(&decode_lossy(cell))) {
             return Ok(());
         }
-        let is_rdb_tools = self.width == RDB_TOOLS_WIDTH && self.columns == RDB_TOOLS;
-        let extra_cells = if is_rdb_tools { row.width().saturating_sub(self.width) } else { 0 };
+        let is_rdb_tools = self.columns == RDB_TOOLS;
+        let extra_cells =
+            if is_rdb_tools { row.width().saturating_sub(self.columns.width) } else { 0 };
         self.check_width(row, extra_cells)?;
-        let Some(key) = self.columns[KEY].and_then(|at| row.span(at, at + extra_cells)) else {
+        let Some(key) = self.columns.key.and_then(|at| row.span(at, at + extra_cells)) else {
             self.odd_rows.short += 1;
             return Ok(());
         };
-        let keys = parse_number_cell(row, self.columns[COUNT])?;
-        let bytes = parse_number_cell(row, self.columns[BYTES].map(|at| at + extra_cells))?;
+        let keys = parse_number_cell(row, self.columns.count)?;
+        let bytes = parse_number_cell(row, self.columns.bytes.map(|at| at + extra_cells))?;
         if is_total(key, keys, bytes, &self.counted) {
             self.odd_rows.totals.push(row.line);
             return Ok(());
@@ -119,12 +149,12 @@ impl RowCounter<'_> {
 
     /// Notes or rejects a row whose cells do not fit the table. Its key takes `extra_cells`.
     fn check_width(&mut self, row: &Row<'_>, extra_cells: usize) -> Result<(), TableError> {
-        if row.width() < self.width && !row.quoted {
+        if row.width() < self.columns.width && !row.quoted {
             check_separators(row, self.has_header)?;
         }
         if self.has_header {
-            let lacks_cells = self.columns.iter().flatten().any(|&column| column >= row.width());
-            if lacks_cells || row.len() > self.width + extra_cells {
+            let lacks_cells = self.columns.positions().any(|column| column >= row.width());
+            if lacks_cells || row.len() > self.columns.width + extra_cells {
                 self.odd_rows.uneven.add(row.line);
             }
         } else if is_one_bare_cell(row) && has_other_columns(row) {
@@ -183,11 +213,11 @@ impl OddRows {
 }
 
 /// Returns notes about the columns that are not read as their names suggest.
-fn header_notes(names: &[String], columns: &[Option<usize>]) -> Vec<String> {
+fn header_notes(names: &[String], columns: &KeyColumns) -> Vec<String> {
     let mut notes = Vec::new();
     for (column, what) in [
-        (columns[COUNT], tr!("a number of keys", "键的数量")),
-        (columns[BYTES], tr!("bytes", "字节数")),
+        (columns.count, tr!("a number of keys", "键的数量")),
+        (columns.bytes, tr!("bytes", "字节数")),
     ] {
         if let Some(name) = column.and_then(|column| names.get(column))
             && has_unit(name)
@@ -198,31 +228,37 @@ fn header_notes(names: &[String], columns: &[Option<usize>]) -> Vec<String> {
             ));
         }
     }
+    notes.extend(ignored_columns_note(names, columns));
+    notes
+}
+
+/// Names the unknown columns, if one of them may have been meant as the count or the size.
+fn ignored_columns_note(names: &[String], columns: &KeyColumns) -> Option<String> {
     let mut ignored = Vec::new();
     for (column, name) in names.iter().enumerate() {
-        if !name.is_empty() && !columns.contains(&Some(column)) {
+        if !name.is_empty() && !columns.positions().any(|known| known == column) {
             ignored.push(format!("`{name}`"));
         }
     }
-    let missing = if columns[BYTES].is_none() {
+    if ignored.is_empty() {
+        return None;
+    }
+    let missing = if columns.bytes.is_none() {
         tr!(
             "a column `bytes`, the size of a key is the length of its name",
             " `bytes` 列时，键的大小按键名的长度计算"
         )
-    } else if columns[COUNT].is_none() && columns[TYPE].is_none() {
+    } else if columns.count.is_none() && columns.value_type.is_none() {
         // RDB tools print a type, and one row for each key.
         tr!("a column `count`, each row is one key", " `count` 列时，每行算作一个键")
     } else {
-        return notes;
+        return None;
     };
-    if !ignored.is_empty() {
-        notes.push(tr!(
-            "ignored {} in the header; without {missing}",
-            "已忽略表头中的 {}；没有{missing}",
-            listed(&ignored)
-        ));
-    }
-    notes
+    Some(tr!(
+        "ignored {} in the header; without {missing}",
+        "已忽略表头中的 {}；没有{missing}",
+        listed(&ignored)
+    ))
 }
 
 /// Returns whether a column's name has something other than bytes in brackets.

@@ -64,50 +64,55 @@ fn decode_json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
 /// A CSV table with every cell quoted does not match. It is recognised by having many lines of two
 /// or three cells.
 pub fn is_array(sample: &[u8], whole: bool) -> bool {
-    let mut rest = sample.trim_ascii_start();
-    let is_json = rest.starts_with(b"[");
-    let mut lines = 0;
-    let mut on_line = 0;
-    let mut most_on_line = 0;
-    let mut commas = 0;
-    let mut is_after_comma = true;
-    while let Some(&first) = rest.first() {
-        let taken = match first {
-            b'"' => {
-                if !is_after_comma && on_line > 0 {
-                    return false;
+    /// Key, count and bytes.
+    const MAX_TABLE_WIDTH: usize = 3;
+    let Some(layout) = StringLayout::of(sample) else { return false };
+    let has_keys = if layout.is_cut_off { !whole } else { layout.lines > 0 };
+    let is_row_or_column = layout.has_commas && (layout.lines <= 1 || layout.most_on_line == 1);
+    has_keys && (layout.is_json || layout.most_on_line > MAX_TABLE_WIDTH || is_row_or_column)
+}
+
+/// How the quoted strings of a text are arranged.
+#[derive(Default)]
+struct StringLayout {
+    is_json: bool,
+    has_commas: bool,
+    /// The number of lines that have a string.
+    lines: usize,
+    most_on_line: usize,
+    /// Whether the text ends within a string.
+    is_cut_off: bool,
+}
+
+impl StringLayout {
+    /// Returns `None` unless the text has only strings, separated by commas or line breaks.
+    fn of(text: &[u8]) -> Option<StringLayout> {
+        let mut rest = text.trim_ascii_start();
+        let mut layout = StringLayout { is_json: rest.starts_with(b"["), ..Self::default() };
+        let mut on_line = 0;
+        let mut needs_separator = false;
+        while let Some((&first, after)) = rest.split_first() {
+            rest = after;
+            match first {
+                b' ' | b'\t' | b'\r' => continue,
+                b',' => layout.has_commas = true,
+                b'\n' => on_line = 0,
+                b'[' | b']' if layout.is_json => {}
+                b'"' if !needs_separator => {
+                    let Some(end) = end_of_string(rest) else {
+                        return Some(StringLayout { is_cut_off: true, ..layout });
+                    };
+                    rest = &rest[end..];
+                    layout.lines += usize::from(on_line == 0);
+                    on_line += 1;
+                    layout.most_on_line = layout.most_on_line.max(on_line);
                 }
-                let Some(end) = end_of_string(&rest[1..]) else { break };
-                lines += usize::from(on_line == 0);
-                on_line += 1;
-                most_on_line = most_on_line.max(on_line);
-                is_after_comma = false;
-                end + 1
+                _ => return None,
             }
-            b',' => {
-                commas += 1;
-                is_after_comma = true;
-                1
-            }
-            b'\n' => {
-                on_line = 0;
-                1
-            }
-            b'[' | b']' if is_json => {
-                is_after_comma = true;
-                1
-            }
-            b' ' | b'\t' | b'\r' => 1,
-            _ => return false,
-        };
-        rest = &rest[taken..];
+            needs_separator = first == b'"';
+        }
+        Some(layout)
     }
-    let is_cut_off = !rest.is_empty();
-    if is_cut_off && whole {
-        return false;
-    }
-    let has_keys = lines > 0 || is_cut_off;
-    has_keys && (is_json || most_on_line > 3 || (commas > 0 && (lines <= 1 || most_on_line == 1)))
 }
 
 /// Returns the length of a string up to and including its closing quote. `text` starts after the
@@ -141,17 +146,14 @@ pub fn count_array(input: impl Read) -> Result<KeyCounts, InputError> {
     let mut is_at_array_start = false;
     while let Some(&first) = input.fill_buf()?.first() {
         if first != b'"' {
-            if first == b'[' {
-                cursor = None;
-            }
-            let blank = first == b',' || first.is_ascii_whitespace();
-            is_at_array_start = first == b'[' || (is_at_array_start && blank);
-            if !blank && first != b'[' && first != b']' {
-                let what = tr!(
-                    "expected a quoted string, as before; --raw treats each line as a key",
-                    "这里应当和前面一样是带引号的字符串；--raw 会把每一行当作一个键"
-                );
-                return Err(InputError::Syntax { at, what });
+            match first {
+                b'[' => {
+                    cursor = None;
+                    is_at_array_start = true;
+                }
+                b']' => is_at_array_start = false,
+                _ if first == b',' || first.is_ascii_whitespace() => {}
+                _ => return Err(not_a_string(at)),
             }
             input.consume(1);
             at += 1;
@@ -174,6 +176,14 @@ pub fn count_array(input: impl Read) -> Result<KeyCounts, InputError> {
         counted.add_key(key);
     }
     Ok(counted)
+}
+
+fn not_a_string(at: u64) -> InputError {
+    let what = tr!(
+        "expected a quoted string, as before; --raw treats each line as a key",
+        "这里应当和前面一样是带引号的字符串；--raw 会把每一行当作一个键"
+    );
+    InputError::Syntax { at, what }
 }
 
 /// Replaces `text` with the string that begins at byte `at`, including its quotes.

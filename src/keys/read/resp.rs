@@ -16,31 +16,16 @@ pub fn count(input: impl Read) -> Result<KeyCounts, InputError> {
     let mut open: Vec<OpenList> = Vec::new();
     let mut key = Vec::new();
     while let Some(header) = reader.read_header()? {
-        let skipped = open.last().is_some_and(|list| list.is_skipped);
         if let Some(list) = open.last_mut() {
-            // If an array follows, the first element is a SCAN cursor.
-            let is_cursor = matches!(header, RespHeader::List(..)) && list.remaining == 1;
-            if let Some(first) = list.first.take()
-                && !is_cursor
-            {
-                counted.add_key(&first);
-            }
-            // Attributes do not count as elements of the array.
-            if !matches!(header, RespHeader::List(ListKind::Attributes, _)) {
-                list.remaining -= 1;
-            }
+            list.begin_element(header, &mut counted);
         }
         match header {
             RespHeader::Verbatim(len @ 0..) => reader.read_bulk(len, &mut key)?,
             RespHeader::Bulk(len @ 0..) => {
                 reader.read_bulk(len, &mut key)?;
                 match open.last_mut() {
-                    _ if skipped => {}
-                    Some(list) if list.may_be_scan => {
-                        list.first = Some(std::mem::take(&mut key));
-                        list.may_be_scan = false;
-                    }
-                    _ => counted.add_key(&key),
+                    Some(list) => list.add_string(&mut key, &mut counted),
+                    None => counted.add_key(&key),
                 }
             }
             RespHeader::List(kind, len @ 1..) => {
@@ -48,20 +33,12 @@ pub fn count(input: impl Read) -> Result<KeyCounts, InputError> {
                     let what = tr!("the reply is nested too deeply", "响应嵌套得太深");
                     return Err(InputError::Syntax { at: reader.offset, what });
                 }
-                let has_pairs = matches!(kind, ListKind::Map | ListKind::Attributes);
-                open.push(OpenList {
-                    remaining: if has_pairs { len as u64 * 2 } else { len as u64 },
-                    is_skipped: skipped || has_pairs || kind == ListKind::Push,
-                    may_be_scan: kind == ListKind::Array && len == 2,
-                    first: None,
-                });
+                open.push(OpenList::new(kind, len as u64, open.last()));
             }
             _ => {}
         }
-        while let Some(list) = open.pop_if(|list| list.remaining == 0) {
-            if let Some(first) = list.first {
-                counted.add_key(&first);
-            }
+        while let Some(mut list) = open.pop_if(|list| list.remaining == 0) {
+            list.release_held_key(&mut counted);
         }
     }
     let Some(&OpenList { remaining: left, .. }) = open.last() else { return Ok(counted) };
@@ -138,14 +115,63 @@ fn length_in(header: &[u8]) -> Result<i64, String> {
 struct OpenList {
     /// Number of elements left to read.
     remaining: u64,
-    /// Whether to skip the elements because they are not keys.
-    is_skipped: bool,
-    /// Whether this may be a reply to SCAN: an array with two elements, none of which has been read
-    /// yet.
-    may_be_scan: bool,
-    /// The first element of a possible reply to SCAN. It is the cursor if an array follows,
-    /// otherwise a key.
-    first: Option<Vec<u8>>,
+    content: ListContent,
+}
+
+/// What the strings of a list are, as far as that is known yet.
+#[derive(PartialEq, Eq)]
+enum ListContent {
+    Keys,
+    NoKeys,
+    /// It has two elements, like a reply to SCAN, and no string has been read.
+    MaybeScan,
+    /// Its first string, which is the cursor of SCAN if a list follows, and otherwise a key.
+    KeyOrCursor(Vec<u8>),
+}
+
+impl OpenList {
+    fn new(kind: ListKind, len: u64, parent: Option<&OpenList>) -> OpenList {
+        let has_pairs = matches!(kind, ListKind::Map | ListKind::Attributes);
+        let is_skipped = parent.is_some_and(|parent| parent.content == ListContent::NoKeys);
+        let content = if is_skipped || has_pairs || kind == ListKind::Push {
+            ListContent::NoKeys
+        } else if kind == ListKind::Array && len == 2 {
+            ListContent::MaybeScan
+        } else {
+            ListContent::Keys
+        };
+        OpenList { remaining: if has_pairs { len * 2 } else { len }, content }
+    }
+
+    fn begin_element(&mut self, header: RespHeader, counted: &mut KeyCounts) {
+        match (&self.content, header) {
+            // The string was a cursor.
+            (ListContent::KeyOrCursor(_), RespHeader::List(..)) => self.content = ListContent::Keys,
+            _ => self.release_held_key(counted),
+        }
+        // Attributes do not count as elements of the array.
+        if !matches!(header, RespHeader::List(ListKind::Attributes, _)) {
+            self.remaining -= 1;
+        }
+    }
+
+    fn add_string(&mut self, string: &mut Vec<u8>, counted: &mut KeyCounts) {
+        match self.content {
+            ListContent::NoKeys => {}
+            ListContent::MaybeScan => {
+                self.content = ListContent::KeyOrCursor(std::mem::take(string))
+            }
+            ListContent::Keys | ListContent::KeyOrCursor(_) => counted.add_key(string),
+        }
+    }
+
+    /// Counts the string that has turned out to be no cursor, if there is one.
+    fn release_held_key(&mut self, counted: &mut KeyCounts) {
+        if let ListContent::KeyOrCursor(key) = &self.content {
+            counted.add_key(key);
+            self.content = ListContent::Keys;
+        }
+    }
 }
 
 struct RespReader<R> {
