@@ -259,8 +259,12 @@ impl Grid {
 
     /// Returns the number of scenarios that the experiment compares, or 1.
     pub(crate) fn scenario_count(&self) -> usize {
-        let names = self.identity.sweeps.first().filter(|sweep| sweep.key == SCENARIO);
-        names.map_or(1, |sweep| sweep.values.len())
+        self.sweep_of_scenarios().map_or(1, |sweep| sweep.values.len())
+    }
+
+    /// Stored experiments have no field for several scenarios, so these are their first sweep.
+    fn sweep_of_scenarios(&self) -> Option<&Sweep> {
+        self.identity.sweeps.first().filter(|sweep| sweep.key == SCENARIO)
     }
 
     /// Returns the index of a point's scenario.
@@ -283,9 +287,8 @@ impl Grid {
     /// Returns all settings that change the scenario at a point.
     pub(crate) fn settings(&self, point: usize) -> Vec<Setting> {
         let fixed = self.identity.settings.iter().filter_map(|setting| setting.parse().ok());
-        fixed
-            .chain(self.swept_settings(point).skip(usize::from(self.scenario_count() > 1)))
-            .collect()
+        let selects_scenario = |it: &Setting| it.key == SCENARIO && self.scenario_count() > 1;
+        fixed.chain(self.swept_settings(point).skip_while(selects_scenario)).collect()
     }
 
     /// Returns the index of the point with this label.
@@ -350,16 +353,7 @@ impl Experiment {
             lengths.push(run_length(&source.text, &settings));
         }
         grid.identity.title = scenarios.first().map_or_else(String::new, |s| s.title.clone());
-        let mut files = Vec::new();
-        for (i, source) in sources.iter().enumerate() {
-            for mut file in named(source)? {
-                // Two scenarios may have different files of the same name.
-                if i > 0 {
-                    file.name = format!("{}: {}", grid.identity.sweeps[0].values[i], file.name);
-                }
-                files.push(file);
-            }
-        }
+        let files = configuration_files(&sources, &grid)?;
         Ok(Experiment {
             grid,
             scenarios,
@@ -552,6 +546,23 @@ impl Experiment {
         (again.seed, again.ok && row.ok, &again.digest) == (row.seed, row.ok, &row.digest)
             && row.metrics.iter().all(agrees)
     }
+}
+
+/// Returns the configuration files of all scenarios. Two scenarios may have different files of the
+/// same name, so those of the second and later ones begin with the name of their scenario.
+fn configuration_files(sources: &[Source], grid: &Grid) -> Result<Vec<Named>, Error> {
+    let mut files = Vec::new();
+    for (i, source) in sources.iter().enumerate() {
+        for mut file in named(source)? {
+            if i > 0
+                && let Some(scenarios) = grid.sweep_of_scenarios()
+            {
+                file.name = format!("{}: {}", scenarios.values[i], file.name);
+            }
+            files.push(file);
+        }
+    }
+    Ok(files)
 }
 
 /// Collects the measured values of all rows. Trials that have not recovered lack some, so use

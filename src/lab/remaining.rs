@@ -59,45 +59,63 @@ impl<'a> Remaining<'a> {
     pub fn next(&mut self, rows: &[TrialRow]) -> Vec<(usize, u64)> {
         let mut todo = missing(self.grid, rows, self.shard);
         let Some((metric, share)) = self.precision else { return todo };
-        let mut first_missing = vec![None; self.checks.len()];
-        for &(point, trial) in &todo {
-            first_missing[point].get_or_insert(trial);
-        }
         let most = self.grid.identity.trials;
-        let values = self.values(rows, metric);
-        for (point, values) in values.iter().enumerate() {
-            while let Some(check) = self.checks[point]
-                && first_missing[point].is_none_or(|trial| trial >= check)
-            {
-                let seen: Sample =
-                    values.iter().filter(|(i, _)| *i < check).map(|(_, x)| *x).collect();
-                let done = check == most || is_median_precise(&seen, share, RESAMPLES);
-                self.checks[point] = (!done).then(|| (2 * check).min(most));
-            }
+        let points = self.trials_by_point(rows, &todo, metric);
+        for (check, trials) in self.checks.iter_mut().zip(points) {
+            *check = check.and_then(|check| trials.next_check(check, most, share));
         }
         todo.retain(|&(point, i)| self.checks[point].is_some_and(|check| i < check));
         todo
     }
 
-    /// Returns the metric's values for each point as `(trial number, value)`, sorted by trial.
-    fn values(&self, rows: &[TrialRow], name: &str) -> Vec<Vec<(u64, Value)>> {
+    fn trials_by_point(
+        &self,
+        rows: &[TrialRow],
+        todo: &[(usize, u64)],
+        name: &str,
+    ) -> Vec<PointTrials> {
         // Earlier releases stored their default as `slots_served`, also with sentinels.
         let metric = match Metric::parse(name) {
             Metric::SlotsServed => Metric::FirstFailover,
             other => other,
         };
         let numbers = self.grid.numbers();
-        let mut values = vec![Vec::new(); self.checks.len()];
+        let mut points = vec![PointTrials::default(); self.grid.points.len()];
         for row in rows {
-            let value = metric.value(&row.metrics);
-            if let (Some(&point), Some(x)) = (numbers.get(row.variant.as_str()), value) {
-                values[point].push((row.trial, x));
+            if let Some(&point) = numbers.get(row.variant.as_str())
+                && let Some(value) = metric.value(&row.metrics)
+            {
+                points[point].values.push((row.trial, value));
             }
         }
-        for v in &mut values {
-            v.sort_by_key(|(i, _)| *i);
+        for &(point, trial) in todo {
+            points[point].first_missing.get_or_insert(trial);
         }
-        values
+        points
+    }
+}
+
+/// The finished trials of one grid point.
+#[derive(Clone, Default)]
+struct PointTrials {
+    /// The number of each trial that has the metric, and its value.
+    values: Vec<(u64, Value)>,
+    first_missing: Option<u64>,
+}
+
+impl PointTrials {
+    /// Makes the checks from `check` on, and returns the first one that has to wait for trials.
+    /// `None` if the median is precise enough, or `most` trials have run.
+    fn next_check(&self, mut check: u64, most: u64, share: f64) -> Option<u64> {
+        while self.first_missing.is_none_or(|trial| trial >= check) {
+            let seen = self.values.iter().filter(|(trial, _)| *trial < check);
+            let seen: Sample = seen.map(|(_, value)| *value).collect();
+            if check == most || is_median_precise(&seen, share, RESAMPLES) {
+                return None;
+            }
+            check = (2 * check).min(most);
+        }
+        Some(check)
     }
 }
 

@@ -1,5 +1,7 @@
 //! Measures the failovers of a run. Times that could change if the run went on are left out.
 
+use std::collections::BTreeMap;
+
 use super::{Metrics, ms};
 use crate::base::SimTime;
 use crate::check::recovery::Recovery;
@@ -26,29 +28,32 @@ pub(super) fn add_cluster_failovers(
 ) -> FailoverCounts {
     let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
     let last_trouble = last_trouble(w);
+    let is_only_one = failovers.len() == 1 && state == Recovery::MastersDown(1);
     for (i, failover) in failovers.iter().enumerate() {
-        let mut times = Metrics::new();
-        moments(&mut times, failover, i);
+        let times = times_of(failover, i);
         let refusal = refusal_of_winner(failover, account);
-        if i == 0 && failover.winner.is_some() {
+        // What follows the next fault is not part of this failover.
+        let is_over = state == Recovery::Complete
+            || failover.times.won.is_some_and(|won| last_trouble > Some(won));
+        for (metric, &time) in &times {
+            let time = match refusal {
+                // The winner only serves its slots once it stops refusing writes.
+                Some(refusal) if *metric == Metric::SlotsServed => {
+                    until_end_of(refusal, failover.injected_at)
+                }
+                Some(refusal) if metric.phase() == Some(phase::Phase::FirstWrite) => {
+                    failover.times.won.and_then(|won| until_end_of(refusal, won))
+                }
+                _ if is_over || is_final(w, failover, metric, is_only_one) => time,
+                _ => None,
+            };
+            metrics.insert(name_in_failover(metric, i), time);
+        }
+        if i == 0 && failover.winner.is_some() && Metric::SlotsServed.get(metrics).is_none() {
             let refused = refusal.map(|span| ms(span.to.since(failover.injected_at)));
-            let bound = refused.or(Metric::SlotsServed.get(&times)).or(Metric::Won.get(&times));
+            let bound = refused.or(times[&Metric::SlotsServed]).or(times[&Metric::Won]);
             metrics.insert(Metric::FailoverAtLeast.name(), bound);
         }
-        // What follows the next fault is not part of this failover.
-        let is_over = failover.times.won.is_some_and(|won| last_trouble > Some(won));
-        if state != Recovery::Complete && !is_over {
-            let is_only_one = failovers.len() == 1 && state == Recovery::MastersDown(1);
-            for (name, time) in &mut times {
-                if !is_final(w, failover, Metric::parse(name).in_first_failover(), is_only_one) {
-                    *time = None;
-                }
-            }
-        }
-        if let Some(refusal) = refusal {
-            wait_for_end_of_refusal(&mut times, failover, refusal);
-        }
-        metrics.extend(times);
         for mechanism in &failover.mechanisms {
             metrics.insert(Metric::Mechanism(mechanism.name().into()).name(), Some(1.0));
         }
@@ -60,8 +65,6 @@ pub(super) fn add_cluster_failovers(
         metrics.insert(Metric::FailoverAtLeast.name(), Some(bound));
         metrics.insert(Metric::SlotsServed.name(), None);
         metrics.insert(Metric::Won.name(), None);
-    } else if Metric::SlotsServed.get(metrics).is_some() {
-        metrics.remove(&Metric::FailoverAtLeast.name());
     }
     FailoverCounts { won, failed: failovers.len() - won }
 }
@@ -79,20 +82,9 @@ fn refusal_of_winner(failover: &Failover, account: &Account) -> Option<Span> {
     None
 }
 
-/// Corrects the times that end when the winner serves its slots.
-fn wait_for_end_of_refusal(times: &mut Metrics, failover: &Failover, refusal: Span) {
-    let end = refusal.is_over.then_some(refusal.to);
-    for (name, time) in times {
-        let metric = Metric::parse(name);
-        let start = if *metric.in_first_failover() == Metric::SlotsServed {
-            Some(failover.injected_at)
-        } else if metric.phase() == Some(phase::Phase::FirstWrite) {
-            failover.times.won
-        } else {
-            continue;
-        };
-        *time = end.zip(start).map(|(end, start)| ms(end.since(start)));
-    }
+/// Returns the ms from `start` to the end of a span. `None` if it has not ended.
+fn until_end_of(span: Span, start: SimTime) -> Option<f64> {
+    span.is_over.then(|| ms(span.to.since(start)))
 }
 
 /// Returns whether a time of a failover would stay the same if the run went on. `is_only_one` says
@@ -135,7 +127,7 @@ pub(super) fn add_sentinel_failovers(
         |fact: &Fact| matches!(fact, Fact::Sentinel(e) if e.event == sentinel::Kind::Promoted);
     if let Some((first, recap)) = done.first() {
         metrics.insert(Metric::NewMaster.name(), first.outage().map(ms));
-        add_phases(metrics, &first.phases);
+        metrics.extend(phase_lengths(&first.phases).map(|(metric, time)| (metric.name(), time)));
         if !w.plan.clients.is_empty() {
             add_first_write(metrics, &recap.milestones, state);
         }
@@ -171,25 +163,35 @@ fn add_first_write(metrics: &mut Metrics, milestones: &Milestones, state: Recove
 /// Adds the timings of failover `i`, counting from 0. For the first failover, also adds the phase
 /// durations.
 pub fn moments(metrics: &mut Metrics, failover: &Failover, i: usize) {
-    for (name, t) in failover.times.moments() {
-        let first = Metric::parse(name);
-        let metric = if i == 0 { first } else { Metric::Later(i as u32 + 1, Box::new(first)) };
-        metrics.insert(metric.name(), t.map(|t| failover.since(t) as f64 / 1000.0));
+    for (metric, time) in times_of(failover, i) {
+        metrics.insert(name_in_failover(&metric, i), time);
     }
-    if i > 0 {
-        return;
-    }
-    metrics.insert(
-        Metric::AnnouncedDelay.name(),
-        failover.times.announced_delay_ms.map(|ms| ms as f64),
-    );
-    add_phases(metrics, &failover.phases);
 }
 
-fn add_phases(metrics: &mut Metrics, phases: &[Phase]) {
-    for (name, length) in explain::lengths(phases) {
-        metrics.insert(Metric::Phase(name.into()).name(), Some(ms(length)));
+/// Returns the timings of failover `i` in ms, whether they are final or not.
+fn times_of(failover: &Failover, i: usize) -> BTreeMap<Metric, Option<f64>> {
+    let mut times = BTreeMap::new();
+    for (name, at) in failover.times.moments() {
+        times.insert(Metric::parse(name), at.map(|at| failover.since(at) as f64 / 1000.0));
     }
+    if i == 0 {
+        times.insert(Metric::AnnouncedDelay, failover.times.announced_delay_ms.map(|ms| ms as f64));
+        times.extend(phase_lengths(&failover.phases));
+    }
+    times
+}
+
+fn name_in_failover(metric: &Metric, i: usize) -> String {
+    if i == 0 {
+        metric.name()
+    } else {
+        Metric::Later(i as u32 + 1, Box::new(metric.clone())).name()
+    }
+}
+
+fn phase_lengths(phases: &[Phase]) -> impl Iterator<Item = (Metric, Option<f64>)> {
+    let lengths = explain::lengths(phases).into_iter();
+    lengths.map(|(name, length)| (Metric::Phase(name.into()), Some(ms(length))))
 }
 
 /// Returns how long a failover that has no winner yet has taken at least, in ms. `None` unless one

@@ -77,23 +77,31 @@ pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
         None => Measure::Typical,
     };
     let has_values = |exhibit: &Exhibit<'_>| !dots::drawn_row(study, exhibit.row).metric.is_flag();
-    if row.sides.len() <= MAX_STRIPS && sentence.exhibits.iter().all(has_values) {
-        let is_trend =
-            study.keys().len() == 1 && NumericSweep::of(study, 0).is_some_and(|it| it.is_spread());
-        if !study.is_comparison() {
-            let row = dots::drawn_row(study, row);
-            let axis = axis(study, row);
-            let plot =
-                Plot::Histogram(Histogram { axis, sample: dots::sample(&row.sides[0], row) });
-            return Chart { title, subtitle: study.subject(), caption: String::new(), plot };
-        }
-        let is_clear = finding.is_some_and(|it| it.strength >= Strength::Suspected);
-        if !is_trend || !is_clear || measure != Measure::Typical || sentence.exhibits.len() > 1 {
-            return dots::chart(study, sentence);
-        }
+    let can_show_trials = row.sides.len() <= MAX_STRIPS && sentence.exhibits.iter().all(has_values);
+    if can_show_trials && !study.is_comparison() {
+        histogram(study, dots::drawn_row(study, row), title)
+    } else if can_show_trials && !is_clear_trend(study, sentence) {
+        dots::chart(study, sentence)
+    } else {
+        let series = Series::of_row(study, row, measure);
+        with_titles(study, &series, title, comparison(study, &series))
     }
-    let series = Series::of_row(study, row, measure);
-    with_titles(study, &series, title, comparison(study, &series))
+}
+
+/// Returns whether a sentence only says that the typical value changes along one numeric sweep,
+/// which a line shows better than dots.
+fn is_clear_trend(study: &Study<'_>, sentence: &Sentence<'_>) -> bool {
+    let [Exhibit { finding: Some(finding), .. }] = &sentence.exhibits[..] else { return false };
+    finding.strength >= Strength::Suspected
+        && Measure::of(finding) == Measure::Typical
+        && study.keys().len() == 1
+        && NumericSweep::of(study, 0).is_some_and(|sweep| sweep.is_spread())
+}
+
+fn histogram(study: &Study<'_>, row: &Row, title: String) -> Chart {
+    let sample = dots::sample(row.baseline(), row);
+    let plot = Plot::Histogram(Histogram { axis: axis(study, row), sample });
+    Chart { title, subtitle: study.subject(), caption: String::new(), plot }
 }
 
 pub(super) fn axis(study: &Study<'_>, row: &Row) -> Axis {

@@ -8,6 +8,7 @@
 mod merging;
 mod older;
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -261,25 +262,32 @@ enum Duplicates {
 }
 
 /// Removes duplicate trials, which occur if two processes wrote to the same folder.
-fn deduplicate(rows: Vec<TrialRow>, duplicates: Duplicates) -> Result<Vec<TrialRow>, Error> {
-    let trial = |i: usize| (&rows[i].variant, rows[i].trial);
-    let mut order: Vec<usize> = (0..rows.len()).collect();
-    order.sort_by_key(|&i| trial(i));
-    let mut again = vec![false; rows.len()];
-    for (&earlier, &later) in order.iter().zip(order.iter().skip(1)) {
-        if trial(earlier) != trial(later) {
-            continue;
-        }
-        if duplicates == Duplicates::MustAgree && !rows[earlier].agrees_with(&rows[later]) {
-            let trial = trial_names(std::slice::from_ref(&rows[earlier]));
-            return Err(error!(
-                "{trial} exists twice with different results",
-                "{trial}有两份不同的结果"
-            ));
-        }
-        again[later] = true;
+fn deduplicate(mut rows: Vec<TrialRow>, duplicates: Duplicates) -> Result<Vec<TrialRow>, Error> {
+    if duplicates == Duplicates::MustAgree
+        && let Some(row) = first_contradicted(&rows)
+    {
+        let trial = trial_names(std::slice::from_ref(row));
+        return Err(error!(
+            "{trial} exists twice with different results",
+            "{trial}有两份不同的结果"
+        ));
     }
-    Ok(rows.into_iter().zip(again).filter(|(_, again)| !again).map(|(row, _)| row).collect())
+    let mut seen = BTreeSet::new();
+    rows.retain(|row| seen.insert((row.variant.clone(), row.trial)));
+    Ok(rows)
+}
+
+/// Returns the first trial that was saved again with other results.
+fn first_contradicted(rows: &[TrialRow]) -> Option<&TrialRow> {
+    let mut sorted = Vec::from_iter(rows);
+    sorted.sort_by_key(|&row| (&row.variant, row.trial));
+    for (&earlier, &later) in sorted.iter().zip(sorted.iter().skip(1)) {
+        let is_same_trial = earlier.variant == later.variant && earlier.trial == later.trial;
+        if is_same_trial && !earlier.agrees_with(later) {
+            return Some(earlier);
+        }
+    }
+    None
 }
 
 #[cfg(test)]

@@ -1,15 +1,19 @@
 //! Horizontal bars, each with its value and a whisker for its spread.
 
-use plotters::style::Color as _;
+use plotters::style::{Color as _, RGBAColor};
 
 use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, X_AXIS_HEIGHT, colour, fit};
 use super::{Axis, Estimate};
-use crate::lab::report::charts::{GRID, INK, SOFT};
+use crate::lab::report::Scale;
+use crate::lab::report::charts::{INK, SOFT};
 
 /// More bars are not readable on a slide.
 pub(crate) const MAX_BARS: usize = 16;
 /// The space between two groups, as a share of a row.
 const GROUP_GAP: f64 = 0.5;
+/// In pixels.
+const MAX_LABEL_WIDTH: f64 = 400.0;
+const MAX_ROW_HEIGHT: f64 = 150.0;
 
 pub(crate) struct Bars {
     pub axis: Axis,
@@ -47,42 +51,27 @@ impl Bars {
         }
         area.bottom -= X_AXIS_HEIGHT;
         let groups: Vec<&[Bar]> = self.bars.chunk_by(|a, b| a.label == b.label).collect();
-        let gap = if groups.len() < self.bars.len() { GROUP_GAP } else { 0.0 };
-        let rows = self.bars.len() as f64 + gap * groups.len() as f64;
-        let pitch = ((area.bottom - area.top) / rows).min(150.0);
-        let size = (pitch * 0.7).clamp(14.0, 26.0);
+        let spacing = BarSpacing::new(area, self.bars.len(), groups.len());
 
-        let font = Font::new(size, INK);
+        let font = Font::new(spacing.text_size, INK);
         let labels = groups.iter().map(|group| font.width(&group[0].label));
-        let label_room = labels.fold(0.0, f64::max).min(400.0);
+        let label_room = labels.fold(0.0, f64::max).min(MAX_LABEL_WIDTH);
         area.left += label_room + 24.0;
-        let ruler = self.ruler(area, size);
-        let ticks = ruler.ticks(8);
-        for &tick in &ticks {
-            canvas.line(
-                &[(ruler.pixel_of(tick), area.top), (ruler.pixel_of(tick), area.bottom)],
-                GRID,
-                1,
-            );
-        }
-        canvas.x_axis(area, &ruler, &ticks);
+        let ruler = self.ruler(area, spacing.text_size);
+        canvas.x_axis_with_grid(area, &ruler, &ruler.ticks(8));
 
-        let mut y = f64::midpoint(area.top, area.bottom) - pitch * (rows - gap) / 2.0;
+        let mut y = spacing.top;
         for group in groups {
             let label = fit(&group[0].label, font, label_room);
-            let middle = y + pitch * group.len() as f64 / 2.0;
+            let middle = y + spacing.row_height * group.len() as f64 / 2.0;
             canvas.text(&label, font.right(), (area.left - 16.0, middle));
             for bar in group {
-                let thickness = pitch * if gap > 0.0 { 0.86 } else { 0.62 };
-                self.draw_bar(
-                    canvas,
-                    &ruler,
-                    bar,
-                    BarGeometry { y: y + pitch / 2.0, thickness, size },
-                );
-                y += pitch;
+                let y_middle = y + spacing.row_height / 2.0;
+                BarPainter { canvas, ruler: &ruler, spacing, y: y_middle }
+                    .draw(bar, self.axis.scale);
+                y += spacing.row_height;
             }
-            y += pitch * gap;
+            y += spacing.group_gap;
         }
     }
 
@@ -99,51 +88,93 @@ impl Bars {
         let length = area.right - area.left;
         Ruler::new(&self.axis, (0.0, high * length / (length - room)), (area.left, area.right))
     }
+}
 
-    fn draw_bar(&self, canvas: &Canvas<'_, '_>, ruler: &Ruler, bar: &Bar, row: BarGeometry) {
-        let BarGeometry { y, thickness, size } = row;
-        let Some(estimate) = bar.estimate else {
-            canvas.text("-", Font::new(size, SOFT), (ruler.pixel_of(0.0) + 14.0, y));
-            return;
-        };
-        // A pale bar is only a lower bound.
-        let opacity = if estimate.value.exact().is_some() { 0.8 } else { 0.3 };
-        let fill = |from: f64, to: f64, series: usize| {
-            let right = ruler.pixel_of(to).max(ruler.pixel_of(0.0) + 3.0);
-            let corner = (ruler.pixel_of(from), y - thickness / 2.0);
-            canvas.rectangle(corner, (right, y + thickness / 2.0), colour(series).mix(opacity));
-        };
-        if bar.parts.is_empty() {
-            fill(0.0, estimate.value.low(), bar.series);
-        }
-        let mut from = 0.0;
-        for (series, length) in bar.parts.iter().enumerate().filter(|(_, length)| **length > 0.0) {
-            fill(from, from + length, series);
-            from += length;
-        }
-        if let Some((low, high)) = estimate.spread.filter(|(low, high)| low < high) {
-            // Along the lower edge, because the label stands at the end of the bar.
-            let edge = y + (thickness / 2.0).max(size * 0.6);
-            let cap = (thickness / 6.0).min(8.0);
-            canvas.line(&[(ruler.pixel_of(low), edge), (ruler.pixel_of(high), edge)], INK, 2);
-            for x in [ruler.pixel_of(low), ruler.pixel_of(high)] {
-                canvas.line(&[(x, edge - cap), (x, edge + cap)], INK, 2);
-            }
-        }
-        let font = Font::new(size, INK).bold();
-        let value = estimate.label(self.axis.scale);
-        let x = ruler.pixel_of(estimate.value.low()) + 16.0;
-        canvas.text(&value, font, (x, y));
-        if let Some(warning) = estimate.warning() {
-            canvas.text(&warning, Font::new(SMALL, WARNING), (x + font.width(&value) + 16.0, y));
+/// The vertical layout of all bars, in pixels.
+#[derive(Clone, Copy)]
+struct BarSpacing {
+    top: f64,
+    row_height: f64,
+    group_gap: f64,
+    thickness: f64,
+    text_size: f64,
+}
+
+impl BarSpacing {
+    /// Spreads the bars over an area, or centres them if there are few.
+    fn new(area: Area, bars: usize, groups: usize) -> BarSpacing {
+        let is_grouped = groups < bars;
+        let gap = if is_grouped { GROUP_GAP } else { 0.0 };
+        let rows = bars as f64 + gap * groups as f64;
+        let row_height = ((area.bottom - area.top) / rows).min(MAX_ROW_HEIGHT);
+        BarSpacing {
+            top: f64::midpoint(area.top, area.bottom) - row_height * (rows - gap) / 2.0,
+            row_height,
+            group_gap: row_height * gap,
+            thickness: row_height * if is_grouped { 0.86 } else { 0.62 },
+            text_size: (row_height * 0.7).clamp(14.0, 26.0),
         }
     }
 }
 
-/// The middle of a bar, its thickness and the size of its text, in pixels.
-#[derive(Clone, Copy)]
-struct BarGeometry {
+/// Draws the bar whose middle is at `y`.
+struct BarPainter<'a, 'b> {
+    canvas: &'a Canvas<'a, 'b>,
+    ruler: &'a Ruler,
+    spacing: BarSpacing,
     y: f64,
-    thickness: f64,
-    size: f64,
+}
+
+impl BarPainter<'_, '_> {
+    fn draw(&self, bar: &Bar, scale: Scale) {
+        let Some(estimate) = bar.estimate else {
+            let font = Font::new(self.spacing.text_size, SOFT);
+            self.canvas.text("-", font, (self.ruler.pixel_of(0.0) + 14.0, self.y));
+            return;
+        };
+        // A pale bar is only a lower bound.
+        let opacity = if estimate.value.exact().is_some() { 0.8 } else { 0.3 };
+        if bar.parts.is_empty() {
+            self.fill(0.0, estimate.value.low(), colour(bar.series).mix(opacity));
+        }
+        let mut from = 0.0;
+        for (series, length) in bar.parts.iter().enumerate().filter(|(_, length)| **length > 0.0) {
+            self.fill(from, from + length, colour(series).mix(opacity));
+            from += length;
+        }
+        if let Some((low, high)) = estimate.spread.filter(|(low, high)| low < high) {
+            self.whisker(self.ruler.pixel_of(low), self.ruler.pixel_of(high));
+        }
+        self.label(estimate, scale);
+    }
+
+    fn fill(&self, from: f64, to: f64, colour: RGBAColor) {
+        const MIN_VISIBLE: f64 = 3.0;
+        let left = self.ruler.pixel_of(from);
+        let right = self.ruler.pixel_of(to).max(self.ruler.pixel_of(0.0) + MIN_VISIBLE);
+        let half = self.spacing.thickness / 2.0;
+        self.canvas.rectangle((left, self.y - half), (right, self.y + half), colour);
+    }
+
+    /// Draws along the lower edge, because the label stands at the end of the bar.
+    fn whisker(&self, left: f64, right: f64) {
+        let BarSpacing { thickness, text_size, .. } = self.spacing;
+        let edge = self.y + (thickness / 2.0).max(text_size * 0.6);
+        let cap = (thickness / 6.0).min(8.0);
+        self.canvas.line(&[(left, edge), (right, edge)], INK, 2);
+        for x in [left, right] {
+            self.canvas.line(&[(x, edge - cap), (x, edge + cap)], INK, 2);
+        }
+    }
+
+    fn label(&self, estimate: Estimate, scale: Scale) {
+        let font = Font::new(self.spacing.text_size, INK).bold();
+        let value = estimate.label(scale);
+        let x = self.ruler.pixel_of(estimate.value.low()) + 16.0;
+        self.canvas.text(&value, font, (x, self.y));
+        if let Some(warning) = estimate.warning() {
+            let after_value = x + font.width(&value) + 16.0;
+            self.canvas.text(&warning, Font::new(SMALL, WARNING), (after_value, self.y));
+        }
+    }
 }

@@ -241,6 +241,14 @@ impl Canvas<'_, '_> {
         ruler
     }
 
+    /// Like [`Canvas::x_axis`], with a line through the area at each tick.
+    pub fn x_axis_with_grid(&self, area: Area, ruler: &Ruler, ticks: &[f64]) {
+        for x in ticks.iter().map(|&tick| ruler.pixel_of(tick)) {
+            self.line(&[(x, area.top), (x, area.bottom)], GRID, 1);
+        }
+        self.x_axis(area, ruler, ticks);
+    }
+
     /// Draws a horizontal axis below the area.
     pub fn x_axis(&self, area: Area, ruler: &Ruler, ticks: &[f64]) {
         let y = area.bottom;

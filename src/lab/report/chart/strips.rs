@@ -6,7 +6,7 @@ use super::Axis;
 use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, X_AXIS_HEIGHT, colour, fit};
 use crate::base::tr;
 use crate::lab::report::Scale;
-use crate::lab::report::charts::{GRID, INK, SOFT};
+use crate::lab::report::charts::{INK, SOFT};
 use crate::report::grouped;
 
 /// More strips make a chart that is too tall to take in.
@@ -18,6 +18,8 @@ const PITCH: f64 = 58.0;
 const MAX_DOTS: usize = 300;
 /// The room for the trials that never recover.
 const ENDLESS_ROOM: f64 = 190.0;
+/// The room around the centre of a dot.
+const DOT_ROOM: f64 = 10.0;
 /// The room between two panels.
 const GAP: f64 = 64.0;
 /// The part of an axis that follows its highest value.
@@ -66,6 +68,35 @@ struct Lane {
     text_size: f64,
 }
 
+impl Lane {
+    /// Divides an area into equal lanes, each with room for a line of notes above its dots.
+    fn divide(area: Area, count: usize) -> Vec<Lane> {
+        let height = (area.bottom - area.top) / count as f64;
+        let text_size = (height * 0.3).clamp(15.0, TEXT);
+        let scatter = ((height - text_size - 30.0) / 2.0).clamp(3.0, 34.0);
+        let middles = (0..count).map(|index| area.top + height * (index as f64 + 0.5));
+        middles
+            .map(|middle| Lane { y: middle + text_size / 2.0 + 2.0, scatter, text_size })
+            .collect()
+    }
+
+    fn top(self) -> f64 {
+        self.y - self.scatter - DOT_ROOM
+    }
+
+    fn bottom(self) -> f64 {
+        self.y + self.scatter + DOT_ROOM
+    }
+
+    fn note_y(self) -> f64 {
+        self.top() - self.text_size * 0.6
+    }
+
+    fn dot_y(self, index: usize) -> f64 {
+        self.y + self.scatter * offset(index, GOLDEN)
+    }
+}
+
 impl Strips {
     /// Returns the height that the chart needs beyond the usual one.
     pub(super) fn extra_height(&self) -> f64 {
@@ -73,9 +104,6 @@ impl Strips {
     }
 
     pub(super) fn draw(&self, canvas: &Canvas<'_, '_>, mut area: Area) {
-        let font = Font::new(if self.labels.len() > 4 { TEXT } else { 24.0 }, INK).bold();
-        let widths = self.labels.iter().map(|label| font.width(label));
-        let label_room = widths.fold(0.0, f64::max).min(480.0 / self.panels.len().max(1) as f64);
         canvas.text(&self.labels_title, Font::new(SMALL + 2.0, SOFT), (area.left, area.top + 2.0));
         area.top += 18.0;
         let header = area.top + 12.0;
@@ -83,30 +111,31 @@ impl Strips {
             area.top += 34.0;
         }
         area.bottom -= X_AXIS_HEIGHT;
-        let pitch = (area.bottom - area.top) / self.labels.len() as f64;
-        let text_size = (pitch * 0.3).clamp(15.0, TEXT);
-        let scatter = ((pitch - text_size - 30.0) / 2.0).clamp(3.0, 34.0);
-        let lane = |index: usize| {
-            let y = area.top + pitch * (index as f64 + 0.5) + text_size / 2.0 + 2.0;
-            Lane { y, scatter, text_size }
-        };
-        for (index, label) in self.labels.iter().enumerate() {
-            let at = (area.left + label_room, lane(index).y);
-            canvas.text(&fit(label, font, label_room), font.right(), at);
-        }
-        let left = area.left + label_room + 36.0;
+        let lanes = Lane::divide(area, self.labels.len());
+        let left = self.draw_labels(canvas, area.left, &lanes) + 36.0;
         let width = (area.right - left + GAP) / self.panels.len() as f64;
         for (index, panel) in self.panels.iter().enumerate() {
             let left = left + width * index as f64;
             let font = Font::new(TEXT, INK).bold();
             canvas.text(&fit(&panel.title, font, width - GAP), font, (left, header));
-            panel.draw(canvas, Area { left, right: left + width - GAP, ..area }, &lane);
+            panel.draw(canvas, Area { left, right: left + width - GAP, ..area }, &lanes);
         }
+    }
+
+    /// Draws the column of labels, and returns its right edge.
+    fn draw_labels(&self, canvas: &Canvas<'_, '_>, left: f64, lanes: &[Lane]) -> f64 {
+        let font = Font::new(if self.labels.len() > 4 { TEXT } else { 24.0 }, INK).bold();
+        let widest = self.labels.iter().map(|label| font.width(label)).fold(0.0, f64::max);
+        let room = widest.min(480.0 / self.panels.len().max(1) as f64);
+        for (label, lane) in self.labels.iter().zip(lanes) {
+            canvas.text(&fit(label, font, room), font.right(), (left + room, lane.y));
+        }
+        left + room
     }
 }
 
 impl StripPanel {
-    fn draw(&self, canvas: &Canvas<'_, '_>, mut area: Area, lane: &dyn Fn(usize) -> Lane) {
+    fn draw(&self, canvas: &Canvas<'_, '_>, mut area: Area, lanes: &[Lane]) {
         let has_endless = self.strips.iter().any(|strip| strip.endless > 0);
         let endless_x = area.right - (ENDLESS_ROOM - 20.0) / 2.0;
         if has_endless {
@@ -122,14 +151,11 @@ impl StripPanel {
         if self.is_of_counts() {
             ticks.retain(|tick| tick.fract() == 0.0);
         }
-        for x in ticks.iter().map(|&tick| ruler.pixel_of(tick)) {
-            canvas.line(&[(x, area.top), (x, area.bottom)], GRID, 1);
-        }
-        canvas.x_axis(area, &ruler, &ticks);
-        for (index, strip) in self.strips.iter().enumerate() {
-            strip.draw(canvas, area, &ruler, lane(index));
+        canvas.x_axis_with_grid(area, &ruler, &ticks);
+        for (strip, &lane) in self.strips.iter().zip(lanes) {
+            strip.draw(canvas, area, &ruler, lane);
             if has_endless {
-                strip.draw_endless(canvas, endless_x, lane(index));
+                strip.draw_endless(canvas, endless_x, lane);
             }
         }
     }
@@ -148,15 +174,13 @@ impl Strip {
     fn draw(&self, canvas: &Canvas<'_, '_>, area: Area, ruler: &Ruler, lane: Lane) {
         let step = self.values.len().div_ceil(MAX_DOTS).max(1);
         for (index, &value) in self.values.iter().rev().step_by(step).enumerate() {
-            let y = lane.y + lane.scatter * offset(index, GOLDEN);
             let colour = if value > 0.0 { self.colour() } else { SOFT };
-            canvas.faint_dot((ruler.pixel_of(value), y), 7, colour);
+            canvas.faint_dot((ruler.pixel_of(value), lane.dot_y(index)), 7, colour);
         }
         self.draw_notes(canvas, area, ruler, lane);
     }
 
     fn draw_notes(&self, canvas: &Canvas<'_, '_>, area: Area, ruler: &Ruler, lane: Lane) {
-        let top = lane.y - lane.scatter - 10.0;
         let mut taken: Vec<(f64, f64)> = Vec::new();
         for StripNote { value, text } in &self.notes {
             let font = Font::new(lane.text_size, INK);
@@ -167,27 +191,23 @@ impl Strip {
             if taken.iter().any(|&(from, to)| from < left + width && left < to) {
                 continue;
             }
-            canvas.line(&[(x, top), (x, lane.y + lane.scatter + 10.0)], INK, 2);
-            canvas.text(text, font.centred(), (left + width / 2.0, top - lane.text_size * 0.6));
+            canvas.line(&[(x, lane.top()), (x, lane.bottom())], INK, 2);
+            canvas.text(text, font.centred(), (left + width / 2.0, lane.note_y()));
             taken.push((left - 12.0, left + width + 12.0));
         }
     }
 
     fn draw_endless(&self, canvas: &Canvas<'_, '_>, x: f64, lane: Lane) {
         for index in 0..self.endless.min(MAX_DOTS) {
-            let y = lane.y + lane.scatter * offset(index, GOLDEN);
-            canvas.faint_dot(
-                (x + 56.0 * offset(index * index, std::f64::consts::SQRT_2), y),
-                7,
-                WARNING,
-            );
+            // Squaring the index keeps the dots from forming a lattice.
+            let sideways = 56.0 * offset(index * index, std::f64::consts::SQRT_2);
+            canvas.faint_dot((x + sideways, lane.dot_y(index)), 7, WARNING);
         }
         let some = grouped(self.endless);
         let all = grouped(self.endless + self.values.len());
         let ink = if self.endless > 0 { WARNING } else { SOFT };
         let font = Font::new(lane.text_size + 3.0, ink).bold().centred();
-        let y = lane.y - lane.scatter - 10.0 - lane.text_size * 0.6;
-        canvas.text(&tr!("{some} of {all}", "{some} / {all}"), font, (x, y));
+        canvas.text(&tr!("{some} of {all}", "{some} / {all}"), font, (x, lane.note_y()));
     }
 }
 

@@ -144,38 +144,57 @@ fn rank_among<'a>(rows: &[&'a Row], variants: &BTreeSet<usize>) -> Option<Rankin
 /// Rules out variants by the differences for which `counts` holds.
 fn rank_by<'a>(
     rows: &[&'a Row],
-    mut left: BTreeSet<usize>,
+    variants: BTreeSet<usize>,
     counts: fn(&Finding<'_>) -> bool,
 ) -> Option<Ranking<'a>> {
-    let mut reasons = Vec::new();
-    let mut is_shown = true;
+    let mut contest = Elimination { left: variants, reasons: Vec::new(), is_shown: true };
+    // A metric has a row for each fault. What is shown under any of them outranks a suspicion.
     for of_metric in rows.chunk_by(|a, b| a.metric == b.metric) {
         for least in [Strength::Shown, Strength::Suspected] {
             for row in of_metric {
-                let mut findings = differences_from_lowest(row, &left);
-                findings.retain(|finding| finding.strength >= least && counts(finding));
-                // Once there is a reason, a moderate difference that may be chance is not another.
-                findings.retain(|it| {
-                    reasons.is_empty() || it.strength == Strength::Shown || it.is_large()
-                });
-                for finding in &findings {
-                    left.remove(&finding.high.variant);
-                    is_shown &= finding.strength == Strength::Shown;
-                }
-                let largest =
-                    findings.iter().max_by(|a, b| a.high.mean().total_cmp(&b.high.mean()));
-                reasons.extend(largest.copied());
+                contest.rule_out(row, |finding| finding.strength >= least && counts(finding));
             }
         }
     }
-    let mut best = Vec::from_iter(left);
-    let sides = &reasons.first()?.row.sides;
-    best.sort_by(|&a, &b| sides[a].mean().total_cmp(&sides[b].mean()));
-    let winner = *best.first()?;
-    let lead = against_winner(reasons.first()?, winner);
-    let last = reasons.iter().rfind(|it| it.row.metric != lead.row.metric);
-    let decider = last.map(|reason| against_winner(reason, winner));
-    Some(Ranking { best, lead, decider, is_shown })
+    contest.into_ranking()
+}
+
+/// A ranking in progress.
+struct Elimination<'a> {
+    /// The variants that have not been ruled out.
+    left: BTreeSet<usize>,
+    /// The largest difference of each step that has ruled out some.
+    reasons: Vec<Finding<'a>>,
+    is_shown: bool,
+}
+
+impl<'a> Elimination<'a> {
+    fn rule_out(&mut self, row: &'a Row, counts: impl Fn(&Finding<'a>) -> bool) {
+        let mut findings = differences_from_lowest(row, &self.left);
+        findings.retain(counts);
+        // Once there is a reason, a moderate difference that may be chance is not another.
+        if !self.reasons.is_empty() {
+            findings.retain(|it| it.strength == Strength::Shown || it.is_large());
+        }
+        for finding in &findings {
+            self.left.remove(&finding.high.variant);
+            self.is_shown &= finding.strength == Strength::Shown;
+        }
+        let largest = findings.iter().max_by(|a, b| a.high.mean().total_cmp(&b.high.mean()));
+        self.reasons.extend(largest.copied());
+    }
+
+    fn into_ranking(self) -> Option<Ranking<'a>> {
+        let first = self.reasons.first()?;
+        let sides = &first.row.sides;
+        let mut best = Vec::from_iter(self.left);
+        best.sort_by(|&a, &b| sides[a].mean().total_cmp(&sides[b].mean()));
+        let winner = *best.first()?;
+        let lead = against_winner(first, winner);
+        let last = self.reasons.iter().rfind(|it| it.row.metric != lead.row.metric);
+        let decider = last.map(|reason| against_winner(reason, winner));
+        Some(Ranking { best, lead, decider, is_shown: self.is_shown })
+    }
 }
 
 /// Makes the winner the low side of a finding, if the difference also holds against it.
