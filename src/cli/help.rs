@@ -12,11 +12,20 @@ use crate::base::{Error, error, listed, text, tr};
 use crate::report::{Cell, Column, Report, Table, Tone};
 
 /// Subcommands under a heading.
-pub(super) type Group = (String, Vec<String>);
+pub(super) struct CommandGroup<'a> {
+    pub title: String,
+    pub names: Vec<&'a str>,
+}
 
-/// Describes a command that has been built. `-h` leaves out the long descriptions. If there are no
-/// `groups`, the subcommands are listed under one heading.
-pub(super) fn help(command: &Command, groups: &[Group], is_long: bool) -> Report {
+impl<'a> CommandGroup<'a> {
+    pub fn all(command: &'a Command) -> Self {
+        let names = command.get_subcommands().map(Command::get_name).filter(|name| *name != "help");
+        CommandGroup { title: tr!("Commands", "命令"), names: names.collect() }
+    }
+}
+
+/// Describes a command that has been built. `-h` leaves out the long descriptions.
+pub(super) fn help(command: &Command, groups: &[CommandGroup<'_>], is_long: bool) -> Report {
     let mut report = Report::default();
     let about = command.get_about().map(ToString::to_string).unwrap_or_default();
     report.text(&about);
@@ -28,9 +37,7 @@ pub(super) fn help(command: &Command, groups: &[Group], is_long: bool) -> Report
     report.blank();
     report.text(tr!("Usage: {}", "用法：{}", usage(command)));
 
-    let names = command.get_subcommands().map(|below| below.get_name().to_string());
-    let all = [(tr!("Commands", "命令"), names.filter(|name| name != "help").collect())];
-    for (title, names) in if groups.is_empty() { &all } else { groups } {
+    for CommandGroup { title, names } in groups {
         let found = names.iter().filter_map(|name| command.find_subcommand(name));
         let rows = found.filter(|below| !below.is_hide_set()).map(|below| {
             let about = below.get_about().map(ToString::to_string).unwrap_or_default();
@@ -163,7 +170,7 @@ fn error_message(error: &clap::Error) -> Error {
     let subcommand = quoted_context(error, ContextKind::InvalidSubcommand).concat();
     let others = listed(&quoted_context(error, ContextKind::PriorArg));
     match error.kind() {
-        ErrorKind::InvalidValue if value == "``" => {
+        ErrorKind::InvalidValue if context(error, ContextKind::InvalidValue) == [""] => {
             error!("{arg} needs a value", "{arg} 需要一个值")
         }
         ErrorKind::InvalidValue => {
@@ -215,6 +222,7 @@ fn why_invalid(error: &clap::Error) -> Error {
     if source.is::<ParseFloatError>() {
         return error!("expected a number", "应为数字");
     }
+    // clap has no type for a value that is out of range, only "0 is not in 1..=60".
     let text = source.to_string();
     let range = text.split_once(" is not in ").and_then(|(_, range)| range.split_once(".."));
     match range {
@@ -228,12 +236,15 @@ fn why_invalid(error: &clap::Error) -> Error {
     }
 }
 
-/// Returns the words that an error names, each in backticks.
-fn quoted_context(error: &clap::Error, kind: ContextKind) -> Vec<String> {
-    let words = match error.get(kind) {
+/// Returns the words that an error names.
+fn context(error: &clap::Error, kind: ContextKind) -> &[String] {
+    match error.get(kind) {
         Some(ContextValue::String(word)) => std::slice::from_ref(word),
-        Some(ContextValue::Strings(words)) => words.as_slice(),
+        Some(ContextValue::Strings(words)) => words,
         _ => &[],
-    };
-    words.iter().map(|word| format!("`{word}`")).collect()
+    }
+}
+
+fn quoted_context(error: &clap::Error, kind: ContextKind) -> Vec<String> {
+    context(error, kind).iter().map(|word| format!("`{word}`")).collect()
 }

@@ -17,6 +17,7 @@ use crate::scenario::library;
 use crate::trace::MODEL;
 use crate::tui::theme::Palette;
 use exit::Exit;
+use help::CommandGroup;
 use options::{parse_lang, parse_palette, resolve_lang};
 
 #[doc(hidden)]
@@ -59,9 +60,9 @@ mod typed;
 pub mod verify;
 pub mod what_if;
 
-/// Returns all subcommands, grouped and ordered as in `--help`. The line that `--help` shows for a
+/// Returns the subcommands, grouped and ordered as in `--help`. The line that `--help` shows for a
 /// subcommand is the `about` of its options struct.
-fn subcommands() -> [(Localized, Vec<Subcommand>); 5] {
+fn subcommands() -> [(Localized, Vec<Subcommand>); 4] {
     let watch = vec![
         Subcommand::new("play", play::run),
         Subcommand::new("lessons", lessons::run),
@@ -81,25 +82,29 @@ fn subcommands() -> [(Localized, Vec<Subcommand>); 5] {
         Subcommand::new("slot", slot::run),
         Subcommand::new("verify", verify::run),
     ];
-    let earlier = vec![
-        Subcommand::new("shot", export::picture::run),
-        Subcommand::new("budget", lab::budget::run),
-        Subcommand::new("versions", lab::versions::run),
-        Subcommand::new("no-return", lab::no_return::run),
-        Subcommand::new("install-shims", serve::install_shims::run),
-    ];
     [
         (localized("Watch", "观看"), watch),
         (localized("Experiment", "实验"), experiment),
         (localized("Your cluster", "你的集群"), your_cluster),
         (localized("Real clients", "真实客户端"), vec![Subcommand::new("serve", serve::run)]),
-        (LEGACY_GROUP, earlier),
     ]
 }
 
-/// The group for legacy subcommands that have since become options or nested subcommands. They
-/// still work, but are hidden from `--help`.
-const LEGACY_GROUP: Localized = localized("", "");
+/// Returns the names that still work for what is also an option or a nested subcommand. They are
+/// hidden from `--help`.
+fn legacy_subcommands() -> Vec<Subcommand> {
+    vec![
+        Subcommand::new("shot", export::picture::run),
+        Subcommand::new("budget", lab::budget::run),
+        Subcommand::new("versions", lab::versions::run),
+        Subcommand::new("no-return", lab::no_return::run),
+        Subcommand::new("install-shims", serve::install_shims::run),
+    ]
+}
+
+fn listed_subcommands() -> impl Iterator<Item = Subcommand> {
+    subcommands().into_iter().flat_map(|(_, group)| group)
+}
 
 /// A row of [`subcommands`].
 struct Subcommand {
@@ -114,6 +119,10 @@ impl Subcommand {
             run(&A::from_arg_matches(found).unwrap_or_else(|e| exit_for_clap(&e, &[])))
         };
         Subcommand { name, define: A::augment_args, run: Box::new(run) }
+    }
+
+    fn definition(&self) -> clap::Command {
+        (self.define)(clap::Command::new(self.name))
     }
 }
 
@@ -185,7 +194,7 @@ fn run_command() -> ExitCode {
     let Some((name, options)) = found.subcommand() else {
         return play::open(global.lang, global.palette);
     };
-    let mut all = subcommands().into_iter().flat_map(|(_, group)| group);
+    let mut all = listed_subcommands().chain(legacy_subcommands());
     let subcommand = all.find(|subcommand| subcommand.name == name);
     let code = subcommand.map_or(ExitCode::FAILURE, |found| (found.run)(options));
     if code == ExitCode::from(Exit::Error) {
@@ -197,14 +206,9 @@ fn run_command() -> ExitCode {
 /// Returns the clap definition from which the reference page, man pages and shell completions are
 /// generated.
 pub fn command() -> clap::Command {
-    let mut program = GlobalOptions::command();
-    for (group, subcommands) in subcommands() {
-        for Subcommand { name, define, .. } in subcommands {
-            program =
-                program.subcommand(define(clap::Command::new(name)).hide(group == LEGACY_GROUP));
-        }
-    }
-    program
+    GlobalOptions::command()
+        .subcommands(listed_subcommands().map(|it| it.definition()))
+        .subcommands(legacy_subcommands().iter().map(|it| it.definition().hide(true)))
 }
 
 /// Parses the arguments. A number without a subcommand is passed to `play`, which opens the file of
@@ -213,24 +217,25 @@ fn parse_arguments() -> ArgMatches {
     let mut words = typed::normalize_arguments(&command(), std::env::args_os().collect());
     // Help and errors are written while the arguments are parsed, so the language comes first.
     resolve_lang(typed::find_lang_option(&words)).make_current();
-    command().try_get_matches_from(&words).unwrap_or_else(|error| {
-        let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand) else {
-            exit_for_clap(&error, &words)
-        };
-        if word.bytes().all(|b| b.is_ascii_digit()) {
-            let at = words.iter().position(|w| *w == **word).unwrap_or(words.len());
-            words.insert(at, "play".into());
-            return command()
-                .try_get_matches_from(&words)
-                .unwrap_or_else(|e| exit_for_clap(&e, &words));
-        }
-        let is_misspelt =
-            !is_scenario(word) && error.get(ContextKind::SuggestedSubcommand).is_some();
-        if is_misspelt || error.kind() != ErrorKind::InvalidSubcommand {
-            exit_for_clap(&error, &words);
-        }
-        reject(unknown_command_error(word))
-    })
+    let error = match command().try_get_matches_from(&words) {
+        Ok(found) => return found,
+        Err(error) => error,
+    };
+    let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand) else {
+        exit_for_clap(&error, &words)
+    };
+    if word.bytes().all(|b| b.is_ascii_digit()) {
+        let at = words.iter().position(|w| *w == **word).unwrap_or(words.len());
+        words.insert(at, "play".into());
+        return command()
+            .try_get_matches_from(&words)
+            .unwrap_or_else(|e| exit_for_clap(&e, &words));
+    }
+    let is_misspelt = !is_scenario(word) && error.get(ContextKind::SuggestedSubcommand).is_some();
+    if is_misspelt || error.kind() != ErrorKind::InvalidSubcommand {
+        exit_for_clap(&error, &words);
+    }
+    reject(unknown_command_error(word))
 }
 
 fn is_scenario(word: &str) -> bool {
@@ -260,13 +265,8 @@ fn exit_for_clap(message: &clap::Error, words: &[OsString]) -> ! {
     let printed = match message.kind() {
         ErrorKind::DisplayVersion => output::print(|out| write!(out, "{}", message.render())),
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-            let mut groups = Vec::new();
-            if named.get_name() == program.get_name() {
-                for (title, members) in subcommands() {
-                    let names = members.iter().map(|member| member.name.to_string());
-                    groups.push((title.to_string(), names.collect()));
-                }
-            }
+            let is_program = named.get_name() == program.get_name();
+            let groups = if is_program { help_groups() } else { vec![CommandGroup::all(named)] };
             let is_long = !words.iter().any(|word| word == "-h");
             output::show(&help::help(named, &groups, is_long))
         }
@@ -276,6 +276,15 @@ fn exit_for_clap(message: &clap::Error, words: &[OsString]) -> ! {
         reject(error);
     }
     std::process::exit(message.exit_code())
+}
+
+fn help_groups() -> Vec<CommandGroup<'static>> {
+    let mut groups = Vec::new();
+    for (title, members) in subcommands() {
+        let names = members.iter().map(|member| member.name).collect();
+        groups.push(CommandGroup { title: title.to_string(), names });
+    }
+    groups
 }
 
 /// Ends the program because of a wrong command line.
