@@ -27,7 +27,6 @@ pub(super) struct Operation {
     pub text: String,
     pub hosts: Vec<HostId>,
     pub kind: OperationKind,
-    pub is_command: bool,
 }
 
 /// Operations of the same kind can form a series.
@@ -52,11 +51,15 @@ pub(super) enum OperationKind {
     Fact(Discriminant<Fact>),
     Delay,
     EndOfDelay,
-    /// Only operations with the same text belong together.
-    Text(String),
+    /// The start or end of redis-cli, or the copying of a file. Only identical ones form a series.
+    Tool(String),
 }
 
 impl OperationKind {
+    pub fn is_command(&self) -> bool {
+        matches!(self, OperationKind::Command { .. } | OperationKind::Tool(_))
+    }
+
     /// Says what happens to the hosts, in the plural: "lose power".
     pub fn predicate(&self) -> Option<String> {
         Some(match self {
@@ -157,7 +160,7 @@ fn describe_fault(w: &World, group: &[&Event]) -> Operation {
         let others = target_names(w, first.at, &hosts[1..]);
         tr!("{}; likewise {others}", "{}；{others} 也类似", sentence(w, first))
     };
-    Operation { at: first.at, text, hosts, kind, is_command: false }
+    Operation { at: first.at, text, hosts, kind }
 }
 
 fn kind_of_fault(group: &[&Event]) -> OperationKind {
@@ -193,7 +196,7 @@ fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<Operation> {
         let name = target_names(w, at, &[host]);
         let text = tr!("{name} is sent SIGTERM", "{name} 收到 SIGTERM");
         let kind = OperationKind::Terminate;
-        operations.push(Operation { at, text, hosts: vec![host], kind, is_command: false });
+        operations.push(Operation { at, text, hosts: vec![host], kind });
     }
     operations
 }
@@ -280,7 +283,7 @@ fn delay_operations(w: &World) -> Vec<Operation> {
                 tr!("links of {names} get a delay of {extra}", "{names} 的链路增加 {extra} 的延迟");
             (OperationKind::Delay, text)
         };
-        operations.push(Operation { at, text, hosts, kind, is_command: false });
+        operations.push(Operation { at, text, hosts, kind });
     }
     operations
 }
@@ -304,9 +307,9 @@ fn commands(w: &World, events: &[Event]) -> Vec<Operation> {
             }
             _ => continue,
         };
-        let kind = OperationKind::Text(text.clone());
+        let kind = OperationKind::Tool(text.clone());
         let hosts = vec![event.host];
-        operations.push(Operation { at: event.at, text, hosts, kind, is_command: true });
+        operations.push(Operation { at: event.at, text, hosts, kind });
     }
     operations
 }
@@ -323,7 +326,7 @@ fn describe_command(w: &World, event: &Event, command: &str, reply: &str) -> Ope
         None => tr!("{name} receives `{command}`", "{name} 收到 `{command}`"),
     };
     let kind = OperationKind::Command { command, reply: reply.map(String::from) };
-    Operation { at: event.at, text, hosts: vec![event.host], kind, is_command: true }
+    Operation { at: event.at, text, hosts: vec![event.host], kind }
 }
 
 /// Returns a short reply or the code of an error. A plain OK is not worth mentioning.

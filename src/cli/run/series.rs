@@ -16,23 +16,54 @@ const MIN_LENGTH_OF_SIMILAR: usize = 5;
 const MAX_NAMES: usize = 9;
 
 /// Operations that share a line.
-pub(super) struct Series {
-    /// Indexes of the operations, in ascending order.
-    pub members: Vec<usize>,
+pub(super) struct Series<'a> {
+    /// In chronological order, and never empty.
+    members: Vec<SeriesMember<'a>>,
     pub text: String,
 }
 
+impl Series<'_> {
+    pub fn first(&self) -> &Operation {
+        self.members[0].operation
+    }
+
+    pub fn operations(&self) -> Vec<&Operation> {
+        operations_of(&self.members)
+    }
+}
+
+#[derive(Clone, Copy)]
+struct SeriesMember<'a> {
+    /// Its place among all operations, which also orders those that have the same time.
+    position: usize,
+    operation: &'a Operation,
+}
+
+struct SameKind<'a> {
+    kind: &'a OperationKind,
+    members: Vec<SeriesMember<'a>>,
+}
+
+fn operations_of<'a>(members: &[SeriesMember<'a>]) -> Vec<&'a Operation> {
+    members.iter().map(|member| member.operation).collect()
+}
+
 /// Puts each operation into one series. Operations and series are in chronological order.
-pub(super) fn condense(w: &World, operations: &[Operation]) -> Vec<Series> {
-    let mut by_origin: BTreeMap<Option<Dur>, Vec<usize>> = BTreeMap::new();
-    for (i, operation) in operations.iter().enumerate() {
-        by_origin.entry(rolling_restart_of(w, operation)).or_default().push(i);
+pub(super) fn condense<'a>(w: &World, operations: &'a [Operation]) -> Vec<Series<'a>> {
+    let mut by_origin: BTreeMap<Option<Dur>, Vec<SameKind<'_>>> = BTreeMap::new();
+    for (position, operation) in operations.iter().enumerate() {
+        let member = SeriesMember { position, operation };
+        let groups = by_origin.entry(rolling_restart_of(w, operation)).or_default();
+        match groups.iter_mut().find(|group| *group.kind == operation.kind) {
+            Some(group) => group.members.push(member),
+            None => groups.push(SameKind { kind: &operation.kind, members: vec![member] }),
+        }
     }
     let mut all = Vec::new();
-    for members in by_origin.into_values() {
-        all.extend(condense_some(w, operations, members));
+    for groups in by_origin.into_values() {
+        all.extend(condense_groups(w, groups));
     }
-    all.sort_by_key(|series| series.members[0]);
+    all.sort_by_key(|series| series.members[0].position);
     all
 }
 
@@ -54,58 +85,53 @@ fn rolling_restart_of(w: &World, operation: &Operation) -> Option<Dur> {
     rolling.any(|it| w.plan.steps[it].at == step).then_some(step)
 }
 
-fn condense_some(w: &World, operations: &[Operation], members: Vec<usize>) -> Vec<Series> {
-    let mut groups: Vec<Vec<usize>> = Vec::new();
-    for i in members {
-        match groups.iter_mut().find(|group| operations[group[0]].kind == operations[i].kind) {
-            Some(group) => group.push(i),
-            None => groups.push(vec![i]),
+fn condense_groups<'a>(w: &World, mut groups: Vec<SameKind<'a>>) -> Vec<Series<'a>> {
+    let mut all = Vec::new();
+    for (stop, predicate) in [
+        (OperationKind::Shutdown, tr!("are restarted", "重启")),
+        (OperationKind::Kill, tr!("are killed and restarted", "被杀死并重启")),
+    ] {
+        if let Some(series) = restarts(w, &groups, &stop, &predicate) {
+            all.push(series);
+            groups.retain(|group| *group.kind != stop && *group.kind != OperationKind::Start);
         }
     }
-    let mut all = Vec::from_iter(take_restarts(w, operations, &mut groups));
-    for members in groups {
-        let group = Vec::from_iter(members.iter().map(|&i| &operations[i]));
-        if let Some(text) = describe(w, &group) {
+    for SameKind { members, .. } in groups {
+        if let Some(text) = describe(w, &operations_of(&members)) {
             all.push(Series { members, text });
             continue;
         }
-        for i in members {
-            all.push(Series { members: vec![i], text: operations[i].text.clone() });
+        for member in members {
+            all.push(Series { members: vec![member], text: member.operation.text.clone() });
         }
     }
     all
 }
 
 /// Joins the stops and the starts, if each stop is followed by the start of the same nodes.
-fn take_restarts(
+fn restarts<'a>(
     w: &World,
-    operations: &[Operation],
-    groups: &mut Vec<Vec<usize>>,
-) -> Option<Series> {
-    let find = |kind| groups.iter().find(|group| operations[group[0]].kind == kind);
-    let starts = find(OperationKind::Start)?;
-    for (kind, predicate) in [
-        (OperationKind::Shutdown, tr!("are restarted", "重启")),
-        (OperationKind::Kill, tr!("are killed and restarted", "被杀死并重启")),
-    ] {
-        let Some(stops) = find(kind).filter(|stops| stops.len() == starts.len()) else { continue };
-        let mut members = Vec::new();
-        for (&stop, &start) in stops.iter().zip(starts) {
-            members.extend([stop, start]);
-        }
-        let is_restart = |pair: &[usize]| operations[pair[0]].hosts == operations[pair[1]].hosts;
-        let group = Vec::from_iter(stops.iter().map(|&i| &operations[i]));
-        if group.len() < MIN_LENGTH || !members.is_sorted() || !members.chunks(2).all(is_restart) {
-            continue;
-        }
-        let Some(text) = describe_turns(w, &group, &predicate, operations[*starts.last()?].at)
-        else {
-            continue;
-        };
-        groups.retain(|group| !members.contains(&group[0]));
-        return Some(Series { members, text });
+    groups: &[SameKind<'a>],
+    stop_kind: &OperationKind,
+    predicate: &str,
+) -> Option<Series<'a>> {
+    let stops = &groups.iter().find(|group| group.kind == stop_kind)?.members;
+    let starts = &groups.iter().find(|group| *group.kind == OperationKind::Start)?.members;
+    if stops.len() != starts.len() || stops.len() < MIN_LENGTH {
+        return None;
     }
-    None
+    let mut members = Vec::new();
+    for (&stop, &start) in stops.iter().zip(starts) {
+        if stop.operation.hosts != start.operation.hosts {
+            return None;
+        }
+        members.extend([stop, start]);
+    }
+    if !members.is_sorted_by_key(|member| member.position) {
+        return None;
+    }
+    let text = describe_turns(w, &operations_of(stops), predicate, starts.last()?.operation.at)?;
+    Some(Series { members, text })
 }
 
 /// Returns `None` if the operations are better told one by one.

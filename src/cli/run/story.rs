@@ -1,8 +1,8 @@
 //! The short story of a run: its faults, its commands and the key moments of its failovers.
 
 use super::series::condense;
-use crate::base::{Dur, Lang, SimTime, tr};
-use crate::cli::operations::{operations, takeover_moment};
+use crate::base::{Lang, SimTime, tr};
+use crate::cli::operations::{Operation, operations, takeover_moment};
 use crate::explain::recap::{KeyMoment, Recap};
 use crate::explain::summary::Summary;
 use crate::report::{Cell, Column, Table, Tone, counted};
@@ -24,20 +24,39 @@ enum Rank {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct RunStory {
+    formed: SimTime,
     /// In chronological order.
     lines: Vec<StoryLine>,
-    /// The same story with one line for each series of faults or commands.
+    /// The same story without narration, and with one line for each series of faults or commands.
     condensed: Vec<StoryLine>,
 }
 
 #[derive(Clone, Debug)]
 struct StoryLine {
     rank: Rank,
-    /// The time since the deployment was formed.
-    at: Dur,
+    at: SimTime,
     text: String,
     /// The number of moments that the line covers.
     count: usize,
+}
+
+impl StoryLine {
+    fn of_moment(rank: Rank, moment: KeyMoment) -> StoryLine {
+        StoryLine { rank, at: moment.at, text: moment.text, count: 1 }
+    }
+
+    fn of_operation(operation: &Operation, main: Option<&Recap>) -> StoryLine {
+        let at = operation.at;
+        let causes = main.map(|recap| [recap.milestones.down_since, recap.milestones.began]);
+        let rank = if causes.is_some_and(|causes| causes.contains(&Some(at))) {
+            Rank::Main
+        } else if operation.kind.is_command() {
+            Rank::Command
+        } else {
+            Rank::Fault
+        };
+        StoryLine { rank, at, text: operation.text.clone(), count: 1 }
+    }
 }
 
 impl RunStory {
@@ -46,35 +65,21 @@ impl RunStory {
         let Some(formed) = w.formed_at else { return RunStory::default() };
         let events = &w.trace.events[w.trace.events.partition_point(|e| e.at < formed)..];
         let main = summary.slowest().or(summary.attempts.first());
-        let causes = main.map(|recap| [recap.milestones.down_since, recap.milestones.began]);
-        let is_cause = |at| causes.is_some_and(|causes| causes.contains(&Some(at)));
-        let line =
-            |rank, at: SimTime, text| StoryLine { rank, at: at.since(formed), text, count: 1 };
-
         let operations = operations(w, events);
-        let mut lines = Vec::new();
-        for operation in &operations {
-            let rank = if operation.is_command { Rank::Command } else { Rank::Fault };
-            let rank = if is_cause(operation.at) { Rank::Main } else { rank };
-            lines.push(line(rank, operation.at, operation.text.clone()));
-        }
-        let mut condensed = Vec::new();
-        for series in condense(w, &operations) {
-            let first = &lines[series.members[0]];
-            condensed.push(StoryLine { text: series.text, count: series.members.len(), ..*first });
-            let later = series.members.iter().map(|&i| &lines[i]).filter(|it| it.at > first.at);
-            condensed.extend(later.filter(|it| it.rank == Rank::Main).cloned());
-        }
+        let failovers = failover_lines(summary, main);
 
-        let mut moments = failover_moments(summary, main);
+        let mut lines =
+            Vec::from_iter(operations.iter().map(|it| StoryLine::of_operation(it, main)));
+        lines.extend_from_slice(&failovers);
         if main.is_none() && !is_lesson {
-            moments.extend(narration(w, events).into_iter().map(|m| (Rank::Narration, m)));
+            lines.extend(narration(w, events));
         }
-        for story in [&mut lines, &mut condensed] {
-            story.extend(moments.iter().map(|(rank, m)| line(*rank, m.at, m.text.clone())));
-            story.sort_by_key(|line| line.at);
-        }
-        RunStory { lines, condensed }
+        lines.sort_by_key(|line| line.at);
+
+        let mut condensed = series_lines(w, &operations, main);
+        condensed.extend(failovers);
+        condensed.sort_by_key(|line| line.at);
+        RunStory { formed, lines, condensed }
     }
 
     /// Returns a table with at most `most` rows, unless the faults and commands need more. They
@@ -86,31 +91,47 @@ impl RunStory {
         }
         if lines.len() > most {
             lines.clone_from(&self.condensed);
-            lines.retain(|line| line.rank != Rank::Narration);
         }
         let required = lines.iter().filter(|line| line.rank <= Rank::Command).count();
         // One row says what is left out.
         let room = required.min(most_faults).max(most.saturating_sub(1));
-        let mut by_rank = Vec::from_iter(0..lines.len());
-        by_rank.sort_by_key(|&i| lines[i].rank);
-        let shown = if lines.len() <= room + 1 { lines.len() } else { room };
-        let (chosen, omitted) = by_rank.split_at_mut(shown);
-        chosen.sort_unstable();
+        let omitted = if lines.len() > room + 1 { shorten(&mut lines, room) } else { Vec::new() };
 
         let mut table = Table::new([Column::right(""), Column::left("")]);
-        for &i in chosen.iter() {
-            let StoryLine { at, text, .. } = &lines[i];
-            table.row([Cell::new(Tone::Dim, at.readable()), text.into()]);
+        for StoryLine { at, text, .. } in lines {
+            table.row([Cell::new(Tone::Dim, at.since(self.formed).readable()), text.into()]);
         }
         if !omitted.is_empty() {
-            let text = describe_omitted(omitted.iter().map(|&i| &lines[i]));
-            table.row(["".into(), Cell::new(Tone::Dim, text)]);
+            table.row(["".into(), Cell::new(Tone::Dim, describe_omitted(&omitted))]);
         }
         table
     }
 }
 
-fn describe_omitted<'a>(lines: impl Iterator<Item = &'a StoryLine>) -> String {
+/// Keeps the `room` most important lines in their order, and returns the others.
+fn shorten(lines: &mut Vec<StoryLine>, room: usize) -> Vec<StoryLine> {
+    let mut numbered = Vec::from_iter(lines.drain(..).enumerate());
+    numbered.sort_by_key(|(_, line)| line.rank);
+    let omitted = numbered.drain(room..).map(|(_, line)| line).collect();
+    numbered.sort_by_key(|(position, _)| *position);
+    lines.extend(numbered.into_iter().map(|(_, line)| line));
+    omitted
+}
+
+/// Returns a line for each series. The cause of the main failover keeps a line of its own.
+fn series_lines(w: &World, operations: &[Operation], main: Option<&Recap>) -> Vec<StoryLine> {
+    let mut lines = Vec::new();
+    for series in condense(w, operations) {
+        let first = StoryLine::of_operation(series.first(), main);
+        let members = series.operations();
+        lines.push(StoryLine { text: series.text.clone(), count: members.len(), ..first });
+        let singles = members.iter().map(|member| StoryLine::of_operation(member, main));
+        lines.extend(singles.filter(|line| line.rank == Rank::Main && line.at > first.at));
+    }
+    lines
+}
+
+fn describe_omitted(lines: &[StoryLine]) -> String {
     let mut faults = 0;
     let mut commands = 0;
     let mut others = 0;
@@ -135,35 +156,40 @@ fn describe_omitted<'a>(lines: impl Iterator<Item = &'a StoryLine>) -> String {
 }
 
 /// Returns the key moments of the main failover, and one moment for each of the others.
-fn failover_moments(summary: &Summary, main: Option<&Recap>) -> Vec<(Rank, KeyMoment)> {
-    let mut moments = Vec::new();
+fn failover_lines(summary: &Summary, main: Option<&Recap>) -> Vec<StoryLine> {
+    let mut lines = Vec::new();
     for recap in summary.failovers.iter().chain(&summary.attempts) {
-        if !main.is_some_and(|main| std::ptr::eq(main, recap)) {
-            moments.extend(takeover_moment(recap).map(|moment| (Rank::OtherFailover, moment)));
-            continue;
-        }
-        // The faults and commands include its causes.
-        let mut effects = Recap { trigger: None, ..recap.clone() };
-        effects.milestones.down_since = None;
-        let effects = effects.key_moments();
-        let promotion = effects.iter().rposition(|it| Some(it.at) <= recap.milestones.promoted);
-        for (i, moment) in effects.into_iter().enumerate() {
-            moments.push((if Some(i) == promotion { Rank::Main } else { Rank::Detail }, moment));
+        if main.is_some_and(|main| std::ptr::eq(main, recap)) {
+            lines.extend(main_failover_lines(recap));
+        } else if let Some(moment) = takeover_moment(recap) {
+            lines.push(StoryLine::of_moment(Rank::OtherFailover, moment));
         }
     }
-    moments
+    lines
+}
+
+fn main_failover_lines(recap: &Recap) -> impl Iterator<Item = StoryLine> {
+    // Its causes are left out, because they are among the faults and commands.
+    let mut effects = Recap { trigger: None, ..recap.clone() };
+    effects.milestones.down_since = None;
+    let moments = effects.key_moments();
+    let promoted = recap.milestones.promoted;
+    let promotion = promoted.and_then(|at| moments.iter().rposition(|moment| moment.at <= at));
+    moments.into_iter().enumerate().map(move |(i, moment)| {
+        StoryLine::of_moment(if Some(i) == promotion { Rank::Main } else { Rank::Detail }, moment)
+    })
 }
 
 /// Returns the narration, unless a part of it is missing in the current language.
-fn narration(w: &World, events: &[Event]) -> Vec<KeyMoment> {
-    let mut moments = Vec::new();
+fn narration(w: &World, events: &[Event]) -> Vec<StoryLine> {
+    let mut lines = Vec::new();
     for event in events {
         let Fact::Say { text } = &event.fact else { continue };
         let shown = w.plan.text_in(text, Lang::current());
         if Lang::current() == Lang::Zh && shown.is_ascii() {
             return Vec::new();
         }
-        moments.push(KeyMoment { at: event.at, text: shown.into() });
+        lines.push(StoryLine { rank: Rank::Narration, at: event.at, text: shown.into(), count: 1 });
     }
-    moments
+    lines
 }

@@ -1,6 +1,7 @@
 //! The timeline of `slotscope run -v`: a line per event, with repetitive events combined.
 
-use std::{collections::BTreeMap, mem::discriminant};
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 
 use crate::base::{Dur, Lang, SimTime, tr};
 use crate::player::words;
@@ -25,15 +26,14 @@ pub(super) fn add(report: &mut Report, w: &World) {
     if shown.iter().filter(|event| migration_of(&moves, event).is_none()).count() > MAX_LINES {
         add_collapsed(&mut table, w, &shown);
     } else {
-        let mut printed = vec![false; moves.len()];
+        let mut printed = BTreeSet::new();
         for event in shown {
-            match migration_of(&moves, event) {
-                Some(i) if printed[i] => {}
-                Some(i) => {
-                    printed[i] = true;
-                    table.row(row(w, event, &tr!("nodes", "各节点"), moves[i].text(w)));
-                }
-                None => table.row(row(w, event, &source_name(w, event), event_text(w, event))),
+            let Some(series) = migration_of(&moves, event) else {
+                table.row(row(w, event, &source_name(w, event), event_text(w, event)));
+                continue;
+            };
+            if printed.insert((series.pair, series.first)) {
+                table.row(row(w, event, &tr!("nodes", "各节点"), series.text(w)));
             }
         }
     }
@@ -133,6 +133,10 @@ struct SlotSeries {
 }
 
 impl SlotSeries {
+    fn new(pair: NodePair, at: SimTime) -> SlotSeries {
+        SlotSeries { pair, first: at, last: at, seen: BTreeMap::new() }
+    }
+
     fn text(&self, w: &World) -> String {
         let name = |node| {
             w.names
@@ -162,26 +166,24 @@ fn moved_slots(event: &Event) -> Option<(NodePair, u16)> {
 /// line. Ignores slots that move together, as in a failover.
 fn find_migrations(events: &[&Event]) -> Vec<SlotSeries> {
     let mut all: Vec<SlotSeries> = Vec::new();
-    let mut latest: BTreeMap<NodePair, usize> = BTreeMap::new();
+    let mut open: BTreeMap<NodePair, SlotSeries> = BTreeMap::new();
     for event in events {
         let Some((pair, count)) = moved_slots(event) else { continue };
-        let open =
-            latest.get(&pair).copied().filter(|&i| event.at.since(all[i].last) <= MERGE_WINDOW);
-        let i = open.unwrap_or(all.len());
-        if open.is_none() {
-            all.push(SlotSeries { pair, first: event.at, last: event.at, seen: BTreeMap::new() });
+        let series = open.entry(pair).or_insert_with(|| SlotSeries::new(pair, event.at));
+        if event.at.since(series.last) > MERGE_WINDOW {
+            all.push(std::mem::replace(series, SlotSeries::new(pair, event.at)));
         }
-        latest.insert(pair, i);
-        all[i].last = event.at;
-        let seen = all[i].seen.entry(event.host).or_default();
+        series.last = event.at;
+        let seen = series.seen.entry(event.host).or_default();
         seen.slots += u32::from(count);
         seen.events += 1;
     }
+    all.extend(open.into_values());
     all.retain(|series| series.seen.values().any(|seen| seen.events > 2));
     all
 }
 
-fn migration_of(moves: &[SlotSeries], event: &Event) -> Option<usize> {
+fn migration_of<'a>(moves: &'a [SlotSeries], event: &Event) -> Option<&'a SlotSeries> {
     let (pair, _) = moved_slots(event)?;
-    moves.iter().position(|m| m.pair == pair && (m.first..=m.last).contains(&event.at))
+    moves.iter().find(|m| m.pair == pair && (m.first..=m.last).contains(&event.at))
 }
