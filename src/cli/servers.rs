@@ -43,27 +43,33 @@ impl ServerOptions {
         }
     }
 
-    /// Returns the programs to compare. In a scenario with an upgrade, two paths make one program.
-    pub fn programs(&self, has_upgrade: bool) -> Result<Vec<Arc<Executable>>, Error> {
-        let mut programs: Vec<Arc<Executable>> = Vec::new();
-        for path in &self.paths {
-            programs.push(preload::find(path)?);
-        }
-        if let [old, new] = programs.as_slice()
-            && has_upgrade
-        {
-            let upgrade = Some(new.clone());
-            return Ok(vec![Arc::new(Executable { upgrade, ..Executable::clone(old) })]);
-        }
+    fn find_all(&self) -> Result<Vec<Arc<Executable>>, Error> {
+        self.paths.iter().map(|path| preload::find(path)).collect()
+    }
+
+    /// Returns the programs to compare.
+    pub fn programs(&self) -> Result<Vec<Arc<Executable>>, Error> {
+        let programs = self.find_all()?;
         self.refuse_repetition(&programs)?;
         Ok(programs)
+    }
+
+    /// Like [`Self::programs`], but in a scenario with an upgrade, two paths make one program.
+    pub fn programs_for(&self, has_upgrade: bool) -> Result<Vec<Arc<Executable>>, Error> {
+        match &self.paths[..] {
+            [old, new] if has_upgrade => {
+                let old = preload::find(old)?;
+                let upgrade = Some(preload::find(new)?);
+                Ok(vec![Arc::new(Executable { upgrade, ..Executable::clone(&old) })])
+            }
+            _ => self.programs(),
+        }
     }
 
     /// Like [`Self::programs`], but two files may have the same contents, as when a change leaves
     /// the server's code alone.
     pub fn builds(&self) -> Result<Vec<Arc<Executable>>, Error> {
-        let programs: Vec<_> =
-            self.paths.iter().map(|p| preload::find(p)).collect::<Result<_, _>>()?;
+        let programs = self.find_all()?;
         self.refuse_repetition(&Vec::from_iter(programs.iter().map(|program| &program.path)))?;
         Ok(programs)
     }
@@ -79,7 +85,7 @@ impl ServerOptions {
 
     /// Makes the nodes of a scenario run the program, if there is one.
     pub fn install(&self, scenario: &mut Scenario) -> Result<(), Error> {
-        match self.programs(scenario.plan.has_upgrade())?.as_slice() {
+        match self.programs_for(scenario.plan.has_upgrade())?.as_slice() {
             [] => Ok(()),
             [program] => scenario.install(program),
             _ => Err(error!(

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::{Mutex, OnceLock};
+use std::sync::OnceLock;
 
 use super::LabArgs;
 use super::outputs::{Finished, MixedWarning, Outputs, remove_leftovers};
@@ -20,7 +20,8 @@ use crate::lab::experiment::{
 use crate::lab::metric::Metric;
 use crate::lab::parallel::par_filter_map;
 use crate::lab::remaining::{Progress, Remaining, missing, try_share};
-use crate::lab::report::{course, rows::TrialRow, verdict};
+use crate::lab::report::course::{self, Course};
+use crate::lab::report::{rows::TrialRow, verdict};
 use crate::lab::store::{self, Store};
 use crate::scenario::{Loaded, Source, faults::FAULT, vary::Setting};
 use crate::world::World;
@@ -113,8 +114,8 @@ fn scenario_sweep(sources: &[Source]) -> Result<Sweep, Error> {
     Ok(Sweep { key: SCENARIO.into(), values })
 }
 
-/// Returns the experiment and the metrics to report, or the first error in the options.
-fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Metric>), Error> {
+/// Returns the experiment that the scenarios, settings, sweeps and programs make.
+fn design(args: &LabArgs, sources: Vec<Source>) -> Result<Experiment, Error> {
     let options = &args.experiment;
     let mut settings: Vec<String> = options.overrides.set.iter().map(Setting::to_string).collect();
     settings.extend(options.overrides.version.map(|version| format!("{VERSION_OPTION}={version}")));
@@ -127,7 +128,7 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Metr
             .is_ok_and(|loaded| loaded.scenario.plan.has_upgrade())
     };
     let is_upgrade = options.servers.paths.len() > 1 && sources.iter().any(has_upgrade);
-    let programs = options.servers.programs(is_upgrade)?;
+    let programs = options.servers.programs_for(is_upgrade)?;
     let values = Vec::from_iter(programs.iter().map(ToString::to_string));
     match values.as_slice() {
         [] => {}
@@ -145,14 +146,22 @@ fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Metr
         trials: args.trials,
         precision: None,
     };
-    let mut experiment = Experiment::of(sources.clone(), identity.clone(), &programs)?;
-    // Earlier releases ran such files without faults, and their folders can still be resumed.
+    let experiment = Experiment::of(sources.clone(), identity.clone(), &programs)?;
+    // Scenarios without steps are compared under standard faults. Earlier releases ran them
+    // without any, and their folders can still be resumed.
     let saved_sweeps = options.out.as_deref().and_then(store::sweeps_of);
-    let may_review = saved_sweeps.is_none_or(|all| all.iter().any(|sweep| sweep.key == FAULT));
-    if may_review && let Some(faults) = experiment.sweep_of_faults() {
+    let may_add_faults = saved_sweeps.is_none_or(|all| all.iter().any(|sweep| sweep.key == FAULT));
+    if may_add_faults && let Some(faults) = experiment.sweep_of_faults() {
         identity.sweeps.push(faults);
-        experiment = Experiment::of(sources, identity, &programs)?;
+        return Experiment::of(sources, identity, &programs);
     }
+    Ok(experiment)
+}
+
+/// Returns the experiment and the metrics to report, or the first error in the options.
+fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Metric>), Error> {
+    let options = &args.experiment;
+    let mut experiment = design(args, sources)?;
     options.outputs.check(&experiment.grid)?;
     let names = &options.outputs.metric;
     let metrics =
@@ -198,21 +207,7 @@ pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, 
     // A shard has no reports.
     let folder = if shard.of == 1 { options.out.as_deref() } else { None };
     check_outputs(options, shard, folder)?;
-    let mut store = None;
-    let mut rows = Vec::new();
-    let mut mixed_warning = None;
-    if let Some(dir) = &options.out {
-        let adopted = experiment.adopt_rules_of(dir);
-        let opened = Store::try_open_for(dir, &experiment, shard, options.resume)?;
-        for note in opened.notes.iter().chain(&adopted) {
-            output::note(note);
-        }
-        store = Some(opened.store);
-        rows = opened.rows;
-        if let (Some(in_english), Some(localized)) = (opened.mixed_in_english, opened.mixed) {
-            mixed_warning = Some(MixedWarning { in_english, localized });
-        }
-    }
+    let Resumed { store, mut rows, mixed_warning } = open_store(options, &mut experiment, shard)?;
     if let Some(dir) = folder {
         remove_leftovers(dir);
     }
@@ -235,13 +230,8 @@ pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, 
             dir.display()
         ));
     } else if !rows.is_empty() {
-        let mut courses = Vec::new();
-        let has_failures = rows.iter().any(|row| Metric::FailedShare.is_positive(&row.metrics));
-        if has_failures && stopped.is_none() && options.outputs.shows_requests(&metrics) {
-            let job = Job::new(0, &tr!("trials", "次试验"));
-            courses = course::repeat(&experiment, &lengths, || job.onlooker());
-            job.bar.finish_and_clear();
-        }
+        let is_drawn = stopped.is_none() && options.outputs.shows_requests(&metrics);
+        let courses = if is_drawn { courses(&experiment, &rows, &lengths) } else { Vec::new() };
         let finished = Finished {
             grid: &experiment.grid,
             provenance: &experiment.provenance(),
@@ -254,6 +244,41 @@ pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, 
         code = options.outputs.write(finished, folder)?;
     }
     Ok(if stopped.is_some() { Exit::Interrupted.into() } else { code })
+}
+
+/// The folder of `--out`, if any, and the trials that it already has.
+#[derive(Default)]
+struct Resumed {
+    store: Option<Store>,
+    rows: Vec<TrialRow>,
+    mixed_warning: Option<MixedWarning>,
+}
+
+fn open_store(
+    options: &ExperimentArgs,
+    experiment: &mut Experiment,
+    shard: Shard,
+) -> Result<Resumed, Error> {
+    let Some(dir) = &options.out else { return Ok(Resumed::default()) };
+    let adopted = experiment.adopt_rules_of(dir);
+    let opened = Store::try_open_for(dir, experiment, shard, options.resume)?;
+    for note in opened.notes.iter().chain(&adopted) {
+        output::note(note);
+    }
+    let mixed = opened.mixed_in_english.zip(opened.mixed);
+    let mixed_warning = mixed.map(|(in_english, localized)| MixedWarning { in_english, localized });
+    Ok(Resumed { store: Some(opened.store), rows: opened.rows, mixed_warning })
+}
+
+/// Repeats trials to get their requests over time, if any request has failed.
+fn courses(experiment: &Experiment, rows: &[TrialRow], lengths: &[Vec<Dur>]) -> Vec<Vec<Course>> {
+    if !rows.iter().any(|row| Metric::FailedShare.is_positive(&row.metrics)) {
+        return Vec::new();
+    }
+    let job = Job::new(0, &tr!("trials", "次试验"));
+    let courses = course::repeat(experiment, lengths, || job.onlooker());
+    job.bar.finish_and_clear();
+    courses
 }
 
 fn check_outputs(
@@ -299,6 +324,24 @@ fn resume_help() -> String {
     )
 }
 
+/// What is needed of a trial once its world is dropped.
+struct NewTrial {
+    point: usize,
+    number: u64,
+    seed: u64,
+    row: TrialRow,
+    /// `None` if the deployment did not form.
+    length: Option<Dur>,
+    mishap: Option<String>,
+}
+
+impl NewTrial {
+    fn of(point: usize, number: u64, row: TrialRow, world: &World) -> NewTrial {
+        let length = world.formed_at.map(|formed| world.now().since(formed));
+        NewTrial { point, number, seed: world.seed, row, length, mishap: world.first_mishap() }
+    }
+}
+
 /// Adds the remaining trials to `rows`. Stops early after Ctrl-C, or if a result cannot be stored.
 /// Returns, for each point, the lengths of the new trials that can be drawn.
 fn run_trials(
@@ -314,7 +357,7 @@ fn run_trials(
     let points = experiment.grid.points.len();
     let mut lengths = vec![Vec::new(); points];
     let store_error = OnceLock::new();
-    let mishaps = Mutex::new(BTreeMap::new());
+    let mut mishaps = BTreeMap::new();
     let should_stop = || job.is_stopped() || store_error.get().is_some();
     let run = |(point, trial): (usize, u64)| {
         if should_stop() {
@@ -325,15 +368,8 @@ fn run_trials(
             store_error.get_or_init(|| error);
             return None;
         }
-        if let Some(text) = outcome.world.first_mishap()
-            && let Ok(mut mishaps) = mishaps.lock()
-        {
-            mishaps.insert((point, trial), (outcome.world.seed, text));
-        }
         job.advance(1);
-        let is_drawn = points <= course::MAX_VARIANTS && trial < course::MAX_TRIALS;
-        let length = outcome.world.formed_at.map(|formed| outcome.world.now().since(formed));
-        Some((point, row, if is_drawn { length } else { None }))
+        Some(NewTrial::of(point, trial, row, &outcome.world))
     };
     let mut remaining = Remaining::new(&experiment.grid, shard)?;
     while !should_stop() {
@@ -341,16 +377,21 @@ fn run_trials(
         if todo.is_empty() {
             break;
         }
-        for (point, row, length) in
-            par_filter_map(todo.len(), |i| unless_interrupted(|| run(todo[i]))?)
-        {
+        let finished = par_filter_map(todo.len(), |i| unless_interrupted(|| run(todo[i]))?);
+        for NewTrial { point, number, seed, row, length, mishap } in finished {
             rows.push(row);
-            lengths[point].extend(length);
+            if points <= course::MAX_VARIANTS && number < course::MAX_TRIALS {
+                lengths[point].extend(length);
+            }
+            if let Some(text) = mishap {
+                let note = tr!("with seed {seed}, {text}", "种子为 {seed} 时，{text}");
+                mishaps.insert((point, number), note);
+            }
         }
     }
     job.bar.finish_and_clear();
-    if let Some((_, (seed, text))) = mishaps.into_inner().unwrap_or_default().pop_first() {
-        output::note(tr!("with seed {seed}, {text}", "种子为 {seed} 时，{text}"));
+    if let Some(first) = mishaps.into_values().next() {
+        output::note(first);
     }
     match store_error.into_inner() {
         Some(error) => Err(error.with_help(resume_help())),

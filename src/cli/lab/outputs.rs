@@ -19,8 +19,12 @@ use crate::lab::report::rows::{self, TrialRow};
 use crate::lab::report::verdict::{self, Failures};
 use crate::lab::report::{course::Course, html, json, plots, study::Study, terminal};
 
+const JSON_REPORT: &str = "report.json";
+const CSV_REPORT: &str = "trials.csv";
+const TEXT_REPORT: &str = "report.txt";
+const HTML_REPORT: &str = "report.html";
 /// File names of the reports in an experiment's folder.
-const REPORTS: [&str; 4] = ["report.json", "trials.csv", "report.txt", "report.html"];
+const REPORTS: [&str; 4] = [JSON_REPORT, CSV_REPORT, TEXT_REPORT, HTML_REPORT];
 /// The number of reasons for failed trials that are printed beside JSON or CSV.
 const REASONS: usize = 10;
 
@@ -71,6 +75,12 @@ pub(super) struct MixedWarning {
     pub localized: String,
 }
 
+impl MixedWarning {
+    fn text(&self) -> String {
+        if Lang::current() == Lang::En { self.in_english.clone() } else { self.localized.clone() }
+    }
+}
+
 impl Outputs {
     /// Returns the files of the options, and the reports in `folder`.
     pub fn destinations(&self, folder: Option<&Path>) -> Destinations {
@@ -104,18 +114,17 @@ impl Outputs {
         let Finished { grid, provenance, mut rows, courses, caveat, metrics, mixed_warning } =
             finished;
         let older = mark_older_trials(&mut rows);
-        let (mixed_in_english, mixed) =
-            mixed_warning.map(|it| (it.in_english, it.localized)).unzip();
         let mut results = Results::new(grid, rows, RESAMPLES);
-        let notes = |rows: &[TrialRow], mixed: Option<String>| {
+        let notes = |rows: &[TrialRow]| {
             let mut notes = older_trials_notes(rows, older);
             notes.extend(shared_clusters(provenance.formations));
-            notes.extend(mixed);
+            notes.extend(mixed_warning.as_ref().map(MixedWarning::text));
             notes
         };
-        results.notes = Lang::En.scope(|| notes(&results.rows, mixed_in_english));
+        // JSON and stored reports have the notes of the results, which are always in English.
+        results.notes = Lang::En.scope(|| notes(&results.rows));
         let mut study = Study::new(&results, provenance, &metrics);
-        study.notes = notes(&results.rows, mixed);
+        study.notes = notes(&results.rows);
         study.courses = courses;
         study.caveat = caveat;
 
@@ -124,21 +133,26 @@ impl Outputs {
             errors =
                 Lang::En.scope(|| write_reports(&Study::new(&results, provenance, &metrics), dir));
         }
+        errors.extend(self.write_requested(&study));
+        Error::check_all(errors)?;
+        let is_worse = self.fail_if_worse && warn_if_worse(&study);
+        Ok(Exit::Failed.when(is_worse || Failures::of(&study).is_some()))
+    }
+
+    /// Writes the files of `--svg` and `--html`, prints the report, and returns the errors.
+    fn write_requested(&self, study: &Study<'_>) -> Vec<Error> {
+        let mut errors = Vec::new();
         let mut written = Vec::new();
-        let chart = self.svg.as_ref().map(|path| (path, plots::slide(&study)));
-        let page = self.html.as_ref().map(|path| (path, html::render(&study)));
+        let chart = self.svg.as_ref().map(|path| (path, plots::slide(study)));
+        let page = self.html.as_ref().map(|path| (path, html::render(study)));
         for (path, text) in chart.into_iter().chain(page) {
             match files::replace_file(path, text.as_bytes()) {
                 Ok(()) => written.push(path.as_path()),
                 Err(error) => errors.push(error),
             }
         }
-        if let Err(error) = self.print(&study, &written) {
-            errors.push(error);
-        }
-        Error::check_all(errors)?;
-        let is_worse = self.fail_if_worse && warn_if_worse(&study);
-        Ok(Exit::Failed.when(is_worse || Failures::of(&study).is_some()))
+        errors.extend(self.print(study, &written).err());
+        errors
     }
 
     fn print(&self, study: &Study<'_>, written: &[&Path]) -> Result<(), Error> {
@@ -204,9 +218,14 @@ fn write_reports(study: &Study<'_>, dir: &Path) -> Vec<Error> {
     if let Err(error) = rendered {
         return vec![Error::new(error.to_string())];
     }
-    let contents = [json, csv, full_text(study).into(), html::render(study).into()];
+    let contents = [
+        (JSON_REPORT, json),
+        (CSV_REPORT, csv),
+        (TEXT_REPORT, full_text(study).into()),
+        (HTML_REPORT, html::render(study).into()),
+    ];
     let mut errors = Vec::new();
-    for (name, bytes) in REPORTS.iter().zip(contents) {
+    for (name, bytes) in contents {
         if let Err(error) = files::replace_file(&dir.join(name), &bytes) {
             errors.push(error);
         }

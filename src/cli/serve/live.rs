@@ -15,7 +15,7 @@ use crate::files::shell_quote;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::serve::{Server, Summary};
 use crate::service::{Account, Watch};
-use crate::trace::{Fact, sentinel::Kind};
+use crate::trace::{Event, Fact, sentinel::Kind};
 use crate::world::{World, plan::NodeSpec};
 
 /// The number of reports that may wait for a slow reader. Further ones are dropped.
@@ -37,7 +37,10 @@ pub(super) fn run(mut server: Server, stop: &AtomicBool) -> Result<(), Error> {
     output::show(&start)?;
 
     let printer = Printer::start();
-    let mut feed = EventFeed { analyses_failovers: !server.has_programs(), ..EventFeed::default() };
+    // Programs that come and go share hosts, which defeats the analysis of failovers.
+    let is_analysed = !server.has_programs();
+    let recoveries = is_analysed.then(RecoveryFeed::default);
+    let mut feed = EventFeed { recoveries, ..EventFeed::default() };
     let mut mishaps = 0;
     let (summary, world) = server.run_watched(stop, |world| {
         for mishap in &world.mishaps[mishaps..] {
@@ -48,7 +51,7 @@ pub(super) fn run(mut server: Server, stop: &AtomicBool) -> Result<(), Error> {
             printer.show(report);
         }
     })?;
-    let ending = feed.analyses_failovers.then(|| Ending::of(&world));
+    let ending = is_analysed.then(|| Ending::of(&world));
     printer.show(summarise(&summary, ending.as_ref()));
     printer.finish()
 }
@@ -118,14 +121,17 @@ fn connection_lines(w: &World) -> Vec<String> {
 /// Finds the faults, failovers and outages that have not been printed yet.
 #[derive(Default)]
 struct EventFeed {
-    /// Whether failovers are analysed. Programs that come and go share hosts, which defeats that.
-    analyses_failovers: bool,
-    /// The number of events, steps and delays that have been seen.
-    events: usize,
-    steps: usize,
-    delays: usize,
+    seen_events: usize,
+    seen_steps: usize,
+    seen_delays: usize,
+    recoveries: Option<RecoveryFeed>,
+}
+
+/// Finds the promotions, and the ends of outages, that have not been printed yet.
+#[derive(Default)]
+struct RecoveryFeed {
     /// The promotions that have been printed, each with the master that was replaced.
-    printed: Vec<(Option<SimTime>, String)>,
+    printed_promotions: Vec<(Option<SimTime>, String)>,
     /// The beginnings of the outages that have been printed.
     printed_outages: BTreeSet<SimTime>,
     service: Watch,
@@ -153,25 +159,36 @@ impl EventFeed {
     }
 
     fn new_moments(&mut self, w: &World, formed: SimTime) -> Vec<KeyMoment> {
-        let events = &w.trace.events[self.events..];
+        let events = &w.trace.events[self.seen_events..];
         let events = &events[events.partition_point(|e| e.at < formed)..];
-        self.events = w.trace.events.len();
+        self.seen_events = w.trace.events.len();
         let mut moments = operations::faults(w, events);
-        if self.steps != w.plan.steps.len() || !events.is_empty() {
-            self.steps = w.plan.steps.len();
+        if self.seen_steps != w.plan.steps.len() || !events.is_empty() {
+            self.seen_steps = w.plan.steps.len();
             let delays = operations::delays(w);
-            let known = std::mem::replace(&mut self.delays, delays.len());
-            moments.extend(delays.into_iter().skip(known));
+            moments.extend(delays.iter().skip(self.seen_delays).cloned());
+            self.seen_delays = delays.len();
         }
-        let is_down = !self.service.look(w, w.now()).is_up();
-        let is_back = std::mem::replace(&mut self.was_down, is_down) && !is_down;
+        if let Some(recoveries) = &mut self.recoveries {
+            moments.extend(recoveries.poll(w, events));
+        }
+        moments
+    }
+}
+
+impl RecoveryFeed {
+    fn poll(&mut self, w: &World, new_events: &[Event]) -> Vec<KeyMoment> {
+        let is_up = self.service.look(w, w.now()).is_up();
+        let is_back = self.was_down && is_up;
+        self.was_down = !is_up;
         // The analysis reads the whole trace, so it runs only when an outage may have ended.
-        let has_news = is_back || self.is_waiting || events.iter().any(|e| may_end_outage(&e.fact));
-        if self.analyses_failovers && has_news {
-            let summary = explain::summary::Summary::of(w);
-            moments.extend(self.new_failovers(w, &summary.failovers));
-            moments.extend(self.new_outages(w, &summary.account));
+        if !is_back && !self.is_waiting && !new_events.iter().any(|e| may_end_outage(&e.fact)) {
+            return Vec::new();
         }
+        let summary = explain::summary::Summary::of(w);
+        // Failovers come first, because the line of one also covers its outage.
+        let mut moments = self.new_failovers(w, &summary.failovers);
+        moments.extend(self.new_outages(w, &summary.account));
         moments
     }
 
@@ -183,8 +200,8 @@ impl EventFeed {
             let is_open = recap.outage.is_some_and(|outage| !outage.is_over);
             if is_open && recap.milestones.promoted.is_some_and(|at| w.now() < at + SPREAD_TIME) {
                 self.is_waiting = true;
-            } else if !self.printed.contains(&promotion) {
-                self.printed.push(promotion);
+            } else if !self.printed_promotions.contains(&promotion) {
+                self.printed_promotions.push(promotion);
                 let ended = recap.outage.filter(|outage| outage.is_over);
                 self.printed_outages.extend(ended.map(|outage| outage.from));
                 moments.extend(operations::takeover_moment(recap));

@@ -247,42 +247,90 @@ fn with_current_time(scenario: &Scenario, mut source: Source) -> Source {
     source
 }
 
-/// Generates a scenario for the deployment that the options describe.
-fn from_options(args: &ServeArgs) -> Result<Source, Error> {
-    let masters = master_count(args)?;
-    let replicas = match (args.replicas, args.sentinels, masters) {
-        (Some(n), ..) => n,
-        (None, Some(_), _) => 2,
-        (None, None, 1) => 0,
-        (None, None, _) => 1,
-    };
-    let count = masters * (1 + replicas) + args.sentinels.unwrap_or(0);
-    let port = match args.port {
-        Some(0) => ports::find_free(count as usize, &[])?,
-        Some(port) => port,
-        None if masters == 1 => SERVER_PORT,
-        None => CLUSTER_PORT,
-    };
-    let config = config_lines(args)?;
-    let title = match (masters, args.sentinels) {
-        (1, None) => "A server for real clients",
-        (1, Some(_)) => "A master with sentinels for real clients",
-        _ => "A cluster for real clients",
-    };
-    let mut text = format!("title = \"{title}\"\nend = \"1s\"\n\n");
-    let _ = match masters {
-        1 => writeln!(text, "[replication]\nreplicas = {replicas}\nbase-port = {port}\n{config}"),
-        _ => writeln!(
-            text,
-            "[cluster]\nmasters = {masters}\nreplicas-per-master = {replicas}\nbase-port = \
-             {port}\n{config}\nform = \"nodes.conf\""
-        ),
-    };
-    if let Some(sentinels) = args.sentinels {
-        let port = if args.port.is_some() { u32::from(port) + 1 + replicas } else { SENTINEL_PORT };
-        let _ = writeln!(text, "\n[sentinel]\nsentinels = {sentinels}\nbase-port = {port}");
+/// The deployment that the options describe.
+#[derive(Clone, Copy)]
+enum ServedShape {
+    Standalone { replicas: u32 },
+    Monitored { replicas: u32, sentinels: u32 },
+    Cluster { masters: u32, replicas: u32 },
+}
+
+impl ServedShape {
+    fn of(args: &ServeArgs) -> Result<ServedShape, Error> {
+        match (args.masters, args.sentinels) {
+            (None | Some(1), Some(sentinels)) => {
+                Ok(ServedShape::Monitored { replicas: args.replicas.unwrap_or(2), sentinels })
+            }
+            (Some(_), Some(_)) => Err(error!(
+                "--sentinels works with one master; for more, write a scenario file",
+                "--sentinels 只支持一个主节点；需要多个时，请编写场景文件"
+            )),
+            (Some(1), None) => Ok(ServedShape::Standalone { replicas: args.replicas.unwrap_or(0) }),
+            (Some(2), None) => Err(error!(
+                "--masters 2: a cluster needs at least three masters, a standalone server is one",
+                "--masters 2：集群至少需要三个主节点，单机服务器则是一个"
+            )),
+            (masters, None) => Ok(ServedShape::Cluster {
+                masters: masters.unwrap_or(3),
+                replicas: args.replicas.unwrap_or(1),
+            }),
+        }
     }
-    text.push_str("\n[network]\npreset = \"loopback\"\n");
+
+    fn title(self) -> &'static str {
+        match self {
+            ServedShape::Standalone { .. } => "A server for real clients",
+            ServedShape::Monitored { .. } => "A master with sentinels for real clients",
+            ServedShape::Cluster { .. } => "A cluster for real clients",
+        }
+    }
+
+    fn nodes(self) -> u32 {
+        match self {
+            ServedShape::Standalone { replicas } => 1 + replicas,
+            ServedShape::Monitored { replicas, sentinels } => 1 + replicas + sentinels,
+            ServedShape::Cluster { masters, replicas } => masters * (1 + replicas),
+        }
+    }
+
+    /// Returns the table of the servers, as TOML.
+    fn server_table(self, first_port: Option<u16>, config: &str) -> String {
+        match self {
+            ServedShape::Standalone { replicas } | ServedShape::Monitored { replicas, .. } => {
+                let port = first_port.unwrap_or(SERVER_PORT);
+                format!("[replication]\nreplicas = {replicas}\nbase-port = {port}\n{config}\n")
+            }
+            ServedShape::Cluster { masters, replicas } => {
+                let port = first_port.unwrap_or(CLUSTER_PORT);
+                format!(
+                    "[cluster]\nmasters = {masters}\nreplicas-per-master = {replicas}\n\
+                     base-port = {port}\n{config}\nform = \"nodes.conf\"\n"
+                )
+            }
+        }
+    }
+
+    fn sentinel_table(self, first_port: Option<u16>) -> Option<String> {
+        let ServedShape::Monitored { replicas, sentinels } = self else { return None };
+        let port = first_port.map_or(SENTINEL_PORT, |first| u32::from(first) + 1 + replicas);
+        Some(format!("[sentinel]\nsentinels = {sentinels}\nbase-port = {port}\n"))
+    }
+}
+
+/// Generates a scenario from the options. It is text, because a saved session begins with it.
+fn from_options(args: &ServeArgs) -> Result<Source, Error> {
+    let shape = ServedShape::of(args)?;
+    let first_port = match args.port {
+        Some(0) => Some(ports::find_free(shape.nodes() as usize, &[])?),
+        given => given,
+    };
+    let mut tables = vec![
+        format!("title = \"{}\"\nend = \"1s\"\n", shape.title()),
+        shape.server_table(first_port, &config_lines(args)?),
+    ];
+    tables.extend(shape.sentinel_table(first_port));
+    tables.push("[network]\npreset = \"loopback\"\n".into());
+    let mut text = tables.join("\n");
     if !args.overrides.set.is_empty() {
         text = try_varied_text("served", &text, &args.overrides.set, args.servers.directives())?;
     }
@@ -294,28 +342,10 @@ fn from_options(args: &ServeArgs) -> Result<Source, Error> {
     })
 }
 
-fn master_count(args: &ServeArgs) -> Result<u32, Error> {
-    let masters = args.masters.unwrap_or(if args.sentinels.is_some() { 1 } else { 3 });
-    if args.sentinels.is_some() && masters != 1 {
-        return Err(error!(
-            "--sentinels works with one master; for more, write a scenario file",
-            "--sentinels 只支持一个主节点；需要多个时，请编写场景文件"
-        ));
-    }
-    if masters == 2 {
-        return Err(error!(
-            "--masters 2: a cluster needs at least three masters, a standalone server is \
-             one",
-            "--masters 2：集群至少需要三个主节点，单机服务器则是一个"
-        ));
-    }
-    Ok(masters)
-}
-
 /// Returns the keys `config` and `version` of the deployment, as TOML.
 fn config_lines(args: &ServeArgs) -> Result<String, Error> {
     let mut config = BTreeMap::from([("save".to_string(), String::new())]);
-    let programs = args.servers.programs(false)?;
+    let programs = args.servers.programs()?;
     let version = programs.first().map_or(args.overrides.version, |real| real.release.version());
     if version.is_none_or(|version| version.release().includes(REDIS_7_0)) {
         // Client library test suites rely on DEBUG.

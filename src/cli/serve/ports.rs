@@ -37,42 +37,13 @@ fn is_in_use(port: u16, ips: &[IpAddr]) -> bool {
 pub(super) fn move_to(loaded: Loaded, first: u16) -> Result<Source, Error> {
     let mut source = loaded.source;
     let nodes = &loaded.scenario.plan.nodes;
-    let servers = nodes.iter().filter(|node| node.sentinel.is_none()).count();
     let first = match first {
         // A spare server takes the port after the highest one, which may be a sentinel's.
-        0 => find_free(nodes.len() + servers, &distinct_ips(nodes))?,
+        0 => find_free(nodes.len() + server_count(nodes), &distinct_ips(nodes))?,
         port => port,
     };
-    let old_first = nodes.first().map_or(0, |node| node.conf.port);
-
     let mut file: Table = source.text.parse().map_err(|e| Error::new(format!("{e}")))?;
-    let deployment = if file.contains_key("replication") { "replication" } else { "cluster" };
-    file.entry(deployment).or_insert_with(|| Table::new().into());
-    let mut has_cluster_files = false;
-    for (name, table) in tables(&mut file) {
-        if name == "cluster" && table.contains_key("conf-files") && !announces_ports(nodes) {
-            // The files of a cluster do not refer to each other.
-            has_cluster_files = true;
-        } else if let Some(key) = FILES_WITH_PORTS.iter().find(|key| table.contains_key(**key)) {
-            return Err(cannot_move(&format!("{name}.{key}")).at(&source.shown));
-        } else if name == deployment {
-            table.insert("base-port".into(), i64::from(first).into());
-        } else if name == "sentinel" {
-            table.insert("base-port".into(), (i64::from(first) + servers as i64).into());
-        }
-        if let Some(Value::Table(config)) = table.get_mut("config") {
-            move_own_port(config, old_first, first);
-            note_old_ports(&name, config, nodes);
-        }
-        if let Some(Value::Table(action)) = table.get("do") {
-            note_old_ports(&name, action, nodes);
-        }
-    }
-    if has_cluster_files {
-        for (node, port) in nodes.iter().zip(i64::from(first)..) {
-            set_node_port(&mut file, &node.name, port);
-        }
-    }
+    set_ports(&mut file, nodes, first).map_err(|error| error.at(&source.shown))?;
     source.text = toml::to_string(&file).map_err(|e| Error::new(e.to_string()))?;
     if scenario::library::has(&source.shown) {
         // The text is not the built-in one any more.
@@ -81,8 +52,56 @@ pub(super) fn move_to(loaded: Loaded, first: u16) -> Result<Source, Error> {
     Ok(source)
 }
 
+fn server_count(nodes: &[NodeSpec]) -> usize {
+    nodes.iter().filter(|node| node.sentinel.is_none()).count()
+}
+
+fn set_ports(file: &mut Table, nodes: &[NodeSpec], first: u16) -> Result<(), Error> {
+    let deployment = if file.contains_key("replication") { "replication" } else { "cluster" };
+    file.entry(deployment).or_insert_with(|| Table::new().into());
+    // The files of a cluster do not refer to each other, so each node can override its own port.
+    let has_cluster_files = file.get("cluster").is_some_and(|it| it.get("conf-files").is_some());
+    let is_moved_by_node = has_cluster_files && !announces_ports(nodes);
+    for (name, table) in tables(file) {
+        match name.as_str() {
+            "cluster" if is_moved_by_node => {}
+            "sentinel" => {
+                set_base_port(&name, table, i64::from(first) + server_count(nodes) as i64)?;
+            }
+            _ if name == deployment => set_base_port(&name, table, first.into())?,
+            _ => refuse_files(&name, table)?,
+        }
+        if let Some(Value::Table(config)) = table.get_mut("config") {
+            move_own_port(config, nodes, first);
+            note_old_ports(&name, config, nodes);
+        }
+        if let Some(Value::Table(action)) = table.get("do") {
+            note_old_ports(&name, action, nodes);
+        }
+    }
+    if is_moved_by_node {
+        for (node, port) in nodes.iter().zip(i64::from(first)..) {
+            set_node_port(file, &node.name, port);
+        }
+    }
+    Ok(())
+}
+
+fn set_base_port(name: &str, table: &mut Table, port: i64) -> Result<(), Error> {
+    refuse_files(name, table)?;
+    table.insert("base-port".into(), port.into());
+    Ok(())
+}
+
 /// The keys that name files with addresses in them.
 const FILES_WITH_PORTS: [&str; 2] = ["conf-files", "session"];
+
+fn refuse_files(name: &str, table: &Table) -> Result<(), Error> {
+    match FILES_WITH_PORTS.into_iter().find(|key| table.contains_key(*key)) {
+        Some(key) => Err(cannot_move(&format!("{name}.{key}"))),
+        None => Ok(()),
+    }
+}
 
 fn cannot_move(key: &str) -> Error {
     error!(
@@ -141,7 +160,8 @@ fn tables(file: &mut Table) -> Vec<(String, &mut Table)> {
 }
 
 /// Drops the directive `port`, unless it makes nodes share the port of the first one.
-fn move_own_port(config: &mut Table, old_first: u16, first: u16) {
+fn move_own_port(config: &mut Table, nodes: &[NodeSpec], first: u16) {
+    let old_first = nodes.first().map_or(0, |node| node.conf.port);
     let Some(port) = config.remove("port") else { return };
     if port.to_string().trim_matches('"') == old_first.to_string() {
         config.insert("port".into(), i64::from(first).into());

@@ -140,26 +140,24 @@ fn parse_command_line(name: &str, words: &[String]) -> ServerArguments {
         line.file = Some(first.clone());
         rest = after;
     }
-    // Whether a following `--` word starts a new option, rather than being the value of the
-    // previous one.
-    let mut is_option_complete = true;
+    // The first value of an option may itself begin with `--`.
+    let mut expects_value = false;
     for (i, word) in rest.iter().enumerate() {
         let next_is_option = rest.get(i + 1).is_none_or(|next| next.starts_with("--"));
-        match word.strip_prefix("--") {
-            _ if word == "-" && (i == 0 || i + 1 == rest.len()) => line.reads_stdin = true,
-            Some(option) if is_option_complete => {
-                line.options += &format!("\n{option} ");
-                is_option_complete = option.trim().contains(' ');
-                if next_is_option && option.eq_ignore_ascii_case("save") {
-                    line.options += "\"\"";
-                    is_option_complete = true;
-                }
-                is_option_complete |= next_is_option && option.eq_ignore_ascii_case("sentinel");
+        if word == "-" && (i == 0 || i + 1 == rest.len()) {
+            line.reads_stdin = true;
+        } else if !expects_value && let Some(option) = word.strip_prefix("--") {
+            // Only `--save` and `--sentinel` may stand alone. One word may also be `--port 7000`.
+            let is_alone = |name: &str| next_is_option && option.eq_ignore_ascii_case(name);
+            let has_value = option.trim().contains(' ');
+            line.options += &format!("\n{option} ");
+            if is_alone("save") {
+                line.options += "\"\"";
             }
-            _ => {
-                line.options += &format!("{} ", quote(word.as_bytes()));
-                is_option_complete = true;
-            }
+            expects_value = !has_value && !is_alone("save") && !is_alone("sentinel");
+        } else {
+            line.options += &format!("{} ", quote(word.as_bytes()));
+            expects_value = false;
         }
     }
     line

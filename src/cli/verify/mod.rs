@@ -157,7 +157,7 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
     if servers.paths.is_empty() && (args.all || args.is_virtual) {
         servers.paths.push("redis-server".into());
     }
-    let Some(file) = &args.file else { return survey::all(args, &servers.programs(false)?) };
+    let Some(file) = &args.file else { return survey::all(args, &servers.programs()?) };
     if servers.paths.len() > 1 {
         return Err(error!("--server is given twice", "--server 给出了两次").with_help(text!(
             "`slotscope lab` compares two programs with each other",
@@ -189,21 +189,24 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
     }
     if args.is_virtual {
         note_overrides(&scenario);
-        return virtual_time::one(args, &scenario, &servers.programs(false)?[0]);
+        return virtual_time::one(args, &scenario, &servers.programs()?[0]);
     }
     wall_clock::one(args, &scenario, &source)
 }
 
-/// Opens the folder for the real trials of a scenario, and returns those that it has. The first of
-/// the `settings` names the server.
+/// Opens the folder for the real trials of a scenario, and returns those that it has. `server` is the
+/// setting that names the program.
 fn open_store(
     args: &VerifyArgs,
     dir: &Path,
     source: &Source,
     scenario: &Scenario,
-    mut settings: Vec<String>,
+    server: String,
+    version: Option<Version>,
 ) -> Result<(Store, Vec<TrialRow>), Error> {
-    settings.splice(1..1, args.set.iter().map(Setting::to_string));
+    let mut settings = vec![server];
+    settings.extend(args.set.iter().map(Setting::to_string));
+    settings.extend(version.map(|version| format!("version={version}")));
     let identity = Identity {
         format: FORMAT,
         scenario: scenario.name.clone(),

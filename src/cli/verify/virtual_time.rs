@@ -92,7 +92,7 @@ fn stored_trials(
     let dir = dir.join(program.to_string()).join(library::inside(path));
     let source = scenario::source(Path::new(path))?;
     let (store, stored) =
-        open_store(args, &dir, &source, scenario, vec![format!("server={program}")])?;
+        open_store(args, &dir, &source, scenario, format!("server={program}"), None)?;
     if stored.len() as u64 >= args.trials {
         job.advance(args.trials);
         return Ok(stored);

@@ -1,9 +1,10 @@
 //! `slotscope verify`: compares the model with real servers that run on loopback, in real time.
 
+use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use super::{VerifyArgs, open_store};
@@ -24,6 +25,9 @@ use crate::lab::store::Store;
 use crate::scenario::{Scenario, Source};
 use crate::servers::processes::{Ports, Program};
 
+/// With fewer failed trials than this, the others are always tried.
+const MIN_FAILURES: usize = 3;
+
 /// Compares one scenario.
 pub(super) fn one(
     args: &VerifyArgs,
@@ -37,11 +41,10 @@ pub(super) fn one(
     }
     let program = Program::find(args.server.first().map(PathBuf::as_path))?;
     let subject = subject.on(&program.path, args.version.unwrap_or(program.version));
-    let mut settings = vec![program.setting()];
-    settings.extend(args.version.map(|v| format!("version={v}")));
     let (store, done) = match &args.out {
         Some(dir) => {
-            let (store, rows) = open_store(args, dir, source, scenario, settings)?;
+            let (store, rows) =
+                open_store(args, dir, source, scenario, program.setting(), args.version)?;
             (Some(store), rows)
         }
         None => (None, Vec::new()),
@@ -109,15 +112,33 @@ fn run_simulated_trials(
     Ok(rows.into_iter().flatten().collect())
 }
 
+/// The work and the results that the workers share.
 #[derive(Default)]
 struct RealTrials {
+    todo: VecDeque<u64>,
     finished: Vec<TrialRow>,
     errors: Vec<Error>,
+    has_given_up: bool,
 }
 
-/// Runs the remaining trials on real servers, `--jobs` at a time. Failed trials are reported and
-/// discarded. Stops early if `stop` is set, or if at least three trials have failed and failures
-/// outnumber successes.
+impl RealTrials {
+    fn take_next(&mut self) -> Option<u64> {
+        if self.has_given_up { None } else { self.todo.pop_front() }
+    }
+
+    /// Gives up once failures outnumber successes.
+    fn record(&mut self, number: u64, result: Result<TrialRow, String>) {
+        match result {
+            Ok(row) => self.finished.push(row),
+            Err(e) => self.errors.push(error!("trial {number}: {e}", "第 {number} 次试验：{e}")),
+        }
+        let failures = self.errors.len();
+        self.has_given_up |= failures >= MIN_FAILURES && failures > self.finished.len();
+    }
+}
+
+/// Runs the remaining trials on real servers, `--jobs` at a time, until `stop` is set. Failed
+/// trials are reported and discarded.
 fn run_real_trials(
     args: &VerifyArgs,
     subject: &Subject,
@@ -125,34 +146,19 @@ fn run_real_trials(
     store: Option<&Store>,
     stop: &AtomicBool,
 ) -> Result<Vec<TrialRow>, Error> {
-    let todo: Vec<u64> = (0..args.trials).filter(|i| rows.iter().all(|r| r.trial != *i)).collect();
+    let todo = (0..args.trials).filter(|i| rows.iter().all(|r| r.trial != *i)).collect();
     let bar = progress_bar(args.trials, &tr!("real trials", "次真实试验"));
     bar.inc(rows.len() as u64);
-    let next = AtomicU64::new(0);
-    let results: Mutex<RealTrials> = Mutex::default();
-    let failed = AtomicBool::new(false);
+    let trials = Mutex::new(RealTrials { todo, ..RealTrials::default() });
+    let lock = || trials.lock().unwrap_or_else(PoisonError::into_inner);
     let worker = || {
-        while let Some(&i) = todo.get(next.fetch_add(1, Ordering::Relaxed) as usize) {
-            if stop.load(Ordering::Relaxed) || failed.load(Ordering::Relaxed) {
+        while !stop.load(Ordering::Relaxed) {
+            let Some(number) = lock().take_next() else { return };
+            let result = run_real_trial(args, subject, number, store, stop);
+            if result.is_err() && stop.load(Ordering::Relaxed) {
                 return;
             }
-            let row = trial::real(subject, i, args.seed.wrapping_add(i), stop);
-            let stored = row.and_then(|row| {
-                if let Some(store) = store {
-                    store.add(&row)?;
-                }
-                Ok(row)
-            });
-            let mut results = results.lock().unwrap_or_else(PoisonError::into_inner);
-            let RealTrials { finished, errors } = &mut *results;
-            match stored {
-                Ok(row) => finished.push(row),
-                Err(_) if stop.load(Ordering::Relaxed) => return,
-                Err(e) => errors.push(error!("trial {i}: {e}", "第 {i} 次试验：{e}")),
-            }
-            if errors.len() >= 3 && errors.len() > finished.len() {
-                failed.store(true, Ordering::Relaxed);
-            }
+            lock().record(number, result);
             bar.inc(1);
         }
     };
@@ -163,16 +169,30 @@ fn run_real_trials(
         }
     });
     bar.finish_and_clear();
-    let RealTrials { finished, errors } =
-        results.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let RealTrials { finished, errors, has_given_up, .. } =
+        trials.into_inner().unwrap_or_else(PoisonError::into_inner);
     rows.extend(finished);
     rows.sort_by_key(|r| r.trial);
     let all_failed = rows.is_empty() && !errors.is_empty() && !stop.load(Ordering::Relaxed);
-    if failed.load(Ordering::Relaxed) || all_failed {
+    if has_given_up || all_failed {
         Error::check_all(errors.clone())?;
     }
     for error in errors {
         output::warn(error.within(|trial| text!("left out {trial}", "已舍弃{trial}")));
     }
     Ok(rows)
+}
+
+fn run_real_trial(
+    args: &VerifyArgs,
+    subject: &Subject,
+    number: u64,
+    store: Option<&Store>,
+    stop: &AtomicBool,
+) -> Result<TrialRow, String> {
+    let row = trial::real(subject, number, args.seed.wrapping_add(number), stop)?;
+    if let Some(store) = store {
+        store.add(&row)?;
+    }
+    Ok(row)
 }
