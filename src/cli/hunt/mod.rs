@@ -180,6 +180,30 @@ impl Seeds {
     }
 }
 
+/// What the faults are given to.
+enum HuntTarget {
+    Model,
+    Program(Side),
+    Comparison(Both<Side>),
+}
+
+impl HuntTarget {
+    /// Checks that each real program can start the scenario.
+    fn check_start(&self, scenario: &Scenario) -> Result<(), Error> {
+        let check = |side: &Side| match side {
+            Side::Real(program) => {
+                check_start(&side.apply(scenario)?).map_err(|e| e.at(program.path.display()))
+            }
+            _ => Ok(()),
+        };
+        match self {
+            HuntTarget::Model => Ok(()),
+            HuntTarget::Program(side) => check(side),
+            HuntTarget::Comparison(Both { old, new }) => check(old).and_then(|()| check(new)),
+        }
+    }
+}
+
 /// The deployments of a comparison that names none.
 const USUAL_BASES: [&str; 2] = ["@/hunt/cluster.toml", "@/hunt/sentinel.toml"];
 
@@ -230,9 +254,7 @@ impl HuntArgs {
         self.time.map(|time| Instant::now() + Duration::from_micros(time.0))
     }
 
-    /// Returns the two sides of a comparison, or the one program to search, or nothing.
-    fn sides(&self) -> Result<Vec<Side>, Error> {
-        let mut sides = Vec::from_iter(self.versions.iter().copied().map(Side::Model));
+    fn target(&self) -> Result<HuntTarget, Error> {
         if !matches!(self.versions[..], [] | [_, _]) || self.servers.paths.len() > 2 {
             return Err(error!("a comparison needs two sides", "比较需要正好两方").with_help(
                 text!(
@@ -241,30 +263,30 @@ impl HuntArgs {
                 ),
             ));
         }
-        sides.extend(self.servers.builds()?.into_iter().map(Side::Real));
-        Ok(sides)
+        let models = self.versions.iter().copied().map(Side::Model);
+        let mut sides = models.chain(self.servers.builds()?.into_iter().map(Side::Real));
+        Ok(match (sides.next(), sides.next()) {
+            (Some(old), Some(new)) => HuntTarget::Comparison(Both { old, new }),
+            (Some(program), None) => HuntTarget::Program(program),
+            (None, _) => HuntTarget::Model,
+        })
     }
 
-    /// Loads a scenario. Checks the outputs, and that the real programs among `sides` can start it.
-    fn load(&self, file: &Path, sides: &[Side]) -> Result<Loaded, Error> {
+    /// Loads a scenario. Checks the outputs, and that the target can start it.
+    fn load(&self, file: &Path, target: &HuntTarget) -> Result<Loaded, Error> {
         let base = self.overrides.load(file, self.servers.directives())?;
         self.check_destinations()?;
-        for side in sides {
-            if let Side::Real(program) = side {
-                check_start(&side.apply(&base.scenario)?)
-                    .map_err(|e| e.at(program.path.display()))?;
-            }
-        }
+        target.check_start(&base.scenario)?;
         Ok(base)
     }
 
     /// Returns the deployments to which a comparison gives random faults.
-    fn bases(&self, sides: &[Side]) -> Result<Vec<Scenario>, Error> {
+    fn bases(&self, target: &HuntTarget) -> Result<Vec<Scenario>, Error> {
         let Some(file) = &self.file else {
-            let load = |name: &&str| Ok(self.load(Path::new(name), sides)?.scenario);
+            let load = |name: &&str| Ok(self.load(Path::new(name), target)?.scenario);
             return USUAL_BASES.iter().map(load).collect();
         };
-        let base = self.load(file, sides)?.scenario;
+        let base = self.load(file, target)?.scenario;
         self.servers.note_unused_settings(&base);
         Ok(vec![base])
     }
@@ -314,20 +336,24 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
     if let Some(n) = args.threads {
         set_threads(n);
     }
-    let sides = args.sides()?;
+    let target = args.target()?;
     if let Some(rules) = &args.plant {
-        return planted::run(args, rules, &args.bases(&sides)?);
+        return planted::run(args, rules, &args.bases(&target)?);
     }
-    if let [old, new] = &sides[..] {
+    if let HuntTarget::Comparison(sides) = &target {
         let end = args.end();
-        let bases = args.bases(&sides)?;
-        return duel::run(args, &bases, Both { old: old.clone(), new: new.clone() }, end);
+        let bases = args.bases(&target)?;
+        return duel::run(args, &bases, sides.clone(), end);
     }
-    run_search(args, options, &sides)
+    run_search(args, options, &target)
 }
 
-/// Searches the model or, if `sides` has one, a real program.
-fn run_search(args: &HuntArgs, options: SearchOptions, sides: &[Side]) -> Result<ExitCode, Error> {
+/// Searches the model or a real program.
+fn run_search(
+    args: &HuntArgs,
+    options: SearchOptions,
+    target: &HuntTarget,
+) -> Result<ExitCode, Error> {
     let Some(file) = args.file.as_deref() else {
         return Err(error!(
             "hunt needs a scenario to inject faults into",
@@ -338,8 +364,8 @@ fn run_search(args: &HuntArgs, options: SearchOptions, sides: &[Side]) -> Result
             "请指定一个文件，或试试 `slotscope hunt hunt/cluster`"
         )));
     };
-    let Loaded { scenario: mut base, source, .. } = args.load(file, sides)?;
-    if let [side] = sides {
+    let Loaded { scenario: mut base, source, .. } = args.load(file, target)?;
+    if let HuntTarget::Program(side) = target {
         base = side.apply(&base)?;
     }
     args.servers.note_unused_settings(&base);

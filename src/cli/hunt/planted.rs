@@ -1,6 +1,7 @@
 //! `slotscope hunt --plant`: measures which changes of the model's rules the checks notice.
 
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Instant;
 
@@ -10,11 +11,12 @@ use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::cli::progress::{Job, format_progress};
 use crate::hunt::duel::{
-    Both, Case, Difference, Duel, Effort, Judge, Referee, Ruling, Side, Which,
+    Both, Case, Difference, Duel, Effort, Judge, Origin, Referee, Ruling, Side, Which,
 };
 use crate::hunt::planted::Mistake;
 use crate::params::{did_you_mean, nearest};
 use crate::preload;
+use crate::real_server::Executable;
 use crate::redis::rules::{Rule, all, rule};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::scenario::Scenario;
@@ -36,6 +38,26 @@ enum HuntResult {
     OutOfTime { pairs: u64 },
 }
 
+/// The program of `--verify`, and the judge that runs it.
+struct Verifier {
+    program: Arc<Executable>,
+    judge: Judge,
+}
+
+impl Verifier {
+    fn of(args: &HuntArgs) -> Result<Option<Verifier>, Error> {
+        let Some(path) = args.verify.first() else { return Ok(None) };
+        let program = preload::find(path)?;
+        let mut judge = Judge::new(Side::Real(program.clone()));
+        if let Some(dir) = &args.report {
+            for note in judge.keep_in(&dir.join("verify"))? {
+                output::note(note);
+            }
+        }
+        Ok(Some(Verifier { program, judge }))
+    }
+}
+
 pub(super) fn run(
     args: &HuntArgs,
     names: &[String],
@@ -45,22 +67,18 @@ pub(super) fn run(
     let rules = rules_named(names)?;
     let aimed = duel::aimed(args)?;
     let job = Job::new(rules.len() as u64, &tr!("rules", "条规则"));
-    let program = args.verify.first().map(|path| preload::find(path)).transpose()?;
-    let mut judge = program.clone().map(Side::Real).map(Judge::new);
-    if let (Some(judge), Some(dir)) = (&mut judge, &args.report) {
-        for note in judge.keep_in(&dir.join("verify"))? {
-            output::note(note);
-        }
-    }
+    let mut verifier = Verifier::of(args)?;
     let mut trials = Vec::new();
     for rule in &rules {
         let mistake = Mistake::of(rule);
         let by_hunt = hunt_for(args, &mistake, bases, &aimed, &job)?;
-        let mut by_verify = None;
-        if let (Some(judge), Some(program)) = (&mut judge, &program) {
-            let mistake = mistake.in_version(rule, program.release.version().unwrap_or_default());
-            by_verify = verify(judge, mistake, &aimed, &job)?;
-        }
+        let by_verify = match &mut verifier {
+            Some(Verifier { program, judge }) => {
+                let version = program.release.version().unwrap_or_default();
+                verify(judge, mistake.in_version(rule, version), &aimed, &job)?
+            }
+            None => None,
+        };
         if !job.advance(1) {
             break;
         }
@@ -68,7 +86,7 @@ pub(super) fn run(
     }
     job.bar.finish_and_clear();
     let mut report = output::report();
-    describe(&trials, program.map(|program| program.title()), &mut report);
+    describe(&trials, verifier.map(|it| it.program.title()), &mut report);
     output::show(&report)?;
     if job.is_stopped() {
         let done = format_progress(trials.len() as u64, rules.len() as u64);
@@ -151,7 +169,7 @@ fn verify(
             && differs(judge, &mistaken, case)?
             && !differs(judge, &sound, case)?
         {
-            return Ok(case.origin.to_string().rsplit('/').next().map(String::from));
+            return Ok(Some(short_name(&case.origin)));
         }
     }
     Ok(None)
@@ -249,11 +267,17 @@ fn noticed(finding: Option<String>) -> Cell {
 
 fn effect(difference: &Difference) -> String {
     let harm = difference.evidence[0].harm.name();
-    // A scenario is known by its name alone, which fits into the table.
-    let origin = difference.case.origin.to_string();
-    let origin = origin.rsplit('/').next().unwrap_or_default();
+    let origin = short_name(&difference.case.origin);
     match difference.worse {
         Which::New => tr!("worse: {harm} in {origin}", "更差：{harm}（{origin}）"),
         Which::Old => tr!("better: {harm} in {origin}", "更好：{harm}（{origin}）"),
+    }
+}
+
+/// Names a scenario without its folder, so that it fits into the table.
+fn short_name(origin: &Origin) -> String {
+    match origin {
+        Origin::Aimed(path) => path.rsplit('/').next().unwrap_or(path).into(),
+        Origin::Seed(_) => origin.to_string(),
     }
 }
