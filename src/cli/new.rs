@@ -285,25 +285,26 @@ fn report(draft: &Draft, name: &str) -> Report {
 
 /// Adds the first remarks of each kind, as many as leave the report on one screen.
 fn add_remarks(report: &mut Report, remarks: &Remarks) {
-    let sections = remarks.sections();
-    let total: usize = sections.iter().map(|(_, remarks)| remarks.len()).sum();
-    for most in (0..=total).rev() {
+    let longest = remarks.sections().iter().map(|(_, all)| all.len()).max().unwrap_or(0);
+    let fits = |most: usize| {
         let mut longer = report.clone();
-        let mut hidden = total;
-        for (heading, remarks) in &sections {
-            longer.heading(heading);
-            for remark in remarks.iter().take(most.max(1)) {
-                longer.item(remark);
-                hidden -= 1;
-            }
+        add_first_remarks(&mut longer, remarks, most);
+        longer.height() <= LINES_BEFORE_COMMANDS
+    };
+    let most = (1..=longest).rev().find(|&most| report.is_verbose() || fits(most)).unwrap_or(1);
+    add_first_remarks(report, remarks, most);
+}
+
+fn add_first_remarks(report: &mut Report, remarks: &Remarks, most: usize) {
+    let mut hidden = 0;
+    for (heading, all) in &remarks.sections() {
+        report.heading(heading);
+        for remark in all.iter().take(most) {
+            report.item(remark);
         }
-        if hidden > 0 {
-            longer.aside(more_in_file(hidden));
-        }
-        let fits = longer.height() <= LINES_BEFORE_COMMANDS;
-        if fits || most == 0 || report.is_verbose() {
-            *report = longer;
-            return;
-        }
+        hidden += all.len().saturating_sub(most);
+    }
+    if hidden > 0 {
+        report.aside(more_in_file(hidden));
     }
 }

@@ -132,20 +132,58 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     if let Some(dir) = &args.log {
         servers::write_logs(dir, &outcome.world)?;
     }
-    let mut explained = ExplainedRun {
-        scenario: &scenario,
-        world: &outcome.world,
-        ending: Ending::of_run(&outcome),
-        reruns: None,
-        rehearsed: None,
+    let ending = Ending::of_run(&outcome);
+    let Investigation { reruns, rehearsed, is_complete } = if has_ended {
+        investigate(args, source, &scenario, &outcome, &ending)?
+    } else {
+        Investigation::stopped_with(None)
     };
-    let is_complete = has_ended && explained.investigate(args, source, &outcome)?;
     if has_ended && !is_complete {
         output::warn(tr!("stopped before all reruns were done", "已中止，重跑没有全部完成"));
     }
     let save_to = if is_complete { args.save.as_deref() } else { None };
+    let explained =
+        ExplainedRun { scenario: &scenario, world: &outcome.world, ending, reruns, rehearsed };
     explained.save_and_print(args, save_to)?;
     Ok(Exit::Interrupted.when(!is_complete))
+}
+
+/// The reruns and the plan, as far as the output needs them and Ctrl-C has let them finish.
+struct Investigation {
+    reruns: Option<Reruns>,
+    rehearsed: Option<Rehearsed>,
+    is_complete: bool,
+}
+
+impl Investigation {
+    fn stopped_with(reruns: Option<Reruns>) -> Investigation {
+        Investigation { reruns, rehearsed: None, is_complete: false }
+    }
+}
+
+fn investigate(
+    args: &ExplainArgs,
+    source: Source,
+    scenario: &Scenario,
+    outcome: &Outcome,
+    ending: &Ending<'_>,
+) -> Result<Investigation, Error> {
+    let reruns = if args.wants_reruns(&outcome.world) {
+        let rerun = || args.rerun(source, scenario, outcome, ending);
+        let Some(reruns) = unless_interrupted(rerun).transpose()?.flatten() else {
+            return Ok(Investigation::stopped_with(None));
+        };
+        Some(reruns)
+    } else {
+        None
+    };
+    if !args.wants_plan(ending) {
+        return Ok(Investigation { reruns, rehearsed: None, is_complete: true });
+    }
+    Ok(match unless_interrupted(|| Rehearsed::rehearse(outcome)).flatten() {
+        Some(plan) => Investigation { reruns, rehearsed: Some(plan), is_complete: true },
+        None => Investigation::stopped_with(reruns),
+    })
 }
 
 /// A run, and what further runs have found out about it.
@@ -158,27 +196,6 @@ struct ExplainedRun<'a> {
 }
 
 impl ExplainedRun<'_> {
-    /// Adds the reruns and the plan, if the output needs them. Returns false after Ctrl-C.
-    fn investigate(
-        &mut self,
-        args: &ExplainArgs,
-        source: Source,
-        outcome: &Outcome,
-    ) -> Result<bool, Error> {
-        if args.wants_reruns(self.world) {
-            let rerun = || args.rerun(source, self.scenario, outcome, &self.ending);
-            self.reruns = unless_interrupted(rerun).unwrap_or(Ok(None))?;
-            if self.reruns.is_none() {
-                return Ok(false);
-            }
-        }
-        if args.wants_plan(&self.ending) {
-            self.rehearsed = unless_interrupted(|| Rehearsed::rehearse(outcome)).flatten();
-            return Ok(self.rehearsed.is_some());
-        }
-        Ok(true)
-    }
-
     /// The result is printed even if the rehearsal cannot be saved.
     fn save_and_print(&self, args: &ExplainArgs, save_to: Option<&Path>) -> Result<(), Error> {
         let saved = match save_to {

@@ -1,6 +1,8 @@
 //! What `explain` finds out by reruns: what would have helped, and what the deployment would
 //! survive when the run ends.
 
+use std::mem::discriminant;
+
 use crate::base::{Dur, tr};
 use crate::cli::progress::Job;
 use crate::explain::summary::abbreviated_names;
@@ -91,7 +93,7 @@ impl Reruns {
         let mut masters = self.readiness.clone();
         masters.retain(|(victim, _)| matches!(victim, Victim::Master(_)));
         let Some(worst) = masters.iter().filter_map(|(_, answer)| *answer).max() else { return };
-        masters.retain(|(_, it)| it.is_some_and(|it| outcome_name(it) == outcome_name(worst)));
+        masters.retain(|(_, it)| it.is_some_and(|it| discriminant(&it) == discriminant(&worst)));
         let names = Vec::from_iter(masters.iter().map(|(victim, _)| victim_name(w, victim)));
         let mut who = abbreviated_names(&names);
         if names.len() > 1 {
@@ -143,15 +145,6 @@ pub(super) fn victim_name(w: &World, victim: &Victim) -> String {
         Victim::Master(node) => w.names.host_name(*node).into(),
         Victim::Host(name) => format!("host:{name}"),
         Victim::Zone(name) => format!("zone:{name}"),
-    }
-}
-
-/// Returns the name in JSON.
-pub(super) fn outcome_name(readiness: Readiness) -> &'static str {
-    match readiness {
-        Readiness::Ready { .. } => "ready",
-        Readiness::LosesData { .. } => "loses-data",
-        Readiness::NoRecovery => "no-recovery",
     }
 }
 

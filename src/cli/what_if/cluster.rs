@@ -49,8 +49,7 @@ struct ClusterAdvice {
     fatal_counts: FatalCounts,
     /// About the former single points of failure.
     confirmed: Proof,
-    /// The node, host, rack or zone whose temporary failure creates the most new single points of
-    /// failure, followed by the first of those and their count.
+    /// The temporary failure that creates the most new single points of failure.
     relapse: Option<Weakening>,
 }
 
@@ -129,25 +128,22 @@ struct Rearrangement {
 /// Adds masters if there are too few, and moves roles and replicas. Adds a third host if that
 /// removes the remaining single points of failure.
 fn rearrange(layout: &Layout, fatal_before: usize, job: &Job) -> Rearrangement {
-    let repair = |base: &Layout| repair_while(base, MAX_MOVES, &|| job.goes_on());
+    let repair = |mut changes: Vec<ClusterChange>, base: &Layout| {
+        let (moves, after) = repair_while(base, MAX_MOVES, &|| job.goes_on());
+        changes.extend(moves.into_iter().map(ClusterChange::Move));
+        Rearrangement { changes, after, needs_host: false }
+    };
     let grown = if fatal_before > 0 { add_masters(layout) } else { None };
-    let (mut changes, base) = grown.unwrap_or_else(|| (Vec::new(), layout.clone()));
-    let (mut moves, mut after) = repair(&base);
-    let mut needs_host = false;
-    if fatal_count(&after) > 0
-        && changes.is_empty()
-        && let Some((additions, with_host)) = add_host(layout)
-    {
-        needs_host = true;
-        let (moves_with_host, repaired) = repair(&with_host);
-        if fatal_count(&repaired) == 0 {
-            changes = additions;
-            moves = moves_with_host;
-            after = repaired;
-        }
+    let (additions, base) = grown.unwrap_or_else(|| (Vec::new(), layout.clone()));
+    let has_grown = !additions.is_empty();
+    let on_same_hosts = repair(additions, &base);
+    if has_grown || fatal_count(&on_same_hosts.after) == 0 {
+        return on_same_hosts;
     }
-    changes.extend(moves.into_iter().map(ClusterChange::Move));
-    Rearrangement { changes, after, needs_host }
+    let Some((additions, base)) = add_host(layout) else { return on_same_hosts };
+    let with_host = repair(additions, &base);
+    let best = if fatal_count(&with_host.after) == 0 { with_host } else { on_same_hosts };
+    Rearrangement { needs_host: true, ..best }
 }
 
 /// Finds changes that remove single points of failure, and rehearses them. Then simulates the
@@ -190,12 +186,7 @@ impl ClusterFindings<'_> {
     /// permanently lost slots, then interrupted slots, then masters without a replica, then by
     /// name.
     fn ranked<'c>(&self, cases: &'c [Case], class: Class, most: usize) -> Vec<&'c Case> {
-        let mut by_name: Vec<usize> = (0..self.survey.units.len()).collect();
-        by_name.sort_by_cached_key(|&u| sort_key(&self.survey.units[u]));
-        let mut rank = vec![0; by_name.len()];
-        for (i, &u) in by_name.iter().enumerate() {
-            rank[u] = i;
-        }
+        let rank = ranks_by_name(&self.survey.units);
         let worst = |case: &&Case| {
             let toll = (case.summary.stranded, case.summary.slots, case.summary.bare);
             (Reverse(toll), rank[case.first()], case.second().map(|b| rank[b]))
@@ -395,11 +386,23 @@ fn describe_relapse(relapse: &Weakening) -> String {
     )
 }
 
-/// Orders failures that are equally bad, in the same way in every language.
-fn sort_key(unit: &Unit) -> String {
+/// Returns each unit's place in an order that is the same in every language. There may be half a
+/// million cases, so they are sorted by these numbers instead of by names.
+fn ranks_by_name(units: &[Unit]) -> Vec<usize> {
+    // The position tells units with the same name apart.
+    let keys = Vec::from_iter(units.iter().map(english_name).zip(0_usize..));
+    let mut sorted = Vec::from_iter(&keys);
+    sorted.sort();
+    keys.iter().map(|key| sorted.partition_point(|other| *other < key)).collect()
+}
+
+fn english_name(unit: &Unit) -> String {
+    let name = &unit.name;
     match unit.kind {
-        Kind::Node => unit.name.clone(),
-        kind => format!("{} {}", format!("{kind:?}").to_lowercase(), unit.name),
+        Kind::Node => name.clone(),
+        Kind::Host => format!("host {name}"),
+        Kind::Rack => format!("rack {name}"),
+        Kind::Zone => format!("zone {name}"),
     }
 }
 

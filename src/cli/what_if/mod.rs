@@ -19,6 +19,7 @@ use crate::redis::rules::Version;
 use crate::what_if::evidence::live::{self, LiveTarget};
 use crate::what_if::evidence::{Address, Evidence, Reading};
 use crate::what_if::{host_map, sentinels::is_sentinel, survey::Observer};
+use crate::world::World;
 use gate::GateOption;
 use present::{CurrentState, SurveyResult};
 use report::SurveySummary;
@@ -92,9 +93,6 @@ pub struct WhatIfArgs {
          the input has it, or 15s]",
         "集群的 cluster-node-timeout，例如 5s 或 5000 [默认：输入中节点的设置，否则为 15s]"
     ))]
-    given_node_timeout: Option<u64>,
-    /// The timeout from the option or the input, which is set once that has been read.
-    #[arg(skip)]
     known_node_timeout: Option<u64>,
     #[arg(long, value_name = "N", default_value_t = 20)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=10_000), help = tr!(
@@ -259,30 +257,42 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, Error> {
     if args.collect {
         return print_script(args);
     }
-    let mut args = args.clone();
-    let mut hosts = args.hosts.as_deref().map(NamedText::read).transpose()?;
-    let input = Input::read(&args)?;
+    let hosts = args.hosts.as_deref().map(NamedText::read).transpose()?;
+    let input = Input::read(args)?;
     Destinations::default()
         .file("--save", args.save.as_deref())
         .file("--script", args.script.as_deref())
         .check()?;
-    let mut simulation = None;
-    let paste = match input {
+    match input {
+        Input::Replies(paste) => examine(args, &paste, hosts.as_ref(), None),
         Input::Scenario(scenario) => {
-            let deployment = ScenarioDeployment::of(&scenario, &args.nodes[0])?;
-            args.version.get_or_insert(deployment.version);
-            args.given_node_timeout = args.given_node_timeout.or(deployment.node_timeout);
-            simulation = Some(deployment.world);
-            hosts.get_or_insert(deployment.hosts);
-            deployment.replies
+            let ScenarioDeployment { replies, hosts: places, version, node_timeout, world } =
+                ScenarioDeployment::of(&scenario, &args.nodes[0])?;
+            // Options take precedence over the scenario.
+            let args = WhatIfArgs {
+                version: args.version.or(Some(version)),
+                known_node_timeout: args.known_node_timeout.or(node_timeout),
+                ..args.clone()
+            };
+            examine(&args, &replies, Some(&hosts.unwrap_or(places)), Some(world))
         }
-        Input::Replies(paste) => paste,
-    };
+    }
+}
+
+/// Reports on a deployment's replies. `simulation` has given them, unless they are real.
+fn examine(
+    args: &WhatIfArgs,
+    paste: &NamedText,
+    hosts: Option<&NamedText>,
+    simulation: Option<World>,
+) -> Result<ExitCode, Error> {
     let reading = Reading::of(&paste.name, &paste.text);
-    let node_timeout =
-        args.given_node_timeout.or_else(|| node_timeout(&reading.as_ref().ok()?.evidence));
-    let args = &WhatIfArgs { known_node_timeout: node_timeout, ..args };
-    if let Some(NamedText { name, text, .. }) = &hosts
+    let known_node_timeout = match (args.known_node_timeout, &reading) {
+        (None, Ok(reading)) => node_timeout(&reading.evidence),
+        (given, _) => given,
+    };
+    let args = &WhatIfArgs { known_node_timeout, ..args.clone() };
+    if let Some(NamedText { name, text }) = hosts
         && !args.gate.is_empty()
     {
         host_map::check_for_gate(text).map_err(|error| error.at(name))?;
@@ -300,9 +310,9 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, Error> {
     present.rehearse(args, &reading.evidence);
     present.show_outlook(args)?;
     if is_sentinel(&paste.text) {
-        sentinels::run(args, &reading, hosts.as_ref(), present, job)
+        sentinels::run(args, &reading, hosts, present, job)
     } else {
-        cluster::run(args, &reading, hosts.as_ref(), present, job)
+        cluster::run(args, &reading, hosts, present, job)
     }
 }
 

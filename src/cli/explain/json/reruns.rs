@@ -3,11 +3,11 @@
 use serde::Serialize;
 
 use crate::base::Dur;
-use crate::cli::explain::reruns::{Reruns, outcome_name, victim_name};
+use crate::cli::explain::reruns::{Reruns, victim_name};
 use crate::cli::json::ms;
-use crate::hindsight::Change;
 use crate::hindsight::words::{gain_text, price_text};
-use crate::rerun::readiness::Readiness;
+use crate::hindsight::{Change, Hindsight};
+use crate::rerun::readiness::{Readiness, Victim};
 use crate::rerun::{Harm, HarmKind};
 use crate::world::World;
 
@@ -72,44 +72,42 @@ struct ReadinessJson {
 impl RerunsJson {
     /// Must be called in English.
     pub fn of(w: &World, reruns: &Reruns) -> RerunsJson {
-        let mut json = RerunsJson {
+        let hindsight = reruns.hindsight.as_ref();
+        let answers = reruns.readiness.iter();
+        RerunsJson {
             events: reruns.events,
-            harm: None,
-            helps: Vec::new(),
-            tried: 0,
-            untried: Vec::new(),
-            readiness: Vec::new(),
+            harm: hindsight.map(|it| HarmJson::of(&it.harm)),
+            helps: hindsight.map(HelpJson::all).unwrap_or_default(),
+            tried: hindsight.map_or(0, |it| it.tried),
+            untried: hindsight.iter().flat_map(|it| &it.untried).map(settings).collect(),
+            readiness: answers.map(|(victim, it)| ReadinessJson::of(w, victim, *it)).collect(),
+        }
+    }
+}
+
+impl HelpJson {
+    fn all(hindsight: &Hindsight) -> Vec<HelpJson> {
+        let helps = hindsight.helps.iter().map(|help| HelpJson {
+            set: settings(&help.change),
+            harm: HarmJson::of(&help.harm),
+            reduces: field_name(help.gain),
+            increases: help.price.map(field_name),
+            gain: gain_text(&hindsight.harm, help),
+            price: price_text(&hindsight.harm, help),
+        });
+        helps.collect()
+    }
+}
+
+impl ReadinessJson {
+    fn of(w: &World, victim: &Victim, answer: Option<Readiness>) -> ReadinessJson {
+        let (outcome, downtime) = match answer {
+            Some(Readiness::Ready { downtime }) => (Some("ready"), Some(downtime)),
+            Some(Readiness::LosesData { downtime }) => (Some("loses-data"), Some(downtime)),
+            Some(Readiness::NoRecovery) => (Some("no-recovery"), None),
+            None => (None, None),
         };
-        if let Some(hindsight) = &reruns.hindsight {
-            json.harm = Some(HarmJson::of(&hindsight.harm));
-            json.tried = hindsight.tried;
-            json.untried = hindsight.untried.iter().map(settings).collect();
-            for help in &hindsight.helps {
-                json.helps.push(HelpJson {
-                    set: settings(&help.change),
-                    harm: HarmJson::of(&help.harm),
-                    reduces: field_name(help.gain),
-                    increases: help.price.map(field_name),
-                    gain: gain_text(&hindsight.harm, help),
-                    price: price_text(&hindsight.harm, help),
-                });
-            }
-        }
-        for (victim, answer) in &reruns.readiness {
-            let downtime_ms = match *answer {
-                Some(Readiness::Ready { downtime } | Readiness::LosesData { downtime }) => {
-                    Some(ms(downtime))
-                }
-                _ => None,
-            };
-            let outcome = answer.map(outcome_name);
-            json.readiness.push(ReadinessJson {
-                victim: victim_name(w, victim),
-                outcome,
-                downtime_ms,
-            });
-        }
-        json
+        ReadinessJson { victim: victim_name(w, victim), outcome, downtime_ms: downtime.map(ms) }
     }
 }
 
