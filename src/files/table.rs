@@ -48,6 +48,13 @@ pub struct Rows<R> {
     quoted: bool,
 }
 
+/// What follows a cell.
+#[derive(PartialEq, Eq)]
+enum AfterCell {
+    Separator,
+    EndOfRow,
+}
+
 #[derive(Clone, Copy)]
 pub struct Row<'a> {
     /// The line number on which the row begins, starting at 1.
@@ -116,7 +123,7 @@ impl<R: BufRead> Rows<R> {
     pub fn next(&mut self) -> Result<Option<Row<'_>>, TableError> {
         let line = loop {
             let line = self.line;
-            if !self.read_row(line)? {
+            if !self.read_row()? {
                 return Ok(None);
             }
             // A line containing only `""` counts as one empty cell, whereas an empty line or `;;;`
@@ -131,7 +138,9 @@ impl<R: BufRead> Rows<R> {
         Ok(Some(Row { line, quoted, separator, bytes, ends }))
     }
 
-    fn read_row(&mut self, line: u64) -> Result<bool, TableError> {
+    /// Returns false at the end of the input.
+    fn read_row(&mut self) -> Result<bool, TableError> {
+        let line = self.line;
         self.bytes.clear();
         self.ends.clear();
         self.quoted = false;
@@ -139,16 +148,16 @@ impl<R: BufRead> Rows<R> {
             return Ok(false);
         }
         loop {
-            if self.padded && !self.ends.is_empty() && self.peek()? == Some(b' ') {
-                self.input.consume(1);
+            if self.padded && !self.ends.is_empty() {
+                self.skip(b' ')?;
             }
-            let more = match self.peek()? {
+            let next = match self.peek()? {
                 Some(b'"') => self.quoted_cell()?,
                 _ => self.rest_of_cell(line)?,
             };
             self.ends.push(self.bytes.len());
             self.bytes.push(self.separator);
-            if !more {
+            if next == AfterCell::EndOfRow {
                 return Ok(true);
             }
             if self.ends.len() == MAX_CELLS {
@@ -165,8 +174,16 @@ impl<R: BufRead> Rows<R> {
         Ok(self.input.fill_buf()?.first().copied())
     }
 
-    /// Reads up to the next separator or the end of the line. Returns whether another cell follows.
-    fn rest_of_cell(&mut self, line: u64) -> Result<bool, TableError> {
+    /// Consumes the next byte if it is this one.
+    fn skip(&mut self, byte: u8) -> Result<(), io::Error> {
+        if self.peek()? == Some(byte) {
+            self.input.consume(1);
+        }
+        Ok(())
+    }
+
+    /// Reads up to the next separator or the end of the line.
+    fn rest_of_cell(&mut self, line: u64) -> Result<AfterCell, TableError> {
         loop {
             self.check_length(
                 line,
@@ -175,7 +192,7 @@ impl<R: BufRead> Rows<R> {
             let buffer = self.input.fill_buf()?;
             if buffer.is_empty() {
                 self.line += 1;
-                return Ok(false);
+                return Ok(AfterCell::EndOfRow);
             }
             let end = memchr3(self.separator, b'\n', b'\r', buffer);
             let found = end.map(|end| buffer[end]);
@@ -184,17 +201,17 @@ impl<R: BufRead> Rows<R> {
             self.input.consume(taken + usize::from(end.is_some()));
             match found {
                 None => continue,
-                Some(found) if found == self.separator => return Ok(true),
-                Some(b'\r') if self.peek()? == Some(b'\n') => self.input.consume(1),
+                Some(found) if found == self.separator => return Ok(AfterCell::Separator),
+                Some(b'\r') => self.skip(b'\n')?,
                 Some(_) => {}
             }
             self.line += 1;
-            return Ok(false);
+            return Ok(AfterCell::EndOfRow);
         }
     }
 
     /// Reads a quoted cell, in which `""` is an escaped quote.
-    fn quoted_cell(&mut self) -> Result<bool, TableError> {
+    fn quoted_cell(&mut self) -> Result<AfterCell, TableError> {
         let opened = self.line;
         self.quoted = true;
         self.input.consume(1);
@@ -230,11 +247,11 @@ impl<R: BufRead> Rows<R> {
         self.after_closing_quote()
     }
 
-    /// Skips the spaces after a quoted cell. Returns whether another cell follows.
-    fn after_closing_quote(&mut self) -> Result<bool, TableError> {
+    /// Skips the spaces after a quoted cell.
+    fn after_closing_quote(&mut self) -> Result<AfterCell, TableError> {
         let closed = self.bytes.len();
         let line = self.line;
-        let more = self.rest_of_cell(line)?;
+        let next = self.rest_of_cell(line)?;
         let after = &self.bytes[closed..];
         if !after.trim_ascii().is_empty() {
             let after = &after[..after.len().min(20)];
@@ -249,7 +266,7 @@ impl<R: BufRead> Rows<R> {
             ));
         }
         self.bytes.truncate(closed);
-        Ok(more)
+        Ok(next)
     }
 
     fn check_length(&self, line: u64, cause: Localized) -> Result<(), TableError> {
@@ -334,7 +351,7 @@ impl Shape {
     /// Same as [`Rows::next`].
     pub fn rows<R: BufRead>(&self, input: R) -> Result<Rows<R>, TableError> {
         let mut rows = Rows::new(input, self.separator, self.padded);
-        while rows.line <= self.above && rows.read_row(rows.line)? {}
+        while rows.line <= self.above && rows.read_row()? {}
         Ok(rows)
     }
 
@@ -398,7 +415,8 @@ fn find_header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape>
         if columns.first()?.is_some() && (one_name_suffices || columns.iter().flatten().count() > 1)
         {
             let padded = row.len() > 1 && row.cells().skip(1).all(|cell| cell.starts_with(b" "));
-            let header = Some(Header { columns, width: row.width() + names.len() - row.len() });
+            let trailing_empty_cells = row.width() - row.len();
+            let header = Some(Header { columns, width: names.len() + trailing_empty_cells });
             return Some(Shape { separator, padded, above: rows.line - 1, fits: false, header });
         }
         one_name_suffices &= names
