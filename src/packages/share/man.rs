@@ -141,7 +141,7 @@ fn sections(page: &mut Roff, markdown: &str) {
     }
 }
 
-/// Returns the words in backticks.
+/// Sets the words in backticks in bold.
 fn code_in_bold(page: &str) -> String {
     let line = |line: &str| {
         let parts = line.split('`').enumerate();
