@@ -22,7 +22,23 @@ pub(super) struct FaultGenerator<'a> {
     pub steps: Vec<Step>,
 }
 
-impl FaultGenerator<'_> {
+/// A replica and its master at the start.
+struct ReplicaPair<'a> {
+    replica: &'a NodeSpec,
+    master: &'a NodeSpec,
+}
+
+/// The shards of a migration. The index of a shard is also that of its first master.
+pub(super) struct SlotMove {
+    pub source: usize,
+    pub target: usize,
+}
+
+impl<'a> FaultGenerator<'a> {
+    pub fn pick<T: Clone>(&mut self, all: &[T]) -> T {
+        all[self.rng.below(all.len() as u32) as usize].clone()
+    }
+
     pub fn one_in(&mut self, n: u32) -> bool {
         self.rng.below(n) == 0
     }
@@ -143,34 +159,37 @@ impl FaultGenerator<'_> {
         self.push(then, Action::Slow { from, to, extra: Dur::ZERO });
     }
 
-    /// Picks a random initial replica. Returns its index and its master's index.
-    fn pick_replica(&mut self) -> (usize, usize) {
+    fn pick_replica(&mut self) -> ReplicaPair<'a> {
         let masters = master_count(self.plan);
         let replicas = self.plan.nodes.iter().filter(|n| n.start.is_by_itself()).count() - masters;
         let k = self.rng.below(replicas as u32) as usize;
-        (masters + k, k % masters)
+        let nodes = &self.plan.nodes;
+        ReplicaPair { replica: &nodes[masters + k], master: &nodes[k % masters] }
+    }
+
+    fn pick_other_shard(&mut self, shard: usize) -> usize {
+        let shards = master_count(self.plan);
+        (shard + 1 + self.rng.below(shards as u32 - 1) as usize) % shards
     }
 
     /// Delays packets between a replica and all hosts but one (its master or a random node). During
     /// the delay, pauses or kills a master, or sends CLUSTER FAILOVER to a replica.
     fn slow_all_but_one(&mut self, at: Dur) {
-        let (node, master) = self.pick_replica();
-        let other = self.rng.below(self.plan.nodes.len() as u32) as usize;
-        let neighbour = if self.one_in(2) { master } else { other };
-        let node = self.plan.nodes[node].name.clone();
-        let neighbour = self.plan.nodes[neighbour].name.clone();
+        let plan = self.plan;
+        let ReplicaPair { replica, master } = self.pick_replica();
+        let any = self.pick(&Vec::from_iter(&plan.nodes));
+        let neighbour = if self.one_in(2) { master } else { any };
         let extra = self.random_ms(DELAY_MS);
-        let others =
-            all_hosts(self.plan).filter(|name| *name != node && *name != neighbour).collect();
-        self.slow(at, vec![node], others, extra, 5000);
+        let (slowed, mut others) = self.split_off(replica.name.clone());
+        others.retain(|name| *name != neighbour.name);
+        self.slow(at, slowed, others, extra, 5000);
         let then = self.time_after(at, 3000);
-        let (replica, other) = self.pick_replica();
-        let failing = if self.one_in(2) { master } else { other };
-        match self.rng.below(3) {
-            0 => self.inject_at_node(Kind::Pause, then, self.plan.nodes[failing].name.clone()),
-            1 => self.inject_at_node(Kind::Kill, then, self.plan.nodes[failing].name.clone()),
-            _ => self.inject_at_node(Kind::Failover, then, self.plan.nodes[replica].name.clone()),
-        }
+        let second = self.pick_replica();
+        let failing = if self.one_in(2) { master } else { second.master };
+        let faults =
+            [(Kind::Pause, failing), (Kind::Kill, failing), (Kind::Failover, second.replica)];
+        let (kind, node) = self.pick(&faults);
+        self.inject_at_node(kind, then, node.name.clone());
     }
 
     /// Returns two groups: the node, and all other hosts.
@@ -219,14 +238,13 @@ impl FaultGenerator<'_> {
         }
     }
 
-    /// Starts an atomic migration of at most `most` slots. Returns the indexes of its source and
-    /// its target, or `None` if the version has no such migration.
-    pub fn start_atomic_move(&mut self, at: Dur, most: u16) -> Option<(usize, usize)> {
+    /// Starts an atomic migration of at most `most` slots. Returns `None` if the version has none.
+    pub fn start_atomic_move(&mut self, at: Dur, most: u16) -> Option<SlotMove> {
         let plan = self.plan;
         let masters = master_count(self.plan);
         let command = move_command(plan)?;
         let from = self.rng.below(masters as u32) as usize;
-        let to = (from + 1 + self.rng.below(masters as u32 - 1) as usize) % masters;
+        let to = self.pick_other_shard(from);
         let (first, last) = master_range(from as u32, masters as u32);
         let begin = first + self.rng.below(u32::from(last - first)) as u16;
         let end = begin + self.rng.below(u32::from(most.min(last - begin))) as u16;
@@ -237,7 +255,7 @@ impl FaultGenerator<'_> {
         } else {
             self.command(at, target, &format!("{command} {begin} {end}"));
         }
-        Some((from, to))
+        Some(SlotMove { source: from, target: to })
     }
 
     /// Starts an atomic slot migration between two masters. Usually, one of them is also paused or
@@ -245,7 +263,7 @@ impl FaultGenerator<'_> {
     fn move_range(&mut self, at: Dur) {
         let plan = self.plan;
         let masters = master_count(self.plan);
-        let Some((from, to)) = self.start_atomic_move(at, SLOTS) else { return };
+        let Some(moved) = self.start_atomic_move(at, SLOTS) else { return };
         if self.one_in(4) {
             return;
         }
@@ -253,12 +271,12 @@ impl FaultGenerator<'_> {
         // other nodes learn of it.
         let is_late = self.one_in(2);
         if is_late {
-            let (target, others) = self.split_off(plan.nodes[to].name.clone());
+            let (target, others) = self.split_off(plan.nodes[moved.target].name.clone());
             let extra = self.random_ms(DELAY_MS);
             self.slow(at, target, others, extra, MAX_FAULT_MS);
         }
         let then = self.time_after(at, if is_late { 8000 } else { 100 });
-        let failing = if self.one_in(2) { from } else { to };
+        let failing = if self.one_in(2) { moved.source } else { moved.target };
         let successor = plan.nodes.get(failing + masters).filter(|n| n.start.is_by_itself());
         if let Some(replica) = successor
             && !self.one_in(3)
@@ -291,9 +309,7 @@ impl FaultGenerator<'_> {
 
     /// Removes a replica from the cluster and adds it again.
     fn reset(&mut self, at: Dur) {
-        let (replica, master) = self.pick_replica();
-        let node = &self.plan.nodes[replica];
-        let master = &self.plan.nodes[master];
+        let ReplicaPair { replica: node, master } = self.pick_replica();
         let how = if self.one_in(2) { "HARD" } else { "SOFT" };
         self.command(at, &node.name, &format!("CLUSTER RESET {how}"));
         let met = self.time_after(at, 2000);
@@ -309,15 +325,11 @@ impl FaultGenerator<'_> {
     /// Makes either all or about half of the other nodes forget a replica.
     fn forget(&mut self, at: Dur) {
         let plan = self.plan;
-        let (replica, _) = self.pick_replica();
+        let forgotten = &self.pick_replica().replica.name;
         let all = self.one_in(2);
-        for (k, node) in plan.nodes.iter().enumerate().filter(|(_, n)| n.start.is_by_itself()) {
-            if k != replica && (all || self.one_in(2)) {
-                self.command(
-                    at,
-                    &node.name,
-                    &format!("CLUSTER FORGET {{{}.id}}", plan.nodes[replica].name),
-                );
+        for node in plan.nodes.iter().filter(|n| n.start.is_by_itself()) {
+            if node.name != *forgotten && (all || self.one_in(2)) {
+                self.command(at, &node.name, &format!("CLUSTER FORGET {{{forgotten}.id}}"));
             }
         }
     }
@@ -355,7 +367,7 @@ impl FaultGenerator<'_> {
         let masters = master_count(plan);
         let slot = self.pick_slot();
         let owner = initial_owner(slot, masters);
-        let other = (owner + 1 + self.rng.below(masters as u32 - 1) as usize) % masters;
+        let other = self.pick_other_shard(owner);
         let from = &plan.nodes[owner].name;
         let to = &plan.nodes[other].name;
         let mut all = vec![

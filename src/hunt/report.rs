@@ -7,7 +7,9 @@ use std::{path::Path, sync::Arc};
 use super::defect::{Defect, FRESH_HITS, Frequency, Reproduction, RuleSearch, same_rules};
 use super::{replay::RealReplay, run, run_checked, timeline::timeline};
 use crate::base::{Dur, Lang};
-use crate::check::{CheckedRun, Invariant, InvariantResult, Role, Violation, ledger, role_of};
+use crate::check::{
+    CheckedRun, Invariant, InvariantResult, Outcome, Role, Violation, ledger, role_of,
+};
 use crate::files::{self, printable};
 use crate::lab::steps::step_in_words;
 use crate::real_server::Executable;
@@ -172,18 +174,20 @@ fn summary(
     if !seen.is_empty() && defect.min_cost == ClientImpact::default() {
         let _ = write!(out, "**Expected:** {}\n\n**Observed:** {seen}.\n\n", rules.join(" "));
     }
+    out + &cost(scenario, outcome) + &evidence(replays, shown, runs)
+}
+
+fn cost(scenario: &Scenario, outcome: &Outcome) -> String {
+    if scenario.plan.clients.is_empty() {
+        return "The scenario has no client, so the cost in writes is unknown.\n\n".into();
+    }
     let ClientImpact { lost, gap } = ClientImpact::of(outcome);
     let acked = ledger(&outcome.world, &outcome.book, None).acked;
-    out += &if scenario.plan.clients.is_empty() {
-        "The scenario has no client, so the cost in writes is unknown.\n\n".into()
-    } else {
-        format!(
-            "The run below loses {lost} of {acked} acknowledged writes. A shard accepts no writes \
-             for {}.\n\n",
-            gap.rounded()
-        )
-    };
-    out + &evidence(replays, shown, runs)
+    format!(
+        "The run below loses {lost} of {acked} acknowledged writes. A shard accepts no writes \
+         for {}.\n\n",
+        gap.rounded()
+    )
 }
 
 /// Says how often real programs and the model show the defect.
@@ -264,7 +268,8 @@ pub(crate) fn in_words(plan: &Plan, action: &Action) -> String {
 fn format_sources(source: &str) -> String {
     let (pulls, functions) = source.split_once(": ").unwrap_or(("", source));
     let mut repository = "";
-    let pulls = pulls.split(", ").filter(|pull| !pull.is_empty()).map(|pull| {
+    let mut references = Vec::new();
+    for pull in pulls.split(", ").filter(|pull| !pull.is_empty()) {
         // A list such as `valkey 1018, 2226` names the project only before the first number.
         let (project, number) = pull.split_once(' ').unwrap_or(("", pull));
         match project {
@@ -272,10 +277,10 @@ fn format_sources(source: &str) -> String {
             "valkey" => repository = "valkey-io/valkey",
             _ => {}
         }
-        format!("{repository}#{number}")
-    });
-    let functions = functions.split(", ").map(|name| format!("`{name}`"));
-    pulls.chain(functions).collect::<Vec<_>>().join(", ")
+        references.push(format!("{repository}#{number}"));
+    }
+    references.extend(functions.split(", ").map(|name| format!("`{name}`")));
+    references.join(", ")
 }
 
 /// Escapes text so that Markdown renders it literally.

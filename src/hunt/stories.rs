@@ -2,11 +2,14 @@
 //! timeouts, and little else happens in its seed. So the deployment is often calm while it should
 //! recover, which is when lost time shows.
 
+use std::ops::Range;
+
 use super::generator::FaultGenerator;
-use super::swarm::{Kind, master_count, move_command};
+use super::swarm::{Kind, command, master_count, move_command};
 use crate::base::Dur;
 use crate::trace::happening::{Pattern, happening};
 use crate::world::plan::{Action, NodeSpec};
+use crate::world::steps::{DraftStep, StepKind, encode};
 use crate::world::trigger::Trigger;
 
 /// The most commands in a series of failovers.
@@ -14,32 +17,64 @@ const MAX_FAILOVERS: u32 = 4;
 /// The most slots in an atomic move, so that it ends soon on a slow network, too.
 const MAX_MOVED_SLOTS: u16 = 500;
 
+/// The servers of a shard, by their roles at the start.
+#[derive(Clone)]
+struct Shard {
+    master: String,
+    replicas: Vec<String>,
+}
+
+impl Shard {
+    fn members(&self) -> Vec<String> {
+        std::iter::once(&self.master).chain(&self.replicas).cloned().collect()
+    }
+}
+
+/// How a shard fails over before its second failure.
+#[derive(Clone, Copy)]
+enum FirstFailover {
+    Requested,
+    MasterReturns,
+    MasterStaysAway,
+}
+
 impl FaultGenerator<'_> {
     /// Returns a random time between two multiples of the timeout, given in tenths.
-    fn timeouts(&mut self, least: u64, most: u64) -> Dur {
+    fn tenths_of_timeout(&mut self, tenths: Range<u64>) -> Dur {
         let tenth_ms = self.plan.detection_time().as_ms().max(1000) / 10;
-        Dur::ms(least * tenth_ms + self.rng.below64((most - least) * tenth_ms))
+        Dur::ms(tenths.start * tenth_ms + self.rng.below64((tenths.end - tenths.start) * tenth_ms))
     }
 
-    fn pick<T: Clone>(&mut self, all: &[T]) -> T {
-        all[self.rng.below(all.len() as u32) as usize].clone()
+    fn pick_weighted<T: Copy>(&mut self, odds: &[(T, usize)]) -> T {
+        let lots = odds.iter().flat_map(|&(choice, weight)| std::iter::repeat_n(choice, weight));
+        self.pick(&Vec::from_iter(lots))
     }
 
-    /// Returns the servers of each shard at the start, the master first.
-    fn shards(&self) -> Vec<Vec<String>> {
+    fn shards(&self) -> Vec<Shard> {
         let is_server = |n: &&NodeSpec| n.sentinel.is_none() && n.start.is_by_itself();
-        let mut shards = vec![Vec::new(); master_count(self.plan).max(1)];
-        for (k, node) in self.plan.nodes.iter().filter(is_server).enumerate() {
-            let count = shards.len();
-            shards[k % count].push(node.name.clone());
+        let mut servers = self.plan.nodes.iter().filter(is_server).map(|n| n.name.clone());
+        let count = master_count(self.plan).max(1);
+        let mut shards = Vec::new();
+        for master in servers.by_ref().take(count) {
+            shards.push(Shard { master, replicas: Vec::new() });
+        }
+        for (turn, replica) in servers.enumerate() {
+            shards[turn % count].replicas.push(replica);
         }
         shards
     }
 
-    fn pick_shard(&mut self) -> Vec<String> {
+    /// Picks a shard that has a replica.
+    fn pick_shard(&mut self) -> Shard {
         let mut shards = self.shards();
-        shards.retain(|shard| shard.len() > 1);
+        shards.retain(|shard| !shard.replicas.is_empty());
         self.pick(&shards)
+    }
+
+    /// Adds a step that waits, from `at` on, for its trigger.
+    fn push_triggered(&mut self, at: Dur, trigger: Trigger, action: Action) {
+        let wait = DraftStep { at, kind: StepKind::Trigger(trigger) };
+        self.steps.extend(encode([wait, DraftStep::plain(at, action)]));
     }
 
     /// Kills or freezes a node until the faults are healed.
@@ -64,24 +99,29 @@ impl FaultGenerator<'_> {
 
     pub(super) fn fail_twice(&mut self, at: Dur) {
         let shard = self.pick_shard();
-        let replica = self.pick(&shard[1..]);
-        let later = at + self.timeouts(18, 38);
-        match self.rng.below(6) {
-            0 => {
+        let replica = self.pick(&shard.replicas);
+        let later = at + self.tenths_of_timeout(18..38);
+        let odds = [
+            (FirstFailover::Requested, 1),
+            (FirstFailover::MasterReturns, 1),
+            (FirstFailover::MasterStaysAway, 4),
+        ];
+        match self.pick_weighted(&odds) {
+            FirstFailover::Requested => {
                 self.ask_for_failover(at, &replica);
-                let victim = self.pick(&shard);
-                let soon = at + self.timeouts(0, 30);
+                let victim = self.pick(&shard.members());
+                let soon = at + self.tenths_of_timeout(0..30);
                 self.fail(soon, victim);
             }
-            1 => {
-                self.push(at, Action::Kill { node: shard[0].clone() });
-                self.push(later, Action::Start { node: shard[0].clone(), wipe: false });
-                let victim = self.pick(&shard);
-                let again = later + self.timeouts(10, 60);
+            FirstFailover::MasterReturns => {
+                self.push(at, Action::Kill { node: shard.master.clone() });
+                self.push(later, Action::Start { node: shard.master.clone(), wipe: false });
+                let victim = self.pick(&shard.members());
+                let again = later + self.tenths_of_timeout(10..60);
                 self.fail(again, victim);
             }
-            _ => {
-                self.fail(at, shard[0].clone());
+            FirstFailover::MasterStaysAway => {
+                self.fail(at, shard.master.clone());
                 self.fail(later, replica);
             }
         }
@@ -91,12 +131,13 @@ impl FaultGenerator<'_> {
         let mut shards = self.shards();
         let most = (shards.len() - 1) / 2;
         let first = shards.swap_remove(self.rng.below(shards.len() as u32) as usize);
-        self.fail(at, first[0].clone());
+        self.fail(at, first.master.clone());
         // A majority of the masters remains.
         for shard in shards.iter().take(most.saturating_sub(1)) {
-            self.fail(at, shard[0].clone());
+            self.fail(at, shard.master.clone());
         }
-        let masters = Vec::from_iter(shards.iter().chain([&first]).map(|shard| shard[0].clone()));
+        let masters =
+            Vec::from_iter(shards.iter().chain([&first]).map(|shard| shard.master.clone()));
         if let Some(other) = self.pick_node(|n| !masters.contains(&n.name)) {
             self.fail(at, other);
         }
@@ -104,14 +145,14 @@ impl FaultGenerator<'_> {
 
     pub(super) fn delay_one_link(&mut self, at: Dur) {
         let shard = self.pick_shard();
-        let replica = self.pick(&shard[1..]);
+        let replica = self.pick(&shard.replicas);
         let Some(other) = self.pick_node(|n| n.name != replica) else { return };
-        let extra = self.timeouts(1, 10);
+        let extra = self.tenths_of_timeout(1..10);
         let from = vec![replica.clone()];
         self.push(at, Action::Slow { from, to: vec![other], extra });
-        let then = at + self.timeouts(0, 10);
+        let then = at + self.tenths_of_timeout(0..10);
         if self.one_in(3) {
-            self.fail(then, shard[0].clone());
+            self.fail(then, shard.master.clone());
         } else {
             self.ask_for_failover(then, &replica);
         }
@@ -121,24 +162,24 @@ impl FaultGenerator<'_> {
         let shard = self.pick_shard();
         if self.one_in(3) {
             // The first one finds some voters frozen.
-            let until = at + self.timeouts(1, 30);
-            for node in self.shards().into_iter().map(|other| other[0].clone()) {
-                if node != shard[0] && !self.one_in(4) {
+            let until = at + self.tenths_of_timeout(1..30);
+            for node in self.shards().into_iter().map(|other| other.master) {
+                if node != shard.master && !self.one_in(4) {
                     self.push(at, Action::Pause { node: node.clone() });
                     self.push(until, Action::Resume { node });
                 }
             }
         }
-        let mut node = self.pick(&shard[1..]);
+        let mut node = self.pick(&shard.replicas);
         for _ in 0..2 + self.rng.below(MAX_FAILOVERS - 1) {
             self.ask_for_failover(at, &node);
             if self.one_in(5) {
                 let other = self.pick_shard();
-                node = self.pick(&other[1..]);
+                node = self.pick(&other.replicas);
             } else {
-                node = self.pick(&shard);
+                node = self.pick(&shard.members());
                 let longest = if self.one_in(2) { 10 } else { 50 };
-                at += self.timeouts(0, longest);
+                at += self.tenths_of_timeout(0..longest);
             }
         }
     }
@@ -146,9 +187,9 @@ impl FaultGenerator<'_> {
     /// A node leaves, and one with a new id and no data joins at its address.
     pub(super) fn replace_node(&mut self, at: Dur) {
         let shard = self.pick_shard();
-        let node = self.pick(&shard);
-        let is_master = node == shard[0];
-        let back = at + self.timeouts(0, 40);
+        let node = self.pick(&shard.members());
+        let is_master = node == shard.master;
+        let back = at + self.tenths_of_timeout(0..40);
         self.push(at, Action::Kill { node: node.clone() });
         let plan = self.plan;
         let others = plan.nodes.iter().filter(|n| n.name != node && n.start.is_by_itself());
@@ -161,8 +202,8 @@ impl FaultGenerator<'_> {
         let peer = self.pick(&Vec::from_iter(others));
         let met = back + Dur::secs(1);
         self.command(met, &node, &format!("CLUSTER MEET {} {}", peer.address(), peer.conf.port));
-        let master = &shard[usize::from(is_master)];
-        let known = met + self.timeouts(30, 40);
+        let master = if is_master { &shard.replicas[0] } else { &shard.master };
+        let known = met + self.tenths_of_timeout(30..40);
         self.command(known, &node, &format!("CLUSTER REPLICATE {{{master}.id}}"));
     }
 
@@ -178,23 +219,22 @@ impl FaultGenerator<'_> {
     /// shards fails over. The steps wait for the handover, whose time depends on the data and the
     /// network.
     fn fail_over_at_handover(&mut self, at: Dur) {
-        let Some((from, to)) = self.start_atomic_move(at, MAX_MOVED_SLOTS) else { return };
+        let Some(moved) = self.start_atomic_move(at, MAX_MOVED_SLOTS) else { return };
         let shards = self.shards();
-        let failing = if self.one_in(2) { &shards[from] } else { &shards[to] };
-        let Some(replica) = failing.get(1) else { return };
+        let target = &shards[moved.target];
+        let failing = if self.one_in(2) { &shards[moved.source] } else { target };
+        let Some(replica) = failing.replicas.first() else { return };
         let taken = happening("move-taken").expect("a known event");
-        let event = Pattern::new(taken, Some(shards[to][0].clone()), None);
-        let after_handover = |by| Trigger { event: event.clone(), by }.encode();
-        let (target, others) = self.split_off(shards[to][0].clone());
-        let slow = |extra| Action::Slow { from: target.clone(), to: others.clone(), extra };
-        let delay = self.timeouts(1, 3);
+        let event = Pattern::new(taken, Some(target.master.clone()), None);
+        let after_handover = |by| Trigger { event: event.clone(), by };
+        let (from, to) = self.split_off(target.master.clone());
+        let slow = |extra| Action::Slow { from: from.clone(), to: to.clone(), extra };
+        let failover = command(replica, "CLUSTER FAILOVER FORCE");
+        let delay = self.tenths_of_timeout(1..3);
         let meanwhile = Dur::ms(self.rng.below64(delay.as_ms()));
-        self.push(at, after_handover(Dur::ZERO));
-        self.push(at, slow(delay));
-        self.push(at, after_handover(meanwhile));
-        self.inject_at_node(Kind::Force, at, replica.clone());
-        self.push(at, after_handover(delay));
-        self.push(at, slow(Dur::ZERO));
+        self.push_triggered(at, after_handover(Dur::ZERO), slow(delay));
+        self.push_triggered(at, after_handover(meanwhile), failover);
+        self.push_triggered(at, after_handover(delay), slow(Dur::ZERO));
     }
 
     fn reshard_with_redis_cli(&mut self, at: Dur) {
@@ -205,16 +245,19 @@ impl FaultGenerator<'_> {
             "--cluster reshard {} --cluster-from {{{}.id}} --cluster-to {{{}.id}} --cluster-slots 1 \
              --cluster-yes",
             self.plan.nodes[0].addr(),
-            from[0],
-            to[0]
+            from.master,
+            to.master
         );
         let words = line.split(' ').map(String::from).collect();
         self.push(at, Action::RedisCli { words, answers: Vec::new() });
         let shard = if self.one_in(3) { from } else { to };
-        let soon = at + Dur::ms(100) + self.timeouts(0, 5);
-        match shard.get(1) {
-            Some(replica) if self.one_in(4) => self.ask_for_failover(soon, replica),
-            _ => self.fail(soon, shard[0].clone()),
+        let soon = at + Dur::ms(100) + self.tenths_of_timeout(0..5);
+        if let Some(replica) = shard.replicas.first()
+            && self.one_in(4)
+        {
+            self.ask_for_failover(soon, replica);
+        } else {
+            self.fail(soon, shard.master);
         }
     }
 }

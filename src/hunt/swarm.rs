@@ -183,22 +183,48 @@ pub(super) fn select_faults(plan: &Plan, names: &[String]) -> Result<Vec<&'stati
 /// time of the last step.
 pub(super) fn add_faults(plan: &mut Plan, faults: &[&'static Fault], seed: u64, begin: Dur) -> Dur {
     let (stories, others): (Vec<&Fault>, Vec<&Fault>) = faults.iter().partition(|f| f.is_story());
-    let mut end = begin + WINDOW;
-    let (drawn, healing);
     if others.is_empty() || !stories.is_empty() && seed.is_multiple_of(2) {
-        drawn = draw_stories(plan, &stories, seed, begin);
+        let drawn = draw_stories(plan, &stories, seed, begin);
         // Long enough for an election to be lost and repeated.
-        end = drawn.last().map_or(begin, |step| step.at) + Dur(6 * plan.detection_time().0);
+        let end = drawn.last().map_or(begin, |step| step.at) + Dur(6 * plan.detection_time().0);
+        plan.steps.extend_from_slice(&drawn);
         // A story's commands leave nothing to undo.
-        let faults = drawn.iter().filter(|step| !matches!(step.action, Action::Command { .. }));
-        healing = healing_steps(plan, &Vec::from_iter(faults.cloned()), end);
+        let faults =
+            drawn.into_iter().filter(|step| !matches!(step.action, Action::Command { .. }));
+        add_healing(plan, &Vec::from_iter(faults), end)
     } else {
-        drawn = draw_storm(plan, &others, seed, begin);
-        healing = healing_steps(plan, &drawn, end);
+        let drawn = draw_storm(plan, &others, seed, begin);
+        plan.steps.extend_from_slice(&drawn);
+        add_healing(plan, &drawn, begin + WINDOW)
     }
-    end = healing.last().map_or(end, |step| step.at);
-    plan.steps.extend(drawn.into_iter().chain(healing));
+}
+
+/// Adds the steps that heal these faults, from `at` on. Returns when all are healed.
+fn add_healing(plan: &mut Plan, faults: &[Step], at: Dur) -> Dur {
+    let healing = healing_steps(plan, faults, at);
+    let end = healing.last().map_or(at, |step| step.at);
+    plan.steps.extend(healing);
     end
+}
+
+/// The commands of a storm that need care afterwards.
+enum ClusterCommand<'a> {
+    SetSlot(u16),
+    /// With a placeholder such as `{n4.id}`.
+    Forget(&'a str),
+    Reset,
+}
+
+impl<'a> ClusterCommand<'a> {
+    fn of(action: &'a Action) -> Option<Self> {
+        let Action::Command { words, .. } = action else { return None };
+        match Vec::from_iter(words.iter().map(String::as_str))[..] {
+            ["CLUSTER", "SETSLOT", slot, ..] => slot.parse().ok().map(ClusterCommand::SetSlot),
+            ["CLUSTER", "FORGET", id] => Some(ClusterCommand::Forget(id)),
+            ["CLUSTER", "RESET", ..] => Some(ClusterCommand::Reset),
+            _ => None,
+        }
+    }
 }
 
 /// Returns whether no operator would send this command at random, as a storm does.
@@ -212,7 +238,7 @@ fn draw_stories(plan: &Plan, stories: &[&Fault], seed: u64, begin: Dur) -> Vec<S
     let mut generator = FaultGenerator { plan, rng, begin, end: Dur::MAX, steps: Vec::new() };
     let count = if generator.one_in(4) { 2 } else { 1 };
     for told in 0..count {
-        let kind = stories[generator.rng.below(stories.len() as u32) as usize].kind;
+        let kind = generator.pick(stories).kind;
         let latest = (1 + 4 * told) * plan.detection_time().as_ms();
         let at = begin + Dur::ms(generator.rng.below64(latest.max(1)));
         generator.inject(kind, at);
@@ -236,7 +262,7 @@ fn draw_storm(plan: &mut Plan, faults: &[&'static Fault], seed: u64, begin: Dur)
     // progress.
     let span = if generator.one_in(2) { WINDOW } else { Dur(WINDOW.0 / 4) };
     for _ in 0..=generator.rng.below(MAX_FAULTS) {
-        let kind = kinds[generator.rng.below(kinds.len() as u32) as usize];
+        let kind = generator.pick(&kinds);
         let at = begin + Dur::ms(generator.rng.below64(span.as_ms()));
         generator.inject(kind, at);
     }
@@ -255,8 +281,10 @@ fn draw_storm(plan: &mut Plan, faults: &[&'static Fault], seed: u64, begin: Dur)
     // Don't combine FORGET or RESET with power failures. A node cannot MEET a machine that stays
     // off, so it would never relearn that machine's slots.
     let forgets = |step: &Step| {
-        let Action::Command { words, .. } = &step.action else { return false };
-        words[0] == "CLUSTER" && matches!(words[1].as_str(), "FORGET" | "RESET")
+        matches!(
+            ClusterCommand::of(&step.action),
+            Some(ClusterCommand::Forget(_) | ClusterCommand::Reset)
+        )
     };
     if steps.iter().any(forgets) {
         steps.retain(|step| !matches!(step.action, Action::Crash { .. }));
@@ -275,8 +303,7 @@ fn draw_kinds(generator: &mut FaultGenerator, faults: &[&Fault], seed: u64) -> V
     };
     let mut kinds: Vec<Kind> = faults.iter().map(|f| f.kind).filter(is_used).collect();
     if kinds.is_empty() {
-        let k = generator.rng.below(faults.len() as u32);
-        kinds.push(faults[k as usize].kind);
+        kinds.push(generator.pick(faults).kind);
     }
     if kinds.contains(&Kind::MoveSlot) && kinds.contains(&Kind::MoveRange) {
         // Never combine these two. After MoveSlot, the repair returns the slot to its original
@@ -297,7 +324,7 @@ struct Unhealed<'a> {
     /// Each slot for which CLUSTER SETSLOT was sent, with the node that received the command.
     moved: BTreeSet<(u16, &'a String)>,
     /// The arguments of CLUSTER FORGET, such as `{n4.id}`.
-    forgotten: BTreeSet<&'a String>,
+    forgotten: BTreeSet<&'a str>,
 }
 
 impl<'a> Unhealed<'a> {
@@ -317,17 +344,15 @@ impl<'a> Unhealed<'a> {
             }
             Action::Cut { .. } => self.has_cuts = true,
             Action::Slow { .. } => self.has_delays = true,
-            Action::Command { words, .. } if words[1] == "FORGET" => {
-                self.forgotten.insert(&words[2]);
-            }
-            Action::Command { node, words } => {
-                if let [_, what, slot, ..] = words.as_slice()
-                    && what == "SETSLOT"
-                    && let Ok(slot) = slot.parse()
-                {
+            Action::Command { node, .. } => match ClusterCommand::of(action) {
+                Some(ClusterCommand::Forget(id)) => {
+                    self.forgotten.insert(id);
+                }
+                Some(ClusterCommand::SetSlot(slot)) => {
                     self.moved.insert((slot, node));
                 }
-            }
+                Some(ClusterCommand::Reset) | None => {}
+            },
             _ => {}
         }
     }
@@ -368,7 +393,7 @@ fn healing_steps(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let repairs = unhealed.repairs(plan);
     let mut healing = Vec::from_iter(repairs.into_iter().map(|action| Step { at, action }));
     for lost in &plan.nodes {
-        if !unhealed.forgotten.contains(&format!("{{{}.id}}", lost.name)) {
+        if !unhealed.forgotten.contains(format!("{{{}.id}}", lost.name).as_str()) {
             continue;
         }
         // Since Redis 7.2, CLUSTER FORGET propagates to all nodes, so every node needs a MEET.

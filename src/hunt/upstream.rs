@@ -23,41 +23,46 @@ struct KnownDefect {
 
 const BOOK: &str = "found.md";
 
-/// Declares the rows of [`KNOWN_DEFECTS`]: `symptom link, "rule" = [values];`.
-macro_rules! known {
-    ($($symptom:ident $link:expr $(, $rule:literal = $values:expr)?;)*) => {
-        &[$(KnownDefect {
-            symptom: stringify!($symptom),
-            link: $link,
-            rule: [$(Some(($rule, &$values as &[&str])),)? None][0],
-        },)*]
-    };
+const fn known(symptom: &'static str, link: &'static str) -> KnownDefect {
+    KnownDefect { symptom, link, rule: None }
 }
 
-const KNOWN_DEFECTS: &[KnownDefect] = known! {
-    earlier_election "valkey-io/valkey#782", "election.reset-on-new-master" = ["never"];
-    empty_master "valkey-io/valkey#2811", "demotion.stale-message" = ["none", "older-than-new-master"];
-    epoch_fell BOOK;
-    few_reports "valkey-io/valkey#1184", "fail.report-dies-with-vote" = ["no", "if-taken-back"];
-    few_votes "valkey-io/valkey#4655", "election.reset-by-rival" = ["yes"];
-    ghost_keys "redis/redis#10967", "slot.lost-keys" = ["no"];
-    healthy_replaced BOOK, "election.none-for-best" = ["yes"];
-    manual_voted_recently "valkey-io/valkey#1305", "vote.once-per-2nt" = ["yes"];
-    moved_slots "valkey-io/valkey#2724";
-    not_marked "valkey-io/valkey#1191", "fail.noaddr-is-fail" = ["no"];
-    old_config_epoch "valkey-io/valkey#2178", "vote.refusal-teaches" = ["no"];
-    older_won "redis/redis#12344", "slot.given-up" = ["first-to-claim"];
-    phantom "redis/redis#14729", "repl.rdb-channel-announces" = ["no"];
-    replica_loop "valkey-io/valkey#1777", "demotion.stale-message" = ["none"];
-    sub_replica "redis/redis#15472", "sub-replica.fixed-when" = ["never", "slots-differ"];
-    unowned_slots "redis/redis#13018", "demotion.moves-slots" = ["nobody"];
-    unsynced_chosen "redis/redis#13533";
-    voted_recently "valkey-io/valkey#1305", "vote.once-per-2nt" = ["yes"];
-    without_data "redis/redis#15680", "moved-replica.offset" = ["kept"];
-    without_vote "valkey-io/valkey#974", "setslot.replicated" = ["yes"];
-    won_twice "redis/redis#8752", "election.reset-on-new-master" = ["never", "following"];
-    wrong_master "redis/redis#15472", "sub-replica.fixed-when" = ["never", "slots-differ"];
-};
+impl KnownDefect {
+    const fn only_if(self, rule: &'static str, values: &'static [&'static str]) -> KnownDefect {
+        KnownDefect { rule: Some((rule, values)), ..self }
+    }
+}
+
+const KNOWN_DEFECTS: &[KnownDefect] = &[
+    known("earlier_election", "valkey-io/valkey#782")
+        .only_if("election.reset-on-new-master", &["never"]),
+    known("empty_master", "valkey-io/valkey#2811")
+        .only_if("demotion.stale-message", &["none", "older-than-new-master"]),
+    known("epoch_fell", BOOK),
+    known("few_reports", "valkey-io/valkey#1184")
+        .only_if("fail.report-dies-with-vote", &["no", "if-taken-back"]),
+    known("few_votes", "valkey-io/valkey#4655").only_if("election.reset-by-rival", &["yes"]),
+    known("ghost_keys", "redis/redis#10967").only_if("slot.lost-keys", &["no"]),
+    known("healthy_replaced", BOOK).only_if("election.none-for-best", &["yes"]),
+    known("manual_voted_recently", "valkey-io/valkey#1305").only_if("vote.once-per-2nt", &["yes"]),
+    known("moved_slots", "valkey-io/valkey#2724"),
+    known("not_marked", "valkey-io/valkey#1191").only_if("fail.noaddr-is-fail", &["no"]),
+    known("old_config_epoch", "valkey-io/valkey#2178").only_if("vote.refusal-teaches", &["no"]),
+    known("older_won", "redis/redis#12344").only_if("slot.given-up", &["first-to-claim"]),
+    known("phantom", "redis/redis#14729").only_if("repl.rdb-channel-announces", &["no"]),
+    known("replica_loop", "valkey-io/valkey#1777").only_if("demotion.stale-message", &["none"]),
+    known("sub_replica", "redis/redis#15472")
+        .only_if("sub-replica.fixed-when", &["never", "slots-differ"]),
+    known("unowned_slots", "redis/redis#13018").only_if("demotion.moves-slots", &["nobody"]),
+    known("unsynced_chosen", "redis/redis#13533"),
+    known("voted_recently", "valkey-io/valkey#1305").only_if("vote.once-per-2nt", &["yes"]),
+    known("without_data", "redis/redis#15680").only_if("moved-replica.offset", &["kept"]),
+    known("without_vote", "valkey-io/valkey#974").only_if("setslot.replicated", &["yes"]),
+    known("won_twice", "redis/redis#8752")
+        .only_if("election.reset-on-new-master", &["never", "following"]),
+    known("wrong_master", "redis/redis#15472")
+        .only_if("sub-replica.fixed-when", &["never", "slots-differ"]),
+];
 
 /// The known defect that a violation is like.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -29,52 +29,83 @@ pub(super) enum Reduction {
     OneReplicaPerShard,
 }
 
+/// A regular deployment. Its masters come first, then the first replica of each, and so on.
+#[derive(Clone, Copy)]
+struct Grid {
+    masters: usize,
+    replicas_each: usize,
+}
+
+impl Grid {
+    fn of(formation: &Formation, servers: usize) -> Option<Grid> {
+        match *formation {
+            Formation::RedisCli { replicas } => {
+                let replicas_each = replicas as usize;
+                Some(Grid { masters: servers / (replicas_each + 1), replicas_each })
+            }
+            Formation::NodesConf { masters } => {
+                let masters = masters as usize;
+                Some(Grid { masters, replicas_each: (servers / masters.max(1)).saturating_sub(1) })
+            }
+            Formation::Replicas | Formation::Sentinel => {
+                Some(Grid { masters: 1, replicas_each: servers - 1 })
+            }
+            Formation::None | Formation::Seats(_) => None,
+        }
+    }
+
+    fn reduced(mut self, reduction: Reduction) -> Option<Grid> {
+        match reduction {
+            Reduction::OneShard => self.masters = self.masters.checked_sub(1)?,
+            Reduction::OneReplicaPerShard => {
+                self.replicas_each = self.replicas_each.checked_sub(1)?
+            }
+        }
+        Some(self)
+    }
+
+    /// Returns the index of the server with the same role in a smaller grid, if that has one.
+    fn index_in(self, smaller: Grid, index: usize) -> Option<usize> {
+        let shard = index % self.masters;
+        let rank = index / self.masters;
+        let remains = shard < smaller.masters && rank <= smaller.replicas_each;
+        remains.then_some(rank * smaller.masters + shard)
+    }
+}
+
 /// Removes nodes, and returns whether that was possible. Renumbers the remaining nodes and updates
 /// the steps, so that a step aimed at, say, the second master's first replica still targets it.
 pub(super) fn reduce_topology(plan: &mut Plan, reduction: Reduction) -> bool {
     let deployed =
         plan.nodes.iter().filter(|n| n.sentinel.is_none() && n.start.is_by_itself()).count();
-    let (old_masters, old_replicas) = match plan.formation {
-        Formation::RedisCli { replicas } => (deployed / (replicas as usize + 1), replicas as usize),
-        Formation::NodesConf { masters } => {
-            (masters as usize, (deployed / (masters as usize).max(1)).max(1) - 1)
-        }
-        Formation::Replicas | Formation::Sentinel => (1, deployed - 1),
-        Formation::None | Formation::Seats(_) => return false,
-    };
-    let least = if matches!(plan.formation, Formation::RedisCli { .. }) { 3 } else { 1 };
-    let (new_masters, new_replicas) = match reduction {
-        Reduction::OneShard if old_masters > least => (old_masters - 1, old_replicas),
-        Reduction::OneReplicaPerShard if old_masters >= least && old_replicas > 0 => {
-            (old_masters, old_replicas - 1)
-        }
-        _ => return false,
-    };
-    // The masters come first, then the first replica of each, and so on.
-    let new_index = |old: usize| {
-        let shard = old % old_masters;
-        let rank = old / old_masters;
-        (shard < new_masters && rank <= new_replicas).then_some(rank * new_masters + shard)
-    };
+    let Some(old) = Grid::of(&plan.formation, deployed) else { return false };
+    let Some(new) = old.reduced(reduction) else { return false };
+    let min_masters = if matches!(plan.formation, Formation::RedisCli { .. }) { 3 } else { 1 };
+    if new.masters < min_masters {
+        return false;
+    }
     let names: Vec<String> = plan.nodes[..deployed].iter().map(|n| n.name.clone()).collect();
     match &mut plan.formation {
-        Formation::RedisCli { replicas } => *replicas = new_replicas as u32,
-        Formation::NodesConf { masters } => *masters = new_masters as u32,
+        Formation::RedisCli { replicas } => *replicas = new.replicas_each as u32,
+        Formation::NodesConf { masters } => *masters = new.masters as u32,
         _ => {}
     }
-    plan.nodes.drain(new_masters * (new_replicas + 1)..deployed);
+    plan.nodes.drain(new.masters * (new.replicas_each + 1)..deployed);
     rename_nodes(plan, &|name| match names.iter().position(|n| n == name) {
-        Some(k) => new_index(k).map(|k| names[k].clone()),
+        Some(k) => old.index_in(new, k).map(|k| names[k].clone()),
         None => Some(name.to_string()),
     });
     true
 }
 
+/// Gives the new name of a host, or `None` if it has been removed.
+type Renaming<'a> = &'a dyn Fn(&str) -> Option<String>;
+
 /// Renames the nodes in all steps, and drops steps and clients whose node no longer exists.
-fn rename_nodes(plan: &mut Plan, to: &dyn Fn(&str) -> Option<String>) {
+fn rename_nodes(plan: &mut Plan, rename: Renaming<'_>) {
     let steps = std::mem::take(&mut plan.steps);
     let renamed =
-        |step: Step| Some(Step { at: step.at, action: rename_in_action(step.action, to)? });
+        |step: Step| Some(Step { at: step.at, action: rename_in_action(step.action, rename)? });
     plan.steps = steps.into_iter().filter_map(renamed).collect();
     let there: Vec<_> = plan.nodes.iter().map(|n| n.addr()).collect();
     plan.clients.retain_mut(|c| match &mut c.spec {
@@ -87,44 +118,42 @@ fn rename_nodes(plan: &mut Plan, to: &dyn Fn(&str) -> Option<String>) {
     });
 }
 
-fn rename_in_action(action: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Action> {
+fn rename_in_action(action: Action, rename: Renaming<'_>) -> Option<Action> {
     let group = |names: Vec<String>| -> Option<Vec<String>> {
-        let all: Vec<String> = names.iter().filter_map(|n| to(n)).collect();
+        let all: Vec<String> = names.iter().filter_map(|n| rename(n)).collect();
         (names.is_empty() || !all.is_empty()).then_some(all)
     };
     if let Some(mut trigger) = Trigger::decode(&action) {
         for name in [&mut trigger.event.on, &mut trigger.event.about].into_iter().flatten() {
-            *name = to(name)?;
+            *name = rename(name)?;
         }
         return Some(trigger.encode());
     }
     Some(match action {
-        Action::Cut { from, to: other, both } => {
-            Action::Cut { from: group(from)?, to: group(other)?, both }
-        }
-        Action::Heal { from, to: other } => Action::Heal { from: group(from)?, to: group(other)? },
-        Action::Slow { from, to: other, extra } => {
-            Action::Slow { from: group(from)?, to: group(other)?, extra }
+        Action::Cut { from, to, both } => Action::Cut { from: group(from)?, to: group(to)?, both },
+        Action::Heal { from, to } => Action::Heal { from: group(from)?, to: group(to)? },
+        Action::Slow { from, to, extra } => {
+            Action::Slow { from: group(from)?, to: group(to)?, extra }
         }
         Action::Command { node, words } => {
-            Action::Command { node: to(&node)?, words: rename_in_words(words, to)? }
+            Action::Command { node: rename(&node)?, words: rename_in_words(words, rename)? }
         }
         Action::RedisCli { words, answers } => {
-            Action::RedisCli { words: rename_in_words(words, to)?, answers }
+            Action::RedisCli { words: rename_in_words(words, rename)?, answers }
         }
         other => match other.node() {
-            Some(node) => other.at_node(to(node)?),
+            Some(node) => other.at_node(rename(node)?),
             None => other,
         },
     })
 }
 
 /// Renames the nodes in placeholders such as `{n1.id}`. `None` if one of them has no new name.
-fn rename_in_words(words: Vec<String>, to: &dyn Fn(&str) -> Option<String>) -> Option<Vec<String>> {
+fn rename_in_words(words: Vec<String>, rename: Renaming<'_>) -> Option<Vec<String>> {
     let mut renamed = Vec::new();
     for word in words {
         renamed.push(match word.strip_prefix('{').and_then(|rest| rest.strip_suffix(".id}")) {
-            Some(name) => format!("{{{}.id}}", to(name)?),
+            Some(name) => format!("{{{}.id}}", rename(name)?),
             None => word,
         });
     }
