@@ -132,19 +132,35 @@ impl Config {
     ///
     /// redis: config.c loadServerConfigFromString, cluster.c clusterInit @7.0.15
     pub fn check_start(&self) -> Result<(), &'static str> {
-        if self.cluster_enabled && self.replicaof.is_some() {
-            return Err("replicaof directive not allowed in cluster mode");
-        }
-        if self.cluster_enabled && self.bus_port() > 65_535 {
-            return Err("Redis port number too high. Cluster communication port is 10,000 port \
-                        numbers higher than your Redis port. Your Redis port number must be \
-                        55535 or less.");
-        }
-        if self.cluster_enabled && self.bind.is_empty() {
-            return Err("No bind address is configured, but it is required for the Cluster bus.");
-        }
-        Ok(())
+        self.start_obstacle().map_or(Ok(()), |obstacle| Err(obstacle.message))
     }
+
+    pub(super) fn start_obstacle(&self) -> Option<StartObstacle> {
+        if !self.cluster_enabled {
+            return None;
+        }
+        if self.replicaof.is_some() {
+            let message = "replicaof directive not allowed in cluster mode";
+            return Some(StartObstacle { directive: "replicaof", message });
+        }
+        if self.bus_port() > 65_535 {
+            let message = "Redis port number too high. Cluster communication port is 10,000 port \
+                           numbers higher than your Redis port. Your Redis port number must be \
+                           55535 or less.";
+            return Some(StartObstacle { directive: "port", message });
+        }
+        if self.bind.is_empty() {
+            let message = "No bind address is configured, but it is required for the Cluster bus.";
+            return Some(StartObstacle { directive: "bind", message });
+        }
+        None
+    }
+}
+
+/// A directive whose value keeps a server from starting.
+pub(super) struct StartObstacle {
+    pub directive: &'static str,
+    pub message: &'static str,
 }
 
 pub(super) const BAD_DIRECTIVE: &str = "Bad directive or wrong number of arguments";

@@ -3,6 +3,7 @@
 
 use std::net::{Ipv4Addr, Ipv6Addr};
 
+use super::field::{Field, OutputLimit, OutputLimits};
 use crate::base::{Dur, Error, Localized, error, localized, tr};
 use crate::resp::integer;
 
@@ -423,13 +424,13 @@ fn read_output_limit(words: &[&str], old: &str) -> Result<String, String> {
     if !words.len().is_multiple_of(4) {
         return Err("Wrong number of arguments in buffer limit configuration.".into());
     }
-    let mut values: Vec<String> = old.split(' ').map(str::to_string).collect();
+    let mut limits = OutputLimits::from_text(old);
     let (groups, _) = words.as_chunks();
     for [class, hard, soft, seconds] in groups {
-        let class = match class.to_ascii_lowercase().as_str() {
-            "normal" => 0,
-            "slave" | "replica" => 1,
-            "pubsub" => 2,
+        let limit = match class.to_ascii_lowercase().as_str() {
+            "normal" => &mut limits.normal,
+            "slave" | "replica" => &mut limits.replica,
+            "pubsub" => &mut limits.pubsub,
             _ => return Err("Invalid client class specified in buffer limit configuration.".into()),
         };
         let error = || {
@@ -439,12 +440,9 @@ fn read_output_limit(words: &[&str], old: &str) -> Result<String, String> {
         let soft = parse_memory(soft).ok_or_else(error)?;
         let seconds =
             parse_c_integer(seconds).map(|s| s as i32).filter(|&s| s >= 0).ok_or_else(error)?;
-        for (place, limit) in [hard, soft, seconds as u64].into_iter().enumerate() {
-            // Each class has its name and three limits.
-            values[class * 4 + 1 + place] = limit.to_string();
-        }
+        *limit = OutputLimit { hard_bytes: hard, soft_bytes: soft, soft_seconds: seconds as u32 };
     }
-    Ok(values.join(" "))
+    Ok(limits.to_text())
 }
 
 /// redis: config.c setConfigOOMScoreAdjValuesOption @7.0.15

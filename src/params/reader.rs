@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::ops::{Deref, Range, RangeInclusive};
 use std::path::Path;
 
-use super::conf::BAD_DIRECTIVE;
+use super::conf::{BAD_DIRECTIVE, StartObstacle};
 use super::effect::{self, ignored_sentinel_option, ignored_setting};
 use super::later::NEW_NAMES;
 use super::sentinel::{self, LineMistake, SUBDIRECTIVES, SentinelConf, SentinelLine};
@@ -88,7 +88,7 @@ pub(super) struct ConfReader<'a> {
     sentinel: Option<Vec<SentinelLine>>,
     /// Whether a `sentinel` line may have been dropped, because of unbalanced quotes or a
     /// lookalike.
-    dropped_sentinel_line: bool,
+    may_lack_sentinel_line: bool,
     /// Lookalikes in the names of monitored masters. They are reported only along with other
     /// errors, since a name that is always written the same way works.
     master_name_lookalikes: Vec<(Place, Lookalike)>,
@@ -106,7 +106,7 @@ impl<'a> ConfReader<'a> {
             unmodelled: Vec::new(),
             errors: Vec::new(),
             sentinel: None,
-            dropped_sentinel_line: false,
+            may_lack_sentinel_line: false,
             master_name_lookalikes: Vec::new(),
             accepts_unknown: false,
         }
@@ -173,7 +173,7 @@ impl<'a> ConfReader<'a> {
         match split_words(bytes) {
             Ok(words) => self.read_words(&words, place),
             Err(unbalanced) => {
-                self.dropped_sentinel_line |= bytes.to_ascii_lowercase().starts_with(b"sentinel");
+                self.may_lack_sentinel_line |= bytes.to_ascii_lowercase().starts_with(b"sentinel");
                 self.fail_on_quotes(unbalanced, place);
             }
         }
@@ -185,8 +185,8 @@ impl<'a> ConfReader<'a> {
         let master = master_name(text);
         for (offset, lookalike) in lookalike::strays(&text[..checked_len(text)]) {
             let place = line.part(offset, lookalike.found.len_utf8());
-            if !master.contains(&offset) {
-                self.dropped_sentinel_line = true;
+            if !master.as_ref().is_some_and(|name| name.contains(&offset)) {
+                self.may_lack_sentinel_line = true;
                 self.fail_on_lookalike(place, lookalike);
                 return false;
             }
@@ -351,15 +351,11 @@ impl<'a> ConfReader<'a> {
 
     /// If the server would not start, records an error at the line that is to blame.
     fn check_start(&mut self) {
-        let Err(message) = self.config.check_start() else { return };
-        let culprit = if self.config.replicaof.is_some() {
-            "replicaof"
-        } else if self.config.bus_port() > 65_535 {
-            "port"
-        } else {
-            "bind"
+        let Some(StartObstacle { directive, message }) = self.config.start_obstacle() else {
+            return;
         };
-        let is_culprit = |setting: &&Setting| setting.directive.is_some_and(|d| d.name == culprit);
+        let is_culprit =
+            |setting: &&Setting| setting.directive.is_some_and(|d| d.name == directive);
         let place = self.settings.iter().rfind(is_culprit).map(|setting| setting.place);
         self.fail_like_redis(place.unwrap_or(START_OF_FILE), message, Hint::None);
     }
@@ -367,7 +363,7 @@ impl<'a> ConfReader<'a> {
     fn read_sentinel_lines(&mut self) -> Option<SentinelConf> {
         // The dropped line may define a master, in which case every other line about that master
         // would produce a spurious error.
-        if self.dropped_sentinel_line {
+        if self.may_lack_sentinel_line {
             return None;
         }
         let mut mistakes = match sentinel::read(self.sentinel.as_ref()?) {
@@ -417,8 +413,7 @@ impl<'a> ConfReader<'a> {
         self.fail(place, reported_by("Redis", message), hint);
     }
 
-    /// Records an error along with its source line, truncated to [`MAX_QUOTED`] characters, and the
-    /// caret position. A lookalike at the place is the likeliest cause, so it overrides the hint.
+    /// Records an error. A lookalike at the place is the likeliest cause, so it overrides the hint.
     fn fail(&mut self, place: Place, message: String, hint: Hint) {
         let (help, nearest) = match (lookalike::first(&self.text_at(place)), hint) {
             (Some(found), _) => (Some(found.fix()), None),
@@ -426,26 +421,11 @@ impl<'a> ConfReader<'a> {
             (None, Hint::Nearest(name)) => (None, Some(name)),
             (None, Hint::None) => (None, None),
         };
-        let from = self.text[..place.start].iter().rposition(|&b| b == b'\n').map_or(0, |i| i + 1);
-        let to = self.text[from..]
-            .iter()
-            .position(|&b| b == b'\n')
-            .map_or(self.text.len(), |i| from + i);
-        let before = String::from_utf8_lossy(&self.text[from..place.start]);
-        let column = before.chars().count();
-        let skip = column.saturating_sub(MAX_QUOTED / 2);
-        let shown = &self.text[from..to.min(place.start + 4 * MAX_QUOTED)];
-        let line = String::from_utf8_lossy(shown);
-        let tidy = |c: char| if c.is_control() { ' ' } else { c };
-        let line_text: String =
-            line.trim_end().chars().skip(skip).take(MAX_QUOTED).map(tidy).collect();
-        let end = (place.start + place.len).min(to).max(place.start);
-        let width = String::from_utf8_lossy(&self.text[place.start..end]).chars().count();
-        let caret = (column - skip, width.clamp(1, MAX_QUOTED - (column - skip)));
+        let Excerpt { column, line_text, caret } = excerpt(self.text, place);
         self.errors.push(ConfError {
             file: self.file.into(),
             place,
-            column: column + 1,
+            column,
             message,
             help,
             nearest,
@@ -455,11 +435,45 @@ impl<'a> ConfReader<'a> {
     }
 }
 
+/// The fields of a [`ConfError`] that show its line.
+struct Excerpt {
+    column: usize,
+    line_text: String,
+    caret: (usize, usize),
+}
+
+/// Quotes up to [`MAX_QUOTED`] characters of the line around a place.
+fn excerpt(text: &[u8], place: Place) -> Excerpt {
+    let from = text[..place.start].iter().rposition(|&b| b == b'\n').map_or(0, |i| i + 1);
+    let to = text[from..].iter().position(|&b| b == b'\n').map_or(text.len(), |i| from + i);
+    let before = String::from_utf8_lossy(&text[from..place.start]);
+    let column = before.chars().count();
+    let skip = column.saturating_sub(MAX_QUOTED / 2);
+    let shown = &text[from..to.min(place.start + 4 * MAX_QUOTED)];
+    let line = String::from_utf8_lossy(shown);
+    let tidy = |c: char| if c.is_control() { ' ' } else { c };
+    let line_text: String = line.trim_end().chars().skip(skip).take(MAX_QUOTED).map(tidy).collect();
+    let end = (place.start + place.len).min(to).max(place.start);
+    let width = String::from_utf8_lossy(&text[place.start..end]).chars().count();
+    let caret = (column - skip, width.clamp(1, MAX_QUOTED - (column - skip)));
+    Excerpt { column: column + 1, line_text, caret }
+}
+
 /// Returns whether a directive or an option of `sentinel` takes free text, such as a password, a
 /// path or a title. Any character may be meant there.
 pub(crate) fn takes_free_text(name: &str) -> bool {
-    const OTHERS: &str = "auth-pass auth-user sentinel-pass sentinel-user notification-script \
-                          client-reconfig-script user include loadmodule rename-command";
+    const OTHERS: &[&str] = &[
+        "auth-pass",
+        "auth-user",
+        "sentinel-pass",
+        "sentinel-user",
+        "notification-script",
+        "client-reconfig-script",
+        "user",
+        "include",
+        "loadmodule",
+        "rename-command",
+    ];
     const ADDRESSES: [&str; 4] = [
         "bind-source-addr",
         "cluster-announce-ip",
@@ -467,7 +481,7 @@ pub(crate) fn takes_free_text(name: &str) -> bool {
         "replica-announce-ip",
     ];
     let is_text = |kind: Kind| matches!(kind, Kind::Text(_));
-    OTHERS.split(' ').any(|other| other.eq_ignore_ascii_case(name))
+    OTHERS.iter().any(|other| other.eq_ignore_ascii_case(name))
         || directive(name).is_some_and(|d| is_text(d.kind) && !ADDRESSES.contains(&d.name))
         || later(name).is_some_and(|later| is_text(later.kind))
 }
@@ -475,22 +489,42 @@ pub(crate) fn takes_free_text(name: &str) -> bool {
 /// Returns the length of the part of a line in which lookalikes are mistakes: the directive with
 /// its names and numbers, up to any free text.
 fn checked_len(line: &str) -> usize {
-    let words: Vec<&str> = line.split_ascii_whitespace().take(4).collect();
-    let last = match words[..] {
-        [name, ..] if takes_free_text(name) || is_module_setting(name) => name,
-        [name, option, master, _] if is_sentinel(name) && takes_free_text(option) => master,
-        [name, option, _] if is_sentinel(name) && takes_free_text(option) => option,
-        _ => return line.len(),
-    };
-    range_in(line, last).end
+    match &first_words(line)[..] {
+        [name, ..] if takes_free_text(name.text) || is_module_setting(name.text) => name.span.end,
+        [name, option, master, _] if is_sentinel(name.text) && takes_free_text(option.text) => {
+            master.span.end
+        }
+        [name, option, _] if is_sentinel(name.text) && takes_free_text(option.text) => {
+            option.span.end
+        }
+        _ => line.len(),
+    }
 }
 
-/// Returns the position of the master's name in a `sentinel` line. Empty if there is none.
-fn master_name(line: &str) -> Range<usize> {
-    match line.split_ascii_whitespace().take(4).collect::<Vec<_>>()[..] {
-        [name, _, master, _] if is_sentinel(name) => range_in(line, master),
-        _ => 0..0,
+/// Returns the position of the master's name in a `sentinel` line.
+fn master_name(line: &str) -> Option<Range<usize>> {
+    match &first_words(line)[..] {
+        [name, _, master, _] if is_sentinel(name.text) => Some(master.span.clone()),
+        _ => None,
     }
+}
+
+/// A word as it is written, with any quotes.
+struct RawWord<'a> {
+    text: &'a str,
+    span: Range<usize>,
+}
+
+/// Returns up to four words, which is enough for `sentinel OPTION MASTER VALUE`.
+fn first_words(line: &str) -> Vec<RawWord<'_>> {
+    let mut words = Vec::new();
+    let mut end = 0;
+    for text in line.split_ascii_whitespace().take(4) {
+        let start = line.len() - line[end..].trim_ascii_start().len();
+        end = start + text.len();
+        words.push(RawWord { text, span: start..end });
+    }
+    words
 }
 
 /// Returns whether a real server gets these lines from a node's access control or its sentinel
@@ -501,12 +535,6 @@ fn is_kept_elsewhere(name: &str) -> bool {
 
 fn is_sentinel(word: &str) -> bool {
     word.eq_ignore_ascii_case("sentinel")
-}
-
-/// Returns the position of `word`, which must be a slice of `line`.
-fn range_in(line: &str, word: &str) -> Range<usize> {
-    let start = word.as_ptr() as usize - line.as_ptr() as usize;
-    start..start + word.len()
 }
 
 /// Returns whether a name has the form `module.setting`, or belongs to a module of Redis 8.

@@ -286,10 +286,6 @@ enum Refusal {
 }
 
 impl Refusal {
-    fn at_word(self, index: usize) -> LineError {
-        LineError { word: Some(index), refusal: self }
-    }
-
     fn of_line(self) -> LineError {
         LineError { word: None, refusal: self }
     }
@@ -330,6 +326,28 @@ struct LineError {
     refusal: Refusal,
 }
 
+/// A word after `sentinel`. It knows its position, so that an error can point at it.
+#[derive(Clone, Copy)]
+struct Argument<'a> {
+    index: usize,
+    text: &'a str,
+}
+
+impl Argument<'_> {
+    fn refused(self, refusal: Refusal) -> LineError {
+        LineError { word: Some(self.index), refusal }
+    }
+
+    fn invalid(self, message: &'static str) -> LineError {
+        self.refused(Refusal::Other(message))
+    }
+
+    fn positive_time(self) -> Result<i64, LineError> {
+        let ms = atoi(self.text);
+        if ms > 0 { Ok(ms) } else { Err(self.invalid("negative or zero time parameter.")) }
+    }
+}
+
 impl SentinelConf {
     /// Applies a line of a scenario's `conf-lines`, given as the words after `sentinel`. Unlike in
     /// a file, `monitor` may change a known master, and an empty `auth-pass` removes the password.
@@ -338,18 +356,16 @@ impl SentinelConf {
     /// Returns Sentinel's message, and help.
     pub(crate) fn amend(&mut self, words: &[String]) -> Result<(), (&'static str, Option<String>)> {
         let option = words.first().ok_or((Refusal::Unknown.message(), None))?;
-        match self.apply_line(words) {
-            Ok(()) => {}
-            Err(LineError { refusal: Refusal::DuplicateMaster, .. }) => {
-                for master in self.masters.iter_mut().filter(|m| m.name == words[1]) {
-                    master.host.clone_from(&words[2]);
-                    master.port = atoi(&words[3]) as u16;
-                    master.quorum = atoi(&words[4]);
+        match (self.apply_line(words).map_err(|error| error.refusal), words) {
+            (Ok(()), _) => {}
+            (Err(Refusal::DuplicateMaster), [_, name, host, port, quorum]) => {
+                for master in self.masters.iter_mut().filter(|m| m.name == *name) {
+                    master.host.clone_from(host);
+                    master.port = atoi(port) as u16;
+                    master.quorum = atoi(quorum);
                 }
             }
-            Err(LineError { refusal, .. }) => {
-                return Err((refusal.message(), refusal.help(option)));
-            }
+            (Err(refusal), _) => return Err((refusal.message(), refusal.help(option))),
         }
         for master in &mut self.masters {
             master.auth_pass.take_if(|password| password.is_empty());
@@ -386,18 +402,30 @@ impl SentinelConf {
     /// redis: sentinel.c sentinelHandleConfiguration @7.0.15
     /// deviates: scripts need not exist on the disk.
     fn apply_line(&mut self, words: &[String]) -> Result<(), LineError> {
-        let &Subdirective { name, argument_counts, .. } =
-            find_subdirective(&words[0]).ok_or(Refusal::Unknown.at_word(0))?;
-        if !argument_counts.contains(&(words.len() - 1)) {
+        let mut words = words.iter().enumerate().map(|(index, text)| Argument { index, text });
+        let option = words.next().ok_or(Refusal::Unknown.of_line())?;
+        let known = find_subdirective(option.text).ok_or(option.refused(Refusal::Unknown))?;
+        let arguments = Vec::from_iter(words);
+        if !known.argument_counts.contains(&arguments.len()) {
             return Err(Refusal::Unknown.of_line());
         }
-        let value = words[1].as_str();
+        match (known.name, &arguments[..]) {
+            ("monitor", &[name, host, port, quorum]) => self.add_master(name, host, port, quorum),
+            // Ignore lines in the old format, which has no run id.
+            ("known-sentinel", [_, _, _]) => Ok(()),
+            (option, &[value]) => self.apply_global_option(option, value),
+            (option, [master, rest @ ..]) => self.apply_master_option(option, *master, rest),
+            (_, []) => Err(Refusal::Unknown.of_line()),
+        }
+    }
+
+    fn apply_global_option(&mut self, name: &str, argument: Argument) -> Result<(), LineError> {
+        let value = argument.text;
         let non_empty = |text: &str| Some(text.to_string()).filter(|t| !t.is_empty());
         match name {
-            "monitor" => return self.apply_monitor(words),
             "current-epoch" => self.current_epoch = self.current_epoch.max(strtoull(value)),
             "myid" if value.len() != RUN_ID_LEN => {
-                return Err(Refusal::Other("Malformed Sentinel id in myid option.").at_word(1));
+                return Err(argument.invalid("Malformed Sentinel id in myid option."));
             }
             "myid" => self.myid = Some(value.into()),
             "announce-ip" => self.announce_ip = non_empty(value),
@@ -406,96 +434,88 @@ impl SentinelConf {
             "sentinel-pass" => self.sentinel_pass = non_empty(value),
             "deny-scripts-reconfig" => {
                 let message = "Please specify yes or no for the deny-scripts-reconfig options.";
-                self.deny_scripts_reconfig =
-                    yes_no(value).ok_or(Refusal::Other(message).at_word(1))?;
+                self.deny_scripts_reconfig = yes_no(value).ok_or(argument.invalid(message))?;
             }
             "resolve-hostnames" => {
                 let message = "Please specify yes or no for the resolve-hostnames option.";
-                self.resolve_hostnames = yes_no(value).ok_or(Refusal::Other(message).at_word(1))?;
+                self.resolve_hostnames = yes_no(value).ok_or(argument.invalid(message))?;
             }
             "announce-hostnames" => {
                 let message = "Please specify yes or no for the announce-hostnames option.";
-                self.announce_hostnames =
-                    yes_no(value).ok_or(Refusal::Other(message).at_word(1))?;
+                self.announce_hostnames = yes_no(value).ok_or(argument.invalid(message))?;
             }
-            // Ignore lines in the old format, which has no run id.
-            "known-sentinel" if words.len() == 4 => {}
-            _ => return self.apply_master_option(name, words),
+            _ => return Err(Refusal::Unknown.of_line()),
         }
         Ok(())
     }
 
-    fn apply_monitor(&mut self, words: &[String]) -> Result<(), LineError> {
-        let quorum = atoi(&words[4]);
-        if quorum <= 0 {
-            return Err(Refusal::Other("Quorum must be 1 or greater.").at_word(4));
+    fn add_master(
+        &mut self,
+        name: Argument,
+        host: Argument,
+        port: Argument,
+        quorum: Argument,
+    ) -> Result<(), LineError> {
+        if atoi(quorum.text) <= 0 {
+            return Err(quorum.invalid("Quorum must be 1 or greater."));
         }
-        let port = self.checked_port(words, 2)?;
-        if self.masters.iter().any(|master| master.name == words[1]) {
-            return Err(Refusal::DuplicateMaster.at_word(1));
+        let (host, port) = address(host, port, self.resolve_hostnames)?;
+        if self.masters.iter().any(|master| master.name == name.text) {
+            return Err(name.refused(Refusal::DuplicateMaster));
         }
-        self.masters.push(MonitorConf::new(&words[1], &words[2], port, quorum));
+        self.masters.push(MonitorConf::new(name.text, host, port, atoi(quorum.text)));
         Ok(())
     }
 
-    /// Validates the host in `words[at]` and the port that follows it, and returns the port. redis:
-    /// sentinel.c createSentinelAddr @7.0.15
-    fn checked_port(&self, words: &[String], at: usize) -> Result<u16, LineError> {
-        let port = u16::try_from(atoi(&words[at + 1]))
-            .map_err(|_| Refusal::Other(BAD_PORT).at_word(at + 1))?;
-        if !self.resolve_hostnames && words[at].parse::<std::net::IpAddr>().is_err() {
-            return Err(Refusal::Unresolved.at_word(at));
-        }
-        Ok(port)
-    }
-
-    fn apply_master_option(&mut self, name: &str, words: &[String]) -> Result<(), LineError> {
-        let index = self
-            .masters
-            .iter()
-            .position(|master| master.name == words[1])
-            .ok_or(Refusal::NoMaster.at_word(1))?;
-        let port = match name {
-            "known-slave" | "known-replica" | "known-sentinel" => self.checked_port(words, 2)?,
-            _ => 0,
+    fn apply_master_option(
+        &mut self,
+        option: &str,
+        name: Argument,
+        arguments: &[Argument],
+    ) -> Result<(), LineError> {
+        let Some(master) = self.masters.iter_mut().find(|master| master.name == name.text) else {
+            return Err(name.refused(Refusal::NoMaster));
         };
-        let current_epoch = self.current_epoch;
-        let master = &mut self.masters[index];
-        let value = || words[2].clone();
-        match name {
-            "down-after-milliseconds" => master.down_after_ms = parse_positive(&words[2])?,
-            "failover-timeout" => master.failover_timeout_ms = parse_positive(&words[2])?,
-            "parallel-syncs" => master.parallel_syncs = atoi(&words[2]),
-            "notification-script" => master.notification_script = Some(value()),
-            "client-reconfig-script" => master.client_reconfig_script = Some(value()),
-            "auth-pass" => master.auth_pass = Some(value()),
-            "auth-user" => master.auth_user = Some(value()),
-            "config-epoch" => {
-                master.config_epoch = strtoull(&words[2]);
-                self.current_epoch = current_epoch.max(master.config_epoch);
+        match (option, arguments) {
+            ("down-after-milliseconds", [ms]) => master.down_after_ms = ms.positive_time()?,
+            ("failover-timeout", [ms]) => master.failover_timeout_ms = ms.positive_time()?,
+            ("parallel-syncs", [count]) => master.parallel_syncs = atoi(count.text),
+            ("notification-script", [path]) => master.notification_script = Some(path.text.into()),
+            ("client-reconfig-script", [path]) => {
+                master.client_reconfig_script = Some(path.text.into())
             }
-            "leader-epoch" => master.leader_epoch = strtoull(&words[2]),
-            "known-slave" | "known-replica" if master.replicas.contains(&(value(), port)) => {
-                return Err(Refusal::Other(DUPLICATE_REPLICA).of_line());
+            ("auth-pass", [password]) => master.auth_pass = Some(password.text.into()),
+            ("auth-user", [user]) => master.auth_user = Some(user.text.into()),
+            ("config-epoch", [epoch]) => {
+                master.config_epoch = strtoull(epoch.text);
+                self.current_epoch = self.current_epoch.max(master.config_epoch);
             }
-            "known-slave" | "known-replica" => master.replicas.push((value(), port)),
-            "known-sentinel" if master.sentinels.iter().any(|(.., id)| *id == words[4]) => {
-                return Err(Refusal::Other(DUPLICATE_SENTINEL).at_word(4));
+            ("leader-epoch", [epoch]) => master.leader_epoch = strtoull(epoch.text),
+            ("known-slave" | "known-replica", &[host, port]) => {
+                let replica = address(host, port, self.resolve_hostnames)?;
+                if master.replicas.contains(&replica) {
+                    return Err(Refusal::Other(DUPLICATE_REPLICA).of_line());
+                }
+                master.replicas.push(replica);
             }
-            "known-sentinel" => master.sentinels.push((value(), port, words[4].clone())),
-            "rename-command"
-                if master.renamed.iter().any(|(old, _)| old.eq_ignore_ascii_case(&words[2])) =>
-            {
-                return Err(Refusal::Other(
-                    "Same command renamed multiple times with rename-command.",
-                )
-                .at_word(2));
+            ("known-sentinel", &[host, port, id]) => {
+                let (host, port) = address(host, port, self.resolve_hostnames)?;
+                if master.sentinels.iter().any(|(.., known)| known == id.text) {
+                    return Err(id.invalid(DUPLICATE_SENTINEL));
+                }
+                master.sentinels.push((host, port, id.text.into()));
             }
-            "rename-command" => master.renamed.push((value(), words[3].clone())),
-            "master-reboot-down-after-period" | "primary-reboot-down-after-period" => {
-                master.reboot_down_after_ms = atoi(&words[2]);
+            ("rename-command", [old, new]) => {
+                if master.renamed.iter().any(|(known, _)| known.eq_ignore_ascii_case(old.text)) {
+                    let message = "Same command renamed multiple times with rename-command.";
+                    return Err(old.invalid(message));
+                }
+                master.renamed.push((old.text.into(), new.text.into()));
+            }
+            ("master-reboot-down-after-period" | "primary-reboot-down-after-period", [ms]) => {
+                master.reboot_down_after_ms = atoi(ms.text);
                 if master.reboot_down_after_ms < 0 {
-                    return Err(Refusal::Other("negative time parameter.").at_word(2));
+                    return Err(ms.invalid("negative time parameter."));
                 }
             }
             _ => return Err(Refusal::Unknown.of_line()),
@@ -544,10 +564,13 @@ fn number_line(key: &str, value: i64, default: i64) -> Option<String> {
     (value != default).then(|| format!("{key} {value}"))
 }
 
-fn parse_positive(word: &str) -> Result<i64, LineError> {
-    Some(atoi(word))
-        .filter(|&ms| ms > 0)
-        .ok_or(Refusal::Other("negative or zero time parameter.").at_word(2))
+/// Validates a host and a port. redis: sentinel.c createSentinelAddr @7.0.15
+fn address(host: Argument, port: Argument, allows_names: bool) -> Result<(String, u16), LineError> {
+    let port = u16::try_from(atoi(port.text)).map_err(|_| port.invalid(BAD_PORT))?;
+    if !allows_names && host.text.parse::<std::net::IpAddr>().is_err() {
+        return Err(host.refused(Refusal::Unresolved));
+    }
+    Ok((host.text.into(), port))
 }
 
 pub(crate) fn yes_no(word: &str) -> Option<bool> {
