@@ -181,6 +181,32 @@ fn amendments(
     amendments
 }
 
+/// How the `expect` of a step is written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Syntax {
+    /// `expect.role = ...`
+    DottedKeys,
+    /// `[step.expect]`, with the keys below it.
+    Header,
+    /// `expect = { ... }`, on lines of its own.
+    Braces,
+    /// The same, in a step that is itself in braces.
+    NestedBraces,
+}
+
+impl Syntax {
+    fn of(text: &str, expect: &Value<'_>) -> Syntax {
+        let (before, value) = text.split_at(expect.span().start);
+        let line_start = before.rsplit('\n').next().unwrap_or_default();
+        match value.chars().next() {
+            Some('{') if line_start.trim_start().starts_with("expect") => Syntax::Braces,
+            Some('{') => Syntax::NestedBraces,
+            Some('[') => Syntax::Header,
+            _ => Syntax::DottedKeys,
+        }
+    }
+}
+
 fn amend_step(
     text: &str,
     step: &Value<'_>,
@@ -189,52 +215,64 @@ fn amend_step(
     remark: &str,
     edits: &mut Vec<TextEdit>,
 ) {
-    let (Some(of_step), Some(table)) = (step.get_ref().as_table(), expect.get_ref().as_table())
-    else {
-        return;
+    let Some(table) = expect.get_ref().as_table() else { return };
+    let syntax = Syntax::of(text, expect);
+    let is_replaced = |key: &str| {
+        syntax == Syntax::Braces || amendments.iter().any(|a| a.key == key && a.has_failed)
     };
-    let begin = expect.span().start;
-    let in_braces = text[begin..].starts_with('{');
-    let line_start = text[..begin].rsplit('\n').next().unwrap_or_default();
-    if in_braces && !line_start.trim_start().starts_with("expect") {
-        // The whole step is on one line, so the old expectations can't be kept as a comment. Remove
-        // them.
-        edits.push(TextEdit { place: expect.span(), new: "{}".into() });
-        return;
-    }
-    let is_replaced =
-        |key: &str| in_braces || amendments.iter().any(|a| a.key == key && a.has_failed);
-    let gone = table
-        .iter()
-        .filter(|(key, _)| is_replaced(key.get_ref()))
-        .flat_map(|(k, v)| lines_of_entry(text, k.span(), v));
-    let old =
-        if in_braces { vec![whole_lines(text, &expect.span())] } else { merged(gone.collect()) };
-    let mut new: Vec<(&'static str, String)> = Vec::new();
-    for instead in
-        amendments.iter().filter(|a| is_replaced(a.key)).filter_map(|a| a.to_write.as_ref())
-    {
-        let (key, value) = expectation(instead);
-        if is_replaced(key) || !table.contains_key(key) {
-            add_expectation(&mut new, key, value);
+    let old = match syntax {
+        Syntax::NestedBraces => {
+            // A part of a line cannot be kept as a comment.
+            edits.push(TextEdit { place: expect.span(), new: "{}".into() });
+            return;
         }
-    }
-    let stays = table.iter().any(|(key, _)| !is_replaced(key.get_ref())) || !new.is_empty();
-    if !stays && of_step.iter().all(|(key, _)| matches!(&**key.get_ref(), "at" | "expect")) {
-        // The step would be empty without its expectations, so comment out the whole step.
-        let ends = old.iter().map(|place| place.end);
-        let at = of_step.get("at").map_or(0, |at| whole_lines(text, &at.span()).end);
-        let whole = whole_lines(text, &step.span()).start..ends.chain([at]).max().unwrap_or(at);
-        edits.push(TextEdit::comment_out(text, whole, remark));
+        Syntax::Braces => vec![whole_lines(text, &expect.span())],
+        Syntax::DottedKeys | Syntax::Header => {
+            let gone = table.iter().filter(|(key, _)| is_replaced(key.get_ref()));
+            merged(gone.flat_map(|(key, value)| lines_of_entry(text, key.span(), value)).collect())
+        }
+    };
+    let new = replacement_lines(table, amendments, is_replaced, syntax);
+    let is_emptied = new.is_empty() && table.iter().all(|(key, _)| is_replaced(key.get_ref()));
+    if is_emptied && has_only_expectations(step) {
+        edits.push(TextEdit::comment_out(text, lines_of_step(text, step, &old), remark));
         return;
     }
-    // Below a table header such as `[step.expect]`, keys need no `expect.` prefix.
-    let prefix = if text[begin..].starts_with('[') { "" } else { "expect." };
-    let new: String = new.iter().map(|(key, value)| format!("{prefix}{key} = {value}\n")).collect();
     edits.extend(old.into_iter().map(|place| TextEdit::comment_out(text, place, remark)));
     if let Some(last) = edits.last_mut() {
         last.new += &new;
     }
+}
+
+/// Returns the lines that follow the replaced keys of an `expect` table.
+fn replacement_lines(
+    table: &DeTable<'_>,
+    amendments: &[Amendment],
+    is_replaced: impl Fn(&str) -> bool,
+    syntax: Syntax,
+) -> String {
+    let mut entries = Vec::new();
+    for amendment in amendments.iter().filter(|amendment| is_replaced(amendment.key)) {
+        let Some(instead) = &amendment.to_write else { continue };
+        let (key, value) = expectation(instead);
+        if is_replaced(key) || !table.contains_key(key) {
+            add_expectation(&mut entries, key, value);
+        }
+    }
+    let prefix = if syntax == Syntax::Header { "" } else { "expect." };
+    entries.iter().map(|(key, value)| format!("{prefix}{key} = {value}\n")).collect()
+}
+
+fn has_only_expectations(step: &Value<'_>) -> bool {
+    let mut entries = step.get_ref().as_table().into_iter().flatten();
+    entries.all(|(key, _)| matches!(&**key.get_ref(), "at" | "expect"))
+}
+
+/// Returns the lines of a step that consists of its time and these lines of expectations.
+fn lines_of_step(text: &str, step: &Value<'_>, expectations: &[Range<usize>]) -> Range<usize> {
+    let time = step.get_ref().get("at").map(|at| whole_lines(text, &at.span()));
+    let end = expectations.iter().chain(&time).map(|lines| lines.end).max();
+    whole_lines(text, &step.span()).start..end.unwrap_or(0)
 }
 
 /// Merges adjacent lines, so that they are commented out together under one remark.

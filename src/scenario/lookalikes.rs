@@ -15,24 +15,59 @@ use crate::files::lookalike::{self, Lookalike};
 use crate::params::takes_free_text;
 
 /// Keys whose values are prose or paths.
-const PROSE_KEYS: &str =
-    "title teaches say question answer choices en zh chapter section commands conf-files session";
+const PROSE_KEYS: &[&str] = &[
+    "title",
+    "teaches",
+    "say",
+    "question",
+    "answer",
+    "choices",
+    "en",
+    "zh",
+    "chapter",
+    "section",
+    "commands",
+    "conf-files",
+    "session",
+];
 
 /// Keys whose values are data that a server stores or sends.
-const DATA_KEYS: &str = "key tag value is starts contains prints with";
+const DATA_KEYS: &[&str] = &["key", "tag", "value", "is", "starts", "contains", "prints", "with"];
 
 /// Keys whose values are names that the author chooses.
-const NAME_KEYS: &str = "host hosts rack racks zone zones master";
+const NAME_KEYS: &[&str] = &["host", "hosts", "rack", "racks", "zone", "zones", "master"];
 
 /// Words of an administrative command or of redis-cli that are followed by keys or free text.
-const BEFORE_DATA: &str = "keyslot setname setinfo object digest-value populate call -a --pass";
+const BEFORE_DATA: &[&str] = &[
+    "keyslot",
+    "setname",
+    "setinfo",
+    "object",
+    "digest-value",
+    "populate",
+    "call",
+    "-a",
+    "--pass",
+];
 
 /// Commands whose arguments are names, addresses and settings instead of keys and values.
-const ADMIN_COMMANDS: &str = "cluster sentinel config replicaof slaveof failover client debug info \
-                              shutdown wait waitaof";
+const ADMIN_COMMANDS: &[&str] = &[
+    "cluster",
+    "sentinel",
+    "config",
+    "replicaof",
+    "slaveof",
+    "failover",
+    "client",
+    "debug",
+    "info",
+    "shutdown",
+    "wait",
+    "waitaof",
+];
 
-fn is_in(list: &str, word: &str) -> bool {
-    list.split(' ').any(|known| known.eq_ignore_ascii_case(word))
+fn is_in(list: &[&str], word: &str) -> bool {
+    list.iter().any(|known| known.eq_ignore_ascii_case(word))
 }
 
 /// Returns whether the value of a scenario key or directive is used exactly as it is written.

@@ -185,19 +185,19 @@ impl Reader {
         true
     }
 
-    /// Like [`Reader::entries`], for a table with known keys. `each` gets the index of the key.
+    /// Like [`Reader::entries`], for a table with known keys. Reports any other key.
     pub fn table(
         &mut self,
         value: &Value<'_>,
         keys: &[Key],
-        each: &mut dyn FnMut(usize, &Value<'_>, &mut Reader),
+        each: &mut dyn FnMut(&str, &Value<'_>, &mut Reader),
     ) -> bool {
         let known: Vec<&str> = keys.iter().map(|k| k.name.as_str()).collect();
         self.entries(value, &mut |key, value, reader| {
-            let index = known.iter().position(|name| name == key.get_ref());
-            match index {
-                Some(index) => each(index, value, reader),
-                None => reader.report_unknown_key(key, &known),
+            if known.contains(&key.get_ref().as_str()) {
+                each(key.get_ref(), value, reader);
+            } else {
+                reader.report_unknown_key(key, &known);
             }
         })
     }

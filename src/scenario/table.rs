@@ -118,13 +118,10 @@ macro_rules! table {
                 reader: &mut $crate::scenario::read::Reader,
             ) -> Option<Self> {
                 let mut table = $table::default();
-                let is_table = reader.table(value, Self::TABLE.keys, &mut |mut before, value, reader| {
-                    $(if before == 0 {
+                let is_table = reader.table(value, Self::TABLE.keys, &mut |key, value, reader| {
+                    $(if key == const { $crate::scenario::table::Name::of(stringify!($field)) }.as_str() {
                         $crate::scenario::read::read_into(&mut table.$field, value, reader);
-                        return;
-                    }
-                    before -= 1;)*
-                    unreachable!("{before} keys too many")
+                    })*
                 });
                 is_table.then_some(table)
             }
@@ -162,13 +159,10 @@ macro_rules! one_of {
                 if !reader.require_one_entry(value) {
                     return None;
                 }
-                reader.table(value, Self::TABLE.keys, &mut |mut before, value, reader| {
-                    $(if before == 0 {
+                reader.table(value, Self::TABLE.keys, &mut |key, value, reader| {
+                    $(if key == const { $crate::scenario::table::Name::of(stringify!($variant)) }.as_str() {
                         found = $crate::scenario::read::FromValue::from_value(value, reader).map($table::$variant);
-                        return;
-                    }
-                    before -= 1;)*
-                    unreachable!("{before} keys too many")
+                    })*
                 });
                 found
             }

@@ -9,9 +9,9 @@ use crate::base::{Error, ErrorKind, tr};
 use crate::files;
 use crate::files::lookalike::strays;
 use crate::params::{
-    ConfFile, Config, DIRECTIVES, LOAD_MODULE, MAX_CONF_BYTES, Source, Unmodelled, ascii_comments,
-    did_you_mean, directive, follow_includes, ignored_setting, later, nearest, parse_conf,
-    parse_for_real_server, parse_sentinel_conf,
+    ConfError, ConfFile, Config, DIRECTIVES, LOAD_MODULE, MAX_CONF_BYTES, Source, Unmodelled,
+    Whole, ascii_comments, did_you_mean, directive, follow_includes, ignored_setting, later,
+    nearest, parse_conf, parse_for_real_server, parse_sentinel_conf,
 };
 use crate::redis::access::{Access, RENAME_COMMAND};
 use crate::resp::split_args;
@@ -132,13 +132,19 @@ impl Lower {
             self.note_lookalikes(&shown, &read);
             return Some((shown, read));
         }
+        self.report_conf_errors(&shown, whole, read.err().unwrap_or_default());
+        None
+    }
+
+    /// Reports the errors and the failed includes of a file, each in the file that has the line.
+    fn report_conf_errors(&mut self, shown: &str, whole: Whole, errors: Vec<ConfError>) {
         // Several nodes may use the same file, but its errors are reported only once. The first
         // source is the scenario itself.
-        if self.sources[1..].iter().any(|(name, _)| *name == shown) {
-            return None;
+        if self.sources[1..].iter().any(|(name, _)| name == shown) {
+            return;
         }
         let first = self.sources.len();
-        for error in read.err().unwrap_or_default() {
+        for error in errors {
             let near = error.nearest.map(did_you_mean);
             let near = near.or(error.is_bad_directive().then(unknown_directive_help));
             let (file, start) = whole.origin(error.place.start);
@@ -156,7 +162,6 @@ impl Lower {
             help: m.help,
         }));
         self.sources.extend(whole.files.into_iter().map(|(name, text)| (name, text.into())));
-        None
     }
 
     /// Notes lookalikes in free text and names of masters. Elsewhere in a file, they are errors.
@@ -219,24 +224,8 @@ fn set_directive(
 ) -> Result<Option<Unmodelled>, Problem> {
     let name = key.get_ref();
     let Some(known) = directive(name).or(later(name).map(|later| &**later)) else {
-        if ["include", "loadmodule", "role", "sentinel"].contains(&name.as_str()) {
-            let message =
-                tr!("`{name}` cannot be set in `config`", "`{name}` 不能写在 `config` 中");
-            let help = tr!("put it in a file of `conf-files`", "请把它写在 `conf-files` 的文件中");
-            return Err(Problem::new(key.span(), message, Some(help)));
-        }
-        let is_name = name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
-        let is_special = ["include", "sentinel"].contains(&name.to_ascii_lowercase().as_str());
-        if directives == Directives::Any && is_name && !is_special {
-            conf.record_line(name, vec![value.get_ref().0.clone()]);
-            return Ok(None);
-        }
-        let names = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
-        let names = names.chain([RENAME_COMMAND]);
-        let message =
-            tr!("redis.conf has no directive `{name}`", "redis.conf 中没有配置项 `{name}`");
-        let help = nearest(name, names).map_or_else(unknown_directive_help, did_you_mean);
-        return Err(Problem::new(key.span(), message, Some(help)));
+        set_unknown_directive(conf, key, value.get_ref(), directives)?;
+        return Ok(None);
     };
     let text = known.kind.duration_to_number(&value.get_ref().0);
     let text = text.map_err(|why| Problem::new(value.span(), why, None))?;
@@ -250,6 +239,32 @@ fn set_directive(
     let words = if known.kind.takes_many() { words_of(&text) } else { vec![text.to_string()] };
     conf.record_line(name, words);
     Ok(ignored_setting(name, &text))
+}
+
+/// Keeps a directive that the model does not know for real servers, or else refuses it.
+fn set_unknown_directive(
+    conf: &mut Config,
+    key: &Spanned<String>,
+    Setting(value): &Setting,
+    directives: Directives,
+) -> Result<(), Problem> {
+    let name = key.get_ref();
+    if ["include", "loadmodule", "role", "sentinel"].contains(&name.as_str()) {
+        let message = tr!("`{name}` cannot be set in `config`", "`{name}` 不能写在 `config` 中");
+        let help = tr!("put it in a file of `conf-files`", "请把它写在 `conf-files` 的文件中");
+        return Err(Problem::new(key.span(), message, Some(help)));
+    }
+    let is_name = name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
+    let is_special = ["include", "sentinel"].contains(&name.to_ascii_lowercase().as_str());
+    if directives == Directives::Any && is_name && !is_special {
+        conf.record_line(name, vec![value.clone()]);
+        return Ok(());
+    }
+    let names = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
+    let names = names.chain([RENAME_COMMAND]);
+    let message = tr!("redis.conf has no directive `{name}`", "redis.conf 中没有配置项 `{name}`");
+    let help = nearest(name, names).map_or_else(unknown_directive_help, did_you_mean);
+    Err(Problem::new(key.span(), message, Some(help)))
 }
 
 /// Splits the arguments of a directive. A text that is empty or cannot be split stays one word.

@@ -41,11 +41,7 @@ impl Lower {
         cluster: &schema::Cluster,
         overrides: &[Spanned<schema::Node>],
     ) -> Formation {
-        let place = cluster.masters.as_ref().map_or(0..0, Spanned::span);
-        let most = MAX_NODES as i64 - 1;
-        let replicas = self.number(&cluster.replicas_per_master, 0..=most, "replicas-per-master");
-        let has_default_replica = cluster.replicas_per_master.is_none() && cluster.nodes.is_none();
-        let replicas = replicas.unwrap_or(i64::from(has_default_replica)) as usize;
+        let replicas = self.replicas_per_master(cluster);
         let custom = span(&cluster.nodes).map(|place| ("nodes", place));
         let custom = custom.or(overrides.iter().find_map(|node| role_key(node.get_ref())));
         let form = self.form(cluster, custom.clone());
@@ -55,38 +51,8 @@ impl Lower {
             if cluster.base_port.is_some() { None } else { confs.as_ref().map(Vec::len) };
         let masters = self.master_count(cluster, own_files.map(|files| files / (replicas + 1)));
         let total = masters * (replicas + 1);
-        if total > MAX_NODES {
-            let help = tr!(
-                "`masters` and `replicas-per-master` give {total} nodes",
-                "按 `masters` 和 `replicas-per-master` 计算，共有 {total} 个节点"
-            );
-            self.report(place.clone(), too_many(NODES, MAX_NODES), help);
-        }
-        if let (Some(files @ 1..), Some(list)) = (own_files, &cluster.conf_files)
-            && files != total
-        {
-            let help = tr!(
-                "list one file per node, or change `masters` or `replicas-per-master`. With \
-                 `base-port`, nodes can share files",
-                "请为每个节点列出一个文件，或修改 `masters`、`replicas-per-master`。\
-                 设置了 `base-port` 时，节点可以共用文件"
-            );
-            self.report(list.span(), file_count_mismatch(files, total), help);
-        }
-        if form == Form::RedisCli && masters < 3 {
-            let help = tr!(
-                "for a smaller cluster, add `form = \"nodes.conf\"`",
-                "要建立更小的集群，请加上 `form = \"nodes.conf\"`"
-            );
-            self.report(
-                place,
-                tr!(
-                    "redis-cli needs at least 3 masters to create a cluster, not {masters}",
-                    "redis-cli 创建集群至少需要 3 个主节点，这里只有 {masters} 个"
-                ),
-                help,
-            );
-        }
+        self.check_node_count(cluster, total, own_files);
+        self.check_master_count(cluster, form, masters);
         if form != Form::None {
             self.layout = even_layout(masters as u32, total.min(MAX_NODES) as u32);
         }
@@ -101,6 +67,57 @@ impl Lower {
             Form::RedisCli => Formation::RedisCli { replicas: replicas as u32 },
             Form::NodesConf | Form::Settled => Formation::NodesConf { masters: masters as u32 },
             Form::None => Formation::None,
+        }
+    }
+
+    fn replicas_per_master(&mut self, cluster: &schema::Cluster) -> usize {
+        let most = MAX_NODES as i64 - 1;
+        let replicas = self.number(&cluster.replicas_per_master, 0..=most, "replicas-per-master");
+        let has_default_replica = cluster.replicas_per_master.is_none() && cluster.nodes.is_none();
+        replicas.unwrap_or(i64::from(has_default_replica)) as usize
+    }
+
+    /// `own_files` is the number of configuration files, if each node must have one.
+    fn check_node_count(
+        &mut self,
+        cluster: &schema::Cluster,
+        total: usize,
+        own_files: Option<usize>,
+    ) {
+        if total > MAX_NODES {
+            let help = tr!(
+                "`masters` and `replicas-per-master` give {total} nodes",
+                "按 `masters` 和 `replicas-per-master` 计算，共有 {total} 个节点"
+            );
+            self.report(place_of_masters(cluster), too_many(NODES, MAX_NODES), help);
+        }
+        if let (Some(files @ 1..), Some(list)) = (own_files, &cluster.conf_files)
+            && files != total
+        {
+            let help = tr!(
+                "list one file per node, or change `masters` or `replicas-per-master`. With \
+                 `base-port`, nodes can share files",
+                "请为每个节点列出一个文件，或修改 `masters`、`replicas-per-master`。\
+                 设置了 `base-port` 时，节点可以共用文件"
+            );
+            self.report(list.span(), file_count_mismatch(files, total), help);
+        }
+    }
+
+    fn check_master_count(&mut self, cluster: &schema::Cluster, form: Form, masters: usize) {
+        if form == Form::RedisCli && masters < 3 {
+            let help = tr!(
+                "for a smaller cluster, add `form = \"nodes.conf\"`",
+                "要建立更小的集群，请加上 `form = \"nodes.conf\"`"
+            );
+            self.report(
+                place_of_masters(cluster),
+                tr!(
+                    "redis-cli needs at least 3 masters to create a cluster, not {masters}",
+                    "redis-cli 创建集群至少需要 3 个主节点，这里只有 {masters} 个"
+                ),
+                help,
+            );
         }
     }
 
@@ -145,17 +162,7 @@ impl Lower {
         confs: Option<Vec<Option<NodeConfig>>>,
         total: usize,
     ) {
-        let base =
-            self.number(&cluster.base_port, 1..=65_535, "base-port").unwrap_or(DEFAULT_PORT.into());
-        let has_ports_in_a_row = confs.is_none() || cluster.base_port.is_some();
-        if has_ports_in_a_row && base + total as i64 > 65_536 {
-            let place = cluster.base_port.as_ref().map_or(0..0, Spanned::span);
-            let message = tr!(
-                "{total} nodes need ports beyond 65535 if the first is {base}",
-                "从端口 {base} 开始排 {total} 个节点，会超过 65535"
-            );
-            self.report(place, message, tr!("lower `base-port`", "请调低 `base-port`"));
-        }
+        let base_port = self.base_port(cluster, total, confs.is_some());
         let ips = self.ips(cluster.ips.as_ref(), total);
         let rules = self.server_rules(&Arc::default(), cluster.version.as_ref(), &cluster.rules);
         self.rules = rules.clone();
@@ -171,7 +178,7 @@ impl Lower {
                 },
                 None => config.conf.cluster_enabled = !self.is_standalone,
             }
-            if has_ports_in_a_row {
+            if let Some(base) = base_port {
                 config.conf.port = (base + i as i64).clamp(0, 65_535) as u16;
             }
             if i == 0 {
@@ -192,6 +199,29 @@ impl Lower {
                 ..NodeSpec::new(name, config.conf)
             });
         }
+    }
+
+    /// Returns the first of `total` ports in a row, or `None` if the nodes' files set the ports.
+    fn base_port(
+        &mut self,
+        cluster: &schema::Cluster,
+        total: usize,
+        has_files: bool,
+    ) -> Option<i64> {
+        if has_files && cluster.base_port.is_none() {
+            return None;
+        }
+        let base =
+            self.number(&cluster.base_port, 1..=65_535, "base-port").unwrap_or(DEFAULT_PORT.into());
+        if base + total as i64 > 65_536 {
+            let place = cluster.base_port.as_ref().map_or(0..0, Spanned::span);
+            let message = tr!(
+                "{total} nodes need ports beyond 65535 if the first is {base}",
+                "从端口 {base} 开始排 {total} 个节点，会超过 65535"
+            );
+            self.report(place, message, tr!("lower `base-port`", "请调低 `base-port`"));
+        }
+        Some(base)
     }
 
     /// Returns an address for each node, given a single address, a pattern such as `127.0.1.N`, or
@@ -331,6 +361,10 @@ impl Lower {
             self.notes.push(format!("{}: {text}", n.name));
         }
     }
+}
+
+fn place_of_masters(cluster: &schema::Cluster) -> Range<usize> {
+    span(&cluster.masters).unwrap_or(0..0)
 }
 
 /// Returns the entry for the node with this index, when nodes take the entries in turn.

@@ -1,6 +1,7 @@
 //! Converts `[sentinel]`, which configures the sentinels either inline or through sentinel.conf
 //! files.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde_spanned::Spanned;
@@ -27,6 +28,14 @@ const MAX_SETTING: i64 = 86_400_000;
 struct SentinelFile {
     node: NodeConfig,
     sentinel: SentinelConf,
+}
+
+/// An entry of `conf-files`.
+#[derive(Clone)]
+enum ListedFile {
+    Valid(Box<SentinelFile>),
+    /// Its errors have been reported.
+    Invalid,
 }
 
 enum AddressProblem {
@@ -69,42 +78,24 @@ impl Lower {
     }
 
     fn make_sentinels(&mut self, settings: &schema::Sentinel, master: Addr) {
-        let files: Option<Vec<Option<SentinelFile>>> = settings.conf_files.as_ref().map(|list| {
-            let mut noted = Vec::new();
-            list.get_ref().iter().map(|f| self.sentinel_file(f, &mut noted)).collect()
-        });
-        let has_ports_in_a_row = files.is_none() || settings.base_port.is_some();
-        let count = match &files {
-            Some(files) if !has_ports_in_a_row => files.len(),
-            _ => self.number(&settings.sentinels, 1..=99, "sentinels").unwrap_or(3) as usize,
-        };
-        if let (Some(count), false) = (&settings.sentinels, has_ports_in_a_row) {
-            self.report_conflict(count.span(), "sentinels", "conf-files");
-        }
-        if let (Some(name), Some(_)) = (&settings.master, &files) {
-            self.report_conflict(name.span(), "master", "conf-files");
-        }
+        let files = self.sentinel_files(settings);
+        let count = self.sentinel_count(settings, files.len());
+        self.check_keys_beside_files(settings);
         let ips = self.ips(settings.ips.as_ref(), count);
-        let watched = self.sentinel_conf(settings, master, count);
+        let monitor = self.monitor_conf(settings, master, count);
         let base = self
             .number(&settings.base_port, 1..=65_000, "base-port")
             .unwrap_or(SENTINEL_PORT.into()) as u16;
         let rules = self.rules.clone();
         let rules = self.server_rules(&rules, settings.version.as_ref(), &settings.rules);
         for i in 0..count.min(MAX_NODES) {
-            let file = match files.as_ref().and_then(|files| in_turn(files, i)) {
-                Some(Some(mut file)) => {
-                    for monitor in &mut file.sentinel.masters {
-                        override_with(monitor, settings, &watched.masters[0]);
-                    }
-                    file
-                }
-                // The file has errors.
-                Some(None) => continue,
-                None => SentinelFile { node: NodeConfig::default(), sentinel: watched.clone() },
+            let file = match in_turn(&files, i) {
+                Some(ListedFile::Valid(file)) => file.overridden(settings, &monitor),
+                Some(ListedFile::Invalid) => continue,
+                None => SentinelFile::monitoring(monitor.clone()),
             };
             let NodeConfig { mut conf, access } = file.node;
-            if has_ports_in_a_row {
+            if !has_one_file_each(settings) {
                 // Sentinels with the same address get consecutive ports.
                 let before = ips.iter().take(i).filter(|&ip| Some(ip) == ips.get(i)).count();
                 conf.port = base + before as u16;
@@ -122,6 +113,39 @@ impl Lower {
                 rules: rules.clone(),
                 ..NodeSpec::new(format!("s{}", i + 1), conf)
             });
+        }
+    }
+
+    fn sentinel_files(&mut self, settings: &schema::Sentinel) -> Vec<ListedFile> {
+        let mut noted = Vec::new();
+        let mut files = Vec::new();
+        for name in settings.conf_files.iter().flat_map(Spanned::get_ref) {
+            files.push(match self.sentinel_file(name, &mut noted) {
+                Some(file) => ListedFile::Valid(Box::new(file)),
+                None => ListedFile::Invalid,
+            });
+        }
+        files
+    }
+
+    fn sentinel_count(&mut self, settings: &schema::Sentinel, files: usize) -> usize {
+        if has_one_file_each(settings) {
+            return files;
+        }
+        self.number(&settings.sentinels, 1..=99, "sentinels").unwrap_or(3) as usize
+    }
+
+    /// Reports keys whose values follow from `conf-files`.
+    fn check_keys_beside_files(&mut self, settings: &schema::Sentinel) {
+        if let Some(count) = &settings.sentinels
+            && has_one_file_each(settings)
+        {
+            self.report_conflict(count.span(), "sentinels", "conf-files");
+        }
+        if let Some(name) = &settings.master
+            && settings.conf_files.is_some()
+        {
+            self.report_conflict(name.span(), "master", "conf-files");
         }
     }
 
@@ -173,14 +197,13 @@ impl Lower {
         }
     }
 
-    /// Builds a sentinel configuration that monitors a single master, using the keys in the
-    /// `[sentinel]` table.
-    fn sentinel_conf(
+    /// Converts the keys of `[sentinel]` that concern the master.
+    fn monitor_conf(
         &mut self,
         settings: &schema::Sentinel,
         master: Addr,
         count: usize,
-    ) -> SentinelConf {
+    ) -> MonitorConf {
         let name = settings.master.as_ref().map_or(DEFAULT_MASTER_NAME, |n| n.get_ref());
         let quorum =
             self.number(&settings.quorum, 1..=99, "quorum").unwrap_or(majority(count as i64));
@@ -200,7 +223,7 @@ impl Lower {
         }
         let password = self.nodes.first().map(|n| n.conf.requirepass.clone());
         monitor.auth_pass = password.filter(|password| !password.is_empty());
-        SentinelConf { masters: vec![monitor], ..SentinelConf::default() }
+        monitor
     }
 
     fn milliseconds(&mut self, time: &Option<Spanned<Milliseconds>>, key: &str) -> Option<i64> {
@@ -222,39 +245,50 @@ impl Lower {
     /// Checks that sentinels have unique addresses and that their masters exist.
     fn check_sentinels(&mut self, table: &Spanned<schema::Sentinel>) {
         let knows_all_servers = self.gaps.unreadable_nodes.is_empty();
+        let mut missing_masters = BTreeMap::new();
         if knows_all_servers {
             self.leave_out_masters();
+            missing_masters = self.match_monitors();
         }
-        let problems = self.address_problems();
         self.note_watched_replicas();
-        if let Some(first) = problems.first() {
-            self.report(table.span(), first.error(), "");
+        if let Some(problem) = self.first_address_problem(&missing_masters) {
+            self.report(table.span(), problem.error(), "");
         } else if knows_all_servers {
             self.note_leftovers();
         }
     }
 
-    fn address_problems(&mut self) -> Vec<AddressProblem> {
-        let mut problems = Vec::new();
+    /// Matches monitored addresses with servers, which may give a server a host name. Returns each
+    /// sentinel's first master that has no match, by node index.
+    fn match_monitors(&mut self) -> BTreeMap<usize, MonitorConf> {
+        let mut missing = BTreeMap::new();
         for i in 0..self.nodes.len() {
-            let node = &self.nodes[i];
-            let Some(conf) = node.sentinel.clone() else { continue };
+            let Some(conf) = self.nodes[i].sentinel.clone() else { continue };
+            for monitor in &conf.masters {
+                if self.guess_server_index(&monitor.host, monitor.port).is_none() {
+                    missing.entry(i).or_insert_with(|| monitor.clone());
+                }
+            }
+        }
+        missing
+    }
+
+    fn first_address_problem(
+        &self,
+        missing_masters: &BTreeMap<usize, MonitorConf>,
+    ) -> Option<AddressProblem> {
+        for (i, node) in self.nodes.iter().enumerate().filter(|(_, n)| n.sentinel.is_some()) {
             let addr = node.addr();
             let mut earlier = self.nodes[..i].iter().filter(|other| self.has_valid_conf(other));
             if let Some(other) = earlier.find(|other| other.addr() == addr) {
                 let other = other.name.clone();
-                problems.push(AddressProblem::Shared { other, sentinel: node.name.clone(), addr });
+                return Some(AddressProblem::Shared { other, sentinel: node.name.clone(), addr });
             }
-            for &MonitorConf { ref host, port, .. } in &conf.masters {
-                if self.gaps.unreadable_nodes.is_empty()
-                    && self.guess_server_index(host, port).is_none()
-                {
-                    let sentinel = self.nodes[i].name.clone();
-                    problems.push(AddressProblem::NoServer { sentinel, host: host.clone(), port });
-                }
+            if let Some(MonitorConf { host, port, .. }) = missing_masters.get(&i).cloned() {
+                return Some(AddressProblem::NoServer { sentinel: node.name.clone(), host, port });
             }
         }
-        problems
+        None
     }
 
     fn note_watched_replicas(&mut self) {
@@ -303,18 +337,33 @@ pub(super) fn is_sentinel(node: &Spanned<schema::Node>) -> bool {
     number.is_some_and(|number| number.parse::<u8>().is_ok())
 }
 
-/// Overrides values from a sentinel.conf with those set in the scenario.
-fn override_with(monitor: &mut MonitorConf, settings: &schema::Sentinel, keys: &MonitorConf) {
-    if settings.quorum.is_some() {
-        monitor.quorum = keys.quorum;
+/// Returns whether `conf-files` decides the number of sentinels and their ports.
+fn has_one_file_each(settings: &schema::Sentinel) -> bool {
+    settings.conf_files.is_some() && settings.base_port.is_none()
+}
+
+impl SentinelFile {
+    fn monitoring(master: MonitorConf) -> SentinelFile {
+        let sentinel = SentinelConf { masters: vec![master], ..SentinelConf::default() };
+        SentinelFile { node: NodeConfig::default(), sentinel }
     }
-    if settings.down_after_milliseconds.is_some() {
-        monitor.down_after_ms = keys.down_after_ms;
-    }
-    if settings.failover_timeout.is_some() {
-        monitor.failover_timeout_ms = keys.failover_timeout_ms;
-    }
-    if settings.parallel_syncs.is_some() {
-        monitor.parallel_syncs = keys.parallel_syncs;
+
+    /// Takes from `keys` the values that the scenario sets.
+    fn overridden(mut self, settings: &schema::Sentinel, keys: &MonitorConf) -> SentinelFile {
+        for monitor in &mut self.sentinel.masters {
+            if settings.quorum.is_some() {
+                monitor.quorum = keys.quorum;
+            }
+            if settings.down_after_milliseconds.is_some() {
+                monitor.down_after_ms = keys.down_after_ms;
+            }
+            if settings.failover_timeout.is_some() {
+                monitor.failover_timeout_ms = keys.failover_timeout_ms;
+            }
+            if settings.parallel_syncs.is_some() {
+                monitor.parallel_syncs = keys.parallel_syncs;
+            }
+        }
+        self
     }
 }

@@ -29,17 +29,17 @@ impl Lower {
             let table = step.get_ref();
             let time = self.time_of_step(step, last);
             last = last.max(time);
-            let first = self.timeline.steps.len();
-            self.step(table, step.span(), time, &line_ends);
-            if let Some(trigger) = self.trigger(table) {
-                let kind = StepKind::Trigger(trigger.clone());
-                let this = Some((time, trigger));
-                if open_trigger != this {
-                    waiting.push(DraftStep { at: time, kind });
-                }
-                waiting.extend(self.timeline.steps.drain(first..));
-                open_trigger = this;
+            let drafts = self.step(table, step.span(), time, &line_ends);
+            let Some(trigger) = self.trigger(table) else {
+                self.timeline.steps.extend(drafts);
+                continue;
+            };
+            let wait = Some((time, trigger.clone()));
+            if open_trigger != wait {
+                waiting.push(DraftStep { at: time, kind: StepKind::Trigger(trigger) });
+                open_trigger = wait;
             }
+            waiting.extend(drafts);
         }
         // A trigger applies to all subsequent steps with the same timestamp, so steps without a
         // trigger must come first.
@@ -130,7 +130,14 @@ impl Lower {
         Some(Trigger { event, by: delay.map_or(Dur::ZERO, |delay| delay.0) })
     }
 
-    fn step(&mut self, table: &schema::Step, place: Range<usize>, at: Dur, line_ends: &[usize]) {
+    /// Returns the caption and the actions of a step, and records its expectations and question.
+    fn step(
+        &mut self,
+        table: &schema::Step,
+        place: Range<usize>,
+        at: Dur,
+        line_ends: &[usize],
+    ) -> Vec<DraftStep> {
         if table.say.is_none()
             && table.r#do.is_none()
             && table.expect.is_none()
@@ -142,12 +149,13 @@ impl Lower {
                 tr!("add `do`, `expect`, `say` or `ask`", "请加上 `do`、`expect`、`say` 或 `ask`"),
             );
         }
+        let mut drafts = Vec::new();
         if let Some(text) = &table.say {
             let text = self.translatable(text, "say");
-            self.timeline.steps.push(DraftStep::plain(at, Action::Say { text }));
+            drafts.push(DraftStep::plain(at, Action::Say { text }));
         }
         let actions = self.actions_of_step(table);
-        self.timeline.steps.extend(actions.into_iter().map(|kind| DraftStep { at, kind }));
+        drafts.extend(actions.into_iter().map(|kind| DraftStep { at, kind }));
         if let Some(e) = &table.expect {
             let line = line_ends.partition_point(|&end| end < e.span().start) as u32 + 1;
             self.expect(e.get_ref(), e.span(), at, line);
@@ -155,6 +163,7 @@ impl Lower {
         if let Some(ask) = &table.ask {
             self.ask(ask, at);
         }
+        drafts
     }
 
     fn ask(&mut self, ask: &Spanned<schema::Ask>, at: Dur) {

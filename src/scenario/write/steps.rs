@@ -19,38 +19,49 @@ pub(super) fn write(out: &mut String, scenario: &Scenario) {
     steps.sort_by_key(|it| it.step.at);
     let mut steps = steps.into_iter().peekable();
     for at in times {
-        let begin = |out: &mut String| *out += &format!("\n[[step]]\nat = {}\n", time(at));
-        // Set if the last table holds only a caption so far, and contains that table's trigger. An
-        // action with the same trigger can then share the table.
-        let mut caption = None;
-        while let Some(ScheduledStep { step, trigger, routine, .. }) =
-            steps.next_if(|it| it.step.at == at)
-        {
-            let is_caption = matches!(step.action, Action::Say { .. });
-            if caption.take().is_none_or(|open| is_caption || open != trigger) {
-                begin(out);
-                put_some(out, "after", trigger.as_ref().map(after));
+        while let Some(first) = steps.next_if(|it| it.step.at == at) {
+            begin_table(out, at);
+            put_some(out, "after", first.trigger.as_ref().map(after));
+            step_keys(out, &scenario.plan, &first);
+            if let Some(action) = steps.next_if(|next| is_caption_of(&first, next)) {
+                step_keys(out, &scenario.plan, &action);
             }
-            let plan = &scenario.plan;
-            match routine {
-                Some(Routine::Rolling(rolling)) => rolling_restart(out, rolling, &step.action),
-                Some(Routine::Fault(schedule)) => fault(out, plan, schedule, &step.action),
-                None if is_caption => *out += &format!("{}\n", action_text(plan, &step.action)),
-                None => *out += &format!("do.{}\n", action_text(plan, &step.action)),
-            }
-            caption = is_caption.then_some(trigger);
         }
         for e in scenario.script.expectations.iter().filter(|e| e.at == at) {
-            begin(out);
+            begin_table(out, at);
             let (key, value) = expectation(&e.expect);
             put(out, &format!("expect.{key}"), value);
         }
         for q in scenario.questions.iter().filter(|q| q.at == at) {
-            begin(out);
+            begin_table(out, at);
             put(out, "ask.question", quoted(&q.question));
             put(out, "ask.answer", quoted(&q.answer));
             put_if(out, !q.choices.is_empty(), "ask.choices", list(&q.choices));
         }
+    }
+}
+
+fn begin_table(out: &mut String, at: Dur) {
+    *out += &format!("\n[[step]]\nat = {}\n", time(at));
+}
+
+fn is_caption(action: &Action) -> bool {
+    matches!(action, Action::Say { .. })
+}
+
+/// Returns whether two steps are a caption and an action that can share a table.
+fn is_caption_of(first: &ScheduledStep<'_>, next: &ScheduledStep<'_>) -> bool {
+    let are_together = first.step.at == next.step.at && first.trigger == next.trigger;
+    are_together && is_caption(&first.step.action) && !is_caption(&next.step.action)
+}
+
+fn step_keys(out: &mut String, plan: &Plan, scheduled: &ScheduledStep<'_>) {
+    let action = &scheduled.step.action;
+    match scheduled.routine {
+        Some(Routine::Rolling(rolling)) => rolling_restart(out, rolling, action),
+        Some(Routine::Fault(schedule)) => fault(out, plan, schedule, action),
+        None if is_caption(action) => *out += &format!("{}\n", action_text(plan, action)),
+        None => *out += &format!("do.{}\n", action_text(plan, action)),
     }
 }
 
