@@ -1,6 +1,7 @@
 //! Rehearses every remedy in every case, and chooses by the outcomes.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use super::clauses::is_alike;
 use super::diagnosis::{Diagnosis, ProblemKind, Standing};
@@ -16,8 +17,8 @@ use crate::trace::HostId;
 const SEEDS: u64 = 4;
 /// Times to recover that differ by less than this count as equal, so the milder remedy wins.
 const SIGNIFICANT_DELAY: Dur = Dur::secs(60);
-/// The index of the remedy without steps.
-const IDLE: usize = 0;
+/// The remedy without steps, with which each contest begins.
+const IDLE: RemedyId = RemedyId(0);
 
 /// Returns what to do in a deployment that is in one of these cases. They must have the same nodes.
 /// `None` if the work was cancelled.
@@ -26,24 +27,57 @@ pub(crate) fn advise(cases: &[Case], workers: &dyn Workers) -> Option<Advice> {
     contest.add_remedies(&[Intent::Wait, Intent::Restore, Intent::Replace], workers).ok()?;
     let mut has_fallbacks = false;
     loop {
-        let (advice, mut printed) = contest.advice();
+        let selection = contest.select();
         if !has_fallbacks
-            && matches!(advice.answer, Recommendation::Plan(_))
-            && contest.needs_fallback(printed[0])
+            && let Selection::One { chosen, .. } = selection
+            && contest.needs_fallback(chosen)
         {
             contest.add_remedies(&[Intent::Fallback], workers).ok()?;
             has_fallbacks = true;
             continue;
         }
         // More seeds can only make a remedy look worse, so only the winners need them.
-        printed.push(IDLE);
-        printed.sort_unstable();
-        printed.dedup();
-        printed.retain(|&remedy| !contest.candidates[remedy].is_confirmed);
-        if printed.is_empty() {
-            return Some(advice);
+        let mut unconfirmed = selection.remedies();
+        unconfirmed.insert(IDLE);
+        unconfirmed.retain(|&remedy| !contest.candidate(remedy).is_confirmed);
+        if unconfirmed.is_empty() {
+            return Some(contest.advice(&selection));
         }
-        contest.confirm(&printed, workers).ok()?;
+        contest.confirm(&unconfirmed, workers).ok()?;
+    }
+}
+
+/// A position in [`Contest::candidates`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct RemedyId(usize);
+
+/// The winners according to the outcomes so far.
+enum Selection {
+    /// One remedy suits all cases.
+    One {
+        chosen: RemedyId,
+        fallback: Option<RemedyId>,
+    },
+    ByFinding(Vec<ConditionalChoice>),
+    Nothing,
+}
+
+/// The remedy for the cases that have one finding.
+struct ConditionalChoice {
+    finding: Option<String>,
+    cases: Vec<usize>,
+    chosen: RemedyId,
+}
+
+impl Selection {
+    fn remedies(&self) -> BTreeSet<RemedyId> {
+        match self {
+            Selection::One { chosen, fallback } => {
+                fallback.iter().chain([chosen]).copied().collect()
+            }
+            Selection::ByFinding(choices) => choices.iter().map(|choice| choice.chosen).collect(),
+            Selection::Nothing => BTreeSet::new(),
+        }
     }
 }
 
@@ -78,13 +112,25 @@ impl<'a> Contest<'a> {
         Some(Contest { cases, diagnoses, candidates })
     }
 
+    fn remedies(&self) -> impl Iterator<Item = RemedyId> {
+        (0..self.candidates.len()).map(RemedyId)
+    }
+
+    fn candidate(&self, remedy: RemedyId) -> &CandidateRemedy {
+        &self.candidates[remedy.0]
+    }
+
+    fn all_cases(&self) -> Vec<usize> {
+        (0..self.cases.len()).collect()
+    }
+
     /// Collects the remedies with these intents from all cases, and rehearses each in every case.
     fn add_remedies(&mut self, intents: &[Intent], workers: &dyn Workers) -> Result<(), Cancelled> {
         let cases = self.cases;
         let mut attempts = Vec::new();
         for &approach in approaches(&cases.first().ok_or(Cancelled)?.world) {
             let intent = approach.intent;
-            for (case, idle) in cases.iter().zip(&self.candidates[IDLE].outcomes) {
+            for (case, idle) in cases.iter().zip(&self.candidate(IDLE).outcomes) {
                 let is_futile = intent == Intent::Wait && !idle.standing.is_writable();
                 if intents.contains(&intent) && !is_futile {
                     attempts.push((approach, case));
@@ -107,20 +153,24 @@ impl<'a> Contest<'a> {
             }
         }
         let mut jobs = Vec::new();
-        for remedy in first..self.candidates.len() {
+        for remedy in self.remedies().skip(first) {
             jobs.extend(cases.iter().map(|case| (remedy, case)));
         }
         let outcomes =
-            map_with(workers, &jobs, |&(i, case)| rehearse(case, &self.candidates[i].remedy, 0))
+            map_with(workers, &jobs, |&(i, case)| rehearse(case, &self.candidate(i).remedy, 0))
                 .ok_or(Cancelled)?;
         for ((remedy, _), outcome) in jobs.into_iter().zip(outcomes) {
-            self.candidates[remedy].outcomes.push(outcome);
+            self.candidates[remedy.0].outcomes.push(outcome);
         }
         Ok(())
     }
 
     /// Rehearses these remedies with the other seeds.
-    fn confirm(&mut self, remedies: &[usize], workers: &dyn Workers) -> Result<(), Cancelled> {
+    fn confirm(
+        &mut self,
+        remedies: &BTreeSet<RemedyId>,
+        workers: &dyn Workers,
+    ) -> Result<(), Cancelled> {
         let seeds = if self.cases[0].world.plan.nodes.len() < MANY_NODES { SEEDS } else { 2 };
         let mut jobs = Vec::new();
         for &remedy in remedies {
@@ -129,61 +179,63 @@ impl<'a> Contest<'a> {
             }
         }
         let outcomes = map_with(workers, &jobs, |&(remedy, case, seed)| {
-            rehearse(&self.cases[case], &self.candidates[remedy].remedy, seed)
+            rehearse(&self.cases[case], &self.candidate(remedy).remedy, seed)
         })
         .ok_or(Cancelled)?;
         for ((remedy, case, _), outcome) in jobs.into_iter().zip(outcomes) {
-            self.candidates[remedy].outcomes[case].merge(&outcome);
-            self.candidates[remedy].is_confirmed = true;
+            let candidate = &mut self.candidates[remedy.0];
+            candidate.outcomes[case].merge(&outcome);
+            candidate.is_confirmed = true;
         }
         Ok(())
     }
 
-    /// Returns the advice according to the outcomes so far, and the remedies that it recommends.
-    fn advice(&self) -> (Advice, Vec<usize>) {
-        let all: Vec<usize> = (0..self.cases.len()).collect();
-        let mut printed = Vec::new();
-        let mut fallback = None;
-        let answer = match self.choose(&all) {
-            Some(chosen) => {
-                printed.push(chosen);
-                if let Some(remedy) = self.fallback(chosen, &all) {
-                    printed.push(remedy);
-                    fallback = Some(self.plan(remedy, &all, None));
-                }
-                Recommendation::Plan(Box::new(self.plan(chosen, &all, None)))
+    fn select(&self) -> Selection {
+        let all = self.all_cases();
+        if let Some(chosen) = self.choose(&all) {
+            return Selection::One { chosen, fallback: self.fallback(chosen, &all) };
+        }
+        let mut choices = Vec::new();
+        for (finding, cases) in self.findings() {
+            if let Some(chosen) = self.choose(&cases)
+                && self.worst_outcome(chosen, &cases).standing.is_writable()
+            {
+                choices.push(ConditionalChoice {
+                    finding: finding.map(String::from),
+                    cases,
+                    chosen,
+                });
             }
-            None => {
-                let mut plans = Vec::new();
-                for (finding, cases) in self.findings() {
-                    if let Some(chosen) = self.choose(&cases)
-                        && self.worst_outcome(chosen, &cases).standing.is_writable()
-                    {
-                        printed.push(chosen);
-                        plans.push(self.plan(chosen, &cases, finding));
-                    }
-                }
-                if plans.is_empty() {
-                    Recommendation::NoRemedy
-                } else {
-                    Recommendation::Depends(plans)
-                }
+        }
+        if choices.is_empty() { Selection::Nothing } else { Selection::ByFinding(choices) }
+    }
+
+    fn advice(&self, selection: &Selection) -> Advice {
+        let all = self.all_cases();
+        let (answer, fallback) = match selection {
+            Selection::One { chosen, fallback } => {
+                (Recommendation::Plan(Box::new(self.plan(*chosen, &all, None))), *fallback)
             }
+            Selection::ByFinding(choices) => {
+                let plans =
+                    choices.iter().map(|it| self.plan(it.chosen, &it.cases, it.finding.as_deref()));
+                (Recommendation::Depends(plans.collect()), None)
+            }
+            Selection::Nothing => (Recommendation::NoRemedy, None),
         };
-        let advice = Advice {
+        Advice {
             idle: self.worst_outcome(IDLE, &all),
             time_tried: recovery_limit(&self.cases[0].world),
-            warnings: self.warnings(&answer, fallback.as_ref(), &printed),
+            warnings: self.warnings(selection),
             answer,
-            fallback,
+            fallback: fallback.map(|remedy| self.plan(remedy, &all, None)),
             hazards: Vec::new(),
-        };
-        (advice, printed)
+        }
     }
 
     /// Returns whether a remedy leaves some case better off than it is now.
-    fn improves(&self, remedy: usize) -> bool {
-        let mut outcomes = self.diagnoses.iter().zip(&self.candidates[remedy].outcomes);
+    fn improves(&self, remedy: RemedyId) -> bool {
+        let mut outcomes = self.diagnoses.iter().zip(&self.candidate(remedy).outcomes);
         outcomes.any(|(now, outcome)| {
             let is_solved =
                 |kind: ProblemKind| outcome.problems.iter().all(|left| left.kind != kind);
@@ -205,18 +257,18 @@ impl<'a> Contest<'a> {
         findings
     }
 
-    fn plan(&self, remedy: usize, cases: &[usize], finding: Option<&str>) -> RepairPlan {
+    fn plan(&self, remedy: RemedyId, cases: &[usize], finding: Option<&str>) -> RepairPlan {
         RepairPlan {
             finding: finding.map(String::from),
-            remedy: self.candidates[remedy].remedy.clone(),
+            remedy: self.candidate(remedy).remedy.clone(),
             outcome: self.worst_outcome(remedy, cases),
             case: cases[0],
             kept: self.cases[cases[0]].kept.clone(),
         }
     }
 
-    fn worst_outcome(&self, remedy: usize, cases: &[usize]) -> RehearsalOutcome {
-        let outcomes = &self.candidates[remedy].outcomes;
+    fn worst_outcome(&self, remedy: RemedyId, cases: &[usize]) -> RehearsalOutcome {
+        let outcomes = &self.candidate(remedy).outcomes;
         let mut worst = outcomes[cases[0]].clone();
         for &case in &cases[1..] {
             worst.merge(&outcomes[case]);
@@ -225,17 +277,17 @@ impl<'a> Contest<'a> {
     }
 
     /// Returns the remedies that help, except those for when nothing can be repaired.
-    fn helpful_remedies(&self) -> impl Iterator<Item = usize> {
-        (0..self.candidates.len())
-            .filter(|&i| self.candidates[i].intent != Intent::Fallback && self.improves(i))
+    fn helpful_remedies(&self) -> impl Iterator<Item = RemedyId> {
+        self.remedies()
+            .filter(|&i| self.candidate(i).intent != Intent::Fallback && self.improves(i))
     }
 
     /// Returns whether a remedy keeps the data that a case says to keep. Unless somebody has chosen
     /// the files of a stopped master, they must not replace what running servers have.
-    fn keeps_data(&self, remedy: usize, case: usize) -> bool {
+    fn keeps_data(&self, remedy: RemedyId, case: usize) -> bool {
         let kept = &self.cases[case].kept;
-        let outcome = &self.candidates[remedy].outcomes[case];
-        let idle = &self.candidates[IDLE].outcomes[case];
+        let outcome = &self.candidate(remedy).outcomes[case];
+        let idle = &self.candidate(IDLE).outcomes[case];
         let wipes_memory = outcome.discards.iter().any(|(node, discard)| {
             discard.is_serious && discard.was_in_memory && !idle.discards.contains_key(node)
         });
@@ -248,14 +300,14 @@ impl<'a> Contest<'a> {
     fn best_outcome(&self, case: usize) -> &RehearsalOutcome {
         let remedies = self.helpful_remedies().filter(|&remedy| self.keeps_data(remedy, case));
         remedies
-            .map(|remedy| &self.candidates[remedy].outcomes[case])
+            .map(|remedy| &self.candidate(remedy).outcomes[case])
             .min_by_key(|outcome| rank(outcome))
-            .unwrap_or(&self.candidates[IDLE].outcomes[case])
+            .unwrap_or(&self.candidate(IDLE).outcomes[case])
     }
 
     /// Returns the best of the remedies that are safe in all these cases, and that achieve in each
     /// one as much as its own best remedy.
-    fn choose(&self, cases: &[usize]) -> Option<usize> {
+    fn choose(&self, cases: &[usize]) -> Option<RemedyId> {
         let suitable = self
             .helpful_remedies()
             .filter(|&remedy| cases.iter().all(|&case| self.suits(remedy, case)));
@@ -265,8 +317,8 @@ impl<'a> Contest<'a> {
         })
     }
 
-    fn suits(&self, remedy: usize, case: usize) -> bool {
-        let outcome = &self.candidates[remedy].outcomes[case];
+    fn suits(&self, remedy: RemedyId, case: usize) -> bool {
+        let outcome = &self.candidate(remedy).outcomes[case];
         let best = self.best_outcome(case);
         outcome.is_finished
             && self.keeps_data(remedy, case)
@@ -276,24 +328,24 @@ impl<'a> Contest<'a> {
     }
 
     /// Returns how much a remedy does to the masters of a case.
-    fn boldness(&self, remedy: usize, case: usize) -> usize {
+    fn boldness(&self, remedy: RemedyId, case: usize) -> usize {
         let masters = &self.cases[case].masters;
         let of_step = |step: &RemedyStep| match step {
             RemedyStep::BringBack(node) if masters.contains(node) => 1,
             RemedyStep::Restart(node) if masters.contains(node) => 2,
             _ => 0,
         };
-        self.candidates[remedy].remedy.steps.iter().map(of_step).sum()
+        self.candidate(remedy).remedy.steps.iter().map(of_step).sum()
     }
 
     /// Returns the nodes whose data a remedy destroys, although both the best remedy and doing
     /// nothing would keep it.
-    fn victims(&self, remedy: usize, case: usize) -> Vec<HostId> {
+    fn victims(&self, remedy: RemedyId, case: usize) -> Vec<HostId> {
         let destroys = |outcome: &RehearsalOutcome, node: &HostId| {
             outcome.discards.get(node).is_some_and(|discard| discard.is_serious)
         };
-        let outcome = &self.candidates[remedy].outcomes[case];
-        let idle = &self.candidates[IDLE].outcomes[case];
+        let outcome = &self.candidate(remedy).outcomes[case];
+        let idle = &self.candidate(IDLE).outcomes[case];
         let mut victims: Vec<HostId> = outcome.discards.keys().copied().collect();
         victims.retain(|node| {
             destroys(outcome, node)
@@ -304,62 +356,66 @@ impl<'a> Contest<'a> {
     }
 
     /// Returns whether a remedy ends an outage by repairs that may be impossible.
-    fn needs_fallback(&self, chosen: usize) -> bool {
-        let CandidateRemedy { intent, remedy, .. } = &self.candidates[chosen];
-        let mut idle = self.candidates[IDLE].outcomes.iter();
+    fn needs_fallback(&self, chosen: RemedyId) -> bool {
+        let CandidateRemedy { intent, remedy, .. } = self.candidate(chosen);
+        let mut idle = self.candidate(IDLE).outcomes.iter();
         *intent == Intent::Restore
             && remedy.steps.iter().any(RemedyStep::is_repair)
             && idle.any(|outcome| outcome.standing == Standing::Outage)
     }
 
     /// Returns the best remedy that ends an outage without repairs, if the chosen one needs them.
-    fn fallback(&self, chosen: usize, cases: &[usize]) -> Option<usize> {
+    fn fallback(&self, chosen: RemedyId, cases: &[usize]) -> Option<RemedyId> {
         if !self.needs_fallback(chosen) {
             return None;
         }
-        let works = |&remedy: &usize| {
+        let works = |&remedy: &RemedyId| {
             let worst = self.worst_outcome(remedy, cases);
-            let is_fallback = self.candidates[remedy].intent == Intent::Fallback;
+            let is_fallback = self.candidate(remedy).intent == Intent::Fallback;
             is_fallback && worst.is_finished && worst.standing.is_writable()
         };
-        (0..self.candidates.len())
-            .filter(works)
-            .min_by_key(|&r| rank(&self.worst_outcome(r, cases)))
+        self.remedies().filter(works).min_by_key(|&r| rank(&self.worst_outcome(r, cases)))
     }
 
     /// Returns a warning for each obvious remedy that does more harm than the best one.
-    fn warnings(
-        &self,
-        answer: &Recommendation,
-        fallback: Option<&RepairPlan>,
-        printed: &[usize],
-    ) -> Vec<HarmfulRemedy> {
+    fn warnings(&self, selection: &Selection) -> Vec<HarmfulRemedy> {
         let mut warnings = Vec::new();
         for intent in [Intent::Restore, Intent::Replace] {
-            let has_intent = |&remedy: &usize| self.candidates[remedy].intent == intent;
-            if matches!(answer, Recommendation::Plan(_)) && printed.iter().any(has_intent) {
+            let has_intent = |&remedy: &RemedyId| self.candidate(remedy).intent == intent;
+            if matches!(selection, Selection::One { .. })
+                && selection.remedies().iter().any(has_intent)
+            {
                 continue;
             }
-            let mut remedies = (0..self.candidates.len()).filter(has_intent);
+            let mut remedies = self.remedies().filter(has_intent);
             warnings.extend(remedies.find_map(|remedy| {
-                (0..self.cases.len()).find_map(|case| self.warning(remedy, case))
+                (0..self.cases.len()).find_map(|case| self.warning(remedy, case, selection))
             }));
-        }
-        for warning in &mut warnings {
-            let has_steps = |plan: &RepairPlan| takes_any(&plan.remedy, &warning.steps);
-            warning.until = match answer {
-                Recommendation::Depends(_) => Until::CaseIsKnown,
-                Recommendation::NoRemedy => Until::DataIsChosen,
-                Recommendation::Plan(plan) if has_steps(plan) => Until::TheirTurn,
-                _ if fallback.is_some_and(has_steps) => Until::PlanIsImpossible,
-                _ => Until::OutageIsOver,
-            };
         }
         warnings
     }
 
-    fn warning(&self, remedy: usize, case: usize) -> Option<HarmfulRemedy> {
-        let CandidateRemedy { intent, remedy: steps, outcomes, .. } = &self.candidates[remedy];
+    /// Returns for how long these steps must not be taken.
+    fn until(&self, steps: &[RemedyStep], selection: &Selection) -> Until {
+        let has_steps = |remedy: RemedyId| takes_any(&self.candidate(remedy).remedy, steps);
+        match *selection {
+            Selection::ByFinding(_) => Until::CaseIsKnown,
+            Selection::Nothing => Until::DataIsChosen,
+            Selection::One { chosen, .. } if has_steps(chosen) => Until::TheirTurn,
+            Selection::One { fallback, .. } if fallback.is_some_and(has_steps) => {
+                Until::PlanIsImpossible
+            }
+            Selection::One { .. } => Until::OutageIsOver,
+        }
+    }
+
+    fn warning(
+        &self,
+        remedy: RemedyId,
+        case: usize,
+        selection: &Selection,
+    ) -> Option<HarmfulRemedy> {
+        let CandidateRemedy { intent, remedy: steps, outcomes, .. } = self.candidate(remedy);
         let lost = outcomes[case].lost;
         let victims = self.victims(remedy, case);
         let is_harmful = match lost {
@@ -369,11 +425,12 @@ impl<'a> Contest<'a> {
         let forgone = outcomes[case].still_lost.saturating_sub(self.best_outcome(case).still_lost);
         let lost = lost.map(|lost| lost + forgone);
         let steps = obvious_steps(*intent, steps, &self.cases[case], &self.diagnoses[case]);
-        let case = &self.cases[case];
-        let supposition = case.supposition.clone();
-        let warning =
-            HarmfulRemedy { steps, supposition, lost, victims, until: Until::OutageIsOver };
-        (is_harmful && !warning.steps.is_empty()).then_some(warning)
+        if !is_harmful || steps.is_empty() {
+            return None;
+        }
+        let supposition = self.cases[case].supposition.clone();
+        let until = self.until(&steps, selection);
+        Some(HarmfulRemedy { steps, supposition, lost, victims, until })
     }
 }
 

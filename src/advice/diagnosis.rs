@@ -1,7 +1,8 @@
 //! The verdict on a world: can clients write to exactly one master for each slot, do the replicas
 //! follow it, and do all agree?
 
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::directory::Directory;
 use super::{cluster, replication};
@@ -433,10 +434,11 @@ fn unassigned(slots: &SlotSet) -> String {
 
 fn first_ranges(slots: &SlotSet) -> String {
     const MOST: usize = 3;
-    let text = slots.to_string();
-    let mut ranges: Vec<&str> = text.split(' ').take(MOST + 1).collect();
-    if ranges.len() > MOST {
-        ranges[MOST] = "...";
+    let all = slots.ranges();
+    let shown = all.iter().take(MOST).map(|range| SlotSet::from_range(range.clone()).to_string());
+    let mut ranges = Vec::from_iter(shown);
+    if all.len() > MOST {
+        ranges.push("...".into());
     }
     ranges.join(", ")
 }
@@ -490,19 +492,29 @@ fn cut_off_nodes(w: &World) -> Vec<HostId> {
     let mut links = broken_links(w);
     links.retain(|&(from, to)| is_node(from) || is_node(to));
     let ends: BTreeSet<HostId> = links.iter().flat_map(|&(from, to)| [from, to]).collect();
-    let mut nodes = Vec::new();
-    while !links.is_empty() && ends.len() > 2 {
-        let mut counts = vec![0; w.hosts.len()];
-        for (from, to) in &links {
-            counts[from.index()] += 1;
-            counts[to.index()] += 1;
-        }
-        let most = w.hosts.ids().min_by_key(|host| std::cmp::Reverse(counts[host.index()]));
-        links.retain(|&(from, to)| Some(from) != most && Some(to) != most);
-        nodes.extend(most.filter(|&host| is_node(host)));
-    }
+    // Between only two hosts, neither is more to blame.
+    let mut nodes = if ends.len() > 2 { greedy_cover(links) } else { Vec::new() };
+    nodes.retain(|&host| is_node(host));
     if nodes.is_empty() {
         nodes.extend(ends.into_iter().filter(|&end| is_node(end)));
     }
     nodes
+}
+
+/// Picks the host with the most links and removes these links, until none is left.
+fn greedy_cover(mut links: Vec<(HostId, HostId)>) -> Vec<HostId> {
+    let mut hosts = Vec::new();
+    while let Some(host) = most_frequent_end(&links) {
+        links.retain(|&(from, to)| from != host && to != host);
+        hosts.push(host);
+    }
+    hosts
+}
+
+fn most_frequent_end(links: &[(HostId, HostId)]) -> Option<HostId> {
+    let mut counts: BTreeMap<HostId, usize> = BTreeMap::new();
+    for end in links.iter().flat_map(|&(from, to)| [from, to]) {
+        *counts.entry(end).or_default() += 1;
+    }
+    counts.into_iter().min_by_key(|&(_, count)| Reverse(count)).map(|(host, _)| host)
 }

@@ -45,7 +45,8 @@ pub(crate) fn hazards(remedies: &[&Remedy], directory: &Directory) -> Vec<Hazard
         hazards.push(Hazard::OtherGroups { sentinels });
     }
     if !overwrites.is_empty() {
-        let (mut writers, stopped): (BTreeSet<_>, BTreeSet<_>) = overwrites.into_iter().unzip();
+        let (mut writers, stopped): (BTreeSet<_>, BTreeSet<_>) =
+            overwrites.into_iter().map(|it| (it.writer, it.victim)).unzip();
         // A stopped server only writes once it is started, so the running ones say more.
         if !writers.is_subset(&stopped) {
             writers.retain(|writer| !stopped.contains(writer));
@@ -76,8 +77,27 @@ fn switched_sentinels(remedy: &Remedy, directory: &Directory) -> Vec<HostId> {
     nodes
 }
 
-/// Returns each server that may write its dump, with each server whose files that may replace.
-fn possible_overwrites(remedy: &Remedy, directory: &Directory) -> Vec<(HostId, HostId)> {
+/// A dump that may replace the files of a stopped server.
+struct Overwrite {
+    writer: HostId,
+    victim: HostId,
+}
+
+/// Returns the harm if the running ones among `servers` write their dumps.
+fn overwrites_by<'a>(
+    servers: impl IntoIterator<Item = &'a HostId>,
+    stopped: &BTreeSet<HostId>,
+    directory: &Directory,
+) -> Vec<Overwrite> {
+    let mut overwrites = Vec::new();
+    for &writer in servers.into_iter().filter(|server| !stopped.contains(server)) {
+        let victims = stopped.iter().filter(|&&it| may_share_files(writer, it, directory));
+        overwrites.extend(victims.map(|&victim| Overwrite { writer, victim }));
+    }
+    overwrites
+}
+
+fn possible_overwrites(remedy: &Remedy, directory: &Directory) -> Vec<Overwrite> {
     let copies = Copies::of(remedy, directory);
     // A server that does not reply may be stopped, or may have to start from its files later.
     let mut stopped = BTreeSet::new();
@@ -86,17 +106,7 @@ fn possible_overwrites(remedy: &Remedy, directory: &Directory) -> Vec<(HostId, H
             stopped.insert(node);
         }
     }
-    let mut overwrites = Vec::new();
-    let mut record = |writer: HostId, stopped: &BTreeSet<HostId>| {
-        for &victim in stopped {
-            if !stopped.contains(&writer) && may_share_files(writer, victim, directory) {
-                overwrites.push((writer, victim));
-            }
-        }
-    };
-    for &server in &copies.memories {
-        record(server, &stopped);
-    }
+    let mut overwrites = overwrites_by(&copies.memories, &stopped, directory);
     let mut affected = copies.scope;
     for step in &remedy.steps {
         for node in returning_nodes(step) {
@@ -108,9 +118,7 @@ fn possible_overwrites(remedy: &Remedy, directory: &Directory) -> Vec<(HostId, H
         if !is_harmless(step) {
             // Any such step may end in a full sync, for which both sides may write a dump. BGSAVE
             // and SHUTDOWN are among them.
-            for &server in &affected {
-                record(server, &stopped);
-            }
+            overwrites.extend(overwrites_by(&affected, &stopped, directory));
         }
     }
     overwrites

@@ -25,6 +25,13 @@ pub(super) enum Intent {
     Fallback,
 }
 
+/// A group of running nodes that reach each other.
+#[derive(Clone, Copy)]
+pub(super) enum Side {
+    Largest,
+    SecondLargest,
+}
+
 /// An approach does not apply, or has got stuck.
 pub(super) struct DeadEnd;
 
@@ -40,16 +47,19 @@ pub(super) fn approaches(w: &World) -> &'static [Approach] {
     if w.is_cluster() { cluster::APPROACHES } else { replication::APPROACHES }
 }
 
-/// Returns the remedies to which an approach leads in a case.
+/// Returns the remedies to which an approach leads in a case: without its pauses, and with them.
 pub(super) fn propose(case: &Case, approach: Approach) -> Vec<Remedy> {
     let rehearsal = Rehearsal::new(case, 0);
-    let mut operator =
-        Operator { case, rehearsal, steps: Vec::new(), steps_with_pauses: Vec::new() };
+    let mut operator = Operator { case, rehearsal, log: Vec::new() };
     if (approach.run)(&mut operator).is_err() {
         return Vec::new();
     }
-    let mut remedies =
-        vec![Remedy { steps: operator.steps }, Remedy { steps: operator.steps_with_pauses }];
+    let hurried = Remedy { steps: operator.steps().cloned().collect() };
+    let all = operator.log.into_iter().map(|entry| match entry {
+        LogEntry::Step(step) => step,
+        LogEntry::Pause(time) => RemedyStep::Sleep(time),
+    });
+    let mut remedies = vec![hurried, Remedy { steps: all.collect() }];
     remedies.dedup();
     remedies
 }
@@ -57,10 +67,13 @@ pub(super) fn propose(case: &Case, approach: Approach) -> Vec<Remedy> {
 pub(super) struct Operator<'a> {
     case: &'a Case,
     rehearsal: Rehearsal,
-    /// The steps so far.
-    steps: Vec<RemedyStep>,
-    /// The steps, with the pauses in which the operator watched the deployment.
-    steps_with_pauses: Vec<RemedyStep>,
+    log: Vec<LogEntry>,
+}
+
+enum LogEntry {
+    Step(RemedyStep),
+    /// The operator watched the deployment, which later steps may or may not depend on.
+    Pause(Dur),
 }
 
 impl Operator<'_> {
@@ -105,19 +118,21 @@ impl Operator<'_> {
         masters
     }
 
-    /// Returns the nodes on one side of a partition. The largest side has the number 0.
-    pub fn side(&self, number: usize) -> Result<Vec<HostId>, DeadEnd> {
-        partitions(self.world(), &self.diagnosis().members).into_iter().nth(number).ok_or(DeadEnd)
+    pub fn nodes_on(&self, side: Side) -> Result<Vec<HostId>, DeadEnd> {
+        let sides = partitions(self.world(), &self.diagnosis().members);
+        sides.into_iter().nth(side as usize).ok_or(DeadEnd)
     }
 
-    /// Returns the steps so far.
-    pub fn steps(&self) -> &[RemedyStep] {
-        &self.steps
+    /// Returns the steps so far, without the pauses.
+    pub fn steps(&self) -> impl Iterator<Item = &RemedyStep> {
+        self.log.iter().filter_map(|entry| match entry {
+            LogEntry::Step(step) => Some(step),
+            LogEntry::Pause(_) => None,
+        })
     }
 
     fn record(&mut self, step: RemedyStep) {
-        self.steps.push(step.clone());
-        self.steps_with_pauses.push(step);
+        self.log.push(LogEntry::Step(step));
     }
 
     pub fn command(
@@ -141,7 +156,7 @@ impl Operator<'_> {
 
     fn wait_within(&mut self, condition: Condition, limit: Dur) -> Result<(), DeadEnd> {
         if matches!(condition, Condition::Knows { .. })
-            && self.steps.contains(&RemedyStep::Wait(condition.clone()))
+            && self.steps().any(|step| matches!(step, RemedyStep::Wait(done) if *done == condition))
         {
             return Ok(());
         }
@@ -158,12 +173,10 @@ impl Operator<'_> {
             if self.rehearsal.settle(calm) {
                 break;
             }
-            let steps_before = self.steps.len();
-            let with_pauses_before = self.steps_with_pauses.len();
-            self.steps_with_pauses.push(RemedyStep::Sleep(calm));
-            if mend(self).is_err() || self.steps.len() == steps_before {
-                self.steps.truncate(steps_before);
-                self.steps_with_pauses.truncate(with_pauses_before);
+            let round_start = self.log.len();
+            self.log.push(LogEntry::Pause(calm));
+            if mend(self).is_err() || matches!(self.log.last(), Some(LogEntry::Pause(_))) {
+                self.log.truncate(round_start);
                 break;
             }
         }

@@ -174,7 +174,7 @@ impl Rehearsal {
 
     /// Carries out one step. Returns false if it gets an error, or is a wait that does not end.
     pub fn take_step(&mut self, step: &RemedyStep) -> bool {
-        let replies = self.branch.world.replies.len();
+        let next_reply = self.branch.world.replies.len();
         let actions = step.actions(&self.branch.world);
         let expects_reply = !actions.is_empty() && !step.is_repair() && !step.may_fail();
         for action in actions {
@@ -187,23 +187,26 @@ impl Rehearsal {
         }
         let limit = recovery_limit(&self.branch.world);
         match step {
-            RemedyStep::Wait(condition) => return self.wait(condition, limit),
-            RemedyStep::Tool { .. } => {
-                return self.wait_until(limit, |w| w.tools().all(|t| t.is_done()));
+            RemedyStep::Wait(condition) => self.wait(condition, limit),
+            RemedyStep::Tool { .. } => self.wait_until(limit, |w| w.tools().all(|t| t.is_done())),
+            RemedyStep::Retry(command, heirs) => self.retry(command, heirs),
+            RemedyStep::Sleep(time) => {
+                self.run_for(*time);
+                true
             }
-            RemedyStep::Retry(command, heirs) => return self.retry(command, heirs),
-            RemedyStep::Sleep(time) => self.run_for(*time),
-            _ => {}
+            _ if expects_reply => self.await_success(next_reply) || self.is_heir_elected(step),
+            _ => true,
         }
-        if !expects_reply || self.is_accepted(replies) {
-            return true;
-        }
+    }
+
+    /// CLUSTER FAILOVER gets a harmless error if the replica has just won an election by itself.
+    fn is_heir_elected(&self, step: &RemedyStep) -> bool {
         step.cluster_heir()
             .is_some_and(|heir| Condition::IsMaster(vec![heir]).holds_in(&self.branch.world))
     }
 
     /// Waits for the reply with this index, and returns whether it is no error.
-    fn is_accepted(&mut self, reply: usize) -> bool {
+    fn await_success(&mut self, reply: usize) -> bool {
         let end = self.branch.world.now() + REPLY_TIME;
         while self.branch.world.replies.len() <= reply && self.branch.world.now() < end {
             self.run_for(COMMAND_TIME);

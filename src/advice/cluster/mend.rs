@@ -362,7 +362,8 @@ fn finish_migration(
     let set = |state: &str, node: HostId| {
         [StepArgument::of(slot), StepArgument::of(state), StepArgument::Id(node)]
     };
-    if !operator.steps().is_empty() {
+    // Earlier steps may have changed roles, which both ends have to learn first.
+    if operator.steps().next().is_some() {
         operator.wait(Condition::KnowsMaster { node: target, master: source })?;
         operator.wait(Condition::KnowsMaster { node: source, master: target })?;
         operator.wait(Condition::ClusterOk(source))?;

@@ -4,27 +4,51 @@ use super::checks::saved_masters;
 use super::mend::mend;
 use super::{has_slots, master_of, views};
 use crate::advice::diagnosis::ProblemKind;
-use crate::advice::operator::{Approach, DeadEnd, Intent, Operator};
+use crate::advice::operator::{Approach, DeadEnd, Intent, Operator, Side};
 use crate::advice::remedy::Condition;
 use crate::explain::copies::{cluster_holders, has_all_of};
 use crate::explain::last_owners;
 use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
-const FORCE: &str = "CLUSTER FAILOVER FORCE";
-const TAKEOVER: &str = "CLUSTER FAILOVER TAKEOVER";
+/// How a replica is promoted without its master.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Promotion {
+    /// By an election.
+    Force,
+    /// Without votes.
+    Takeover,
+}
+
+impl Promotion {
+    fn command(self) -> &'static str {
+        match self {
+            Promotion::Force => "CLUSTER FAILOVER FORCE",
+            Promotion::Takeover => "CLUSTER FAILOVER TAKEOVER",
+        }
+    }
+}
 
 pub(in crate::advice) const APPROACHES: &[Approach] = &[
     Approach { intent: Intent::Wait, run: wait_for_failovers },
     Approach { intent: Intent::Restore, run: restore_the_masters },
-    Approach { intent: Intent::Replace, run: |operator| replace_stopped_masters(operator, FORCE) },
     Approach {
         intent: Intent::Replace,
-        run: |operator| replace_stopped_masters(operator, TAKEOVER),
+        run: |operator| replace_stopped_masters(operator, Promotion::Force),
+    },
+    Approach {
+        intent: Intent::Replace,
+        run: |operator| replace_stopped_masters(operator, Promotion::Takeover),
     },
     Approach { intent: Intent::Replace, run: replace_masters_that_lack_data },
-    Approach { intent: Intent::Fallback, run: |operator| serve_on_one_side(operator, 0) },
-    Approach { intent: Intent::Fallback, run: |operator| serve_on_one_side(operator, 1) },
+    Approach {
+        intent: Intent::Fallback,
+        run: |operator| serve_on_one_side(operator, Side::Largest),
+    },
+    Approach {
+        intent: Intent::Fallback,
+        run: |operator| serve_on_one_side(operator, Side::SecondLargest),
+    },
 ];
 
 struct TroubledShard {
@@ -103,7 +127,7 @@ fn restore(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
 
 fn replace_stopped_masters(
     operator: &mut Operator<'_>,
-    command: &'static str,
+    promotion: Promotion,
 ) -> Result<(), DeadEnd> {
     start_replicas_if_all_are_down(operator)?;
     if !TroubledShard::all(operator.world()).iter().any(|shard| shard.is_gone(operator.world())) {
@@ -113,7 +137,7 @@ fn replace_stopped_masters(
     let w = operator.world();
     let gone = TroubledShard::all(w).into_iter().filter(|shard| shard.is_gone(w));
     let heirs: Vec<HostId> = gone.filter_map(|shard| shard.heir(operator)).collect();
-    promote(operator, &heirs, command)?;
+    promote(operator, &heirs, promotion)?;
     restore(operator)
 }
 
@@ -132,14 +156,14 @@ fn replace_masters_that_lack_data(operator: &mut Operator<'_>) -> Result<(), Dea
             heirs.push(heir);
         }
     }
-    promote(operator, &heirs, TAKEOVER)?;
+    promote(operator, &heirs, Promotion::Takeover)?;
     restore(operator)
 }
 
 /// Gives every shard a master among the nodes that reach each other.
-fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Result<(), DeadEnd> {
+fn serve_on_one_side(operator: &mut Operator<'_>, side: Side) -> Result<(), DeadEnd> {
     let w = operator.world();
-    let side = operator.side(number)?;
+    let side = operator.nodes_on(side)?;
     let mut heirs = Vec::new();
     for shard in TroubledShard::all(w) {
         if shard.is_gone(w) || !side.contains(&shard.master) {
@@ -148,7 +172,7 @@ fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Result<(), D
         }
     }
     if !heirs.is_empty() {
-        promote(operator, &heirs, TAKEOVER)?;
+        promote(operator, &heirs, Promotion::Takeover)?;
         operator.wait_briefly(Condition::ClusterOk(heirs[0]))?;
     }
     operator.disable_min_replicas();
@@ -171,7 +195,7 @@ fn start_replicas_if_all_are_down(operator: &mut Operator<'_>) -> Result<(), Dea
 fn promote(
     operator: &mut Operator<'_>,
     heirs: &[HostId],
-    command: &'static str,
+    promotion: Promotion,
 ) -> Result<(), DeadEnd> {
     if heirs.is_empty() {
         return Err(DeadEnd);
@@ -183,14 +207,14 @@ fn promote(
     for &heir in &unconfirmed {
         operator.wait_briefly(Condition::IsReplica(heir))?;
     }
-    if command == TAKEOVER {
+    if promotion == Promotion::Takeover {
         begin_new_epochs(operator, heirs)?;
     }
     for &heir in heirs {
-        if command == FORCE && unconfirmed.contains(&heir) {
+        if promotion == Promotion::Force && unconfirmed.contains(&heir) {
             wait_for_the_voters(operator, heir)?;
         }
-        operator.command(heir, command, []);
+        operator.command(heir, promotion.command(), []);
         operator.wait_briefly(Condition::IsMaster(vec![heir]))?;
     }
     Ok(())
@@ -202,7 +226,7 @@ fn promote(
 fn begin_new_epochs(operator: &mut Operator<'_>, heirs: &[HostId]) -> Result<(), DeadEnd> {
     for &heir in heirs {
         if operator.may_lack_epoch(heir) {
-            operator.command(heir, FORCE, []);
+            operator.command(heir, Promotion::Force.command(), []);
             operator.wait_briefly(Condition::HasNewEpoch(heir))?;
         }
     }

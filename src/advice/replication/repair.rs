@@ -6,7 +6,7 @@
 use super::checks::{Permission, SENTINEL_PERMISSIONS, denies, is_in_sync};
 use super::set::{ReplicationSet, active_nodes, master_of};
 use crate::advice::diagnosis::Standing;
-use crate::advice::operator::{Approach, DeadEnd, Intent, Operator};
+use crate::advice::operator::{Approach, DeadEnd, Intent, Operator, Side};
 use crate::advice::remedy::{Condition, RemedyStep, StepArgument, password};
 use crate::explain::copies::{has_all_of, replication_holders};
 use crate::redis::users::DEFAULT;
@@ -20,8 +20,14 @@ pub(in crate::advice) const APPROACHES: &[Approach] = &[
     Approach { intent: Intent::Replace, run: |operator| promote_by_hand(operator, best_candidate) },
     Approach { intent: Intent::Replace, run: |operator| promote_by_hand(operator, second_master) },
     Approach { intent: Intent::Fallback, run: fail_over_without_repairs },
-    Approach { intent: Intent::Fallback, run: |operator| serve_on_one_side(operator, 0) },
-    Approach { intent: Intent::Fallback, run: |operator| serve_on_one_side(operator, 1) },
+    Approach {
+        intent: Intent::Fallback,
+        run: |operator| serve_on_one_side(operator, Side::Largest),
+    },
+    Approach {
+        intent: Intent::Fallback,
+        run: |operator| serve_on_one_side(operator, Side::SecondLargest),
+    },
 ];
 
 /// Returns the replication sets whose master is lost, or has become a replica.
@@ -53,7 +59,7 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
 fn wait_for_the_switch(operator: &mut Operator<'_>, set: &ReplicationSet) -> Result<(), DeadEnd> {
     let w = operator.world();
     let master = set.masters(w).next().ok_or(DeadEnd)?;
-    let watchers = set.monitoring_sentinels(w).map(|(sentinel, ..)| sentinel);
+    let watchers = set.monitoring_sentinels(w).map(|monitor| monitor.host);
     for sentinel in Vec::from_iter(watchers.filter(|&sentinel| !w.is_cut_between(sentinel, master)))
     {
         operator.wait_briefly(Condition::Monitors {
@@ -81,7 +87,7 @@ fn restore(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     };
     let w = operator.world();
     let mut stopped_masters = Vec::new();
-    if !operator.steps().iter().any(is_promoted) {
+    if !operator.steps().any(is_promoted) {
         let sets = ReplicationSet::all(w);
         let heads = Vec::from_iter(sets.iter().map(|set| set.expected_master(w)));
         operator.bring_back(&heads)?;
@@ -125,7 +131,7 @@ fn request_failovers(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
         let reached = |sentinel: HostId| {
             heirs.iter().filter(|&&heir| !w.is_cut_between(sentinel, heir)).count()
         };
-        let watchers = set.monitoring_sentinels(w).map(|(sentinel, ..)| sentinel);
+        let watchers = set.monitoring_sentinels(w).map(|monitor| monitor.host);
         let sentinel =
             watchers.min_by_key(|&sentinel| std::cmp::Reverse(reached(sentinel))).ok_or(DeadEnd)?;
         // A sentinel refuses while its last INFO from the replicas is more than 5 s old.
@@ -160,6 +166,7 @@ fn promote_by_hand(
     }
     operator.repair_running_nodes()?;
     for (set, heir) in promoted {
+        // Only running servers can be told: first those that were resumed, then the started ones.
         repoint(operator, &set.servers, heir);
         operator.bring_back(&set.servers)?;
         repoint(operator, &set.servers, heir);
@@ -168,8 +175,8 @@ fn promote_by_hand(
 }
 
 /// Gives every replication set a master among the nodes that reach each other.
-fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Result<(), DeadEnd> {
-    let side = operator.side(number)?;
+fn serve_on_one_side(operator: &mut Operator<'_>, side: Side) -> Result<(), DeadEnd> {
+    let side = operator.nodes_on(side)?;
     for set in sets_without_master(operator) {
         if !set.sentinels.is_empty() {
             return Err(DeadEnd);
@@ -187,7 +194,7 @@ fn serve_on_one_side(operator: &mut Operator<'_>, number: usize) -> Result<(), D
 /// Mends what is still wrong when all nodes run.
 fn mend(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
     // No step may name a master that the sentinels were free to choose.
-    if operator.steps().iter().any(|step| !step.open_choice().is_empty()) {
+    if operator.steps().any(|step| !step.open_choice().is_empty()) {
         return Ok(());
     }
     for set in ReplicationSet::all(operator.world()) {
@@ -250,7 +257,7 @@ fn authorize_sentinels(operator: &mut Operator<'_>, set: &ReplicationSet) {
     let head = set.expected_master(operator.world());
     let mut user = None;
     for sentinel in
-        Vec::from_iter(set.monitoring_sentinels(operator.world()).map(|(host, ..)| host))
+        Vec::from_iter(set.monitoring_sentinels(operator.world()).map(|monitor| monitor.host))
     {
         let Some(settings) = set.settings(operator.world(), sentinel) else { continue };
         let wanted = password(operator.world(), head);

@@ -26,6 +26,13 @@ struct MonitoredGroup {
     sentinels: BTreeSet<HostId>,
 }
 
+/// A running sentinel, and its record of a set's master.
+pub(super) struct Monitor<'a> {
+    pub host: HostId,
+    pub sentinel: &'a Sentinel,
+    pub group: GroupId,
+}
+
 impl ReplicationSet {
     pub fn all(w: &World) -> Vec<ReplicationSet> {
         let is_sentinel = |node: &HostId| w.plan.nodes[node.index()].sentinel.is_some();
@@ -53,13 +60,10 @@ impl ReplicationSet {
     }
 
     /// Returns the running sentinels that monitor the master, each with its record of it.
-    pub fn monitoring_sentinels<'a>(
-        &'a self,
-        w: &'a World,
-    ) -> impl Iterator<Item = (HostId, &'a Sentinel, GroupId)> {
+    pub fn monitoring_sentinels<'a>(&'a self, w: &'a World) -> impl Iterator<Item = Monitor<'a>> {
         active_nodes(w, &self.sentinels).filter_map(move |host| {
             let sentinel = w.sentinel(host)?;
-            Some((host, sentinel, sentinel.group(&self.group)?))
+            Some(Monitor { host, sentinel, group: sentinel.group(&self.group)? })
         })
     }
 
@@ -76,11 +80,9 @@ impl ReplicationSet {
     /// Returns the server that ought to be the master: the one that the best-informed sentinel
     /// names, or else the one that most others follow.
     pub fn expected_master(&self, w: &World) -> HostId {
-        let newest = self
-            .monitoring_sentinels(w)
-            .max_by_key(|(_, sentinel, group)| sentinel.groups[*group].config_epoch);
-        let named =
-            newest.and_then(|(_, sentinel, group)| node_at(w, sentinel.current_address(group)));
+        let newest =
+            self.monitoring_sentinels(w).max_by_key(|it| it.sentinel.groups[it.group].config_epoch);
+        let named = newest.and_then(|it| node_at(w, it.sentinel.current_address(it.group)));
         named.or_else(|| self.most_followed(w)).unwrap_or(self.servers[0])
     }
 

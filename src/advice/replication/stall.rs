@@ -1,6 +1,6 @@
 //! Finds the gate at which a failover by sentinels is stuck.
 
-use super::set::ReplicationSet;
+use super::set::{Monitor, ReplicationSet};
 use crate::advice::diagnosis::{Diagnosis, ProblemKind, Stall};
 use crate::explain::gate::Gate;
 use crate::redis::sentinel::state::{FailoverState, InstanceFlags};
@@ -17,7 +17,7 @@ pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall
             return last_abort(w, &set).or_else(|| stall_from_flags(w, &set));
         }
         if has(&set, ProblemKind::OutOfReach) {
-            let (witness, sentinel, group) = set.monitoring_sentinels(w).next()?;
+            let Monitor { host: witness, sentinel, group } = set.monitoring_sentinels(w).next()?;
             let at = sentinel.current_address(group);
             let line = format!("address={}:{}", at.ip, at.port);
             return Some(Stall { gate: Gate::Clients, witness, line });
@@ -50,7 +50,7 @@ fn last_abort(w: &World, set: &ReplicationSet) -> Option<Stall> {
 }
 
 fn stall_from_flags(w: &World, set: &ReplicationSet) -> Option<Stall> {
-    let stalls = set.monitoring_sentinels(w).map(|(witness, sentinel, group)| {
+    let stalls = set.monitoring_sentinels(w).map(|Monitor { host: witness, sentinel, group }| {
         let master = sentinel.master(group);
         let state = sentinel.groups[group].state;
         let gate = if state >= FailoverState::SendSlaveofNoOne {

@@ -151,36 +151,46 @@ impl ScriptWriter<'_> {
     }
 
     fn add_branch(&mut self, number: usize, branch: &ScriptBranch<'_>) {
+        let body = self.capture(|script| script.add_steps(branch));
         self.lines.extend([String::new(), format!("plan_{number}() {{")]);
         self.add("check_state");
+        // The settings that the body restores are saved before it changes them.
+        for (variable, SavedSetting { node, name }) in self.commands.take_settings() {
+            let address = self.address(node);
+            self.add(format!("{variable}=$(value_of {address} config get {name})"));
+        }
+        self.lines.extend(body);
+        self.lines.push("}".into());
+    }
+
+    /// Returns the lines that `write` adds, and leaves them out of the script.
+    fn capture(&mut self, write: impl FnOnce(&mut Self)) -> Vec<String> {
         let start = self.lines.len();
+        write(self);
+        self.lines.split_off(start)
+    }
+
+    fn add_steps(&mut self, branch: &ScriptBranch<'_>) {
         let steps = &branch.remedy.steps;
         let copies = Copies::of(branch.remedy, self.directory);
-        let mut has_paused = false;
+        let mut roles_may_have_changed = false;
         for (number, item) in (1..).zip(numbered_steps(branch.remedy, self.directory)) {
             self.add(format!("step {number} {}", shell_quote(&item.title)));
             let Content::Steps(range) = item.content else {
                 self.add_copies(&copies, branch);
-                has_paused = false;
+                roles_may_have_changed = false;
                 continue;
             };
             for index in range.clone() {
                 let step = &steps[index];
-                if has_paused && !step.is_wait() {
+                if roles_may_have_changed && !step.is_wait() {
                     self.add_role_checks(branch.roles.get(index), &copies);
-                    has_paused = false;
+                    roles_may_have_changed = false;
                 }
                 self.add_step(step);
-                has_paused |= step.is_repair();
+                roles_may_have_changed |= step.is_repair();
             }
         }
-        let settings = self.commands.take_settings();
-        let lookups = settings.into_iter().map(|(variable, SavedSetting { node, name })| {
-            format!("    {variable}=$(value_of {} config get {name})", self.address(node))
-        });
-        let lookups = Vec::from_iter(lookups);
-        self.lines.splice(start..start, lookups);
-        self.lines.push("}".into());
     }
 
     fn add_copies(&mut self, copies: &Copies, branch: &ScriptBranch<'_>) {
@@ -312,48 +322,47 @@ impl ScriptWriter<'_> {
     fn condition(&mut self, condition: &Condition) -> String {
         const REPLICATION: &str = "info replication";
         const NODES: &str = "cluster nodes";
-        let (node, text, question) = match condition {
+        match condition {
             Condition::IsMaster(nodes) => {
                 let addresses = Vec::from_iter(nodes.iter().map(|&node| self.address(node)));
-                return format!("any_master {}", addresses.join(" "));
+                format!("any_master {}", addresses.join(" "))
             }
-            Condition::HasNewEpoch(node) => {
-                return format!("has_new_epoch {}", self.address(*node));
-            }
+            Condition::HasNewEpoch(node) => format!("has_new_epoch {}", self.address(*node)),
             Condition::KnowsMaster { node, master } => {
                 let id = self.word(&StepArgument::Id(*master));
-                return format!("lists_master {} {id}", self.address(*node));
+                format!("lists_master {} {id}", self.address(*node))
             }
-            Condition::Replies(node) => (node, "PONG".into(), "ping".into()),
-            Condition::IsReplica(node) => (node, "role:slave".into(), REPLICATION.into()),
-            Condition::InSync(node) => (node, "link_status:up".into(), REPLICATION.into()),
-            Condition::ClusterOk(node) => (node, "state:ok".into(), "cluster info".into()),
+            Condition::Replies(node) => self.shows(*node, "PONG", "ping"),
+            Condition::IsReplica(node) => self.shows(*node, "role:slave", REPLICATION),
+            Condition::InSync(node) => self.shows(*node, "link_status:up", REPLICATION),
+            Condition::ClusterOk(node) => self.shows(*node, "state:ok", "cluster info"),
             Condition::Knows { node, other } => {
-                (node, self.word(&StepArgument::Id(*other)), NODES.into())
+                let id = self.word(&StepArgument::Id(*other));
+                self.shows(*node, &id, NODES)
             }
             Condition::Finds { node, other } => {
                 let id = self.word(&StepArgument::Id(*other));
-                (node, format!("{id}' '{}@", self.address(*other)), NODES.into())
+                let text = format!("{id}' '{}@", self.address(*other));
+                self.shows(*node, &text, NODES)
             }
             Condition::KnowsReplica { node, master, replica } => {
-                let text = if node == replica {
+                let mark = if node == replica {
                     StepArgument::of("myself")
                 } else {
                     StepArgument::Id(*replica)
                 };
-                (
-                    node,
-                    self.word(&text),
-                    self.words("cluster replicas", &[StepArgument::Id(*master)]),
-                )
+                let text = self.word(&mark);
+                let question = self.words("cluster replicas", &[StepArgument::Id(*master)]);
+                self.shows(*node, &text, &question)
             }
             Condition::Lists { sentinel, group, replica } => {
                 let question = self.words("sentinel replicas", &[StepArgument::of(group)]);
-                (sentinel, self.address(*replica), question)
+                let address = self.address(*replica);
+                self.shows(*sentinel, &address, &question)
             }
             Condition::Counts { sentinel, group, count } => {
                 let question = self.words("sentinel ckquorum", &[StepArgument::of(group)]);
-                (sentinel, format!("'{count} usable'"), question)
+                self.shows(*sentinel, &format!("'{count} usable'"), &question)
             }
             Condition::Monitors { sentinel, group, master } => {
                 let mut text = format!("={},status=ok,", shell_quote(group));
@@ -361,9 +370,13 @@ impl ScriptWriter<'_> {
                     let host = self.word(&StepArgument::Host(*master));
                     text += &format!("address={host}:{},", self.word(&StepArgument::Port(*master)));
                 }
-                (sentinel, text, "info sentinel".into())
+                self.shows(*sentinel, &text, "info sentinel")
             }
-        };
-        format!("shows {} {text} {question}", self.address(*node))
+        }
+    }
+
+    /// Returns a command that succeeds if a node's reply to the question contains the text.
+    fn shows(&mut self, node: HostId, text: &str, question: &str) -> String {
+        format!("shows {} {text} {question}", self.address(node))
     }
 }
