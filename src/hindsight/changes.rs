@@ -24,11 +24,17 @@ pub(crate) struct Change {
 struct Changes(Vec<Change>);
 
 impl Changes {
-    /// `settings` are written as for `--set`, and separated by commas.
-    fn add(&mut self, settings: &str, cost: Bilingual) {
-        let settings = settings.split(", ").map(|it| it.parse().expect("KEY=VALUE")).collect();
+    fn add(&mut self, key: &str, value: impl ToString, cost: Bilingual) {
+        self.add_together(vec![setting(key, value)], cost);
+    }
+
+    fn add_together(&mut self, settings: Vec<Setting>, cost: Bilingual) {
         self.0.push(Change { settings, cost });
     }
+}
+
+fn setting(key: &str, value: impl ToString) -> Setting {
+    Setting { key: key.into(), value: value.to_string() }
 }
 
 /// Returns the changes for a scenario with this text and plan. If the budget is short, the first
@@ -40,17 +46,15 @@ pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
     let file: toml::Table = text.parse().unwrap_or_default();
     let sentinels = Vec::from_iter(plan.nodes.iter().filter_map(|node| node.sentinel.as_ref()));
     let mut changes = Changes::default();
-    let mut replicas = servers.len() - 1;
+    let replicas =
+        if conf.cluster_enabled { replicas_per_master(&file) } else { servers.len() - 1 };
     if conf.cluster_enabled {
-        let given = file.get("cluster").and_then(|table| table.get("replicas-per-master"));
-        replicas = given.and_then(toml::Value::as_integer).unwrap_or(1) as usize;
         changes.add_for_cluster(conf, replicas);
     } else {
         if let Some(monitor) = sentinels.first().and_then(|conf| conf.masters.first()) {
             changes.add_for_sentinels(monitor, sentinels.len());
         }
-        changes
-            .add(&format!("replicas={}", replicas + 1), text!("one more server", "多一台服务器"));
+        changes.add("replicas", replicas + 1, text!("one more server", "多一台服务器"));
     }
     let app = plan.clients.iter().find_map(|client| match &client.spec {
         ClientSpec::App(app) => Some(app),
@@ -70,6 +74,11 @@ pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
         changes.0.retain(|change| !change.settings.iter().any(adds_nodes));
     }
     changes.0
+}
+
+fn replicas_per_master(file: &toml::Table) -> usize {
+    let given = file.get("cluster").and_then(|table| table.get("replicas-per-master"));
+    given.and_then(toml::Value::as_integer).unwrap_or(1) as usize
 }
 
 /// Returns whether a fault of the network lists the nodes on its far side.
@@ -95,12 +104,14 @@ impl Changes {
         if shorter < now {
             let time = shorter.readable();
             self.add(
-                &format!("{key}={shorter}"),
+                key,
+                shorter,
                 text!("a pause of {time} can cause a failover", "停顿 {time} 就可能引发故障转移"),
             );
         }
         self.add(
-            &format!("{key}={}", now * TIMEOUT_FACTOR),
+            key,
+            now * TIMEOUT_FACTOR,
             text!("a dead master is noticed later", "主节点宕机后发现得更晚"),
         );
     }
@@ -109,23 +120,27 @@ impl Changes {
         self.add_timeouts("cluster-node-timeout", Dur::ms(conf.cluster_node_timeout));
         if conf.cluster_require_full_coverage {
             self.add(
-                "cluster-require-full-coverage=no",
+                "cluster-require-full-coverage",
+                "no",
                 text!("the cluster serves with keys missing", "缺少一部分键时集群照常服务"),
             );
         }
         self.add(
-            &format!("replicas-per-master={}", replicas + 1),
+            "replicas-per-master",
+            replicas + 1,
             text!("one more server for each master", "每个主节点多一台服务器"),
         );
         if conf.cluster_replica_validity_factor > 0 {
             self.add(
-                "cluster-replica-validity-factor=0",
+                "cluster-replica-validity-factor",
+                "0",
                 text!("a replica with old data can take over", "数据过旧的从节点也能接替"),
             );
         }
         if conf.cluster_replica_no_failover {
             self.add(
-                "cluster-replica-no-failover=no",
+                "cluster-replica-no-failover",
+                "no",
                 text!("replicas take over unasked", "从节点会自行接替"),
             );
         }
@@ -136,49 +151,52 @@ impl Changes {
         let retry = Dur::secs(10);
         if Dur::ms(monitor.failover_timeout_ms.unsigned_abs()) > retry {
             self.add(
-                &format!("failover-timeout={retry}"),
+                "failover-timeout",
+                retry,
                 text!("a slow failover is given up sooner", "较慢的故障转移会更早被放弃"),
             );
         }
         let majority = sentinels / 2 + 1;
         if monitor.quorum > majority as i64 {
             self.add(
-                &format!("quorum={majority}"),
+                "quorum",
+                majority,
                 text!("fewer sentinels have to agree", "需要达成一致的哨兵更少"),
             );
         }
-        self.add(
-            &format!("sentinels={}", sentinels + 2),
-            text!("two more sentinels", "多两个哨兵"),
-        );
+        self.add("sentinels", sentinels + 2, text!("two more sentinels", "多两个哨兵"));
     }
 
     fn add_for_app(&mut self, app: &AppSpec, replicas: usize) {
         let confirmations = app.wait.map_or(0, |(count, _)| count as usize);
         if confirmations == 0 && replicas > 0 {
             self.add(
-                "client.wait=1",
+                "client.wait",
+                "1",
                 text!("each write waits for a replica", "每次写入都要等从节点"),
             );
         }
         if confirmations < replicas && replicas > 1 {
             self.add(
-                &format!("client.wait={replicas}"),
+                "client.wait",
+                replicas,
                 text!("each write waits for all replicas", "每次写入都要等所有从节点"),
             );
         }
         if confirmations > 0 {
             self.add(
-                "client.wait=off",
+                "client.wait",
+                "off",
                 text!("a failover can lose more writes", "故障转移可能丢失更多写入"),
             );
         }
         if app.rules.timeout.is_none_or(|timeout| timeout > Dur::secs(1)) {
-            self.add("client.timeout=1s", text!("slow commands fail", "慢命令会失败"));
+            self.add("client.timeout", "1s", text!("slow commands fail", "慢命令会失败"));
         }
         if app.rules.name != "plain" {
             self.add(
-                "client.library=plain",
+                "client.library",
+                "plain",
                 text!(
                     "the client looks for the master after every failure",
                     "客户端每次失败后都要重新查找主节点"
@@ -190,33 +208,40 @@ impl Changes {
     fn add_for_durability(&mut self, conf: &Config, replicas: usize) {
         if conf.min_replicas_to_write > 0 {
             self.add(
-                "min-replicas-to-write=0",
+                "min-replicas-to-write",
+                "0",
                 text!("an isolated master accepts writes", "被隔离的主节点会继续接受写入"),
             );
         } else if replicas > 0 {
-            self.add(
-                "min-replicas-to-write=1, min-replicas-max-lag=2",
+            self.add_together(
+                vec![setting("min-replicas-to-write", 1), setting("min-replicas-max-lag", 2)],
                 text!("a master without replicas refuses writes", "没有从节点的主节点会拒绝写入"),
             );
         }
         if !conf.appendonly {
-            self.add("appendonly=yes", text!("every write goes to disk", "每次写入都要写盘"));
+            self.add("appendonly", "yes", text!("every write goes to disk", "每次写入都要写盘"));
         }
         if conf.appendonly && conf.appendfsync == AppendFsync::Always {
             self.add(
-                "appendfsync=everysec",
+                "appendfsync",
+                "everysec",
                 text!("a power loss costs the last second of writes", "断电会丢失最后一秒的写入"),
             );
         } else {
-            let settings = if conf.appendonly { "" } else { "appendonly=yes, " };
-            self.add(
-                &format!("{settings}appendfsync=always"),
+            let mut settings = Vec::new();
+            if !conf.appendonly {
+                settings.push(setting("appendonly", "yes"));
+            }
+            settings.push(setting("appendfsync", "always"));
+            self.add_together(
+                settings,
                 text!("every write waits for the disk", "每次写入都要等磁盘"),
             );
         }
         if conf.stop_writes_on_bgsave_error && !conf.save.is_empty() {
             self.add(
-                "stop-writes-on-bgsave-error=no",
+                "stop-writes-on-bgsave-error",
+                "no",
                 text!("failed dumps go unnoticed", "快照失败不易察觉"),
             );
         }
@@ -227,13 +252,15 @@ impl Changes {
             let key = format!("step.{index}.do.rolling-restart");
             if options.get("handover") != Some(&true.into()) {
                 self.add(
-                    &format!("{key}.handover=true"),
+                    &format!("{key}.handover"),
+                    "true",
                     text!("masters change places", "主节点会换位置"),
                 );
             }
             if options.get("ready") == Some(&"ping".into()) {
                 self.add(
-                    &format!("{key}.ready=in-sync"),
+                    &format!("{key}.ready"),
+                    "in-sync",
                     text!("each step waits for a synchronisation", "每一步都要等同步完成"),
                 );
             }
@@ -243,13 +270,14 @@ impl Changes {
     fn add_for_synchronisation(&mut self, conf: &Config) {
         let memory = || text!("the master needs more memory", "主节点需要更多内存");
         if conf.repl_backlog_size < 1 << 30 {
-            self.add("repl-backlog-size=1gb", memory());
+            self.add("repl-backlog-size", "1gb", memory());
         }
         if conf.client_output_buffer_limit.replica.hard_bytes > 0 {
-            self.add("client-output-buffer-limit=replica 0 0 0", memory());
+            self.add("client-output-buffer-limit", "replica 0 0 0", memory());
         }
         self.add(
-            &format!("repl-timeout={}", conf.repl_timeout.saturating_mul(10)),
+            "repl-timeout",
+            conf.repl_timeout.saturating_mul(10),
             text!("a dead link is noticed later", "链路断开后发现得更晚"),
         );
     }
@@ -259,7 +287,7 @@ impl Changes {
         let mut known = Version::ALL.into_iter();
         let newest = known.rfind(|version| version.release().valkey == now.release().valkey);
         if let Some(newest) = newest.filter(|&newest| newest != now) {
-            self.add(&format!("version={newest}"), text!("an upgrade", "需要升级"));
+            self.add("version", newest, text!("an upgrade", "需要升级"));
         }
     }
 }

@@ -66,12 +66,7 @@ struct Candidate {
     change: Change,
     plan: Arc<Plan>,
     harm: Harm,
-}
-
-/// What other seeds have shown of a candidate so far.
-#[derive(Default)]
-struct Confirmation {
-    /// The harms of the changed plan.
+    /// The harms of the changed plan with the other seeds so far.
     changed: Vec<Harm>,
     /// The kinds of harm that it turned out not to reduce.
     ruled_out: Vec<HarmKind>,
@@ -86,10 +81,8 @@ pub(crate) struct ChangeSearch {
     found: Hindsight,
     /// The changes that have yet to be tried with the seed of the run.
     unscreened: Vec<(Change, Arc<Plan>)>,
-    /// The best first.
+    /// The best first. Only the first one is being confirmed.
     candidates: VecDeque<Candidate>,
-    /// The progress with the first candidate.
-    confirmation: Confirmation,
     /// The harms of the unchanged plan with the other seeds, as far as they were needed.
     baseline: Vec<Harm>,
 }
@@ -139,7 +132,6 @@ impl ChangeSearch {
             found: Hindsight { harm, helps: Vec::new(), tried: 0, untried },
             unscreened,
             candidates: VecDeque::new(),
-            confirmation: Confirmation::default(),
             baseline: Vec::new(),
         })
     }
@@ -150,13 +142,14 @@ impl ChangeSearch {
             let plans = self.unscreened.iter().map(|(_, plan)| Arc::clone(plan));
             return Some(plans.map(|plan| (plan, self.seed)).collect());
         }
-        while !self.candidates.is_empty() && budget.affordable(self.repeat.events) < SEEDS_PER_ROUND
-        {
-            self.give_up_on_candidate();
+        if budget.affordable(self.repeat.events) < SEEDS_PER_ROUND {
+            for candidate in std::mem::take(&mut self.candidates) {
+                self.give_up_on(candidate);
+            }
         }
         let candidate = self.candidates.front()?;
         let plan = if self.needs_baseline() { &self.plan } else { &candidate.plan };
-        let done = self.confirmation.changed.len();
+        let done = candidate.changed.len();
         let seeds = (1..=SEEDS_PER_ROUND).map(|n| self.seed.wrapping_add((done + n) as u64));
         Some(seeds.map(|seed| (Arc::clone(plan), seed)).collect())
     }
@@ -166,12 +159,22 @@ impl ChangeSearch {
         if !self.unscreened.is_empty() {
             return self.screen(reruns);
         }
-        let harms = reruns.into_iter().map(|rerun| Some(rerun?.harm));
-        match harms.collect::<Option<Vec<Harm>>>() {
-            None => self.give_up_on_candidate(),
+        let harms: Option<Vec<Harm>> = reruns.into_iter().map(|rerun| Some(rerun?.harm)).collect();
+        match harms {
             Some(harms) if self.needs_baseline() => self.baseline.extend(harms),
-            Some(harms) => self.confirm(harms),
+            Some(harms) => {
+                let candidate = self.take_candidate();
+                self.confirm(candidate, harms);
+            }
+            None => {
+                let candidate = self.take_candidate();
+                self.give_up_on(candidate);
+            }
         }
+    }
+
+    fn take_candidate(&mut self) -> Candidate {
+        self.candidates.pop_front().expect("reruns are only requested for a candidate")
     }
 
     /// Returns the number of reruns that are expected from now on, with those of the next call of
@@ -189,7 +192,7 @@ impl ChangeSearch {
 
     /// Returns whether the unchanged plan has yet to run with the seeds of the next round.
     fn needs_baseline(&self) -> bool {
-        self.baseline.len() == self.confirmation.changed.len()
+        self.baseline.len() == self.candidates.front().map_or(0, |it| it.changed.len())
     }
 
     /// Keeps the changes that help with the seed of the run.
@@ -204,7 +207,14 @@ impl ChangeSearch {
             self.found.tried += 1;
             if has_same_faults && !self.reduced_by(&harm).is_empty() && !self.stops_recovery(&harm)
             {
-                candidates.push(Candidate { change, plan, harm });
+                candidates.push(Candidate {
+                    change,
+                    plan,
+                    harm,
+                    changed: Vec::new(),
+                    ruled_out: Vec::new(),
+                    gain: None,
+                });
             }
         }
         candidates.sort_by_key(|candidate| {
@@ -226,47 +236,37 @@ impl ChangeSearch {
         is_down(changed) && !is_down(&self.found.harm)
     }
 
-    /// Adds a round of seeds for the first candidate.
-    fn confirm(&mut self, harms: Vec<Harm>) {
-        let Confirmation { mut changed, mut ruled_out, .. } =
-            std::mem::take(&mut self.confirmation);
-        let round = changed.len() / SEEDS_PER_ROUND;
-        changed.extend(harms);
+    /// Adds a round of seeds. The candidate returns to the queue if it needs another one.
+    fn confirm(&mut self, mut candidate: Candidate, harms: Vec<Harm>) {
+        let round = candidate.changed.len() / SEEDS_PER_ROUND;
+        candidate.changed.extend(harms);
         let mut open = Vec::new();
-        for kind in self.reduced_by(&self.candidates[0].harm) {
-            if !self.differences(kind, &changed).is_gain(ERRORS_TO_GO_ON) {
-                ruled_out.push(kind);
-            } else if !ruled_out.contains(&kind) {
+        for kind in self.reduced_by(&candidate.harm) {
+            if !self.differences(kind, &candidate.changed).is_gain(ERRORS_TO_GO_ON) {
+                candidate.ruled_out.push(kind);
+            } else if !candidate.ruled_out.contains(&kind) {
                 open.push(kind);
             }
         }
-        let gain = open.iter().copied().find(|&kind| {
-            let differences = self.differences(kind, &changed);
+        candidate.gain = open.iter().copied().find(|&kind| {
+            let differences = self.differences(kind, &candidate.changed);
             differences.is_gain(ERRORS_TO_CONFIRM[round]) && !differences.is_gamble()
         });
-        self.confirmation = Confirmation { changed, ruled_out, gain };
-        // A gain in a worse kind of harm may only need more seeds.
-        if gain == open.first().copied() || round + 1 == ERRORS_TO_CONFIRM.len() {
-            self.conclude_candidate();
+        if candidate.gain == open.first().copied() || round + 1 == ERRORS_TO_CONFIRM.len() {
+            self.found.helps.extend(self.weigh(candidate));
+        } else {
+            // A gain in a worse kind of harm may only need more seeds.
+            self.candidates.push_front(candidate);
         }
     }
 
-    /// Ends the confirmation of the first candidate for lack of budget.
-    fn give_up_on_candidate(&mut self) {
-        if self.confirmation.gain.is_none() {
+    /// Ends the confirmation of a candidate for lack of budget.
+    fn give_up_on(&mut self, candidate: Candidate) {
+        if candidate.gain.is_some() {
+            self.found.helps.extend(self.weigh(candidate));
+        } else {
             self.found.tried -= 1;
-            self.found.untried.push(self.candidates[0].change.clone());
-        }
-        self.conclude_candidate();
-    }
-
-    fn conclude_candidate(&mut self) {
-        let Confirmation { changed, gain, .. } = std::mem::take(&mut self.confirmation);
-        if let Some(candidate) = self.candidates.pop_front()
-            && let Some(gain) = gain
-            && let Some(help) = self.weigh(candidate, gain, &changed)
-        {
-            self.found.helps.push(help);
+            self.found.untried.push(candidate.change);
         }
     }
 
@@ -277,13 +277,12 @@ impl ChangeSearch {
     }
 
     /// Returns whether `run` with the change shows clearly more of a harm, be it only by chance.
-    fn has_grown(&self, kind: HarmKind, changed: &Harm) -> bool {
+    fn grows_with_own_seed(&self, kind: HarmKind, changed: &Harm) -> bool {
         let [before, after] = [&self.found.harm, changed].map(|harm| harm.amount(kind));
         after.is_notable && is_reduced(Amount { is_open: false, ..after }, before)
     }
 
-    /// Returns whether a harm grows with the other seeds.
-    fn grows(&self, kind: HarmKind, changed: &[Harm]) -> bool {
+    fn grows_with_other_seeds(&self, kind: HarmKind, changed: &[Harm]) -> bool {
         if !changed.iter().any(|harm| harm.amount(kind).is_notable) {
             return false;
         }
@@ -297,14 +296,18 @@ impl ChangeSearch {
         Differences::of(amounts, seen(self.found.harm.amount(kind))).is_loss(ERRORS_FOR_PRICE)
     }
 
-    /// Finds the price of a confirmed gain. `None` if the gain is not worth it.
-    fn weigh(&self, candidate: Candidate, gain: HarmKind, changed: &[Harm]) -> Option<Help> {
+    /// Finds the price of a confirmed gain. `None` if there is no gain that is worth it.
+    fn weigh(&self, candidate: Candidate) -> Option<Help> {
+        let gain = candidate.gain?;
         let is_price = |&kind: &HarmKind| match (gain, kind) {
             // A shorter outage can have more slots down on average, and be no worse for that. It
             // can also leave a client waiting as long as before, which then counts as stuck.
             (_, HarmKind::Slots)
             | (HarmKind::NoRecovery | HarmKind::Downtime, HarmKind::StuckClient) => false,
-            _ => self.has_grown(kind, &candidate.harm) || self.grows(kind, changed),
+            _ => {
+                self.grows_with_own_seed(kind, &candidate.harm)
+                    || self.grows_with_other_seeds(kind, &candidate.changed)
+            }
         };
         let price = HarmKind::ALL.into_iter().find(is_price);
         let is_worthless = match (gain, price) {
