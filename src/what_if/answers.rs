@@ -32,28 +32,8 @@ const MAX_LINK_DOWN_FACTOR: i64 = 10;
 /// Returns every error found, with its line.
 pub(super) fn read(reading: &Reading<'_>) -> Result<(Watch, Option<Address>), Vec<Error>> {
     let Reading { name: file, text, evidence, left_out, .. } = reading;
-    let sentinels = evidence.witnesses.iter().filter(|witness| !witness.records.is_empty());
-    let (mut sentinels, partial): (Vec<&Witness>, Vec<&Witness>) =
-        sentinels.partition(|witness| record_of(witness, Part::Master).is_some());
-    sentinels.sort_by_key(|witness| {
-        let master = record_of(witness, Part::Master);
-        Reverse(master.and_then(|master| get(master, "config-epoch").parse::<u64>().ok()))
-    });
-    if sentinels.is_empty() {
-        sentinels.extend(partial.first());
-    }
     let mut first_errors = None;
-    for sentinel in sentinels {
-        let mut records = numbered_records(sentinel);
-        let mut address = sentinel.address.as_ref();
-        // The prompts may not show that the three replies are from the same sentinel.
-        for other in &partial {
-            let is_new = |new: &Fields| records.iter().all(|(_, old)| part(old) != part(new));
-            if other.records.iter().all(is_new) {
-                records.extend(numbered_records(other));
-                address = address.or(other.address.as_ref());
-            }
-        }
+    for Replies { mut records, address } in newest_first(evidence) {
         add_unannounced_replicas(&mut records, evidence);
         match watch(file, &records) {
             Ok(mut watch) => {
@@ -74,6 +54,44 @@ pub(super) fn read(reading: &Reading<'_>) -> Result<(Watch, Option<Address>), Ve
         ]
     });
     Err(lookalike::explain(errors, file, text))
+}
+
+/// The records that are assumed to come from one sentinel.
+struct Replies<'a> {
+    records: Vec<NumberedRecord>,
+    address: Option<&'a Address>,
+}
+
+impl<'a> Replies<'a> {
+    /// Adds the lists that a sentinel lacks from the `partial` witnesses, which name no master.
+    /// The prompts may not show that the three replies are from the same sentinel.
+    fn completed(sentinel: &'a Witness, partial: &[&'a Witness]) -> Replies<'a> {
+        let mut records = numbered_records(sentinel);
+        let mut address = sentinel.address.as_ref();
+        for other in partial {
+            let is_new = |new: &Fields| records.iter().all(|(_, old)| part(old) != part(new));
+            if other.records.iter().all(is_new) {
+                records.extend(numbered_records(other));
+                address = address.or(other.address.as_ref());
+            }
+        }
+        Replies { records, address }
+    }
+}
+
+/// Returns the replies of each sentinel, by the epoch of its configuration.
+fn newest_first(evidence: &Evidence) -> impl Iterator<Item = Replies<'_>> {
+    let sentinels = evidence.witnesses.iter().filter(|witness| !witness.records.is_empty());
+    let (mut sentinels, partial): (Vec<&Witness>, Vec<&Witness>) =
+        sentinels.partition(|witness| record_of(witness, Part::Master).is_some());
+    sentinels.sort_by_key(|witness| {
+        let master = record_of(witness, Part::Master);
+        Reverse(master.and_then(|master| get(master, "config-epoch").parse::<u64>().ok()))
+    });
+    if sentinels.is_empty() {
+        sentinels.extend(partial.first());
+    }
+    sentinels.into_iter().map(move |sentinel| Replies::completed(sentinel, &partial))
 }
 
 /// Adds the replicas that a sentinel counts without listing them, from their master's INFO.
@@ -362,17 +380,20 @@ impl Watch {
     /// Adds the queried sentinel, which does not list itself. If its host is unknown, it could be
     /// on any host that has no sentinel, or on any host at all if they all have one.
     fn add_asked(&mut self, ip: Option<String>) {
-        let has_sentinel =
-            |host: &str| self.processes.iter().any(|p| p.host == host && p.part == Part::Sentinel);
-        let is_full = self.processes.iter().all(|p| has_sentinel(&p.host));
-        let mut seen = BTreeSet::new();
-        let hosts = self
-            .processes
-            .iter()
-            .map(|p| &p.host)
-            .filter(|host| ip.is_none() && seen.insert(*host));
-        let maybe = hosts.filter(|host| is_full || !has_sentinel(host)).cloned().collect();
+        let maybe = if ip.is_some() { Vec::new() } else { self.hosts_for_another_sentinel() };
         let host = ip.unwrap_or_else(|| ASKED.into());
         self.processes.push(Process { addr: ASKED.into(), host, maybe, ..Process::default() });
+    }
+
+    fn hosts_for_another_sentinel(&self) -> Vec<String> {
+        let mut hosts = Vec::from_iter(self.processes.iter().map(|process| process.host.clone()));
+        let mut seen = BTreeSet::new();
+        hosts.retain(|host| seen.insert(host.clone()));
+        let sentinels = self.processes.iter().filter(|process| process.part == Part::Sentinel);
+        let taken = BTreeSet::from_iter(sentinels.map(|sentinel| &sentinel.host));
+        if taken.len() < hosts.len() {
+            hosts.retain(|host| !taken.contains(host));
+        }
+        hosts
     }
 }

@@ -45,7 +45,7 @@ pub(super) fn read(file: &str, text: &NodesText) -> Result<Layout, Vec<Error>> {
         nodes.iter().enumerate().map(|(k, node)| (node.name, k)).collect();
     let master = |node: &NodeLine| node.master.and_then(|m| index.get(&m).copied());
     let mut members: Vec<Member> = nodes.iter().map(|node| member(node, master(node))).collect();
-    notes.extend(open_slots(&nodes, &members));
+    notes.extend(open_slots(&nodes));
     let asked = nodes
         .iter()
         .zip(&members)
@@ -202,43 +202,54 @@ fn unknown_masters(nodes: &[&NodeLine]) -> Vec<Error> {
     errors
 }
 
-/// Returns a note about open slots.
-fn open_slots(nodes: &[&NodeLine], members: &[Member]) -> Option<String> {
-    let name = |id: NodeName| {
-        let at = nodes.iter().position(|node| node.name == id);
-        at.map_or_else(|| format!("{}...", &id.as_str()[..8]), |k| members[k].addr.clone())
+/// The names of the two ends of an open slot.
+struct Migration {
+    from: String,
+    to: String,
+}
+
+/// Both ends of a migration list its slot, and their replicas may do so too. A master's line wins.
+fn migrations(nodes: &[&NodeLine]) -> BTreeMap<u16, Migration> {
+    let name = |id: NodeName| match nodes.iter().find(|node| node.name == id) {
+        Some(node) => address(node),
+        None => format!("{}...", &id.as_str()[..8]),
     };
-    let one = |me: &str, open: &OpenSlot| match open {
-        OpenSlot::Migrating(slot, to) => {
-            tr!("{slot} (from {me} to {})", "{slot}（从 {me} 到 {}）", name(*to))
-        }
-        OpenSlot::Importing(slot, from) => {
-            tr!("{slot} (from {} to {me})", "{slot}（从 {} 到 {me}）", name(*from))
-        }
-    };
-    // Both ends of a migration list its slot, and their replicas may do so too.
     let mut by_slot = BTreeMap::new();
-    for (node, member) in nodes.iter().zip(members) {
+    for node in nodes {
         for open in &node.open {
-            if node.master.is_none() || !by_slot.contains_key(&open.slot()) {
-                by_slot.insert(open.slot(), one(&member.addr, open));
+            if node.master.is_some() && by_slot.contains_key(&open.slot()) {
+                continue;
             }
+            let migration = match *open {
+                OpenSlot::Migrating(_, to) => Migration { from: address(node), to: name(to) },
+                OpenSlot::Importing(_, from) => Migration { from: name(from), to: address(node) },
+            };
+            by_slot.insert(open.slot(), migration);
         }
     }
-    let all: Vec<String> = by_slot.into_values().collect();
+    by_slot
+}
+
+/// Returns a note about open slots.
+fn open_slots(nodes: &[&NodeLine]) -> Option<String> {
+    let all = migrations(nodes);
+    if all.is_empty() {
+        return None;
+    }
     let (slot, verb, them) =
         if all.len() == 1 { ("slot", "is", "it") } else { ("slots", "are", "them") };
     let more = if all.len() > MAX_OPEN_SLOTS_SHOWN { ", ..." } else { "" };
-    let shown = all.iter().take(MAX_OPEN_SLOTS_SHOWN).cloned().collect::<Vec<_>>().join(", ");
-    (!all.is_empty()).then(|| {
-        tr!(
-            "{} {slot} {verb} open: {shown}{more}: a resharding runs, or was broken off; a \
-             failover loses track of {them}",
-            "{} 个槽处于迁移状态：{shown}{more}。重新分片正在进行，或曾被中断。\
-             故障转移会丢掉迁移状态",
-            all.len()
-        )
-    })
+    let shown = all.iter().take(MAX_OPEN_SLOTS_SHOWN).map(|(slot, Migration { from, to })| {
+        tr!("{slot} (from {from} to {to})", "{slot}（从 {from} 到 {to}）")
+    });
+    let shown = Vec::from_iter(shown).join(", ");
+    Some(tr!(
+        "{} {slot} {verb} open: {shown}{more}: a resharding runs, or was broken off; a \
+         failover loses track of {them}",
+        "{} 个槽处于迁移状态：{shown}{more}。重新分片正在进行，或曾被中断。\
+         故障转移会丢掉迁移状态",
+        all.len()
+    ))
 }
 
 /// Places nodes with a loopback address on the host of the node that printed the table, because no

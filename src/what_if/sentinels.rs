@@ -150,6 +150,11 @@ pub fn is_sentinel(text: &str) -> bool {
 }
 
 impl Process {
+    /// Returns `None` for the sentinel that replied, which does not list itself.
+    pub(super) fn listed_address(&self) -> Option<&str> {
+        (self.addr != ASKED).then_some(&self.addr)
+    }
+
     fn placed(&self) -> Placed<'_> {
         let rack = self.rack.as_deref();
         let zone = self.zone.as_deref();

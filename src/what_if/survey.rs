@@ -204,30 +204,40 @@ impl<'a> Survey<'a> {
         cases.into_iter().flatten().collect()
     }
 
+    /// If the job is cancelled, the pairs that have not been grouped are dropped.
     fn group_equivalent_cases(&mut self, goes_on: &dyn Fn() -> bool) {
-        let mut known: BTreeMap<EquivalenceKey, u32> = BTreeMap::new();
-        let mut singles = std::mem::take(&mut self.singles);
-        let mut doubles = std::mem::take(&mut self.doubles);
-        let mut sorted = 0;
-        for case in singles.iter_mut().chain(&mut doubles) {
+        let mut known = BTreeMap::new();
+        for i in 0..self.singles.len() {
             if !goes_on() {
-                break;
+                self.doubles.clear();
+                return;
             }
-            sorted += 1;
-            if case.summary.class != Class::Degraded {
-                continue;
-            }
-            let lost = self.down_nodes(case.units);
-            let key = equivalence_key(&self.shards, &lost);
-            let group = *known.entry(key).or_insert_with(|| {
-                self.groups.push(LossGroup { lost, outages: Outages::default() });
-                self.groups.len() as u32 - 1
-            });
-            case.group = Some(group);
+            self.singles[i].group = self.find_or_add_group(self.singles[i], &mut known);
         }
-        doubles.truncate(usize::saturating_sub(sorted, singles.len()));
-        self.singles = singles;
-        self.doubles = doubles;
+        for i in 0..self.doubles.len() {
+            if !goes_on() {
+                self.doubles.truncate(i);
+                return;
+            }
+            self.doubles[i].group = self.find_or_add_group(self.doubles[i], &mut known);
+        }
+    }
+
+    /// Returns `None` if the case needs no simulation.
+    fn find_or_add_group(
+        &mut self,
+        case: Case,
+        known: &mut BTreeMap<EquivalenceKey, u32>,
+    ) -> Option<u32> {
+        if case.summary.class != Class::Degraded {
+            return None;
+        }
+        let lost = self.down_nodes(case.units);
+        let key = equivalence_key(&self.shards, &lost);
+        Some(*known.entry(key).or_insert_with(|| {
+            self.groups.push(LossGroup { lost, outages: Outages::default() });
+            self.groups.len() as u32 - 1
+        }))
     }
 
     /// Marks the cases to which the examiner objects as fatal.

@@ -93,6 +93,30 @@ impl Gap {
     }
 }
 
+/// What the last line of a table looks like. Any number may also be the start of a node id.
+enum LastLine {
+    /// A number that may be a slot which the terminal has wrapped.
+    Slot,
+    Number,
+    PartOfId,
+    Other,
+}
+
+impl LastLine {
+    fn of(text: &str) -> LastLine {
+        // A wrapped `connected` leaves `ed` or `d`, which are hexadecimal digits too.
+        if !text.bytes().all(|b| b.is_ascii_hexdigit()) || "disconnected".ends_with(text) {
+            LastLine::Other
+        } else if text.parse::<u16>().is_ok() {
+            LastLine::Slot
+        } else if text.parse::<u32>().is_ok() {
+            LastLine::Number
+        } else {
+            LastLine::PartOfId
+        }
+    }
+}
+
 /// Checks a reply to CLUSTER NODES. `last` is the last line of the reply, and `open_line` the
 /// number of a line without a line end.
 pub(super) fn in_table(
@@ -107,12 +131,13 @@ pub(super) fn in_table(
     let is_open = open_line == Some(line);
     let last_node = table.nodes.last()?;
     let text = text.trim();
-    // A number on a line of its own may be a slot that the terminal has wrapped.
-    let is_slot = text.parse::<u16>().is_ok() && last_node.master.is_none() && has_all_slots;
-    let ends_in_id = text.bytes().all(|b| b.is_ascii_hexdigit())
-        && !"disconnected".ends_with(text)
-        && !is_slot
-        && (is_open || text.parse::<u32>().is_err());
+    let may_wrap_slots = last_node.master.is_none() && has_all_slots;
+    let ends_in_id = match LastLine::of(text) {
+        LastLine::Slot => is_open && !may_wrap_slots,
+        LastLine::Number => is_open,
+        LastLine::PartOfId => true,
+        LastLine::Other => false,
+    };
     let ends_in_slots =
         is_open && last_node.master.is_none() && last_node.epoch > 0 && !has_all_slots;
     if table.vars.is_none() && (ends_in_id || ends_in_slots) {

@@ -46,6 +46,14 @@ impl MergedWitness {
         Some(self.witness.table.as_ref()?.myself()?.name)
     }
 
+    fn addresses(&self) -> impl Iterator<Item = &Address> {
+        self.sources.iter().filter_map(|source| source.address.as_ref())
+    }
+
+    fn is_at(&self, address: &Address) -> bool {
+        self.addresses().any(|known| known == address)
+    }
+
     fn matches_source(&self, source: &ReplySource) -> bool {
         self.sources.iter().any(|known| match &source.address {
             Some(_) => known.address == source.address,
@@ -85,13 +93,13 @@ pub(super) struct WitnessMerger {
 
 impl WitnessMerger {
     pub fn add_silence(&mut self, source: &ReplySource, line: usize, silence: Silence) {
-        let at = self.find_or_add(source, |_| false);
+        let at = self.entry_of(source);
         self.entries[at].witness.silence = Some(silence);
         self.entries[at].silence_line = line;
     }
 
     pub fn add_refusal(&mut self, source: &ReplySource, command: &'static str, error: String) {
-        let at = self.find_or_add(source, |_| false);
+        let at = self.entry_of(source);
         self.entries[at].witness.refusals.insert(command, error);
     }
 
@@ -107,8 +115,10 @@ impl WitnessMerger {
                 .retain(|name, _| !name.starts_with("master_") && !is_replica_field(name));
         }
         witness.fields.extend(fields);
-        if run_id.is_some() {
-            self.merge(at, |entry| own(entry) == run_id);
+        if run_id.is_some()
+            && let Some(twin) = self.find_twin(at, |entry| own(entry) == run_id)
+        {
+            self.merge(at, twin);
         }
     }
 
@@ -130,19 +140,22 @@ impl WitnessMerger {
         let own = ReplySource { address: if is_placed { None } else { own_address }, route: None };
         let is_remote = own.address.as_ref().is_some_and(|address| !address.is_loopback());
         self.entries[at].sources.push(own.clone());
-        self.merge(at, |entry| match entry.id() {
+        let twin = self.find_twin(at, |entry| match entry.id() {
             Some(other) => Some(other) == id,
             None => is_remote && entry.matches_source(&own),
         });
+        if let Some(twin) = twin {
+            self.merge(at, twin);
+        }
     }
 
     pub fn add_records(&mut self, source: &ReplySource, records: Vec<NumberedRecord>) {
-        let at = self.find_or_add(source, |_| false);
+        let at = self.entry_of(source);
         replace_records(self.mark_replied(at), records);
     }
 
     pub fn mark_all_masters_listed(&mut self, source: &ReplySource) {
-        let at = self.find_or_add(source, |_| false);
+        let at = self.entry_of(source);
         self.entries[at].witness.lists_all_masters = true;
     }
 
@@ -171,32 +184,42 @@ impl WitnessMerger {
     fn identify_by_records(&mut self) {
         let mut at = 0;
         while at < self.entries.len() {
-            let entry = &self.entries[at];
-            let count = self.entries.len();
-            if !entry.sources.iter().filter_map(|s| s.address.as_ref()).any(Address::is_remote_ip) {
-                let own_peers = peers(&entry.witness);
-                let is_nameless = entry.sources.iter().all(|source| source.address.is_none());
-                let listed =
-                    ReplySource { address: self.listed_address(&entry.witness), route: None };
-                let is_new = listed.address.is_some() && !entry.matches_source(&listed);
-                if is_new {
-                    self.entries[at].sources.push(listed.clone());
-                }
-                self.merge(at, |other| {
-                    is_new && other.matches_source(&listed)
-                        || is_nameless && own_peers.len() > 1 && peers(&other.witness) == own_peers
-                });
-            }
-            if self.entries.len() == count {
-                at += 1;
+            match self.identify(at) {
+                // The merged entry, or the next one, is at this position afterwards.
+                Some(twin) => self.merge(at, twin),
+                None => at += 1,
             }
         }
+    }
+
+    /// Gives an entry the address that sentinels list for it. Returns another entry of its process.
+    fn identify(&mut self, at: usize) -> Option<usize> {
+        let entry = &self.entries[at];
+        if entry.addresses().any(Address::is_remote_ip) {
+            return None;
+        }
+        let own_peers = peers(&entry.witness);
+        let is_known_by_peers = entry.addresses().next().is_none() && own_peers.len() > 1;
+        let listed = self.listed_address(&entry.witness).filter(|address| !entry.is_at(address));
+        let twin = self.find_twin(at, |other| {
+            listed.as_ref().is_some_and(|address| other.is_at(address))
+                || is_known_by_peers && peers(&other.witness) == own_peers
+        });
+        if listed.is_some() {
+            self.entries[at].sources.push(ReplySource { address: listed, route: None });
+        }
+        twin
     }
 
     fn listed_address(&self, witness: &Witness) -> Option<Address> {
         let run_id = witness.fields.get("run_id")?;
         let mut records = self.entries.iter().flat_map(|entry| &entry.witness.records);
         Address::of_record(records.find(|record| record.get("runid") == Some(run_id))?)
+    }
+
+    /// Like [`WitnessMerger::find_or_add`], for a reply that does not identify its process.
+    fn entry_of(&mut self, source: &ReplySource) -> usize {
+        self.find_or_add(source, |_| false)
     }
 
     /// Returns the index of the process that `source` most recently referred to, or of a new one.
@@ -234,10 +257,12 @@ impl WitnessMerger {
         &mut entry.witness
     }
 
-    /// Merges an entry with another one that is the same process.
-    fn merge(&mut self, at: usize, is_same: impl Fn(&MergedWitness) -> bool) {
-        let same = (0..self.entries.len()).find(|&i| i != at && is_same(&self.entries[i]));
-        let Some(other) = same else { return };
+    fn find_twin(&self, at: usize, is_same: impl Fn(&MergedWitness) -> bool) -> Option<usize> {
+        (0..self.entries.len()).find(|&other| other != at && is_same(&self.entries[other]))
+    }
+
+    /// Merges two entries of one process at the earlier position. The later replies win.
+    fn merge(&mut self, at: usize, other: usize) {
         let mut later = self.entries.remove(at.max(other));
         let kept = &mut self.entries[at.min(other)];
         if later.last_mention < kept.last_mention {

@@ -15,20 +15,37 @@ use crate::redis_output::{NodesText, check_limits, parse_info};
 /// A line with its number.
 type NumberedLine<'a> = (usize, &'a str);
 
-/// The commands that have a reply of at least one line.
-const ALWAYS_ANSWERED: [&str; 8] = [
-    "cluster nodes",
-    "cluster info",
-    "info",
-    "dbsize",
-    "role",
-    "ping",
-    "sentinel master",
-    "sentinel masters",
-];
+/// The reply that a command gets from a working process.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Expected {
+    /// At least one line.
+    Lines,
+    /// The records of masters, or a line that says that there is none.
+    Masters,
+    /// A list of records, which may print as nothing.
+    List,
+    Unknown,
+}
 
-/// The commands whose reply is a list of records, which may be empty.
-const LISTS: [&str; 3] = ["sentinel replicas", "sentinel slaves", "sentinel sentinels"];
+impl Expected {
+    fn of(question: &Question) -> Expected {
+        let is_any = |commands: &[&str]| commands.iter().any(|it| question.starts_with(it));
+        if is_any(&["cluster nodes", "cluster info", "info", "dbsize", "role", "ping"]) {
+            Expected::Lines
+        } else if is_any(&["sentinel master", "sentinel masters"]) {
+            Expected::Masters
+        } else if is_any(&["sentinel replicas", "sentinel slaves", "sentinel sentinels"]) {
+            Expected::List
+        } else {
+            Expected::Unknown
+        }
+    }
+
+    /// Like [`Expected::of`], for what is left of the reply after a filter such as `grep`.
+    fn on_screen(question: &Question) -> Expected {
+        if question.is_filtered { Expected::Unknown } else { Expected::of(question) }
+    }
+}
 
 /// The commands that only add details. A process that refuses them has still replied.
 const DETAILS: [&str; 5] =
@@ -161,19 +178,15 @@ impl ReplyCollector<'_> {
     fn exchange(&mut self, exchange: &Exchange<'_>) -> Result<(), Vec<Error>> {
         let question = &exchange.question;
         let source = ReplySource::of(question);
-        let expects_reply = ALWAYS_ANSWERED.iter().any(|command| question.starts_with(command));
-        let is_list = LISTS.iter().any(|command| question.starts_with(command));
+        let expects_reply =
+            matches!(Expected::on_screen(question), Expected::Lines | Expected::Masters);
         let mut lines = exchange.output.clone();
-        let had_trouble = self.take_trouble(exchange, expects_reply || is_list, &mut lines);
+        let had_trouble = self.take_trouble(question, &mut lines);
         let info = take_info(question, &mut lines);
-        let is_empty = lines.iter().all(|(_, line)| line.trim().is_empty());
-        if is_empty && info.is_empty() && expects_reply && !had_trouble && !question.is_filtered {
+        if last_line(&lines).is_some() {
+            self.reply(question, &lines)?;
+        } else if info.is_empty() && expects_reply && !had_trouble {
             self.merger.add_silence(&source, exchange.line, Silence::TimedOut);
-        }
-        if !is_empty {
-            let lists_masters = ["sentinel master", "sentinel masters"];
-            let has_list = is_list || lists_masters.iter().any(|it| question.starts_with(it));
-            self.reply(question, has_list && !question.is_filtered, &lines)?;
         }
         for (index, fields) in info.into_iter().enumerate() {
             // INFO without a prompt of its own may be from any process.
@@ -204,15 +217,7 @@ impl ReplyCollector<'_> {
     }
 
     /// Records and removes the lines that report trouble. Returns whether there were any.
-    fn take_trouble(
-        &mut self,
-        exchange: &Exchange<'_>,
-        is_question: bool,
-        lines: &mut Vec<NumberedLine<'_>>,
-    ) -> bool {
-        let question = &exchange.question;
-        let source = ReplySource::of(question);
-        let detail = DETAILS.into_iter().find(|command| question.starts_with(command));
+    fn take_trouble(&mut self, question: &Question, lines: &mut Vec<NumberedLine<'_>>) -> bool {
         let mut found = false;
         let mut follows_trouble = false;
         for (line, text) in std::mem::take(lines) {
@@ -226,36 +231,45 @@ impl ReplyCollector<'_> {
             };
             follows_trouble = true;
             found |= !matches!(trouble, TroubleLine::Harmless);
-            match trouble {
-                TroubleLine::Harmless => {}
-                TroubleLine::NoConnection(address, silence) => {
-                    self.merger.add_silence(&source.at(address), line, silence);
-                }
-                TroubleLine::NoReply(Silence::Error(error)) if detail.is_some() => {
-                    self.merger.add_refusal(&source, detail.unwrap_or_default(), error);
-                }
-                TroubleLine::NoReply(silence) if is_question || detail.is_some() => {
-                    self.merger.add_silence(&source, line, silence);
-                }
-                TroubleLine::NoReply(silence) if question.command.is_empty() => {
-                    self.merger.add_silence(&ReplySource::default(), line, silence);
-                }
-                TroubleLine::NoReply(_) | TroubleLine::Complaint => {
-                    self.complaints.push(Complaint { line, text: shown(text) });
-                }
-            }
+            self.record_trouble(question, trouble, (line, text));
         }
         found
     }
 
-    /// Reads a reply other than INFO.
-    fn reply(
+    fn record_trouble(
         &mut self,
         question: &Question,
-        expects_records: bool,
-        lines: &[NumberedLine<'_>],
-    ) -> Result<(), Vec<Error>> {
+        trouble: TroubleLine,
+        (line, text): NumberedLine<'_>,
+    ) {
         let source = ReplySource::of(question);
+        let detail = DETAILS.into_iter().find(|command| question.starts_with(command));
+        let is_evidence = detail.is_some() || Expected::of(question) != Expected::Unknown;
+        match (trouble, detail) {
+            (TroubleLine::Harmless, _) => {}
+            (TroubleLine::NoConnection(address, silence), _) => {
+                self.merger.add_silence(&source.at(address), line, silence);
+            }
+            (TroubleLine::NoReply(Silence::Error(error)), Some(command)) => {
+                self.merger.add_refusal(&source, command, error);
+            }
+            (TroubleLine::NoReply(silence), _) if is_evidence => {
+                self.merger.add_silence(&source, line, silence);
+            }
+            (TroubleLine::NoReply(silence), _) if question.command.is_empty() => {
+                self.merger.add_silence(&ReplySource::default(), line, silence);
+            }
+            (TroubleLine::NoReply(_) | TroubleLine::Complaint, _) => {
+                self.complaints.push(Complaint { line, text: shown(text) });
+            }
+        }
+    }
+
+    /// Reads a reply other than INFO.
+    fn reply(&mut self, question: &Question, lines: &[NumberedLine<'_>]) -> Result<(), Vec<Error>> {
+        let source = ReplySource::of(question);
+        let expects_records =
+            matches!(Expected::on_screen(question), Expected::Masters | Expected::List);
         if has_nodes(lines) {
             self.tables(&source, lines);
         } else if expects_records || has_records(lines) {
@@ -355,14 +369,7 @@ fn take_info(question: &Question, lines: &mut Vec<NumberedLine<'_>>) -> Vec<Fiel
                 fields.entry("db0".into()).or_insert_with(|| "keys=0".into());
             }
             for (name, value) in section.fields {
-                let is_repeated = |fields: &Fields| {
-                    fields.contains_key(&name) && name != "module" && name != "db0"
-                };
-                if replies.last().is_none_or(is_repeated) {
-                    replies.push(Fields::new());
-                }
-                let last = replies.len() - 1;
-                replies[last].insert(name, value);
+                add_info_field(&mut replies, name, value);
             }
         }
     }
@@ -370,6 +377,18 @@ fn take_info(question: &Question, lines: &mut Vec<NumberedLine<'_>>) -> Vec<Fiel
         replies.push(Fields::from([("db0".into(), "keys=0".into())]));
     }
     replies
+}
+
+/// Adds a field to the last reply. If that has the field already, another reply begins.
+fn add_info_field(replies: &mut Vec<Fields>, name: String, value: String) {
+    // Each module has a line, and `db0` is presumed empty until its line comes.
+    let may_repeat = name == "module" || name == "db0";
+    match replies.last_mut() {
+        Some(fields) if may_repeat || !fields.contains_key(&name) => {
+            fields.insert(name, value);
+        }
+        _ => replies.push(Fields::from([(name, value)])),
+    }
 }
 
 /// Reads a reply such as that to CONFIG GET, DBSIZE or ROLE as fields, like those of INFO.

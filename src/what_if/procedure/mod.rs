@@ -5,6 +5,7 @@
 pub(crate) mod cluster;
 mod extract;
 mod order;
+mod participants;
 pub(crate) mod sentinel;
 
 use std::collections::{BTreeMap, BTreeSet};

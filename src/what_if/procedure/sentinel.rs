@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use super::super::rearrange::{Change, FIRST_PRIORITY, USUAL_PRIORITY};
-use super::super::sentinels::{ASKED, Part, Process, Watch};
+use super::super::sentinels::{Part, Process, Watch};
+use super::participants::{Origin, Participant, Participants, TrackedWatch};
 use super::{IntendedSentinel, Procedure, add_data, entry, is_remote, new_entry};
 use crate::advice::copies::CopySource;
 use crate::advice::directory::Contact;
@@ -12,102 +13,88 @@ use crate::base::{Dur, Id as _, tr};
 use crate::params::Config;
 use crate::trace::HostId;
 use crate::what_if::evidence::Address;
-use crate::world::plan::{Action, Start};
+use crate::world::plan::{Action, NodeSpec, Start};
 
 /// The time within which a sentinel has asked each server for INFO.
 const REFRESH: Dur = Dur::secs(11);
 
 /// Returns the procedure for some changes. `asked` is the address of the sentinel that replied.
 pub(crate) fn procedure(watch: &Watch, asked: Option<&Address>, changes: &[Change]) -> Procedure {
-    let old = watch.processes.len();
-    let mut all = watch.processes.clone();
-    all.extend(newcomers(watch, changes));
-    // A scenario has the master first, and the sentinels last.
-    let mut order: Vec<usize> = (0..all.len()).collect();
-    order.sort_by_key(|&i| (all[i].part == Part::Sentinel, all[i].part != Part::Master));
-    let mut nodes = vec![HostId::new(0); all.len()];
-    for (place, &i) in order.iter().enumerate() {
-        nodes[i] = HostId::new(place);
-    }
-    let processes = order.iter().map(|&i| all[i].clone()).collect();
-    let mut procedure = empty_procedure(&Watch { processes, ..watch.clone() }, asked);
-    let not_started = nodes.split_off(old);
-    write_prologue(&mut procedure, watch, &nodes, &not_started);
-
-    let mut writer = SentinelStepWriter { procedure, watch: watch.clone(), nodes, not_started };
-    for change in changes {
-        writer.add(change);
+    let participants = Participants::of(watch, changes);
+    let mut procedure = empty_procedure(watch, &participants, asked);
+    procedure.prologue = prologue(&procedure, watch, &participants);
+    let state = TrackedWatch::new(watch);
+    let mut writer = SentinelStepWriter { procedure, participants, state };
+    for (number, change) in changes.iter().enumerate() {
+        writer.add(number, change);
     }
     writer.finish()
 }
 
-/// Returns the processes that the changes start. They have no address.
-fn newcomers(watch: &Watch, changes: &[Change]) -> Vec<Process> {
-    let mut after = watch.clone();
-    let mut newcomers = Vec::new();
-    for change in changes {
-        let new = match change {
-            Change::Go(i, at) => Some((after.processes[*i].part, at)),
-            Change::Add(part, at) => Some((*part, at)),
-            _ => None,
-        };
-        if let Some((part, at)) = new {
-            let host = at.host.clone();
-            newcomers.push(Process { part, host, priority: USUAL_PRIORITY, ..Process::default() });
-        }
-        change.apply(&mut after);
-    }
-    newcomers
-}
-
 /// Returns a procedure without steps, for the present and the future processes.
-fn empty_procedure(all: &Watch, asked: Option<&Address>) -> Procedure {
-    let has_remote = all.processes.iter().any(|p| is_remote(&p.addr));
-    let mut plan = all.plan();
+fn empty_procedure(
+    watch: &Watch,
+    participants: &Participants,
+    asked: Option<&Address>,
+) -> Procedure {
+    let has_remote = watch.processes.iter().any(|process| is_remote(&process.addr));
+    let processes = participants.iter().map(|(_, it)| it.process.clone()).collect();
+    let mut plan = Watch { processes, ..watch.clone() }.plan();
     let mut entries = Vec::new();
-    for (i, (process, node)) in all.processes.iter().zip(&mut plan.nodes).enumerate() {
-        let is_sentinel = process.part == Part::Sentinel;
-        let is_peer = |other: &&Process| (other.part == Part::Sentinel) == is_sentinel;
-        let peers = || all.processes[..=i].iter().filter(is_peer);
-        node.name = format!("{}{}", if is_sentinel { 's' } else { 'n' }, peers().count());
-        // These are the only start and the only sentinel's settings that a scenario file has.
-        node.start = Start::Random(Dur::secs(1));
-        if is_sentinel {
-            Arc::make_mut(&mut node.conf).save = Config::default().save;
-        } else if is_newcomer(process) {
-            node.start = Start::Never;
-            Arc::make_mut(&mut node.conf).replicaof = None;
-        }
-        let mut contact = if is_newcomer(process) {
-            let number = peers().filter(|peer| is_newcomer(peer)).count();
-            let name = if is_sentinel {
-                tr!("new sentinel {number}", "新哨兵 {number}")
-            } else {
-                tr!("new server {number}", "新节点 {number}")
-            };
-            new_entry(&name, &process.host)
+    let mut servers = Numbering::default();
+    let mut sentinels = Numbering::default();
+    for (node, participant) in participants.iter() {
+        let process = &participant.process;
+        let is_sentinel = participant.is_sentinel();
+        let numbering = if is_sentinel { &mut sentinels } else { &mut servers };
+        numbering.all += 1;
+        configure(&mut plan.nodes[node.index()], participant, numbering.all);
+        let contact = if participant.is_new() {
+            numbering.new += 1;
+            new_entry(&newcomer_name(process.part, numbering.new), &process.host)
         } else {
             existing_entry(process, asked, has_remote)
         };
-        contact.is_sentinel = is_sentinel;
-        contact.machine = process.maybe.is_empty().then(|| process.host.clone());
-        entries.push(contact);
+        let machine = process.maybe.is_empty().then(|| process.host.clone());
+        entries.push(Contact { is_sentinel, machine, ..contact });
     }
     Procedure::new(plan, entries)
 }
 
-fn is_newcomer(process: &Process) -> bool {
-    process.addr.is_empty()
+/// The servers, or the sentinels, that have been named so far.
+#[derive(Default)]
+struct Numbering {
+    all: usize,
+    new: usize,
+}
+
+/// Limits a node to the name, start and settings that a scenario file can express.
+fn configure(node: &mut NodeSpec, participant: &Participant, number: usize) {
+    node.name = format!("{}{number}", if participant.is_sentinel() { 's' } else { 'n' });
+    node.start = Start::Random(Dur::secs(1));
+    if participant.is_sentinel() {
+        Arc::make_mut(&mut node.conf).save = Config::default().save;
+    } else if participant.is_new() {
+        node.start = Start::Never;
+        Arc::make_mut(&mut node.conf).replicaof = None;
+    }
+}
+
+fn newcomer_name(part: Part, number: usize) -> String {
+    match part {
+        Part::Sentinel => tr!("new sentinel {number}", "新哨兵 {number}"),
+        Part::Master | Part::Replica => tr!("new server {number}", "新节点 {number}"),
+    }
 }
 
 fn existing_entry(process: &Process, asked: Option<&Address>, has_remote: bool) -> Contact {
-    let mut contact = match (process.addr.as_str(), asked) {
-        (ASKED, Some(address)) => entry(&address.to_string(), has_remote),
-        (ASKED, None) => Contact {
+    let address = process.listed_address().map(String::from).or(asked.map(Address::to_string));
+    let mut contact = match address {
+        Some(address) => entry(&address, has_remote),
+        None => Contact {
             name: tr!("the sentinel that was asked", "被询问的哨兵"),
             ..Contact::default()
         },
-        (address, _) => entry(address, has_remote),
     };
     let source = match process.part {
         Part::Sentinel => return contact,
@@ -119,95 +106,93 @@ fn existing_entry(process: &Process, asked: Option<&Address>, has_remote: bool) 
     contact
 }
 
-/// Writes the prologue. A scenario starts with all of its sentinels, so the future ones leave.
-fn write_prologue(
-    procedure: &mut Procedure,
+/// A scenario starts with all of its sentinels, so the future ones leave. Then the faults follow.
+fn prologue(
+    procedure: &Procedure,
     watch: &Watch,
-    nodes: &[HostId],
-    not_started: &[HostId],
-) {
-    let sentinels = |nodes: &[HostId]| -> Vec<String> {
-        let specs = nodes.iter().map(|node| &procedure.plan.nodes[node.index()]);
-        specs.filter(|spec| spec.sentinel.is_some()).map(|spec| spec.name.clone()).collect()
-    };
-    let tell = |node: String, verb: &str| Action::Command {
-        node,
+    participants: &Participants,
+) -> Vec<(Action, Dur)> {
+    let mut present = Vec::new();
+    let mut future = Vec::new();
+    for (node, sentinel) in participants.iter().filter(|(_, it)| it.is_sentinel()) {
+        let names = if sentinel.is_new() { &mut future } else { &mut present };
+        names.push(procedure.name(node));
+    }
+    let tell = |node: &str, verb: &str| Action::Command {
+        node: node.into(),
         words: vec!["SENTINEL".into(), verb.into(), watch.name.clone()],
     };
     let mut prologue = Vec::new();
-    for sentinel in sentinels(not_started) {
+    for sentinel in &future {
         prologue.push((tell(sentinel, "REMOVE"), Dur::secs(1)));
     }
-    if !prologue.is_empty() {
-        for sentinel in sentinels(nodes) {
+    if !future.is_empty() {
+        for sentinel in &present {
             prologue.push((tell(sentinel, "RESET"), REFRESH));
         }
     }
     let detection = Dur::ms(watch.down_after_ms.max(0) as u64) + Dur::secs(2);
     for i in watch.down() {
-        let node = procedure.name(nodes[i]);
+        let node = procedure.name(participants.node(Origin::Existing(i)));
         let fault = if watch.processes[i].greets {
-            let mut others = sentinels(&[nodes, not_started].concat());
-            others.retain(|other| *other != node);
+            let others = present.iter().chain(&future).filter(|it| **it != node).cloned().collect();
             Action::Cut { from: vec![node], to: others, both: true }
         } else {
             Action::Kill { node }
         };
         prologue.push((fault, detection));
     }
-    procedure.prologue = prologue;
+    prologue
 }
 
 struct SentinelStepWriter {
     procedure: Procedure,
-    /// The deployment after the steps so far.
-    watch: Watch,
-    /// The simulated node of each of its processes.
-    nodes: Vec<HostId>,
-    /// The nodes that have not been started yet, in order.
-    not_started: Vec<HostId>,
+    participants: Participants,
+    /// The deployment after the changes so far, including the one that is being written.
+    state: TrackedWatch,
 }
 
 impl SentinelStepWriter {
-    fn running(&self, part: Part) -> Vec<HostId> {
-        let all = self.watch.processes.iter().zip(&self.nodes);
-        all.filter(|(p, _)| p.part == part && !p.down && !p.stale).map(|(_, &node)| node).collect()
+    fn node(&self, state: &TrackedWatch, position: usize) -> HostId {
+        self.participants.node(state.origin(position))
     }
 
-    fn master(&self) -> HostId {
-        let master = self.watch.processes.iter().position(|p| p.part == Part::Master);
-        self.nodes[master.unwrap_or(0)]
+    fn nodes_where(&self, state: &TrackedWatch, test: impl Fn(&Process) -> bool) -> Vec<HostId> {
+        let found = state.processes().filter(|(_, process)| test(process));
+        found.map(|(origin, _)| self.participants.node(origin)).collect()
+    }
+
+    fn running(&self, part: Part) -> Vec<HostId> {
+        self.nodes_where(&self.state, |it| it.part == part && !it.down && !it.stale)
+    }
+
+    fn master(&self, state: &TrackedWatch) -> HostId {
+        let master = state.processes().position(|(_, process)| process.part == Part::Master);
+        self.node(state, master.unwrap_or(0))
     }
 
     fn group(&self) -> String {
-        self.watch.name.clone()
+        self.state.watch().name.clone()
     }
 
-    fn add(&mut self, change: &Change) {
-        let before = self.watch.processes.clone();
-        let former_master = self.master();
-        change.apply(&mut self.watch);
-        self.procedure.changes.push(self.describe(change));
+    fn add(&mut self, number: usize, change: &Change) {
+        let before = self.state.clone();
+        self.state.apply(number, change);
+        self.procedure.changes.push(self.describe(&before, number, change));
         match *change {
-            Change::Forget => {
-                let all = before.iter().zip(&self.nodes);
-                self.nodes = all.filter(|(p, _)| !p.is_dead_sentinel()).map(|(_, &n)| n).collect();
-                self.reset();
-            }
+            Change::Forget => self.reset(),
             Change::Admit => {
-                let shut_out = before.iter().zip(&self.nodes).filter(|(p, _)| p.greets);
-                let shut_out = shut_out.map(|(_, &node)| node).collect();
+                let shut_out = self.nodes_where(&before, |process| process.greets);
                 self.procedure.steps.push(RemedyStep::RepairNetwork(shut_out));
                 self.wait_for_sentinels(&self.running(Part::Sentinel));
             }
             Change::Start(i) => {
-                self.procedure.steps.push(RemedyStep::BringBack(self.nodes[i]));
-                let sign = if before[i].part == Part::Master {
-                    Condition::Replies
-                } else {
-                    Condition::InSync
-                };
-                self.procedure.wait(sign(self.nodes[i]));
+                let node = self.node(&before, i);
+                self.procedure.steps.push(RemedyStep::BringBack(node));
+                self.procedure.wait(match before.watch().processes[i].part {
+                    Part::Master => Condition::Replies(node),
+                    _ => Condition::InSync(node),
+                });
             }
             Change::Quorum(quorum) => {
                 for sentinel in self.running(Part::Sentinel) {
@@ -220,27 +205,25 @@ impl SentinelStepWriter {
                 }
             }
             Change::Allow(i) => {
-                self.set_priority(self.nodes[i], USUAL_PRIORITY);
-                self.procedure.command(self.nodes[i], "CONFIG REWRITE", []);
+                let node = self.node(&before, i);
+                self.set_priority(node, USUAL_PRIORITY);
+                self.procedure.command(node, "CONFIG REWRITE", []);
             }
-            Change::Failover(i) => self.fail_over(self.nodes[i], former_master),
+            Change::Failover(i) => self.fail_over(self.node(&before, i), self.master(&before)),
             Change::Go(i, _) => {
-                let old = std::mem::replace(&mut self.nodes[i], self.not_started.remove(0));
+                let old = self.node(&before, i);
                 self.launch(i, Some(old));
                 self.procedure.command(old, "SHUTDOWN", []);
                 self.reset();
             }
-            Change::Add(..) => {
-                self.nodes.push(self.not_started.remove(0));
-                self.launch(self.nodes.len() - 1, None);
-            }
+            Change::Add(..) => self.launch(before.watch().processes.len(), None),
         }
     }
 
-    /// Describes a change before its steps are written.
-    fn describe(&self, change: &Change) -> String {
-        let name = |process: usize| self.procedure.real_name(self.nodes[process]);
-        let newcomer = || self.procedure.real_name(self.not_started[0]);
+    fn describe(&self, before: &TrackedWatch, number: usize, change: &Change) -> String {
+        let name = |process: usize| self.procedure.real_name(self.node(before, process));
+        let newcomer =
+            || self.procedure.real_name(self.participants.node(Origin::StartedBy(number)));
         match *change {
             Change::Forget => tr!("forget the sentinels that are down", "忘掉已下线的哨兵"),
             Change::Admit => tr!("let all sentinels reach each other", "让所有哨兵能互相连通"),
@@ -259,8 +242,8 @@ impl SentinelStepWriter {
 
     /// Starts a process, and waits until it can do the work of the one that it relieves.
     fn launch(&mut self, i: usize, relieved: Option<HostId>) {
-        let node = self.nodes[i];
-        let Process { part, priority, .. } = self.watch.processes[i];
+        let node = self.node(&self.state, i);
+        let Process { part, priority, .. } = self.state.watch().processes[i];
         self.procedure.start(node);
         if part == Part::Sentinel {
             self.set_up_sentinel(node, relieved);
@@ -270,18 +253,18 @@ impl SentinelStepWriter {
     }
 
     fn set_up_sentinel(&mut self, node: HostId, relieved: Option<HostId>) {
-        let master = self.master();
+        let master = self.master(&self.state);
         let group = StepArgument::of(self.group());
         let mut sentinels = self.running(Part::Sentinel);
-        let quorum = StepArgument::of(self.watch.quorum);
+        let quorum = StepArgument::of(self.state.watch().quorum);
         let words = [group.clone(), StepArgument::Host(master), StepArgument::Port(master), quorum];
         self.procedure.command(node, "SENTINEL MONITOR", words);
         let settings = [
             group,
             StepArgument::of("down-after-milliseconds"),
-            StepArgument::of(self.watch.down_after_ms.max(1)),
+            StepArgument::of(self.state.watch().down_after_ms.max(1)),
             StepArgument::of("failover-timeout"),
-            StepArgument::of(self.watch.failover_timeout_ms.max(1)),
+            StepArgument::of(self.state.watch().failover_timeout_ms.max(1)),
             StepArgument::of("auth-pass"),
             StepArgument::Password(master),
         ];
@@ -292,7 +275,7 @@ impl SentinelStepWriter {
     }
 
     fn set_up_replica(&mut self, node: HostId, priority: u32) {
-        let master = self.master();
+        let master = self.master(&self.state);
         if priority != USUAL_PRIORITY {
             self.set_priority(node, priority);
         }
@@ -357,16 +340,17 @@ impl SentinelStepWriter {
     }
 
     fn finish(mut self) -> Procedure {
-        let master = self.master();
+        let master = self.master(&self.state);
         let sentinels = self.running(Part::Sentinel);
         let replicas = self.running(Part::Replica);
-        let known = self.watch.processes.iter().filter(|p| p.part == Part::Sentinel).count();
+        let known =
+            self.state.watch().processes.iter().filter(|p| p.part == Part::Sentinel).count();
         let goal = &mut self.procedure.goal;
         goal.masters = vec![master];
         goal.replicas = replicas.iter().map(|&replica| (replica, master)).collect();
         for &sentinel in &sentinels {
-            let group = || self.watch.name.clone();
-            let quorum = self.watch.quorum.max(1);
+            let group = || self.state.watch().name.clone();
+            let quorum = self.state.watch().quorum.max(1);
             goal.sentinels.push(IntendedSentinel { host: sentinel, quorum, max_known: known });
             goal.signs.push(Condition::Monitors { sentinel, group: group(), master: Some(master) });
             goal.signs.push(Condition::Counts { sentinel, group: group(), count: sentinels.len() });

@@ -11,38 +11,53 @@ const SLACK: Dur = Dur::secs(2);
 impl Picture {
     /// Returns whether the evidence shows that one server of a shard has all writes of another.
     pub fn has_all_writes_of(&self, holder: usize, other: usize) -> bool {
-        let has = &self.nodes[holder];
-        let had = &self.nodes[other];
-        if holder == other || had.keys() == Some(0) {
-            return true;
+        if holder == other || self.nodes[other].keys() == Some(0) {
+            true
+        } else if !self.nodes[other].is_running() {
+            self.has_fed_silent_replica(holder, other)
+        } else if !self.nodes[holder].is_running() {
+            self.is_only_source(holder, other)
+        } else {
+            self.continues_stream(holder, other)
         }
-        if !had.is_running() {
-            // A replica has only what its master sent, unless the master has restarted since.
-            let Some(unheard) = had.peer_view.unheard else { return false };
-            let is_same_process = if has.is_running() {
-                has.seconds("uptime_in_seconds") > Some(unheard + SLACK)
-            } else {
-                has.peer_view.unheard.is_some_and(|silence| unheard <= silence + SLACK)
-            };
-            return had.peer_view.was_following && had.master == Some(holder) && is_same_process;
-        }
-        if !has.is_running() {
-            // A replica that has had no link to its master may have the writes of an earlier one.
-            let has_others = had.is_master()
-                || had.has_restarted()
-                || self.followed(other).is_some_and(|master| master != holder);
-            return had.master == Some(holder) && !has_others;
-        }
-        let (Some(history), Some(_)) = (had.field("master_replid"), has.field("master_replid"))
+    }
+
+    /// A replica has only what its master sent, unless the master has restarted since.
+    fn has_fed_silent_replica(&self, master: usize, replica: usize) -> bool {
+        let source = &self.nodes[master];
+        let replica = &self.nodes[replica];
+        let Some(unheard) = replica.peer_view.unheard else { return false };
+        let is_same_process = if source.is_running() {
+            source.seconds("uptime_in_seconds") > Some(unheard + SLACK)
+        } else {
+            source.peer_view.unheard.is_some_and(|silence| unheard <= silence + SLACK)
+        };
+        replica.peer_view.was_following && replica.master == Some(master) && is_same_process
+    }
+
+    /// A replica that has had no link to its master may have the writes of an earlier one.
+    fn is_only_source(&self, master: usize, replica: usize) -> bool {
+        let node = &self.nodes[replica];
+        let has_others = node.is_master()
+            || node.has_restarted()
+            || self.followed(replica).is_some_and(|followed| followed != master);
+        node.master == Some(master) && !has_others
+    }
+
+    /// Compares the replication ids and offsets of two running servers.
+    fn continues_stream(&self, holder: usize, other: usize) -> bool {
+        let node = &self.nodes[holder];
+        let (Some(own_stream), Some(stream)) =
+            (node.field("master_replid"), self.nodes[other].field("master_replid"))
         else {
             return self.is_in_sync(other) && self.followed(other) == Some(holder);
         };
-        if has.field("master_replid") == Some(history) {
+        let offset = self.nodes[other].offset();
+        if own_stream == stream {
             // The replies were not written at the same moment.
-            return self.is_in_sync(holder) || has.is_master() || has.offset() >= had.offset();
+            return self.is_in_sync(holder) || node.is_master() || node.offset() >= offset;
         }
-        has.field("master_replid2") == Some(history)
-            && has.number("second_repl_offset") > had.offset()
+        node.field("master_replid2") == Some(stream) && node.number("second_repl_offset") > offset
     }
 
     /// Returns whether a replica gets the stream of a master that replies.

@@ -3,7 +3,7 @@
 //! A few keys stand for the data: two that were written long ago, one that only the best replica
 //! has received, and one that no replica has.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::guess::{Guess, SilentFate};
@@ -155,6 +155,27 @@ impl HistoryWriter<'_> {
         let picture = self.picture;
         let mut masters = picture.masters();
         masters.retain(|&master| picture.is_troubled(master));
+        self.prepare();
+        self.write_old_keys(&masters);
+        self.hold_back_replicas(&masters);
+        self.write_unreplicated_keys(&masters);
+        self.inject_faults();
+        self.wait(INSTANT);
+        for action in &picture.replay.consequences {
+            self.act(action.clone());
+        }
+        self.wait(picture.replay.age);
+        self.write_behind_the_cut(&masters);
+        for action in &picture.replay.last_actions {
+            self.act(action.clone());
+        }
+        self.exhaust_memory();
+        self.wait(LASTING);
+    }
+
+    fn prepare(&mut self) {
+        let picture = self.picture;
+        // Forbidding a takeover spares simulating the age of a replica.
         for replica in picture.indices_where(|node| node.faults.is_too_old) {
             self.command(
                 replica,
@@ -172,30 +193,24 @@ impl HistoryWriter<'_> {
             self.act(action.clone());
             self.wait(*time);
         }
-        self.write_old_keys(&masters);
-        self.hold_back_replicas(&masters);
-        for &master in &masters {
+    }
+
+    fn write_unreplicated_keys(&mut self, masters: &[usize]) {
+        for &master in masters {
             if self.may_have_unreplicated_writes(master) {
                 self.command(master, "CLIENT KILL TYPE replica");
                 self.set(master, "unreplicated");
             }
         }
-        self.inject_faults();
-        self.wait(INSTANT);
-        for action in &picture.replay.consequences {
-            self.act(action.clone());
-        }
-        self.wait(picture.replay.age);
-        self.write_behind_the_cut(&masters);
-        for action in &picture.replay.last_actions {
-            self.act(action.clone());
-        }
-        for node in picture.indices_where(PicturedNode::is_running) {
+    }
+
+    /// Comes last, because the servers accept no keys afterwards.
+    fn exhaust_memory(&mut self) {
+        for node in self.picture.indices_where(PicturedNode::is_running) {
             if Symptom::of(&self.node(node).fields) == Some(Symptom::OutOfMemory) {
                 self.command(node, "CONFIG SET maxmemory 1");
             }
         }
-        self.wait(LASTING);
     }
 
     fn node(&self, node: usize) -> &PicturedNode {
@@ -253,32 +268,31 @@ impl HistoryWriter<'_> {
     fn lagging_replicas(&self, master: usize) -> Vec<usize> {
         let mut replicas = self.picture.replicas(master);
         replicas.retain(|&replica| self.node(replica).is_running());
+        // The last replica is cut off first.
         replicas.reverse();
-        let history = |replica: &usize| self.node(*replica).field("master_replid");
-        let is_one_history = replicas.windows(2).all(|pair| history(&pair[0]) == history(&pair[1]));
+        let streams = replicas.iter().map(|&replica| self.node(replica).field("master_replid"));
+        let is_one_stream = BTreeSet::from_iter(streams).len() == 1;
+        // Offsets only compare within a stream. There, the keys matter only if there are none.
         let size = |replica: usize| {
             let node = self.node(replica);
-            let keys = node.keys().map(|keys| if is_one_history { keys.min(1) } else { keys });
+            let keys = node.keys().map(|keys| if is_one_stream { keys.min(1) } else { keys });
             (keys, node.offset())
         };
-        let Some(best) = replicas.iter().copied().max_by_key(|&replica| size(replica)) else {
-            return Vec::new();
-        };
-        replicas.retain(|&replica| size(replica) < size(best));
+        let Some(largest) = replicas.iter().copied().map(size).max() else { return Vec::new() };
+        replicas.retain(|&replica| size(replica) < largest);
         replicas
     }
 
     /// Carries out the faults. A master can only have been marked as down while enough others ran.
     fn inject_faults(&mut self) {
         let picture = self.picture;
-        let is_unmarked =
-            |node: &PicturedNode| node.heads_shard() && !node.peer_view.is_marked_down;
-        let mut later = picture.indices_where(|node| !node.is_running() && is_unmarked(node));
-        if !picture.nodes.iter().any(|node| node.heads_shard() && node.peer_view.is_marked_down) {
-            later.clear();
-        }
-        let mut first = picture.indices_where(|node| !node.is_running());
-        first.retain(|node| !later.contains(node));
+        let is_any_marked =
+            picture.nodes.iter().any(|node| node.heads_shard() && node.peer_view.is_marked_down);
+        let has_voted = |node: &PicturedNode| {
+            is_any_marked && node.heads_shard() && !node.peer_view.is_marked_down
+        };
+        let first = picture.indices_where(|node| !node.is_running() && !has_voted(node));
+        let later = picture.indices_where(|node| !node.is_running() && has_voted(node));
         self.take_away(&first);
         for from in 0..picture.nodes.len() {
             let to = picture.cuts.range((from, 0)..(from + 1, 0)).map(|&(_, to)| to);

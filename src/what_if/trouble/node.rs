@@ -72,6 +72,14 @@ impl ServedKeys {
     }
 }
 
+/// A server's program and version, without the patch level.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Release {
+    pub program: &'static str,
+    major: u32,
+    minor: u32,
+}
+
 /// What the other processes say about a process.
 #[derive(Clone, Default)]
 pub(super) struct PeerView {
@@ -355,12 +363,12 @@ impl PicturedNode {
             && self.field("cluster-announce-hostname") == Some("")
     }
 
-    /// Returns the name of a server's program, and its major and minor version.
-    pub fn release(&self) -> Option<(&'static str, [u32; 2])> {
+    /// Returns `None` for a sentinel.
+    pub fn release(&self) -> Option<Release> {
         let (program, version) = self.program()?;
         let mut numbers = version.split('.').map(|number| number.parse().ok());
-        let release = [numbers.next()??, numbers.next()??];
-        (!self.is_sentinel()).then_some((program, release))
+        let release = Release { program, major: numbers.next()??, minor: numbers.next()?? };
+        (!self.is_sentinel()).then_some(release)
     }
 
     pub fn version_text(&self) -> String {

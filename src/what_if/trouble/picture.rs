@@ -203,12 +203,12 @@ impl Picture {
     pub fn lags_in_version(&self, replica: usize) -> bool {
         let node = &self.nodes[replica];
         let newest = self.upstream(replica).and_then(|master| self.nodes[master].release());
-        let Some(((program, own), (other, newest))) = node.release().zip(newest) else {
+        let Some((own, newest)) = node.release().zip(newest) else {
             return false;
         };
         let is_unexplained =
             node.is_link_down() && node.has_lost_touch() && !node.faults.is_locked_out;
-        is_unexplained && (program != other || own < newest)
+        is_unexplained && (own.program != newest.program || own < newest)
     }
 
     /// Returns whether the only node of a cluster that was asked reaches none of several others.

@@ -23,11 +23,21 @@ pub(crate) struct FollowUp {
     pub url: String,
     /// A script that asks every process. Empty if there are too many.
     pub script: Vec<String>,
+    /// Whether the operator has to fill in the address of `url`.
+    #[serde(skip)]
+    has_placeholder: bool,
 }
 
 impl FollowUp {
     pub(super) fn about(picture: &Picture) -> FollowUp {
-        FollowUp { url: url(picture), script: script(picture) }
+        let address = entry_point(picture);
+        let user = picture.user.as_ref().map(|user| format!("{}@", shell_quote(user)));
+        let url = format!(
+            "redis://{}{}",
+            user.unwrap_or_default(),
+            address.as_deref().unwrap_or(ANY_ADDRESS)
+        );
+        FollowUp { url, script: script(picture), has_placeholder: address.is_none() }
     }
 
     pub(super) fn if_incomplete(picture: &Picture) -> Option<FollowUp> {
@@ -35,8 +45,7 @@ impl FollowUp {
     }
 
     pub(super) fn add_command_with_others(&self, report: &mut Report) {
-        let known =
-            if self.url.ends_with(ANY_ADDRESS) { String::new() } else { format!(" {}", self.url) };
+        let known = if self.has_placeholder { String::new() } else { format!(" {}", self.url) };
         report.command(format!("slotscope what-if{known} redis://{ANY_ADDRESS} ..."));
     }
 
@@ -51,7 +60,7 @@ impl FollowUp {
 
     pub(super) fn add_command(&self, report: &mut Report) {
         report.command(format!("slotscope what-if {}", self.url));
-        if self.url.ends_with(ANY_ADDRESS) {
+        if self.has_placeholder {
             report.aside(tr!(
                 "{ANY_ADDRESS} is any node or sentinel that runs.",
                 "{ANY_ADDRESS} 是任意一个运行中的节点或哨兵。"
@@ -87,14 +96,13 @@ fn address(node: &PicturedNode) -> Option<String> {
     Some(shell_quote(&Address { host, port }.to_string()).to_string())
 }
 
-fn url(picture: &Picture) -> String {
+/// Returns the address of a running sentinel or cluster node, preferably one that has replied.
+fn entry_point(picture: &Picture) -> Option<String> {
     let mut nodes: Vec<&PicturedNode> =
         picture.nodes.iter().filter(|node| node.is_running()).collect();
     nodes.retain(|node| node.is_sentinel() != picture.is_cluster());
     nodes.sort_by_key(|node| !node.is_witness);
-    let address = nodes.into_iter().find_map(address);
-    let user = picture.user.as_ref().map(|user| format!("{}@", shell_quote(user)));
-    format!("redis://{}{}", user.unwrap_or_default(), address.as_deref().unwrap_or(ANY_ADDRESS))
+    nodes.into_iter().find_map(address)
 }
 
 fn script(picture: &Picture) -> Vec<String> {
@@ -103,30 +111,34 @@ fn script(picture: &Picture) -> Vec<String> {
         return Vec::new();
     }
     let kinds = match &picture.group {
-        Some(group) => vec![(Asked::Sentinel(group), true), (Asked::Server, false)],
-        None => vec![(Asked::ClusterNode, false)],
+        Some(group) => vec![Asked::Sentinel(group), Asked::Server],
+        None => vec![Asked::ClusterNode],
     };
     let mut lines = vec![ASK.to_string()];
-    for (asked, is_sentinel) in kinds {
-        let nodes = picture.nodes.iter().filter(|node| node.is_sentinel() == is_sentinel);
-        let addresses: Vec<String> = nodes.filter_map(address).collect();
-        if addresses.is_empty() {
-            continue;
-        }
-        let head = wrapped("for n in", &addresses, " ");
-        lines.extend((head.join(" \\\n") + "; do").lines().map(String::from));
-        let ask = |words: Vec<&str>| {
-            let words: Vec<String> =
-                words.into_iter().map(|w| shell_quote(w).to_string()).collect();
-            format!("ask {};", words.join(" "))
-        };
-        let mut asks = Vec::from_iter(questions(asked).into_iter().map(ask));
-        for slot in picture.slots_in_doubt.iter() {
-            asks.push(format!("ask cluster countkeysinslot {slot};"));
-        }
-        lines.extend(wrapped(" ", &asks, " "));
-        lines.push("done".into());
+    lines.extend(kinds.into_iter().flat_map(|asked| shell_loop(picture, asked)));
+    lines
+}
+
+/// Returns a loop that asks the processes of one kind. Empty if none has an address.
+fn shell_loop(picture: &Picture, asked: Asked<'_>) -> Vec<String> {
+    let asks_sentinels = matches!(asked, Asked::Sentinel(_));
+    let nodes = picture.nodes.iter().filter(|node| node.is_sentinel() == asks_sentinels);
+    let addresses: Vec<String> = nodes.filter_map(address).collect();
+    if addresses.is_empty() {
+        return Vec::new();
     }
+    let mut asks = Vec::new();
+    for question in questions(asked) {
+        let words = Vec::from_iter(question.into_iter().map(shell_quote));
+        asks.push(format!("ask {};", words.join(" ")));
+    }
+    for slot in picture.slots_in_doubt.iter() {
+        asks.push(format!("ask cluster countkeysinslot {slot};"));
+    }
+    let head = wrapped("for n in", &addresses, " ").join(" \\\n") + "; do";
+    let mut lines = Vec::from_iter(head.lines().map(String::from));
+    lines.extend(wrapped(" ", &asks, " "));
+    lines.push("done".into());
     lines
 }
 

@@ -26,38 +26,54 @@ fn wiping_start(picture: &Picture) -> Option<String> {
     let mut masters = Vec::new();
     let mut victims = Vec::new();
     for master in picture.indices_where(|node| node.is_lost_master()) {
-        let mut replicas = picture.replicas(master);
-        replicas.retain(|&replica| picture.nodes[replica].is_running());
-        let is_replaced = replicas.iter().any(|&r| !picture.nodes[r].claims.is_empty());
-        replicas.retain(|&replica| picture.nodes[replica].keys() != Some(0));
-        let is_known = picture.nodes[master].entry.address.is_some();
-        if is_known && !is_replaced && !replicas.is_empty() {
+        let replicas = endangered_replicas(picture, master);
+        if !replicas.is_empty() {
             masters.push(master);
             victims.extend(replicas);
         }
     }
+    (!masters.is_empty()).then(|| describe_wiping_start(picture, &masters, &victims))
+}
+
+/// Returns the running replicas that would lose keys if a lost master started empty.
+fn endangered_replicas(picture: &Picture, master: usize) -> Vec<usize> {
+    let mut replicas = picture.replicas(master);
+    replicas.retain(|&replica| picture.nodes[replica].is_running());
+    let is_replaced = replicas.iter().any(|&replica| !picture.nodes[replica].claims.is_empty());
+    if is_replaced || picture.nodes[master].entry.address.is_none() {
+        return Vec::new();
+    }
+    replicas.retain(|&replica| picture.nodes[replica].keys() != Some(0));
+    replicas
+}
+
+/// Returns `None` unless the keys of all these servers are known.
+fn total_keys(picture: &Picture, servers: &[usize]) -> Option<u64> {
+    servers.iter().try_fold(0, |sum, &it| Some(picture.nodes[it].keys()?.saturating_add(sum)))
+}
+
+fn describe_wiping_start(picture: &Picture, masters: &[usize], victims: &[usize]) -> String {
     let is_stopped = |&master: &usize| picture.nodes[master].presence == Presence::Stopped;
     let start = if masters.iter().all(is_stopped) {
         tr!("start", "启动")
     } else {
         tr!("restart", "重启")
     };
-    let counts = victims.iter().map(|&victim| picture.nodes[victim].keys());
-    let keys = counts.reduce(|sum, keys| Some(sum?.saturating_add(keys?)))?;
+    let keys = total_keys(picture, victims);
     let amount = keys.map(|keys| tr!(" ({})", "（{}）", counted(keys, "key", "个键")));
     let amount = amount.unwrap_or_default();
     let [its, it_starts] = match masters.len() {
         1 => ["its", "it starts empty, it wipes"],
         _ => ["their", "they start empty, they wipe"],
     };
-    let masters = picture.names(&masters);
-    let victims = picture.names(&victims);
-    Some(tr!(
+    let masters = picture.names(masters);
+    let victims = picture.names(victims);
+    tr!(
         "Do not {start} {masters} before a failover, unless you have checked {its} files. If \
          {it_starts} {victims}{amount}.",
         "完成故障转移之前，除非已经检查过文件，否则不要{start} {masters}。\
          如果以空数据启动，会清空 {victims}{amount}。"
-    ))
+    )
 }
 
 /// Sentinels choose by priority before they look at the data.

@@ -24,12 +24,13 @@ pub(super) fn all(
         node.faults.is_contested = shards.claims.contested.contains(&i);
         nodes.push(node);
     }
-    for i in 0..nodes.len() {
-        let replica =
-            nodes.iter().find(|node| node.master == Some(i)).map(|n| n.entry.name.clone());
-        if let Some(replica) = replica
-            && nodes[i].entry.name.is_empty()
+    // A master that has neither an id nor an address is only known from its replicas.
+    for (i, member) in roster.members.iter().enumerate() {
+        if member.id.is_none()
+            && member.address.is_none()
+            && let Some(replica) = nodes.iter().find(|node| node.master == Some(i))
         {
+            let replica = replica.entry.name.clone();
             nodes[i].entry.name = tr!("the master of {replica}", "{replica} 的主节点");
             nodes[i].presence = Presence::Stopped;
         }
@@ -68,14 +69,7 @@ fn node(
     }
     node.claims = roster.best_line(i).map(slots_of).unwrap_or_default();
     node.peer_view = peer_view(roster, i);
-    node.faults.sees_cluster_down = match node.field("cluster_state") {
-        Some(state) => state != "ok",
-        None => roster
-            .tables
-            .views
-            .iter()
-            .any(|view| roster.writer(view) == Some(i) && is_down(view, &node)),
-    };
+    node.faults.sees_cluster_down = sees_cluster_down(&node, roster, i);
     node.faults.is_emptied = member.new_id().is_some();
     if member.is_replaced()
         && !node.was_asked
@@ -96,6 +90,14 @@ fn node(
     }
     node.faults.has_moved = has_moved(roster, i);
     node
+}
+
+fn sees_cluster_down(node: &PicturedNode, roster: &ClusterRoster<'_>, member: usize) -> bool {
+    if let Some(state) = node.field("cluster_state") {
+        return state != "ok";
+    }
+    let mut own = roster.tables.views.iter().filter(|view| roster.writer(view) == Some(member));
+    own.any(|view| is_down(view, node))
 }
 
 fn peer_view(roster: &ClusterRoster<'_>, member: usize) -> PeerView {

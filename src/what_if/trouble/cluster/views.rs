@@ -1,6 +1,6 @@
 //! Finds the commands that make the tables of a healthy cluster differ as the real ones do.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use super::roster::ClusterRoster;
@@ -59,12 +59,10 @@ fn add_problem(picture: &mut Picture, kind: ProblemKind, nodes: &[usize], slots:
     }
 }
 
-/// Returns the index of each node's table. A node that was not asked is taken to agree with the
+/// Returns the index of a node's table. A node that was not asked is assumed to agree with the
 /// first one.
-fn views_by_node(roster: &ClusterRoster<'_>) -> Vec<usize> {
-    let view_of =
-        |node| roster.tables.views.iter().position(|view| roster.writer(view) == Some(node));
-    (0..roster.members.len()).map(|node| view_of(node).unwrap_or(0)).collect()
+fn table_of(roster: &ClusterRoster<'_>, node: usize) -> usize {
+    roster.tables.views.iter().position(|view| roster.writer(view) == Some(node)).unwrap_or(0)
 }
 
 /// How a table differs from the layout.
@@ -103,29 +101,13 @@ fn add_slot_views(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &Sh
     let beliefs = Vec::from_iter(
         roster.tables.views.iter().map(|view| TableDeviations::of(view, roster, shards)),
     );
-    let views = views_by_node(roster);
     let mut has_disagreement = false;
     // An owner has to give a slot up before the others, or they learn of it again.
     let mut nodes = picture.indices_where(|node| node.is_running() && !node.faults.is_emptied);
     nodes.sort_by_key(|&node| !picture.nodes[node].heads_shard());
     for node in nodes {
-        let Some(Some(beliefs)) = beliefs.get(views[node]) else { continue };
-        let mut unowned = beliefs.unowned.clone();
-        for &(i, ref wrong) in &beliefs.wrong {
-            let is_master = picture.nodes[node].master.is_none() && picture.nodes[i].heads_shard();
-            if is_master && usize::from(wrong.len()) <= MAX_SLOTS {
-                for slot in wrong.iter() {
-                    let line = format!("CLUSTER SETSLOT {slot} NODE {{{}.id}}", picture.name(i));
-                    picture.send_last(node, &line);
-                    has_disagreement = true;
-                }
-            } else if picture.nodes[node].heads_shard() {
-                // No command can assign these slots, but the node's own can at least be given up.
-                unowned.insert_all(&wrong.without(&wrong.without(&shards.layout[node].slots)));
-            }
-        }
-        for range in unowned.ranges() {
-            picture.send_last(node, &delete_command(range));
+        if let Some(Some(deviations)) = beliefs.get(table_of(roster, node)) {
+            has_disagreement |= reproduce_deviations(picture, shards, node, deviations);
         }
     }
     let free = SlotSet::from_range(0..=SLOTS - 1).without(&shards.claims.slots);
@@ -137,6 +119,37 @@ fn add_slot_views(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &Sh
             "各节点对槽的归属看法不一致"
         ));
     }
+}
+
+/// Makes the table of a simulated node deviate too. Returns whether it gets any wrong owner.
+fn reproduce_deviations(
+    picture: &mut Picture,
+    shards: &ShardLayout,
+    node: usize,
+    deviations: &TableDeviations,
+) -> bool {
+    let mut has_wrong_owner = false;
+    let mut unowned = deviations.unowned.clone();
+    for &(owner, ref wrong) in &deviations.wrong {
+        let are_masters =
+            picture.nodes[node].master.is_none() && picture.nodes[owner].heads_shard();
+        if are_masters && usize::from(wrong.len()) <= MAX_SLOTS {
+            for slot in wrong.iter() {
+                let line = format!("CLUSTER SETSLOT {slot} NODE {{{}.id}}", picture.name(owner));
+                picture.send_last(node, &line);
+                has_wrong_owner = true;
+            }
+        } else if picture.nodes[node].heads_shard() {
+            // No command can assign these slots, but the node's own can at least be given up.
+            let mut own = shards.layout[node].slots.clone();
+            own.keep_all(wrong);
+            unowned.insert_all(&own);
+        }
+    }
+    for range in unowned.ranges() {
+        picture.send_last(node, &delete_command(range));
+    }
+    has_wrong_owner
 }
 
 fn delete_command(range: RangeInclusive<u16>) -> String {
@@ -219,8 +232,6 @@ fn add_open_slots(
     shards: &ShardLayout,
     sources: &BTreeSet<Replacement>,
 ) {
-    let leader =
-        |master: usize| sources.iter().find(|it| it.new == master).map_or(master, |it| it.old);
     let mut nodes = Vec::new();
     let mut slots = SlotSet::default();
     for node in 0..picture.nodes.len() {
@@ -230,30 +241,42 @@ fn add_open_slots(
         nodes.push(node);
         for open in line.open.iter().take(MAX_SLOTS) {
             slots.insert(open.slot());
-            let (OpenSlot::Migrating(slot, other) | OpenSlot::Importing(slot, other)) = *open;
-            // The other end may have been replaced by its replica, or forgotten.
-            let shard = |i: usize| picture.nodes[i].master.unwrap_or(i);
-            let master = shard(node);
-            let elsewhere = picture.masters().into_iter().find(|&other| other != master);
-            let Some(other) = roster.find(other).map(shard).filter(|&o| o != master).or(elsewhere)
-            else {
-                continue;
-            };
+            let master = picture.nodes[node].master.unwrap_or(node);
+            let Some(other) = other_end(picture, roster, master, open) else { continue };
             // A slot that has changed hands stays open, but cannot be opened in the same way.
+            let slot = open.slot();
             let owns = shards.layout[master].slots.contains(slot) && slots_of(line).contains(slot);
             let state = if owns { "MIGRATING" } else { "IMPORTING" };
-            let line =
-                format!("CLUSTER SETSLOT {slot} {state} {{{}.id}}", picture.name(leader(other)));
-            picture.prepare(leader(master), &line);
+            let peer = picture.name(interim_master(sources, other));
+            let command = format!("CLUSTER SETSLOT {slot} {state} {{{peer}.id}}");
+            picture.prepare(interim_master(sources, master), &command);
             // Only the target's own line shows its half. If it is silent, it may have keys.
             if owns && roster.own_line(other).is_none() {
-                for line in import(picture, slot, master) {
-                    picture.prepare(other, &line);
+                for command in import(picture, slot, master) {
+                    picture.prepare(other, &command);
                 }
             }
         }
     }
     add_problem(picture, ProblemKind::OpenSlots, &nodes, slots);
+}
+
+/// Returns the node that leads the shard of a master while the slots are opened.
+fn interim_master(sources: &BTreeSet<Replacement>, master: usize) -> usize {
+    sources.iter().find(|it| it.new == master).map_or(master, |it| it.old)
+}
+
+/// Returns the master at the other end of a migration. The named node may have been replaced by its
+/// replica. If it has been forgotten, any other master will do.
+fn other_end(
+    picture: &Picture,
+    roster: &ClusterRoster<'_>,
+    master: usize,
+    open: &OpenSlot,
+) -> Option<usize> {
+    let (OpenSlot::Migrating(_, id) | OpenSlot::Importing(_, id)) = *open;
+    let named = roster.find(id).map(|node| picture.nodes[node].master.unwrap_or(node));
+    named.into_iter().chain(picture.masters()).find(|&other| other != master)
 }
 
 /// Names the replicas whose line has `-` for the master, unless other trouble may explain that.
@@ -304,21 +327,24 @@ fn reset(picture: &mut Picture, roster: &ClusterRoster<'_>, node: usize) {
     picture.send_last(node, &format!("CLUSTER ADDSLOTS {}", slots.join(" ")));
 }
 
+/// Returns the other members that a node's table lacks.
+fn unknown_to(roster: &ClusterRoster<'_>, node: usize) -> BTreeSet<usize> {
+    let view = roster.tables.views.get(table_of(roster, node));
+    let Some(view) = view.filter(|view| !view.is_check) else { return BTreeSet::new() };
+    let mut unknown = BTreeSet::new();
+    for (other, member) in roster.members.iter().enumerate() {
+        if other != node && view.line(member.id).is_none() && !member.is_leftover() {
+            unknown.insert(other);
+        }
+    }
+    unknown
+}
+
 fn add_strangers(picture: &mut Picture, roster: &ClusterRoster<'_>) {
     let mut strangers = BTreeSet::new();
     let running = picture.indices_where(|node| node.is_running() && !node.faults.is_emptied);
-    let views = views_by_node(roster);
-    let lacks = |node: usize, other: usize| {
-        let member = &roster.members[other];
-        roster.tables.views.get(views[node]).is_some_and(|view| {
-            node != other
-                && view.line(member.id).is_none()
-                && !member.is_leftover()
-                && !view.is_check
-        })
-    };
-    for &node in &running {
-        let unknown = Vec::from_iter((0..picture.nodes.len()).filter(|&other| lacks(node, other)));
+    let missing = BTreeMap::from_iter(running.into_iter().map(|it| (it, unknown_to(roster, it))));
+    for (&node, unknown) in &missing {
         let is_idle = !picture.nodes[node].heads_shard() && picture.nodes[node].master.is_none();
         let has_stale_claims = picture.nodes[node].master.is_some() && roster.is_loner(node);
         if is_idle && unknown.len() > 1 || has_stale_claims {
@@ -326,13 +352,16 @@ fn add_strangers(picture: &mut Picture, roster: &ClusterRoster<'_>) {
             strangers.insert(node);
             continue;
         }
-        for other in unknown {
+        for &other in unknown {
             // Where CLUSTER FORGET spreads, a node that some still know has not been forgotten.
             let spreads = picture.nodes[node].spec.rules.cluster.forget_gossiped;
-            let is_known = |&n: &usize| {
-                n != other && picture.nodes[n].master != Some(other) && !lacks(n, other)
-            };
-            if !(spreads && running.iter().any(is_known)) {
+            let is_still_known = spreads
+                && missing.iter().any(|(&peer, unknown)| {
+                    peer != other
+                        && picture.nodes[peer].master != Some(other)
+                        && !unknown.contains(&other)
+                });
+            if !is_still_known {
                 let line = format!("CLUSTER FORGET {{{}.id}}", picture.name(other));
                 picture.send_last(node, &line);
             }

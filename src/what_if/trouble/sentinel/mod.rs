@@ -42,7 +42,7 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Pict
         .max()
         .map(|others| others.max(0) as usize + 1);
     add_shared_ids(&mut picture);
-    picture.group = roster.views[0].master.get("name").cloned();
+    picture.group = roster.oldest_view().master.get("name").cloned();
     add_running_failover(&mut picture, &roster);
     picture.is_cut_short = roster.views.iter().all(|view| lacks_records(view, roster.servers));
     add_links(&mut picture, &roster);
@@ -130,19 +130,22 @@ fn add_links(picture: &mut Picture, roster: &SentinelRoster<'_>) {
             }
         }
     }
-    // Servers do not report on each other, but a replica's link is down if a cut divides them.
-    let sides = |node: usize| -> BTreeSet<usize> {
-        picture.cuts.iter().filter(|(_, to)| *to == node).map(|(from, _)| *from).collect()
-    };
-    let is_apart = |&replica: &usize| {
-        picture.nodes[replica].is_running()
-            && picture.nodes[MASTER].is_running()
-            && sides(replica) != sides(MASTER)
-            && (picture.nodes[replica].field("master_link_status") != Some("up")
-                || followed(picture, roster, replica) != Some(MASTER))
-    };
-    let apart: Vec<usize> = (1..roster.servers).filter(is_apart).collect();
+    let mut apart = picture.replicas(MASTER);
+    apart.retain(|&replica| is_cut_from_master(picture, roster, replica));
     picture.cuts.extend(apart.into_iter().map(|replica| (replica, MASTER)));
+}
+
+/// Servers do not report on each other, but a replica's link is down if a cut divides them.
+fn is_cut_from_master(picture: &Picture, roster: &SentinelRoster<'_>, replica: usize) -> bool {
+    let is_linked = picture.nodes[replica].field("master_link_status") == Some("up")
+        && followed(picture, roster, replica) == Some(MASTER);
+    let both_run = picture.nodes[replica].is_running() && picture.nodes[MASTER].is_running();
+    both_run && !is_linked && missed_by(picture, replica) != missed_by(picture, MASTER)
+}
+
+/// Returns the processes that cannot reach a server.
+fn missed_by(picture: &Picture, server: usize) -> BTreeSet<usize> {
+    picture.cuts.iter().filter(|(_, to)| *to == server).map(|(from, _)| *from).collect()
 }
 
 fn followed(picture: &Picture, roster: &SentinelRoster<'_>, replica: usize) -> Option<usize> {
@@ -153,8 +156,9 @@ fn followed(picture: &Picture, roster: &SentinelRoster<'_>, replica: usize) -> O
     roster.find(address(&node.fields, "master_host", "master_port"))
 }
 
+/// Finds out for how long the master has been down, from the sentinel that has got furthest.
 fn add_age(picture: &mut Picture, roster: &SentinelRoster<'_>) {
-    let master = roster.views[0].master;
+    let master = roster.oldest_view().master;
     let down_after_ms = number(master, "down-after-milliseconds").unwrap_or(30_000);
     let down_after = Dur::ms(down_after_ms.clamp(1, MAX_SETTING) as u64);
     let opinions = roster.records(MASTER).filter(|(_, record)| has_flag(record, "master"));
@@ -169,20 +173,34 @@ fn add_age(picture: &mut Picture, roster: &SentinelRoster<'_>) {
     let down = time(record, "s-down-time");
     // After ten times down-after-milliseconds, replicas may count as too old.
     picture.replay.age = down_after + down.clamp(SETTLED, down_after * 11 + SETTLED);
+    if down < SETTLED
+        && let Some(delay) = time_to_mark_down(picture, roster, record, down_after)
+    {
+        picture.wait_for(delay + SETTLED - down);
+    }
+}
+
+/// Returns how long the sentinel with this record may still need to mark the master as down.
+/// `None` if no failover is to be expected.
+fn time_to_mark_down(
+    picture: &Picture,
+    roster: &SentinelRoster<'_>,
+    record: &Fields,
+    down_after: Dur,
+) -> Option<Dur> {
     let is_failing =
         !picture.nodes[MASTER].is_running() || !gets_replies(record) || is_rejected(record);
     let is_noticed = roster.records(MASTER).all(|(_, record)| has_flag(record, "s_down"));
     let is_final = is_noticed && !picture.nodes[MASTER].is_running() && is_stuck(picture, MASTER);
-    if is_failing && down < SETTLED && !is_final {
-        let undetected = down_after.saturating_sub(time(record, "last-ok-ping-reply"));
-        picture.wait_for(undetected + SETTLED - down);
-    }
+    let for_silence = (is_failing && !is_final)
+        .then(|| down_after.saturating_sub(time(record, "last-ok-ping-reply")));
     // The sentinels will mark a master down that runs as a replica, and may then replace it.
-    if is_replica(record, roster.evidence) && down < SETTLED {
+    let for_wrong_role = is_replica(record, roster.evidence).then(|| {
         let has_noticed = record.get("role-reported").is_some_and(|role| role == "slave");
         let noticed = if has_noticed { time(record, "role-reported-time") } else { Dur::ZERO };
-        picture.wait_for((down_after + WRONG_ROLE_GRACE).saturating_sub(noticed) + SETTLED - down);
-    }
+        (down_after + WRONG_ROLE_GRACE).saturating_sub(noticed)
+    });
+    for_silence.max(for_wrong_role)
 }
 
 fn add_denials(picture: &mut Picture, roster: &SentinelRoster<'_>) {
@@ -211,7 +229,7 @@ fn denies_hello(record: &Fields) -> bool {
 fn add_resets(picture: &mut Picture, roster: &SentinelRoster<'_>) {
     let mut forgetful = Vec::new();
     let sharing = sharing_an_id(picture);
-    for (view, &sentinel) in roster.views.iter().zip(&roster.owners) {
+    for (sentinel, view) in roster.replies() {
         let mut unknown = picture.indices_where(|node| node.entry.address.is_some());
         unknown.retain(|&process| {
             let cannot_be_found = process == sentinel
@@ -222,7 +240,7 @@ fn add_resets(picture: &mut Picture, roster: &SentinelRoster<'_>) {
         });
         // A master that works tells the sentinels about these again.
         let is_found = |&other: &usize| {
-            other >= roster.servers && picture.nodes[other].is_running()
+            roster.is_sentinel(other) && picture.nodes[other].is_running()
                 || picture.is_in_sync(other)
         };
         let works = gets_replies(view.master)

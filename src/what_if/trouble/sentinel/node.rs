@@ -14,9 +14,40 @@ use crate::what_if::evidence::{Address, Fields, Witness};
 use crate::what_if::trouble::Assumptions;
 use crate::what_if::trouble::node::{PORT, PicturedNode, Presence, ServedKeys, ip};
 
-pub(super) fn node(i: usize, roster: &SentinelRoster<'_>, assumed: &Assumptions) -> PicturedNode {
-    let mut node = PicturedNode::new(i, roster.addresses[i].as_ref(), assumed.version);
-    let records = || roster.records(i).map(|(_, record)| record);
+pub(super) fn node(
+    process: usize,
+    roster: &SentinelRoster<'_>,
+    assumed: &Assumptions,
+) -> PicturedNode {
+    let mut node = PicturedNode::new(process, roster.addresses[process].as_ref(), assumed.version);
+    // The replies of the process itself override what the sentinels say about it.
+    apply_records(&mut node, process, roster);
+    let own = roster.replies().find(|&(sentinel, _)| sentinel == process).map(|(_, view)| view);
+    for witness in &roster.evidence.witnesses {
+        let is_there = witness.address.is_some() && witness.address == roster.addresses[process];
+        if is_there || own.is_some_and(|view| std::ptr::eq(view.witness, witness)) {
+            node.apply_replies(witness, roster.evidence);
+        }
+    }
+    if roster.is_sentinel(process) {
+        make_sentinel(
+            &mut node,
+            process - roster.servers,
+            own.unwrap_or(roster.oldest_view()).master,
+        );
+        node.named_master = own.and_then(|view| Address::of_record(view.master));
+        node.faults.is_rejecting = own.is_some_and(SentinelReplies::is_rejected_by_all);
+        node.may_be_server = own.is_none() && roster.records(process).next().is_none();
+    } else {
+        add_role(&mut node, process, roster);
+        add_faults(&mut node, process, roster);
+        configure_server(&mut node, process, roster);
+    }
+    node
+}
+
+fn apply_records(node: &mut PicturedNode, process: usize, roster: &SentinelRoster<'_>) {
+    let records = || roster.records(process).map(|(_, record)| record);
     if records().next().is_some() && !records().any(shows_life) {
         node.presence = Presence::Silent;
     }
@@ -28,36 +59,18 @@ pub(super) fn node(i: usize, roster: &SentinelRoster<'_>, assumed: &Assumptions)
     node.peer_view.flag = ["o_down", "s_down"].into_iter().find(is_set);
     let silence = records().map(|record| time(record, "last-ok-ping-reply")).min();
     node.peer_view.silent_for = silence.filter(|&silence| silence >= Dur::secs(1));
-    let own = roster.owners.iter().position(|&owner| owner == i).map(|view| &roster.views[view]);
-    for witness in &roster.evidence.witnesses {
-        let is_there = witness.address.is_some() && witness.address == roster.addresses[i];
-        if is_there || own.is_some_and(|view| std::ptr::eq(view.witness, witness)) {
-            node.apply_replies(witness, roster.evidence);
-        }
-    }
-    if i >= roster.servers {
-        make_sentinel(&mut node, i - roster.servers, own.unwrap_or(&roster.views[0]).master);
-        node.named_master = own.and_then(|view| Address::of_record(view.master));
-        node.faults.is_rejecting = own.is_some_and(SentinelReplies::is_rejected_by_all);
-        node.may_be_server = own.is_none() && records().next().is_none();
-    } else {
-        add_role(&mut node, i, roster);
-        add_faults(&mut node, i, roster);
-        configure_server(&mut node, i, roster);
-    }
-    node
 }
 
-fn add_role(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
-    let records = || roster.records(i).map(|(_, record)| record);
+fn add_role(node: &mut PicturedNode, process: usize, roster: &SentinelRoster<'_>) {
+    let records = || roster.records(process).map(|(_, record)| record);
     if node.is_running() && node.field("role").is_none() && records().next().is_none() {
         // It is only known because a master lists it, or because a replica follows it.
         let mut listed = roster.evidence.witnesses.iter().flat_map(Witness::connected_replicas);
-        let is_listed = listed.any(|at| Some(at) == roster.addresses[i]);
+        let is_listed = listed.any(|at| Some(at) == roster.addresses[process]);
         node.fields.insert("role".into(), if is_listed { "slave" } else { "master" }.into());
     }
     let is_named =
-        |view: &SentinelReplies<'_>| Address::of_record(view.master) == roster.addresses[i];
+        |view: &SentinelReplies<'_>| Address::of_record(view.master) == roster.addresses[process];
     if roster.views.iter().any(is_named) {
         node.claims = SlotSet::from_range(0..=SLOTS - 1);
     }
@@ -67,15 +80,15 @@ fn add_role(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
         address(record, "master-host", "master-port")
             .is_some_and(|at| Some(at) == roster.addresses[MASTER])
     });
-    if i == MASTER {
+    if process == MASTER {
         node.served = ServedKeys::Tagged("key".into());
     } else {
         node.master = Some(MASTER);
     }
 }
 
-fn add_faults(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
-    let records = || roster.records(i).map(|(_, record)| record);
+fn add_faults(node: &mut PicturedNode, process: usize, roster: &SentinelRoster<'_>) {
+    let records = || roster.records(process).map(|(_, record)| record);
     // A paused server blocks each sentinel at its next hello message, and with it its PINGs.
     let waits = |record: &Fields| !gets_replies(record) && !has_flag(record, "disconnected");
     node.faults.may_be_paused = node.field("paused_actions").is_none()
@@ -87,9 +100,9 @@ fn add_faults(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
         is_in_trouble || roster.views.iter().all(SentinelReplies::is_rejected_by_all);
     node.faults.is_rejecting =
         records().next().is_some() && records().all(is_rejected) && !is_explained;
-    node.faults.is_too_old = i != MASTER
+    node.faults.is_too_old = process != MASTER
         && node.is_running()
-        && roster.views.iter().any(|view| finds_too_old(view, roster.addresses[i].as_ref()));
+        && roster.views.iter().any(|view| finds_too_old(view, roster.addresses[process].as_ref()));
 }
 
 /// Returns whether a sentinel would not promote the replica at an address, because of its age.
@@ -99,8 +112,8 @@ fn finds_too_old(view: &SentinelReplies<'_>, replica: Option<&Address>) -> bool 
     record.is_some_and(|record| is_too_old(record, view.master))
 }
 
-fn configure_server(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'_>) {
-    let listed = roster.records(i).find_map(|(_, record)| number(record, "slave-priority"));
+fn configure_server(node: &mut PicturedNode, process: usize, roster: &SentinelRoster<'_>) {
+    let listed = roster.records(process).find_map(|(_, record)| number(record, "slave-priority"));
     let priority = node.number("slave_priority").or(listed);
     let is_announced = node.field("replica_announced") != Some("0");
     let conf = node.conf();
@@ -110,7 +123,7 @@ fn configure_server(node: &mut PicturedNode, i: usize, roster: &SentinelRoster<'
     conf.replica_priority =
         priority.and_then(|p| p.try_into().ok()).unwrap_or(conf.replica_priority);
     conf.replicaof =
-        (i != MASTER).then(|| ReplicaOf { host: ip(0, MASTER).to_string(), port: PORT });
+        (process != MASTER).then(|| ReplicaOf { host: ip(0, MASTER).to_string(), port: PORT });
 }
 
 fn make_sentinel(node: &mut PicturedNode, position: usize, master: &Fields) {

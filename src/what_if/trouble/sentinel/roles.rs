@@ -31,10 +31,10 @@ pub(super) fn add(picture: &mut Picture, roster: &SentinelRoster<'_>) {
 fn add_named_masters(picture: &mut Picture, roster: &SentinelRoster<'_>) -> usize {
     let mut named = MASTER;
     let mut masters = BTreeSet::from([MASTER]);
-    for (view, &sentinel) in roster.views.iter().zip(&roster.owners) {
+    for (sentinel, view) in roster.replies() {
         let master = roster.named_by(view).unwrap_or(MASTER);
-        let is_newer =
-            view.epoch() > roster.views[0].epoch() && !is_replica(view.master, roster.evidence);
+        let is_newer = view.epoch() > roster.oldest_view().epoch()
+            && !is_replica(view.master, roster.evidence);
         masters.insert(master);
         if master == MASTER || master == named {
             continue;

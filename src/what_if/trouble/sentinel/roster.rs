@@ -39,10 +39,12 @@ impl SentinelReplies<'_> {
 pub(super) struct SentinelRoster<'a> {
     pub evidence: &'a Evidence,
     pub views: Vec<SentinelReplies<'a>>,
+    /// `None` for a sentinel that has replied without showing its address.
     pub addresses: Vec<Option<Address>>,
+    /// The number of servers.
     pub servers: usize,
     /// The position of each view's sentinel in `addresses`.
-    pub owners: Vec<usize>,
+    owners: Vec<usize>,
 }
 
 impl<'a> SentinelRoster<'a> {
@@ -66,9 +68,10 @@ impl<'a> SentinelRoster<'a> {
         }
         let mut owners = Vec::new();
         for view in &views {
-            let owner = owner(view, &addresses[servers..]).map(|sentinel| servers + sentinel);
-            owners.push(owner.unwrap_or(addresses.len()));
-            if owner.is_none() {
+            if let Some(listed) = owner(view, &addresses[servers..]) {
+                owners.push(servers + listed);
+            } else {
+                owners.push(addresses.len());
                 addresses.push(view.witness.address.clone());
             }
         }
@@ -76,6 +79,20 @@ impl<'a> SentinelRoster<'a> {
             add_address(&mut addresses, Some(address));
         }
         Some(SentinelRoster { evidence, views, addresses, servers, owners })
+    }
+
+    pub fn is_sentinel(&self, process: usize) -> bool {
+        process >= self.servers
+    }
+
+    /// Returns the replies that name the [`MASTER`].
+    pub fn oldest_view(&self) -> &SentinelReplies<'a> {
+        &self.views[0]
+    }
+
+    /// Returns each sentinel that has replied, with its replies.
+    pub fn replies(&self) -> impl Iterator<Item = (usize, &SentinelReplies<'a>)> {
+        self.owners.iter().copied().zip(&self.views)
     }
 
     pub fn find(&self, address: Option<Address>) -> Option<usize> {
@@ -90,7 +107,7 @@ impl<'a> SentinelRoster<'a> {
     /// Returns what each sentinel knows about a process.
     pub fn records(&self, process: usize) -> impl Iterator<Item = (usize, &'a Fields)> {
         let at = self.addresses[process].as_ref();
-        self.views.iter().zip(&self.owners).filter_map(move |(view, &owner)| {
+        self.replies().filter_map(move |(owner, view)| {
             let mut records = view.witness.records.iter();
             Some((owner, records.find(|record| Address::of_record(record).as_ref() == at)?))
         })

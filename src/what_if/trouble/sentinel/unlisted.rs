@@ -47,7 +47,7 @@ fn signs(picture: &Picture, roster: &SentinelRoster<'_>) -> Vec<UnlistedSign> {
         |node: &&PicturedNode| node.is_sentinel() && node.presence == Presence::Stopped;
     let connected = known - picture.nodes.iter().filter(is_stopped).count();
     let subscribers = picture.nodes.iter().filter_map(|node| node.number(HELLO)).max().unwrap_or(0);
-    let quorum = number(roster.views[0].master, "quorum").unwrap_or(0);
+    let quorum = number(roster.oldest_view().master, "quorum").unwrap_or(0);
     if subscribers > connected as i64 {
         signs.push(UnlistedSign::MoreSubscribers { subscribers, connected });
     } else if quorum > known as i64 && !picture.is_cut_short {
