@@ -8,22 +8,14 @@ use std::sync::Arc;
 use super::last_action::{LastAction, Snapshots};
 use super::protection::Protection;
 use super::service_cache::ServiceCache;
+use super::write_history::WriteHistory;
 use crate::base::{Dur, Lang, SimTime};
 use crate::check::ledger::WriteSet;
-use crate::check::{Book, Cause, Ledger, ledger};
+use crate::check::{Book, Cause, Ledger};
 use crate::explain::{RunningPromotions, recap::Recap, summary::Lost};
 use crate::service::{Account, RunningAccount, Service, Span};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
 use crate::world::{World, plan::Plan, timeline::Timeline};
-
-/// Interval between write count snapshots. An event such as a failover or an accepted write
-/// triggers the next snapshot early, but no sooner than [`MIN_INTERVAL`] after the previous one.
-const SNAPSHOT_PERIOD: Dur = Dur::ms(500);
-/// Minimum interval between write count snapshots. Without it, resharding would add thousands of
-/// entries.
-const MIN_INTERVAL: Dur = Dur::ms(20);
-/// Maximum number of clients for which per-client write counts are kept.
-const MAX_SEPARATE_CLIENTS: usize = 8;
 
 /// The replacement of a master by one of its replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,13 +38,7 @@ pub struct Accounts {
     seed: u64,
     /// Number of user actions that the counts reflect.
     actions: usize,
-    /// Timestamped snapshots of the write counts. Each is valid until the next one.
-    snapshots: Vec<(SimTime, Ledger)>,
-    /// Like `snapshots`, but separately for each client. Recorded only if there are 2 to
-    /// [`MAX_SEPARATE_CLIENTS`] clients.
-    by_client: Vec<(SimTime, Vec<Ledger>)>,
-    /// The lost writes, recorded whenever their number changes.
-    lost: Vec<(SimTime, WriteSet)>,
+    writes: WriteHistory,
     /// The outages of the counting run.
     outages: Vec<Span>,
     counted_service: ServiceCache,
@@ -66,9 +52,6 @@ pub struct Accounts {
     takeovers: Vec<Takeover>,
     /// The length of the trace when it was last searched for promotions.
     searched_events: usize,
-    /// When the last write count snapshot was taken, and when the next one is due.
-    last_snapshot: SimTime,
-    next_snapshot: SimTime,
 }
 
 impl Accounts {
@@ -78,9 +61,7 @@ impl Accounts {
             plan: timeline.plan(),
             seed: timeline.world().seed,
             actions: timeline.actions().len(),
-            snapshots: Vec::new(),
-            by_client: Vec::new(),
-            lost: Vec::new(),
+            writes: WriteHistory::default(),
             outages: Vec::new(),
             counted_service: ServiceCache::default(),
             shown_service: ServiceCache::default(),
@@ -89,8 +70,6 @@ impl Accounts {
             promotions: RunningPromotions::default(),
             takeovers: Vec::new(),
             searched_events: 0,
-            last_snapshot: SimTime::ZERO,
-            next_snapshot: SimTime::ZERO,
         }
     }
 
@@ -114,18 +93,18 @@ impl Accounts {
     }
 
     pub fn at(&self, t: SimTime) -> Option<&Ledger> {
-        last_before(&self.snapshots, t)
+        self.writes.totals.at(t)
     }
 
     /// Returns the writes that have been lost by time `t`, if there are any.
     pub(crate) fn lost_at(&self, t: SimTime) -> Option<&WriteSet> {
-        last_before(&self.lost, t)
+        self.writes.lost.at(t)
     }
 
     /// Returns the write counts of each client in plan order, or `None` if there is only one client
     /// or too many.
     pub(crate) fn by_client(&self, t: SimTime) -> Option<&[Ledger]> {
-        last_before(&self.by_client, t).map(Vec::as_slice)
+        self.writes.by_client.at(t).map(Vec::as_slice)
     }
 
     /// Returns the length of the longest outage up to `t`, or `None` if there has been none.
@@ -179,7 +158,7 @@ impl Accounts {
 
     /// Returns all write count snapshots with their timestamps.
     pub fn pages(&self) -> &[(SimTime, Ledger)] {
-        &self.snapshots
+        &self.writes.totals.changes
     }
 
     /// Processes up to `events` more events of the run, and updates the counts.
@@ -199,42 +178,17 @@ impl Accounts {
         for _ in 0..events {
             if world.next_time().is_none_or(|next| next > to) {
                 world.run_until(to);
-                self.take_snapshot(&world, &mut book);
+                self.writes.take_snapshot(&world, &mut book);
                 break;
             }
             let before = world.trace.events.len();
             world.step();
             book.watch(&world);
-            if world.trace.events[before..].iter().any(may_change_counts) {
-                self.next_snapshot = self.next_snapshot.min(self.last_snapshot + MIN_INTERVAL);
-            }
-            if world.formed_at.is_some() && world.now() >= self.next_snapshot {
-                self.last_snapshot = world.now();
-                self.next_snapshot = world.now() + SNAPSHOT_PERIOD;
-                self.take_snapshot(&world, &mut book);
-            }
+            self.writes.follow(&world, &mut book, &world.trace.events[before..]);
         }
         self.update_promotions(&world);
         self.update_outages(&world);
         self.counting_run = Some((world, book));
-    }
-
-    fn take_snapshot(&mut self, world: &World, book: &mut Book) {
-        book.read_histories(world);
-        let book = &book.closed_copy(world);
-        let counts = ledger(world, book, None);
-        if counts.lost != self.snapshots.last().map_or(0, |(_, before)| before.lost) {
-            self.lost.push((world.now(), book.lost_writes(world)));
-        }
-        push_if_changed(&mut self.snapshots, world.now(), counts);
-        if (2..=MAX_SEPARATE_CLIENTS).contains(&self.clients()) {
-            let each = self
-                .plan
-                .clients
-                .iter()
-                .map(|c| ledger::ledger_of_client(world, book, Some(&c.name)));
-            push_if_changed(&mut self.by_client, world.now(), each.collect());
-        }
     }
 
     fn update_promotions(&mut self, world: &World) {
@@ -257,28 +211,12 @@ impl Accounts {
 
     /// Returns the times at which acknowledged writes were lost, with the number of lost writes.
     pub fn losses(&self) -> impl DoubleEndedIterator<Item = (SimTime, u64)> + '_ {
-        (0..self.snapshots.len()).filter_map(|i| {
-            let (at, counts) = &self.snapshots[i];
-            let before = if i == 0 { 0 } else { self.snapshots[i - 1].1.lost };
-            (counts.lost > before).then(|| (*at, counts.lost - before))
-        })
+        self.writes.losses()
     }
 
     /// Returns when writes were last lost up to `t`, and why most of them were.
     pub(crate) fn latest_cause_of_loss(&self, t: SimTime) -> Option<(SimTime, Cause)> {
-        let past = &self.snapshots[..self.snapshots.partition_point(|(at, _)| *at <= t)];
-        for (index, (at, counts)) in past.iter().enumerate().rev() {
-            let earlier = past[..index].last().map(|(_, counts)| &counts.lost_by_cause);
-            let growth = |cause: &Cause| {
-                let before = earlier.and_then(|lost| lost.get(cause)).copied().unwrap_or(0);
-                counts.lost_by_cause[cause].saturating_sub(before)
-            };
-            let grown = counts.lost_by_cause.keys().copied().filter(|cause| growth(cause) > 0);
-            if let Some(cause) = grown.max_by_key(growth) {
-                return Some((*at, cause));
-            }
-        }
-        None
+        self.writes.latest_cause_of_loss(t)
     }
 
     pub fn next_loss(&self, after: SimTime) -> Option<SimTime> {
@@ -294,30 +232,6 @@ impl Accounts {
 pub(super) fn counting_world(plan: &Arc<Plan>, seed: u64) -> World {
     let level = if plan.has_sentinels() { Level::Notice } else { Level::Headline };
     World::new(Arc::clone(plan), seed, level)
-}
-
-fn may_change_counts(event: &Event) -> bool {
-    matches!(
-        event.fact,
-        Fact::Promoted { .. }
-            | Fact::SlotsMoved { .. }
-            | Fact::Ready { .. }
-            | Fact::Killed
-            | Fact::WriteAccepted { .. }
-    )
-}
-
-/// Returns the latest value recorded at or before `t`.
-fn last_before<T>(all: &[(SimTime, T)], t: SimTime) -> Option<&T> {
-    let i = all.partition_point(|(at, _)| *at <= t);
-    i.checked_sub(1).map(|i| &all[i].1)
-}
-
-/// Appends a value, unless it equals the previous one.
-fn push_if_changed<T: PartialEq>(all: &mut Vec<(SimTime, T)>, now: SimTime, value: T) {
-    if all.last().is_none_or(|(_, last)| *last != value) {
-        all.push((now, value));
-    }
 }
 
 fn is_promotion(event: &Event) -> bool {

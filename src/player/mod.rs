@@ -53,6 +53,7 @@ pub mod steps;
 pub mod text;
 pub mod transcript;
 pub mod words;
+mod write_history;
 
 /// The largest deployment, in nodes, for which the player runs copies between frames.
 pub(crate) const MAX_RERUN_NODES: usize = 30;
