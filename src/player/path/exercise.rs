@@ -57,7 +57,20 @@ struct CheckResult {
     left_at: Dur,
 }
 
+/// What the learner can ask for while working. Enter goes through these in order.
+#[derive(Clone, Copy)]
+enum ExerciseRequest {
+    Check,
+    Hint,
+    Solution,
+    GiveUp,
+}
+
 impl CheckResult {
+    fn is_unexplained_failure(&self) -> bool {
+        !all_met(&self.results) && self.mistake.is_none() && !self.is_harmful()
+    }
+
     fn is_harmful(&self) -> bool {
         self.results.iter().any(|met| met.is_about_harm && !met.ok)
     }
@@ -178,7 +191,7 @@ impl LessonPath {
 
     fn give_hint(&mut self, attempt: ExerciseAttempt<'_>) {
         let is_checked = self.exercise.checked.as_deref() == Some(attempt.actions);
-        if !is_checked && !self.assignment.faults.is_empty() {
+        if !is_checked && self.is_exam() {
             let answer = self.assignment.steps_of(attempt.actions);
             self.exercise.repaired =
                 repaired_faults(&self.assignment.check_goals(&answer, attempt.now));
@@ -186,16 +199,15 @@ impl LessonPath {
         self.exercise.hints.extend(self.next_hint());
     }
 
-    /// Returns what Enter does while the learner works. `Skip` means going on unsolved.
-    fn next_help(&self, attempt: ExerciseAttempt<'_>) -> LessonInput {
+    fn request_of_enter(&self, attempt: ExerciseAttempt<'_>) -> ExerciseRequest {
         if self.exercise.checked.as_deref() != Some(attempt.actions) {
-            LessonInput::Check
+            ExerciseRequest::Check
         } else if self.next_hint().is_some() {
-            LessonInput::Hint
+            ExerciseRequest::Hint
         } else if !self.exercise.shows_solution {
-            LessonInput::Solution
+            ExerciseRequest::Solution
         } else {
-            LessonInput::Skip
+            ExerciseRequest::GiveUp
         }
     }
 
@@ -211,62 +223,75 @@ impl LessonPath {
                 }
                 return;
             }
+            // Any input closes a failed check, and Enter and Check do nothing more.
             self.clock = LessonClock::at(self.clock.run, outcome.left_at);
             self.exercise.outcome = None;
             if matches!(input, LessonInput::Enter | LessonInput::Check) {
                 return;
             }
         }
-        match input {
-            LessonInput::Enter => self.handle_exercise_input(&self.next_help(attempt), attempt),
-            LessonInput::Check => self.check_exercise(attempt),
-            LessonInput::Hint => self.give_hint(attempt),
-            LessonInput::Solution => {
-                // The solution is written for a run in which nothing else has been done.
-                self.begin_exercise();
-                self.exercise.checked = Some(Vec::new());
-                self.exercise.hints = (0..self.assignment.exercise.hints.len()).collect();
-                self.exercise.shows_solution = true;
-            }
-            LessonInput::Skip => self.forward(),
-            _ => {}
+        let request = match input {
+            LessonInput::Enter => self.request_of_enter(attempt),
+            LessonInput::Check => ExerciseRequest::Check,
+            LessonInput::Hint => ExerciseRequest::Hint,
+            LessonInput::Solution => ExerciseRequest::Solution,
+            LessonInput::Skip => ExerciseRequest::GiveUp,
+            _ => return,
+        };
+        match request {
+            ExerciseRequest::Check => self.check_exercise(attempt),
+            ExerciseRequest::Hint => self.give_hint(attempt),
+            ExerciseRequest::Solution => self.show_solution(),
+            ExerciseRequest::GiveUp => self.forward(),
         }
+    }
+
+    fn show_solution(&mut self) {
+        // The solution is written for a run in which nothing else has been done.
+        self.begin_exercise();
+        // Neither a check of that run nor a hint is worth offering.
+        self.exercise.checked = Some(Vec::new());
+        self.exercise.hints = (0..self.assignment.exercise.hints.len()).collect();
+        self.exercise.shows_solution = true;
+    }
+
+    /// Returns whether the faults were drawn from the seed.
+    fn is_exam(&self) -> bool {
+        !self.assignment.faults.is_empty()
     }
 
     fn check_exercise(&mut self, attempt: ExerciseAttempt<'_>) {
         let end = self.assignment.exercise.end.max(attempt.now);
         let answer = self.assignment.steps_of(attempt.actions);
-        let results = self.assignment.check(&answer, end);
-        self.exercise.repaired = repaired_faults(&results);
-        if all_met(&results) || !self.exercise.has_passed {
+        let outcome = self.judge(&answer, attempt, end);
+        let has_passed = all_met(&outcome.results);
+        self.exercise.repaired = repaired_faults(&outcome.results);
+        if has_passed || !self.exercise.has_passed {
             let repaired = self.exercise.repaired.clone();
             self.exercise.best = Some(CheckedAnswer { steps: answer, checked_at: end, repaired });
         }
-        let earlier = self.exercise.checked.as_ref().map_or(0, Vec::len);
-        let mut outcome = CheckResult {
-            results,
-            baseline: Vec::new(),
-            mistake: None,
-            is_repeated: earlier > 0,
-            left_at: attempt.now,
-        };
-        if all_met(&outcome.results) {
-            outcome.baseline = self.assignment.check_goals(&[], end);
-            self.exercise.has_passed = true;
-        } else {
-            // The latest commands explain the result better than those of an earlier try.
-            let latest = attempt.actions.get(earlier..).unwrap_or(&[]);
-            let made_in = |actions| self.find_mistake(actions, &outcome.results);
-            outcome.mistake = made_in(latest).or_else(|| made_in(attempt.actions));
-            let lacks_advice = outcome.mistake.is_none() && !outcome.is_harmful();
-            // The result of an exam counts the hints, so there they come only on request.
-            if lacks_advice && !attempt.actions.is_empty() && self.assignment.faults.is_empty() {
-                self.exercise.hints.extend(self.next_hint());
-            }
+        self.exercise.has_passed |= has_passed;
+        // The result of an exam counts the hints, so there they come only on request.
+        if outcome.is_unexplained_failure() && !attempt.actions.is_empty() && !self.is_exam() {
+            self.exercise.hints.extend(self.next_hint());
         }
         self.exercise.checked = Some(attempt.actions.to_vec());
         self.exercise.outcome = Some(outcome);
         self.clock = LessonClock { run: self.clock.run, from: attempt.now, to: end };
+    }
+
+    fn judge(&self, answer: &[Step], attempt: ExerciseAttempt<'_>, end: Dur) -> CheckResult {
+        let results = self.assignment.check(answer, end);
+        let earlier = self.exercise.checked.as_ref().map_or(0, Vec::len);
+        let (baseline, mistake) = if all_met(&results) {
+            (self.assignment.check_goals(&[], end), None)
+        } else {
+            // The latest commands explain the result better than those of an earlier try.
+            let latest = attempt.actions.get(earlier..).unwrap_or(&[]);
+            let made_in = |actions| self.find_mistake(actions, &results);
+            (Vec::new(), made_in(latest).or_else(|| made_in(attempt.actions)))
+        };
+        CheckResult { results, baseline, mistake, is_repeated: earlier > 0, left_at: attempt.now }
     }
 
     /// Returns the first mistake whose steps are among the actions, and that misses the same goals.
@@ -283,7 +308,7 @@ impl LessonPath {
     pub(super) fn exercise_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
         let task = &self.assignment.task;
         card.heading = words::EXERCISE.get(lang).into();
-        if !self.assignment.faults.is_empty() {
+        if self.is_exam() {
             card.heading += &tr!(lang, " · seed {}", " · 种子 {}", self.seed);
         }
         card.cue.is_blind = task.blind;
@@ -337,7 +362,7 @@ impl LessonPath {
     fn example_node(&self) -> &str {
         let is_killed = |name: &str| {
             let mut steps = self.assignment.exercise.steps.iter();
-            self.assignment.faults.is_empty()
+            !self.is_exam()
                 && steps.any(|step| matches!(&step.action, Action::Kill { node } if node == name))
         };
         let nodes = &self.assignment.plan.nodes;
@@ -371,11 +396,11 @@ impl LessonPath {
                 "要把命令发给 {node}，在前面写上它的名字：`{node}> PING`。另见 `help`。"
             ));
         }
-        let enter = match self.next_help(attempt) {
-            LessonInput::Check => words::CHECK,
-            LessonInput::Hint => words::GET_HINT,
-            LessonInput::Solution => words::GET_SOLUTION,
-            _ => words::GIVE_UP,
+        let enter = match self.request_of_enter(attempt) {
+            ExerciseRequest::Check => words::CHECK,
+            ExerciseRequest::Hint => words::GET_HINT,
+            ExerciseRequest::Solution => words::GET_SOLUTION,
+            ExerciseRequest::GiveUp => words::GIVE_UP,
         };
         card.button(LessonInput::Enter, enter.get(lang));
         card.button(LessonInput::Exercise, words::START_OVER.get(lang));

@@ -18,6 +18,7 @@ mod dial;
 mod exercise;
 mod question;
 mod report;
+mod stops;
 #[cfg(test)]
 mod tests;
 mod words;
@@ -33,6 +34,8 @@ use self::exercise::ExerciseState;
 pub(crate) use self::exercise::{ExerciseAttempt, goal_line, solution_lines};
 pub use self::question::Reply;
 pub(crate) use self::report::ExamReport;
+pub(crate) use self::stops::Stop;
+use self::stops::{ScheduledStop, stops};
 use super::answers::command;
 use super::panels::Ink;
 use super::stage::Phrase;
@@ -50,24 +53,6 @@ const TIME_BETWEEN_STOPS: Dur = Dur::secs(4);
 /// The maximum length of a typed key and of a typed number, in characters.
 const MAX_KEY: usize = 40;
 const MAX_DIGITS: usize = 9;
-
-/// The numbers are indices of the lesson's texts, questions and bugs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Stop {
-    Goal,
-    Say(usize),
-    Ask(usize),
-    Answer(usize),
-    Keys,
-    Dial,
-    Bug(usize),
-    Exercise,
-    /// The result of an exercise that was drawn from the seed.
-    Report,
-    Summary,
-    Notes,
-    Commands,
-}
 
 /// Which run the stage shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -106,13 +91,6 @@ impl LessonClock {
     }
 }
 
-#[derive(Clone, Copy)]
-struct ScheduledStop {
-    stop: Stop,
-    /// `None` unless the stop belongs to the lesson's own run.
-    at: Option<Dur>,
-}
-
 /// A learner's way through one lesson.
 pub(crate) struct LessonPath {
     name: String,
@@ -137,9 +115,15 @@ pub(crate) struct LessonPath {
     dial: DialState,
     bug: BugState,
     exercise: ExerciseState,
-    is_finished: bool,
-    /// Whether the learner has left for the next lesson of the core path.
-    follows_core: bool,
+    /// Set if the latest input has finished the lesson.
+    exit: Option<LessonExit>,
+}
+
+/// Where the learner goes from the last stop.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LessonExit {
+    NextLesson,
+    CorePath,
 }
 
 /// Returns the title of a lesson, with its number and its section of the textbook.
@@ -160,66 +144,6 @@ pub(crate) fn title(lesson: &Lesson, lang: Lang) -> Phrase {
     };
     let bare = lesson.title.get(lang);
     phrase.or(format!("{number} · {name}")).or(format!("{number} · {bare}"))
-}
-
-/// The order of stops that have the same time.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum StopOrder {
-    /// The answer to an earlier question comes before the texts, which may give it away.
-    Answer,
-    Text,
-    Keys,
-    /// A question, and its answer if that is known immediately.
-    Question,
-    Last,
-}
-
-fn stops(lesson: &Lesson, staging: &Staging) -> Vec<ScheduledStop> {
-    let mut timed = Vec::new();
-    for (i, say) in lesson.says.iter().enumerate() {
-        timed.push((say.at, StopOrder::Text, Stop::Say(i)));
-    }
-    for (i, prediction) in lesson.predictions.iter().enumerate() {
-        timed.push((prediction.at, StopOrder::Question, Stop::Ask(i)));
-        let is_immediate = prediction.until == prediction.at;
-        let order = if is_immediate { StopOrder::Question } else { StopOrder::Answer };
-        timed.push((prediction.until, order, Stop::Answer(i)));
-    }
-    if let Some(keys) = &staging.keys {
-        let last = timed.iter().map(|(at, ..)| *at).max().unwrap_or_default();
-        timed.push(match keys.at {
-            Some(at) => (at, StopOrder::Keys, Stop::Keys),
-            None => (last, StopOrder::Last, Stop::Keys),
-        });
-    }
-    timed.sort_by_key(|(at, order, _)| (*at, *order));
-    let mut all = vec![ScheduledStop { stop: Stop::Goal, at: Some(Dur::ZERO) }];
-    all.extend(timed.into_iter().map(|(at, _, stop)| ScheduledStop { stop, at: Some(at) }));
-    all.extend(
-        closing_stops(lesson, staging).into_iter().map(|stop| ScheduledStop { stop, at: None }),
-    );
-    all
-}
-
-/// Returns the stops that follow the lesson's own run.
-fn closing_stops(lesson: &Lesson, staging: &Staging) -> Vec<Stop> {
-    let mut rest = Vec::new();
-    if staging.dial.is_some() {
-        rest.push(Stop::Dial);
-    }
-    rest.extend((0..staging.bugs.len()).map(Stop::Bug));
-    rest.push(Stop::Exercise);
-    if staging.draws_incident() {
-        rest.push(Stop::Report);
-    }
-    rest.push(Stop::Summary);
-    if !lesson.notes.is_empty() {
-        rest.push(Stop::Notes);
-    }
-    if !lesson.commands.is_empty() {
-        rest.push(Stop::Commands);
-    }
-    rest
 }
 
 impl LessonPath {
@@ -249,8 +173,7 @@ impl LessonPath {
             dial: DialState::default(),
             bug: BugState::default(),
             exercise: ExerciseState::default(),
-            is_finished: false,
-            follows_core: false,
+            exit: None,
             lesson,
             staging,
             source,
@@ -306,12 +229,12 @@ impl LessonPath {
 
     /// Returns whether the learner has pressed Enter at the last stop.
     pub fn is_finished(&self) -> bool {
-        self.is_finished
+        self.exit.is_some()
     }
 
     /// Returns the number of the built-in lesson to open when this one is finished.
     pub fn next_lesson(&self) -> Option<u32> {
-        if self.follows_core {
+        if self.exit == Some(LessonExit::CorePath) {
             return self.core_shortcut();
         }
         self.has_next.then_some(self.lesson.order + 1)
@@ -328,14 +251,21 @@ impl LessonPath {
 
     /// Handles an input. `attempt` matters only in the exercise.
     pub fn press(&mut self, input: LessonInput, attempt: ExerciseAttempt<'_>) {
-        self.is_finished = false;
-        self.follows_core = input == LessonInput::Core && self.core_shortcut().is_some();
-        match (input, self.stop()) {
-            _ if self.follows_core => self.is_finished = true,
-            (LessonInput::Exercise, _) => self.visit(Stop::Exercise),
-            (LessonInput::Back, _) => self.back(),
-            (LessonInput::Enter, _) if self.clock.is_playing() => self.arrive(),
+        self.exit = None;
+        match input {
+            LessonInput::Core if self.core_shortcut().is_some() => {
+                self.exit = Some(LessonExit::CorePath);
+            }
+            LessonInput::Exercise => self.visit(Stop::Exercise),
+            LessonInput::Back => self.back(),
+            LessonInput::Enter if self.clock.is_playing() => self.arrive(),
             _ if self.clock.is_playing() => {}
+            _ => self.press_at_stop(input, attempt),
+        }
+    }
+
+    fn press_at_stop(&mut self, input: LessonInput, attempt: ExerciseAttempt<'_>) {
+        match (input, self.stop()) {
             (LessonInput::Type(text), Stop::Keys) => {
                 self.typed = text.chars().filter(|c| !c.is_control()).take(MAX_KEY).collect();
             }
@@ -345,7 +275,7 @@ impl LessonPath {
             (LessonInput::Highlight(i), _) if i < self.choice_count() => self.highlighted = i,
             (LessonInput::Choose(i), _) if i < self.choice_count() => {
                 self.highlighted = i;
-                self.press(LessonInput::Enter, attempt);
+                self.press_at_stop(LessonInput::Enter, attempt);
             }
             (LessonInput::Enter, Stop::Ask(i)) => self.give_answer(i),
             (LessonInput::Skip, Stop::Ask(_)) => self.forward(),
@@ -391,7 +321,7 @@ impl LessonPath {
 
     fn forward(&mut self) {
         let Some(next) = (self.index + 1..self.stops.len()).find(|i| !self.is_answered(*i)) else {
-            self.is_finished = true;
+            self.exit = Some(LessonExit::NextLesson);
             return;
         };
         match self.stops[self.index].at.zip(self.stops[next].at) {

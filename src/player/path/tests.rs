@@ -73,39 +73,59 @@ fn has_effect(assignment: &Assignment, before: &[Step], fault: &Step) -> bool {
         .is_ok_and(|it| !it.actions.is_empty())
 }
 
+#[derive(Clone, Copy)]
+enum FaultOrder {
+    Alone,
+    BeforeSolution,
+    AfterSolution,
+}
+
+struct AnswerWithFault<'a> {
+    lesson: usize,
+    assignment: &'a Assignment,
+    fault: String,
+    order: FaultOrder,
+}
+
+impl AnswerWithFault<'_> {
+    fn lines(&self) -> String {
+        match self.order {
+            FaultOrder::Alone => self.fault.clone(),
+            FaultOrder::BeforeSolution => format!("{}; solve", self.fault),
+            FaultOrder::AfterSolution => format!("solve; {}", self.fault),
+        }
+    }
+
+    fn passes_wrongly(&self) -> bool {
+        let steps = typed(self.assignment, &self.lines());
+        let fault = match self.order {
+            FaultOrder::Alone | FaultOrder::BeforeSolution => 0,
+            FaultOrder::AfterSolution => steps.len() - 1,
+        };
+        missed(self.assignment, &self.lines()).is_empty()
+            && has_effect(self.assignment, &steps[..fault], &steps[fault])
+            && !ASKED_FOR.contains(&(self.lesson, self.fault.as_str()))
+    }
+}
+
 #[test]
 fn no_exercise_passes_with_a_fault_that_it_does_not_ask_for() {
-    let all = Vec::from_iter((1..=library::count()).map(|lesson| (lesson, assignment(lesson))));
-    let mut cases = Vec::new();
-    for (lesson, assignment) in &all {
+    let all = Vec::from_iter((1..=library::count()).map(assignment));
+    let mut answers = Vec::new();
+    for (lesson, assignment) in (1..).zip(&all) {
         for node in &assignment.plan.nodes {
             for verb in ["kill", "pause", "cut"] {
-                let fault = format!("{verb} {}", node.name);
-                for lines in [fault.clone(), format!("{fault}; solve"), format!("solve; {fault}")] {
-                    cases.push((*lesson, assignment, lines));
+                for order in
+                    [FaultOrder::Alone, FaultOrder::BeforeSolution, FaultOrder::AfterSolution]
+                {
+                    let fault = format!("{verb} {}", node.name);
+                    answers.push(AnswerWithFault { lesson, assignment, fault, order });
                 }
             }
         }
     }
-    let cases = sweep::every(149, cases);
-    let passes = |(lesson, assignment, lines): &(usize, &Assignment, String)| {
-        missed(assignment, lines).is_empty().then(|| (*lesson, lines.clone()))
-    };
-    let passed: Vec<(usize, String)> = cases.par_iter().filter_map(passes).collect();
-    println!("{} of {} answers pass", passed.len(), cases.len());
-    let mut wrong = Vec::new();
-    for (lesson, lines) in passed {
-        let assignment = &all[lesson - 1].1;
-        let steps = typed(assignment, &lines);
-        let fault = if lines.starts_with("solve") { steps.len() - 1 } else { 0 };
-        if !has_effect(assignment, &steps[..fault], &steps[fault]) {
-            println!("without effect: {lesson}: {lines}");
-        } else if ASKED_FOR.iter().any(|(other, it)| *other == lesson && lines.contains(it)) {
-            println!("asked for: {lesson}: {lines}");
-        } else {
-            wrong.push((lesson, lines));
-        }
-    }
+    let wrong = sweep::every(149, answers).into_par_iter().filter(AnswerWithFault::passes_wrongly);
+    let wrong: Vec<_> = wrong.map(|answer| (answer.lesson, answer.lines())).collect();
     assert_eq!(wrong, []);
 }
 

@@ -1,0 +1,91 @@
+//! The stops of a lesson, and their order.
+
+use crate::base::Dur;
+use crate::scenario::Lesson;
+use crate::scenario::lesson::staging::Staging;
+
+/// The numbers are indices of the lesson's texts, questions and bugs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stop {
+    Goal,
+    Say(usize),
+    Ask(usize),
+    Answer(usize),
+    Keys,
+    Dial,
+    Bug(usize),
+    Exercise,
+    /// The result of an exercise that was drawn from the seed.
+    Report,
+    Summary,
+    Notes,
+    Commands,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct ScheduledStop {
+    pub stop: Stop,
+    /// `None` unless the stop belongs to the lesson's own run.
+    pub at: Option<Dur>,
+}
+
+/// The order of stops that have the same time.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum StopOrder {
+    /// The answer to an earlier question comes before the texts, which may give it away.
+    Answer,
+    Text,
+    Keys,
+    /// A question, and its answer if that is known immediately.
+    Question,
+    Last,
+}
+
+pub(super) fn stops(lesson: &Lesson, staging: &Staging) -> Vec<ScheduledStop> {
+    let mut timed = Vec::new();
+    for (i, say) in lesson.says.iter().enumerate() {
+        timed.push((say.at, StopOrder::Text, Stop::Say(i)));
+    }
+    for (i, prediction) in lesson.predictions.iter().enumerate() {
+        timed.push((prediction.at, StopOrder::Question, Stop::Ask(i)));
+        let is_immediate = prediction.until == prediction.at;
+        let order = if is_immediate { StopOrder::Question } else { StopOrder::Answer };
+        timed.push((prediction.until, order, Stop::Answer(i)));
+    }
+    if let Some(keys) = &staging.keys {
+        let last = timed.iter().map(|(at, ..)| *at).max().unwrap_or_default();
+        timed.push(match keys.at {
+            Some(at) => (at, StopOrder::Keys, Stop::Keys),
+            None => (last, StopOrder::Last, Stop::Keys),
+        });
+    }
+    timed.sort_by_key(|(at, order, _)| (*at, *order));
+    let mut all = vec![ScheduledStop { stop: Stop::Goal, at: Some(Dur::ZERO) }];
+    all.extend(timed.into_iter().map(|(at, _, stop)| ScheduledStop { stop, at: Some(at) }));
+    all.extend(
+        closing_stops(lesson, staging).into_iter().map(|stop| ScheduledStop { stop, at: None }),
+    );
+    all
+}
+
+/// Returns the stops that follow the lesson's own run.
+fn closing_stops(lesson: &Lesson, staging: &Staging) -> Vec<Stop> {
+    let mut rest = Vec::new();
+    if staging.dial.is_some() {
+        rest.push(Stop::Dial);
+    }
+    rest.extend((0..staging.bugs.len()).map(Stop::Bug));
+    rest.push(Stop::Exercise);
+    if staging.draws_incident() {
+        rest.push(Stop::Report);
+    }
+    rest.push(Stop::Summary);
+    if !lesson.notes.is_empty() {
+        rest.push(Stop::Notes);
+    }
+    if !lesson.commands.is_empty() {
+        rest.push(Stop::Commands);
+    }
+    rest
+}
+
