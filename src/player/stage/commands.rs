@@ -22,6 +22,16 @@ pub(super) struct Redirection {
     pub is_retried: bool,
 }
 
+enum RedirectionLeg {
+    Request,
+    Reply,
+    Retry,
+}
+
+/// The way of a redirection's dot. Each leg takes [`DOT_TRAVEL_TIME`].
+const LEGS: [RedirectionLeg; 3] =
+    [RedirectionLeg::Request, RedirectionLeg::Reply, RedirectionLeg::Retry];
+
 /// A command of the operator that a node has answered.
 #[derive(Clone, Copy)]
 struct AnsweredCommand<'a> {
@@ -111,16 +121,18 @@ impl Scene<'_> {
     /// Returns an arrow for each try, along which a dot goes there, back and on.
     fn redirection_arrows(&self, redirection: &Redirection) -> Vec<Arrow> {
         let Redirection { client, from, to, word, at, is_retried } = *redirection;
-        let mut first =
-            message(client, from, tr!(self.lang, "gets {word}", "收到 {word}"), Ink::Warn);
-        let mut second = message(client, to, tr!(self.lang, "again", "重发"), Ink::Good);
-        let way = (self.now().since(at).0 * u64::from(FULL_LENGTH) / DOT_TRAVEL_TIME.0) as u32;
-        match way / FULL_LENGTH {
-            0 => first.way = Some(way),
-            1 => first.way = Some(2 * FULL_LENGTH - way),
-            2 => second.way = Some(way - 2 * FULL_LENGTH),
-            _ => {}
-        }
+        let passed = self.now().since(at);
+        let way = fill(Dur(passed.0 % DOT_TRAVEL_TIME.0), DOT_TRAVEL_TIME);
+        let (first_way, second_way) = match LEGS.get((passed.0 / DOT_TRAVEL_TIME.0) as usize) {
+            Some(RedirectionLeg::Request) => (Some(way), None),
+            Some(RedirectionLeg::Reply) => (Some(FULL_LENGTH - way), None),
+            Some(RedirectionLeg::Retry) => (None, Some(way)),
+            None => (None, None),
+        };
+        let refused = tr!(self.lang, "gets {word}", "收到 {word}");
+        let again = tr!(self.lang, "again", "重发");
+        let first = Arrow { way: first_way, ..message(client, from, refused, Ink::Warn) };
+        let second = Arrow { way: second_way, ..message(client, to, again, Ink::Good) };
         if is_retried { vec![second, first] } else { vec![first] }
     }
 

@@ -54,6 +54,18 @@ enum WriteFate {
     CopiedTo(Vec<usize>),
 }
 
+impl WriteFate {
+    fn is_worrying(&self) -> bool {
+        matches!(
+            self,
+            WriteFate::DeletedExceptOn(_)
+                | WriteFate::Gone
+                | WriteFate::MissingOnNewMaster { .. }
+                | WriteFate::OnlyOn(_)
+        )
+    }
+}
+
 pub(super) fn words_of(request: &[String]) -> Vec<Bytes> {
     request.iter().map(|word| word.as_bytes().into()).collect()
 }
@@ -84,7 +96,7 @@ pub(super) fn shortened(text: &str, most: usize) -> String {
 }
 
 /// Returns a key with its sign, and with its value if that is short.
-fn pair(key: &[u8], value: Option<&Bytes>) -> String {
+fn key_label(key: &[u8], value: Option<&Bytes>) -> String {
     let key = word(key, LONG_KEY);
     match value.filter(|value| value.len() <= LONG_VALUE) {
         Some(value) => format!("{KEY_SIGN} {key}={}", word(value, LONG_KEY)),
@@ -139,27 +151,21 @@ impl Scene<'_> {
 
     /// Lists those of the named keys that a node has in its memory.
     pub(super) fn keys_on(&self, node: usize, named: &[Bytes]) -> Option<Phrase> {
-        let mut names = Vec::new();
-        let mut pairs = Vec::new();
-        let mut first = None;
-        for key in named {
-            let Some(stored) = self.stored(node, key) else { continue };
-            first.get_or_insert(key);
-            pairs.push(pair(key, stored.object.string()));
-            names.push(pair(key, None));
-        }
-        let short = word(first?, SHORT_KEY);
-        let more = if names.len() > 1 {
-            format!(" +{}{KEY_SIGN}", names.len() - 1)
-        } else {
-            String::new()
+        let held =
+            Vec::from_iter(named.iter().filter_map(|key| Some((key, self.stored(node, key)?))));
+        let ((first, stored), others) = held.split_first()?;
+        let more = match others.len() {
+            0 => String::new(),
+            count => format!(" +{count}{KEY_SIGN}"),
         };
+        let with_values = held.iter().map(|(key, stored)| key_label(key, stored.object.string()));
+        let without_values = held.iter().map(|(key, _)| key_label(key, None));
         let forms = [
-            pairs.join(" "),
-            names.join(" "),
-            format!("{}{more}", pairs[0]),
-            format!("{}{more}", names[0]),
-            format!("{KEY_SIGN} {short}{more}"),
+            Vec::from_iter(with_values).join(" "),
+            Vec::from_iter(without_values).join(" "),
+            key_label(first, stored.object.string()) + &more,
+            key_label(first, None) + &more,
+            format!("{KEY_SIGN} {}{more}", word(first, SHORT_KEY)),
             KEY_SIGN.into(),
         ];
         Some(Phrase::of(forms, Ink::Accent))
@@ -168,7 +174,7 @@ impl Scene<'_> {
     /// Returns the label of the latest write, while it is seen to travel.
     pub(super) fn travelling_write(&self) -> Option<String> {
         let write = self.followed_write().filter(|it| it.exchange.at >= self.ago(COMMAND_SHOWN))?;
-        Some(pair(&write.key, None))
+        Some(key_label(&write.key, None))
     }
 
     /// Returns the running nodes that have what the latest write has stored.
@@ -183,7 +189,7 @@ impl Scene<'_> {
 
     pub(super) fn followed_slot(&self) -> Option<SlotMark> {
         let key = &self.followed_write()?.key;
-        let label = Phrase::new(pair(key, None), Ink::Accent);
+        let label = Phrase::new(key_label(key, None), Ink::Accent);
         Some(SlotMark { slot: key_slot(key), label, lit: false })
     }
 
@@ -213,15 +219,15 @@ impl Scene<'_> {
         if exchange.status == CommandStatus::Failed {
             stations.push(Span::new(tr!(self.lang, "not stored", "没有写入"), Ink::Warn));
         } else if let Some(effect) = self.effect() {
-            let fate = self.describe_fate(self.fate(effect, node));
-            is_news |= matches!(fate.ink, Ink::Warn | Ink::Bad);
-            stations.push(fate);
+            let fate = self.fate(effect, node);
+            is_news |= fate.is_worrying();
+            stations.push(self.describe_fate(fate));
         }
         for station in &mut stations[1..] {
             station.text.insert_str(0, " → ");
         }
         let value = self.effect().and_then(|effect| effect.after.as_ref()?.object.string());
-        let row = FigureRow::text(pair(key, value), stations);
+        let row = FigureRow::text(key_label(key, value), stations);
         let lit = cue.has(&Pointer::LastWrite) || !cue.is_lesson && exchange.by_user && is_news;
         Some(Figure::new(vec![row], lit))
     }

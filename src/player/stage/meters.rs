@@ -1,6 +1,8 @@
 //! The two hurdles of a failover: enough voters must agree that the master is down, and a majority
 //! must vote for one candidate. Each meter counts what one node knows.
 
+use std::cmp::Reverse;
+
 use super::sentinels::main_group;
 use super::{Cue, Figure, FigureRow, Gauge, Scene, Span, suspicion::Suspicion};
 use crate::base::{Id, Localized, localized, tr};
@@ -13,12 +15,24 @@ use crate::world::probe::view::Opinion;
 
 const ELECTION: Localized = localized("election", "选举");
 
-/// How many of the voters there are for something, and how many it takes.
+/// How many voters it takes, and how many there are.
 #[derive(Clone, Copy)]
-struct VoterTally {
-    count: usize,
+struct VoterHurdle {
     needed: usize,
     voters: usize,
+}
+
+#[derive(Clone, Copy)]
+struct VoterTally {
+    hurdle: VoterHurdle,
+    count: usize,
+    is_met: bool,
+}
+
+impl VoterHurdle {
+    fn tally(self, count: usize) -> VoterTally {
+        VoterTally { hurdle: self, count, is_met: count >= self.needed }
+    }
 }
 
 /// The latest request for votes.
@@ -56,9 +70,9 @@ impl Scene<'_> {
             return Vec::new();
         }
         let latest = if let Some(ballot) = self.cluster_ballot() {
-            self.election_meter(ELECTION, self.empty_tally(), Some(ballot))
+            self.election_meter(ELECTION, self.majority_of_masters(), Some(ballot))
         } else if self.suspicion(cue).is_some_and(|suspicion| suspicion.count > 0) {
-            self.agreement_meter(self.empty_tally(), cue)
+            self.agreement_meter(cue)
         } else {
             return Vec::new();
         };
@@ -69,14 +83,8 @@ impl Scene<'_> {
         self.failover().is_some_and(|failover| failover.winner.is_none())
     }
 
-    fn meter(
-        &self,
-        label: Localized,
-        tally: VoterTally,
-        mut text: String,
-        is_met: bool,
-    ) -> FigureRow {
-        let VoterTally { count, needed, voters } = tally;
+    fn meter(&self, label: Localized, tally: VoterTally, mut text: String) -> FigureRow {
+        let VoterTally { hurdle: VoterHurdle { needed, voters }, count, is_met } = tally;
         let ink = match count {
             _ if is_met => Ink::Good,
             0 => Ink::Faint,
@@ -96,11 +104,11 @@ impl Scene<'_> {
     fn election_meter(
         &self,
         label: Localized,
-        all: VoterTally,
+        hurdle: VoterHurdle,
         ballot: Option<LatestBallot<'_>>,
     ) -> FigureRow {
         let count = ballot.as_ref().map_or(0, |ballot| ballot.votes);
-        let needed = all.needed;
+        let needed = hurdle.needed;
         let text = match ballot {
             Some(LatestBallot { candidate, epoch, .. }) => tr!(
                 self.lang,
@@ -113,7 +121,7 @@ impl Scene<'_> {
                 "没有选举；当选需要 {needed} 票"
             ),
         };
-        self.meter(label, VoterTally { count, ..all }, text, count >= needed)
+        self.meter(label, hurdle.tally(count), text)
     }
 
     fn sentinel_meters(&self, cue: &Cue) -> Option<Vec<Figure>> {
@@ -121,14 +129,25 @@ impl Scene<'_> {
         let running = views.iter().filter(|view| self.is_responsive(view.host.index()));
         let groups: Vec<(usize, &GroupView)> =
             running.filter_map(|view| Some((view.host.index(), main_group(view)?))).collect();
-        // A sentinel remembers what the others said about the old master for a few seconds.
-        let agreeing = |group: &GroupView| if group.master.s_down { group.agreeing } else { 0 };
-        let &(counter, group) = groups.iter().rev().max_by_key(|(sentinel, group)| {
-            (cue.eyes == Some(*sentinel), agreeing(group), group.voters)
-        })?;
-        let count = agreeing(group);
+        let (counter, group) = counting_sentinel(&groups, cue.eyes)?;
+        let mut meters = Vec::new();
+        if agreeing_sentinels(group) > 0 || cue.has(&Pointer::Quorum) {
+            let row = self.quorum_meter(counter, group);
+            meters.push(Figure::new(vec![row], cue.has(&Pointer::Quorum)));
+        }
+        let ballot = self.sentinel_ballot(&groups);
+        if ballot.is_some() && self.is_failover_open() || cue.has(&Pointer::Majority) {
+            let needed = majority(group.voters).max(group.quorum as usize);
+            let hurdle = VoterHurdle { needed, voters: group.voters };
+            let row = self.election_meter(localized("majority", "多数派"), hurdle, ballot);
+            meters.push(Figure::new(vec![row], cue.has(&Pointer::Majority)));
+        }
+        Some(meters)
+    }
+
+    fn quorum_meter(&self, counter: usize, group: &GroupView) -> FigureRow {
+        let count = agreeing_sentinels(group);
         let needed = group.quorum as usize;
-        let quorum = VoterTally { count, needed, voters: group.voters };
         let counter = self.name(counter);
         let master = &group.master.name;
         let text = tr!(
@@ -136,20 +155,8 @@ impl Scene<'_> {
             "{counter} counts sentinels that find {master} down: {count} ({needed} needed)",
             "{counter} 数到 {count} 个认为 {master} 下线，需要 {needed} 个"
         );
-        let label = localized("quorum", "quorum 法定人数");
-        let agreement = self.meter(label, quorum, text, count >= needed);
-        let electorate = VoterTally { needed: majority(group.voters).max(needed), ..quorum };
-        let ballot = self.sentinel_ballot(&groups);
-        let is_electing = ballot.is_some() && self.is_failover_open();
-        let election = self.election_meter(localized("majority", "多数派"), electorate, ballot);
-        let mut meters = Vec::new();
-        if count > 0 || cue.has(&Pointer::Quorum) {
-            meters.push(Figure::new(vec![agreement], cue.has(&Pointer::Quorum)));
-        }
-        if is_electing || cue.has(&Pointer::Majority) {
-            meters.push(Figure::new(vec![election], cue.has(&Pointer::Majority)));
-        }
-        Some(meters)
+        let tally = VoterHurdle { needed, voters: group.voters }.tally(count);
+        self.meter(localized("quorum", "quorum 法定人数"), tally, text)
     }
 
     /// Returns the sentinel with the most votes in the latest epoch.
@@ -184,32 +191,31 @@ impl Scene<'_> {
         voters.len()
     }
 
-    /// Returns the tally of a cluster's masters before any is counted.
-    fn empty_tally(&self) -> VoterTally {
+    fn majority_of_masters(&self) -> VoterHurdle {
         let voters = self.voting_nodes().len();
-        VoterTally { count: 0, needed: majority(voters), voters }
+        VoterHurdle { needed: majority(voters), voters }
     }
 
     fn cluster_meters(&self, cue: &Cue) -> Vec<FigureRow> {
-        let all = self.empty_tally();
         let mut rows = Vec::new();
         if !self.failover().is_some_and(|failover| failover.is_manual) {
-            rows.push(self.agreement_meter(all, cue));
+            rows.push(self.agreement_meter(cue));
         }
-        rows.push(self.election_meter(ELECTION, all, self.cluster_ballot()));
+        rows.push(self.election_meter(ELECTION, self.majority_of_masters(), self.cluster_ballot()));
         rows
     }
 
-    fn agreement_meter(&self, all: VoterTally, cue: &Cue) -> FigureRow {
+    fn agreement_meter(&self, cue: &Cue) -> FigureRow {
+        let hurdle = self.majority_of_masters();
         let label = localized("agreement", "达成共识");
-        let needed = all.needed;
+        let needed = hurdle.needed;
         let Some(suspicion) = self.suspicion(cue) else {
             let text = tr!(
                 self.lang,
                 "nobody is suspected; {needed} masters must agree",
                 "没有节点被怀疑；需要 {needed} 个主节点一致"
             );
-            return self.meter(label, all, text, false);
+            return self.meter(label, hurdle.tally(0), text);
         };
         let agreement = self.agreement(&suspicion, needed);
         let node = self.name(suspicion.counter);
@@ -238,7 +244,7 @@ impl Scene<'_> {
             ),
         };
         let is_met = matches!(agreement, Agreement::Declared | Agreement::Told);
-        self.meter(label, VoterTally { count, ..all }, text, is_met)
+        self.meter(label, VoterTally { hurdle, count, is_met }, text)
     }
 
     fn agreement(&self, suspicion: &Suspicion, needed: usize) -> Agreement {
@@ -269,4 +275,20 @@ impl Scene<'_> {
         }
         Some(ballot)
     }
+}
+
+fn agreeing_sentinels(group: &GroupView) -> usize {
+    // A sentinel remembers what the others said about the old master for a few seconds.
+    if group.master.s_down { group.agreeing } else { 0 }
+}
+
+/// Returns the sentinel whose beliefs the stage shows, or else the first that knows most.
+fn counting_sentinel<'g>(
+    groups: &[(usize, &'g GroupView)],
+    eyes: Option<usize>,
+) -> Option<(usize, &'g GroupView)> {
+    let observer = groups.iter().find(|(sentinel, _)| eyes == Some(*sentinel));
+    let best_informed =
+        groups.iter().min_by_key(|(_, group)| Reverse((agreeing_sentinels(group), group.voters)));
+    observer.or(best_informed).copied()
 }

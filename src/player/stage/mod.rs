@@ -10,6 +10,7 @@ mod actors;
 mod arrows;
 pub(crate) mod axis;
 mod blind;
+mod candidacy;
 mod caption;
 mod checklist;
 mod clients;
@@ -30,7 +31,9 @@ mod meters;
 mod pace;
 mod packet;
 mod parts;
+mod seating;
 mod sentinels;
+mod server_lines;
 mod shards;
 mod sides;
 mod situation;
@@ -55,7 +58,8 @@ pub(crate) use table::{NodeGroup, StageTable};
 use std::{cell::OnceCell, collections::BTreeMap};
 
 use self::{
-    failover::FailoverProgress, followed::FollowedWrite, shards::StageShard, writes::AtRisk,
+    failover::FailoverProgress, followed::FollowedWrite, seating::Seating, shards::StageShard,
+    sides::PartitionSides, writes::AtRisk,
 };
 use super::{accounts::Accounts, protection::Prospect};
 use crate::base::{Dur, Id, Lang, SimTime};
@@ -131,7 +135,7 @@ pub(crate) struct Scene<'a> {
 #[derive(Default)]
 struct SceneCache<'a> {
     shards: OnceCell<Vec<StageShard>>,
-    sides: OnceCell<Vec<Vec<usize>>>,
+    sides: OnceCell<PartitionSides>,
     failover: OnceCell<Option<FailoverProgress>>,
     situation: OnceCell<Situation>,
     overdue_pings: OnceCell<Vec<Wait>>,
@@ -176,7 +180,7 @@ impl<'a> Scene<'a> {
             ..self.server_actor(node, &at_risk, cue)
         };
         let column = |nodes: Vec<usize>| nodes.into_iter().map(actor).collect();
-        let (columns, sentinels) = self.seating();
+        let Seating { columns, sentinels } = self.seating();
         let mut stage = StageFrame {
             status: self.status(),
             maps: self.maps(cue),
@@ -221,7 +225,7 @@ impl<'a> Scene<'a> {
     fn recent_events_of(&self, node: usize) -> &[&'a Event] {
         let by_host = self.derived.recent_events_of.get_or_init(|| {
             let mut by_host: BTreeMap<HostId, Vec<&Event>> = BTreeMap::new();
-            for event in self.events_since(self.ago(actors::ELECTION_SHOWN)).iter().rev() {
+            for event in self.events_since(self.ago(candidacy::ELECTION_SHOWN)).iter().rev() {
                 by_host.entry(event.host).or_default().push(event);
             }
             by_host

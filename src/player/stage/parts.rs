@@ -406,6 +406,10 @@ impl Phrase {
         Phrase { forms: forms.into(), ink }
     }
 
+    pub fn is_highlighted(&self) -> bool {
+        !matches!(self.ink, Ink::Text | Ink::Faint)
+    }
+
     /// Adds a shorter form.
     pub fn or(mut self, shorter: impl Into<String>) -> Phrase {
         self.forms.push(shorter.into());

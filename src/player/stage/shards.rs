@@ -117,26 +117,4 @@ impl Scene<'_> {
         let shard = self.shards().iter().position(|shard| shard.nodes.contains(&node));
         shard.map_or(Ink::Text, Ink::Node)
     }
-
-    /// Returns a column for each shard. Nodes without a shard fill the places of missing replicas,
-    /// and then form columns of two.
-    pub(super) fn columns(&self) -> Vec<Vec<usize>> {
-        let mut columns: Vec<Vec<usize>> =
-            self.shards().iter().map(|shard| shard.nodes.clone()).collect();
-        let is_alone = |node: &usize| !self.is_sentinel(*node) && self.shard_of(*node).is_none();
-        let mut alone: Vec<usize> = self.node_hosts().filter(is_alone).collect();
-        let width = (columns.len() + alone.len()).div_ceil(2).max(columns.len());
-        for column in columns.iter_mut().filter(|column| column.len() == 1) {
-            // Prefer the node that stood below this one before it had slots.
-            let below = alone.iter().position(|&node| node == column[0] + width);
-            if let Some(index) = below.or(alone.len().checked_sub(1)) {
-                column.push(alone.remove(index));
-            }
-        }
-        let more = alone.len().div_ceil(2);
-        for first in 0..more {
-            columns.push(alone.iter().skip(first).step_by(more).copied().collect());
-        }
-        columns
-    }
 }

@@ -1,7 +1,7 @@
 //! The state of the deployment in one word, from which the guide and the playback speed follow.
 
 use super::sentinels::is_leading;
-use super::{Scene, shards::StageShard};
+use super::{Scene, failover::FailoverProgress, shards::StageShard};
 use crate::base::Id;
 use crate::redis::rules::majority;
 use crate::service::{MIN_OUTAGE, Reason};
@@ -127,29 +127,37 @@ impl Scene<'_> {
 
     /// A failover or an outage that is over remains the subject until the next command or fault.
     fn served_situation(&self) -> Situation {
-        if let Some(failover) = self.failover()
+        let recent = if let Some(failover) = self.failover()
             && let Some(winner) = failover.winner
         {
-            let victim = failover.victim;
-            let is_master = self.is_master(winner);
-            if is_master && failover.current.is_some() {
-                return Situation::Won { victim, winner };
-            }
-            if self.is_news(failover.served_at()) {
-                let is_back = self.is_responsive(victim) && !self.is_master(victim);
-                if is_master && is_back && !failover.is_manual {
-                    return Situation::Returned { victim, winner };
-                }
-                return Situation::Recovered { victim, winner };
-            }
+            self.situation_after(failover, winner)
         } else if self.account.outages.last().is_some_and(|outage| self.is_news(outage.span.to)) {
-            return Situation::Restored;
-        } else if self.node_hosts().any(|node| self.is_stray(node))
+            Some(Situation::Restored)
+        } else if self.node_hosts().any(|node| self.is_stray(node)) {
             // After SENTINEL FAILOVER, the new master is one before any sentinel names it.
-            && let Some(promotion) = self.node_hosts().find_map(|it| self.election(it))
-        {
-            return promotion;
+            self.node_hosts().find_map(|node| self.election(node))
+        } else {
+            None
+        };
+        recent.unwrap_or_else(|| self.steady_situation())
+    }
+
+    /// Returns `None` once the failover is old news.
+    fn situation_after(&self, failover: &FailoverProgress, winner: usize) -> Option<Situation> {
+        let victim = failover.victim;
+        let is_back = self.is_responsive(victim) && !self.is_master(victim);
+        if self.is_master(winner) && failover.current.is_some() {
+            Some(Situation::Won { victim, winner })
+        } else if !self.is_news(failover.served_at()) {
+            None
+        } else if self.is_master(winner) && is_back && !failover.is_manual {
+            Some(Situation::Returned { victim, winner })
+        } else {
+            Some(Situation::Recovered { victim, winner })
         }
+    }
+
+    fn steady_situation(&self) -> Situation {
         if self.has_faults() {
             Situation::Weakened
         } else if self.loss().is_some() {

@@ -18,16 +18,15 @@ const MAX_NAME: usize = 8;
 const MAX_STRIPS: usize = 4;
 
 /// The writes of one client, or to one shard.
-#[derive(Clone)]
 struct Strip {
-    label: String,
     ink: Ink,
-    /// Whether the client uses WAIT.
-    uses_wait: bool,
     cells: Vec<Texture>,
+    /// The number of writes on the axis, by what has become of them.
     counts: BTreeMap<Texture, u64>,
     latest: SimTime,
 }
+
+type GradedWrite = (EndedWrite, Texture);
 
 impl Strip {
     fn ink_of(&self, texture: Texture) -> Ink {
@@ -56,65 +55,83 @@ impl Scene<'_> {
     /// Returns a strip along the axis for each client or, if there is only one, for each shard.
     pub(super) fn writes_figure(
         &self,
-        writes: &[(EndedWrite, Texture)],
+        writes: &[GradedWrite],
         axis: &TimeAxis,
         lit: bool,
     ) -> Option<Figure> {
-        let length = axis.to - axis.from;
-        let cells = (length / MIN_CELL.0 as i64).min(MAX_CELLS);
-        let by_shard =
-            self.client_hosts().len() == 1 && (2..=MAX_STRIPS).contains(&self.shards().len());
-        let mut strips = self.empty_strips(by_shard, cells as usize);
-        for (write, texture) in writes {
-            let row = if by_shard {
-                write.slot.and_then(|slot| self.shard_for(slot))
-            } else {
-                self.client_hosts().position(|client| client == write.client)
-            };
-            let Some(strip) = row.and_then(|row| strips.get_mut(row)) else { continue };
-            strip.latest = strip.latest.max(write.at);
-            let since = self.relative(write.at) - axis.from;
-            if (0..length).contains(&since) {
-                let cell = &mut strip.cells[(since * cells / length) as usize];
-                *cell = (*cell).max(*texture);
-                *strip.counts.entry(*texture).or_default() += 1;
-            }
-        }
-        if by_shard && strips.iter().any(|strip| !strip.counts.is_empty()) {
-            strips.retain(|strip| !strip.counts.is_empty());
-        }
         if self.world.plan.clients.iter().all(|client| only_reads(&client.spec)) {
             return None;
         }
-        let rows: Vec<FigureRow> = strips.into_iter().map(|strip| self.strip_row(strip)).collect();
-        (!rows.is_empty()).then_some(Figure::new(rows, lit))
-    }
-
-    fn empty_strips(&self, by_shard: bool, cells: usize) -> Vec<Strip> {
-        let strip = |host: usize, writer: usize, ink| Strip {
-            uses_wait: waits_for_replicas(self.client_spec(writer)),
-            label: match self.name(host) {
-                name if name.len() > MAX_NAME => name.into(),
-                name if by_shard => tr!(self.lang, "writes to {name}", "写入 {name}"),
-                name => tr!(self.lang, "writes of {name}", "{name} 的写入"),
-            },
-            ink,
-            cells: vec![Texture::Empty; cells],
-            counts: BTreeMap::new(),
-            latest: SimTime::ZERO,
+        let clients = self.client_hosts();
+        let rows = if clients.len() == 1 && (2..=MAX_STRIPS).contains(&self.shards().len()) {
+            self.shard_strips(clients.start, writes, axis)
+        } else {
+            clients.take(MAX_STRIPS).map(|client| self.client_strip(client, writes, axis)).collect()
         };
-        if by_shard {
-            let only_client = self.client_hosts().start;
-            let masters = self.shards().iter().map(|shard| shard.master);
-            return masters.map(|master| strip(master, only_client, self.colour(master))).collect();
-        }
-        self.client_hosts()
-            .take(MAX_STRIPS)
-            .map(|client| strip(client, client, Ink::Good))
-            .collect()
+        Some(Figure::new(rows, lit))
     }
 
-    fn strip_row(&self, strip: Strip) -> FigureRow {
+    fn client_strip(&self, client: usize, writes: &[GradedWrite], axis: &TimeAxis) -> FigureRow {
+        let own = writes.iter().filter(|(write, _)| write.client == client);
+        let label = match self.name(client) {
+            name if name.len() > MAX_NAME => name.into(),
+            name => tr!(self.lang, "writes of {name}", "{name} 的写入"),
+        };
+        self.strip_row(label, client, &self.strip(own, axis, Ink::Good))
+    }
+
+    /// Leaves out the shards without writes, unless none has any.
+    fn shard_strips(
+        &self,
+        client: usize,
+        writes: &[GradedWrite],
+        axis: &TimeAxis,
+    ) -> Vec<FigureRow> {
+        let mut by_shard = vec![Vec::new(); self.shards().len()];
+        for graded @ (write, _) in writes {
+            if let Some(shard) = write.slot.and_then(|slot| self.shard_for(slot)) {
+                by_shard[shard].push(graded);
+            }
+        }
+        let mut used = Vec::new();
+        let mut unused = Vec::new();
+        for (shard, own) in self.shards().iter().zip(by_shard) {
+            let label = match self.name(shard.master) {
+                name if name.len() > MAX_NAME => name.into(),
+                name => tr!(self.lang, "writes to {name}", "写入 {name}"),
+            };
+            let strip = self.strip(own, axis, self.colour(shard.master));
+            let rows = if strip.counts.is_empty() { &mut unused } else { &mut used };
+            rows.push(self.strip_row(label, client, &strip));
+        }
+        if used.is_empty() { unused } else { used }
+    }
+
+    /// Each cell shows the worst that has become of a write in its time.
+    fn strip<'w>(
+        &self,
+        writes: impl IntoIterator<Item = &'w GradedWrite>,
+        axis: &TimeAxis,
+        ink: Ink,
+    ) -> Strip {
+        let length = axis.to - axis.from;
+        let cell_count = (length / MIN_CELL.0 as i64).min(MAX_CELLS);
+        let mut cells = vec![Texture::Empty; cell_count as usize];
+        let mut counts = BTreeMap::new();
+        let mut latest = SimTime::ZERO;
+        for (write, texture) in writes {
+            latest = latest.max(write.at);
+            let since = self.relative(write.at) - axis.from;
+            if (0..length).contains(&since) {
+                let cell = &mut cells[(since * cell_count / length) as usize];
+                *cell = (*cell).max(*texture);
+                *counts.entry(*texture).or_default() += 1;
+            }
+        }
+        Strip { ink, cells, counts, latest }
+    }
+
+    fn strip_row(&self, label: String, client: usize, strip: &Strip) -> FigureRow {
         let mut text: Vec<Span> = Vec::new();
         for texture in [Texture::Lost, Texture::Hatched, Texture::Failed] {
             if let Some(count) = strip.counts.get(&texture) {
@@ -122,7 +139,7 @@ impl Scene<'_> {
                 let count = match texture {
                     Texture::Lost => tr!(self.lang, "{count} lost", "丢失 {count} 条"),
                     Texture::Hatched => tr!(self.lang, "{count} at risk", "{count} 条可能丢失"),
-                    _ if strip.uses_wait => {
+                    _ if waits_for_replicas(self.client_spec(client)) => {
                         tr!(self.lang, "{count} unconfirmed", "{count} 条未确认")
                     }
                     _ => tr!(self.lang, "{count} failed", "失败 {count} 条"),
@@ -140,6 +157,6 @@ impl Scene<'_> {
                 Span::new(tr!(self.lang, "no errors", "没有错误"), Ink::Faint)
             });
         }
-        FigureRow { gauge: Some(Gauge::Bar(strip.segments())), label: strip.label, text }
+        FigureRow { gauge: Some(Gauge::Bar(strip.segments())), label, text }
     }
 }

@@ -42,6 +42,7 @@ impl Scene<'_> {
         if let Some(declared) = self.declaration(suspect, may_count) {
             return Some(declared);
         }
+        // Reversed, so that the first node wins a tie.
         let nodes = self.node_hosts().rev().filter(|&node| may_count(node));
         let counters = nodes.filter(|&node| node != suspect && self.is_responsive(node));
         counters.map(|node| self.count_at(node, suspect)).max_by_key(|it| {
@@ -95,24 +96,26 @@ impl Scene<'_> {
         if is_replaced || is_told || declared.is_some_and(|at| at < self.ago(NEWS_SHOWN)) {
             return Vec::new();
         }
+        if !suspicion.reporters.is_empty() {
+            return self.arrows_from_reporters(suspicion);
+        }
         let masters = self.voting_nodes().into_iter().filter(|&node| self.is_responsive(node));
         let mut others = masters.map(|master| self.count_at(master, suspect));
-        let (holder, reporters) = match &suspicion.reporters[..] {
-            [] => match others.find(|other| !other.reporters.is_empty()) {
-                Some(other) => (other.counter, other.reporters),
-                None => return Vec::new(),
-            },
-            reporters => (counter, reporters.to_vec()),
-        };
+        let other = others.find(|other| !other.reporters.is_empty());
+        other.map_or(Vec::new(), |other| self.arrows_from_reporters(&other))
+    }
+
+    fn arrows_from_reporters(&self, suspicion: &Suspicion) -> Vec<Arrow> {
+        let Suspicion { suspect, counter, .. } = *suspicion;
         let master = self.name(suspect);
         let label = tr!(self.lang, "{master} seems down", "{master} 疑似下线");
         let recent = self.events_since(self.ago(self.message_time));
         let mut arrows = Vec::new();
-        for reporter in reporters.into_iter().take(MAX_REPORTS) {
+        for &reporter in suspicion.reporters.iter().take(MAX_REPORTS) {
             let arrival =
-                recent.iter().find(|e| self.reporter(e, holder, suspect) == Some(reporter));
+                recent.iter().find(|e| self.reporter(e, counter, suspect) == Some(reporter));
             let way = arrival.and_then(|event| self.way_after(self.now().since(event.at)));
-            arrows.push(Arrow { way, ..message(reporter, holder, &label, Ink::Warn) });
+            arrows.push(Arrow { way, ..message(reporter, counter, &label, Ink::Warn) });
         }
         arrows
     }

@@ -3,6 +3,8 @@
 //! It has a column for each zone on each side of a partition, and a row for each shard. If rows are
 //! scarce, the shards in which nothing happens share one, and then so do those in the same trouble.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 
 use super::{Actor, ActorKind, Phrase, StageFrame};
@@ -10,6 +12,8 @@ use crate::base::{Lang, localized, tr};
 use crate::player::panels::Ink;
 
 const MAX_COLUMNS: usize = 4;
+/// Further sides share the column of this one, which leaves a column for the largest side.
+const LAST_CUT_OFF_SIDE: usize = MAX_COLUMNS - 2;
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct StageTable {
@@ -52,7 +56,25 @@ enum WallSide {
 }
 
 /// A zone on one side of the wall.
-type ColumnPlace<'a> = (WallSide, &'a str);
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct ColumnPlace<'a> {
+    side: WallSide,
+    zone: Option<&'a str>,
+}
+
+impl<'a> ColumnPlace<'a> {
+    fn of(actor: &'a Actor, stage: &StageFrame) -> ColumnPlace<'a> {
+        let side = match stage.side_of(actor.host) {
+            Some(side) => WallSide::CutOff(side.min(LAST_CUT_OFF_SIDE)),
+            None => WallSide::Largest,
+        };
+        ColumnPlace { side, zone: Some(actor.zone.as_str()).filter(|zone| !zone.is_empty()) }
+    }
+
+    fn without_zone(self) -> ColumnPlace<'a> {
+        ColumnPlace { zone: None, ..self }
+    }
+}
 
 /// The nodes of each shard in a row.
 type Fold<'a> = Vec<&'a [Actor]>;
@@ -68,67 +90,49 @@ struct NodeTrouble<'a> {
 
 struct ColumnPlaces<'a> {
     stage: &'a StageFrame,
-    has_zones: bool,
     all: Vec<ColumnPlace<'a>>,
 }
 
 impl<'a> ColumnPlaces<'a> {
     /// Leaves out the zones if there would be too many columns.
     fn of(stage: &'a StageFrame) -> ColumnPlaces<'a> {
-        let mut places = ColumnPlaces { stage, has_zones: true, all: Vec::new() };
-        places.all = places.find_all();
-        if places.all.len() > MAX_COLUMNS {
-            places.has_zones = false;
-            places.all = places.find_all();
-        }
-        places
-    }
-
-    fn find_all(&self) -> Vec<ColumnPlace<'a>> {
-        let nodes = self.stage.shards.iter().flatten().chain(&self.stage.sentinels);
-        let mut all = Vec::from_iter(nodes.map(|node| self.place(node)));
-        for client in &self.stage.clients {
-            let (side, _) = self.place(client);
-            if all.iter().all(|(other, _)| *other != side) {
-                all.push((side, ""));
+        let nodes = stage.shards.iter().flatten().chain(&stage.sentinels);
+        let mut all = BTreeSet::from_iter(nodes.map(|node| ColumnPlace::of(node, stage)));
+        for client in &stage.clients {
+            let place = ColumnPlace::of(client, stage);
+            if all.iter().all(|other| other.side != place.side) {
+                all.insert(place.without_zone());
             }
         }
-        all.sort_unstable();
-        all.dedup();
-        all
+        if all.len() > MAX_COLUMNS {
+            all = all.into_iter().map(ColumnPlace::without_zone).collect();
+        }
+        ColumnPlaces { stage, all: Vec::from_iter(all) }
     }
 
-    fn place(&self, actor: &'a Actor) -> ColumnPlace<'a> {
-        let side = match self.stage.side_of(actor.host) {
-            Some(side) => WallSide::CutOff(side.min(MAX_COLUMNS - 2)),
-            None => WallSide::Largest,
-        };
-        (side, if self.has_zones { &actor.zone } else { "" })
-    }
-
-    /// A client outside the zones of the nodes stands in the first column of its side.
+    /// An actor whose zone has no column stands in the first column of its side.
     fn column(&self, actor: &'a Actor) -> usize {
-        let place = self.place(actor);
-        let on_its_side = || self.all.iter().position(|(side, _)| *side == place.0);
+        let place = ColumnPlace::of(actor, self.stage);
+        let on_its_side = || self.all.iter().position(|other| other.side == place.side);
         self.all.iter().position(|other| *other == place).or_else(on_its_side).unwrap_or(0)
     }
 
     fn columns(&self, lang: Lang) -> Vec<StageColumn> {
         let mut columns = Vec::new();
-        for (index, &(side, zone)) in self.all.iter().enumerate() {
+        for (index, &ColumnPlace { side, zone }) in self.all.iter().enumerate() {
             let cut_off = localized("cut off", "已断开").get(lang);
             let title = match (side, zone) {
-                (WallSide::Largest, "") if index > 0 => {
+                (WallSide::Largest, None) if index > 0 => {
                     Phrase::new(localized("the others", "其余节点").get(lang), Ink::Strong)
                 }
-                (WallSide::Largest, _) => Phrase::new(zone, Ink::Strong),
-                (WallSide::CutOff(_), "") => Phrase::new(cut_off, Ink::Bad),
-                (WallSide::CutOff(_), _) => {
+                (WallSide::Largest, _) => Phrase::new(zone.unwrap_or_default(), Ink::Strong),
+                (WallSide::CutOff(_), None) => Phrase::new(cut_off, Ink::Bad),
+                (WallSide::CutOff(_), Some(zone)) => {
                     let both = tr!(lang, "{zone}: {cut_off}", "{zone}：{cut_off}");
                     Phrase::new(both, Ink::Bad).or(zone)
                 }
             };
-            let has_wall = self.all.get(index + 1).is_some_and(|(next, _)| *next != side);
+            let has_wall = self.all.get(index + 1).is_some_and(|next| next.side != side);
             let clients = self.stage.clients.iter().filter(|client| self.column(client) == index);
             columns.push(StageColumn {
                 title,
@@ -168,27 +172,31 @@ impl<'a> ColumnPlaces<'a> {
             return shards.map(|shard| vec![shard]).collect();
         }
         let (quiet, troubled): (Fold<'a>, Fold<'a>) = shards.partition(|it| self.is_quiet(it));
-        let (quiet_served, quiet_unserved): (Fold<'a>, Fold<'a>) =
-            quiet.into_iter().partition(|shard| is_served(shard) != Some(false));
-        let mut last = vec![quiet_unserved, quiet_served];
-        last.retain(|fold| !fold.is_empty());
-        let has_room = troubled.len() + last.len() <= most;
+        let (unserved, served): (Fold<'a>, Fold<'a>) =
+            quiet.into_iter().partition(|it| is_unserved(it));
+        let mut quiet_folds = vec![unserved, served];
+        quiet_folds.retain(|fold| !fold.is_empty());
+        let mut folds = if troubled.len() + quiet_folds.len() <= most {
+            troubled.into_iter().map(|shard| vec![shard]).collect()
+        } else {
+            self.fold_by_trouble(troubled)
+        };
+        folds.extend(quiet_folds);
+        folds.sort_by_key(|fold| !is_unserved(fold[0]));
+        while folds.len() > most.max(1) {
+            merge_two(&mut folds);
+        }
+        folds
+    }
+
+    fn fold_by_trouble(&self, shards: Fold<'a>) -> Vec<Fold<'a>> {
         let mut folds: Vec<Fold<'a>> = Vec::new();
-        for shard in troubled {
+        for shard in shards {
             let trouble = self.trouble(shard);
-            match folds.iter_mut().find(|fold| !has_room && self.trouble(fold[0]) == trouble) {
+            match folds.iter_mut().find(|fold| self.trouble(fold[0]) == trouble) {
                 Some(fold) => fold.push(shard),
                 None => folds.push(vec![shard]),
             }
-        }
-        folds.extend(last);
-        folds.sort_by_key(|fold| is_served(fold[0]) != Some(false));
-        while folds.len() > most.max(1) {
-            let served = |index: usize| is_served(folds[index][0]);
-            let alike = (1..folds.len()).rfind(|&index| served(index) == served(index - 1));
-            let index = alike.unwrap_or(folds.len() - 1);
-            let fold = folds.remove(index);
-            folds[index - 1].extend(fold);
         }
         folds
     }
@@ -215,6 +223,20 @@ impl<'a> ColumnPlaces<'a> {
     }
 }
 
+/// Merges the last two neighbours that are served alike, or else the last two rows.
+fn merge_two(folds: &mut Vec<Fold<'_>>) {
+    let served = |index: usize| is_served(folds[index][0]);
+    let alike = (1..folds.len()).rfind(|&index| served(index) == served(index - 1));
+    let index = alike.unwrap_or(folds.len() - 1);
+    let fold = folds.remove(index);
+    folds[index - 1].extend(fold);
+}
+
+fn is_unserved(shard: &[Actor]) -> bool {
+    is_served(shard) == Some(false)
+}
+
+/// Returns `None` if the shard has no slots.
 fn is_served(shard: &[Actor]) -> Option<bool> {
     shard.iter().filter_map(|node| node.is_served).min()
 }

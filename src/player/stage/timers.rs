@@ -23,6 +23,17 @@ pub(super) fn is_worrying(silence: &Silence) -> bool {
     silence.left == Dur::ZERO || silence.unanswered > PING_OVERDUE_AFTER
 }
 
+/// If not all peers fit, neither those that are missed nor the others crowd out the rest.
+fn peers_to_show(silences: Vec<(usize, Silence)>) -> Vec<usize> {
+    let (mut missed, mut heard): (Vec<_>, Vec<_>) =
+        silences.into_iter().partition(|(_, silence)| is_worrying(silence));
+    heard.truncate(MAX_TIMERS.saturating_sub(missed.len()).max(MAX_TIMERS / 2));
+    missed.truncate(MAX_TIMERS - heard.len());
+    let mut shown = Vec::from_iter(missed.into_iter().chain(heard).map(|(peer, _)| peer));
+    shown.sort_unstable();
+    shown
+}
+
 impl Scene<'_> {
     /// Returns the node whose timers and packets stand out. If the selected one has no timers, it
     /// is the first that has.
@@ -71,27 +82,24 @@ impl Scene<'_> {
 
     pub(super) fn timers_figure(&self, cue: &Cue) -> Option<Figure> {
         let watcher = self.watcher(cue)?;
-        let (mut missed, mut heard): (Vec<_>, Vec<_>) =
-            self.silences(watcher).into_iter().partition(|(_, silence)| is_worrying(silence));
-        let peers = missed.len() + heard.len();
-        // If not all fit, neither kind crowds out the other.
-        heard.truncate(MAX_TIMERS.saturating_sub(missed.len()).max(MAX_TIMERS / 2));
-        missed.truncate(MAX_TIMERS - heard.len());
-        let mut shown = [missed, heard].concat();
-        shown.sort_by_key(|(peer, _)| *peer);
-        let per_row = shown.len().div_ceil(shown.len().div_ceil(TIMERS_IN_ROW).max(1));
-        let mut rows = Vec::new();
-        for row in shown.chunks(per_row.max(1)) {
-            let timers = row.iter().filter_map(|(peer, _)| self.timer(watcher, *peer)).collect();
-            rows.push(FigureRow {
-                gauge: Some(Gauge::Timers(timers)),
-                ..FigureRow::text("", Vec::new())
-            });
+        let silences = self.silences(watcher);
+        let peers = silences.len();
+        if peers == 0 {
+            return None;
         }
         let name = self.name(watcher);
-        rows.first_mut()?.label = tr!(self.lang, "timers of {name}", "{name} 的计时器");
+        let mut labels = vec![tr!(self.lang, "timers of {name}", "{name} 的计时器")];
         if peers > MAX_TIMERS {
-            rows[1].label = tr!(self.lang, "{MAX_TIMERS} of {peers}", "{MAX_TIMERS}/{peers}");
+            labels.push(tr!(self.lang, "{MAX_TIMERS} of {peers}", "{MAX_TIMERS}/{peers}"));
+        }
+        let mut labels = labels.into_iter();
+        let shown = peers_to_show(silences);
+        let row_count = shown.len().div_ceil(TIMERS_IN_ROW);
+        let mut rows = Vec::new();
+        for row in shown.chunks(shown.len().div_ceil(row_count)) {
+            let timers = row.iter().filter_map(|&peer| self.timer(watcher, peer)).collect();
+            let label = labels.next().unwrap_or_default();
+            rows.push(FigureRow { label, gauge: Some(Gauge::Timers(timers)), text: Vec::new() });
         }
         Some(Figure::new(rows, cue.has(&Pointer::Timers(name.into()))))
     }

@@ -1,8 +1,8 @@
 //! What a node believes, in its own words, and the beliefs of the sides of a partition.
 
-use std::cmp::Reverse;
-
 use super::sentinels::main_group;
+use super::shards::StageShard;
+use super::sides::PartitionSides;
 use super::timers::is_worrying;
 use super::{Cue, Figure, FigureRow, FigureShape, Phrase, Scene, Span, format_clock};
 use crate::base::{Dur, Id, tr};
@@ -28,6 +28,17 @@ enum Worry {
     Everybody(Dur),
     /// The peers of which it thinks the worst.
     Peers(Vec<usize>, Opinion),
+}
+
+/// How much a node knows about the shard at stake, from most to least. Replaced masters count as
+/// masters.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum SpeakerRank {
+    ItsMaster,
+    Sentinel,
+    ItsReplica,
+    OtherMaster,
+    OtherReplica,
 }
 
 impl Scene<'_> {
@@ -154,7 +165,7 @@ impl Scene<'_> {
     /// Lets a node of each side speak, during a partition and until the sides have just merged.
     pub(super) fn beliefs_figure(&self, cue: &Cue) -> Option<Figure> {
         let is_split = self.is_partitioned();
-        let sides = if is_split { self.sides().to_vec() } else { self.sides_before_healing()? };
+        let sides = if is_split { self.sides().clone() } else { self.sides_before_healing()? };
         let speakers = self.speakers(&sides);
         if speakers.len() < 2 || cue.eyes.is_some() {
             return None;
@@ -191,7 +202,7 @@ impl Scene<'_> {
     }
 
     /// Returns the sides of a partition that has just ended.
-    fn sides_before_healing(&self) -> Option<Vec<Vec<usize>>> {
+    fn sides_before_healing(&self) -> Option<PartitionSides> {
         let mut ended = self.now();
         for (at, change) in self.world.stances.changes.iter().rev() {
             let Change::Cuts(cuts) = change else { continue };
@@ -202,7 +213,7 @@ impl Scene<'_> {
                 let [a, b] = [a, b].map(HostId::new);
                 cuts.contains(&(a, b)) || cuts.contains(&(b, a))
             });
-            if sides.len() > 1 {
+            if !sides.cut_off.is_empty() {
                 return Some(sides);
             }
             ended = *at;
@@ -211,29 +222,42 @@ impl Scene<'_> {
     }
 
     /// Returns for each side, the main one last, the node that knows most about the shard at stake.
-    fn speakers(&self, sides: &[Vec<usize>]) -> Vec<usize> {
-        let can_speak = |node: &usize| self.is_node(*node) && self.is_responsive(*node);
-        let is_or_was_master = |node: usize| self.is_master(node) || self.successor(node).is_some();
-        let cut_off = sides[1..].iter().flatten().copied().filter(can_speak);
-        let at_stake =
-            cut_off.min_by_key(|&node| (!is_or_was_master(node), self.is_sentinel(node)));
-        let shard = at_stake.and_then(|node| self.shard_of(node)).or(self.shards().first());
-        let weight = |&node: &usize| {
-            let is_in_shard = shard.is_some_and(|shard| shard.nodes.contains(&node));
-            let is_master = is_or_was_master(node);
-            (
-                is_in_shard && is_master,
-                self.is_sentinel(node),
-                is_in_shard,
-                is_master,
-                Reverse(node),
-            )
+    fn speakers(&self, sides: &PartitionSides) -> Vec<usize> {
+        let shard = self.shard_at_stake(sides);
+        let speaker = |side: &Vec<usize>| {
+            self.responsive_nodes(side).min_by_key(|&node| (self.speaker_rank(node, shard), node))
         };
-        let speaker = |side: &Vec<usize>| side.iter().copied().filter(can_speak).max_by_key(weight);
-        let mut speakers =
-            Vec::from_iter(sides[1..].iter().filter_map(speaker).take(MAX_SIDES - 1));
-        speakers.extend(speaker(&sides[0]));
-        speakers
+        let cut_off = sides.cut_off.iter().filter_map(speaker).take(MAX_SIDES - 1);
+        cut_off.chain(speaker(&sides.main)).collect()
+    }
+
+    /// Returns the shard of a master that is cut off, or else of such a replica, or else the first.
+    fn shard_at_stake(&self, sides: &PartitionSides) -> Option<&StageShard> {
+        let cut_off = || sides.cut_off.iter().flat_map(|side| self.responsive_nodes(side));
+        let master = cut_off().find(|&node| self.is_or_was_master(node));
+        let server = master.or_else(|| cut_off().find(|&node| !self.is_sentinel(node)));
+        server.and_then(|node| self.shard_of(node)).or(self.shards().first())
+    }
+
+    fn speaker_rank(&self, node: usize, at_stake: Option<&StageShard>) -> SpeakerRank {
+        if self.is_sentinel(node) {
+            return SpeakerRank::Sentinel;
+        }
+        let is_in_shard = at_stake.is_some_and(|shard| shard.nodes.contains(&node));
+        match (is_in_shard, self.is_or_was_master(node)) {
+            (true, true) => SpeakerRank::ItsMaster,
+            (true, false) => SpeakerRank::ItsReplica,
+            (false, true) => SpeakerRank::OtherMaster,
+            (false, false) => SpeakerRank::OtherReplica,
+        }
+    }
+
+    fn responsive_nodes(&self, side: &[usize]) -> impl Iterator<Item = usize> {
+        side.iter().copied().filter(|&host| self.is_node(host) && self.is_responsive(host))
+    }
+
+    fn is_or_was_master(&self, node: usize) -> bool {
+        self.is_master(node) || self.successor(node).is_some()
     }
 }
 
