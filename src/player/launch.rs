@@ -56,29 +56,29 @@ impl Launch {
     /// Reads the arguments of a program. The name of a configuration file tells the port, as in
     /// `7006/redis.conf`.
     pub fn parse(program: &str, arguments: &[String]) -> Result<Launch, Error> {
-        let kind = if program == "redis-sentinel" { NodeKind::Sentinel } else { NodeKind::Server };
-        let mut launch = Launch { kind, ..Launch::default() };
-        let mut port = None;
-        for word in arguments.iter().filter(|word| *word != "&") {
-            match (word.strip_prefix("--"), launch.directives.last_mut()) {
-                (Some("sentinel"), _) => launch.kind = NodeKind::Sentinel,
-                (Some(name), _) => launch.directives.push((name.to_lowercase(), Vec::new())),
-                (None, Some((_, values))) => values.push(word.clone()),
-                (None, None) => {
-                    launch.has_file = true;
-                    let numbers = word.rsplit(|c: char| !c.is_ascii_digit());
-                    port = numbers.filter(|it| it.len() >= 4).find_map(|it| it.parse().ok());
-                }
+        let is_sentinel =
+            program == "redis-sentinel" || arguments.iter().any(|word| word == "--sentinel");
+        let (kind, default_port) = if is_sentinel {
+            (NodeKind::Sentinel, SENTINEL_PORT)
+        } else {
+            (NodeKind::Server, SERVER_PORT)
+        };
+        let mut file = None;
+        let mut directives: Vec<(String, Vec<String>)> = Vec::new();
+        for word in arguments.iter().filter(|word| !matches!(word.as_str(), "&" | "--sentinel")) {
+            if let Some(name) = word.strip_prefix("--") {
+                directives.push((name.to_lowercase(), Vec::new()));
+            } else if let Some((_, values)) = directives.last_mut() {
+                values.push(word.clone());
+            } else {
+                file = Some(word.as_str());
             }
         }
-        for (_, values) in launch.directives.extract_if(.., |(name, _)| name == "port") {
-            port = Some(parse_port(&values.join(" "))?);
+        let mut port = file.and_then(port_in_path).unwrap_or(default_port);
+        for (_, values) in directives.extract_if(.., |(name, _)| name == "port") {
+            port = parse_port(&values.join(" "))?;
         }
-        launch.port = port.unwrap_or(match launch.kind {
-            NodeKind::Server => SERVER_PORT,
-            NodeKind::Sentinel => SENTINEL_PORT,
-        });
-        Ok(launch)
+        Ok(Launch { kind, port, has_file: file.is_some(), directives })
     }
 
     /// Returns the name of the node that this starts.
@@ -143,6 +143,12 @@ impl Launch {
         }
         Ok(())
     }
+}
+
+/// Returns the last number that has at least four digits, and can be a port.
+fn port_in_path(path: &str) -> Option<u16> {
+    let numbers = path.rsplit(|c: char| !c.is_ascii_digit());
+    numbers.filter(|it| it.len() >= 4).find_map(|it| it.parse().ok())
 }
 
 fn parse_port(text: &str) -> Result<u16, Error> {

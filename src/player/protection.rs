@@ -3,6 +3,8 @@
 //! The work is done in slices between frames. The moment that is judged depends only on the run, so
 //! going back in time gives the same answers.
 
+use std::collections::VecDeque;
+
 use super::{MAX_RERUN_NODES, accounts::Accounts};
 use crate::base::{Bilingual, Dur, SimTime};
 use crate::check::recovery::time_limit;
@@ -56,12 +58,18 @@ enum Work {
 struct Drills {
     world: World,
     account: RunningAccount,
-    /// The masters that have no answer yet. The drill is about the last one.
-    masters: Vec<HostId>,
-    drill: Option<Drill>,
-    /// The first obstacle in that drill. Later ones may only follow from the long wait.
-    obstacle: Option<Bilingual>,
+    /// The masters whose drills have not begun.
+    waiting: VecDeque<HostId>,
+    current: Option<MasterDrill>,
     prospects: Vec<Prospect>,
+}
+
+#[derive(Clone, Debug)]
+struct MasterDrill {
+    master: HostId,
+    drill: Drill,
+    /// The first obstacle in the drill. Later ones may only follow from the long wait.
+    obstacle: Option<Bilingual>,
 }
 
 impl Accounts {
@@ -101,7 +109,7 @@ impl Accounts {
             }
             Work::Drills(mut drills) => {
                 drills.advance(events);
-                if drills.masters.is_empty() {
+                if drills.are_done() {
                     protection.known = Some(Judgement { at, prospects: drills.prospects });
                 } else {
                     protection.work = Some((at, Work::Drills(drills)));
@@ -137,36 +145,51 @@ impl Accounts {
 impl Drills {
     fn of(world: World, mut account: RunningAccount) -> Drills {
         let (service, _) = account.read(&world);
-        let mut masters = masters(&service);
-        masters.reverse();
-        Drills { world, account, masters, drill: None, obstacle: None, prospects: Vec::new() }
+        let waiting = masters(&service).into();
+        Drills { world, account, waiting, current: None, prospects: Vec::new() }
+    }
+
+    fn are_done(&self) -> bool {
+        self.current.is_none() && self.waiting.is_empty()
+    }
+
+    fn begin_next(&mut self) -> Option<MasterDrill> {
+        let master = self.waiting.pop_front()?;
+        let drill = Drill::begin(&self.world, &Victim::Master(master), self.account.clone());
+        Some(MasterDrill { master, drill, obstacle: None })
     }
 
     fn advance(&mut self, events: u64) {
-        let Some(&master) = self.masters.last() else { return };
-        let begin = || Drill::begin(&self.world, &Victim::Master(master), self.account.clone());
-        let drill = self.drill.get_or_insert_with(begin);
-        let overdue = self.world.now() + self.world.plan.detection_time() * OVERDUE_AFTER;
-        let look_for_obstacle = |w: &World| {
+        let Some(mut current) = self.current.take().or_else(|| self.begin_next()) else { return };
+        if let Some(readiness) = current.advance(&self.world, events) {
+            self.prospects.push(current.into_prospect(readiness));
+        } else if current.drill.world.dispatched() < self.world.dispatched() + MAX_EVENTS {
+            self.current = Some(current);
+        }
+    }
+}
+
+impl MasterDrill {
+    /// `start` is the world in which the drill began.
+    fn advance(&mut self, start: &World, events: u64) -> Option<Readiness> {
+        let master = self.master;
+        let overdue = start.now() + start.plan.detection_time() * OVERDUE_AFTER;
+        self.drill.advance(start, events, |w: &World| {
             if self.obstacle.is_none() && w.now() >= overdue && obstacle(w, master).is_some() {
                 self.obstacle = Some(Bilingual::new(|| obstacle(w, master).unwrap_or_default()));
             }
-        };
-        if let Some(readiness) = drill.advance(&self.world, events, look_for_obstacle) {
-            let service = drill.service();
-            let is_unreplaced = service.absent_masters().contains(&master);
-            self.prospects.push(Prospect {
-                master,
-                readiness,
-                obstacle: if is_unreplaced { self.obstacle.take() } else { None },
-                causes: Vec::from_iter(service.causes),
-            });
-        } else if drill.world.dispatched() < self.world.dispatched() + MAX_EVENTS {
-            return;
+        })
+    }
+
+    fn into_prospect(mut self, readiness: Readiness) -> Prospect {
+        let service = self.drill.service();
+        let is_unreplaced = service.absent_masters().contains(&self.master);
+        Prospect {
+            master: self.master,
+            readiness,
+            obstacle: if is_unreplaced { self.obstacle } else { None },
+            causes: Vec::from_iter(service.causes),
         }
-        self.masters.pop();
-        self.drill = None;
-        self.obstacle = None;
     }
 }
 

@@ -7,7 +7,8 @@ use super::pending::{CommandBlocker, blocker};
 use super::{shell, steps};
 use crate::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
 use crate::params::{ignored_in_command, without_effect};
-use crate::redis::{Addr, tools::cli::Redirect, tools::cli::connect_error};
+use crate::redis::Addr;
+use crate::redis::tools::cli::{Admin, Redirect, connect_error};
 use crate::resp::Value;
 use crate::trace::{Event, Fact, FactId, HostId};
 use crate::world::{World, files, plan::Action, timeline::Timeline};
@@ -90,6 +91,23 @@ pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String
     out
 }
 
+/// The fields of a [`CommandExchange`] that depend on what has come of the command.
+struct CommandOutput {
+    status: CommandStatus,
+    reply: Vec<Arc<str>>,
+    notes: Vec<String>,
+}
+
+impl CommandOutput {
+    fn printed(status: CommandStatus, reply: Vec<Arc<str>>) -> CommandOutput {
+        CommandOutput { status, reply, notes: Vec::new() }
+    }
+
+    fn unanswered(status: CommandStatus, note: String) -> CommandOutput {
+        CommandOutput { status, reply: Vec::new(), notes: vec![note] }
+    }
+}
+
 /// Finds the results of steps, which it must be given in order.
 struct ExchangeReader<'a> {
     world: &'a World,
@@ -133,36 +151,40 @@ impl<'a> ExchangeReader<'a> {
     }
 
     fn exchange(&mut self, at: SimTime, action: &Action, by_user: bool) -> CommandExchange {
-        let mut exchange = CommandExchange {
+        let (host, tool) = if matches!(action, Action::RedisCli { .. }) {
+            let started = self.claim(at, |e| matches!(e.fact, Fact::ToolStarted { .. }));
+            let host = started.map(|(_, event)| event.host);
+            (host, host.and_then(|host| self.world.tool(host)))
+        } else {
+            (action.node().and_then(|node| self.world.host(node)), None)
+        };
+        let CommandOutput { status, reply, mut notes } = match (action, host, tool) {
+            (Action::Command { node, .. }, Some(host), _) => self.read_command(at, node, host),
+            (Action::Copy { from, to }, ..) => self.read_copy(at, from, to),
+            (.., Some(tool)) => self.read_redis_cli(tool),
+            _ => CommandOutput::printed(CommandStatus::Done, Vec::new()),
+        };
+        if let Action::RedisCli { words, .. } = action
+            && by_user
+            && matches!(status, CommandStatus::Failed | CommandStatus::Refused)
+        {
+            notes.extend(shell::hint_after_failure(words, &self.world.plan, self.lang));
+        }
+        if let Some((command, ignored)) = action.request().and_then(ignored_in_command) {
+            let note = without_effect(command, &ignored, &mut Vec::new());
+            notes.extend(note.map(|note| format!("({note})")));
+        }
+        CommandExchange {
             at,
             by_user,
             command: steps::echo(action),
             request: action.request().map(<[String]>::to_vec),
-            host: action.node().and_then(|node| self.world.host(node)),
-            reply: Vec::new(),
-            notes: Vec::new(),
-            redirects: Vec::new(),
-            status: CommandStatus::Done,
-        };
-        match action {
-            Action::Command { node, .. } => self.read_command(node, &mut exchange),
-            Action::RedisCli { words, .. } => {
-                self.read_redis_cli(&mut exchange);
-                let has_failed =
-                    matches!(exchange.status, CommandStatus::Failed | CommandStatus::Refused);
-                if has_failed && by_user {
-                    let hint = shell::hint_after_failure(words, &self.world.plan, self.lang);
-                    exchange.notes.extend(hint);
-                }
-            }
-            Action::Copy { from, to } => self.read_copy(from, to, &mut exchange),
-            _ => {}
+            host,
+            reply,
+            notes,
+            redirects: tool.map_or(Vec::new(), |tool| tool.redirects().to_vec()),
+            status,
         }
-        if let Some((command, ignored)) = action.request().and_then(ignored_in_command) {
-            let note = without_effect(command, &ignored, &mut Vec::new());
-            exchange.notes.extend(note.map(|note| format!("({note})")));
-        }
-        exchange
     }
 
     /// Returns the first matching event at time `at` that no earlier step has claimed.
@@ -175,70 +197,63 @@ impl<'a> ExchangeReader<'a> {
         Some((FactId::new(found), &events[found]))
     }
 
-    fn read_command(&mut self, node: &str, exchange: &mut CommandExchange) {
-        let Some(host) = exchange.host else { return };
+    fn read_command(&mut self, at: SimTime, node: &str, host: HostId) -> CommandOutput {
         let is_command = |e: &Event| e.host == host && matches!(e.fact, Fact::Command { .. });
-        let Some((command, _)) = self.claim(exchange.at, is_command) else {
-            exchange.status = CommandStatus::Refused;
-            if self.powered_off.contains(node) {
-                let note = tr!(
-                    self.lang,
-                    "(no answer: {node} is unreachable)",
-                    "（没有响应：连不上 {node}）"
-                );
-                exchange.notes.push(note);
-            } else if let Some(spec) = self.world.plan.nodes.get(host.index()) {
-                exchange.reply.push(connect_error(spec.addr(), "Connection refused").into());
-            }
-            return;
+        let Some((command, _)) = self.claim(at, is_command) else {
+            return self.refusal(node, host);
         };
         if let Some(&(arrived, value)) = self.answers.get(&command) {
-            exchange.reply = reply_lines(value, arrived.since(exchange.at));
-            if value.is_error() {
-                exchange.status = CommandStatus::Failed;
-            }
+            let status = if value.is_error() { CommandStatus::Failed } else { CommandStatus::Done };
+            CommandOutput::printed(status, reply_lines(value, arrived.since(at)))
         } else if self.world.awaits_reply(command) {
-            exchange.status = CommandStatus::Pending;
-            exchange.notes.push(match CommandBlocker::at(self.world, host) {
+            let note = match CommandBlocker::at(self.world, host) {
                 CommandBlocker::Silent(_) => self.waits_for_silent(node),
                 CommandBlocker::Working(_) => NO_ANSWER.get(self.lang).into(),
-            });
+            };
+            CommandOutput::unanswered(CommandStatus::Pending, note)
         } else {
             let note = tr!(
                 self.lang,
                 "(no answer: {node} closed the connection)",
                 "（没有响应：{node} 关闭了连接）"
             );
-            exchange.notes.push(note);
+            CommandOutput::unanswered(CommandStatus::Done, note)
         }
     }
 
-    fn read_redis_cli(&mut self, exchange: &mut CommandExchange) {
-        let started = self.claim(exchange.at, |e| matches!(e.fact, Fact::ToolStarted { .. }));
-        exchange.host = started.map(|(_, event)| event.host);
-        let Some(tool) = exchange.host.and_then(|host| self.world.tool(host)) else { return };
-        exchange.reply = tool.output().to_vec();
-        exchange.redirects = tool.redirects().to_vec();
+    fn refusal(&self, node: &str, host: HostId) -> CommandOutput {
+        if self.powered_off.contains(node) {
+            let note =
+                tr!(self.lang, "(no answer: {node} is unreachable)", "（没有响应：连不上 {node}）");
+            return CommandOutput::unanswered(CommandStatus::Refused, note);
+        }
+        let spec = self.world.plan.nodes.get(host.index());
+        let error = spec.map(|spec| connect_error(spec.addr(), "Connection refused").into());
+        CommandOutput::printed(CommandStatus::Refused, Vec::from_iter(error))
+    }
+
+    fn read_redis_cli(&self, tool: &Admin) -> CommandOutput {
+        let mut notes = Vec::new();
         for hop in tool.redirects() {
             let from = self.name_of(hop.from);
             let to = self.name_of(hop.to);
             let error = &hop.error;
-            exchange.notes.push(tr!(
+            notes.push(tr!(
                 self.lang,
                 "({from} replied {error}, so redis-cli asked {to})",
                 "（{from} 返回 {error}，于是 redis-cli 转向 {to}）"
             ));
         }
         let is_error = tool.output().last().is_some_and(|line| line.starts_with("(error) "));
-        exchange.status = match tool.exit_code() {
+        let status = match tool.exit_code() {
             None if tool.is_listening() => CommandStatus::Done,
             None => CommandStatus::Pending,
             Some(0) if !is_error => CommandStatus::Done,
             Some(_) if tool.was_refused() => CommandStatus::Refused,
             Some(_) => CommandStatus::Failed,
         };
-        if exchange.status == CommandStatus::Pending {
-            exchange.notes.push(match blocker(self.world, tool) {
+        if status == CommandStatus::Pending {
+            notes.push(match blocker(self.world, tool) {
                 Some(CommandBlocker::Silent(at)) => self.waits_for_silent(&self.name_of(at)),
                 Some(CommandBlocker::Working(at)) => {
                     let node = self.name_of(at);
@@ -247,6 +262,7 @@ impl<'a> ExchangeReader<'a> {
                 None => STILL_RUNS.get(self.lang).into(),
             });
         }
+        CommandOutput { status, reply: tool.output().to_vec(), notes }
     }
 
     fn waits_for_silent(&self, node: &str) -> String {
@@ -257,11 +273,12 @@ impl<'a> ExchangeReader<'a> {
         )
     }
 
-    fn read_copy(&mut self, from: &str, to: &str, exchange: &mut CommandExchange) {
-        let copied = self.claim(exchange.at, |e| matches!(e.fact, Fact::FileCopied { .. }));
+    fn read_copy(&mut self, at: SimTime, from: &str, to: &str) -> CommandOutput {
+        let copied = self.claim(at, |e| matches!(e.fact, Fact::FileCopied { .. }));
         if copied.is_some_and(|(_, e)| matches!(e.fact, Fact::FileCopied { found: false, .. })) {
-            exchange.reply.push(files::not_found(from, to).into());
-            exchange.status = CommandStatus::Failed;
+            CommandOutput::printed(CommandStatus::Failed, vec![files::not_found(from, to).into()])
+        } else {
+            CommandOutput::printed(CommandStatus::Done, Vec::new())
         }
     }
 
