@@ -231,29 +231,24 @@ impl RecordReader {
 #[derive(Clone, Debug, Default)]
 struct Bookkeeper {
     account: Account,
-    outage: Option<Outage>,
-    /// The causes that still hold, each with its index in `outage`.
-    open_causes: BTreeMap<Cause, usize>,
-    /// Whether only forks have caused `outage` so far.
-    is_stall: bool,
+    outage: Option<OpenOutage>,
+    two_masters: Option<TwoMasters>,
     /// Zero if nothing would replace a silent master.
     detection_time: Dur,
-    two_masters: Option<TwoMasters>,
-    /// When the latest state began, the slots that it did not serve, and whether it was split.
+    /// When the latest state began.
     since: SimTime,
-    unserved: u16,
+    /// Whether clients could reach a replaced master in that state.
     is_split: bool,
 }
 
 impl Bookkeeper {
     fn note(&mut self, now: SimTime, service: &Service) {
         self.count_time_until(now);
-        self.unserved = service.unserved.len();
         self.is_split = service.is_split();
         if service.is_up() {
             self.close_outage(Ending::At(now));
         } else {
-            self.continue_outage(now, service);
+            self.outage.get_or_insert_with(|| OpenOutage::new(now, service)).note(now, service);
         }
         if service.has_two_masters() {
             let span = Span::beginning_at(now);
@@ -267,10 +262,7 @@ impl Bookkeeper {
     fn count_time_until(&mut self, now: SimTime) {
         let elapsed = now.since(std::mem::replace(&mut self.since, now));
         if let Some(outage) = &mut self.outage {
-            outage.slot_time += u64::from(self.unserved) * elapsed.0;
-            if elapsed >= MIN_OUTAGE {
-                outage.most_slots = outage.most_slots.max(self.unserved);
-            }
+            outage.count_time(elapsed);
         }
         if self.is_split
             && let Some(time) = &mut self.two_masters
@@ -279,43 +271,8 @@ impl Bookkeeper {
         }
     }
 
-    fn continue_outage(&mut self, now: SimTime, service: &Service) {
-        self.is_stall = service.is_stalled && (self.is_stall || self.outage.is_none());
-        let outage = self.outage.get_or_insert_with(|| Outage {
-            span: Span::beginning_at(now),
-            slots: SlotSet::default(),
-            most_slots: service.unserved.len(),
-            slot_time: 0,
-            clients: BTreeMap::new(),
-            causes: Vec::new(),
-            out_of_reach: BTreeMap::new(),
-        });
-        for &(client, master) in &service.cut_pairs {
-            outage.out_of_reach.entry(client).or_default().insert(master);
-        }
-        outage.slots.insert_all(&service.unserved);
-        for span in outage.clients.values_mut() {
-            span.end_at(now);
-        }
-        for &client in &service.clients {
-            outage.clients.entry(client).or_insert(Span::beginning_at(now)).is_over = false;
-        }
-        let ended = self.open_causes.extract_if(.., |cause, _| !service.causes.contains(cause));
-        for (_, index) in ended {
-            let (_, span) = &mut outage.causes[index];
-            span.end_at(now);
-        }
-        for &cause in &service.causes {
-            self.open_causes.entry(cause).or_insert_with(|| {
-                outage.causes.push((cause, Span::beginning_at(now)));
-                outage.causes.len() - 1
-            });
-        }
-    }
-
     fn close_outage(&mut self, ending: Ending) {
-        let Some(mut outage) = self.outage.take() else { return };
-        self.open_causes.clear();
+        let Some(OpenOutage { mut outage, is_stall, .. }) = self.outage.take() else { return };
         let causes = outage.causes.iter_mut().map(|(_, span)| span);
         for span in causes.chain(outage.clients.values_mut()).chain([&mut outage.span]) {
             if !span.is_over {
@@ -328,7 +285,7 @@ impl Bookkeeper {
         let may_fail_over =
             self.detection_time > Dur::ZERO && outage.span.length() >= self.detection_time;
         match self.account.outages.last_mut() {
-            _ if self.is_stall && !may_fail_over => self.account.stalls.push(outage),
+            _ if is_stall && !may_fail_over => self.account.stalls.push(outage),
             Some(last) if last.goes_on_in(&outage) => last.append(outage),
             _ => self.account.outages.push(outage),
         }
@@ -347,5 +304,76 @@ impl Bookkeeper {
         self.close_outage(Ending::NotBy(now));
         self.close_two_masters(Ending::NotBy(now));
         self.account
+    }
+}
+
+/// An outage that is under way.
+#[derive(Clone, Debug)]
+struct OpenOutage {
+    outage: Outage,
+    /// The causes that still hold, each with its index in `outage`.
+    open_causes: BTreeMap<Cause, usize>,
+    /// Whether only forks have caused it so far.
+    is_stall: bool,
+    /// The number of slots that the latest state does not serve.
+    unserved: u16,
+}
+
+impl OpenOutage {
+    fn new(now: SimTime, service: &Service) -> OpenOutage {
+        let unserved = service.unserved.len();
+        let outage = Outage {
+            span: Span::beginning_at(now),
+            slots: SlotSet::default(),
+            most_slots: unserved,
+            slot_time: 0,
+            clients: BTreeMap::new(),
+            causes: Vec::new(),
+            out_of_reach: BTreeMap::new(),
+        };
+        OpenOutage { outage, open_causes: BTreeMap::new(), is_stall: service.is_stalled, unserved }
+    }
+
+    fn count_time(&mut self, elapsed: Dur) {
+        self.outage.slot_time += u64::from(self.unserved) * elapsed.0;
+        if elapsed >= MIN_OUTAGE {
+            self.outage.most_slots = self.outage.most_slots.max(self.unserved);
+        }
+    }
+
+    fn note(&mut self, now: SimTime, service: &Service) {
+        self.is_stall &= service.is_stalled;
+        self.unserved = service.unserved.len();
+        self.outage.slots.insert_all(&service.unserved);
+        self.note_clients(now, service);
+        self.note_causes(now, &service.causes);
+    }
+
+    fn note_clients(&mut self, now: SimTime, service: &Service) {
+        let outage = &mut self.outage;
+        for &(client, master) in &service.cut_pairs {
+            outage.out_of_reach.entry(client).or_default().insert(master);
+        }
+        for span in outage.clients.values_mut() {
+            span.end_at(now);
+        }
+        // A client has one span, which reopens if it is still or again affected.
+        for &client in &service.clients {
+            outage.clients.entry(client).or_insert(Span::beginning_at(now)).is_over = false;
+        }
+    }
+
+    fn note_causes(&mut self, now: SimTime, present: &BTreeSet<Cause>) {
+        let causes = &mut self.outage.causes;
+        for (_, index) in self.open_causes.extract_if(.., |cause, _| !present.contains(cause)) {
+            let (_, span) = &mut causes[index];
+            span.end_at(now);
+        }
+        for &cause in present {
+            self.open_causes.entry(cause).or_insert_with(|| {
+                causes.push((cause, Span::beginning_at(now)));
+                causes.len() - 1
+            });
+        }
     }
 }

@@ -95,6 +95,23 @@ impl Replication {
 
     /// Lets each place whose master does not serve it move on to one that a sentinel names.
     pub fn follow_sentinels(&mut self, nodes: &Nodes, places: &ClientPlaces) {
+        self.note_announcements(nodes);
+        for (index, place) in places.all.iter().enumerate() {
+            for named in named_at(nodes, places, place) {
+                let shard = self.shard_of[named];
+                let is_serving = |node| nodes.accepts_writes(node) && places.can_reach(place, node);
+                if is_serving(named)
+                    && !self.used_master(nodes, index, shard).is_some_and(is_serving)
+                    && let Some(master) = nodes.master(named)
+                {
+                    self.in_use.insert((index, shard), (named, master.ip));
+                }
+            }
+        }
+    }
+
+    /// Updates which servers are monitored, announced or strays.
+    fn note_announcements(&mut self, nodes: &Nodes) {
         for sentinel in nodes.all() {
             for &named in named_by(nodes, sentinel) {
                 self.monitored.insert(named);
@@ -108,18 +125,6 @@ impl Replication {
                     && !self.announced.contains(&latest)
                 {
                     self.strays.insert(latest);
-                }
-            }
-        }
-        for (index, place) in places.all.iter().enumerate() {
-            for named in named_at(nodes, places, place) {
-                let shard = self.shard_of[named];
-                let is_serving = |node| nodes.accepts_writes(node) && places.can_reach(place, node);
-                if is_serving(named)
-                    && !self.used_master(nodes, index, shard).is_some_and(is_serving)
-                    && let Some(master) = nodes.master(named)
-                {
-                    self.in_use.insert((index, shard), (named, master.ip));
                 }
             }
         }
