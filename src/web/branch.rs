@@ -35,15 +35,58 @@ pub struct Branch {
     pub forked_at: Option<SimTime>,
     /// The index of the parent branch.
     pub parent: Option<usize>,
-    /// The timeline that simulates the run to its end. Once finished, it also handles seeks.
-    ahead: Timeline,
-    /// A second timeline that handles seeks while `ahead` is still simulating.
-    seek_timeline: Option<Timeline>,
+    timelines: BranchTimelines,
     lanes: Lanes,
     promotions: RunningPromotions,
     /// The roles of the nodes when the deployment was formed.
     roles: Vec<Role>,
     accounts: Accounts,
+}
+
+/// One timeline of a run, or two while its end is being simulated.
+struct BranchTimelines {
+    ahead: Timeline,
+    /// Handles the seeks until `ahead` has reached the end.
+    behind: Option<Timeline>,
+}
+
+impl BranchTimelines {
+    fn new(ahead: Timeline) -> BranchTimelines {
+        BranchTimelines { ahead, behind: None }
+    }
+
+    fn shown(&self) -> &Timeline {
+        self.behind.as_ref().unwrap_or(&self.ahead)
+    }
+
+    fn shown_mut(&mut self) -> &mut Timeline {
+        self.behind.as_mut().unwrap_or(&mut self.ahead)
+    }
+
+    /// Simulates towards `end`, and leaves the shown timeline where it is.
+    fn run_ahead(&mut self, end: SimTime, events: u64) {
+        self.behind.get_or_insert_with(|| self.ahead.clone());
+        self.ahead.seek_at_most(end, events);
+    }
+
+    fn record_beyond(&mut self, t: SimTime) {
+        if let Some(behind) = &mut self.behind
+            && behind.known_to() < t + LOOK_AHEAD
+        {
+            // Twice as far, so that the next frames need no such seek.
+            behind.seek(t + LOOK_AHEAD * 2);
+        }
+    }
+
+    fn keep_ahead(&mut self) {
+        self.behind = None;
+    }
+
+    fn keep_shown(&mut self) {
+        if let Some(behind) = self.behind.take() {
+            self.ahead = behind;
+        }
+    }
 }
 
 impl Branch {
@@ -58,12 +101,11 @@ impl Branch {
             name: None,
             forked_at: None,
             parent: None,
-            seek_timeline: None,
             lanes: Lanes::new(&ahead.world().plan),
             promotions: RunningPromotions::default(),
             roles: Vec::new(),
             accounts: Accounts::new(&ahead),
-            ahead,
+            timelines: BranchTimelines::new(ahead),
         }
     }
 
@@ -78,8 +120,7 @@ impl Branch {
 
     /// Continues with a plan that has additional late nodes.
     pub fn add_nodes(&mut self, plan: &Arc<Plan>) {
-        self.ahead = self.current_timeline().with_plan(Arc::clone(plan));
-        self.seek_timeline = None;
+        self.timelines = BranchTimelines::new(self.current_timeline().with_plan(Arc::clone(plan)));
         self.roles.resize(plan.nodes.len(), Role::Unknown);
         self.restart_accounts();
     }
@@ -97,11 +138,11 @@ impl Branch {
 
     /// Returns the timeline that is at the time of the last seek.
     pub fn current_timeline(&self) -> &Timeline {
-        self.seek_timeline.as_ref().unwrap_or(&self.ahead)
+        self.timelines.shown()
     }
 
     pub fn timeline(&self) -> &Timeline {
-        &self.ahead
+        &self.timelines.ahead
     }
 
     pub fn lanes(&self) -> &Lanes {
@@ -109,19 +150,19 @@ impl Branch {
     }
 
     pub fn actions(&self) -> &[(SimTime, Action)] {
-        self.ahead.actions()
+        self.timelines.ahead.actions()
     }
 
     pub fn is_cluster(&self) -> bool {
-        self.ahead.world().is_cluster()
+        self.timelines.ahead.world().is_cluster()
     }
 
     pub fn is_formed(&self) -> bool {
-        self.ahead.formed_at().is_some()
+        self.timelines.ahead.formed_at().is_some()
     }
 
     pub fn formed_at(&self) -> SimTime {
-        self.ahead.formed_at().unwrap_or_default()
+        self.timelines.ahead.formed_at().unwrap_or_default()
     }
 
     /// Converts a time to microseconds since the deployment was formed.
@@ -135,7 +176,7 @@ impl Branch {
 
     /// Returns the time up to which the run has been simulated.
     pub fn simulated_to(&self) -> SimTime {
-        self.ahead.known_to()
+        self.timelines.ahead.known_to()
     }
 
     pub fn is_simulated_to(&self, end: SimTime) -> bool {
@@ -149,28 +190,27 @@ impl Branch {
             return self.form(events);
         }
         if !self.is_simulated_to(end) {
-            if self.seek_timeline.is_none() {
-                self.seek_timeline = Some(self.ahead.clone());
-            }
-            self.ahead.seek_at_most(end, events);
+            self.timelines.run_ahead(end, events);
         } else {
-            self.seek_timeline = None;
+            self.timelines.keep_ahead();
             if !self.is_counted() {
-                self.accounts.go_on(&self.ahead, events);
+                self.accounts.go_on(&self.timelines.ahead, events);
             }
         }
-        failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.ahead);
+        failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.timelines.ahead);
         Ok(())
     }
 
     fn form(&mut self, events: u64) -> Result<(), Error> {
-        match self.ahead.form_at_most(events) {
+        match self.timelines.ahead.form_at_most(events) {
             None => {}
             Some(false) => {
-                return Err(Error::new(explain::waits_for(self.ahead.world()).join("\n")));
+                return Err(Error::new(
+                    explain::waits_for(self.timelines.ahead.world()).join("\n"),
+                ));
             }
             Some(true) => {
-                let w = self.ahead.world();
+                let w = self.timelines.ahead.world();
                 self.roles = w.node_hosts().map(|h| w.view_role(h)).collect();
                 self.begin_lanes();
             }
@@ -179,25 +219,25 @@ impl Branch {
     }
 
     fn begin_lanes(&mut self) {
-        if let Some(formed) = self.ahead.formed_at() {
-            self.lanes.begin(&self.ahead, formed, &self.roles);
+        if let Some(formed) = self.timelines.ahead.formed_at() {
+            self.lanes.begin(&self.timelines.ahead, formed, &self.roles);
         }
     }
 
     /// Returns whether the write counts have caught up with the simulation.
     pub fn is_counted(&self) -> bool {
-        self.accounts.are_ready(&self.ahead)
+        self.accounts.are_ready(&self.timelines.ahead)
     }
 
     pub fn seek(&mut self, t: SimTime) -> &Timeline {
-        let timeline = self.seek_timeline.as_mut().unwrap_or(&mut self.ahead);
+        let timeline = self.timelines.shown_mut();
         timeline.seek(t);
         timeline
     }
 
     /// Plays from `from` to `to`, or only until a vote begins. Returns the time that it reaches.
     pub fn play(&mut self, from: SimTime, to: SimTime) -> SimTime {
-        let timeline = self.seek_timeline.as_mut().unwrap_or(&mut self.ahead);
+        let timeline = self.timelines.shown_mut();
         timeline.seek(to);
         rewind_to_vote(timeline, from);
         timeline.now()
@@ -206,13 +246,9 @@ impl Branch {
     /// Seeks to `t`, and brings everything that the stage reads up to that time.
     pub fn prepare(&mut self, t: SimTime) {
         // The stage draws a message only if the record has its arrival.
-        if let Some(near) = &mut self.seek_timeline
-            && near.known_to() < t + LOOK_AHEAD
-        {
-            near.seek(t + LOOK_AHEAD + LOOK_AHEAD);
-        }
+        self.timelines.record_beyond(t);
         self.seek(t);
-        failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.ahead);
+        failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.timelines.ahead);
         if self.accounts.clients() > 0 {
             self.count_to(t);
         }
@@ -221,13 +257,13 @@ impl Branch {
     fn count_to(&mut self, t: SimTime) {
         if self.accounts.counted_to() < t {
             let to = SimTime(t.0.next_multiple_of(COUNT_AHEAD.0));
-            self.accounts.go_to(&self.ahead, to, u64::MAX);
+            self.accounts.go_to(&self.timelines.ahead, to, u64::MAX);
         }
     }
 
     /// Works on the protection of the shards at that moment. Returns whether more is to do.
     pub fn judge_protection(&mut self, events: u64) -> bool {
-        let timeline = self.seek_timeline.as_ref().unwrap_or(&self.ahead);
+        let timeline = self.timelines.shown();
         if self.accounts.is_protection_due(timeline) {
             self.accounts.judge_protection(timeline, events);
         }
@@ -285,39 +321,39 @@ impl Branch {
 
     /// Applies actions at time `t` and discards everything simulated after that time.
     pub fn act(&mut self, t: SimTime, actions: Vec<Action>) {
-        if let Some(near) = self.seek_timeline.take() {
-            self.ahead = near;
-        }
-        self.ahead.seek(t);
+        self.timelines.keep_shown();
+        let timeline = self.timelines.shown_mut();
+        timeline.seek(t);
         for action in actions {
-            self.ahead.act(action);
+            timeline.act(action);
         }
         self.restart_accounts();
     }
 
     fn restart_accounts(&mut self) {
-        self.lanes = Lanes::new(&self.ahead.world().plan);
+        self.lanes = Lanes::new(&self.timelines.ahead.world().plan);
         self.promotions = RunningPromotions::default();
-        self.accounts = Accounts::new(&self.ahead);
+        self.accounts = Accounts::new(&self.timelines.ahead);
         self.begin_lanes();
     }
 
     /// Runs until the command that was just sent has finished, and with it any wait that follows in
     /// the plan, but for at most `limit`. Returns the time that it reaches.
     pub fn finish_command(&mut self, limit: Dur, mut advice: Option<Consultation>) -> SimTime {
-        let end = self.ahead.now() + limit;
+        let timeline = &mut self.timelines.ahead;
+        let end = timeline.now() + limit;
         let news = |timeline: &Timeline| {
             (timeline.world().trace.events.len(), timeline.world().replies.len())
         };
-        while self.ahead.now() < end && needs_time(&mut advice, &self.ahead) {
+        while timeline.now() < end && needs_time(&mut advice, timeline) {
             // A check reads all events since the command, so it waits for news.
-            let seen = news(&self.ahead);
-            let latest = end.min(self.ahead.now() + CHECK_PERIOD);
-            while self.ahead.now() < latest && news(&self.ahead) == seen {
-                self.ahead.seek(self.ahead.now() + COMMAND_STEP);
+            let seen = news(timeline);
+            let latest = end.min(timeline.now() + CHECK_PERIOD);
+            while timeline.now() < latest && news(timeline) == seen {
+                timeline.seek(timeline.now() + COMMAND_STEP);
             }
         }
-        self.ahead.now()
+        timeline.now()
     }
 
     /// Returns the totals of the branch up to time `t`, for comparison with other branches.

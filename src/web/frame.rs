@@ -9,7 +9,7 @@ use crate::player::adviser::SheetEntry;
 use crate::player::path::Card;
 use crate::player::speed::Speed;
 use crate::player::stage::{
-    PacketChoice, Scene, Situation, Span, StageFrame, StageTable, visible_time,
+    Cue, PacketChoice, Scene, Situation, Span, StageFrame, StageTable, visible_time,
 };
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::HostId;
@@ -34,6 +34,19 @@ pub(super) struct ViewOptions {
     /// The speed that the reader has chosen instead of the automatic one.
     pub speed: Option<Speed>,
     pub packet: Option<PacketChoice>,
+}
+
+impl ViewOptions {
+    /// Combines them with what the card of a lesson asks of the stage.
+    fn cue(self, card: Option<&Card>) -> Cue {
+        Cue {
+            eyes: self.observer,
+            is_lesson: card.is_some(),
+            selected: self.selected.unwrap_or(0),
+            packet: self.packet,
+            ..card.map(|card| card.cue.clone()).unwrap_or_default()
+        }
+    }
 }
 
 /// One moment, as `page/types.d.ts` declares it.
@@ -71,21 +84,9 @@ impl Session {
         let card = self.card(t);
         // In a lesson, the marks would give away the answers to its questions.
         let is_unfinished = card.is_none() && self.branch_mut().judge_protection(EVENTS_PER_FRAME);
-        let mut cue = card.as_ref().map(|card| card.cue.clone()).unwrap_or_default();
-        cue.eyes = options.observer;
-        cue.is_lesson = card.is_some();
-        cue.selected = options.selected.unwrap_or(0);
-        cue.packet = options.packet;
+        let cue = options.cue(card.as_ref());
         let branch = self.branch();
-        let scene_at = |speed: Speed| Scene::new(branch.moment(lang, visible_time(speed)));
-        let mut scene = scene_at(options.speed.unwrap_or(Speed::REAL_TIME));
-        let speed = if cue.is_blind { None } else { scene.speed() };
-        if let Some(speed) = speed
-            && speed.is_slow_motion()
-            && options.speed.is_none()
-        {
-            scene = scene_at(speed);
-        }
+        let (scene, speed) = self.paced_scene(options.speed, &cue);
         let actions = match options.selected {
             Some(node) if !cue.is_blind => actions(branch.current_timeline().world(), node, lang),
             _ => Vec::new(),
@@ -111,6 +112,18 @@ impl Session {
             coach,
             actions,
             is_unfinished,
+        }
+    }
+
+    /// Returns the scene, and the speed that it asks for. The speed decides how long messages are
+    /// visible, so a scene that gets the slow motion it asks for is built again.
+    fn paced_scene(&self, chosen: Option<Speed>, cue: &Cue) -> (Scene<'_>, Option<Speed>) {
+        let scene_at = |speed| Scene::new(self.branch().moment(self.lang, visible_time(speed)));
+        let scene = scene_at(chosen.unwrap_or(Speed::REAL_TIME));
+        let wanted = if cue.is_blind { None } else { scene.speed() };
+        match wanted {
+            Some(speed) if speed.is_slow_motion() && chosen.is_none() => (scene_at(speed), wanted),
+            _ => (scene, wanted),
         }
     }
 
@@ -157,23 +170,20 @@ fn actions(world: &World, node: usize, lang: Lang) -> Vec<Value> {
     let view = world.view_in(Observer::Truth, lang);
     let own = &view.nodes[node];
     let name = &own.name;
-    let button = |verb: &str, label: Localized| {
-        let line = if verb == "heal" { verb.into() } else { format!("{verb} {name}") };
-        json!({"label": label.get(lang), "line": line})
-    };
+    let button = |line: String, label: Localized| json!({"label": label.get(lang), "line": line});
     if own.process.is_down() {
-        return vec![button("start", localized("Start", "启动"))];
+        return vec![button(format!("start {name}"), localized("Start", "启动"))];
     }
-    let mut all = vec![button("kill", localized("Kill", "杀死"))];
+    let mut all = vec![button(format!("kill {name}"), localized("Kill", "杀死"))];
     if own.process == Process::Paused {
-        all.push(button("resume", localized("Resume", "继续")));
+        all.push(button(format!("resume {name}"), localized("Resume", "继续")));
     } else {
-        all.push(button("pause", localized("Pause", "暂停")));
+        all.push(button(format!("pause {name}"), localized("Pause", "暂停")));
     }
     if world.net.cuts.keys().any(|(from, _)| from.index() == node) {
-        all.push(button("heal", localized("Repair the network", "恢复网络")));
+        all.push(button("heal".into(), localized("Repair the network", "恢复网络")));
     } else {
-        all.push(button("cut", localized("Disconnect", "断网")));
+        all.push(button(format!("cut {name}"), localized("Disconnect", "断网")));
     }
     if own.role == Role::Replica && world.is_cluster() {
         // Without an answer from the master, only FORCE has an effect.

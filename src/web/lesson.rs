@@ -86,13 +86,7 @@ impl Session {
             path.go_to_text_at(Dur(t));
         }
         self.path = Some(path);
-        let mut reply = self.follow_path(None)?;
-        if let Some(at) = key_moment {
-            reply["from"] = at.0.into();
-            reply["to"] = at.0.into();
-            self.is_key_moment = true;
-        }
-        Ok(reply)
+        self.follow_path(None, key_moment)
     }
 
     /// Passes an input to the path. Without one, the page has played to the next stop.
@@ -106,12 +100,17 @@ impl Session {
                 LessonInput::deserialize(input).map_err(|error| misuse(&error.to_string()))?;
             path.press(input, attempt(&self.branches[self.current], t));
         }
-        self.follow_path(Some(before))
+        self.follow_path(Some(before), None)
     }
 
-    /// Opens the run that the path shows, and tells the page where in it to be.
-    fn follow_path(&mut self, before: Option<LessonClock>) -> Result<Value, Error> {
-        self.is_key_moment = false;
+    /// Opens the run that the path shows, and tells the page where in it to be: where the
+    /// path's clock says, unless a key moment is given.
+    fn follow_path(
+        &mut self,
+        before: Option<LessonClock>,
+        key_moment: Option<Dur>,
+    ) -> Result<Value, Error> {
+        self.is_key_moment = key_moment.is_some();
         while let Some(path) = self.path.as_mut().filter(|path| path.has_dial_work()) {
             path.work_on_dial();
         }
@@ -132,8 +131,8 @@ impl Session {
             "info": self.info(),
             "isNewRun": is_new_run,
             "hasMoved": has_moved,
-            "from": clock.from.0,
-            "to": clock.to.0,
+            "from": key_moment.unwrap_or(clock.from).0,
+            "to": key_moment.unwrap_or(clock.to).0,
             "leastSpeed": clock.min_speed(),
             "speed": path.lesson_speed().map(|index| SPEEDS[index]),
             "hasPassed": path.has_passed(),

@@ -154,7 +154,14 @@ fn repeats_a_changed_run_from_its_actions() {
     let read = crate::scenario::parse("saved", text, "".as_ref()).expect("it can be read");
     assert_eq!(read.plan.steps.len(), session.plan.steps.len() + 1);
 
-    // If a scenario refers to other files, the saved text includes their content.
+    // The original run is unchanged.
+    assert_eq!(ask(&mut session, json!({"do": "branch", "branch": 0}))["actions"], json!([]));
+    assert_eq!(role(&see(&mut session, 2_000_000), "n2"), "master");
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn a_saved_scenario_includes_the_files_that_it_refers_to() {
     let mut named = open("cluster/chapter-cluster");
     finish(&mut named);
     let saved = ask(&mut named, json!({"do": "save"}));
@@ -166,10 +173,6 @@ fn repeats_a_changed_run_from_its_actions() {
         ask(&mut named, json!({"do": "digest"}))["digest"],
         again.world.trace.digest.to_string()
     );
-
-    // The original run is unchanged.
-    assert_eq!(ask(&mut session, json!({"do": "branch", "branch": 0}))["actions"], json!([]));
-    assert_eq!(role(&see(&mut session, 2_000_000), "n2"), "master");
 }
 
 #[test]

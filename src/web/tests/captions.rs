@@ -11,7 +11,7 @@ use crate::check::{Ledger, recovery::time_limit};
 use crate::redis::bus::time::Mstime;
 use crate::redis::sentinel::state::FailoverState;
 use crate::scenario::library;
-use crate::service::{Reason, Refusal, Service};
+use crate::service::{Cause, Reason, Refusal, Service};
 use crate::trace::HostId;
 use crate::web::{Session, recording};
 use crate::world::World;
@@ -51,6 +51,40 @@ const ACTIONS: [&str; 20] = [
     "A> CONFIG SET min-replicas-to-write 2",
 ];
 
+type NodeCheck = fn(&Truth, HostId) -> bool;
+
+/// What a caption can say of a node, and how to check it.
+const CLAIMS: [(&str, NodeCheck); 7] = [
+    (" is down", |truth, node| !truth.world.hosts[node].is_up()),
+    (" is frozen", |truth, node| truth.world.hosts[node].paused),
+    (" is now the master", Truth::is_master),
+    (" remains the master", Truth::is_master),
+    (" asks the masters", Truth::asks_for_votes),
+    (" asks the other sentinels", Truth::asks_for_votes),
+    (" leads the failover", Truth::leads),
+];
+
+/// The words with which a caption reports the worst opinion of a node.
+const VERDICTS: [(Opinion, &[&str]); 3] = [
+    (Opinion::Fine, &["nobody suspects it yet"]),
+    (Opinion::Suspected, &["(PFAIL)", "(SDOWN)"]),
+    (Opinion::Failed, &["(FAIL)", "(ODOWN)"]),
+];
+
+#[derive(Debug, PartialEq, Eq)]
+enum CaptionMistake {
+    OmitsCause,
+    AllClearInOutage,
+    OmitsTwoMasters,
+    OmitsLoss,
+    OmitsRisk,
+    NotSoNow,
+}
+
+fn contains_any(text: &str, parts: &[&str]) -> bool {
+    parts.iter().any(|part| text.contains(part))
+}
+
 /// The true state at one moment.
 struct Truth {
     world: World,
@@ -80,72 +114,76 @@ impl Truth {
     }
 
     /// Returns what is wrong with a caption, if anything is.
-    fn mistake(&self, caption: &[String]) -> Option<String> {
+    fn mistake(&self, caption: &[String]) -> Option<CaptionMistake> {
         let text = caption.join(" ");
-        if let Some(cause) = self.service.causes.first() {
-            let master = self.world.names.host_name(cause.master);
-            let words = words_for(cause.reason);
-            // A long list of names is cut short.
-            let is_named = text.contains(master) || text.contains(" more ");
-            // If clients are cut off, their side is to blame.
-            let mut clients = self.service.cut_pairs.iter().map(|(client, _)| *client);
-            let is_named = is_named
-                || cause.reason == Reason::CutOff
-                    && clients.any(|client| text.contains(self.world.names.host_name(client)));
-            if !is_named || !words.iter().any(|word| text.contains(word)) {
-                return Some(format!("it does not name {cause:?}"));
+        if let Some(&cause) = self.service.causes.first() {
+            if !self.names_cause(&text, cause) {
+                return Some(CaptionMistake::OmitsCause);
             }
-            if ALL_CLEAR.iter().any(|words| text.contains(words)) {
-                return Some("it gives the all-clear in an outage".into());
+            if contains_any(&text, &ALL_CLEAR) {
+                return Some(CaptionMistake::AllClearInOutage);
             }
         }
         if self.service.has_two_masters() && !text.contains("writes to the same keys") {
-            return Some("it does not name the two masters".into());
+            Some(CaptionMistake::OmitsTwoMasters)
+        } else if !self.losses.is_empty() && !contains_any(&text, &self.losses) {
+            Some(CaptionMistake::OmitsLoss)
+        } else if self.has_risk && !text.contains("At risk") {
+            Some(CaptionMistake::OmitsRisk)
+        } else if !caption.iter().all(|it| self.has_states_of(it) && self.has_verdicts_of(it)) {
+            Some(CaptionMistake::NotSoNow)
+        } else {
+            None
         }
-        if !self.losses.is_empty() && !self.losses.iter().any(|cause| text.contains(cause)) {
-            return Some(format!("it does not name the loss: {:?}", self.losses));
-        }
-        if self.has_risk && !text.contains("At risk") {
-            return Some("it does not name the writes at risk".into());
-        }
-        let wrong = caption.iter().find(|sentence| !self.is_present(sentence))?;
-        Some(format!("this is not so now: {wrong}"))
     }
 
-    /// Returns whether the state and the step that a sentence names are the present ones.
-    fn is_present(&self, sentence: &str) -> bool {
-        let w = &self.world;
-        let subject_of = |predicate: &str| {
-            let (before, _) = sentence.split_once(predicate)?;
-            let (context, subject) = before.rsplit_once(' ').unwrap_or(("", before));
-            // What sentinels would have to agree on is no claim.
-            if context.ends_with("must agree that") { None } else { w.host(subject) }
-        };
-        let first_of = |text: &str| w.host(text.split(' ').next()?);
+    fn names_cause(&self, text: &str, cause: Cause) -> bool {
+        let names = |host| text.contains(self.world.names.host_name(host));
+        let has_shortened_list = text.contains(" more ");
+        let blames_clients = cause.reason == Reason::CutOff
+            && self.service.cut_pairs.iter().any(|(client, _)| names(*client));
+        (names(cause.master) || has_shortened_list || blames_clients)
+            && contains_any(text, &words_for(cause.reason))
+    }
+
+    /// Returns the node of which a sentence says this.
+    fn subject_of(&self, sentence: &str, predicate: &str) -> Option<HostId> {
+        let (before, _) = sentence.split_once(predicate)?;
+        let (context, subject) = before.rsplit_once(' ').unwrap_or(("", before));
+        // What sentinels would have to agree on is no claim.
+        if context.ends_with("must agree that") { None } else { self.world.host(subject) }
+    }
+
+    /// Returns whether each of the [`CLAIMS`] in a sentence holds.
+    fn has_states_of(&self, sentence: &str) -> bool {
+        CLAIMS.iter().all(|(predicate, holds)| {
+            self.subject_of(sentence, predicate).is_none_or(|node| holds(self, node))
+        })
+    }
+
+    /// Returns whether each of the [`VERDICTS`] in a sentence holds. They are about the node that
+    /// somebody suspects, or else about the one that the sentence begins with.
+    fn has_verdicts_of(&self, sentence: &str) -> bool {
+        let first_of = |text: &str| self.world.host(text.split(' ').next()?);
         let suspect = sentence.split_once(" suspects ").and_then(|(_, rest)| first_of(rest));
-        let judged = suspect.or(first_of(sentence));
-        let has_verdict = |words: &[&str], verdict: Opinion| {
-            let is_claimed = words.iter().any(|word| sentence.contains(word));
-            !is_claimed
-                || judged.and_then(|node| self.verdict_on(node)).is_none_or(|v| v == verdict)
-        };
-        // A frozen node cannot be asked, so this reads the table of the one that is named.
-        let own_suspicion = subject_of(" suspects ").and_then(|node| {
-            let bus = w.bus(node)?;
-            Some(bus.row(bus.find(w.node_id(suspect?)?)?).timed_out())
-        });
-        let is_master = |node| w.server(node).is_some_and(|server| server.is_master());
-        subject_of(" is down").is_none_or(|node| !w.hosts[node].is_up())
-            && subject_of(" is frozen").is_none_or(|node| w.hosts[node].paused)
-            && subject_of(" is now the master").is_none_or(is_master)
-            && subject_of(" remains the master").is_none_or(is_master)
-            && subject_of(" asks the masters").is_none_or(|node| self.asks_for_votes(node))
-            && subject_of(" asks the other sentinels").is_none_or(|node| self.asks_for_votes(node))
-            && subject_of(" leads the failover").is_none_or(|node| self.leads(node))
-            && has_verdict(&["nobody suspects it yet"], Opinion::Fine)
-            && own_suspicion
-                .unwrap_or_else(|| has_verdict(&["(PFAIL)", "(SDOWN)"], Opinion::Suspected))
-            && has_verdict(&["(FAIL)", "(ODOWN)"], Opinion::Failed)
+        let Some(judged) = suspect.or(first_of(sentence)) else { return true };
+        let doubter = self.subject_of(sentence, " suspects ");
+        let own_suspicion = doubter.and_then(|node| self.suspects(node, suspect?));
+        VERDICTS.iter().all(|&(verdict, words)| match own_suspicion {
+            Some(holds) if verdict == Opinion::Suspected => holds,
+            _ if !contains_any(sentence, words) => true,
+            _ => self.verdict_on(judged).is_none_or(|actual| actual == verdict),
+        })
+    }
+
+    /// Reads the table of a cluster node, because a frozen one cannot be asked.
+    fn suspects(&self, node: HostId, other: HostId) -> Option<bool> {
+        let bus = self.world.bus(node)?;
+        Some(bus.row(bus.find(self.world.node_id(other)?)?).timed_out())
+    }
+
+    fn is_master(&self, node: HostId) -> bool {
+        self.world.server(node).is_some_and(|server| server.is_master())
     }
 
     /// Asks all nodes for the flags of one. `None` if a running node is too busy to reply.
@@ -243,7 +281,9 @@ impl Look {
 
     fn mistake(&self) -> Option<String> {
         let mistake = self.truth.mistake(&self.caption)?;
-        Some(format!("{}: {mistake}\n    {}", self.story, self.caption.join(" ")))
+        let truth =
+            format!("causes {:?}, losses {:?}", self.truth.service.causes, self.truth.losses);
+        Some(format!("{}: {mistake:?} ({truth})\n    {}", self.story, self.caption.join(" ")))
     }
 }
 
@@ -335,23 +375,25 @@ fn a_replica_that_a_sentinel_promotes_is_not_called_a_stray_master() {
 
 #[test]
 fn the_judge_notices_the_caption_of_another_moment() {
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    let kinds = ["does not name Cause", "the loss", "at risk", "two masters", "not so now"];
     let mut looks = Vec::new();
     for line in ["cut n1 s1 app", "kill n1", "n1> FLUSHALL"] {
         let mut session = formed(SENTINEL_SANDBOX);
         ask(&mut session, json!({"do": "line", "t": 1_000_000, "line": line}));
         looks.extend([3, 12].map(|seconds| Look::at(&mut session, Dur::secs(seconds).0, "")));
     }
+    let mut noticed = Vec::new();
     for look in &looks {
-        for other in &looks {
-            let mistake = look.truth.mistake(&other.caption).unwrap_or_default();
-            for kind in kinds.into_iter().filter(|kind| mistake.contains(kind)) {
-                *counts.entry(kind).or_default() += 1;
-            }
-        }
+        noticed.extend(looks.iter().filter_map(|other| look.truth.mistake(&other.caption)));
     }
-    assert_eq!(counts.len(), kinds.len(), "{counts:?}");
+    for mistake in [
+        CaptionMistake::OmitsCause,
+        CaptionMistake::OmitsLoss,
+        CaptionMistake::OmitsRisk,
+        CaptionMistake::OmitsTwoMasters,
+        CaptionMistake::NotSoNow,
+    ] {
+        assert!(noticed.contains(&mistake), "{mistake:?} is not among {noticed:?}");
+    }
 }
 
 #[test]
