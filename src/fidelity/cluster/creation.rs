@@ -1,90 +1,69 @@
 //! S11: creates a cluster, and measures its traffic when idle.
 
-use super::*;
 use std::collections::BTreeMap;
+
+use super::{REQUEST, Recorder, VIEW, max, min, round1, round3};
+use crate::base::{Dur, SimTime};
+use crate::fidelity::script::Script as _;
+use crate::redis::bus::{node::Flags, packet::Kind};
+use crate::trace::HostId;
+
+/// The wall-clock times in ms at which the script first saw each step of the creation.
+#[derive(Default)]
+struct CreationTimes {
+    first_meet: Option<f64>,
+    cli_done: Option<f64>,
+    knows_all: BTreeMap<HostId, f64>,
+    slots_agree: BTreeMap<HostId, f64>,
+    state_ok: BTreeMap<HostId, f64>,
+}
+
+impl CreationTimes {
+    fn has_joined(&self, node: HostId) -> bool {
+        [&self.knows_all, &self.slots_agree, &self.state_ok].iter().all(|at| at.contains_key(&node))
+    }
+}
+
+/// What all nodes have sent on the bus.
+#[derive(Default)]
+struct SentOnBus {
+    pings: u64,
+    pongs: u64,
+    messages: u64,
+    bytes: u64,
+}
 
 impl Recorder<'_> {
     pub(super) fn creation(&mut self, variant: &str) {
         self.w.run_until(SimTime::ZERO + self.launch_time);
         self.wait_up();
-        let n = self.nodes.len();
-        let masters = self.setup.masters as usize;
-        let mut cli = None;
-        self.t0 = self.now();
-        if variant == "redis-cli" {
-            self.w.run_for(Dur::ms(4));
-            cli = Some(self.create_cluster());
-        } else {
-            let step = 16384.0 / masters as f64;
-            for i in 0..masters {
-                let lo = (i as f64 * step).round() as u32;
-                let hi = ((i + 1) as f64 * step).round() as u32 - 1;
-                self.command(i, &["CLUSTER", "ADDSLOTSRANGE", &lo.to_string(), &hi.to_string()]);
-            }
-            for i in 0..n {
-                self.command(i, &["CLUSTER", "SET-CONFIG-EPOCH", &(i + 1).to_string()]);
-            }
+        let cli = if variant == "redis-cli" {
             self.t0 = self.now();
-            for i in 1..n {
-                let a = self.addr(self.nodes[i]);
-                self.command(0, &["CLUSTER", "MEET", &a.ip.to_string(), &a.port.to_string()]);
-            }
-        }
+            self.w.run_for(Dur::ms(4));
+            Some(self.create_cluster())
+        } else {
+            self.create_by_hand();
+            None
+        };
         let t0 = self.t0;
-        let mut meet = None;
-        let mut cli_done = None;
-        let mut knows: BTreeMap<HostId, f64> = BTreeMap::new();
-        let mut slots: BTreeMap<HostId, f64> = BTreeMap::new();
-        let mut state: BTreeMap<HostId, f64> = BTreeMap::new();
-        let end = self.now() + 90000.0;
-        while self.now() < end {
-            if cli_done.is_none() && cli.is_some_and(|cli| self.is_done(cli)) {
-                cli_done = Some(self.now());
-            }
-            for h in self.nodes.clone() {
-                if state.contains_key(&h) && knows.contains_key(&h) && slots.contains_key(&h) {
-                    continue;
-                }
-                self.spend(VIEW);
-                let now = self.now();
-                let Some(bus) = self.w.bus(h) else { continue };
-                let real = bus.in_order().filter(|r| !r.is(Flags::HANDSHAKE)).count();
-                if bus.nodes.len() > 1 && meet.is_none() {
-                    meet = Some(now);
-                }
-                if real == n && bus.nodes.len() == n {
-                    knows.entry(h).or_insert(now);
-                }
-                if bus.owners.unowned() == 0 {
-                    slots.entry(h).or_insert(now);
-                }
-                if state.contains_key(&h) {
-                    continue;
-                }
-                self.spend(REQUEST);
-                if self.w.bus(h).is_some_and(|b| b.state_ok) {
-                    state.insert(h, self.now());
-                }
-            }
-            if [&state, &knows, &slots].iter().all(|x| x.len() == n)
-                && cli.is_some() == cli_done.is_some()
-            {
-                break;
-            }
-            self.sleep(if n > 12 { 50.0 } else { 30.0 });
-        }
+        let seen = self.watch_creation(cli);
         if cli.is_some() {
-            let done = cli_done.or(Some(self.now()));
-            self.put_relative("redis_cli_total", done, t0);
-            self.put_relative("first_meet_seen", meet, t0);
+            self.put_relative("redis_cli_total", seen.cli_done.or(Some(self.now())), t0);
+            self.put_relative("first_meet_seen", seen.first_meet, t0);
         }
-        for (name, seen) in [("knows_all", &knows), ("slots_agree", &slots), ("state_ok", &state)] {
-            let times: Vec<f64> = seen.values().copied().collect();
+        let n = self.nodes.len();
+        for (name, by_node) in [
+            ("knows_all", &seen.knows_all),
+            ("slots_agree", &seen.slots_agree),
+            ("state_ok", &seen.state_ok),
+        ] {
+            let times: Vec<f64> = by_node.values().copied().collect();
             let last = if times.len() == n { max(&times) } else { None };
             self.put_relative(&format!("{name}_first"), min(&times), t0);
             self.put_relative(&format!("{name}_last"), last, t0);
         }
         if variant == "meet" {
+            let masters = self.setup.masters as usize;
             for i in masters..n {
                 let id = self.w.names.node_name(self.node_id(self.nodes[i % masters])).to_string();
                 self.command(i, &["CLUSTER", "REPLICATE", &id]);
@@ -94,6 +73,71 @@ impl Recorder<'_> {
         self.put_relative("stable", stable, t0);
         if self.setup.idle_s > 0 && self.turn == 0 {
             self.idle_traffic();
+        }
+    }
+
+    /// Assigns slots and epochs. The measurement starts with the first CLUSTER MEET.
+    fn create_by_hand(&mut self) {
+        let n = self.nodes.len();
+        let masters = self.setup.masters as usize;
+        let step = 16384.0 / masters as f64;
+        for i in 0..masters {
+            let lo = (i as f64 * step).round() as u32;
+            let hi = ((i + 1) as f64 * step).round() as u32 - 1;
+            self.command(i, &["CLUSTER", "ADDSLOTSRANGE", &lo.to_string(), &hi.to_string()]);
+        }
+        for i in 0..n {
+            self.command(i, &["CLUSTER", "SET-CONFIG-EPOCH", &(i + 1).to_string()]);
+        }
+        self.t0 = self.now();
+        for i in 1..n {
+            let a = self.addr(self.nodes[i]);
+            self.command(0, &["CLUSTER", "MEET", &a.ip.to_string(), &a.port.to_string()]);
+        }
+    }
+
+    /// Polls the nodes until all have joined, and `cli` has ended.
+    fn watch_creation(&mut self, cli: Option<HostId>) -> CreationTimes {
+        let mut seen = CreationTimes::default();
+        let end = self.now() + 90000.0;
+        while self.now() < end {
+            if seen.cli_done.is_none() && cli.is_some_and(|cli| self.is_done(cli)) {
+                seen.cli_done = Some(self.now());
+            }
+            for node in self.nodes.clone() {
+                if !seen.has_joined(node) {
+                    self.poll_joining_node(node, &mut seen);
+                }
+            }
+            let awaits_cli = cli.is_some() && seen.cli_done.is_none();
+            if !awaits_cli && self.nodes.iter().all(|&node| seen.has_joined(node)) {
+                break;
+            }
+            self.sleep(if self.nodes.len() > 12 { 50.0 } else { 30.0 });
+        }
+        seen
+    }
+
+    fn poll_joining_node(&mut self, node: HostId, seen: &mut CreationTimes) {
+        self.spend(VIEW);
+        let now = self.now();
+        let Some(bus) = self.w.bus(node) else { return };
+        if bus.nodes.len() > 1 {
+            seen.first_meet.get_or_insert(now);
+        }
+        let known = bus.in_order().filter(|row| !row.is(Flags::HANDSHAKE)).count();
+        if known == self.nodes.len() && bus.nodes.len() == known {
+            seen.knows_all.entry(node).or_insert(now);
+        }
+        if bus.owners.unowned() == 0 {
+            seen.slots_agree.entry(node).or_insert(now);
+        }
+        if seen.state_ok.contains_key(&node) {
+            return;
+        }
+        self.spend(REQUEST);
+        if self.w.bus(node).is_some_and(|bus| bus.state_ok) {
+            seen.state_ok.insert(node, self.now());
         }
     }
 
@@ -107,10 +151,11 @@ impl Recorder<'_> {
         let before = self.bus_traffic();
         self.w.run_for(Dur::secs(self.setup.idle_s));
         let after = self.bus_traffic();
-        let per = |i: usize| {
-            (after[i] - before[i]) as f64 / self.setup.idle_s as f64 / self.nodes.len() as f64
-        };
-        let [ping, pong, sent, bytes] = std::array::from_fn(per);
+        let rate = |count: u64| count as f64 / self.setup.idle_s as f64 / self.nodes.len() as f64;
+        let ping = rate(after.pings - before.pings);
+        let pong = rate(after.pongs - before.pongs);
+        let sent = rate(after.messages - before.messages);
+        let bytes = rate(after.bytes - before.bytes);
         self.put("idle_ping_sent_per_s_per_node", round3(ping));
         self.put("idle_pong_sent_per_s_per_node", round3(pong));
         self.put("idle_sent_per_s_per_node", round3(sent));
@@ -118,16 +163,14 @@ impl Recorder<'_> {
         self.put("idle_bytes_per_message", round1(bytes / sent));
     }
 
-    /// Counts the PINGs, PONGs, messages of any type, and bytes that all nodes have sent.
-    fn bus_traffic(&self) -> [u64; 4] {
-        let mut ping = 0;
-        let mut pong = 0;
-        let mut all = 0;
+    fn bus_traffic(&self) -> SentOnBus {
+        let mut sent =
+            SentOnBus { bytes: self.w.net.bus_bytes.iter().sum(), ..SentOnBus::default() };
         for bus in self.w.servers().filter_map(|(_, server)| server.bus.as_ref()) {
-            ping += bus.sent.packets(Kind::Ping);
-            pong += bus.sent.packets(Kind::Pong);
-            all += bus.sent.all_packets();
+            sent.pings += bus.sent.packets(Kind::Ping);
+            sent.pongs += bus.sent.packets(Kind::Pong);
+            sent.messages += bus.sent.all_packets();
         }
-        [ping, pong, all, self.w.net.bus_bytes.iter().sum()]
+        sent
     }
 }

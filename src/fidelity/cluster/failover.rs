@@ -1,6 +1,14 @@
 //! S1 to S4: a master dies or pauses, or a replica receives CLUSTER FAILOVER.
 
-use super::*;
+use super::{
+    HALF_AFTER_SLEEP, KILL, LOGS_BESIDE_TAKEOVER, PROCESSORS, REQUEST, Recorder, Rejoined,
+    SERVER_GOES_ON, Test, VIEW, round1,
+};
+use crate::base::Dur;
+use crate::fidelity::script::Script as _;
+use crate::redis::tools::clients::Outcome;
+use crate::trace::{Fact, HostId};
+use crate::world::plan::Action;
 
 impl Recorder<'_> {
     /// S1 and S2.
@@ -33,7 +41,7 @@ impl Recorder<'_> {
         self.sleep(700.0);
         let base = self.restart(self.victim);
         self.put_relative("restart_at", Some(base), self.t0);
-        let [ready, demoted, synced] = self.rejoin(self.victim, base);
+        let Rejoined { ready, demoted, synced } = self.rejoin(self.victim, base);
         self.put_relative("ready_after_restart", ready, base);
         self.put_relative("demoted_after_restart", demoted, base);
         self.put_relative("in_sync_after_restart", synced, base);
@@ -58,7 +66,7 @@ impl Recorder<'_> {
         let queued = self.writer.is_some().then_some(unanswered);
         self.act(Action::Resume { node: name });
         self.put_relative("cont_at", Some(base), self.t0);
-        let [_, demoted, synced] = self.rejoin(self.victim, base);
+        let Rejoined { demoted, synced, .. } = self.rejoin(self.victim, base);
         self.put_relative("demoted_after_cont", demoted, base);
         self.put_relative("in_sync_after_cont", synced, base);
         self.sleep(500.0);
@@ -82,6 +90,34 @@ impl Recorder<'_> {
             self.spend(KILL);
             self.sleep(self.setup.lead as f64);
         }
+        self.send_failover(replica, variant);
+        self.put_relative("reply_ms", Some(self.now()), self.t0);
+        let watchers = if killed.is_some() { live.clone() } else { self.nodes.clone() };
+        self.watch_failover(&watchers);
+        self.sleep(300.0);
+        self.evaluate(&live);
+        let t0 = self.t0;
+        let user = self
+            .first_logged(t0, |h, f| h == replica && matches!(f, Fact::ManualAccepted { .. }))
+            .or_else(|| {
+                self.first_logged(t0, |h, f| h == replica && matches!(f, Fact::TakingOver))
+            });
+        self.put_relative("user_request_logged", user, t0);
+        if variant == "manual" {
+            self.measure_handover(replica);
+        }
+        self.put_lost_writes();
+        if let Some(at) = killed {
+            self.put_relative("killed_at", Some(at), t0);
+            self.sleep(700.0);
+            let base = self.restart(self.victim);
+            let synced = self.rejoin(self.victim, base).synced;
+            self.put_relative("in_sync_after_restart", synced, base);
+        }
+    }
+
+    /// Starts the measurement, sends CLUSTER FAILOVER, and waits for the reply.
+    fn send_failover(&mut self, replica: HostId, variant: &str) {
         let words: &[&str] = match variant {
             "force" => &["CLUSTER", "FAILOVER", "FORCE"],
             "takeover" => &["CLUSTER", "FAILOVER", "TAKEOVER"],
@@ -110,47 +146,30 @@ impl Recorder<'_> {
             self.hold_clients(later);
             self.w.run_for(later);
         }
-        self.put_relative("reply_ms", Some(self.now()), self.t0);
-        let watchers = if killed.is_some() { live.clone() } else { self.nodes.clone() };
-        self.watch_failover(&watchers);
-        self.sleep(300.0);
-        self.evaluate(&live);
+    }
+
+    /// Waits until the old master is in sync, and records the steps of its handover.
+    fn measure_handover(&mut self, replica: HostId) {
         let t0 = self.t0;
-        let user = self
-            .first_logged(t0, |h, f| h == replica && matches!(f, Fact::ManualAccepted { .. }))
-            .or_else(|| {
-                self.first_logged(t0, |h, f| h == replica && matches!(f, Fact::TakingOver))
-            });
-        self.put_relative("user_request_logged", user, t0);
-        if variant == "manual" {
-            let victim = self.victim;
-            let steps: [(&str, HostId, Test); 4] = [
-                ("master_got_request", victim, |f| matches!(f, Fact::ManualRequested { .. })),
-                ("replica_got_offset", replica, |f| matches!(f, Fact::ManualOffset { .. })),
-                ("replica_caught_up", replica, |f| matches!(f, Fact::ManualReady)),
-                ("old_master_demoted", victim, |f| matches!(f, Fact::Reconfigured { .. })),
-            ];
-            for (name, host, is_it) in steps {
-                self.put_relative(name, self.first_logged(t0, |h, f| h == host && is_it(f)), t0);
-            }
-            let [_, _, synced] = self.rejoin(victim, t0);
-            self.put_relative("old_master_in_sync", synced, t0);
-            let last_ok = self.write_times(Outcome::Acked).last().copied();
-            let first_bad = self.write_times(Outcome::Refused).first().copied();
-            self.put_relative("old_master_last_ack", last_ok, t0);
-            self.put_relative("old_master_first_moved", first_bad, t0);
-            let served = self.m.get("slots_served").copied().flatten();
-            if let (Some(served), Some(ok), Some(_)) = (served, last_ok, first_bad) {
-                self.put("writes_blocked_ms", Some(round1(served - round1(ok - t0))));
-            }
+        let victim = self.victim;
+        let steps: [(&str, HostId, Test); 4] = [
+            ("master_got_request", victim, |f| matches!(f, Fact::ManualRequested { .. })),
+            ("replica_got_offset", replica, |f| matches!(f, Fact::ManualOffset { .. })),
+            ("replica_caught_up", replica, |f| matches!(f, Fact::ManualReady)),
+            ("old_master_demoted", victim, |f| matches!(f, Fact::Reconfigured { .. })),
+        ];
+        for (name, host, is_it) in steps {
+            self.put_relative(name, self.first_logged(t0, |h, f| h == host && is_it(f)), t0);
         }
-        self.put_lost_writes();
-        if let Some(at) = killed {
-            self.put_relative("killed_at", Some(at), t0);
-            self.sleep(700.0);
-            let base = self.restart(self.victim);
-            let [_, _, synced] = self.rejoin(self.victim, base);
-            self.put_relative("in_sync_after_restart", synced, base);
+        let synced = self.rejoin(victim, t0).synced;
+        self.put_relative("old_master_in_sync", synced, t0);
+        let last_ok = self.write_times(Outcome::Acked).last().copied();
+        let first_bad = self.write_times(Outcome::Refused).first().copied();
+        self.put_relative("old_master_last_ack", last_ok, t0);
+        self.put_relative("old_master_first_moved", first_bad, t0);
+        let served = self.m.get("slots_served").copied().flatten();
+        if let (Some(served), Some(ok), Some(_)) = (served, last_ok, first_bad) {
+            self.put("writes_blocked_ms", Some(round1(served - round1(ok - t0))));
         }
     }
 }

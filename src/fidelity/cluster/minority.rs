@@ -1,6 +1,11 @@
 //! S5 to S7: too few masters for a majority, an isolated master, and a replica with stale data.
 
-use super::*;
+use super::{Recorder, Rejoined, Test, is_win, max, min};
+use crate::base::Dur;
+use crate::fidelity::script::Script as _;
+use crate::redis::tools::clients::Outcome;
+use crate::trace::{Fact, HostId};
+use crate::world::plan::Action;
 
 impl Recorder<'_> {
     // ---- S5 -------------------------------------------------------------------------------------
@@ -22,6 +27,17 @@ impl Recorder<'_> {
         while self.now() < t0 + hold {
             self.sleep(50.0);
         }
+        self.put_outage(&down, &live, survivor);
+        self.restore_majority(&down, &live, survivor);
+        for d in down {
+            if self.w.server(d).is_none() {
+                self.restart(d);
+            }
+        }
+    }
+
+    fn put_outage(&mut self, down: &[HostId], live: &[HostId], survivor: Option<HostId>) {
+        let t0 = self.t0;
         for (j, &d) in down.iter().enumerate() {
             let pfails: Vec<f64> =
                 live.iter().filter_map(|&h| self.first_suspicion(h, d)).collect();
@@ -38,33 +54,35 @@ impl Recorder<'_> {
                 self.find_logged(t0, |_, f| is_it(f)).len() as f64,
             );
         }
-        let state_fails: Vec<f64> = live
-            .iter()
-            .filter_map(|&h| self.states(h, t0).iter().find(|s| !s.1).map(|s| s.0))
-            .collect();
+        let state_fails = Vec::from_iter(live.iter().filter_map(|&h| self.first_state_fail(h)));
         self.put_range("state_fail_*", &state_fails, t0);
         if let Some(s) = survivor.filter(|s| self.probers.contains_key(s)) {
             let stop =
-                self.prober_changes(s).into_iter().find(|(t, ok)| *t >= t0 && !ok).map(|x| x.0);
+                self.prober_changes(s).into_iter().find(|(t, ok)| *t >= t0 && !ok).map(|(t, _)| t);
             self.put_relative("survivor_stops_writes", stop, t0);
         }
-        // Restart one of the masters that are down.
+    }
+
+    /// Returns whether an election was won since `base`, and all these nodes then report `ok`.
+    fn has_recovered(&self, nodes: &[HostId], base: f64) -> bool {
+        let Some(win) = self.find_logged(base, is_win).pop() else { return false };
+        nodes.iter().all(|&node| {
+            self.final_state_ok(node, base).is_some_and(|at| node != win.host || at >= win.at - 1.0)
+        })
+    }
+
+    /// Restarts the last of the masters that are down, and measures the recovery.
+    fn restore_majority(&mut self, down: &[HostId], live: &[HostId], survivor: Option<HostId>) {
         let back = *down.last().expect("at least one");
         let gone = down[0];
         let base = self.restart(back);
-        self.put_relative("back_at", Some(base), t0);
-        let now_live = [&live[..], &[back]].concat();
-        let done = |r: &Self| {
-            let w = r.find_logged(base, is_win);
-            let Some(&(won, winner)) = w.last() else { return false };
-            let is_ok = |h: HostId, s: (f64, bool)| s.1 && (h != winner || s.0 >= won - 1.0);
-            now_live.iter().all(|&h| r.states(h, base).last().is_some_and(|&s| is_ok(h, s)))
-        };
+        self.put_relative("back_at", Some(base), self.t0);
+        let now_live = [live, &[back]].concat();
         let limit = (6 * self.setup.node_timeout + 10000) as f64;
-        self.poll_until(done, limit, &[]);
+        self.poll_until(|r| r.has_recovered(&now_live, base), limit, &[]);
         self.sleep(500.0);
-        let first_ok = |h: HostId| self.states(h, base).iter().find(|s| s.1).map(|s| s.0);
-        let final_ok = |h: HostId| self.states(h, base).last().filter(|s| s.1).map(|s| s.0);
+        let first_ok = |h: HostId| self.first_state_ok(h, base);
+        let final_ok = |h: HostId| self.final_state_ok(h, base);
         let firsts: Vec<f64> = now_live.iter().copied().filter_map(first_ok).collect();
         let finals: Vec<f64> = now_live.iter().copied().filter_map(final_ok).collect();
         let back_ok = first_ok(back);
@@ -81,14 +99,9 @@ impl Recorder<'_> {
         {
             self.put_relative(name, min(&self.fail_times(host, &now_live, base)), base);
         }
-        let w = self.find_logged(base, is_win);
-        self.put_relative("won_after_back", w.first().map(|x| x.0), base);
-        self.put("promotions_after_back", Some(w.len() as f64));
-        for d in down {
-            if self.w.server(d).is_none() {
-                self.restart(d);
-            }
-        }
+        let wins = self.logged_times(base, is_win);
+        self.put_relative("won_after_back", wins.first().copied(), base);
+        self.put("promotions_after_back", Some(wins.len() as f64));
     }
 
     // ---- S6 -------------------------------------------------------------------------------------
@@ -110,18 +123,18 @@ impl Recorder<'_> {
         let pfails: Vec<f64> =
             rest.iter().filter_map(|&h| self.first_suspicion(victim, h)).collect();
         self.put_range("minority_pfail_*", &pfails, t0);
-        let fail = self.states(victim, t0).iter().find(|s| !s.1).map(|s| s.0);
+        let fail = self.first_state_fail(victim);
         self.put_relative("minority_state_fail", fail, t0);
         self.act(Action::Heal { from: vec![], to: vec![] });
         self.w.run_for(Dur::us(500));
         let base = self.now();
         self.put_relative("heal_at", Some(base), t0);
-        let [_, demoted, synced] = self.rejoin(victim, base);
+        let Rejoined { demoted, synced, .. } = self.rejoin(victim, base);
         self.put_relative("demoted_after_heal", demoted, base);
         self.put_relative("in_sync_after_heal", synced, base);
         self.poll_until(|r| r.all_ok(&r.nodes), 20000.0, &[]);
         self.sleep(500.0);
-        let ok = self.states(victim, base).iter().rfind(|s| s.1).map(|s| s.0);
+        let ok = self.states(victim, base).iter().rfind(|state| state.is_ok).map(|state| state.at);
         self.put_relative("old_master_state_ok_after_heal", ok, base);
         self.put_fail_cleared("after_heal", base);
         if self.promoted().is_some() {
@@ -157,8 +170,8 @@ impl Recorder<'_> {
         self.sleep(300.0);
         self.evaluate(&live);
         let refusals =
-            self.find_logged(t0, |h, f| h == replica && matches!(f, Fact::CantFailover { .. }));
-        self.put_relative("refused_first", refusals.first().map(|x| x.0), t0);
+            self.logged_times(t0, |h, f| h == replica && matches!(f, Fact::CantFailover { .. }));
+        self.put_relative("refused_first", refusals.first().copied(), t0);
         self.put("refusals_logged", Some(refusals.len() as f64));
         self.put("promoted", f64::from(u8::from(self.promoted().is_some())));
         self.act(Action::Heal { from: vec![], to: vec![] });

@@ -8,6 +8,8 @@
 
 mod creation;
 mod failover;
+mod log;
+mod metrics;
 mod minority;
 mod reshard;
 mod setup;
@@ -18,13 +20,12 @@ mod words;
 use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
 
 use super::script::{Script as _, script};
-use crate::base::{Dur, Quantiles, Rng, SimTime};
+use crate::base::{Dur, Quantiles, Rng};
 use crate::lab::measure::round1;
-use crate::redis::bus::{node::Flags, packet::Kind};
+use crate::redis::tools::cli::Admin;
 use crate::redis::tools::clients::{Answer, Client, ClientSpec, Outcome, Write};
-use crate::redis::{data::keyspace::Object, tools::cli::Admin};
 use crate::slot::key_slot;
-use crate::trace::{Fact, HostId, Level};
+use crate::trace::{Fact, HostId, Level, NodeId};
 use crate::world::plan::{Action, Start};
 use crate::world::{World, host::Program, probe};
 
@@ -50,9 +51,6 @@ const SERVER_GOES_ON: Quantiles = Quantiles::new(0, 290, 600, 1150, 1200);
 const VIEW: Quantiles = Quantiles::new(120, 190, 400, 1500, 5000);
 /// Time to read the new lines from all logs.
 const LOGS: Quantiles = Quantiles::new(100, 150, 240, 600, 1500);
-/// A predicate for trace events.
-type Test = fn(&Fact) -> bool;
-
 /// Duration of the first log read in a trial.
 const FIRST_LOGS: Quantiles = Quantiles::new(600, 870, 1300, 1800, 2500);
 /// Time to read the logs while five servers on two processors are saving and logging the new slot
@@ -67,6 +65,9 @@ const LATE_BESIDE_CLIENTS: Quantiles = Quantiles::new(200, 790, 1200, 2900, 7000
 const PROCESSORS: u32 = 2;
 /// Time to kill a process and wait for it to exit.
 const KILL: Quantiles = Quantiles::new(800, 1100, 1500, 2500, 4000);
+
+/// A predicate for trace events.
+type Test = fn(&Fact) -> bool;
 
 /// The recorder's script on one simulated cluster.
 struct Recorder<'a> {
@@ -101,18 +102,25 @@ struct Recorder<'a> {
     launch_time: Dur,
 }
 
+/// The wall-clock times in ms at which the script saw a node take each step back into its shard.
+struct Rejoined {
+    ready: Option<f64>,
+    demoted: Option<f64>,
+    synced: Option<f64>,
+}
+
 script!(Recorder<'_>);
 
 impl<'a> Recorder<'a> {
-    fn new(o: &'a Setup, seed: u64) -> Recorder<'a> {
-        let mut plan = o.plan();
+    fn new(setup: &'a Setup, seed: u64) -> Recorder<'a> {
+        let mut plan = setup.plan();
         // Start at a random offset within the second. This matters because servers count in whole
         // seconds, for example during the five-second delay before a diskless synchronisation.
         plan.epoch_us += u64::from(Rng::named(seed, "second").below(1_000_000));
         let mut rng = Rng::named(seed, "recorder");
         let forming = plan.nodes.iter_mut().filter(|n| n.start.is_by_itself());
         let mut executed = Dur::ZERO;
-        if o.scenario == "S11" {
+        if setup.scenario == "S11" {
             // These servers start only once, and the `start` module already simulates their entire
             // start-up, so set the host's boot time to zero.
             plan.host.boot = Quantiles::new(0, 0, 0, 0, 0);
@@ -133,7 +141,7 @@ impl<'a> Recorder<'a> {
         let w = World::new(Arc::new(plan), seed, Level::Headline);
         let nodes = w.node_hosts().collect();
         Recorder {
-            setup: o,
+            setup,
             w,
             rng,
             turn: 0,
@@ -196,16 +204,19 @@ impl<'a> Recorder<'a> {
         let late = (if busy { LATE_BESIDE_CLIENTS } else { LATE }).draw(&mut self.rng);
         self.w.run_for(Dur::us((ms * 1000.0) as u64) + late);
     }
+
     fn spend(&mut self, time: Quantiles) {
         let time = time.draw(&mut self.rng);
         self.w.run_for(time);
     }
+
     /// Reads the new lines from all logs. Lines written during the read are picked up next time.
     fn read_logs(&mut self) {
         self.read_until = self.w.trace.events.len();
         let time = self.next_log_read.take().unwrap_or_else(|| LOGS.draw(&mut self.rng));
         self.compute_for(time);
     }
+
     /// Advances the world by `time` while the script is busy computing. Servers that share its
     /// processor are blocked, because the kernel does not migrate them that quickly.
     fn compute_for(&mut self, time: Dur) {
@@ -213,20 +224,26 @@ impl<'a> Recorder<'a> {
         self.hold_clients(time);
         for h in self.nodes.clone() {
             let beside = self.rng.below(PROCESSORS) == 0;
-            if known.filter(|k| k.0 == h).map_or(beside, |k| k.1) {
+            let is_blocked = match known {
+                Some((host, is_beside)) if host == h => is_beside,
+                _ => beside,
+            };
+            if is_blocked {
                 self.w.stall(h, time);
             }
         }
         self.w.run_for(time);
     }
+
     /// Blocks the writer and the probers, which run in the script's own process.
     fn hold_clients(&mut self, time: Dur) {
         for h in self.probers.values().copied().chain(self.writer).collect::<Vec<_>>() {
             self.w.stall(h, time);
         }
     }
+
     /// Sends CLUSTER NODES to `h` and returns whether `id` owns slots according to the reply.
-    fn sees_slots_of(&mut self, h: HostId, id: crate::trace::NodeId) -> bool {
+    fn sees_slots_of(&mut self, h: HostId, id: NodeId) -> bool {
         let half = Dur(VIEW.draw(&mut self.rng).0 / 2);
         self.w.run_for(half);
         let busy = self.w.hosts[h].busy_until.since(self.w.now());
@@ -234,62 +251,6 @@ impl<'a> Recorder<'a> {
         let sees = self.w.bus(h).is_some_and(|b| b.find(id).is_some_and(|r| b.row(r).numslots > 0));
         self.w.run_for(half);
         sees
-    }
-    fn put_relative(&mut self, name: &str, t: Option<f64>, base: f64) {
-        self.put(name, t.map(|t| round1(t - base)));
-    }
-    /// Stores the earliest and the latest time, relative to `base`. In `name`, `*` is replaced by
-    /// `first` and `last`.
-    fn put_range(&mut self, name: &str, times: &[f64], base: f64) {
-        self.put_relative(&name.replace('*', "first"), min(times), base);
-        self.put_relative(&name.replace('*', "last"), max(times), base);
-    }
-
-    // ---- logs -----------------------------------------------------------------------------------
-
-    /// Returns the events of the trial as (log time, host, fact). Log times are whole milliseconds.
-    fn log(&self) -> impl DoubleEndedIterator<Item = (f64, HostId, &Fact)> + '_ {
-        self.w.trace.events[self.first_event..]
-            .iter()
-            .map(|e| ((e.clock / 1000) as f64, e.host, &e.fact))
-    }
-    fn find_logged(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Vec<(f64, HostId)> {
-        self.log()
-            .filter(|(t, h, f)| *t >= after - 1.0 && pick(*h, f))
-            .map(|(t, h, _)| (t, h))
-            .collect()
-    }
-    fn logged_times(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Vec<f64> {
-        self.find_logged(after, pick).into_iter().map(|x| x.0).collect()
-    }
-    fn first_logged(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Option<f64> {
-        self.find_logged(after, pick).first().map(|x| x.0)
-    }
-    fn node_id(&self, h: HostId) -> crate::trace::NodeId {
-        self.w.node_id(h).unwrap_or(crate::trace::NodeId::NONE)
-    }
-    fn promoted(&self) -> Option<HostId> {
-        self.promoted_within(usize::MAX)
-    }
-    /// Like `promoted`, but only considers the first `count` events of the trial.
-    fn promoted_within(&self, count: usize) -> Option<HostId> {
-        let promotes = |f: &Fact| matches!(f, Fact::ElectionWon { .. } | Fact::TakingOver);
-        self.log()
-            .take(count)
-            .find(|(t, _, f)| *t >= self.t0 - 1.0 && promotes(f))
-            .map(|(_, h, _)| h)
-    }
-    /// Returns the node's logged `cluster_state` changes since `after`, as `(time in ms, is ok)`
-    /// pairs.
-    fn states(&self, h: HostId, after: f64) -> Vec<(f64, bool)> {
-        let own = self.log().filter(|(t, x, _)| *t >= after - 1.0 && *x == h);
-        own.filter_map(
-            |(t, _, f)| if let Fact::StateChanged { ok } = f { Some((t, *ok)) } else { None },
-        )
-        .collect()
-    }
-    fn all_ok(&self, live: &[HostId]) -> bool {
-        live.iter().all(|&h| self.states(h, self.t0).last().is_none_or(|s| s.1))
     }
 
     // ---- clients --------------------------------------------------------------------------------
@@ -301,23 +262,28 @@ impl<'a> Recorder<'a> {
             Some((LATE_BESIDE_CLIENTS, Rng::named(u64::from(self.rng.below(1 << 30)), name)));
         self.w.add_client(name, Ipv4Addr::LOCALHOST, Program::Client(Box::new(c)))
     }
+
     /// Runs `redis-cli --cluster create` with all nodes.
     fn create_cluster(&mut self) -> HostId {
         let addrs = self.nodes.iter().map(|&h| self.addr(h)).collect();
         let admin = Program::Admin(Box::new(Admin::create(addrs, self.setup.replicas)));
         self.w.add_client("redis-cli", Ipv4Addr::LOCALHOST, admin)
     }
+
     /// Returns whether the redis-cli process on host `cli` has finished.
     fn is_done(&self, cli: HostId) -> bool {
         matches!(&self.w.hosts[cli].program, Some(Program::Admin(a)) if a.is_done())
     }
+
     fn send(&mut self, node: HostId, words: &[&str]) {
         let words = words.iter().map(|w| w.to_string()).collect();
         self.act(Action::Command { node: self.name(node), words });
     }
+
     fn writes(&self) -> &[Write] {
         self.writer.and_then(|h| self.w.client(h)).map_or(&[], |c| &c.writes)
     }
+
     /// Returns the times in ms at which the writer's commands ended with this outcome.
     fn write_times(&self, outcome: Outcome) -> Vec<f64> {
         let ended = self.writes().iter().filter_map(|w| w.done).filter(|done| done.1 == outcome);
@@ -330,6 +296,7 @@ impl<'a> Recorder<'a> {
         };
         c.changes.iter().map(|(t, a)| (t.0 as f64 / 1000.0, *a == Answer::Ok)).collect()
     }
+
     /// Returns the first time at or after `after` at which the node accepted writes, in ms.
     fn first_ok(&self, node: HostId, after: f64) -> Option<f64> {
         let changes = self.prober_changes(node);
@@ -338,6 +305,7 @@ impl<'a> Recorder<'a> {
             changes.iter().enumerate().find(|&(i, &(t, ok))| ok && (t >= after || lasts(i)));
         found.map(|(_, (t, _))| t.max(after))
     }
+
     /// Returns the total time in ms since `after` during which the node rejected writes, excluding
     /// any ongoing outage.
     fn down_ms(&self, node: HostId, after: f64) -> f64 {
@@ -442,6 +410,10 @@ impl<'a> Recorder<'a> {
         self.probers.insert(node, client);
     }
 
+    fn node_id(&self, h: HostId) -> NodeId {
+        self.w.node_id(h).unwrap_or(NodeId::NONE)
+    }
+
     fn live_without(&self, down: &[HostId]) -> Vec<HostId> {
         self.nodes.iter().copied().filter(|h| !down.contains(h)).collect()
     }
@@ -492,108 +464,8 @@ impl<'a> Recorder<'a> {
         serves && self.all_ok(live) && live.iter().all(|h| self.view_ok.contains_key(h))
     }
 
-    /// Returns the log time in ms at which `by` first suspected `node` after the fault.
-    fn first_suspicion(&self, by: HostId, node: HostId) -> Option<f64> {
-        let id = self.node_id(node);
-        self.first_logged(self.t0, |h, f| {
-            h == by && matches!(f, Fact::Pfail { node } if *node == id)
-        })
-    }
-
-    /// For each node in `by` that marked `victim` as failed since `after`, returns the log time in
-    /// ms at which it first did so.
-    fn fail_times(&self, victim: HostId, by: &[HostId], after: f64) -> Vec<f64> {
-        let id = self.node_id(victim);
-        let fails = |fact: &Fact| match fact {
-            Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => *node == id,
-            _ => false,
-        };
-        let first = |h: &HostId| self.log().find(|(t, x, f)| *t >= after && x == h && fails(f));
-        by.iter().filter_map(first).map(|(t, ..)| t).collect()
-    }
-
-    /// Computes the metrics of the victim's failover.
-    fn evaluate(&mut self, live: &[HostId]) {
-        let t0 = self.t0;
-        let read = if self.setup.unread.suspicions { &[] } else { live };
-        let pfails: Vec<f64> =
-            read.iter().filter_map(|&h| self.first_suspicion(h, self.victim)).collect();
-        let fails = self.fail_times(self.victim, live, t0);
-        self.put_range("pfail_*", &pfails, t0);
-        self.put("pfail_nodes", pfails.len() as f64);
-        self.put_range("fail_*", &fails, t0);
-        let new = self.promoted();
-        let won = self
-            .first_logged(t0, is_win)
-            .or_else(|| self.first_logged(t0, |_, f| *f == Fact::TakingOver));
-        let counts =
-            |t: f64, h: HostId| t >= t0 - 1.0 && Some(h) == new && won.is_some_and(|won| won >= t);
-        let scheduled = self.log().rev().find_map(|(t, h, f)| match *f {
-            Fact::ElectionScheduled { delay_ms, rank, .. } if counts(t, h) => {
-                Some((t, delay_ms, rank))
-            }
-            _ => None,
-        });
-        if let Some((t, delay, rank)) = scheduled {
-            self.put_relative("scheduled", Some(t), t0);
-            self.put("announced_delay", Some(delay as f64));
-            self.put("winner_rank", Some(f64::from(rank)));
-        }
-        let starts = self.find_logged(t0, |_, f| matches!(f, Fact::ElectionStarted { .. }));
-        self.put("elections_started", Some(starts.len() as f64));
-        let start = starts.iter().rfind(|s| Some(s.1) == new).map(|s| s.0);
-        self.put_relative("election_start", start, t0);
-        let new_id = new.map(|n| self.node_id(n));
-        let votes = self.logged_times(
-            t0,
-            |_, f| matches!(f, Fact::VoteGranted { to, .. } if Some(*to) == new_id),
-        );
-        self.put_range("vote_*", &votes, t0);
-        self.put_relative("won", won, t0);
-        if let (Some(s), Some(w)) = (start, won) {
-            self.put("start_to_won", Some(round1(w - s)));
-        }
-        if let (Some(f), Some(w)) = (min(&fails), won) {
-            self.put("fail_to_won", Some(round1(w - f)));
-        }
-        if let Some(new) = new.filter(|n| self.probers.contains_key(n)) {
-            self.put_relative("slots_served", self.first_ok(new, t0), t0);
-        }
-        if let Some(last) = self.view_ok.values().copied().reduce(f64::max) {
-            self.put_relative("views_converged", Some(last), t0);
-        }
-        let mut first_downs = Vec::new();
-        let mut last_oks = Vec::new();
-        for &h in live {
-            let s = self.states(h, t0);
-            first_downs.extend(s.iter().find(|x| !x.1).map(|x| x.0));
-            last_oks.extend(s.last().filter(|x| x.1).map(|x| x.0));
-        }
-        self.put_range("state_fail_*", &first_downs, t0);
-        self.put_relative("state_ok_first", min(&last_oks), t0);
-        let last = if self.all_ok(live) { max(&last_oks) } else { None };
-        self.put_relative("state_ok_last", last, t0);
-        let others =
-            self.masters.iter().filter(|m| **m != self.victim && self.probers.contains_key(m));
-        let downs: Vec<f64> = others.map(|&m| self.down_ms(m, t0)).collect();
-        if !downs.is_empty() {
-            self.put("other_shards_down_max", max(&downs));
-        }
-    }
-
-    /// Returns when the node first logged "Ready to accept connections" after `base`, in wall-clock
-    /// ms. `None` if it never did, or if the recorder doesn't recognise that line.
-    fn ready(&self, node: HostId, base: f64) -> Option<f64> {
-        if self.setup.unread.ready {
-            return None;
-        }
-        self.first_logged(base, |h, f| h == node && matches!(f, Fact::Ready { .. }))
-    }
-
-    /// Waits until the node is a replica in sync, for at most a minute. Returns three wall-clock
-    /// timestamps in ms: when the node accepted connections, when it became a replica, and when it
-    /// was in sync. A timestamp is `None` if the script did not see that step.
-    fn rejoin(&mut self, node: HostId, base: f64) -> [Option<f64>; 3] {
+    /// Waits until the node is a replica in sync, for at most a minute.
+    fn rejoin(&mut self, node: HostId, base: f64) -> Rejoined {
         let end = self.now() + 60_000.0;
         let mut up = None;
         while self.now() < end {
@@ -617,18 +489,7 @@ impl<'a> Recorder<'a> {
             Fact::PartialResync { .. } => h == node && !self.setup.unread.resumed,
             _ => false,
         });
-        [ready, demoted, synced.last().copied().or(up)]
-    }
-
-    /// Records how many acknowledged writes are missing from the new master, if there is one.
-    fn put_lost_writes(&mut self) {
-        let Some(new) = self.promoted() else { return };
-        let value = self.w.db(new).and_then(|db| db.get(self.writer_key.as_bytes()));
-        let has = |member: &[u8]| matches!(value, Some(Object::Set(set)) if set.contains(member));
-        let client = self.writer.and_then(|h| self.w.client(h));
-        let acked = client.into_iter().flat_map(|c| c.acked());
-        let lost = acked.filter(|i| !has(i.to_string().as_bytes())).count();
-        self.put("writes_lost", lost as f64);
+        Rejoined { ready, demoted, synced: synced.last().copied().or(up) }
     }
 
     fn restart(&mut self, node: HostId) -> f64 {
@@ -642,20 +503,6 @@ impl<'a> Recorder<'a> {
     fn kill_node(&mut self, node: HostId) {
         self.w.run_for(Dur::us(100));
         self.kill(node);
-    }
-
-    fn put_fail_cleared(&mut self, suffix: &str, base: f64) {
-        let id = self.node_id(self.victim);
-        let times = self
-            .logged_times(base, |_, f| matches!(f, Fact::FailCleared { node, .. } if *node == id));
-        if !times.is_empty() {
-            self.put_relative(
-                &format!("fail_cleared_first_{suffix}"),
-                times.first().copied(),
-                base,
-            );
-            self.put_relative(&format!("fail_cleared_last_{suffix}"), times.last().copied(), base);
-        }
     }
 
     /// Pings every node until it replies, then requests its id.
@@ -700,9 +547,11 @@ fn is_win(_: HostId, fact: &Fact) -> bool {
 fn round3(v: f64) -> f64 {
     (v * 1000.0).round() / 1000.0
 }
+
 fn min(v: &[f64]) -> Option<f64> {
     v.iter().copied().reduce(f64::min)
 }
+
 fn max(v: &[f64]) -> Option<f64> {
     v.iter().copied().reduce(f64::max)
 }

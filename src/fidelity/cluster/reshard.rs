@@ -32,6 +32,22 @@ impl Default for Load {
 /// Overhead of Python's asyncio for spawning a process and noticing that it has exited.
 const SPAWN: Dur = Dur::ms(4);
 
+/// A client that writes during the reshard, with what it had counted before.
+struct ReshardWriter {
+    pick: Pick,
+    host: HostId,
+    earlier_answers: Answers,
+    earlier_latencies: usize,
+}
+
+fn client_name(pick: Pick) -> &'static str {
+    match pick {
+        Pick::All => "filler",
+        Pick::Uniform => "uniform",
+        Pick::Chaser => "chaser",
+    }
+}
+
 impl Recorder<'_> {
     pub(super) fn reshard(&mut self) {
         let load = self.setup.load;
@@ -39,38 +55,12 @@ impl Recorder<'_> {
         let source = self.victim;
         let target = self.masters[1 + (self.turn % (self.masters.len() as u64 - 1)) as usize];
         let spec = self.spec(source);
-        let filler = self.add_setter("filler", Spec { pick: Pick::All, ..spec.clone() });
+        let filler = self.add_setter(Pick::All, &spec);
         self.run_until(60_000.0, |r| r.setter_at(filler).is_done());
         self.sleep(1000.0);
-        let mut clients = vec![(
-            "uniform",
-            self.add_setter("uniform", Spec { pick: Pick::Uniform, ..spec.clone() }),
-        )];
-        if load.chaser {
-            clients.push((
-                "chaser",
-                self.add_setter("chaser", Spec { pick: Pick::Chaser, ..spec.clone() }),
-            ));
-        }
-        self.sleep(1000.0);
-        let base: Vec<(Answers, usize)> = clients
-            .iter()
-            .map(|&(_, c)| (self.setter_at(c).answers, self.setter_at(c).latencies.len()))
-            .collect();
+        let writers = self.warm_up_writers(&spec);
         self.t0 = self.now();
-        self.w.run_for(SPAWN);
-        let id = |h: HostId| self.w.names.node_name(self.node_id(h)).to_string();
-        let at = self.addr(source);
-        let from = id(source);
-        let to = id(target);
-        let slots = load.slots;
-        let line = format!(
-            "--cluster reshard {at} --cluster-from {from} --cluster-to {to} --cluster-slots \
-             {slots} --cluster-yes"
-        );
-        let words: Vec<String> = line.split(' ').map(String::from).collect();
-        let cli = self.w.run_redis_cli(&words, &[]);
-        self.run_until(300_000.0, |r| r.is_done(cli));
+        let cli = self.run_reshard(source, target);
         let t0 = self.t0;
         let t1 = self.now();
         self.put_relative("reshard_ms", Some(t1), t0);
@@ -78,7 +68,7 @@ impl Recorder<'_> {
         let agreed = self.wait_for_agreement(target, &spec);
         self.put_relative("views_agree_after_reshard", agreed, t1);
         self.sleep(1000.0);
-        let lost = self.stop_and_count(&clients, target);
+        let lost = self.stop_and_count(&writers, target);
         let moved = match &self.w.hosts[cli].program {
             Some(Program::Admin(a)) => {
                 a.output().iter().filter(|l| l.starts_with("Moving slot")).count()
@@ -88,11 +78,11 @@ impl Recorder<'_> {
         self.put("slots_moved", Some(moved as f64));
         let keys = f64::from(load.slots * load.keys_per_slot);
         self.put(if load.chaser { "keys_preloaded" } else { "keys_moved" }, Some(keys));
-        for (&(name, client), (before, from)) in clients.iter().zip(&base) {
-            self.put_counters(name, client, before, *from);
+        for writer in &writers {
+            self.put_counters(writer);
         }
         self.put("writes_lost", Some(lost as f64));
-        let bumps = self.find_logged(t0, |h, f| {
+        let bumps = self.logged_times(t0, |h, f| {
             h == target && matches!(f, Fact::EpochSet { cause: EpochCause::Import { .. }, .. })
         });
         self.put("epoch_bumps_importing", Some(bumps.len() as f64));
@@ -101,6 +91,40 @@ impl Recorder<'_> {
             self.send(m, &["FLUSHALL"]);
         }
         self.sleep(1000.0);
+    }
+
+    /// Starts the writers, and lets them run for a second.
+    fn warm_up_writers(&mut self, spec: &Spec) -> Vec<ReshardWriter> {
+        let mut started = vec![(Pick::Uniform, self.add_setter(Pick::Uniform, spec))];
+        if self.setup.load.chaser {
+            started.push((Pick::Chaser, self.add_setter(Pick::Chaser, spec)));
+        }
+        self.sleep(1000.0);
+        let writers = started.into_iter().map(|(pick, host)| ReshardWriter {
+            pick,
+            host,
+            earlier_answers: self.setter_at(host).answers,
+            earlier_latencies: self.setter_at(host).latencies.len(),
+        });
+        writers.collect()
+    }
+
+    /// Runs redis-cli to its end, and returns its host.
+    fn run_reshard(&mut self, source: HostId, target: HostId) -> HostId {
+        self.w.run_for(SPAWN);
+        let id = |h: HostId| self.w.names.node_name(self.node_id(h)).to_string();
+        let at = self.addr(source);
+        let from = id(source);
+        let to = id(target);
+        let slots = self.setup.load.slots;
+        let line = format!(
+            "--cluster reshard {at} --cluster-from {from} --cluster-to {to} --cluster-slots \
+             {slots} --cluster-yes"
+        );
+        let words: Vec<String> = line.split(' ').map(String::from).collect();
+        let cli = self.w.run_redis_cli(&words, &[]);
+        self.run_until(300_000.0, |r| r.is_done(cli));
+        cli
     }
 
     /// Returns the settings for a client that writes to the source node's lowest slots.
@@ -131,9 +155,9 @@ impl Recorder<'_> {
         }
     }
 
-    fn add_setter(&mut self, name: &str, spec: Spec) -> HostId {
-        let name = format!("{name} {}", self.turn);
-        let program = Program::Setter(Box::new(Setter::new(spec)));
+    fn add_setter(&mut self, pick: Pick, spec: &Spec) -> HostId {
+        let name = format!("{} {}", client_name(pick), self.turn);
+        let program = Program::Setter(Box::new(Setter::new(Spec { pick, ..spec.clone() })));
         self.w.add_client(&name, Ipv4Addr::LOCALHOST, program)
     }
 
@@ -174,17 +198,17 @@ impl Recorder<'_> {
     }
 
     /// Stops the clients. Returns the number of keys whose last acknowledged value was lost.
-    fn stop_and_count(&mut self, clients: &[(&str, HostId)], target: HostId) -> usize {
-        for &(_, client) in clients {
-            if let Some(Program::Setter(s)) = &mut self.w.hosts[client].program {
+    fn stop_and_count(&mut self, writers: &[ReshardWriter], target: HostId) -> usize {
+        for writer in writers {
+            if let Some(Program::Setter(s)) = &mut self.w.hosts[writer.host].program {
                 s.stop();
             }
         }
-        self.run_until(5000.0, |r| clients.iter().all(|&(_, c)| r.setter_at(c).is_done()));
+        self.run_until(5000.0, |r| writers.iter().all(|it| r.setter_at(it.host).is_done()));
         let target = self.addr(target);
         let mut lost = 0;
-        for &(_, client) in clients {
-            let s = self.setter_at(client);
+        for writer in writers {
+            let s = self.setter_at(writer.host);
             for (key, value) in &s.last_values {
                 let holds = |addr| {
                     let node = self.nodes.iter().find(|&&h| self.addr(h) == addr);
@@ -198,9 +222,11 @@ impl Recorder<'_> {
         lost
     }
 
-    fn put_counters(&mut self, name: &str, client: HostId, before: &Answers, from: usize) {
-        let after = self.setter_at(client).answers;
-        let took = self.setter_at(client).latencies[from..].to_vec();
+    fn put_counters(&mut self, writer: &ReshardWriter) {
+        let name = client_name(writer.pick);
+        let before = writer.earlier_answers;
+        let after = self.setter_at(writer.host).answers;
+        let took = self.setter_at(writer.host).latencies[writer.earlier_latencies..].to_vec();
         let counts = [
             ("moved", after.moved - before.moved),
             ("ask", after.ask - before.ask),
@@ -223,7 +249,7 @@ impl Recorder<'_> {
         }
         let ms: Vec<f64> = took.iter().map(|d| d.0 as f64 / 1000.0).collect();
         let ms = stats::sorted(&ms);
-        let prefix = if name == "chaser" { "chaser" } else { "write" };
+        let prefix = if writer.pick == Pick::Chaser { "chaser" } else { "write" };
         self.put(format!("{prefix}_latency_max_ms"), ms.last().copied().map(round1));
         let mid = stats::quantile(&ms, 0.5).map(|v| (v * 100.0).round() / 100.0);
         self.put(format!("{prefix}_latency_p50_ms"), mid);

@@ -25,11 +25,16 @@ const TIME_SLICE: i64 = 1400;
 /// Time step of the simulation in microseconds.
 const STEP: i64 = 100;
 
-/// A scheduler task. `server` is the server's index, or `None` for the script. All times are in
-/// microseconds.
+#[derive(Clone, Copy)]
+enum Job {
+    Script,
+    Server(usize),
+}
+
+/// A scheduler task. All times are in microseconds.
 #[derive(Clone, Copy)]
 struct Task {
-    server: Option<usize>,
+    job: Job,
     /// Virtual runtime: the CPU time used so far. A new task starts at the average.
     virtual_runtime: i64,
     /// Deadline: the virtual runtime at which the time slice ends.
@@ -46,10 +51,12 @@ impl Processor {
     fn load(&self) -> usize {
         self.ready.len() + usize::from(self.running.is_some())
     }
+
     fn average(&self) -> i64 {
         let sum: i64 = self.ready.iter().chain(&self.running).map(|t| t.virtual_runtime).sum();
         sum / (self.load() as i64).max(1)
     }
+
     /// Removes and returns the next task to run. linux: pick_eevdf
     fn pick_next(&mut self) -> Option<Task> {
         let average = self.average();
@@ -57,15 +64,39 @@ impl Processor {
         let best = (0..self.ready.len()).min_by_key(|&i| due(&self.ready[i]))?;
         Some(self.ready.remove(best))
     }
-    /// Adds a task whose virtual runtime is the average plus `more`. It may preempt the running
+
+    /// Adds a task whose virtual runtime is the average plus `lead`. It may preempt the running
     /// task. linux: place_entity, check_preempt_wakeup_fair
-    fn add(&mut self, server: Option<usize>, more: i64, turn: i64) {
-        let had = self.average() + more;
-        self.ready.push(Task { server, virtual_runtime: had, deadline: had + turn });
-        let average = self.average();
-        if self.running.is_some_and(|r| had + turn < r.deadline && had <= average) {
+    fn add(&mut self, job: Job, lead: i64, slice: i64) {
+        let virtual_runtime = self.average() + lead;
+        let deadline = virtual_runtime + slice;
+        self.ready.push(Task { job, virtual_runtime, deadline });
+        let is_eligible = virtual_runtime <= self.average();
+        if is_eligible && self.running.is_some_and(|running| deadline < running.deadline) {
             self.ready.extend(self.running.take());
         }
+    }
+
+    /// Preempts the running task if another one is waiting.
+    fn tick(&mut self) {
+        if !self.ready.is_empty()
+            && let Some(task) = self.running.take()
+        {
+            self.ready.push(Task { deadline: task.virtual_runtime + TIME_SLICE, ..task });
+        }
+    }
+
+    /// Runs a task for one [`STEP`], and returns it.
+    fn step(&mut self) -> Option<Task> {
+        if self.running.is_none() {
+            self.running = self.pick_next();
+        }
+        let task = self.running.as_mut()?;
+        task.virtual_runtime += STEP;
+        if task.virtual_runtime >= task.deadline {
+            task.deadline += TIME_SLICE;
+        }
+        Some(*task)
     }
 }
 
@@ -77,88 +108,109 @@ pub struct Started {
     pub done: Dur,
 }
 
+/// The processor time of a starting server.
+struct BootWork {
+    needed: i64,
+    used: i64,
+}
+
+/// The script sleeps from each fork until the child has called exec.
+#[derive(Default)]
+struct ForkingScript {
+    next_server: usize,
+    time_in_fork: i64,
+    last_cpu: usize,
+    /// How far its virtual runtime exceeded the average when it went to sleep.
+    lead: i64,
+}
+
+struct Scheduler {
+    cpus: [Processor; super::PROCESSORS as usize],
+    script: ForkingScript,
+    servers: Vec<BootWork>,
+    started: Started,
+}
+
 /// Simulates the start of `n` servers.
 pub fn servers(n: usize, rng: &mut Rng) -> Started {
-    let mut cpus = [(); super::PROCESSORS as usize].map(|()| Processor::default());
-    let phase = i64::from(rng.below((TICK / STEP) as u32)) * STEP;
-    let work: Vec<i64> = (0..n).map(|_| EXEC + BOOT.draw(rng).0 as i64).collect();
-    let mut left = work.clone();
-    let mut up = vec![Dur::ZERO; n];
-    let mut next = 0;
-    let mut forking = FORK;
-    let mut done = 0;
-    // The processor that last ran the script, and how far the script's virtual runtime exceeded the
-    // average there.
-    let mut home = 0;
-    let mut more = 0;
-    cpus[home].add(None, 0, TIME_SLICE);
+    let tick_phase = i64::from(rng.below((TICK / STEP) as u32)) * STEP;
+    let work = (0..n).map(|_| BootWork { needed: EXEC + BOOT.draw(rng).0 as i64, used: 0 });
+    let mut scheduler = Scheduler {
+        cpus: Default::default(),
+        script: ForkingScript::default(),
+        servers: work.collect(),
+        started: Started { up: vec![Dur::ZERO; n], done: Dur::ZERO },
+    };
+    scheduler.wake_script();
     let mut now = 0;
-    while left.iter().any(|&us| us > 0) {
-        for i in 0..cpus.len() {
-            // An idle processor steals a waiting task from another one.
-            if cpus[i].load() == 0
-                && let Some(other) = cpus.iter().position(|c| !c.ready.is_empty())
-            {
-                let task = cpus[other].ready.remove(0);
-                cpus[i].add(task.server, 0, TIME_SLICE);
+    while scheduler.servers.iter().any(|work| work.used < work.needed) {
+        for cpu in 0..scheduler.cpus.len() {
+            scheduler.steal_if_idle(cpu);
+            if (now - tick_phase) % TICK == 0 {
+                scheduler.cpus[cpu].tick();
             }
-            let cpu = &mut cpus[i];
-            if (now - phase) % TICK == 0 && !cpu.ready.is_empty() {
-                cpu.ready.extend(
-                    cpu.running
-                        .take()
-                        .map(|t| Task { deadline: t.virtual_runtime + TIME_SLICE, ..t }),
-                );
-            }
-            if cpu.running.is_none() {
-                cpu.running = cpu.pick_next();
-            }
-            let Some(task) = &mut cpu.running else { continue };
-            task.virtual_runtime += STEP;
-            if task.virtual_runtime >= task.deadline {
-                task.deadline += TIME_SLICE;
-            }
-            match task.server {
-                None => {
-                    forking -= STEP;
-                    if forking > 0 {
-                        continue;
-                    }
-                    more = (task.virtual_runtime - cpu.average()).clamp(-TIME_SLICE, TIME_SLICE);
-                    cpu.running = None;
-                    home = i;
-                    let loads = cpus.each_ref().map(Processor::load);
-                    let least = loads.iter().min().expect("processors");
-                    let idlest: Vec<usize> =
-                        (0..cpus.len()).filter(|&c| loads[c] == *least).collect();
-                    cpus[idlest[rng.below(idlest.len() as u32) as usize]].add(
-                        Some(next),
-                        0,
-                        TIME_SLICE / 2,
-                    );
-                    next += 1;
-                }
-                Some(k) => {
-                    let was_executed = work[k] - left[k] >= EXEC;
-                    left[k] = (left[k] - STEP).max(0);
-                    if left[k] == 0 {
-                        cpu.running = None;
-                        up[k] = Dur::us((now + STEP) as u64);
-                    }
-                    if !was_executed && work[k] - left[k] >= EXEC {
-                        done = now + STEP;
-                        if next < n {
-                            forking = FORK;
-                            let idle = (0..cpus.len()).find(|&c| cpus[c].load() == 0);
-                            cpus[idle.unwrap_or(home)].add(None, more, TIME_SLICE);
-                        }
-                    }
+            let Some(task) = scheduler.cpus[cpu].step() else { continue };
+            match task.job {
+                Job::Script => scheduler.run_script(cpu, task, rng),
+                Job::Server(server) => {
+                    scheduler.run_server(cpu, server, Dur::us((now + STEP) as u64))
                 }
             }
         }
         now += STEP;
     }
-    Started { up, done: Dur::us(done as u64) }
+    scheduler.started
+}
+
+impl Scheduler {
+    fn steal_if_idle(&mut self, cpu: usize) {
+        if self.cpus[cpu].load() == 0
+            && let Some(other) = self.cpus.iter_mut().find(|other| !other.ready.is_empty())
+        {
+            let task = other.ready.remove(0);
+            self.cpus[cpu].add(task.job, 0, TIME_SLICE);
+        }
+    }
+
+    fn wake_script(&mut self) {
+        self.script.time_in_fork = 0;
+        let idle = self.cpus.iter().position(|cpu| cpu.load() == 0);
+        let cpu = idle.unwrap_or(self.script.last_cpu);
+        self.cpus[cpu].add(Job::Script, self.script.lead, TIME_SLICE);
+    }
+
+    fn run_script(&mut self, cpu: usize, task: Task, rng: &mut Rng) {
+        self.script.time_in_fork += STEP;
+        if self.script.time_in_fork < FORK {
+            return;
+        }
+        let lead = task.virtual_runtime - self.cpus[cpu].average();
+        self.script.lead = lead.clamp(-TIME_SLICE, TIME_SLICE);
+        self.script.last_cpu = cpu;
+        self.cpus[cpu].running = None;
+
+        let least = self.cpus.iter().map(Processor::load).min().expect("processors");
+        let mut idlest = Vec::from_iter(self.cpus.iter_mut().filter(|cpu| cpu.load() == least));
+        let chosen = rng.below(idlest.len() as u32) as usize;
+        idlest[chosen].add(Job::Server(self.script.next_server), 0, TIME_SLICE / 2);
+        self.script.next_server += 1;
+    }
+
+    fn run_server(&mut self, cpu: usize, server: usize, end_of_step: Dur) {
+        let work = &mut self.servers[server];
+        let calls_exec = work.used < EXEC && work.used + STEP >= EXEC;
+        work.used += STEP;
+        if work.used >= work.needed {
+            self.cpus[cpu].running = None;
+            self.started.up[server] = end_of_step;
+        }
+        if calls_exec {
+            self.started.done = end_of_step;
+            if self.script.next_server < self.servers.len() {
+                self.wake_script();
+            }
+        }
+    }
 }
 
 #[cfg(test)]

@@ -75,7 +75,7 @@ impl Setup {
     pub fn trial(&self, k: u64, seed: u64) -> Option<Trial> {
         let variant = self.variants.get((k % self.variants.len().max(1) as u64) as usize)?.clone();
         let mut recorder = script::Recorder::new(&self.scenario, &variant, &self.base, seed);
-        recorder.run()?;
+        recorder.run().ok()?;
         Some(recorder.trial(k, seed, &variant, "m1".into(), 0))
     }
 }

@@ -51,6 +51,16 @@ impl RecorderWriter {
     }
 }
 
+/// The connection on which the script sends a command.
+#[derive(Clone, Copy)]
+enum Via {
+    NewConnection,
+    OpenConnection,
+}
+
+/// The deployment did not reach a state that the script needs.
+pub struct Abandoned;
+
 script!(Recorder);
 
 impl Recorder {
@@ -73,8 +83,8 @@ impl Recorder {
         }
     }
 
-    /// Runs the trial. Returns `None` if the deployment doesn't start.
-    pub fn run(&mut self) -> Option<()> {
+    /// Runs the trial.
+    pub fn run(&mut self) -> Result<(), Abandoned> {
         match self.scenario.as_str() {
             "R1handshake" => self.handshake(),
             "R1lag" => self.lag(),
@@ -98,6 +108,7 @@ impl Recorder {
         }
         self.w.run_until(end);
     }
+
     /// Advances the simulation by a random number of microseconds from this range.
     fn spend(&mut self, us: Range<u32>) {
         let us = us.start + self.rng.below(us.end - us.start);
@@ -109,26 +120,35 @@ impl Recorder {
         let late = 60 + u64::from(self.rng.below(300));
         self.advance(Dur::us((seconds.max(0.0) * 1e6) as u64 + late));
     }
-    /// Checks the condition every `step` seconds until it holds. Returns `None` after [`LIMIT`].
-    fn poll_until(&mut self, step: f64, mut holds: impl FnMut(&mut Self) -> bool) -> Option<()> {
+
+    /// Checks the condition every `step` seconds until it holds. Gives up after [`LIMIT`].
+    fn poll_until(
+        &mut self,
+        step: f64,
+        mut holds: impl FnMut(&mut Self) -> bool,
+    ) -> Result<(), Abandoned> {
         let end = self.since() + LIMIT * 1000.0;
         while self.since() < end {
             if holds(self) {
-                return Some(());
+                return Ok(());
             }
             self.sleep(step);
         }
-        None
+        Err(Abandoned)
     }
-    /// Sends a command and returns the reply. If `fresh` is set, adds the time needed to open a new
-    /// connection.
-    fn ask(&mut self, host: HostId, words: &[&str], fresh: bool) -> Option<Value> {
-        let us = if fresh { 300 + self.rng.below(400) } else { 60 + self.rng.below(120) };
+
+    /// Sends a command and returns the reply.
+    fn ask(&mut self, host: HostId, words: &[&str], via: Via) -> Option<Value> {
+        let us = match via {
+            Via::NewConnection => 300 + self.rng.below(400),
+            Via::OpenConnection => 60 + self.rng.below(120),
+        };
         self.advance(Dur::us(u64::from(us / 2)));
         let answer = self.w.ask(host, words);
         self.advance(Dur::us(u64::from(us / 2)));
         answer
     }
+
     /// Changes the firewall with `nft`, as the recorder does. The change takes effect after 2 to 8
     /// ms. `nft` exits about 1 ms later, or 9 to 15 ms later when deleting rules, because the
     /// kernel waits until no processor is using them. Measured with the recorder's own invocation.
@@ -141,35 +161,44 @@ impl Recorder {
         self.w.act(&action);
         self.advance(Dur::us(u64::from(ends)));
     }
+
     // ---- commands -------------------------------------------------------------------------------
 
-    fn start(&mut self, host: HostId) -> Option<()> {
+    fn start(&mut self, host: HostId) -> Result<(), Abandoned> {
         self.exec(host);
         self.wait_ping(host)
     }
-    fn wait_ping(&mut self, host: HostId) -> Option<()> {
-        self.poll_until(0.02, |r| r.ask(host, &["PING"], true) == Some(Value::status("PONG")))
+
+    fn wait_ping(&mut self, host: HostId) -> Result<(), Abandoned> {
+        self.poll_until(0.02, |r| {
+            r.ask(host, &["PING"], Via::NewConnection) == Some(Value::status("PONG"))
+        })
     }
-    fn is_connected(&mut self, host: HostId, fresh: bool) -> bool {
-        let role = self.ask(host, &["ROLE"], fresh);
+
+    fn is_connected(&mut self, host: HostId, via: Via) -> bool {
+        let role = self.ask(host, &["ROLE"], via);
         matches!(role, Some(Value::Array(items)) if items.get(3) == Some(&Value::bulk("connected")))
     }
+
     /// Polls the first replica until it is connected to its master. Returns the time since `t0` in
-    /// ms, or `None` after [`LIMIT`].
-    fn wait_connected(&mut self, fresh: bool, every: f64) -> Option<f64> {
-        self.poll_until(every, |r| r.is_connected(R1, fresh))?;
-        Some(self.since())
+    /// ms.
+    fn wait_connected(&mut self, via: Via, every: f64) -> Result<f64, Abandoned> {
+        self.poll_until(every, |r| r.is_connected(R1, via))?;
+        Ok(self.since())
     }
+
     /// Returns the fields of INFO replication.
-    fn info(&mut self, host: HostId, fresh: bool) -> Vec<(String, String)> {
-        let reply = self.ask(host, &["INFO", "replication"], fresh);
+    fn info(&mut self, host: HostId, via: Via) -> Vec<(String, String)> {
+        let reply = self.ask(host, &["INFO", "replication"], via);
         let text = reply.as_ref().and_then(|v| v.as_str()).unwrap_or_default();
         let fields = text.lines().filter_map(|l| l.trim_end().split_once(':'));
         fields.map(|(k, v)| (k.to_string(), v.to_string())).collect()
     }
+
     fn offset(&mut self, host: HostId, field: &str) -> f64 {
-        number(&self.info(host, true), field)
+        number(&self.info(host, Via::NewConnection), field)
     }
+
     /// Starts the writer, a thread that connects and writes at a fixed rate. Its first write is
     /// sent 0.5 to 1.1 ms later, as measured with the recorder's code.
     fn start_writer(&mut self, rate: u64) {
@@ -184,7 +213,7 @@ impl Recorder {
 
     // ---- the scripts ----------------------------------------------------------------------------
 
-    fn handshake(&mut self) -> Option<()> {
+    fn handshake(&mut self) -> Result<(), Abandoned> {
         self.start(M1)?;
         let value = "v".repeat(100);
         for i in 0..100 {
@@ -194,13 +223,13 @@ impl Recorder {
         self.t0 = self.now();
         let start = self.now();
         self.start(R1)?;
-        let first = self.wait_connected(true, 0.05)?;
+        let first = self.wait_connected(Via::NewConnection, 0.05)?;
         self.sleep(2.5);
         let killed = self.now();
-        self.ask(M1, &["CLIENT", "KILL", "TYPE", "replica"], false);
+        self.ask(M1, &["CLIENT", "KILL", "TYPE", "replica"], Via::OpenConnection);
         self.sleep(3.0);
         let wire = steps::wire(&self.w, M1, R1, start);
-        let base = *wire.get("SYN")?;
+        let base = *wire.get("SYN").ok_or(Abandoned)?;
         for (name, at) in &wire {
             if *at <= killed && !matches!(*name, "SYN" | "CONTINUE" | "fin") {
                 self.put(format!("hs_{name}"), round2(at - base));
@@ -212,16 +241,16 @@ impl Recorder {
             }
         }
         let log = steps::logged(&self.w, R1, REPLICA, self.t0);
-        let started = *log.get("sync_started")?;
+        let started = *log.get("sync_started").ok_or(Abandoned)?;
         for (name, at) in log {
             self.put(format!("log_full_{name}"), round1(at - started));
         }
         self.put("first_connected", round1(first));
-        Some(())
+        Ok(())
     }
 
     /// Starts all processes one after the other, then waits until all replicas are in sync.
-    fn deploy(&mut self, replicas: u32) -> Option<()> {
+    fn deploy(&mut self, replicas: u32) -> Result<(), Abandoned> {
         for host in 0..=replicas {
             self.exec(HostId(host));
             // Real processes took 6.4 ms to start, averaged over 12 starts.
@@ -231,15 +260,15 @@ impl Recorder {
             self.wait_ping(HostId(host))?;
         }
         self.poll_until(0.05, |r| {
-            let info = r.info(M1, true);
+            let info = r.info(M1, Via::NewConnection);
             let online =
                 info.iter().filter(|(k, v)| k.starts_with("slave") && v.contains("state=online"));
             online.count() == replicas as usize
-                && (1..=replicas).all(|i| r.is_connected(HostId(i), true))
+                && (1..=replicas).all(|i| r.is_connected(HostId(i), Via::NewConnection))
         })
     }
 
-    fn lag(&mut self) -> Option<()> {
+    fn lag(&mut self) -> Result<(), Abandoned> {
         self.deploy(2)?;
         let rate = match self.variant.as_str() {
             "rate100" => 100,
@@ -254,28 +283,36 @@ impl Recorder {
         let mut rows: Vec<LagSample> = Vec::new();
         let mut next = self.since();
         while self.since() < 24_000.0 {
-            let master = self.info(M1, false);
-            let t = round1(self.since());
-            let replica = self.info(R1, false);
-            self.info(HostId(2), false);
-            let slave = master.iter().find(|(k, _)| k == "slave0").map(|(_, v)| v.clone())?;
-            let part = |name: &str| {
-                let found =
-                    slave.split(',').find_map(|kv| kv.strip_prefix(name)?.strip_prefix('='));
-                found.and_then(|v| v.parse().ok()).unwrap_or(0.0)
-            };
-            rows.push(LagSample {
-                ms: t,
-                sent: number(&master, "master_repl_offset"),
-                acknowledged: part("offset"),
-                applied: number(&replica, "slave_repl_offset"),
-                lag_s: part("lag"),
-            });
+            rows.push(self.sample_lag()?);
             next += 100.0;
             self.sleep((next - self.since()) / 1000.0);
         }
-        let first = rows.first()?;
-        let last = rows.last()?;
+        self.put_lag(&rows)
+    }
+
+    fn sample_lag(&mut self) -> Result<LagSample, Abandoned> {
+        let master = self.info(M1, Via::OpenConnection);
+        let t = round1(self.since());
+        let replica = self.info(R1, Via::OpenConnection);
+        self.info(HostId(2), Via::OpenConnection);
+        let slave =
+            master.iter().find(|(k, _)| k == "slave0").map(|(_, v)| v.clone()).ok_or(Abandoned)?;
+        let part = |name: &str| {
+            let found = slave.split(',').find_map(|kv| kv.strip_prefix(name)?.strip_prefix('='));
+            found.and_then(|v| v.parse().ok()).unwrap_or(0.0)
+        };
+        Ok(LagSample {
+            ms: t,
+            sent: number(&master, "master_repl_offset"),
+            acknowledged: part("offset"),
+            applied: number(&replica, "slave_repl_offset"),
+            lag_s: part("lag"),
+        })
+    }
+
+    fn put_lag(&mut self, rows: &[LagSample]) -> Result<(), Abandoned> {
+        let first = rows.first().ok_or(Abandoned)?;
+        let last = rows.last().ok_or(Abandoned)?;
         self.put("bytes_per_s", round1((last.sent - first.sent) / (last.ms - first.ms) * 1000.0));
         let max = |value: fn(&LagSample) -> f64| rows.iter().map(value).fold(f64::MIN, f64::max);
         let behind: Vec<f64> = rows.iter().map(LagSample::unacknowledged).collect();
@@ -292,10 +329,10 @@ impl Recorder {
             let gaps: Vec<f64> = moves.windows(2).map(|p| p[1] - p[0]).collect();
             self.put("ack_step_interval_median", round1(median(&gaps)));
         }
-        Some(())
+        Ok(())
     }
 
-    fn cut(&mut self) -> Option<()> {
+    fn cut(&mut self) -> Result<(), Abandoned> {
         self.deploy(1)?;
         let settle = self.uniform(1.0, 11.0);
         self.sleep(settle);
@@ -307,24 +344,26 @@ impl Recorder {
         let r1 = vec!["r1".to_string()];
         let heal;
         let target;
-        if cut.seconds == 0.0 {
-            self.ask(M1, &["CLIENT", "KILL", "TYPE", "replica"], true);
-            heal = self.since();
-            target = self.offset(M1, "master_repl_offset");
-        } else {
+        if let Some(seconds) = cut.seconds {
             self.nft(Action::Cut { from: m1.clone(), to: r1.clone(), both: true });
             self.offset(M1, "master_repl_offset");
             let had = self.offset(R1, "slave_repl_offset");
-            let rest = cut.seconds - self.since() / 1000.0;
+            let rest = seconds - self.since() / 1000.0;
             self.sleep(rest);
             heal = self.since();
             self.nft(Action::Heal { from: m1, to: r1 });
             target = self.offset(M1, "master_repl_offset");
             self.put("bytes_missed_at_heal", target - had);
+        } else {
+            self.ask(M1, &["CLIENT", "KILL", "TYPE", "replica"], Via::NewConnection);
+            heal = self.since();
+            target = self.offset(M1, "master_repl_offset");
         }
         let end = self.since() + 60_000.0;
         while self.since() < end {
-            if self.offset(R1, "slave_repl_offset") >= target && self.is_connected(R1, true) {
+            if self.offset(R1, "slave_repl_offset") >= target
+                && self.is_connected(R1, Via::NewConnection)
+            {
                 self.put("d_heal_to_in_sync", round1(self.since() - heal));
                 break;
             }
@@ -334,10 +373,10 @@ impl Recorder {
         self.put_logged(R1, REPLICA, "replica_", &["timeout", "connect_timeout", "lost"]);
         let wanted = ["replica_timeout", "replica_lost", "partial_accepted", "partial_refused"];
         self.put_logged(M1, MASTER, "master_", &wanted);
-        Some(())
+        Ok(())
     }
 
-    fn full(&mut self) -> Option<()> {
+    fn full(&mut self) -> Result<(), Abandoned> {
         self.start(M1)?;
         self.start(R1)?;
         let pause = self.uniform(0.2, 1.2);
@@ -345,8 +384,8 @@ impl Recorder {
         self.t0 = self.now();
         let ip = self.w.hosts[M1].address().to_string();
         let port = PORT.to_string();
-        self.ask(R1, &["REPLICAOF", &ip, &port], false);
-        if let Some(at) = self.wait_connected(false, 0.002) {
+        self.ask(R1, &["REPLICAOF", &ip, &port], Via::OpenConnection);
+        if let Ok(at) = self.wait_connected(Via::OpenConnection, 0.002) {
             self.put("connected", round1(at));
         }
         self.sleep(0.3);
@@ -359,7 +398,7 @@ impl Recorder {
             "",
             &["bgsave_start", "bgsave_done", "transfer_done", "succeeded"],
         );
-        Some(())
+        Ok(())
     }
 
     /// Adds a metric for each step in `wanted` that the node logged. Its value is the time of the
@@ -389,21 +428,21 @@ impl LagSample {
 }
 
 /// Parameters for one variant of the R1cut scenario, which cuts the network between master and
-/// replica. If `seconds` is zero, the replication connection is killed instead.
+/// replica. Without `seconds`, the replication connection is killed instead.
 struct Cut {
     backlog: &'static str,
     rate: u64,
-    seconds: f64,
+    seconds: Option<f64>,
     timeout: u32,
 }
 
 impl Cut {
     fn of(variant: &str) -> Cut {
-        let cut = Cut { backlog: "1mb", rate: 200, seconds: 8.0, timeout: 5 };
+        let cut = Cut { backlog: "1mb", rate: 200, seconds: Some(8.0), timeout: 5 };
         match variant {
-            "short2" => Cut { seconds: 2.0, timeout: 60, ..cut },
-            "long20_t60" => Cut { seconds: 20.0, timeout: 60, ..cut },
-            "killlink" => Cut { seconds: 0.0, timeout: 60, ..cut },
+            "short2" => Cut { seconds: Some(2.0), timeout: 60, ..cut },
+            "long20_t60" => Cut { seconds: Some(20.0), timeout: 60, ..cut },
+            "killlink" => Cut { seconds: None, timeout: 60, ..cut },
             "d8_64k_20" => Cut { backlog: "64kb", rate: 20, ..cut },
             "d8_64k_200" => Cut { backlog: "64kb", ..cut },
             "d8_256k_200" => Cut { backlog: "256kb", ..cut },
