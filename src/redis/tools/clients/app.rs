@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::discovery::Discovery;
 use super::history::{self, History, LONG_WAIT, Outages, Setback, Struggle};
 use super::library::{Backoff, LibraryRules, OnBusy, OnFailure, OnMoved};
-use super::links::{Expected, Links};
+use super::links::{Expected, LinkId, Links};
 use super::lookup::Lookup;
 use super::topology::{NO_INDEX, Node, Topology};
 use super::workload::{Chooser, Keys, Load};
@@ -101,7 +101,7 @@ pub(super) struct Lane {
     slot: u16,
     /// The target node for the current or next attempt.
     pub node: Node,
-    pub link: u32,
+    pub link: LinkId,
     pub deadline: NodeTime,
     asking: bool,
     retries: u32,
@@ -141,7 +141,7 @@ impl Lane {
     }
 
     /// Returns whether the command is waiting for `link` to connect.
-    pub fn waits_for(&self, link: u32) -> bool {
+    pub fn waits_for(&self, link: LinkId) -> bool {
         self.stage == Activity::Connecting && self.link == link
     }
 
@@ -156,9 +156,9 @@ impl Lane {
 pub(super) enum Wake {
     Lane(u32),
     /// Reopen the connection.
-    Link(u32),
+    Link(LinkId),
     /// Give up on the connection, unless it has become usable.
-    ConnectTimeout(u32),
+    ConnectTimeout(LinkId),
     /// Ask the sentinels again.
     Lookup,
     /// Subscribe to this sentinel again.
@@ -171,7 +171,7 @@ pub(super) struct Refresh {
     /// Nodes to ask if the current one fails, in reverse order.
     pub queue: Vec<Node>,
     /// The connection of the current request. `None` between two requests.
-    pub link: Option<u32>,
+    pub link: Option<LinkId>,
     pub deadline: NodeTime,
     /// Indices of the commands waiting for the slot map.
     pub waiting: Vec<u32>,
@@ -498,7 +498,7 @@ impl App {
         if asking {
             self.links.send_words(cx, link, &["ASKING"], Expected::Nothing);
         }
-        self.links.send_command(cx, link, Message::Request(words), at, serial);
+        self.links.send(cx, link, Message::Request(words), Expected::Command { lane: at, serial });
         self.schedule_expiry(cx, deadline);
     }
 
@@ -545,7 +545,7 @@ impl App {
         lane.deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t + time);
         let Lane { link, serial, deadline, .. } = *lane;
         let words = request(&["WAIT", &replicas.to_string(), &time.as_ms().to_string()]);
-        self.links.send_command(cx, link, Message::Request(words), at, serial);
+        self.links.send(cx, link, Message::Request(words), Expected::Command { lane: at, serial });
         self.schedule_expiry(cx, deadline);
     }
 

@@ -8,6 +8,17 @@ use crate::redis::request::Command;
 use crate::redis::{Cx, Message};
 use crate::trace::ConnId;
 
+/// Identifies an entry of [`Links`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct LinkId(u32);
+
+impl LinkId {
+    /// Returns the tag with which the network reports the events of the link's connection.
+    pub fn tag(self) -> u32 {
+        self.0
+    }
+}
+
 /// The request that a reply belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Expected {
@@ -48,10 +59,12 @@ impl Link {
     }
 }
 
+/// Commands and timers may outlive their link, so a removed link stays as a closed entry until a
+/// new one takes its id.
 #[derive(Clone, Debug, Default)]
 pub struct Links {
     links: Vec<Link>,
-    free: Vec<u32>,
+    free: Vec<LinkId>,
     /// Indexed by node.
     pools: Vec<Pool>,
 }
@@ -59,8 +72,8 @@ pub struct Links {
 /// The connections to one node that a command can use.
 #[derive(Clone, Debug, Default)]
 struct Pool {
-    idle: Vec<u32>,
-    shared: Option<u32>,
+    idle: Vec<LinkId>,
+    shared: Option<LinkId>,
 }
 
 impl Links {
@@ -72,24 +85,34 @@ impl Links {
         &mut self.pools[i]
     }
 
-    pub fn get(&self, link: u32) -> &Link {
-        &self.links[link as usize]
+    pub fn get(&self, link: LinkId) -> &Link {
+        &self.links[link.0 as usize]
     }
-    pub fn get_mut(&mut self, link: u32) -> &mut Link {
-        &mut self.links[link as usize]
+
+    pub fn get_mut(&mut self, link: LinkId) -> &mut Link {
+        &mut self.links[link.0 as usize]
     }
-    pub fn exists(&self, link: u32) -> bool {
-        (link as usize) < self.links.len()
+
+    /// Returns the link that an event of the network belongs to, unless it has given up `conn`.
+    pub fn find(&self, conn: ConnId, tag: u32) -> Option<LinkId> {
+        (self.links.get(tag as usize)?.conn == conn).then_some(LinkId(tag))
     }
-    pub fn is_up(&self, link: u32) -> bool {
+
+    /// Returns whether the link is neither connected nor connecting.
+    pub fn is_closed(&self, link: LinkId) -> bool {
+        self.get(link).conn == ConnId::NONE
+    }
+
+    pub fn is_up(&self, link: LinkId) -> bool {
         self.get(link).up
     }
 
-    /// If `shared`, returns the node's shared connection. Otherwise, takes an idle one from the
-    /// node's pool.
-    pub fn take(&mut self, node: Node, shared: bool) -> Option<u32> {
-        let pool = self.pool(node);
-        if shared { pool.shared } else { pool.idle.pop() }
+    pub fn shared(&self, node: Node) -> Option<LinkId> {
+        self.pools.get(usize::from(node))?.shared
+    }
+
+    pub fn take_idle(&mut self, node: Node) -> Option<LinkId> {
+        self.pool(node).idle.pop()
     }
 
     pub fn has_idle(&self, node: Node) -> bool {
@@ -97,24 +120,24 @@ impl Links {
     }
 
     /// Returns the established connections to a node.
-    pub fn open_to(&self, node: Node) -> Vec<u32> {
-        let all = 0..self.links.len() as u32;
+    pub fn open_to(&self, node: Node) -> Vec<LinkId> {
+        let all = (0..self.links.len() as u32).map(LinkId);
         all.filter(|&link| self.is_up(link) && self.get(link).node == node).collect()
     }
 
     /// Makes a shared connection that of another node.
-    pub fn move_shared(&mut self, link: u32, to: Node) {
+    pub fn move_shared(&mut self, link: LinkId, to: Node) {
         let from = std::mem::replace(&mut self.get_mut(link).node, to);
         self.pool(from).shared = None;
         self.pool(to).shared = Some(link);
     }
 
     /// Adds a connection that is about to be opened.
-    pub fn add(&mut self, node: Node, shared: bool) -> u32 {
+    pub fn add(&mut self, node: Node, shared: bool) -> LinkId {
         let fresh = Link { node, conn: ConnId::NONE, shared, ..Link::default() };
         let link = self.free.pop().unwrap_or_else(|| {
             self.links.push(Link::default());
-            self.links.len() as u32 - 1
+            LinkId(self.links.len() as u32 - 1)
         });
         *self.get_mut(link) = fresh;
         if shared {
@@ -123,12 +146,12 @@ impl Links {
         link
     }
 
-    pub fn add_waiter(&mut self, link: u32, lane: u32) {
+    pub fn add_waiter(&mut self, link: LinkId, lane: u32) {
         self.get_mut(link).waiting.push(lane);
     }
 
     /// Puts a connection back into its pool, unless it is shared or closed.
-    pub fn release(&mut self, link: u32) {
+    pub fn release(&mut self, link: LinkId) {
         let Link { node, shared, up, .. } = *self.get(link);
         if !shared && up {
             self.pool(node).idle.push(link);
@@ -136,7 +159,7 @@ impl Links {
     }
 
     /// Removes a connection and returns it.
-    pub fn remove(&mut self, link: u32) -> Link {
+    pub fn remove(&mut self, link: LinkId) -> Link {
         let node = self.get(link).node;
         let pool = self.pool(node);
         pool.idle.retain(|&idle| idle != link);
@@ -149,21 +172,18 @@ impl Links {
         std::mem::replace(self.get_mut(link), closed)
     }
 
-    pub fn send_command(
+    pub fn send_words(
         &mut self,
         cx: &mut Cx<'_>,
-        link: u32,
-        message: Message,
-        lane: u32,
-        serial: u32,
+        link: LinkId,
+        words: &[&str],
+        expected: Expected,
     ) {
-        self.send(cx, link, message, Expected::Command { lane, serial });
-    }
-    pub fn send_words(&mut self, cx: &mut Cx<'_>, link: u32, words: &[&str], expected: Expected) {
         let words: Command = words.iter().map(|&w| Bytes::from(w)).collect();
         self.send(cx, link, Message::Request(words), expected);
     }
-    fn send(&mut self, cx: &mut Cx<'_>, link: u32, message: Message, expected: Expected) {
+
+    pub fn send(&mut self, cx: &mut Cx<'_>, link: LinkId, message: Message, expected: Expected) {
         let link = self.get_mut(link);
         link.expected.push_back(expected);
         cx.send(link.conn, message);

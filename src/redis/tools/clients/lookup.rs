@@ -9,7 +9,7 @@ use super::discovery::{
     Discovery, announced_master, host_and_port, replicas_of_master, usable_address, usable_master,
 };
 use super::library::Sharing;
-use super::links::Expected;
+use super::links::{Expected, LinkId};
 use super::sentinel_rules::{Occasion, OnReadOnly, Question, SentinelRules};
 use super::topology::Node;
 use crate::base::{Dur, NodeTime};
@@ -30,7 +30,7 @@ pub(super) struct Lookup {
     /// Whether an event has arrived since the current question was asked.
     is_outdated: bool,
     /// The shared connection that is reopened after the current lookup.
-    reconnecting: Option<u32>,
+    reconnecting: Option<LinkId>,
     /// When the attempt to open the shared connection fails.
     connect_deadline: NodeTime,
     replicas: Vec<Addr>,
@@ -95,7 +95,7 @@ impl App {
         }
     }
 
-    pub(super) fn ask_sentinel(&mut self, cx: &mut Cx<'_>, link: u32, question: Question) {
+    pub(super) fn ask_sentinel(&mut self, cx: &mut Cx<'_>, link: LinkId, question: Question) {
         let group = self.group();
         self.lookup.is_outdated = false;
         if self.spec.read_from == ReadFrom::Replica {
@@ -114,7 +114,7 @@ impl App {
     pub(super) fn apply_answer(
         &mut self,
         cx: &mut Cx<'_>,
-        link: u32,
+        link: LinkId,
         question: Question,
         reply: &Value,
     ) -> bool {
@@ -164,7 +164,7 @@ impl App {
         let Some(asks) = self.sentinel_rules().map(|rules| rules.asks) else { return };
         self.lookup.repetitions = 0;
         if let Some(link) = self.lookup.reconnecting.take()
-            && self.is_current(ConnId::NONE, link)
+            && self.links.is_closed(link)
         {
             if succeeded {
                 self.open_link(cx, link);
@@ -190,10 +190,10 @@ impl App {
         self.topology.set_only_shard(addr, &self.lookup.replicas);
         let master = self.topology.add_node(addr);
         let Some(former) = former.filter(|&former| former != master) else { return };
-        if let Some(link) = self.links.take(former, true) {
+        if let Some(link) = self.links.shared(former) {
             self.move_shared_link(cx, link, master);
         }
-        while let Some(idle) = self.links.take(former, false) {
+        while let Some(idle) = self.links.take_idle(former) {
             self.drop_link(cx, idle);
         }
         if self.sentinel_rules().is_some_and(|rules| rules.interrupts_commands) {
@@ -204,7 +204,7 @@ impl App {
     }
 
     /// Connects the shared link to another node, where its commands are sent again.
-    fn move_shared_link(&mut self, cx: &mut Cx<'_>, link: u32, node: Node) {
+    fn move_shared_link(&mut self, cx: &mut Cx<'_>, link: LinkId, node: Node) {
         let conn = self.links.get(link).conn;
         if conn.is_some() {
             cx.close(conn);
@@ -250,7 +250,7 @@ impl App {
     // ---- the shared connection ------------------------------------------------------------------
 
     /// Reopens a connection, after a lookup if the library makes one first.
-    pub(super) fn reopen_link(&mut self, cx: &mut Cx<'_>, link: u32) {
+    pub(super) fn reopen_link(&mut self, cx: &mut Cx<'_>, link: LinkId) {
         if self.links.get(link).shared && self.asks(Occasion::BeforeConnecting) {
             self.lookup.reconnecting = Some(link);
             self.look_up(cx);
@@ -260,7 +260,7 @@ impl App {
     }
 
     /// Gives the shared connection this much time to become usable.
-    pub(super) fn limit_connecting(&mut self, cx: &mut Cx<'_>, link: u32, limit: Option<Dur>) {
+    pub(super) fn limit_connecting(&mut self, cx: &mut Cx<'_>, link: LinkId, limit: Option<Dur>) {
         if self.sentinel_rules().is_none() || !self.links.get(link).shared {
             return;
         }
@@ -270,7 +270,7 @@ impl App {
         }
     }
 
-    pub(super) fn expire_connecting(&mut self, cx: &mut Cx<'_>, link: u32) {
+    pub(super) fn expire_connecting(&mut self, cx: &mut Cx<'_>, link: LinkId) {
         let state = self.links.get(link);
         if !state.up && state.conn.is_some() && self.lookup.connect_deadline <= cx.now {
             self.break_link(cx, link);
@@ -278,7 +278,7 @@ impl App {
     }
 
     /// Asks a newly connected master for its role. Returns false if the library does not do that.
-    pub(super) fn start_role_check(&mut self, cx: &mut Cx<'_>, link: u32) -> bool {
+    pub(super) fn start_role_check(&mut self, cx: &mut Cx<'_>, link: LinkId) -> bool {
         let checks = self.sentinel_rules().is_some_and(|rules| rules.checks_role);
         if !checks || !self.links.get(link).shared {
             return false;
@@ -288,7 +288,7 @@ impl App {
         true
     }
 
-    pub(super) fn receive_role(&mut self, cx: &mut Cx<'_>, link: u32, reply: &Value) {
+    pub(super) fn receive_role(&mut self, cx: &mut Cx<'_>, link: LinkId, reply: &Value) {
         if reply.is_error() || replicas_of_master(reply).is_some() {
             self.start_using(cx, link);
         } else {
@@ -297,7 +297,7 @@ impl App {
     }
 
     /// Fails the commands that wait for a connection, if the library has tried long enough.
-    pub(super) fn limit_waiting(&mut self, cx: &mut Cx<'_>, link: u32) {
+    pub(super) fn limit_waiting(&mut self, cx: &mut Cx<'_>, link: LinkId) {
         let losses = self.links.get(link).attempts + 1;
         if !self.sentinel_rules().is_some_and(|rules| rules.limits_waiting)
             || !losses.is_multiple_of(self.spec.rules.retries + 1)

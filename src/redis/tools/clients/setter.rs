@@ -63,17 +63,22 @@ pub struct Setter {
     conns: BTreeMap<Addr, ConnId>,
     state: State,
     began: NodeTime,
-    sent_at: NodeTime,
     written: u64,
-    key: String,
-    slot: u16,
-    /// The node that the current write is sent to.
+    write: CurrentWrite,
+    /// The node that the next command is sent to.
     target: Addr,
-    asking: bool,
-    tries: u32,
     chased_slot: usize,
     rng: Option<Rng>,
     stopped: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+struct CurrentWrite {
+    key: String,
+    slot: u16,
+    sent_at: NodeTime,
+    tries: u32,
+    needs_asking: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -95,9 +100,10 @@ const PAUSE: Timer = Timer::Tick(1);
 /// Pause after an error that is not a redirection.
 const PAUSE_TIME: Dur = Dur::ms(10);
 const MAX_TRIES: u32 = 20;
-/// The client's CPU time per command and reply in microseconds, as (minimum, maximum jitter).
+/// The client's CPU time per command and reply in microseconds, before jitter.
 /// Measured as the difference between the recorded client and a plain socket.
-const CPU_TIME_US: (u64, u32) = (60, 80);
+const CPU_TIME_US: u64 = 60;
+const CPU_JITTER_US: u32 = 80;
 /// Batch size for [`Pick::All`].
 const BATCH: u32 = 500;
 
@@ -110,15 +116,18 @@ impl Setter {
     pub fn is_done(&self) -> bool {
         self.state == State::Done
     }
+
     /// Reseeds the random stream.
     pub fn branch(&mut self, salt: u64) {
         if let Some(rng) = &mut self.rng {
             rng.branch(salt);
         }
     }
+
     pub fn stop(&mut self) {
         self.stopped = true;
     }
+
     /// Returns the owner of a slot according to the client's map, or the seed node if the client
     /// has no map yet.
     pub fn known_owner(&self, slot: u16) -> Addr {
@@ -158,20 +167,20 @@ impl Setter {
             return;
         };
         if let Some(rng) = &mut self.rng {
-            let own = CPU_TIME_US.0 + u64::from(rng.below(CPU_TIME_US.1));
+            let own = CPU_TIME_US + u64::from(rng.below(CPU_JITTER_US));
             cx.out.push(Effect::Busy(Dur::us(own)));
         }
         let mut send = |words: &[&str]| cx.send(conn, Message::Request(request(words)));
         match self.state {
             State::Map if self.spec.pick == Pick::All => self.send_batch(cx, conn),
             State::Map => send(&["CLUSTER", "SLOTS"]),
-            _ if self.asking => {
+            _ if self.write.needs_asking => {
                 self.state = State::Asking;
                 send(&["ASKING"]);
             }
             _ => {
                 self.state = State::Set;
-                send(&["SET", &self.key, &format!("v{}", self.written)]);
+                send(&["SET", &self.write.key, &format!("v{}", self.written)]);
             }
         }
     }
@@ -209,7 +218,7 @@ impl Setter {
                 cx.arm(DUE, Dur::us(1));
             }
             State::Asking => {
-                self.asking = false;
+                self.write.needs_asking = false;
                 self.send_next(cx);
             }
             State::Set => self.on_write_reply(cx, value),
@@ -259,22 +268,20 @@ impl Setter {
             _ => &slots[rng.below(slots.len() as u32) as usize],
         };
         let suffix = if self.spec.pick == Pick::Chaser { "c" } else { "" };
-        self.key = format!("{{{tag}}}:{}{suffix}", rng.below(keys));
-        self.slot = *slot;
+        let key = format!("{{{tag}}}:{}{suffix}", rng.below(keys));
+        self.write =
+            CurrentWrite { key, slot: *slot, sent_at: cx.now, tries: 0, needs_asking: false };
         self.target = self.map[usize::from(*slot)];
-        self.asking = false;
-        self.tries = 0;
-        self.sent_at = cx.now;
         self.state = State::Connecting;
         self.send_next(cx);
     }
 
     fn on_write_reply(&mut self, cx: &mut Cx<'_>, value: &Value) {
-        self.tries += 1;
+        self.write.tries += 1;
         let Value::Error(error) = value else {
             self.answers.ok += 1;
-            self.last_values.insert(self.key.clone(), format!("v{}", self.written));
-            self.latencies.push(cx.now.since(self.sent_at));
+            self.last_values.insert(self.write.key.clone(), format!("v{}", self.written));
+            self.latencies.push(cx.now.since(self.write.sent_at));
             self.state = State::Idle;
             self.start_next_write(cx);
             return;
@@ -283,12 +290,12 @@ impl Setter {
         match (code, redirect_target(error)) {
             ("MOVED", Some(addr)) => {
                 self.answers.moved += 1;
-                self.map[usize::from(self.slot)] = addr;
+                self.map[usize::from(self.write.slot)] = addr;
                 self.target = addr;
             }
             ("ASK", Some(addr)) => {
                 self.answers.ask += 1;
-                self.asking = true;
+                self.write.needs_asking = true;
                 self.target = addr;
             }
             _ => {
@@ -302,7 +309,7 @@ impl Setter {
                 return;
             }
         }
-        if self.tries >= MAX_TRIES {
+        if self.write.tries >= MAX_TRIES {
             self.state = State::Idle;
             self.start_next_write(cx);
             return;

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use super::app::{Activity, App, Failure, NEVER, ReadFrom, Refresh, Wake};
 use super::discovery::{Discovery, host_and_port, replicas_of_master};
 use super::library::{OnFailure, ReconnectDelay, Sources};
-use super::links::Expected;
+use super::links::{Expected, LinkId};
 use super::topology::{NO_INDEX, Node};
 use super::{EXPIRE, Outcome, WAKE};
 use crate::base::{Dur, NodeTime};
@@ -23,40 +23,40 @@ impl App {
 
     // ---- connections ----------------------------------------------------------------------------
 
+    fn take_link(&mut self, node: Node) -> Option<LinkId> {
+        if self.shares_link_to(node) { self.links.shared(node) } else { self.links.take_idle(node) }
+    }
+
     /// Returns an idle or shared connection to the node, or opens one.
-    pub(super) fn link_to(&mut self, cx: &mut Cx<'_>, node: Node) -> u32 {
-        let shared = self.shares_link_to(node);
-        if let Some(link) = self.links.take(node, shared) {
+    pub(super) fn link_to(&mut self, cx: &mut Cx<'_>, node: Node) -> LinkId {
+        if let Some(link) = self.take_link(node) {
             return link;
         }
-        let link = self.links.add(node, shared);
+        let link = self.links.add(node, self.shares_link_to(node));
         self.open_link(cx, link);
         link
     }
 
-    pub(super) fn open_link(&mut self, cx: &mut Cx<'_>, link: u32) {
+    pub(super) fn open_link(&mut self, cx: &mut Cx<'_>, link: LinkId) {
         let addr = self.addr(self.links.get(link).node);
-        let conn = cx.connect(addr, link);
+        let conn = cx.connect(addr, link.tag());
         let state = self.links.get_mut(link);
         state.conn = conn;
         state.attempts += 1;
         self.limit_connecting(cx, link, self.spec.rules.connect_timeout);
     }
 
-    /// Returns whether `conn` is still the current connection of the link identified by `tag`.
-    pub(super) fn is_current(&self, conn: ConnId, tag: u32) -> bool {
-        self.links.exists(tag) && self.links.get(tag).conn == conn
-    }
-
     pub(super) fn on_connected(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32) {
-        if self.is_current(conn, tag) && !self.start_role_check(cx, tag) {
-            self.start_using(cx, tag);
+        if let Some(link) = self.links.find(conn, tag)
+            && !self.start_role_check(cx, link)
+        {
+            self.start_using(cx, link);
         }
     }
 
     /// Sends what has been waiting for a new connection.
-    pub(super) fn start_using(&mut self, cx: &mut Cx<'_>, tag: u32) {
-        let state = self.links.get_mut(tag);
+    pub(super) fn start_using(&mut self, cx: &mut Cx<'_>, link: LinkId) {
+        let state = self.links.get_mut(link);
         state.up = true;
         // The kernel of a frozen node accepts connections, so only a reply proves that one works.
         if !matches!(self.spec.rules.on_failure, OnFailure::FailAndReconnect { .. })
@@ -66,23 +66,23 @@ impl App {
         }
         let waiting = std::mem::take(&mut state.waiting);
         if self.spec.read_from == ReadFrom::Replica && self.discovery == Discovery::Cluster {
-            self.links.send_words(cx, tag, &["READONLY"], Expected::Nothing);
+            self.links.send_words(cx, link, &["READONLY"], Expected::Nothing);
         }
-        if self.refresh.as_ref().is_some_and(|refresh| refresh.link == Some(tag)) {
-            self.request_map(cx, tag);
+        if self.refresh.as_ref().is_some_and(|refresh| refresh.link == Some(link)) {
+            self.request_map(cx, link);
         }
         for lane in waiting {
-            if self.lanes[lane as usize].waits_for(tag) {
+            if self.lanes[lane as usize].waits_for(link) {
                 self.transmit(cx, lane);
             }
         }
     }
 
     /// Closes a connection, and goes on as if the other side had closed it.
-    pub(super) fn break_link(&mut self, cx: &mut Cx<'_>, link: u32) {
+    pub(super) fn break_link(&mut self, cx: &mut Cx<'_>, link: LinkId) {
         let conn = self.links.get(link).conn;
         cx.close(conn);
-        self.on_connection_lost(cx, conn, link, Failure::Closed);
+        self.lose_link(cx, link, Failure::Closed);
     }
 
     pub(super) fn on_connection_lost(
@@ -92,26 +92,29 @@ impl App {
         tag: u32,
         why: Failure,
     ) {
-        if !self.is_current(conn, tag) {
-            return;
+        if let Some(link) = self.links.find(conn, tag) {
+            self.lose_link(cx, link, why);
         }
-        let refreshing = self.refresh.as_ref().is_some_and(|refresh| refresh.link == Some(tag));
+    }
+
+    fn lose_link(&mut self, cx: &mut Cx<'_>, link: LinkId, why: Failure) {
+        let refreshing = self.refresh.as_ref().is_some_and(|refresh| refresh.link == Some(link));
         let (dials, pause) = self.spec.rules.dials;
-        let link = self.links.get_mut(tag);
-        if why == Failure::Refused && link.attempts < dials {
-            link.conn = ConnId::NONE;
-            self.schedule_wake(cx, pause, Wake::Link(tag));
+        let state = self.links.get_mut(link);
+        if why == Failure::Refused && state.attempts < dials {
+            state.conn = ConnId::NONE;
+            self.schedule_wake(cx, pause, Wake::Link(link));
             return;
         }
-        if link.shared && self.waits_for_reconnect() {
-            self.keep_commands_and_reconnect(cx, tag);
+        if state.shared && self.waits_for_reconnect() {
+            self.keep_commands_and_reconnect(cx, link);
         } else if let OnFailure::FailAndReconnect { refresh_after } = self.spec.rules.on_failure {
-            self.fail_commands_and_reconnect(cx, tag, refresh_after);
+            self.fail_commands_and_reconnect(cx, link, refresh_after);
         } else {
-            let gone = self.links.remove(tag);
+            let gone = self.links.remove(link);
             self.fail_unanswered(cx, gone.expected, why);
             for lane in gone.waiting {
-                if self.lanes[lane as usize].waits_for(tag) {
+                if self.lanes[lane as usize].waits_for(link) {
                     self.handle_failure(cx, lane, why);
                 }
             }
@@ -123,7 +126,7 @@ impl App {
 
     /// Reconnects a shared connection after a delay. Its commands stay queued, including those sent
     /// but not yet answered.
-    fn keep_commands_and_reconnect(&mut self, cx: &mut Cx<'_>, link: u32) {
+    fn keep_commands_and_reconnect(&mut self, cx: &mut Cx<'_>, link: LinkId) {
         self.requeue_unanswered(link);
         self.limit_waiting(cx, link);
         self.look_up_after_loss(cx);
@@ -137,7 +140,7 @@ impl App {
     }
 
     /// Marks a shared connection as closed, and queues its unanswered commands again.
-    pub(super) fn requeue_unanswered(&mut self, link: u32) {
+    pub(super) fn requeue_unanswered(&mut self, link: LinkId) {
         let state = self.links.get_mut(link);
         state.up = false;
         state.conn = ConnId::NONE;
@@ -160,7 +163,7 @@ impl App {
     }
 
     /// Reconnects a shared connection after a delay. Only commands that were not sent stay queued.
-    fn fail_commands_and_reconnect(&mut self, cx: &mut Cx<'_>, link: u32, refresh_after: Dur) {
+    fn fail_commands_and_reconnect(&mut self, cx: &mut Cx<'_>, link: LinkId, refresh_after: Dur) {
         let state = self.links.get_mut(link);
         state.up = false;
         state.conn = ConnId::NONE;
@@ -194,7 +197,7 @@ impl App {
         }
     }
 
-    pub(super) fn schedule_reconnect(&mut self, cx: &mut Cx<'_>, link: u32) {
+    pub(super) fn schedule_reconnect(&mut self, cx: &mut Cx<'_>, link: LinkId) {
         let ReconnectDelay { first, max, jitter } = self.spec.rules.reconnect_delay;
         let mut delay = Dur(first.0 << self.links.get(link).attempts.min(20)).min(max);
         if jitter > Dur::ZERO {
@@ -204,22 +207,20 @@ impl App {
     }
 
     pub(super) fn on_reply(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, reply: &Value) {
-        if !self.is_current(conn, tag) {
-            return;
+        let Some(link) = self.links.find(conn, tag) else { return };
+        let state = self.links.get_mut(link);
+        if state.up {
+            state.forget_failures();
         }
-        let link = self.links.get_mut(tag);
-        if link.up {
-            link.forget_failures();
-        }
-        match link.expected.pop_front() {
+        match state.expected.pop_front() {
             Some(Expected::Command { lane, serial })
                 if self.lanes[lane as usize].serial == serial =>
             {
                 self.handle_command_reply(cx, lane, reply);
             }
-            Some(Expected::Map) => self.receive_map(cx, tag, reply),
+            Some(Expected::Map) => self.receive_map(cx, link, reply),
             Some(Expected::Replicas) => self.receive_replicas(reply),
-            Some(Expected::Role) => self.receive_role(cx, tag, reply),
+            Some(Expected::Role) => self.receive_role(cx, link, reply),
             _ => {}
         }
     }
@@ -331,7 +332,7 @@ impl App {
             return;
         };
         // If this node's shared connection is reconnecting, skip to the next node.
-        let link = match self.links.take(node, self.shares_link_to(node)) {
+        let link = match self.take_link(node) {
             Some(link) if self.links.is_up(link) => link,
             Some(_) => {
                 self.ask_next_node(cx);
@@ -353,7 +354,7 @@ impl App {
         }
     }
 
-    fn request_map(&mut self, cx: &mut Cx<'_>, link: u32) {
+    fn request_map(&mut self, cx: &mut Cx<'_>, link: LinkId) {
         let rules = &self.spec.rules;
         let deadline = rules.map_timeout.or(rules.timeout).map_or(NEVER, |t| cx.now + t);
         if let Some(refresh) = &mut self.refresh {
@@ -368,7 +369,7 @@ impl App {
         self.schedule_expiry(cx, deadline);
     }
 
-    fn receive_map(&mut self, cx: &mut Cx<'_>, link: u32, reply: &Value) {
+    fn receive_map(&mut self, cx: &mut Cx<'_>, link: LinkId, reply: &Value) {
         self.links.release(link);
         if self.refresh.as_ref().is_none_or(|refresh| refresh.link != Some(link)) {
             return;
@@ -459,9 +460,7 @@ impl App {
                     Activity::Sleeping => self.retry_after_backoff(cx, lane),
                     _ => {}
                 },
-                Wake::Link(link) if self.is_current(ConnId::NONE, link) => {
-                    self.reopen_link(cx, link)
-                }
+                Wake::Link(link) if self.links.is_closed(link) => self.reopen_link(cx, link),
                 Wake::Link(_) => {}
                 Wake::ConnectTimeout(link) => self.expire_connecting(cx, link),
                 Wake::Lookup => self.resume_lookup(cx),
@@ -547,8 +546,8 @@ impl App {
     }
 
     /// Closes a connection, unless it is shared.
-    pub(super) fn drop_link(&mut self, cx: &mut Cx<'_>, link: u32) {
-        if self.links.exists(link) && !self.links.get(link).shared {
+    pub(super) fn drop_link(&mut self, cx: &mut Cx<'_>, link: LinkId) {
+        if !self.links.get(link).shared {
             let gone = self.links.remove(link);
             self.wakes.retain(|&(_, what)| what != Wake::Link(link));
             if gone.conn.is_some() {
