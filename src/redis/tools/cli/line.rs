@@ -94,8 +94,19 @@ pub const ATOMIC: &str = "--cluster-use-atomic-slot-migration";
 
 const HOST_ARG: &str = "[ERR] Invalid arguments: you need to pass either a valid address (ie. \
                         120.0.0.1:7000) or space separated IP and port (ie. 120.0.0.1 7000)";
-const NAMES: &str =
-    "create, check, info, fix, reshard, rebalance, add-node, del-node, call, set-timeout, backup";
+const NAMES: &[&str] = &[
+    "create",
+    "check",
+    "info",
+    "fix",
+    "reshard",
+    "rebalance",
+    "add-node",
+    "del-node",
+    "call",
+    "set-timeout",
+    "backup",
+];
 
 impl CommandLine {
     /// Parses a redis-cli command line. On failure, returns redis-cli's own error message or says
@@ -195,10 +206,11 @@ pub fn has_subcommand(words: &[String]) -> bool {
 }
 
 fn operation(name: &str, args: &[String]) -> Result<Operation, Error> {
-    if !NAMES.split(", ").any(|known| known == name) {
+    if !NAMES.contains(&name) {
+        let names = NAMES.join(", ");
         return Err(error!(
-            "Unknown --cluster subcommand; there are {NAMES}",
-            "未知的 --cluster 子命令，可选：`{NAMES}`"
+            "Unknown --cluster subcommand; there are {names}",
+            "未知的 --cluster 子命令，可选：`{names}`"
         ));
     }
     let arity_is_right = match name {

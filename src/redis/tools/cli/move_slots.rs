@@ -20,8 +20,17 @@ pub(super) struct AtomicMigration {
     target: usize,
     slots: Box<SlotSet>,
     stage: AtomicStage,
-    /// The task id that Redis returned. `None` with Valkey.
-    task: Option<String>,
+    dialect: MigrationDialect,
+}
+
+/// The tool tries Valkey's commands first.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum MigrationDialect {
+    Valkey,
+    /// The task has an id once the target has accepted it.
+    Redis {
+        task: Option<String>,
+    },
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -39,84 +48,84 @@ impl AtomicMigration {
             target,
             slots: Box::new(slots),
             stage: AtomicStage::Begin,
-            task: None,
+            dialect: MigrationDialect::Valkey,
         }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match (self.stage, event) {
-            (AtomicStage::Begin, _) => {
-                let from = tool.addr(self.source);
-                let to = tool.addr(self.target);
-                let ranges = self
-                    .range_arguments()
-                    .chunks(2)
-                    .map(|b| b.join("-"))
-                    .collect::<Vec<_>>()
-                    .join(",");
-                say!(
-                    tool,
-                    cx,
-                    "Moving slot range {ranges} from {from} to {to} via atomic slot migration"
-                );
-                self.stage = AtomicStage::Requested;
-                let mut words = vec!["CLUSTER".into(), "MIGRATESLOTS".into(), "SLOTSRANGE".into()];
-                words.extend(self.range_arguments());
-                words.extend(["NODE".into(), tool.nodes[self.target].id.clone()]);
-                Flow::ask_words(self.source, &words)
-            }
+            (AtomicStage::Begin, _) => self.ask_source(tool, cx),
             (AtomicStage::Requested, Event::Reply(Value::Error(error)))
-                if self.task.is_none() && error.contains("subcommand") =>
+                if self.is_valkey() && error.contains("subcommand") =>
             {
-                self.task = Some(String::new());
+                self.dialect = MigrationDialect::Redis { task: None };
                 let words = ["CLUSTER", "MIGRATION", "IMPORT"].map(String::from);
                 Flow::ask_words(self.target, &[&words[..], &self.range_arguments()].concat())
             }
             (AtomicStage::Requested, Event::Reply(value)) if !value.is_error() => {
-                if let Some(task) = &mut self.task {
-                    *task = value.as_str().unwrap_or_default().into();
+                if let MigrationDialect::Redis { task } = &mut self.dialect {
+                    *task = value.as_str().map(String::from);
                 }
                 self.stage = AtomicStage::Waiting;
                 Flow::Sleep(POLL_INTERVAL)
             }
             (AtomicStage::Waiting, _) => {
                 self.stage = AtomicStage::Asked;
-                match &self.task {
-                    None => Flow::ask(self.source, "CLUSTER GETSLOTMIGRATIONS"),
-                    Some(id) => Flow::ask(self.target, format!("CLUSTER MIGRATION STATUS ID {id}")),
+                match &self.dialect {
+                    MigrationDialect::Valkey => Flow::ask(self.source, "CLUSTER GETSLOTMIGRATIONS"),
+                    MigrationDialect::Redis { task } => {
+                        let id = task.as_deref().unwrap_or_default();
+                        Flow::ask(self.target, format!("CLUSTER MIGRATION STATUS ID {id}"))
+                    }
                 }
             }
             (AtomicStage::Asked, Event::Reply(value)) if !value.is_error() => {
-                // The latest migration comes first.
-                let latest = value.as_array().and_then(|all| all.first());
-                let field = |name| latest.and_then(|job| field(job, name)).unwrap_or_default();
-                match field("state").as_str() {
-                    "success" | "completed" => Flow::Done,
-                    state @ ("failed" | "cancelled" | "canceled")
-                        if self.task.is_none() || state == "canceled" =>
-                    {
-                        let why = if self.task.is_none() {
-                            field("message")
-                        } else {
-                            field("last_error")
-                        };
-                        tool.error = Some(format!("slot migration {state}: {why}"));
-                        Flow::Fail
-                    }
-                    _ => {
-                        self.stage = AtomicStage::Waiting;
-                        Flow::Sleep(POLL_INTERVAL)
-                    }
-                }
+                self.receive_status(tool, &value)
             }
             (_, Event::Reply(Value::Error(error))) => {
-                let node = if self.task.is_none() { self.source } else { self.target };
+                let node = if self.is_valkey() { self.source } else { self.target };
                 tool.print_error(cx, node, &error);
                 tool.error = Some(error);
                 Flow::Fail
             }
             _ => Flow::Fail,
         }
+    }
+
+    fn is_valkey(&self) -> bool {
+        self.dialect == MigrationDialect::Valkey
+    }
+
+    fn ask_source(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        let from = tool.addr(self.source);
+        let to = tool.addr(self.target);
+        let ranges =
+            self.slots.ranges().into_iter().map(|it| format!("{}-{}", it.start(), it.end()));
+        let ranges = Vec::from_iter(ranges).join(",");
+        say!(tool, cx, "Moving slot range {ranges} from {from} to {to} via atomic slot migration");
+        self.stage = AtomicStage::Requested;
+        let mut words = vec!["CLUSTER".into(), "MIGRATESLOTS".into(), "SLOTSRANGE".into()];
+        words.extend(self.range_arguments());
+        words.extend(["NODE".into(), tool.nodes[self.target].id.clone()]);
+        Flow::ask_words(self.source, &words)
+    }
+
+    fn receive_status(&mut self, tool: &mut Tool, reply: &Value) -> Flow {
+        // The latest migration comes first.
+        let latest = reply.as_array().and_then(|all| all.first());
+        let field = |name| latest.and_then(|job| field(job, name)).unwrap_or_default();
+        let state = field("state");
+        let why = match (&self.dialect, state.as_str()) {
+            (_, "success" | "completed") => return Flow::Done,
+            (MigrationDialect::Valkey, "failed" | "cancelled" | "canceled") => field("message"),
+            (MigrationDialect::Redis { .. }, "canceled") => field("last_error"),
+            _ => {
+                self.stage = AtomicStage::Waiting;
+                return Flow::Sleep(POLL_INTERVAL);
+            }
+        };
+        tool.error = Some(format!("slot migration {state}: {why}"));
+        Flow::Fail
     }
 
     fn range_arguments(&self) -> Vec<String> {

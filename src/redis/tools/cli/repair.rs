@@ -1,6 +1,8 @@
 //! The parts of `redis-cli --cluster fix` that repair uncovered slots and slots with multiple
 //! owners.
 
+use std::collections::VecDeque;
+
 use super::fix::refuse_if_masters_unreachable;
 use super::move_slot::{DelSlot, MostKeys, MoveSlot, SetOwner, SetSlot};
 use super::node::format_slot_ranges;
@@ -17,47 +19,59 @@ use crate::redis::Cx;
 /// with the time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FixCoverage {
-    uncovered: Vec<u16>,
     stage: CoverageStage,
     masters: Vec<usize>,
-    /// Index of the current slot in `uncovered`.
-    slot: usize,
-    /// Number of masters that have been asked about the current slot.
-    asked: usize,
-    /// Masters that have keys in the current slot.
+    /// The slots that are left. Once all masters have been asked, they are sorted by their spread.
+    uncovered: VecDeque<UncoveredSlot>,
+    /// The group of slots whose repair the user has accepted last.
+    accepted: Option<KeySpread>,
+}
+
+#[derive(Clone, Debug)]
+struct UncoveredSlot {
+    slot: u16,
+    /// The masters that have keys in it.
     holders: Vec<usize>,
-    /// The uncovered slots, grouped by how many nodes have keys in them: none, one or several.
-    groups: [Vec<(u16, Vec<usize>)>; 3],
-    fixed: u32,
-    new_owner: usize,
+}
+
+impl UncoveredSlot {
+    fn spread(&self) -> KeySpread {
+        match self.holders[..] {
+            [] => KeySpread::NoKeys,
+            [_] => KeySpread::OneNode,
+            _ => KeySpread::SeveralNodes,
+        }
+    }
+}
+
+/// Where the keys of a slot are. redis-cli repairs the groups in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum KeySpread {
+    NoKeys,
+    OneNode,
+    SeveralNodes,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum CoverageStage {
     #[default]
     Begin,
-    Keys,
-    /// About to process the next slot in this group.
-    Group(usize),
-    /// The current slot in this group has been assigned an owner.
-    Covered(usize),
+    /// Asking for keys. The numbers are positions in `uncovered` and `masters`.
+    Keys {
+        entry: usize,
+        master: usize,
+    },
     MostKeys,
+    Covered {
+        owner: usize,
+    },
+    KeysMoved,
 }
-
-const TITLES: [&str; 3] = [
-    "The following uncovered slots have no keys across the cluster:",
-    "The following uncovered slots have keys in just one node:",
-    "The following uncovered slots have keys in multiple nodes:",
-];
-const QUESTIONS: [&str; 3] = [
-    "Fix these slots by covering with a random node?",
-    "Fix these slots by covering with those nodes?",
-    "Fix these slots by moving keys into a single node?",
-];
 
 impl FixCoverage {
     pub fn of(uncovered: Vec<u16>) -> FixCoverage {
-        FixCoverage { uncovered, ..FixCoverage::default() }
+        let slots = uncovered.into_iter().map(|slot| UncoveredSlot { slot, holders: Vec::new() });
+        FixCoverage { uncovered: slots.collect(), ..FixCoverage::default() }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
@@ -73,106 +87,108 @@ impl FixCoverage {
                     .copied()
                     .filter(|&n| tool.nodes[n].is_master())
                     .collect();
-                self.stage = CoverageStage::Keys;
-                self.ask(tool, cx)
+                self.ask(tool, cx, 0, 0)
             }
-            CoverageStage::Keys => {
-                let node = self.masters[self.asked];
+            CoverageStage::Keys { entry, master } => {
+                let node = self.masters[master];
                 let Some(keys) = tool.check_reply(cx, node, event) else { return Flow::Fail };
                 if keys.as_array().is_some_and(|k| !k.is_empty()) {
-                    self.holders.push(node);
+                    self.uncovered[entry].holders.push(node);
                 }
-                self.asked += 1;
-                self.ask(tool, cx)
-            }
-            CoverageStage::Group(group) => self.next(tool, cx, group),
-            CoverageStage::Covered(group) => {
-                let (slot, holders) = self.groups[group].remove(0);
-                tool.nodes[self.new_owner].slots.insert(slot);
-                self.fixed += 1;
-                self.stage = CoverageStage::Group(group);
-                if group < 2 {
-                    self.next(tool, cx, group)
+                if master + 1 < self.masters.len() {
+                    self.ask(tool, cx, entry, master + 1)
                 } else {
-                    self.move_keys_to_owner(slot, &holders)
+                    self.ask(tool, cx, entry + 1, 0)
                 }
             }
             CoverageStage::MostKeys => {
-                let Some(target) = tool.found else { return Flow::Fail };
-                let addr = tool.addr(target);
-                let slot = self.groups[2][0].0;
+                let Some(owner) = tool.found else { return Flow::Fail };
+                let addr = tool.addr(owner);
+                let slot = self.uncovered[0].slot;
                 say!(tool, cx, ">>> Covering slot {slot} moving keys to {addr}");
-                self.cover(2, target)
+                self.cover(owner)
             }
-        }
-    }
-
-    /// Asks the next master whether it has keys in the current slot.
-    fn ask(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        while let Some(&slot) = self.uncovered.get(self.slot) {
-            if let Some(&node) = self.masters.get(self.asked) {
-                return Flow::ask(node, format!("CLUSTER GETKEYSINSLOT {slot} 1"));
+            CoverageStage::Covered { owner } => {
+                let covered = self.uncovered.pop_front().expect("the slot that was being covered");
+                tool.nodes[owner].slots.insert(covered.slot);
+                if covered.spread() != KeySpread::SeveralNodes {
+                    return self.next(tool, cx);
+                }
+                self.stage = CoverageStage::KeysMoved;
+                Self::move_keys(covered, owner)
             }
-            let holders = std::mem::take(&mut self.holders);
-            self.groups[holders.len().min(2)].push((slot, holders));
-            self.slot += 1;
-            self.asked = 0;
+            CoverageStage::KeysMoved => self.next(tool, cx),
         }
-        self.begin_group(tool, cx, 0)
     }
 
-    fn begin_group(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, group: usize) -> Flow {
-        if group == 3 {
-            tool.ok = self.fixed > 0;
-            return Flow::Done;
+    /// Asks a master whether it has keys in a slot. After the last slot, begins the repair.
+    fn ask(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, entry: usize, master: usize) -> Flow {
+        if let Some(&UncoveredSlot { slot, .. }) = self.uncovered.get(entry)
+            && let Some(&node) = self.masters.get(master)
+        {
+            self.stage = CoverageStage::Keys { entry, master };
+            return Flow::ask(node, format!("CLUSTER GETKEYSINSLOT {slot} 1"));
         }
-        self.stage = CoverageStage::Group(group);
-        if self.groups[group].is_empty() {
-            return self.begin_group(tool, cx, group + 1);
-        }
-        let slots = self.groups[group].iter().map(|(slot, _)| *slot).collect();
-        tool.println(cx, TITLES[group]);
-        tool.println(cx, format_slot_ranges(&slots));
-        // redis-cli ignores --cluster-yes here.
-        if !tool.confirm(cx, QUESTIONS[group]) {
-            self.groups[group].clear();
-        }
-        self.next(tool, cx, group)
+        self.uncovered.make_contiguous().sort_by_key(UncoveredSlot::spread);
+        self.next(tool, cx)
     }
 
-    fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, group: usize) -> Flow {
-        let Some((slot, holders)) = self.groups[group].first() else {
-            return self.begin_group(tool, cx, group + 1);
+    /// Begins to cover the next slot of a group that the user accepts.
+    fn next(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        while let Some(spread) = self.uncovered.front().map(UncoveredSlot::spread) {
+            if self.accepted == Some(spread) || self.confirm(tool, cx, spread) {
+                self.accepted = Some(spread);
+                return self.choose_owner(tool, cx);
+            }
+            self.uncovered.retain(|slot| slot.spread() != spread);
+        }
+        tool.ok = self.accepted.is_some();
+        Flow::Done
+    }
+
+    fn confirm(&self, tool: &mut Tool, cx: &mut Cx<'_>, spread: KeySpread) -> bool {
+        let (keys, remedy) = match spread {
+            KeySpread::NoKeys => ("no keys across the cluster", "covering with a random node"),
+            KeySpread::OneNode => ("keys in just one node", "covering with those nodes"),
+            KeySpread::SeveralNodes => ("keys in multiple nodes", "moving keys into a single node"),
         };
-        let slot = *slot;
-        let node = match group {
-            0 => {
+        let group = self.uncovered.iter().filter(|it| it.spread() == spread);
+        say!(tool, cx, "The following uncovered slots have {keys}:");
+        tool.println(cx, format_slot_ranges(&group.map(|it| it.slot).collect()));
+        // redis-cli ignores --cluster-yes here.
+        tool.confirm(cx, &format!("Fix these slots by {remedy}?"))
+    }
+
+    fn choose_owner(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        let UncoveredSlot { slot, holders } = &self.uncovered[0];
+        let node = match holders[..] {
+            [] => {
                 let masters = tool.masters();
                 // redis-cli reseeds `rand()` with the time in seconds before each pick, so all
                 // picks within one second are the same.
                 let mut rng = cx.random_stream(&format!("random master {}", cx.now.0 / 1_000_000));
                 masters[rng.below(masters.len() as u32) as usize]
             }
-            1 => holders[0],
+            [holder] => holder,
             _ => {
                 self.stage = CoverageStage::MostKeys;
-                return Flow::Call(vec![MostKeys::new(tool, holders, slot).into()]);
+                return Flow::Call(vec![MostKeys::new(tool, holders, *slot).into()]);
             }
         };
         tool.mark_routine();
         say!(tool, cx, ">>> Covering slot {slot} with {}", tool.addr(node));
-        self.cover(group, node)
+        self.cover(node)
     }
 
-    fn cover(&mut self, group: usize, node: usize) -> Flow {
-        self.new_owner = node;
-        self.stage = CoverageStage::Covered(group);
-        Flow::Call(vec![SetOwner::new(node, self.groups[group][0].0, group == 2).into()])
+    fn cover(&mut self, owner: usize) -> Flow {
+        self.stage = CoverageStage::Covered { owner };
+        let next = &self.uncovered[0];
+        let closes_slot = next.spread() == KeySpread::SeveralNodes;
+        Flow::Call(vec![SetOwner::new(owner, next.slot, closes_slot).into()])
     }
 
     /// Moves the keys of the slot from all other nodes to the new owner.
-    fn move_keys_to_owner(&self, slot: u16, holders: &[usize]) -> Flow {
-        let target = self.new_owner;
+    fn move_keys(UncoveredSlot { slot, holders }: UncoveredSlot, target: usize) -> Flow {
         let mut steps: Vec<Step> = Vec::new();
         for &node in holders.iter().filter(|&&n| n != target) {
             steps.push(SetSlot::new(node, slot, "NODE", target).into());
