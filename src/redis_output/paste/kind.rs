@@ -207,7 +207,7 @@ pub(crate) fn kind_of_line(line: &str) -> Option<Kind> {
         _ if is_log_line(line) => Kind::Log,
         _ if is_monitor_line(first, second) => Kind::Monitor,
         _ if is_field(first, CLUSTER_FIELDS) => Kind::ClusterInfo,
-        "#" if is_in(INFO_SECTIONS, second) && words.next().is_none() => Kind::Info,
+        "#" if INFO_SECTIONS.contains(&second) && words.next().is_none() => Kind::Info,
         _ if is_field(first, INFO_FIELDS) => Kind::Info,
         _ if first.starts_with('[') && is_table_header(line) => Kind::Scenario,
         _ if second == "=" && is_bare_key(first) => Kind::Scenario,
@@ -220,20 +220,47 @@ pub(crate) fn kind_of_line(line: &str) -> Option<Kind> {
     Some(kind)
 }
 
-const INFO_SECTIONS: &str = "Server Clients Memory Persistence Threads Stats Replication CPU \
-                             Modules Errorstats Cluster Keyspace Sentinel Commandstats";
+const INFO_SECTIONS: &[&str] = &[
+    "Server",
+    "Clients",
+    "Memory",
+    "Persistence",
+    "Threads",
+    "Stats",
+    "Replication",
+    "CPU",
+    "Modules",
+    "Errorstats",
+    "Cluster",
+    "Keyspace",
+    "Sentinel",
+    "Commandstats",
+];
 
-const INFO_FIELDS: &str = "redis_version valkey_version redis_mode run_id connected_clients \
-                           used_memory rdb_changes_since_last_save total_connections_received \
-                           role connected_slaves master_replid used_cpu_sys cluster_enabled \
-                           sentinel_masters";
+const INFO_FIELDS: &[&str] = &[
+    "redis_version",
+    "valkey_version",
+    "redis_mode",
+    "run_id",
+    "connected_clients",
+    "used_memory",
+    "rdb_changes_since_last_save",
+    "total_connections_received",
+    "role",
+    "connected_slaves",
+    "master_replid",
+    "used_cpu_sys",
+    "cluster_enabled",
+    "sentinel_masters",
+];
 
-const CLUSTER_FIELDS: &str =
-    "cluster_state cluster_slots_assigned cluster_slots_ok cluster_known_nodes cluster_size";
-
-fn is_in(words: &str, word: &str) -> bool {
-    words.split(' ').any(|known| known == word)
-}
+const CLUSTER_FIELDS: &[&str] = &[
+    "cluster_state",
+    "cluster_slots_assigned",
+    "cluster_slots_ok",
+    "cluster_known_nodes",
+    "cluster_size",
+];
 
 /// Detects the replies to SENTINEL MASTERS, REPLICAS and SENTINELS, and to CLUSTER SHARDS, LINKS
 /// and SLOTS, in any redis-cli output format.
@@ -303,8 +330,8 @@ fn is_monitor_line(first: &str, second: &str) -> bool {
 /// Returns whether the word is a `name:value` pair with one of `names`, such as
 /// `redis_version:7.0.15`. Checking for a colon is not enough, because keys such as `user:1`
 /// contain one too.
-fn is_field(word: &str, names: &str) -> bool {
-    word.split_once(':').is_some_and(|(name, _)| is_in(names, name))
+fn is_field(word: &str, names: &[&str]) -> bool {
+    word.split_once(':').is_some_and(|(name, _)| names.contains(&name))
 }
 
 /// Returns whether the line is a TOML table header such as `[cluster]` or `[[step]]`, with an

@@ -122,12 +122,25 @@ fn is_prompt_text(text: &str) -> bool {
 /// Returns whether the command runs redis-cli, valkey-cli or keydb-cli, directly or with a tool
 /// such as `docker` or `sudo`.
 pub(super) fn runs_cli(command: &str) -> bool {
-    const WRAPPERS: &str =
-        "sudo docker docker-compose podman nerdctl kubectl oc ssh watch timeout time for while";
+    const WRAPPERS: &[&str] = &[
+        "sudo",
+        "docker",
+        "docker-compose",
+        "podman",
+        "nerdctl",
+        "kubectl",
+        "oc",
+        "ssh",
+        "watch",
+        "timeout",
+        "time",
+        "for",
+        "while",
+    ];
     let mut words =
         command.split_ascii_whitespace().skip_while(|w| w.starts_with("REDISCLI_AUTH="));
     let Some(first) = words.next() else { return false };
-    is_cli(first) || WRAPPERS.split(' ').any(|wrapper| wrapper == first) && words.any(is_cli)
+    is_cli(first) || WRAPPERS.contains(&first) && words.any(is_cli)
 }
 
 pub(super) fn is_cli(word: &str) -> bool {

@@ -155,11 +155,16 @@ fn leading_id(line: &str) -> Option<NodeName> {
 /// row, such as a host name or a command, even if there is no space between the text and the node
 /// id.
 pub(super) fn find_row(line: &str) -> Option<usize> {
-    let offset = |word: &str| word.as_ptr() as usize - line.as_ptr() as usize;
-    let word = line.split_ascii_whitespace().find(|word| is_row(&line[offset(word)..]))?;
-    let glued = word.len().saturating_sub(ID_LEN);
-    let has_id = word.get(glued..).and_then(NodeName::new).is_some();
-    Some(offset(word) + if has_id { glued } else { 0 })
+    let mut offset = 0;
+    for word in line.split(|c: char| c.is_ascii_whitespace()) {
+        if !word.is_empty() && is_row(&line[offset..]) {
+            let glued = word.len().saturating_sub(ID_LEN);
+            let has_id = word.get(glued..).and_then(NodeName::new).is_some();
+            return Some(if has_id { offset + glued } else { offset });
+        }
+        offset += word.len() + 1;
+    }
+    None
 }
 
 /// Returns whether a line begins with a node id, an address and flags. The id may be shortened, or

@@ -7,8 +7,25 @@ use crate::resp::split_words;
 const DEFAULT_PORT: u16 = 6379;
 
 /// The options of redis-cli that take a value, other than the address.
-const OPTIONS_WITH_VALUE: &str = "-a -n -r -i -s -t -d -D --user --pass --sni --cacert \
-                                  --cacertdir --cert --key --tls-ciphers --tls-ciphersuites";
+const OPTIONS_WITH_VALUE: &[&str] = &[
+    "-a",
+    "-n",
+    "-r",
+    "-i",
+    "-s",
+    "-t",
+    "-d",
+    "-D",
+    "--user",
+    "--pass",
+    "--sni",
+    "--cacert",
+    "--cacertdir",
+    "--cert",
+    "--key",
+    "--tls-ciphers",
+    "--tls-ciphersuites",
+];
 
 /// A command and its output.
 #[derive(Clone, Debug, Default)]
@@ -164,7 +181,7 @@ fn parse_cli_arguments(arguments: &[String]) -> Question {
                     port = url_port.to_string();
                 }
             }
-            _ if is_option && OPTIONS_WITH_VALUE.split(' ').any(|option| option == word) => {
+            _ if is_option && OPTIONS_WITH_VALUE.contains(&word) => {
                 words.next();
             }
             _ if is_option => {}
