@@ -124,7 +124,11 @@ impl Server {
                 return None;
             }
             ("join", _) if node.is_none() => self.join(connection, rest),
-            ("terminate", []) if self.terminate(connection) => return None,
+            ("terminate", []) if let Some(host) = self.host_of_program(connection) => {
+                // The program has received SIGTERM or SIGINT, and waits for its exit code.
+                self.act(Action::Terminate { node: self.world.names.host_name(host).into() });
+                return None;
+            }
             ("help", _) => Ok(self.help()),
             ("nodes", []) => {
                 Ok(Value::Array(self.node_rows().into_iter().map(Value::bulks).collect()))

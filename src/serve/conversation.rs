@@ -107,7 +107,8 @@ impl Conversation {
                 self.replies.is_off = false;
                 return Some(RequestKind::Plain);
             }
-            _ if self.replies.is_off || std::mem::take(&mut self.replies.skips_next) => {}
+            _ if self.replies.is_off => {}
+            _ if self.replies.skips_next => self.replies.skips_next = false,
             b"monitor" => {
                 self.feeds.monitor = true;
                 return Some(RequestKind::Plain);

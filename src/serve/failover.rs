@@ -66,18 +66,15 @@ pub(super) fn replicas(world: &World) -> Vec<HostId> {
 /// Returns whether a failed master has a running replica, and most of those who vote are running.
 pub(super) fn can_replace(world: &World, master: HostId) -> bool {
     let is_heir = |host| world.followed_by(host) == Some(master) && answers(world, host);
-    let guides = guides(world).into_iter().filter(|&host| host != master);
-    let mut voters = 0;
-    let mut needed = usize::MAX;
-    for guide in guides {
-        if let Some(bus) = world.bus(guide) {
-            voters += usize::from(bus.me().may_vote());
-            needed = bus.quorum() as usize;
-        } else {
-            voters += 1;
-            needed = world.plan.nodes.iter().filter(|node| node.sentinel.is_some()).count() / 2 + 1;
-        }
-    }
+    let mut others = guides(world);
+    others.retain(|&host| host != master);
+    let Some(&witness) = others.last() else { return false };
+    let needed = match world.bus(witness) {
+        Some(bus) => bus.quorum() as usize,
+        None => world.plan.nodes.iter().filter(|node| node.sentinel.is_some()).count() / 2 + 1,
+    };
+    let may_vote = |host| world.bus(host).is_none_or(|bus| bus.me().may_vote());
+    let voters = others.into_iter().filter(|&host| may_vote(host)).count();
     voters >= needed && world.node_hosts().any(is_heir)
 }
 

@@ -16,22 +16,25 @@ const HORIZON: Dur = Dur::secs(180);
 /// How long an outage without a foreseeable end runs in real time before the next forecast.
 const FORECAST_INTERVAL: Dur = Dur::secs(60);
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 enum Forecast {
     EndsAt(SimTime),
     Lasts {
         next_forecast_at: SimTime,
     },
     /// Real servers are expected to fail over before this wait times out.
-    Awaits(FailoverWait),
+    Awaits {
+        wait: FailoverWait,
+        candidates: Vec<HostId>,
+    },
+    /// Real servers did not fail over in time.
+    Stuck,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct OutageSkipper {
     watch: Watch,
     forecast: Option<Forecast>,
-    /// The replicas at the latest forecast.
-    candidates: Vec<HostId>,
 }
 
 impl OutageSkipper {
@@ -45,19 +48,17 @@ impl OutageSkipper {
         let now = world.now();
         let service = self.watch.look(world, now);
         match self.forecast {
-            Some(Forecast::Awaits(mut wait)) => {
-                self.forecast = match wait.look(world, &self.candidates) {
+            Some(Forecast::Awaits { ref mut wait, ref candidates }) => {
+                self.forecast = match wait.look(world, candidates) {
                     // No failover follows if the master has come back.
                     FailoverProgress::Waiting if service.is_up() && !wait.has_new_master() => None,
-                    FailoverProgress::Waiting => Some(Forecast::Awaits(wait)),
+                    FailoverProgress::Waiting => return Some(now + LOOK_INTERVAL),
                     FailoverProgress::Done { .. } => None,
-                    FailoverProgress::TimedOut => {
-                        Some(Forecast::Lasts { next_forecast_at: SimTime::MAX })
-                    }
+                    FailoverProgress::TimedOut => Some(Forecast::Stuck),
                 };
-                let goes_on = matches!(self.forecast, Some(Forecast::Awaits(_)));
-                return goes_on.then(|| now + LOOK_INTERVAL);
+                return None;
             }
+            Some(Forecast::Stuck) => return None,
             Some(Forecast::EndsAt(end)) if now < end => {
                 // A client can end the outage early, for example with CLUSTER FAILOVER.
                 let has_ended_early = service.is_up() && now + SPREAD_TIME + LOOK_INTERVAL < end;
@@ -84,8 +85,8 @@ impl OutageSkipper {
                 return None;
             }
             let patience = world.plan.detection_time() * 2 + SPREAD_TIME;
-            self.forecast = Some(Forecast::Awaits(FailoverWait::until(now + patience)));
-            self.candidates = failover::replicas(world);
+            let wait = FailoverWait::until(now + patience);
+            self.forecast = Some(Forecast::Awaits { wait, candidates: failover::replicas(world) });
             return Some(now + LOOK_INTERVAL);
         }
         let end = forecast_end(world, failed);

@@ -233,14 +233,8 @@ impl Server {
         }
     }
 
-    /// Terminates the node of a program that received SIGTERM or SIGINT. Returns false if the
-    /// connection does not belong to a program.
-    pub(super) fn terminate(&mut self, connection: u32) -> bool {
-        let host = self.programs.as_ref().and_then(|p| p.running.get(&connection)).map(|p| p.host);
-        let Some(host) = host else { return false };
-        let node = self.world.names.host_name(host).into();
-        self.act(Action::Terminate { node });
-        true
+    pub(super) fn host_of_program(&self, connection: u32) -> Option<HostId> {
+        Some(self.programs.as_ref()?.running.get(&connection)?.host)
     }
 
     /// Pauses the nodes whose processes were stopped, and resumes those that run again.
