@@ -9,7 +9,7 @@ use crate::files::shell_quote;
 use crate::hunt::report::in_words;
 use crate::scenario::step_text;
 use crate::servers::loopback::is_talk;
-use crate::trace::{Event, Fact};
+use crate::trace::{Event, Fact, sentinel::Kind};
 use crate::world::World;
 use crate::world::plan::{Action, Plan, Step};
 
@@ -71,18 +71,16 @@ impl<'a> ScriptSteps<'a> {
         let Action::Command { node, words } = &step.action else { return None };
         let formed = w.formed_at?;
         let at = formed + step.at;
-        let reached = |name| Some((name, first_event(w, name).filter(|event| event.at <= at)?));
-        let (name, event) = ["+failover-end", "+promoted-slave", "+elected-leader"]
-            .into_iter()
-            .find_map(reached)?;
-        let is_leading = name != "+failover-end" && w.host(node) == Some(event.host);
+        let reached = |kind| Some((kind, first_event(w, kind).filter(|event| event.at <= at)?));
+        let (kind, event) = reached(Kind::Promoted).or_else(|| reached(Kind::Elected))?;
+        let is_leading = reached(Kind::End).is_none() && w.host(node) == Some(event.host);
         if !is_leading || event.at <= formed + previous {
             return None;
         }
         let wait = format!(
             "# Wait for the leader of the failover, which may be any sentinel.\nlogged '[+]{}' \
              '*'\n",
-            &name[1..]
+            kind.name().trim_start_matches('+')
         );
         let wait = wait + &sleep_command(Dur::ms(at.since(event.at).0 / 1000));
         Some(ShellStep { wait, command: format!("ask \"$who\" {}", self.words(words)) })
@@ -152,7 +150,7 @@ impl<'a> ScriptSteps<'a> {
     }
 }
 
-/// Returns the first event of any sentinel with this name.
-fn first_event<'w>(w: &'w World, name: &str) -> Option<&'w Event> {
-    w.trace.events.iter().find(|it| matches!(&it.fact, Fact::Sentinel(e) if e.event.name() == name))
+/// Returns the first event of this kind on any sentinel.
+fn first_event(w: &World, kind: Kind) -> Option<&Event> {
+    w.trace.events.iter().find(|it| matches!(&it.fact, Fact::Sentinel(e) if e.event == kind))
 }
