@@ -93,7 +93,7 @@ pub struct Monitor {
     violations: BTreeMap<InvariantId, (SimTime, Violation)>,
     rare_events: BTreeSet<InvariantId>,
     /// The latest epoch and slots of each master.
-    claims: BTreeMap<HostId, Option<Claim>>,
+    claims: BTreeMap<HostId, Claim>,
     /// The slots that each master had when it got its epoch.
     first_slots: BTreeMap<(HostId, u64), ClaimId>,
     /// The latest currentEpoch of each node.

@@ -4,6 +4,7 @@ use super::{InvariantId, Monitor};
 use crate::base::SimTime;
 use crate::check::{nodes::running_nodes, violation};
 use crate::redis::{bus::Bus, registry::ClaimId};
+use crate::slot::{SLOTS, SlotSet};
 use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId};
 use crate::world::World;
 
@@ -23,12 +24,18 @@ fn own_claim(w: &World, host: HostId) -> Option<Claim> {
 impl Monitor {
     pub(super) fn record_first_claims(&mut self, w: &World) {
         for (host, _) in w.servers() {
-            self.claims.insert(host, own_claim(w, host));
+            self.replace_claim(host, own_claim(w, host));
         }
-        for (&host, &claim) in &self.claims {
-            if let Some(Claim { epoch, slots }) = claim {
-                self.first_slots.insert((host, epoch), slots);
-            }
+        for (&host, claim) in &self.claims {
+            self.first_slots.insert((host, claim.epoch), claim.slots);
+        }
+    }
+
+    /// Returns the previous claim.
+    fn replace_claim(&mut self, host: HostId, claim: Option<Claim>) -> Option<Claim> {
+        match claim {
+            Some(claim) => self.claims.insert(host, claim),
+            None => self.claims.remove(&host),
         }
     }
 
@@ -123,13 +130,13 @@ impl Monitor {
     /// changed can cause a new conflict.
     pub(super) fn check_claims(&mut self, w: &World, e: &Event) {
         let mine = own_claim(w, e.host);
-        let before = self.claims.insert(e.host, mine);
-        if before == Some(mine) {
+        let before = self.replace_claim(e.host, mine);
+        if before == mine {
             return;
         }
         let Some(Claim { epoch, slots }) = mine else { return };
         self.first_slots.entry((e.host, epoch)).or_insert(slots);
-        if let Some(before) = before.flatten() {
+        if let Some(before) = before {
             self.check_reclaimed_slots(w, e, before, Claim { epoch, slots });
         }
         if let Some((other, _)) =
@@ -158,17 +165,17 @@ fn rivals<'a>(
     host: HostId,
     sets: &[ClaimId],
 ) -> impl Iterator<Item = (HostId, &'a Bus)> {
-    let mut slots = [u64::MAX; 256];
+    let mut slots = SlotSet::from_range(0..=SLOTS - 1);
     for &set in sets {
-        for (common, word) in slots.iter_mut().zip(w.names.slots(set).words()) {
-            *common &= word;
-        }
+        slots.keep_all(w.names.slots(set));
     }
     let others = w.servers().filter(move |(other, _)| *other != host);
-    others.filter_map(|(other, server)| Some((other, server.bus.as_ref()?))).filter(
-        move |(_, bus)| {
-            let claimed = w.names.slots(bus.me().slots).words();
-            bus.me().may_vote() && slots.iter().zip(claimed).any(|(x, y)| x & y != 0)
-        },
-    )
+    let buses = others.filter_map(|(other, server)| Some((other, server.bus.as_ref()?)));
+    buses.filter(move |(_, bus)| {
+        bus.me().may_vote() && overlap(&slots, w.names.slots(bus.me().slots))
+    })
+}
+
+fn overlap(a: &SlotSet, b: &SlotSet) -> bool {
+    a.words().iter().zip(b.words()).any(|(a, b)| a & b != 0)
 }
