@@ -2,7 +2,8 @@
 //! master, and what every other node of its shard holds, whether it is running or not.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::{once, successors};
 
 use crate::base::{Address, Id as _};
 use crate::params::Config;
@@ -102,40 +103,44 @@ fn upstream(w: &World, host: HostId) -> Option<HostId> {
 /// Returns the nodes that are or were linked by replication to a master outside a cluster, through
 /// any number of other nodes. The one with the most data comes first.
 pub(crate) fn replication_holders(w: &World, master: HostId) -> Vec<Holder> {
-    let upstreams: Vec<Option<HostId>> = w.node_hosts().map(|host| upstream(w, host)).collect();
-    let mut holders: Vec<Holder> = Vec::new();
-    let mut add = |host: HostId, relation: Relation| {
-        let is_new = host != master && holders.iter().all(|holder| holder.host != host);
-        if is_new {
-            holders.push(Holder { host, relation });
+    let upstreams: BTreeMap<HostId, HostId> =
+        w.node_hosts().filter_map(|host| Some((host, upstream(w, host)?))).collect();
+    let mut seen = BTreeSet::from([master]);
+    let mut holders = Vec::new();
+    for host in visit_downstream(&upstreams, master, &mut seen) {
+        let is_direct = upstreams[&host] == master;
+        let relation = if is_direct { Relation::Replica } else { Relation::IndirectReplica };
+        holders.push(Holder { host, relation });
+    }
+    // The nodes above the master were masters before it. Their links may form a circle.
+    for former in successors(upstreams.get(&master).copied(), |host| upstreams.get(host).copied()) {
+        if !seen.insert(former) {
+            break;
         }
-        is_new
-    };
-    // First the master and everything below it, then the same for each node above it.
-    let mut top = master;
-    loop {
-        let mut parents = vec![top];
-        while let Some(parent) = parents.pop() {
-            let relation = if top != master {
-                Relation::Former
-            } else if parent == master {
-                Relation::Replica
-            } else {
-                Relation::IndirectReplica
-            };
-            for host in w.node_hosts().filter(|host| upstreams[host.index()] == Some(parent)) {
-                if add(host, relation) {
-                    parents.push(host);
-                }
-            }
-        }
-        match upstreams[top.index()] {
-            Some(above) if add(above, Relation::Former) => top = above,
-            _ => break,
-        }
+        let hosts = once(former).chain(visit_downstream(&upstreams, former, &mut seen));
+        holders.extend(hosts.map(|host| Holder { host, relation: Relation::Former }));
     }
     sort_by_data(w, &mut holders);
     holders
+}
+
+/// Returns the direct and indirect replicas of `top` that are not in `seen`, and adds them to it.
+fn visit_downstream(
+    upstreams: &BTreeMap<HostId, HostId>,
+    top: HostId,
+    seen: &mut BTreeSet<HostId>,
+) -> Vec<HostId> {
+    let mut found = Vec::new();
+    let mut parents = vec![top];
+    while let Some(parent) = parents.pop() {
+        for (&host, &upstream) in upstreams {
+            if upstream == parent && seen.insert(host) {
+                found.push(host);
+                parents.push(host);
+            }
+        }
+    }
+    found
 }
 
 /// Returns the master that a cluster node follows, running or not, or its own id if it is a master.

@@ -1,7 +1,7 @@
 //! What was behind an outage. The account only has what a client would have got, such as
 //! CLUSTERDOWN or no reply. This looks at the master at that moment.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::blame::{self, Blame, earlier_by, just_before};
 use crate::base::{Dur, SimTime};
@@ -17,6 +17,8 @@ use crate::world::probe::stances::{Role, Work};
 const START_DELAY: Dur = Dur::secs(3);
 /// A node updates its `cluster_state` within this time of the news that changes it.
 const STATE_DELAY: Dur = Dur::ms(200);
+/// The effects of a master's absence end within this time of it.
+const RECOVERY_DELAY: Dur = Dur::secs(1);
 
 /// The masters that had the same thing wrong with them during an outage.
 pub(crate) struct Ground {
@@ -65,6 +67,12 @@ pub(crate) struct Behind {
     pub blame: Blame,
 }
 
+struct ExplainedCause {
+    cause: Cause,
+    span: Span,
+    behind: Behind,
+}
+
 /// Returns the grounds in the order in which they began.
 pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
     let mut grounds: Vec<Ground> = Vec::new();
@@ -92,66 +100,77 @@ pub(crate) fn grounds(w: &World, outage: &Outage) -> Vec<Ground> {
 /// Looks behind each cause of an outage. `None` for a brief one, for a fork on the side, and for
 /// one that follows from the absence of a master.
 pub(crate) fn behind_causes(w: &World, outage: &Outage) -> Vec<Option<Behind>> {
-    let mut lengths: BTreeMap<Cause, Dur> = BTreeMap::new();
-    for (cause, span) in &outage.causes {
-        *lengths.entry(*cause).or_default() += span.length();
-    }
-    let longest = lengths.values().copied().max().unwrap_or_default();
+    let brief = brief_causes(outage);
     let absences = outage.causes.iter().filter(|(cause, _)| cause.reason.is_absence());
     let absent_until = absences.map(|(_, span)| span.to).max();
     let mut all = Vec::new();
     // A restart takes only milliseconds, and is told with what it leads to.
     let mut restarts: BTreeMap<HostId, Blame> = BTreeMap::new();
     for &(cause, span) in &outage.causes {
-        let is_brief = lengths[&cause] < MIN_OUTAGE.min(longest);
         let Cause { reason, master } = cause;
-        let is_consequence = reason.may_follow_absence()
-            && absent_until.is_some_and(|until| span.to <= until + Dur::secs(1))
-            && !has_just_started(w, master, span.from);
+        let is_brief = brief.contains(&cause);
         if is_brief && reason == Reason::Down {
             restarts.insert(master, blame::last_stop(w, master, span.from));
         }
-        let is_stall = reason == Reason::Busy
-            && span.length() * 2 < outage.span.length()
-            && work(w, master, span.from) == Some(Backdrop::Fork);
-        if is_brief || is_consequence || is_stall {
+        let is_consequence = absent_until.is_some_and(|end| follows_absence(w, cause, span, end));
+        if is_brief || is_consequence || is_minor_fork(w, outage, cause, span) {
             all.push(None);
             continue;
         }
         let mut behind = look_behind(w, outage, cause, span);
-        if !reason.is_absence() || w.is_cluster() && span.length() <= START_DELAY {
+        let may_follow_restart =
+            !reason.is_absence() || w.is_cluster() && span.length() <= START_DELAY;
+        if may_follow_restart {
             behind.blame.add(restarts.remove(&master).unwrap_or_default());
         }
-        all.push(Some(behind));
+        all.push(Some(ExplainedCause { cause, span, behind }));
     }
-    add_hidden_refusals(w, outage, &mut all);
-    all
+    add_hidden_refusals(w, all.iter_mut().flatten());
+    all.into_iter().map(|explained| explained.map(|it| it.behind)).collect()
+}
+
+/// Returns the causes that add up to less than an outage. The longest one is never brief.
+fn brief_causes(outage: &Outage) -> BTreeSet<Cause> {
+    let mut lengths: BTreeMap<Cause, Dur> = BTreeMap::new();
+    for (cause, span) in &outage.causes {
+        *lengths.entry(*cause).or_default() += span.length();
+    }
+    let longest = lengths.values().copied().max().unwrap_or_default();
+    lengths.retain(|_, length| *length < MIN_OUTAGE.min(longest));
+    lengths.into_keys().collect()
+}
+
+fn follows_absence(w: &World, cause: Cause, span: Span, absent_until: SimTime) -> bool {
+    cause.reason.may_follow_absence()
+        && span.to <= absent_until + RECOVERY_DELAY
+        && !has_just_started(w, cause.master, span.from)
+}
+
+/// Returns whether a cause is a fork that takes less than half of the outage.
+fn is_minor_fork(w: &World, outage: &Outage, cause: Cause, span: Span) -> bool {
+    cause.reason == Reason::Busy
+        && span.length() * 2 < outage.span.length()
+        && work(w, cause.master, span.from) == Some(Backdrop::Fork)
 }
 
 /// The account has one cause for a master at a time. A refusal that comes directly before or after
 /// another cause may have gone on beneath it, and would have been enough.
-fn add_hidden_refusals(w: &World, outage: &Outage, all: &mut [Option<Behind>]) {
-    let mut previous: BTreeMap<HostId, usize> = BTreeMap::new();
-    for (index, &(cause, span)) in outage.causes.iter().enumerate() {
-        if all[index].is_none() {
-            continue;
+fn add_hidden_refusals<'a>(w: &World, causes: impl Iterator<Item = &'a mut ExplainedCause>) {
+    let mut previous: BTreeMap<HostId, &mut ExplainedCause> = BTreeMap::new();
+    for later in causes {
+        if let Some(earlier) = previous.remove(&later.cause.master)
+            && later.span.from.since(earlier.span.to) < MIN_OUTAGE
+        {
+            if !earlier.cause.reason.is_absence() {
+                later.behind.blame.add(earlier.behind.blame.clone());
+            }
+            if later.cause.reason == Reason::Refuses(Refusal::DiskError) {
+                let begun =
+                    Blame::of(later.behind.blame.faults(w).filter(|it| it.from < earlier.span.to));
+                earlier.behind.blame.add(begun);
+            }
         }
-        let Some(before) = previous.insert(cause.master, index) else { continue };
-        let (earlier, earlier_span) = outage.causes[before];
-        let Ok([Some(first), Some(second)]) = all.get_disjoint_mut([before, index]) else {
-            continue;
-        };
-        if span.from.since(earlier_span.to) >= MIN_OUTAGE {
-            continue;
-        }
-        if !earlier.reason.is_absence() {
-            second.blame.add(first.blame.clone());
-        }
-        if cause.reason == Reason::Refuses(Refusal::DiskError) {
-            first
-                .blame
-                .add(Blame::of(second.blame.faults(w).filter(|it| it.from < earlier_span.to)));
-        }
+        previous.insert(later.cause.master, later);
     }
 }
 
@@ -197,6 +216,7 @@ fn absence(w: &World, outage: &Outage, cause: Cause, span: Span) -> Blame {
     if w.is_cluster() {
         blame.add(long_isolation(w, master, span.from));
     }
+    // A brief fault adds nothing beside one that covers it, unless it is the visible cause.
     let is_shadowed = |fault: &Entry| {
         let covers =
             |other: &Entry| other.from <= fault.from + MIN_OUTAGE && other.until > fault.until;

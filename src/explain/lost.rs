@@ -49,47 +49,41 @@ impl Connectivity<'_> {
 /// and needs no replacement. `node` is `None` for a master outside a cluster.
 pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Option<LostMaster<'_>> {
     let connectivity = Connectivity { w };
+    let name = w.names.host_name(host).into();
     let rules = &w.plan.nodes[host.index()].rules.cluster;
-    let mut lost = LostMaster {
-        name: w.names.host_name(host).into(),
-        state: MasterState::Down,
-        voters: 0,
-        votes: 0,
-        replicas: Vec::new(),
-        rules,
-    };
-    let Some((bus, node)) = node.and_then(|node| Some((observer(connectivity, host, node)?, node)))
-    else {
-        if w.is_cluster() {
-            let is_alone =
-                w.node_hosts().all(|other| other == host || !connectivity.is_running(other));
-            lost.state = if is_alone { MasterState::Alone } else { MasterState::Forgotten };
-        } else {
-            lost.state = MasterState::Unwatched;
-        }
-        return (!connectivity.is_running(host)).then_some(lost);
+    let view = node.and_then(|node| observer(connectivity, host, node));
+    let (Some(node), Some(bus)) = (node, view) else {
+        let state = unobserved_state(connectivity, host)?;
+        return Some(LostMaster { name, state, voters: 0, votes: 0, replicas: Vec::new(), rules });
     };
     let electorate = Electorate::of(connectivity, bus);
-    lost.voters = electorate.size;
-    let row = bus.row(bus.find(node)?);
-    let unmarked = row.is(Flags::NOADDR) && !row.failed();
-    if w.node_id(host) != Some(node) {
-        lost.state = MasterState::Emptied { unmarked };
-    } else if connectivity.is_running(host) {
-        lost.state = electorate.isolation_of(host)?;
-    } else if unmarked {
-        lost.state = MasterState::NoAddress;
+    let state = electorate.state_of(host, bus.row(bus.find(node)?))?;
+    let replicas = copies::cluster_holders(w, host, node, Some(bus))
+        .into_iter()
+        .filter(|holder| holder.relation == Relation::Replica)
+        .map(|holder| electorate.candidate(holder.host, host, node))
+        .collect();
+    let votes = electorate.running.len();
+    let mut lost = LostMaster { name, state, voters: electorate.size, votes, replicas, rules };
+    // If a replica can stand for election, only the voters that it reaches count.
+    if let Some(candidate) = lost.candidate().and_then(|replica| w.host(&replica.name)) {
+        lost.votes = electorate.reached_by(candidate).count();
     }
-    for holder in copies::cluster_holders(w, host, node, Some(bus)) {
-        if holder.relation == Relation::Replica {
-            lost.replicas.push(electorate.candidate(holder.host, host, node));
-        }
-    }
-    lost.votes = match lost.candidate().and_then(|replica| w.host(&replica.name)) {
-        Some(candidate) => electorate.reached_by(candidate).count(),
-        None => electorate.running.len(),
-    };
     Some(lost)
+}
+
+/// Returns the state of a master that no running node has in its table. `None` if it is running.
+fn unobserved_state(connectivity: Connectivity<'_>, master: HostId) -> Option<MasterState> {
+    let w = connectivity.w;
+    if connectivity.is_running(master) {
+        None
+    } else if !w.is_cluster() {
+        Some(MasterState::Unwatched)
+    } else if w.node_hosts().any(|other| connectivity.is_running(other)) {
+        Some(MasterState::Forgotten)
+    } else {
+        Some(MasterState::Alone)
+    }
 }
 
 /// The masters that may vote, as one node knows them.
@@ -117,6 +111,20 @@ impl<'a> Electorate<'a> {
         self.running.iter().copied().filter(move |&voter| self.connectivity.can_talk(host, voter))
     }
 
+    /// Returns the state of the master that `row` describes. `None` if it needs no replacement.
+    fn state_of(&self, master: HostId, row: &Row) -> Option<MasterState> {
+        let unmarked = row.is(Flags::NOADDR) && !row.failed();
+        if self.connectivity.w.node_id(master) != Some(row.id) {
+            Some(MasterState::Emptied { unmarked })
+        } else if self.connectivity.is_running(master) {
+            self.isolation_of(master)
+        } else if unmarked {
+            Some(MasterState::NoAddress)
+        } else {
+            Some(MasterState::Down)
+        }
+    }
+
     /// Returns why a running master reaches no majority. `None` if it needs no replacement, because
     /// it does reach one or the other masters are down.
     fn isolation_of(&self, master: HostId) -> Option<MasterState> {
@@ -136,6 +144,20 @@ impl<'a> Electorate<'a> {
         has_moved.then_some(MasterState::Moved)
     }
 
+    /// Names the voters that do not know a replica, if that alone costs it the majority.
+    fn decisive_strangers(&self, replica: HostId) -> Vec<String> {
+        let w = self.connectivity.w;
+        let Some(id) = w.node_id(replica) else { return Vec::new() };
+        let reached = self.reached_by(replica).count();
+        let strangers = Vec::from_iter(
+            self.reached_by(replica).filter(|&voter| known_epoch(w, voter, id).is_none()),
+        );
+        if !self.is_majority(reached) || self.is_majority(reached - strangers.len()) {
+            return Vec::new();
+        }
+        strangers.into_iter().map(|voter| w.names.host_name(voter).into()).collect()
+    }
+
     /// Returns what keeps a replica from replacing `master`.
     fn candidate(&self, replica: HostId, host: HostId, master: NodeId) -> CandidateReplica {
         let w = self.connectivity.w;
@@ -147,15 +169,8 @@ impl<'a> Electorate<'a> {
             .reached_by(replica)
             .filter(|&voter| known_epoch(w, voter, master) <= epoch)
             .count();
-        let knows_it = |voter: &HostId| {
-            w.node_id(replica).is_none_or(|id| known_epoch(w, *voter, id).is_some())
-        };
-        let mut strangers = Vec::from_iter(self.reached_by(replica).filter(|it| !knows_it(it)));
-        if !self.is_majority(reached) || self.is_majority(reached - strangers.len()) {
-            strangers.clear();
-        }
         CandidateReplica {
-            unknown_to: strangers.into_iter().map(|it| w.names.host_name(it).into()).collect(),
+            unknown_to: self.decisive_strangers(replica),
             name: w.names.host_name(replica).into(),
             is_down: !self.connectivity.is_running(replica),
             is_cut_off: self.is_majority(others) && !self.is_majority(reached),

@@ -13,24 +13,20 @@
 //!
 //! Outages come from [`crate::service`]. The phases are defined in [`crate::trace::phase`].
 
-use super::blame::just_before;
 use super::experience::{Experience, Headline, SYNC_DOMINANCE};
+use super::fates::MasterFates;
 use super::losses::{LostWrites, lost_sentence, lost_writes};
 use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
 use super::recap::{KeyMoment, Recap};
 use super::story::stops_process;
-use super::{
-    Absence, Failover, absences, analyse, by_command, is_outnumbered, last_owners, lost_master,
-    sentinel, waits_for,
-};
-use crate::base::{Id as _, SimTime, listed, tr};
+use super::{Absence, Failover, is_outnumbered, last_owners, lost_master, waits_for};
+use crate::base::{SimTime, listed, tr};
 use crate::check::Book;
 use crate::report::{Report, counted};
 use crate::service::{Account, Reason, Refusal, Service, Span, StuckClient};
-use crate::trace::{Event, Fact, HostId, NodeId};
+use crate::trace::{HostId, NodeId};
 use crate::world::World;
-use crate::world::probe::stances::Role;
 
 /// The number of names from which on a list ends with "and N more".
 const MAX_NAMES: usize = 4;
@@ -77,45 +73,26 @@ pub(crate) struct Restart {
 
 impl Summary {
     pub fn of(w: &World) -> Summary {
-        let mut summary = Summary::default();
-        if w.formed_at.is_none() {
-            summary.unformed = Some(waits_for(w));
-        } else if w.plan.has_sentinels() {
-            summary.add_sentinel_failovers(w);
-        } else {
-            summary.add_cluster_failovers(w);
+        let unformed = w.formed_at.is_none().then(|| waits_for(w));
+        let MasterFates { mut failovers, attempts, lost, restarts, remarks } = MasterFates::of(w);
+        let account = Account::of(w);
+        failovers.sort_by_key(|recap| recap.milestones.promoted);
+        for recap in &mut failovers {
+            recap.link_to(w, &account);
         }
-        summary.failovers.sort_by_key(|recap| recap.milestones.promoted);
-        summary.account = Account::of(w);
-        summary.keep_lost_masters_that_do_not_serve(w);
-        summary.stuck = summary.account.stuck_clients(w);
-        for recap in &mut summary.failovers {
-            recap.link_to(w, &summary.account);
-        }
-        summary
-    }
-
-    /// A node may be suspected by a few that are cut off themselves, and serve all the same.
-    fn keep_lost_masters_that_do_not_serve(&mut self, w: &World) {
         let service = Service::of(w);
-        if service.is_up() {
-            return self.lost.clear();
-        }
-        let reason_of = |name: &String| service.reason_of(w.host(name)?);
-        let serves = |name: &String| match (w.host(name), reason_of(name)) {
-            (Some(master), None) => service.writers.contains(&master),
-            // It is the clients that are cut off.
-            (Some(master), Some(Reason::CutOff)) => !is_outnumbered(w, master),
-            _ => false,
-        };
-        for lost in &mut self.lost {
-            lost.masters.retain(|name| !serves(name));
-        }
-        self.lost.retain(|lost| !lost.masters.is_empty());
-        for name in self.lost.iter().flat_map(|lost| &lost.masters) {
-            if let Some(Reason::CutOff | Reason::Refuses(Refusal::ClusterDown)) = reason_of(name) {
-                self.isolated.push(name.clone());
-            }
+        let lost = without_serving_masters(w, &service, lost);
+        Summary {
+            unformed,
+            stuck: account.stuck_clients(w),
+            account,
+            losses: None,
+            failovers,
+            attempts,
+            isolated: isolated_masters(w, &service, &lost),
+            lost,
+            restarts,
+            remarks,
         }
     }
 
@@ -125,104 +102,6 @@ impl Summary {
             let recaps = Vec::from_iter(self.failovers.iter().chain(&self.attempts));
             self.losses = Some(lost_writes(w, book, &recaps));
         }
-    }
-
-    fn add_cluster_failovers(&mut self, w: &World) {
-        let (all, recaps): (Vec<Failover>, Vec<Recap>) = analyse(w).into_iter().unzip();
-        (self.failovers, self.attempts) =
-            recaps.into_iter().partition(|recap| recap.successor.is_some());
-        for open in all.iter().filter(|f| f.winner.is_none()) {
-            if let Some(lost) =
-                Lost::of(w, open.victim, Some(open.victim_node), Some(open.injected_at))
-            {
-                lost.merge_into(&mut self.lost);
-            }
-        }
-        let mut away = absences(&w.trace, &w.names, &w.plan, &all);
-        if w.is_cluster() {
-            self.remarks.extend(by_command::timeouts(w));
-        } else {
-            (self.failovers, self.remarks) = by_command::promotions(w);
-            away.retain(|absence| !self.was_replaced(w, absence));
-            away.extend(self.lost_successor(w));
-        }
-        for lost in other_lost_masters(w, &all, &away) {
-            lost.merge_into(&mut self.lost);
-        }
-        away.extend(all.iter().filter(|f| f.winner.is_none()).filter_map(|f| restart_of(w, f)));
-        self.add_restarts(w, &away);
-    }
-
-    fn add_sentinel_failovers(&mut self, w: &World) {
-        for (_, mut recap) in sentinel::analyse(&w.trace, &w.names, &w.plan) {
-            let earlier = self.attempts.iter().position(|earlier| earlier.master == recap.master);
-            if let Some(earlier) = earlier.map(|i| self.attempts.remove(i))
-                && earlier.milestones.began == recap.milestones.began
-            {
-                carry_over(earlier, &mut recap);
-            }
-            if recap.successor.is_some() {
-                self.failovers.push(recap);
-            } else if !self.failovers.iter().any(|done| is_same_failure(done, &recap)) {
-                self.attempts.push(recap);
-            }
-        }
-        let mut away = absences(&w.trace, &w.names, &w.plan, &[]);
-        away.retain(|absence| !self.was_replaced(w, absence));
-        for lost in sentinel::lost_masters(w) {
-            let master = &lost.masters[0];
-            if self.has_running_successor(w, master) {
-                self.remarks.push(tr!(
-                    "When the run ends, a sentinel still names {master} as the master.",
-                    "运行结束时，仍有哨兵把 {master} 当作主节点。"
-                ));
-            } else {
-                self.lost.push(lost);
-            }
-        }
-        self.add_restarts(w, &away);
-    }
-
-    /// Returns whether a failover began before the master was back.
-    fn was_replaced(&self, w: &World, absence: &Absence) -> bool {
-        self.failovers.iter().any(|recap| {
-            recap.master == w.names.host_name(absence.host)
-                && absence.to.is_none_or(|to| recap.milestones.began <= Some(to))
-        })
-    }
-
-    /// Returns whether the last failover that involved a master replaced it with a node that still
-    /// runs as a master.
-    fn has_running_successor(&self, w: &World, master: &String) -> bool {
-        let involves = |r: &&Recap| r.master == *master || r.successor.as_ref() == Some(master);
-        let last = self.failovers.iter().rfind(involves).filter(|recap| recap.master == *master);
-        let successor = last.and_then(|recap| w.host(recap.successor.as_ref()?));
-        successor.is_some_and(|host| {
-            w.hosts[host].is_active() && w.server(host).is_some_and(|s| !s.repl.is_replica())
-        })
-    }
-
-    /// Returns the last promoted node if it is down when the run ends.
-    fn lost_successor(&self, w: &World) -> Option<Absence> {
-        let host = w.host(self.failovers.last()?.successor.as_ref()?)?;
-        Some(Absence { host, from: stopped_at(w, host)?, to: None })
-    }
-
-    fn add_restarts(&mut self, w: &World, away: &[Absence]) {
-        for absence in away {
-            let master = w.names.host_name(absence.host).to_string();
-            let before = w.stances.at(absence.host, just_before(absence.from));
-            if let Some(to) = absence.to
-                && before.is_none_or(|(_, stance)| !matches!(stance.role, Role::Replica { .. }))
-                && !self.is_lost(&master)
-            {
-                self.restarts.push(Restart { master, from: absence.from, to });
-            }
-        }
-    }
-
-    pub fn is_lost(&self, master: &str) -> bool {
-        self.lost.iter().any(|lost| lost.masters.iter().any(|name| name == master))
     }
 
     /// Returns the failover with the longest outage, and among those the one that took longest.
@@ -423,7 +302,8 @@ impl Lost {
         Some(Lost { masters: vec![lost.name], since, causes })
     }
 
-    fn merge_into(self, all: &mut Vec<Lost>) {
+    /// Adds these masters to those with the same causes, or else as a new group.
+    pub(super) fn merge_into(self, all: &mut Vec<Lost>) {
         match all.iter_mut().find(|known| known.causes == self.causes) {
             Some(known) => {
                 known.masters.extend(self.masters);
@@ -434,18 +314,30 @@ impl Lost {
     }
 }
 
-/// Adds to an attempt what an earlier one about the same failure has found.
-fn carry_over(earlier: Recap, recap: &mut Recap) {
-    recap.is_retry = earlier.is_retry || earlier.milestones.given_up <= recap.milestones.asked;
-    // The time since the first agreement was not spent on detecting the failure.
-    let agreed = earlier.milestones.failed;
-    if recap.is_retry && agreed.is_some() && agreed < recap.milestones.failed {
-        recap.milestones.failed = agreed;
-        recap.agreeing = earlier.agreeing;
+/// A node may be suspected by a few that are cut off themselves, and serve all the same.
+fn without_serving_masters(w: &World, service: &Service, mut all: Vec<Lost>) -> Vec<Lost> {
+    if service.is_up() {
+        return Vec::new();
     }
-    if recap.remarks.is_empty() {
-        recap.remarks = earlier.remarks;
+    let serves = |master: HostId| match service.reason_of(master) {
+        None => service.writers.contains(&master),
+        // It is the clients that are cut off.
+        Some(Reason::CutOff) => !is_outnumbered(w, master),
+        Some(_) => false,
+    };
+    for lost in &mut all {
+        lost.masters.retain(|name| !w.host(name).is_some_and(serves));
     }
+    all.retain(|lost| !lost.masters.is_empty());
+    all
+}
+
+fn isolated_masters(w: &World, service: &Service, lost: &[Lost]) -> Vec<String> {
+    let is_isolated = |name: &&String| {
+        let reason = w.host(name).and_then(|master| service.reason_of(master));
+        matches!(reason, Some(Reason::CutOff | Reason::Refuses(Refusal::ClusterDown)))
+    };
+    lost.iter().flat_map(|lost| &lost.masters).filter(is_isolated).cloned().collect()
 }
 
 /// Returns the masters whose slots are not served when the run ends, except those with an
@@ -469,25 +361,12 @@ pub(crate) fn other_lost_masters(w: &World, told: &[Failover], away: &[Absence])
     grouped
 }
 
-/// Returns the time for which the master of an unsuccessful failover was down, if it restarted.
-fn restart_of(w: &World, failover: &Failover) -> Option<Absence> {
-    let since = &w.trace.events[failover.injected?.index()..];
-    let starts = |e: &&Event| e.host == failover.victim && matches!(e.fact, Fact::Started { .. });
-    let to = since.iter().find(starts)?.at;
-    Some(Absence { host: failover.victim, from: failover.injected_at, to: Some(to) })
-}
-
 /// Returns when a host stopped or froze, unless it is running.
 pub(super) fn stopped_at(w: &World, host: HostId) -> Option<SimTime> {
     if w.hosts[host].is_active() {
         return None;
     }
     w.trace.events.iter().rfind(|e| e.host == host && stops_process(&e.fact)).map(|e| e.at)
-}
-
-/// Returns whether an attempt is a rival or a latecomer of a failover that succeeded.
-fn is_same_failure(done: &Recap, attempt: &Recap) -> bool {
-    done.master == attempt.master && attempt.milestones.began <= done.milestones.promoted
 }
 
 /// Lists the first few names, and counts the rest.

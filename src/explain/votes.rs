@@ -124,17 +124,19 @@ pub(super) fn ballots(
         }
     }
     for ballot in &mut out {
-        let up = story.running(ballot.started);
-        let answered = |h: &HostId| {
-            ballot.granted.iter().any(|(g, _)| g == h) || ballot.denied.iter().any(|d| d.by == *h)
-        };
-        ballot.silent = story
-            .masters(ballot.started)
-            .into_iter()
-            .filter(|h| up.contains(h) && !answered(h))
-            .collect();
+        ballot.silent = silent_masters(story, ballot);
     }
     out
+}
+
+fn silent_masters(story: TraceStory<'_>, ballot: &Ballot) -> Vec<HostId> {
+    let running = story.running(ballot.started);
+    let has_answered = |master: HostId| {
+        ballot.granted.iter().any(|&(by, _)| by == master)
+            || ballot.denied.iter().any(|refusal| refusal.by == master)
+    };
+    let masters = story.masters(ballot.started).into_iter();
+    masters.filter(|master| running.contains(master) && !has_answered(*master)).collect()
 }
 
 fn latest_ballot(ballots: &mut [Ballot], candidate: Option<HostId>) -> Option<&mut Ballot> {
@@ -149,58 +151,85 @@ pub(super) fn is_about(story: TraceStory<'_>, id: FactId, victim: NodeId) -> boo
 /// Returns the replicas that did not win, including replicas that never planned an election but
 /// later followed the winner.
 pub(super) fn losers(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Vec<Loser> {
-    let victim = failover.victim_node;
-    let winner = failover.winner;
-    let from = failover.injected_at;
     let won = failover.times.won;
-    let until = won.unwrap_or(to);
-    let mut plans: BTreeMap<HostId, Option<ElectionPlan>> = BTreeMap::new();
-    let mut refused: BTreeMap<HostId, CantFailover> = BTreeMap::new();
-    for (id, e) in story.between(from, until).filter(|(_, e)| Some(e.host) != winner) {
+    let mut efforts = rival_efforts(story, failover, won.unwrap_or(to));
+    for follower in followers_of_winner(story, failover, to) {
+        efforts.entry(follower).or_default();
+    }
+    let mut losers = Vec::new();
+    for (host, ElectionEffort { plan, hindrance }) in efforts {
+        let why = lost_ballot(story, failover, host).unwrap_or(match (hindrance, plan) {
+            (Some(why), _) => LoserWhy::Refused(why),
+            (None, Some(_)) if won.is_some() => LoserWhy::TooLate,
+            (None, Some(_)) => LoserWhy::Unfinished,
+            (None, None) => LoserWhy::NeverPlanned,
+        });
+        losers.push(Loser { host, plan, why });
+    }
+    losers
+}
+
+/// What a replica last recorded about an election of its own.
+#[derive(Default)]
+struct ElectionEffort {
+    plan: Option<ElectionPlan>,
+    hindrance: Option<CantFailover>,
+}
+
+/// Returns the efforts of the victim's replicas, except for the winner.
+fn rival_efforts(
+    story: TraceStory<'_>,
+    failover: &Failover,
+    until: SimTime,
+) -> BTreeMap<HostId, ElectionEffort> {
+    let victim = failover.victim_node;
+    let mut efforts: BTreeMap<HostId, ElectionEffort> = BTreeMap::new();
+    let events = story.between(failover.injected_at, until);
+    for (id, e) in events.filter(|(_, e)| Some(e.host) != failover.winner) {
         match e.fact {
             Fact::ElectionScheduled { delay_ms, rank, offset, .. }
                 if is_about(story, id, victim) =>
             {
-                let due = SimTime(e.at.0.saturating_add_signed(delay_ms * 1000));
-                plans.insert(e.host, Some(ElectionPlan { rank, offset, delay_ms, due }));
+                let plan = ElectionPlan { rank, offset, delay_ms, due: delayed(e.at, delay_ms) };
+                efforts.entry(e.host).or_default().plan = Some(plan);
             }
             Fact::RankUpdated { added_ms, .. } | Fact::ShardRankUpdated { added_ms, .. } => {
-                let Some(Some(plan)) = plans.get_mut(&e.host) else { continue };
+                let Some(plan) = efforts.get_mut(&e.host).and_then(|it| it.plan.as_mut()) else {
+                    continue;
+                };
                 if let Fact::RankUpdated { rank, .. } = e.fact {
                     plan.rank = rank;
                 }
-                plan.due = SimTime(plan.due.0.saturating_add_signed(added_ms * 1000));
+                plan.due = delayed(plan.due, added_ms);
             }
             Fact::CantFailover { why } if is_about(story, id, victim) => {
-                refused.insert(e.host, why);
-                plans.entry(e.host).or_insert(None);
+                efforts.entry(e.host).or_default().hindrance = Some(why);
             }
             _ => {}
         }
     }
-    // Add the replicas that followed the winner without starting an election of their own.
-    let winner_node = |n: NodeId| winner.is_some() && story.owner(n) == winner;
-    if let Some(won) = won {
-        for e in story.events(won, to) {
-            let follows_winner =
-                matches!(e.fact, Fact::Reconfigured { master } if winner_node(master));
-            if follows_winner && story.owner(victim) != Some(e.host) {
-                plans.entry(e.host).or_insert(None);
-            }
+    efforts
+}
+
+fn delayed(at: SimTime, ms: i64) -> SimTime {
+    SimTime(at.0.saturating_add_signed(ms * 1000))
+}
+
+/// Returns the nodes that became replicas of the winner, except for the victim.
+fn followers_of_winner(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Vec<HostId> {
+    let (Some(winner), Some(won)) = (failover.winner, failover.times.won) else {
+        return Vec::new();
+    };
+    let mut followers = Vec::new();
+    for e in story.events(won, to) {
+        if let Fact::Reconfigured { master } = e.fact
+            && story.owner(master) == Some(winner)
+            && story.owner(failover.victim_node) != Some(e.host)
+        {
+            followers.push(e.host);
         }
     }
-    let mut losers = Vec::new();
-    for (host, plan) in plans {
-        let why = match (lost_ballot(story, failover, host), refused.get(&host), plan) {
-            (Some(why), _, _) => why,
-            (None, Some(&why), _) => LoserWhy::Refused(why),
-            (None, None, Some(_)) if won.is_some() => LoserWhy::TooLate,
-            (None, None, Some(_)) => LoserWhy::Unfinished,
-            (None, None, None) => LoserWhy::NeverPlanned,
-        };
-        losers.push(Loser { host, plan, why });
-    }
-    losers
+    followers
 }
 
 /// Returns the result of a loser's last election, if it started one.

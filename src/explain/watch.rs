@@ -3,15 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use super::reach::NodeReach;
 use crate::base::{Dur, listed, tr};
 use crate::redis::rules::majority;
 use crate::trace::thought::Unfit;
 
-/// Tells whether two nodes can reach each other or, given one name twice, whether that node runs.
-pub(super) type Reaches<'a> = dyn Fn(&str, &str) -> bool + 'a;
-
 /// A master as seen by its sentinels.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct MonitoredMaster {
     /// The sentinels' name for the master.
     pub group: String,
@@ -164,14 +162,10 @@ pub(crate) fn describe_slow_lookups(name: &str, lookup: Option<Dur>) -> String {
 }
 
 impl MonitoredMaster {
-    pub fn new(group: &str, master: &str) -> MonitoredMaster {
-        MonitoredMaster { group: group.into(), master: master.into(), ..MonitoredMaster::default() }
-    }
-
     /// Returns the potential attempt by the sentinel that is best placed to lead a failover.
-    pub fn best_prospect(&self, reaches: &Reaches<'_>) -> Option<Prospect<'_>> {
+    pub(super) fn best_prospect(&self, reach: NodeReach<'_>) -> Option<Prospect<'_>> {
         let attempts =
-            self.running(reaches).map(|by| self.prospect_of(by, reaches)).collect::<Vec<_>>();
+            self.running(reach).map(|by| self.prospect_of(by, reach)).collect::<Vec<_>>();
         let rank = |a: &Prospect<'_>| {
             (a.can_succeed(), a.has_quorum(), a.has_majority(), a.eligible_replicas > 0)
         };
@@ -179,29 +173,26 @@ impl MonitoredMaster {
     }
 
     /// Returns the running sentinels that know the current master.
-    fn running(&self, reaches: &Reaches<'_>) -> impl Iterator<Item = &SentinelKnowledge> {
-        self.sentinels.iter().filter(move |s| s.master == self.master && reaches(&s.name, &s.name))
+    fn running(&self, reach: NodeReach<'_>) -> impl Iterator<Item = &SentinelKnowledge> {
+        self.sentinels.iter().filter(move |s| s.master == self.master && reach.is_running(&s.name))
     }
 
-    fn prospect_of<'a>(&'a self, by: &'a SentinelKnowledge, reaches: &Reaches<'_>) -> Prospect<'a> {
+    fn prospect_of<'a>(&'a self, by: &'a SentinelKnowledge, reach: NodeReach<'_>) -> Prospect<'a> {
         let is_heard = |s: &&SentinelKnowledge| {
             let is_known = s.myid != by.myid && by.peers.iter().any(|other| other.id == s.myid);
-            is_known && s.wrong_address.is_none() && reaches(&by.name, &s.name)
+            is_known && s.wrong_address.is_none() && reach.connects(&by.name, &s.name)
         };
-        let heard: Vec<&SentinelKnowledge> = self.running(reaches).filter(is_heard).collect();
-        // Sentinels with the same id count as one.
-        let count = |test: &dyn Fn(&SentinelKnowledge) -> bool| {
-            1 + heard.iter().filter(|s| test(s)).map(|s| &s.myid).collect::<BTreeSet<_>>().len()
-        };
+        let heard: Vec<&SentinelKnowledge> = self.running(reach).filter(is_heard).collect();
+        let alert = heard.iter().copied().filter(|s| !s.tilt);
         Prospect {
             by,
-            agreeing: if by.tilt { 0 } else { count(&|s| !s.tilt) },
-            votes: count(&|_| true),
+            agreeing: if by.tilt { 0 } else { 1 + distinct_ids(alert) },
+            votes: 1 + distinct_ids(heard.iter().copied()),
             needed: by.votes_needed(),
             eligible_replicas: by
                 .replicas
                 .iter()
-                .filter(|r| r.drawback.is_none() && reaches(&by.name, &r.name))
+                .filter(|r| r.drawback.is_none() && reach.connects(&by.name, &r.name))
                 .count(),
         }
     }
@@ -211,4 +202,9 @@ impl MonitoredMaster {
             .iter()
             .any(|other| other.name != sentinel.name && other.myid == sentinel.myid)
     }
+}
+
+/// Sentinels with the same id count as one.
+fn distinct_ids<'a>(sentinels: impl Iterator<Item = &'a SentinelKnowledge>) -> usize {
+    BTreeSet::from_iter(sentinels.map(|sentinel| &sentinel.myid)).len()
 }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use super::suspicion::{Suspicion, delay_behind, drop_earlier_suspicions, suspicions};
 use super::{Attempt, Outcome, Vote, clocks::clocks, mechanism, steps, votes::collect_votes};
-use crate::base::{Dur, Id as _, SimTime};
+use crate::base::{Id as _, SimTime};
 use crate::explain::recap::Recap;
 use crate::explain::story::{StoryIndex, TraceStory};
 use crate::redis::registry::Registry;
@@ -72,15 +73,6 @@ pub(super) fn node_at(story: TraceStory<'_>, at: Place) -> Option<HostId> {
 pub(super) fn name_at(story: TraceStory<'_>, at: Place) -> String {
     let name = node_at(story, at).map(|h| story.names.host_name(h).to_string());
     name.unwrap_or_else(|| format!("{}:{}", at.address(), at.port))
-}
-
-/// A sentinel has marked the master as down (SDOWN).
-#[derive(Clone, Copy)]
-pub(super) struct Suspicion {
-    pub by: HostId,
-    pub at: SimTime,
-    /// How long the master had been silent by then.
-    pub silent_ms: i64,
 }
 
 /// The context needed to analyse one failover attempt.
@@ -169,11 +161,6 @@ fn context<'a>(story: TraceStory<'a>, id: FactId, start: &'a Event) -> Option<At
     })
 }
 
-/// Returns since when the network has delayed a master, if that explains a suspicion.
-fn delay_behind(story: TraceStory<'_>, master: HostId, suspicion: &Suspicion) -> Option<SimTime> {
-    story.delayed_since(master, suspicion.at, u64::try_from(suspicion.silent_ms).ok()?)
-}
-
 fn attempt(cx: AttemptContext<'_>) -> (Attempt, Recap) {
     let mut votes = collect_votes(&cx);
     if cx.is_manual && !votes.iter().any(|vote| vote.granted && vote.of != cx.by) {
@@ -254,69 +241,6 @@ fn follow_attempt(story: TraceStory<'_>, id: FactId, by: HostId, group: &str) ->
         }
     }
     AttemptCourse { outcome: Outcome::Unfinished, ended: story.end(), steps, chosen }
-}
-
-/// Returns each sentinel's suspicion of the master at this address, earliest first. Ignores those
-/// that were cleared before the attempt began.
-fn suspicions(
-    story: TraceStory<'_>,
-    group: &str,
-    master: Place,
-    began: SimTime,
-    ended: SimTime,
-) -> Vec<Suspicion> {
-    let is_about_master = |logged: &SentinelEvent| {
-        logged.about_master() && logged.about.as_ref().is_some_and(|about| about.at == master)
-    };
-    let mut out = Vec::new();
-    for by in story.sentinels() {
-        let mut earliest: Option<Suspicion> = None;
-        for e in story.of_sentinel(by).events(SimTime::ZERO, ended).rev() {
-            if let Some(SentinelThought::Down { about, for_ms, why: DownWhy::Silent, .. }) =
-                thought(e)
-                && about.kind == Watched::Master
-                && about.at == master
-                && let Some(suspicion) = earliest.as_mut().filter(|it| it.silent_ms == 0)
-            {
-                suspicion.silent_ms = *for_ms;
-            }
-            let Some(logged) = sentinel_event(e).filter(|it| it.group() == Some(group)) else {
-                continue;
-            };
-            match logged.event {
-                Kind::Sdown if is_about_master(logged) => {
-                    earliest = Some(Suspicion { by, at: e.at, silent_ms: 0 });
-                }
-                Kind::SdownCleared if is_about_master(logged) && e.at < began => break,
-                // When a sentinel switches to another master, its down state for the old one no
-                // longer counts.
-                Kind::Switch if e.at < began => break,
-                _ => {}
-            }
-        }
-        out.extend(earliest);
-    }
-    out.sort_by_key(|suspicion| suspicion.at);
-    out
-}
-
-/// Drops the suspicions from a time at which the master still answered the candidate. They come
-/// from another fault, such as one that had cut off their own sentinel.
-fn drop_earlier_suspicions(
-    story: TraceStory<'_>,
-    suspicions: &mut Vec<Suspicion>,
-    master: HostId,
-    candidate: HostId,
-) {
-    let Some(&own) = suspicions.iter().find(|suspicion| suspicion.by == candidate) else { return };
-    let silence = Dur::ms(own.silent_ms.unsigned_abs());
-    suspicions.retain(|other| {
-        let is_earlier = silence > Dur::ZERO && other.at + silence < own.at;
-        let running = || story.running(other.at);
-        !is_earlier
-            || [master, candidate].iter().any(|host| !running().contains(host))
-            || story.is_cut(master, candidate, other.at)
-    });
 }
 
 fn replica_candidates(cx: &AttemptContext<'_>) -> Vec<Eligible> {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::attempt::sentinel_event;
 use super::obstacle::obstacles;
 use crate::base::{Address, Id as _, SimTime, listed, tr};
+use crate::explain::reach::{NodeReach, is_cut};
 use crate::explain::summary::{Lost, stopped_at};
 use crate::explain::watch::{
     Drawback, KnownPeer, KnownReplica, MonitoredMaster, SentinelKnowledge, UnresolvedName,
@@ -28,7 +29,8 @@ pub(super) enum Horizon {
 /// Returns what the sentinels know about each master that they monitor or initially monitored. If a
 /// sentinel is down, its configuration file is used instead.
 pub(super) fn monitored_masters(w: &World, when: Horizon) -> Vec<MonitoredMaster> {
-    let mut masters = BTreeMap::new();
+    let mut initial_masters: BTreeMap<String, String> = BTreeMap::new();
+    let mut views: BTreeMap<String, Vec<SentinelKnowledge>> = BTreeMap::new();
     for host in w.node_hosts() {
         let Some(given) = &w.plan.nodes[host.index()].sentinel else { continue };
         let disk = &w.hosts[host].disk;
@@ -38,40 +40,38 @@ pub(super) fn monitored_masters(w: &World, when: Horizon) -> Vec<MonitoredMaster
         };
         for monitor in &conf.masters {
             let view = sentinel_view(w, host, &conf, monitor, when);
-            entry(w, &mut masters, monitor).sentinels.push(view);
+            views.entry(monitor.name.clone()).or_default().push(view);
         }
-        // Masters that this sentinel has stopped monitoring are listed without it.
         for monitor in &given.masters {
-            entry(w, &mut masters, monitor);
+            initial_masters
+                .entry(monitor.name.clone())
+                .or_insert_with(|| name_at(w, &monitor.host, monitor.port));
         }
     }
-    for watch in masters.values_mut() {
-        if let Some(newest) = watch.sentinels.iter().rev().max_by_key(|s| s.config_epoch) {
-            watch.master = newest.master.clone();
+    // The newest configuration names the master, unless all sentinels have stopped monitoring it.
+    let mut masters = initial_masters;
+    for (group, sentinels) in &views {
+        if let Some(newest) = sentinels.iter().rev().max_by_key(|s| s.config_epoch) {
+            masters.insert(group.clone(), newest.master.clone());
         }
-        watch.is_down = is_down(w, watch);
-        watch.unresolved_name =
-            w.node_hosts().find_map(|host| unresolved_name(w, host, &watch.group));
     }
-    masters.into_values().collect()
+    let mut all = Vec::new();
+    for (group, master) in masters {
+        let sentinels = views.remove(&group).unwrap_or_default();
+        let is_down = is_down(w, &master, &sentinels);
+        let unresolved_name = w.node_hosts().find_map(|host| unresolved_name(w, host, &group));
+        all.push(MonitoredMaster { group, master, is_down, sentinels, unresolved_name });
+    }
+    all
 }
 
-fn entry<'a>(
-    w: &World,
-    masters: &'a mut BTreeMap<String, MonitoredMaster>,
-    monitor: &MonitorConf,
-) -> &'a mut MonitoredMaster {
-    let new = || MonitoredMaster::new(&monitor.name, &name_at(w, &monitor.host, monitor.port));
-    masters.entry(monitor.name.clone()).or_insert_with(new)
-}
-
-fn is_down(w: &World, watch: &MonitoredMaster) -> bool {
-    let Some(master) = w.host(&watch.master).filter(|&host| w.hosts[host].is_active()) else {
+fn is_down(w: &World, master: &str, sentinels: &[SentinelKnowledge]) -> bool {
+    let Some(host) = w.host(master).filter(|&host| w.hosts[host].is_active()) else {
         return true;
     };
     // A sentinel that mistakenly monitors a replica reports it as down even while it is running.
-    let is_replica = w.server(master).is_some_and(|server| server.repl.is_replica());
-    !is_replica && watch.sentinels.iter().any(|s| s.sees_down && s.master == watch.master)
+    let is_replica = w.server(host).is_some_and(|server| server.repl.is_replica());
+    !is_replica && sentinels.iter().any(|s| s.sees_down && s.master == master)
 }
 
 /// Returns the host name by which a sentinel knows a master, if it does not resolve.
@@ -197,24 +197,13 @@ fn name_at(w: &World, host: &str, port: u16) -> String {
     node.map_or_else(|| format!("{host}:{port}"), |h| w.names.host_name(h).to_string())
 }
 
-fn is_cut(w: &World, a: HostId, b: HostId) -> bool {
-    w.net.is_cut(a, b) || w.net.is_cut(b, a)
-}
-
-/// Returns whether two nodes are running and can reach each other. If `a` and `b` are the same
-/// node, returns whether it is running.
-pub(super) fn can_reach(w: &World, a: &str, b: &str) -> bool {
-    let (Some(a), Some(b)) = (w.host(a), w.host(b)) else { return false };
-    w.hosts[a].is_active() && w.hosts[b].is_active() && !is_cut(w, a, b)
-}
-
 /// Returns the monitored masters that are down and have not been replaced.
 pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
-    let reaches = |a: &str, b: &str| can_reach(w, a, b);
+    let reach = NodeReach::Actual(w);
     let mut all = Vec::new();
     for watch in monitored_masters(w, Horizon::Now).iter().filter(|watch| watch.is_down) {
-        let is_forced = watch.sentinels.iter().any(|s| s.is_forcing && reaches(&s.name, &s.name));
-        let obstacles = obstacles(watch, &reaches);
+        let is_forced = watch.sentinels.iter().any(|s| s.is_forcing && reach.is_running(&s.name));
+        let obstacles = obstacles(watch, reach);
         let mut causes = Vec::new();
         if !is_forced && !obstacles.is_empty() {
             causes.extend(describe_leavers(w, watch));
@@ -236,7 +225,8 @@ fn describe_leavers(w: &World, watch: &MonitoredMaster) -> Option<String> {
             leavers.push(node.name.as_str());
         }
     }
-    let running = Vec::from_iter(watch.sentinels.iter().filter(|s| can_reach(w, &s.name, &s.name)));
+    let running =
+        Vec::from_iter(watch.sentinels.iter().filter(|s| NodeReach::Actual(w).is_running(&s.name)));
     if leavers.is_empty() || running.iter().any(|s| running.len() >= s.votes_needed()) {
         return None;
     }

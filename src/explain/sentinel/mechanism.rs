@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 
 use super::Vote;
 use super::attempt::{
-    AttemptContext, Suspicion, epoch_of, known_sentinels, ms_reported_as_replica, name_at, node_at,
+    AttemptContext, epoch_of, known_sentinels, ms_reported_as_replica, name_at, node_at,
     sentinel_event, thought, votes_needed,
 };
+use super::suspicion::Suspicion;
 use crate::base::{Dur, SimTime, listed, tr};
 use crate::explain::blame::earlier_by;
 use crate::explain::story::stops_process;
@@ -109,7 +110,7 @@ fn running_master(cx: &AttemptContext<'_>) -> Option<Circumstance> {
     if ms_reported_as_replica(cx, cx.by).is_some() {
         return Some(Circumstance::MasterIsReplica(demotion(cx, master, at)));
     }
-    let silent = Dur::ms(silent_ms.max(0) as u64);
+    let silent = Dur::ms(silent_ms.unwrap_or(0).max(0) as u64);
     let switch =
         latest_first(cx, at).find(|e| e.host == cx.by && cx.event(e, Kind::Switch).is_some());
     let since_switch =

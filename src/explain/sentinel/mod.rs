@@ -13,6 +13,7 @@ mod mechanism;
 mod obstacle;
 mod placement;
 mod steps;
+mod suspicion;
 mod votes;
 
 use crate::base::{Dur, SimTime, tr};

@@ -2,8 +2,9 @@
 
 use crate::base::{Dur, listed, tr};
 use crate::explain::obstacle::Obstacle;
+use crate::explain::reach::NodeReach;
 use crate::explain::watch::{
-    Drawback, KnownReplica, MonitoredMaster, Prospect, Reaches, SentinelKnowledge, UnresolvedName,
+    Drawback, KnownReplica, MonitoredMaster, Prospect, SentinelKnowledge, UnresolvedName,
     describe_slow_lookups, describe_tilt,
 };
 use crate::trace::thought::Unfit;
@@ -36,12 +37,12 @@ pub(super) enum SentinelObstacle<'a> {
 /// Returns the obstacles to a failover. Empty if a failover can succeed.
 pub(super) fn obstacles<'a>(
     watch: &'a MonitoredMaster,
-    reaches: &Reaches<'_>,
+    reach: NodeReach<'_>,
 ) -> Vec<SentinelObstacle<'a>> {
     if watch.sentinels.is_empty() {
         return vec![SentinelObstacle::Unwatched];
     }
-    let Some(best) = watch.best_prospect(reaches) else {
+    let Some(best) = watch.best_prospect(reach) else {
         return vec![SentinelObstacle::NoneRunning];
     };
     let mut found = Vec::new();
@@ -51,7 +52,7 @@ pub(super) fn obstacles<'a>(
     {
         found.push(SentinelObstacle::UnrecognisedName(&unresolved.name));
     }
-    let running = Vec::from_iter(watch.sentinels.iter().filter(|s| reaches(&s.name, &s.name)));
+    let running = Vec::from_iter(watch.sentinels.iter().filter(|s| reach.is_running(&s.name)));
     if !best.can_be_elected() {
         found.extend(lack_of_contact(&best, &running));
         let tilted = Vec::from_iter(running.iter().copied().filter(|s| s.tilt));
@@ -65,7 +66,7 @@ pub(super) fn obstacles<'a>(
         }
     }
     if best.eligible_replicas == 0 {
-        found.extend(lack_of_replicas(&best, &running, reaches));
+        found.extend(lack_of_replicas(&best, &running, reach));
     }
     found
 }
@@ -92,7 +93,7 @@ fn strangers<'a>(running: &[&'a SentinelKnowledge]) -> Sentinels<'a> {
 fn lack_of_replicas<'a>(
     best: &Prospect<'a>,
     running: &[&SentinelKnowledge],
-    reaches: &Reaches<'_>,
+    reach: NodeReach<'_>,
 ) -> Option<SentinelObstacle<'a>> {
     let replicas = &best.by.replicas;
     if replicas.is_empty() {
@@ -108,7 +109,7 @@ fn lack_of_replicas<'a>(
     let mut groups: Vec<(Drawback, Vec<&str>)> = Vec::new();
     for replica in replicas {
         let name = replica.name.as_str();
-        let absence = if reaches(name, name) { Drawback::CutOff } else { Drawback::Down };
+        let absence = if reach.is_running(name) { Drawback::CutOff } else { Drawback::Down };
         let drawback = replica.drawback.unwrap_or(absence);
         match groups.iter_mut().find(|(known, _)| *known == drawback) {
             Some((_, names)) => names.push(name),

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::known::{Horizon, can_reach, monitored_masters};
+use super::known::{Horizon, monitored_masters};
 use crate::base::{Address, Lang, localized};
+use crate::explain::reach::{NodeReach, machine_of};
 use crate::explain::watch::{KnownPeer, MonitoredMaster, Prospect, SentinelKnowledge};
 use crate::redis::Addr;
 use crate::trace::Level;
@@ -98,10 +99,6 @@ pub(crate) fn placements_now(w: &World) -> Vec<Placement> {
     monitored_masters(w, Horizon::Later).iter().map(|watch| placement(w, watch)).collect()
 }
 
-fn host_of(node: &NodeSpec) -> &str {
-    node.place.host.as_deref().unwrap_or(&node.name)
-}
-
 /// Returns whether a configured address refers to the node.
 fn is_at(node: &NodeSpec, host: &str, port: u16) -> bool {
     node.listens_at(Addr { ip: Address::parse(host), port })
@@ -123,34 +120,28 @@ pub fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
     out
 }
 
-fn node_named<'a>(w: &'a World, name: &str) -> Option<&'a NodeSpec> {
-    w.plan.nodes.iter().find(|node| node.name == name)
-}
-
 /// Returns each host with the processes of this master that run on it.
 fn processes_by_host(w: &World, watch: &MonitoredMaster) -> Vec<(String, Vec<String>)> {
     let replicas = watch.sentinels.iter().flat_map(|s| &s.replicas).map(|r| &r.name);
     let sentinels = watch.sentinels.iter().map(|s| &s.name);
     let mut hosts: Vec<(String, Vec<String>)> = Vec::new();
     for name in [&watch.master].into_iter().chain(replicas).chain(sentinels) {
-        let Some(node) = node_named(w, name) else { continue };
-        match hosts.iter_mut().find(|(host, _)| host == host_of(node)) {
+        let Some(machine) = machine_of(w, name) else { continue };
+        match hosts.iter_mut().find(|(host, _)| host == machine) {
             Some((_, all)) if all.contains(name) => {}
             Some((_, all)) => all.push(name.clone()),
-            None => hosts.push((host_of(node).to_string(), vec![name.clone()])),
+            None => hosts.push((machine.to_string(), vec![name.clone()])),
         }
     }
     hosts
 }
 
 fn effect_of_losing(w: &World, watch: &MonitoredMaster, lost: &[&str]) -> Row {
-    let is_left = |name: &str| {
-        can_reach(w, name, name) && node_named(w, name).is_some_and(|n| !lost.contains(&host_of(n)))
-    };
-    let best = watch.best_prospect(&|a, b| is_left(a) && is_left(b) && can_reach(w, a, b));
-    let is_unreachable = best
-        .as_ref()
-        .is_some_and(|best| best.has_quorum() && !can_reach(w, &best.by.name, &watch.master));
+    let reach = NodeReach::AfterLoss { w, machines: lost };
+    let best = watch.best_prospect(reach);
+    let is_unreachable = best.as_ref().is_some_and(|best| {
+        best.has_quorum() && !NodeReach::Actual(w).connects(&best.by.name, &watch.master)
+    });
     let replicas_left = match &best {
         Some(best) => best.eligible_replicas,
         None => {
@@ -158,17 +149,17 @@ fn effect_of_losing(w: &World, watch: &MonitoredMaster, lost: &[&str]) -> Row {
                 sentinel
                     .replicas
                     .iter()
-                    .filter(|r| r.drawback.is_none() && is_left(&r.name))
+                    .filter(|r| r.drawback.is_none() && reach.is_running(&r.name))
                     .count()
             });
             counts.max().unwrap_or(0)
         }
     };
     Row {
-        sentinels_left: watch.sentinels.iter().filter(|s| is_left(&s.name)).count(),
+        sentinels_left: watch.sentinels.iter().filter(|s| reach.is_running(&s.name)).count(),
         detects: best.as_ref().is_some_and(Prospect::has_quorum),
         authorises: best.as_ref().is_some_and(Prospect::has_majority),
-        master_lost: !is_left(&watch.master) || is_unreachable,
+        master_lost: !reach.is_running(&watch.master) || is_unreachable,
         replicas_left,
         lost: lost.iter().map(|host| host.to_string()).collect(),
     }
@@ -180,7 +171,7 @@ fn placement(w: &World, watch: &MonitoredMaster) -> Placement {
     let max_lost = if names.len() <= MAX_HOSTS_FOR_ALL_FAILURES { names.len() } else { 2 };
     let combinations = (0..=max_lost).flat_map(|count| subsets(&names, count));
     let rows = combinations.map(|lost| effect_of_losing(w, watch, &lost)).collect();
-    let best = watch.best_prospect(&|_, _| true);
+    let best = watch.best_prospect(NodeReach::Ideal);
     let by = best.as_ref().map(|best| best.by);
     let is_gone = |other: &&KnownPeer| watch.sentinels.iter().all(|s| s.myid != other.id);
     Placement {

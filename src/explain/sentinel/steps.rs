@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::attempt::{
-    AttemptContext, Suspicion, known_sentinels, ms_reported_as_replica, name_at, node_at,
-    sentinel_event, votes_needed,
+    AttemptContext, known_sentinels, ms_reported_as_replica, name_at, node_at, sentinel_event,
+    votes_needed,
 };
+use super::suspicion::Suspicion;
 use super::{Outcome, Vote};
 use crate::base::{SimTime, tr};
 use crate::explain::{self, recap::KeyMoment, recap::Recap};
@@ -134,6 +135,7 @@ fn describe_detection(
     }
     let mut reasons = BTreeMap::new();
     if let Some(&Suspicion { by: host, silent_ms, .. }) = detection.suspicion {
+        let silent_ms = silent_ms.unwrap_or(0);
         let first = cx.name(host);
         let master = name_at(cx.story, cx.master);
         let reason = match ms_reported_as_replica(cx, host) {
