@@ -407,13 +407,21 @@ impl Action {
     }
 }
 
-/// Returns the direction in which a key moves the selection on the stage, as (right, down).
-pub(crate) fn direction(key: Key) -> Option<(isize, isize)> {
+#[derive(Clone, Copy)]
+pub(crate) enum ArrowKey {
+    Left,
+    Right,
+    Up,
+    Down,
+}
+
+/// Returns the direction in which a key moves the selection on the stage.
+pub(crate) fn direction(key: Key) -> Option<ArrowKey> {
     match key {
-        Key(KeyCode::Left, KeyModifiers::NONE) => Some((-1, 0)),
-        Key(KeyCode::Right, KeyModifiers::NONE) => Some((1, 0)),
-        Key(KeyCode::Up | KeyCode::Char('k'), KeyModifiers::NONE) => Some((0, -1)),
-        Key(KeyCode::Down | KeyCode::Char('j'), KeyModifiers::NONE) => Some((0, 1)),
+        Key(KeyCode::Left, KeyModifiers::NONE) => Some(ArrowKey::Left),
+        Key(KeyCode::Right, KeyModifiers::NONE) => Some(ArrowKey::Right),
+        Key(KeyCode::Up | KeyCode::Char('k'), KeyModifiers::NONE) => Some(ArrowKey::Up),
+        Key(KeyCode::Down | KeyCode::Char('j'), KeyModifiers::NONE) => Some(ArrowKey::Down),
         _ => None,
     }
 }
@@ -421,7 +429,8 @@ pub(crate) fn direction(key: Key) -> Option<(isize, isize)> {
 impl Binding {
     /// Returns the first key that triggers the action on the stage as well as in the tables.
     pub(crate) fn universal_key(&self) -> Key {
-        let is_sideways = |key: &Key| matches!(direction(*key), Some((_, 0)));
+        let is_sideways =
+            |key: &Key| matches!(direction(*key), Some(ArrowKey::Left | ArrowKey::Right));
         self.keys.iter().copied().find(|key| !is_sideways(key)).unwrap_or(self.keys[0])
     }
 

@@ -25,6 +25,7 @@ pub(super) enum PaletteCommand {
     List,
 }
 
+#[derive(Clone)]
 pub(super) struct PaletteItem {
     /// The item's keyboard shortcut or, if it has none, a label for its kind.
     pub key: String,
@@ -36,20 +37,28 @@ pub(super) struct PaletteItem {
 }
 
 impl PaletteItem {
-    fn new(
-        key: &str,
-        name: &str,
-        what: &str,
-        keywords: &str,
-        command: PaletteCommand,
-    ) -> PaletteItem {
+    fn new(key: &str, name: &str, command: PaletteCommand) -> PaletteItem {
         PaletteItem {
             key: key.into(),
             name: name.into(),
-            description: what.into(),
-            keywords: keywords.into(),
+            description: String::new(),
+            keywords: String::new(),
             command,
         }
+    }
+
+    fn description(self, text: &str) -> PaletteItem {
+        PaletteItem { description: text.into(), ..self }
+    }
+
+    fn keywords(self, text: &str) -> PaletteItem {
+        PaletteItem { keywords: text.into(), ..self }
+    }
+
+    fn rank(&self, query: &str) -> Option<usize> {
+        let by_name = rank(query, &self.name, &self.description);
+        let by_keyword = rank(query, &self.keywords, &self.key).map(|rank| rank + KEYWORD_PENALTY);
+        by_name.into_iter().chain(by_keyword).min()
     }
 }
 
@@ -66,10 +75,8 @@ pub(super) struct CommandPalette {
     /// The selected item, as an index into `found`.
     pub chosen: usize,
     items: Vec<PaletteItem>,
-    /// The number of items without the one that runs the query as a console line.
-    fixed_items: usize,
     /// Matching items, best first.
-    pub found: Vec<usize>,
+    pub found: Vec<PaletteItem>,
     /// Whether a console is available to run the query as a command.
     has_console: bool,
     pub lang: Lang,
@@ -97,68 +104,54 @@ impl CommandPalette {
         if !entries.is_empty() {
             let name = localized("all lessons and scenarios", "全部课程和场景").get(lang);
             let what = localized("the list", "列表").get(lang);
-            items.push(PaletteItem::new(LESSON.get(lang), name, what, "", PaletteCommand::List));
+            items.push(
+                PaletteItem::new(LESSON.get(lang), name, PaletteCommand::List).description(what),
+            );
         }
         for (i, entry) in entries.iter().enumerate() {
             let (key, name, what) = match entry.number {
                 Some(n) => (LESSON, format!("{n}  {}", entry.title.get(lang)), ""),
                 None => (SCENARIO, entry.title.get(lang).to_string(), entry.name.as_str()),
             };
-            items.push(PaletteItem::new(
-                key.get(lang),
-                &name,
-                what,
-                &entry.search_text(),
-                PaletteCommand::Open(i),
-            ));
+            items.push(
+                PaletteItem::new(key.get(lang), &name, PaletteCommand::Open(i))
+                    .description(what)
+                    .keywords(&entry.search_text()),
+            );
         }
-        let found = (0..items.len()).collect();
         CommandPalette {
             query: String::new(),
             chosen: 0,
-            fixed_items: items.len(),
+            found: items.clone(),
             items,
-            found,
             has_console: player.is_some(),
             lang,
         }
     }
 
-    /// Returns the matching items, best first.
-    pub fn shown(&self) -> impl Iterator<Item = &PaletteItem> {
-        self.found.iter().map(|&i| &self.items[i])
+    pub fn item_count(&self) -> usize {
+        self.items.len() + usize::from(self.console_item().is_some())
     }
 
-    pub fn item_count(&self) -> usize {
-        self.items.len()
+    /// Returns the item that passes the query to the console, which may understand it even if no
+    /// other item matches.
+    fn console_item(&self) -> Option<PaletteItem> {
+        let query = self.query.trim();
+        if !self.has_console || query.is_empty() {
+            return None;
+        }
+        let what = localized("run this in the console", "在控制台输入这一行").get(self.lang);
+        Some(PaletteItem::new(":", query, PaletteCommand::Type(query.into())).description(what))
     }
 
     fn search(&mut self) {
         self.chosen = 0;
-        self.items.truncate(self.fixed_items);
-        let mut found = Vec::new();
-        for (i, item) in self.items.iter().enumerate() {
-            let by_name = rank(&self.query, &item.name, &item.description);
-            let by_keyword =
-                rank(&self.query, &item.keywords, &item.key).map(|rank| rank + KEYWORD_PENALTY);
-            if let Some(best) = by_name.into_iter().chain(by_keyword).min() {
-                found.push((best, i));
-            }
-        }
-        self.found = best_first(found);
-        // The console may understand the query even if no item matches.
-        let query = self.query.trim();
-        if self.has_console && !query.is_empty() {
-            let place = if is_redis_command(query) { 0 } else { self.found.len() };
-            self.found.insert(place, self.items.len());
-            let what = localized("run this in the console", "在控制台输入这一行").get(self.lang);
-            self.items.push(PaletteItem::new(
-                ":",
-                query,
-                what,
-                "",
-                PaletteCommand::Type(query.to_string()),
-            ));
+        let ranked =
+            self.items.iter().filter_map(|item| Some((item.rank(&self.query)?, item.clone())));
+        self.found = best_first(ranked.collect());
+        match self.console_item() {
+            Some(item) if is_redis_command(&item.name) => self.found.insert(0, item),
+            item => self.found.extend(item),
         }
     }
 
@@ -168,7 +161,7 @@ impl CommandPalette {
         match key.code {
             KeyCode::Esc => return KeyResult::Close,
             KeyCode::Char('p') if control => return KeyResult::Close,
-            KeyCode::Enter if let Some(item) = self.shown().nth(self.chosen) => {
+            KeyCode::Enter if let Some(item) = self.found.get(self.chosen) => {
                 return KeyResult::Do(item.command.clone());
             }
             KeyCode::Up => self.chosen = self.chosen.saturating_sub(1),
@@ -220,24 +213,20 @@ fn add_keys(m: &Model, lang: Lang, items: &mut Vec<PaletteItem>) {
         let what = binding.group.title().get(lang);
         let keywords =
             format!("{} {}", binding.help.en, binding.footer.map_or("", |(_, name)| name.en));
-        items.push(PaletteItem::new(
-            &key.name(lang),
-            name,
-            what,
-            &keywords,
-            PaletteCommand::Press(key),
-        ));
+        items.push(
+            PaletteItem::new(&key.name(lang), name, PaletteCommand::Press(key))
+                .description(what)
+                .keywords(&keywords),
+        );
     }
     for panel in Panel::of(m) {
         let name = panel.title().get(lang);
         let what = panel.what().get(lang);
-        items.push(PaletteItem::new(
-            PANEL.get(lang),
-            name,
-            what,
-            panel.name(),
-            PaletteCommand::Show(panel),
-        ));
+        items.push(
+            PaletteItem::new(PANEL.get(lang), name, PaletteCommand::Show(panel))
+                .description(what)
+                .keywords(panel.name()),
+        );
     }
 }
 
@@ -245,13 +234,10 @@ fn add_keys(m: &Model, lang: Lang, items: &mut Vec<PaletteItem>) {
 fn add_nodes(m: &Model, lang: Lang, items: &mut Vec<PaletteItem>) {
     for i in 0..m.nodes() {
         let what = localized("select this node", "选择这个节点").get(lang);
-        items.push(PaletteItem::new(
-            NODE.get(lang),
-            m.node_name(i),
-            what,
-            "",
-            PaletteCommand::Select(i),
-        ));
+        items.push(
+            PaletteItem::new(NODE.get(lang), m.node_name(i), PaletteCommand::Select(i))
+                .description(what),
+        );
     }
     for i in (0..m.nodes()).filter(|&i| m.nodes() <= MAX_NODES_WITH_ACTIONS || i == m.node) {
         for (_, what, line) in
@@ -259,7 +245,11 @@ fn add_nodes(m: &Model, lang: Lang, items: &mut Vec<PaletteItem>) {
         {
             let line = line.replace("{}", m.node_name(i));
             let command = PaletteCommand::Line(line.clone());
-            items.push(PaletteItem::new(NODE.get(lang), &line, what.get(lang), what.en, command));
+            items.push(
+                PaletteItem::new(NODE.get(lang), &line, command)
+                    .description(what.get(lang))
+                    .keywords(what.en),
+            );
         }
     }
 }
@@ -273,13 +263,11 @@ fn add_verbs(lang: Lang, items: &mut Vec<PaletteItem>) {
             PaletteCommand::Type(format!("{} ", verb.word))
         };
         let name = format!("{} {}", verb.word, verb.form);
-        items.push(PaletteItem::new(
-            CONSOLE.get(lang),
-            name.trim_end(),
-            verb.what.get(lang),
-            verb.what.en,
-            command,
-        ));
+        items.push(
+            PaletteItem::new(CONSOLE.get(lang), name.trim_end(), command)
+                .description(verb.what.get(lang))
+                .keywords(verb.what.en),
+        );
     }
 }
 
@@ -290,15 +278,14 @@ const MID_WORD_PENALTY: usize = 4;
 const KEYWORD_PENALTY: usize = 4;
 const DESCRIPTION_PENALTY: usize = 6;
 
-/// Sorts (rank, index) pairs and returns the indices. Drops fuzzy matches if there is a substring
-/// match.
-pub(super) fn best_first(mut found: Vec<(usize, usize)>) -> Vec<usize> {
-    found.sort();
+/// Sorts items by their rank. Drops fuzzy matches if there is a substring match.
+pub(super) fn best_first<T>(mut found: Vec<(usize, T)>) -> Vec<T> {
+    found.sort_by_key(|(rank, _)| *rank);
     let exact = found.first().is_some_and(|(rank, _)| *rank < FUZZY_RANK);
     found
         .into_iter()
         .filter(|(rank, _)| !exact || *rank < FUZZY_RANK)
-        .map(|(_, place)| place)
+        .map(|(_, item)| item)
         .collect()
 }
 

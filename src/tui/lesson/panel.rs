@@ -23,6 +23,8 @@ const TEXT_ROWS: usize = 5;
 const SPACIOUS_HEIGHT: u16 = 30;
 /// Longer lines are hard to read.
 const MAX_LINE_WIDTH: usize = 110;
+/// The columns before a line of code.
+const CODE_MARGIN: usize = 2;
 
 #[derive(Clone, Default)]
 pub(super) struct CardRow {
@@ -52,38 +54,17 @@ pub(super) struct CardLayout {
 
 impl CardLayout {
     pub fn of(player: &LessonPlayer) -> CardLayout {
-        let (columns, height) = player.size;
-        let room = usize::from(columns).saturating_sub(2).clamp(20, MAX_LINE_WIDTH);
-        let stage = if player.model.shows_stage() { STAGE_ROWS } else { LEAST_ROWS };
-        let most = usize::from(height.saturating_sub(stage)).saturating_sub(FRAME_ROWS).max(1);
-        // The panel keeps its height from one text to the next.
-        let texts =
-            player.lesson.says.iter().map(|say| wrap(say.text.get(player.lang), room).len());
-        let usual = if height >= SPACIOUS_HEIGHT { TEXT_ROWS + 1 } else { TEXT_ROWS };
-        let steady = texts.max().unwrap_or(0).max(usual).min(most);
-
-        let blocks = &player.card.blocks;
-        let all = groups(blocks.iter(), room);
-        let needed = groups(blocks.iter().filter(|b| !matches!(b, CardBlock::Aside { .. })), room);
-        let length = |blocks: &[Vec<CardRow>]| blocks.iter().map(Vec::len).sum::<usize>();
-        let blocks = if length(&all) <= steady { all } else { needed };
-        let with_gaps = length(&blocks) + blocks.len().saturating_sub(1);
-        let may_grow = height >= SPACIOUS_HEIGHT && length(&blocks) > steady;
-        let has_gaps = player.current_stage() == Stage::Summary
-            || with_gaps <= steady
-            || may_grow && with_gaps <= most;
-        let pages = paginate(blocks, has_gaps, most);
+        let room = CardRoom::of(player);
+        let blocks = room.shown_blocks(&player.card.blocks);
+        let has_gaps = player.current_stage() == Stage::Summary || room.allows_gaps(&blocks);
+        let pages = paginate(blocks, has_gaps, room.max_rows);
         let longest = pages.iter().map(Vec::len).max().unwrap_or(0);
-        let is_too_wide = |block: &CardBlock| match block {
-            CardBlock::Code { lines } => lines.iter().any(|line| width(&line.text) + 2 > room),
-            _ => false,
-        };
         CardLayout {
-            height: (longest.max(steady) + FRAME_ROWS) as u16,
+            height: (longest.max(room.usual_rows) + FRAME_ROWS) as u16,
             pages,
             has_folded_code: matches!(player.path.stop(), Stop::Bug(_))
                 && player.path.shows_script()
-                && player.card.blocks.iter().any(is_too_wide),
+                && player.card.blocks.iter().any(|block| room.folds_code(block)),
         }
     }
 
@@ -95,6 +76,57 @@ impl CardLayout {
     pub fn choice_at(&self, page: u16, row: u16) -> Option<usize> {
         self.page(page).get(usize::from(row.checked_sub(1)?))?.choice
     }
+}
+
+/// The room for a card's text.
+struct CardRoom {
+    columns: usize,
+    /// Enough for every text of the lesson, so that the panel keeps its height between them.
+    usual_rows: usize,
+    /// What the player above can spare.
+    max_rows: usize,
+    is_spacious: bool,
+}
+
+impl CardRoom {
+    fn of(player: &LessonPlayer) -> CardRoom {
+        let (width, height) = player.size;
+        let columns = usize::from(width).saturating_sub(2).clamp(20, MAX_LINE_WIDTH);
+        let is_spacious = height >= SPACIOUS_HEIGHT;
+        let above = if player.model.shows_stage() { STAGE_ROWS } else { LEAST_ROWS };
+        let max_rows = usize::from(height.saturating_sub(above)).saturating_sub(FRAME_ROWS).max(1);
+        let min_rows = if is_spacious { TEXT_ROWS + 1 } else { TEXT_ROWS };
+        let texts =
+            player.lesson.says.iter().map(|say| wrap(say.text.get(player.lang), columns).len());
+        let usual_rows = texts.max().unwrap_or(0).max(min_rows).min(max_rows);
+        CardRoom { columns, usual_rows, max_rows, is_spacious }
+    }
+
+    /// Returns the rows of each block, without the asides if they would enlarge the panel.
+    fn shown_blocks(&self, blocks: &[CardBlock]) -> Vec<Vec<CardRow>> {
+        let all = groups(blocks.iter(), self.columns);
+        if row_count(&all) <= self.usual_rows {
+            return all;
+        }
+        groups(blocks.iter().filter(|it| !matches!(it, CardBlock::Aside { .. })), self.columns)
+    }
+
+    /// Empty rows between blocks may enlarge only a panel that grows anyway, on a tall screen.
+    fn allows_gaps(&self, blocks: &[Vec<CardRow>]) -> bool {
+        let rows = row_count(blocks);
+        let may_grow = self.is_spacious && rows > self.usual_rows;
+        let limit = if may_grow { self.max_rows } else { self.usual_rows };
+        rows + blocks.len().saturating_sub(1) <= limit
+    }
+
+    fn folds_code(&self, block: &CardBlock) -> bool {
+        let CardBlock::Code { lines } = block else { return false };
+        lines.iter().any(|line| width(&line.text) + CODE_MARGIN > self.columns)
+    }
+}
+
+fn row_count(blocks: &[Vec<CardRow>]) -> usize {
+    blocks.iter().map(Vec::len).sum()
 }
 
 /// Returns the rows of each block. Consecutive verdicts count as one block.
@@ -153,7 +185,7 @@ fn rows(block: &CardBlock, room: usize) -> Vec<CardRow> {
 fn code_rows(line: &str, ink: Ink, room: usize) -> Vec<CardRow> {
     let margin =
         if ink == Ink::Text { Span::new("│ ", Ink::Faint) } else { Span::new("▶ ", ink) };
-    let parts = fold(line, room - 2).into_iter();
+    let parts = fold(line, room - CODE_MARGIN).into_iter();
     parts.map(|part| CardRow::new(vec![margin.clone(), Span::new(part, ink)])).collect()
 }
 

@@ -3,7 +3,8 @@
 
 use super::Model;
 use super::packets::Packets;
-use super::time::{JumpTarget, SeekGoal};
+use super::search::{EventSearch, JumpTarget};
+use super::time::SeekGoal;
 use crate::base::{Dur, Id};
 use crate::explain::RunningPromotions;
 use crate::player::{self, panels::votes::failovers};
@@ -81,7 +82,10 @@ impl Model {
         // While the run plays, the stage does not need new counts for every frame.
         let is_due = !self.playing || self.accounts.counted_to() + MAX_COUNT_LAG < self.now();
         self.panel == Panel::Writes
-            || matches!(self.playback.goal, SeekGoal::Find { what: JumpTarget::Loss, .. })
+            || matches!(
+                self.playback.goal,
+                SeekGoal::Find(EventSearch { what: JumpTarget::Loss, .. })
+            )
             || self.shows_stage() && is_due
     }
 

@@ -3,12 +3,13 @@
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::packets::Untraced;
-use super::time::{JumpTarget, Towards};
+use super::search::JumpTarget;
+use super::time::Towards;
 use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS};
 use crate::base::Error;
 use crate::player::adviser::Consultation;
 use crate::trace::Level;
-use crate::tui::keys::{self, Action};
+use crate::tui::keys::{self, Action, ArrowKey};
 use crate::tui::layout::areas;
 use crate::tui::view::{glossary_height, help_height};
 use crate::tui::words::{Localized, localized};
@@ -188,7 +189,11 @@ impl Model {
         match action {
             Action::Quit => self.quit = true,
             Action::Help => {
-                self.overlay = if overlay.is_help() { Overlay::None } else { Overlay::Help(0) }
+                self.overlay = if overlay.is_help() {
+                    Overlay::None
+                } else {
+                    Overlay::Help(Overlay::FIRST_PAGE)
+                }
             }
             Action::Why => {
                 self.overlay = if overlay == Overlay::Why { Overlay::None } else { Overlay::Why }
@@ -197,7 +202,7 @@ impl Model {
                 self.focus_shortcuts()
             }
             Action::Back => self.back(overlay),
-            _ if overlay.is_help() => self.scroll_help(overlay, action),
+            _ if overlay.is_help() => self.overlay = self.scrolled_help(overlay, action),
             _ => {
                 // Keep the list of causes open while the user steps through the events.
                 if overlay == Overlay::Why {
@@ -208,36 +213,32 @@ impl Model {
         }
     }
 
-    /// Scrolls the help or the glossary. Closes it if the key does not scroll.
-    fn scroll_help(&mut self, overlay: Overlay, action: Action) {
-        let page = self.area().height.saturating_sub(4);
-        let scrolled = |at: u16, height: u16| {
-            let at = match action {
-                Action::NodeDown => at + 1,
-                Action::NodeUp => at.saturating_sub(1),
-                Action::LogDown => at + page,
-                Action::LogUp => at.saturating_sub(page),
-                _ => return None,
-            };
-            Some(at.min(height.saturating_sub(self.area().height)))
+    /// Returns the help or the glossary after an action. One that does not scroll closes it.
+    fn scrolled_help(&self, overlay: Overlay, action: Action) -> Overlay {
+        let (Overlay::Help(from) | Overlay::Glossary(from)) = overlay else { return Overlay::None };
+        let height = self.area().height;
+        let page = height.saturating_sub(4);
+        let to = match action {
+            Action::NodeDown => from + 1,
+            Action::NodeUp => from.saturating_sub(1),
+            Action::LogDown => from + page,
+            Action::LogUp => from.saturating_sub(page),
+            _ => return Overlay::None,
         };
-        self.overlay = match overlay {
-            Overlay::Help(0) => scrolled(0, u16::MAX).map(|at| Overlay::Help(at.min(1))),
-            Overlay::Help(at) => {
-                let height = help_height(self).max(self.area().height) + 1;
-                scrolled(at, height).map(Overlay::Help)
+        match overlay {
+            Overlay::Help(Overlay::FIRST_PAGE) => Overlay::Help(to.min(Overlay::ALL_KEYS)),
+            Overlay::Help(_) => {
+                Overlay::Help(to.min(Overlay::ALL_KEYS + help_height(self).saturating_sub(height)))
             }
-            Overlay::Glossary(at) => scrolled(at, glossary_height(self)).map(Overlay::Glossary),
-            _ => None,
+            _ => Overlay::Glossary(to.min(glossary_height(self).saturating_sub(height))),
         }
-        .unwrap_or(Overlay::None);
     }
 
     fn act_on_run(&mut self, action: Action, key: KeyEvent) {
         if self.shows_stage()
-            && let Some((dx, dy)) = keys::direction(keys::Key::of(key))
+            && let Some(direction) = keys::direction(keys::Key::of(key))
         {
-            self.move_on_stage(dx as i32, dy as i32);
+            self.move_on_stage(direction);
             return;
         }
         if matches!(action, Action::NextPacket | Action::PrevPacket)
@@ -347,11 +348,15 @@ impl Model {
         }
     }
 
-    fn move_on_stage(&mut self, dx: i32, dy: i32) {
-        let mut next = stage::neighbour(self, (dx, dy));
+    fn move_on_stage(&mut self, direction: ArrowKey) {
+        let mut next = stage::neighbour(self, direction);
         // At the prompt ↑ recalls a command, so ← and → also lead to the other rows.
-        if next.is_none() && dx != 0 && self.prompt_has_focus() {
-            next = stage::neighbour(self, (0, dx));
+        if next.is_none() && self.prompt_has_focus() {
+            next = match direction {
+                ArrowKey::Left => stage::neighbour(self, ArrowKey::Up),
+                ArrowKey::Right => stage::neighbour(self, ArrowKey::Down),
+                ArrowKey::Up | ArrowKey::Down => None,
+            };
         }
         if let Some(host) = next {
             self.select_on_stage(host);
@@ -425,9 +430,11 @@ impl Model {
 
     fn step_observer(&mut self, by: i64) {
         let clients = if self.shows_stage() { self.timeline.world().plan.clients.len() } else { 0 };
-        let views = (self.nodes() + clients) as i64 + 1;
-        let at = self.eyes().map_or(0, |host| host as i64 + 1);
-        self.look_through(((at + by).rem_euclid(views) as usize).checked_sub(1));
+        let hosts = self.nodes() + clients;
+        // The true state comes between the last host and the first.
+        let at = self.eyes().unwrap_or(hosts);
+        let next = (at as i64 + by).rem_euclid(hosts as i64 + 1) as usize;
+        self.look_through((next < hosts).then_some(next));
     }
 
     pub fn select(&mut self, i: usize) {

@@ -20,6 +20,7 @@ mod picture;
 mod playback;
 mod prompt;
 mod queries;
+mod search;
 mod time;
 mod totals;
 mod wait;

@@ -45,6 +45,10 @@ pub enum Overlay {
 }
 
 impl Overlay {
+    // Positions of `Overlay::Help`.
+    pub(crate) const FIRST_PAGE: u16 = 0;
+    pub(crate) const ALL_KEYS: u16 = 1;
+
     /// Returns whether this overlay pauses playback so that the user doesn't miss anything. Every
     /// overlay does, except the list of an event's causes.
     pub(super) fn pauses_run(&self) -> bool {

@@ -1,19 +1,14 @@
-//! Navigation through a run: playback, seeking, and jumping to the next or previous event of a
-//! given kind.
+//! Navigation through a run: playback, seeking and bookmarks.
 
-use super::{Model, narration::MIN_READING_TIME};
-use crate::base::{Dur, Error, Id, SimTime, text};
-use crate::player::landmarks::{is_election, is_failure, is_landmark};
+use super::{Model, narration::MIN_READING_TIME, search::EventSearch};
+use crate::base::{Dur, Error, Id, SimTime};
 use crate::player::stage::{look_ahead, rewind_to_vote};
 use crate::player::text::parse_time;
-use crate::trace::{FactId, HostId};
+use crate::trace::HostId;
 use crate::tui::console;
-use crate::tui::words::{Localized, localized};
+use crate::tui::words::localized;
 use crate::world::probe::view::Process;
 use crate::world::{World, plan::Action};
-
-/// How far ahead to search for the next event, in simulated time.
-const SEARCH_LIMIT: Dur = Dur::secs(600);
 
 /// The seek or search that the simulation is currently working on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -22,50 +17,13 @@ pub(super) enum SeekGoal {
     #[default]
     Formed,
     At(SimTime),
-    /// Find the next event of kind `what`.
-    Find {
-        what: JumpTarget,
-        /// Trace index at which to start searching.
-        from: usize,
-        /// The simulation time at which the search started. The player returns here if nothing is
-        /// found.
-        after: SimTime,
-        until: SimTime,
-        /// Whether the run was playing when the search started.
-        plays: bool,
-    },
+    Find(EventSearch),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Towards {
     Next,
     Previous,
-}
-
-/// Kinds of events to jump to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum JumpTarget {
-    /// Any event in the list.
-    Listed,
-    Landmark,
-    Failure,
-    Election,
-    Disagreement,
-    /// The loss of an acknowledged write.
-    Loss,
-}
-
-impl JumpTarget {
-    fn name(self) -> Localized {
-        match self {
-            JumpTarget::Listed => localized("event in the list", "列表中的事件"),
-            JumpTarget::Landmark => localized("headline", "要点"),
-            JumpTarget::Failure => localized("failure", "故障"),
-            JumpTarget::Election => localized("election", "选举"),
-            JumpTarget::Disagreement => localized("disagreement", "分歧"),
-            JumpTarget::Loss => localized("lost write", "丢失的写入"),
-        }
-    }
 }
 
 impl Model {
@@ -87,7 +45,7 @@ impl Model {
     pub(super) fn is_seeking(&self) -> bool {
         !self.playing
             && self.playback.awaited.is_none()
-            && matches!(self.playback.goal, SeekGoal::At(_) | SeekGoal::Find { .. })
+            && matches!(self.playback.goal, SeekGoal::At(_) | SeekGoal::Find(_))
     }
 
     pub(super) fn tick(&mut self, passed: Dur) {
@@ -180,24 +138,7 @@ impl Model {
             SeekGoal::Formed => self.form(events),
             SeekGoal::At(t) if self.playback.awaited.is_some() => self.run_until_reply(t, events),
             SeekGoal::At(t) => self.run_towards(t, events),
-            SeekGoal::Find { what: JumpTarget::Loss, .. }
-                if !self.accounts.are_ready(&self.timeline) =>
-            {
-                self.accounts.go_on(&self.timeline, events);
-                self.search_losses();
-            }
-            SeekGoal::Find { what, from, until, .. } => {
-                // Search in small steps, so that the simulation doesn't run far past the event.
-                let step = (self.timeline.known_to() + Dur::secs(1)).min(until);
-                let arrived = self.timeline.seek_at_most(step, events) && step == until;
-                self.read_trace();
-                let is_found = self.search_record(what, from);
-                let is_complete =
-                    what != JumpTarget::Loss || self.accounts.are_ready(&self.timeline);
-                if !is_found && arrived && is_complete {
-                    self.give_up_search(what);
-                }
-            }
+            SeekGoal::Find(search) => self.continue_search(search, events),
         }
         self.derived.invalidate();
         if self.timeline.record().len() > known || !self.derived.knows_roles() {
@@ -272,103 +213,6 @@ impl Model {
     pub(super) fn go_to_event(&mut self, i: usize) {
         self.seek(self.record()[i].at);
         self.events.cursor = Some(i);
-    }
-
-    fn is_kind(&self, i: usize, what: JumpTarget) -> bool {
-        let event = &self.record()[i];
-        match what {
-            JumpTarget::Listed => self.is_listed(event),
-            JumpTarget::Landmark => is_landmark(&event.fact),
-            JumpTarget::Failure => is_failure(&event.fact),
-            JumpTarget::Election => is_election(&event.fact),
-            JumpTarget::Disagreement => {
-                self.lanes.disagreements.binary_search(&FactId::new(i)).is_ok()
-            }
-            JumpTarget::Loss => false,
-        }
-    }
-
-    pub(super) fn jump_to_next(&mut self, what: JumpTarget) {
-        let from = self.events.cursor.map_or(self.past().len(), |i| i + 1);
-        let until = self.timeline.known_to().max(self.now()) + SEARCH_LIMIT;
-        if what == JumpTarget::Loss && self.accounts.clients() == 0 {
-            self.notify(localized(
-                "No client writes here, so no write can be lost.",
-                "这里没有客户端写入，所以不会丢失。",
-            ));
-            return;
-        }
-        let plays = std::mem::take(&mut self.playing);
-        self.search_record(what, from);
-        if self.playback.goal == SeekGoal::Nothing {
-            let from = self.record().len().max(from);
-            self.playback.goal = SeekGoal::Find { what, from, after: self.now(), until, plays };
-        }
-    }
-
-    /// Jumps to the next event of kind `what` among those already simulated. Returns whether there
-    /// is one.
-    fn search_record(&mut self, what: JumpTarget, from: usize) -> bool {
-        if what == JumpTarget::Loss {
-            return self.search_losses();
-        }
-        if let Some(i) = (from..self.record().len()).find(|&i| self.is_kind(i, what)) {
-            self.go_to_event(i);
-            return true;
-        }
-        if let SeekGoal::Find { from: place, .. } = &mut self.playback.goal {
-            *place = self.timeline.record().len().max(from);
-        }
-        false
-    }
-
-    /// Jumps to the next lost write among those already counted. Returns whether there is one.
-    fn search_losses(&mut self) -> bool {
-        let after = match self.playback.goal {
-            SeekGoal::Find { after, .. } => after,
-            _ => self.now(),
-        };
-        let Some(at) = self.accounts.next_loss(after) else { return false };
-        self.seek(at);
-        true
-    }
-
-    /// Ends an unsuccessful search, returns to where it started, and notifies the user.
-    fn give_up_search(&mut self, what: JumpTarget) {
-        if let SeekGoal::Find { after, plays, .. } = self.playback.goal {
-            self.playback.goal = SeekGoal::At(after);
-            self.playing = plays;
-        }
-        let target = what.name();
-        self.notify(text!(
-            "There is no {target} in the next 10 minutes.",
-            "接下来 10 分钟没有{target}。"
-        ));
-    }
-
-    pub(super) fn jump_to_previous(&mut self, what: JumpTarget) {
-        if what == JumpTarget::Loss {
-            let none = localized(
-                "No lost write was found before this moment.",
-                "在这之前没有发现丢失的写入。",
-            );
-            match self.accounts.last_loss(self.now()) {
-                Some(t) => self.seek(t),
-                None => self.notify(none),
-            }
-            return;
-        }
-        match (0..self.earlier_events()).rev().find(|&i| self.is_kind(i, what)) {
-            Some(i) => self.go_to_event(i),
-            None => self.notify(text!("There is no earlier {}.", "之前没有{}。", what.name())),
-        }
-    }
-
-    /// Returns the number of events before the selected one, or else before the current time.
-    pub(super) fn earlier_events(&self) -> usize {
-        self.events
-            .cursor
-            .unwrap_or_else(|| self.record().partition_point(|event| event.at < self.now()))
     }
 
     pub(super) fn toggle_bookmark(&mut self) {

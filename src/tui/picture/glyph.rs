@@ -2,28 +2,18 @@
 
 use super::{BACKGROUND, CELL_HEIGHT, CELL_WIDTH, CellStyle};
 
-/// For each weight of line, the characters with arms in every combination of directions: up is 1,
-/// right 2, down 4 and left 8. A blank means that there is no such character.
-const LIGHT: &str = "   └ │┌├ ┘─┴┐┤┬┼";
-const ROUNDED: &str = "   ╰  ╭  ╯  ╮   ";
-const HEAVY: &str = "   ┗ ┃┏┣ ┛━┻┓┫┳╋";
-const DOUBLE: &str = "   ╚ ║╔  ╝═ ╗   ";
-const DASHED: &str = "     ╎    ╌     ";
-const DOTTED: &str = "          ┄     ";
-
-/// The attributes of the stroke for each of them.
-const LINES: [(&str, &str); 6] = [
-    (LIGHT, ""),
-    (ROUNDED, ""),
-    (HEAVY, " stroke-width=\"3\""),
-    (DOUBLE, " stroke-width=\"2.4\""),
-    (DASHED, " stroke-dasharray=\"3 1.5\""),
-    (DOTTED, " stroke-dasharray=\"1.5 3\""),
-];
+/// A line from the middle of a cell to one of its edges.
+#[derive(Clone, Copy)]
+enum Arm {
+    Up,
+    Right,
+    Down,
+    Left,
+}
 
 pub(super) fn is_shape(symbol: &str) -> bool {
     symbol.len() > 1
-        && (block(symbol).is_some() || line(symbol).is_some() || braille(symbol).is_some())
+        && (block(symbol).is_some() || arms(symbol).is_some() || braille(symbol).is_some())
 }
 
 /// Returns the element for `count` equal characters side by side, unless they are text.
@@ -34,9 +24,12 @@ pub(super) fn shape(
     style: &CellStyle,
 ) -> Option<String> {
     let cells = (0..count).map(|index| x + index * CELL_WIDTH);
-    if let Some((arms, stroke)) = line(symbol) {
+    if let Some(arms) = arms(symbol) {
+        let stroke = stroke_attributes(symbol);
         let path: String = match arms {
-            HORIZONTAL => format!("M{x} {}h{}", y + CELL_HEIGHT / 2, count * CELL_WIDTH),
+            [Arm::Right, Arm::Left] => {
+                format!("M{x} {}h{}", y + CELL_HEIGHT / 2, count * CELL_WIDTH)
+            }
             _ => cells.map(|x| arms_path(arms, x, y)).collect(),
         };
         let CellStyle { fg, .. } = style;
@@ -89,26 +82,45 @@ fn dots_path(bits: u8, x: u32, y: u32) -> String {
     path
 }
 
-const HORIZONTAL: usize = 2 | 8;
-
-/// Returns the arms and the stroke of a box-drawing character.
-fn line(symbol: &str) -> Option<(usize, &'static str)> {
-    let sign = symbol.chars().next().filter(|sign| *sign != ' ')?;
-    LINES.iter().find_map(|(signs, stroke)| Some((signs.chars().position(|c| c == sign)?, *stroke)))
+/// Returns the arms of a box-drawing character, clockwise from the top.
+fn arms(symbol: &str) -> Option<&'static [Arm]> {
+    use Arm::{Down, Left, Right, Up};
+    Some(match symbol.chars().next()? {
+        '─' | '━' | '═' | '╌' | '┄' => &[Right, Left],
+        '│' | '┃' | '║' | '╎' => &[Up, Down],
+        '└' | '╰' | '┗' | '╚' => &[Up, Right],
+        '┌' | '╭' | '┏' | '╔' => &[Right, Down],
+        '┘' | '╯' | '┛' | '╝' => &[Up, Left],
+        '┐' | '╮' | '┓' | '╗' => &[Down, Left],
+        '├' | '┣' => &[Up, Right, Down],
+        '┴' | '┻' => &[Up, Right, Left],
+        '┤' | '┫' => &[Up, Down, Left],
+        '┬' | '┳' => &[Right, Down, Left],
+        '┼' | '╋' => &[Up, Right, Down, Left],
+        _ => return None,
+    })
 }
 
-fn arms_path(arms: usize, x: u32, y: u32) -> String {
+fn stroke_attributes(symbol: &str) -> &'static str {
+    match symbol.chars().next() {
+        Some(heavy) if "━┃┗┏┛┓┣┻┫┳╋".contains(heavy) => " stroke-width=\"3\"",
+        Some(double) if "═║╚╔╝╗".contains(double) => " stroke-width=\"2.4\"",
+        Some('╌' | '╎') => " stroke-dasharray=\"3 1.5\"",
+        Some('┄') => " stroke-dasharray=\"1.5 3\"",
+        _ => "",
+    }
+}
+
+fn arms_path(arms: &[Arm], x: u32, y: u32) -> String {
     let middle_x = format!("{}.5", x + CELL_WIDTH / 2);
     let middle_y = y + CELL_HEIGHT / 2;
-    let ends = [
-        format!("{middle_x} {y}"),
-        format!("{} {middle_y}", x + CELL_WIDTH),
-        format!("{middle_x} {}", y + CELL_HEIGHT),
-        format!("{x} {middle_y}"),
-    ];
-    let ends: Vec<&String> =
-        (0..4).filter(|arm| arms & 1 << arm != 0).map(|arm| &ends[arm]).collect();
-    match ends[..] {
+    let ends = Vec::from_iter(arms.iter().map(|arm| match arm {
+        Arm::Up => format!("{middle_x} {y}"),
+        Arm::Right => format!("{} {middle_y}", x + CELL_WIDTH),
+        Arm::Down => format!("{middle_x} {}", y + CELL_HEIGHT),
+        Arm::Left => format!("{x} {middle_y}"),
+    }));
+    match &ends[..] {
         [from, to] => format!("M{from}Q{middle_x} {middle_y} {to}"),
         _ => ends.iter().map(|end| format!("M{end}L{middle_x} {middle_y}")).collect(),
     }

@@ -3,27 +3,23 @@
 
 use ratatui::layout::Rect;
 
-use super::{MarkedLine, axis, cast::Cast, figure, frame, map, transcript};
-use crate::player::stage::{Gauge, Scene, Span, StageFrame};
-use crate::tui::model::{Ask, Model, Overlay};
-use crate::tui::panel::Panel;
+use super::{MarkedLine, axis, cast::Cast, frame, map, notes::StageNotes};
+use crate::player::stage::{Scene, Span, StageFrame};
+use crate::tui::model::Model;
 
 /// The greatest width of the stage.
 const MAX_WIDTH: u16 = 180;
+const HEADER_ROWS: u16 = 1;
 /// The rows that the hosts leave for the timeline even if it needs fewer.
 const USUAL_TIMELINE_ROWS: u16 = 2;
 /// From this height on, empty rows separate the parts.
 const SPACIOUS_HEIGHT: u16 = 26;
-/// Below this height, empty rows between figures and replies would crowd out some of them.
-const AIRY_NOTES_HEIGHT: u16 = 44;
 /// The hosts leave at most this many rows free for figures that nothing points at.
 const MAX_RESERVED_ROWS: u16 = 16;
 /// A row each for the clients, the masters and the replicas.
 const MIN_CAST_ROWS: u16 = 3;
 /// The rows that advice leaves for a command with a short reply.
 const REPLY_ROWS: u16 = 2;
-/// The rows that the latest command gets before such figures.
-const LATEST_COMMAND_ROWS: usize = 4;
 
 pub(super) struct StageLayout {
     pub header: Rect,
@@ -42,92 +38,108 @@ pub(super) struct StageLayout {
 
 impl StageLayout {
     pub fn new(m: &Model, scene: &Scene<'_>, stage: &StageFrame, screen: Rect) -> StageLayout {
-        let area = m.area().intersection(screen);
-        let width = area.width.saturating_sub(2).min(MAX_WIDTH);
-        let page = Rect { x: (area.width - width) / 2, width, ..area };
-        let air = u16::from(area.height >= SPACIOUS_HEIGHT);
-        let maps = Rect { y: 1 + air, height: map::rows(&stage.maps), ..page };
-        let top = maps.bottom() + if maps.height > 0 { air } else { 0 };
-        let footer = area.bottom().saturating_sub(frame::footer_rows(m));
-        let for_timeline = axis::AxisRows::least(&stage.timeline).total();
-        let shared = footer.saturating_sub(top + for_timeline + 2 * air);
-        let for_reply = if has_fresh_reply(stage) { REPLY_ROWS } else { 0 };
-        let for_guide = shared.saturating_sub(MIN_CAST_ROWS + for_reply);
-        let guide_lines = frame::guide_lines(m, scene, width, for_guide);
-        let guide_rows = frame::guide_rows(m, &guide_lines, for_guide);
-        let bottom = footer.saturating_sub(guide_rows);
-        let spare = shared.saturating_sub(guide_rows);
+        let mut free = FreeRows::new(m.area().intersection(screen), frame::footer_rows(m));
+        let page = free.page;
+        let notes = StageNotes::new(m, stage, page);
+        let maps = free.top_rows(map::rows(&stage.maps));
+        free.continue_below(maps);
 
-        let is_tight = area.height < AIRY_NOTES_HEIGHT;
-        let note_rows = NoteRows::of(stage, width, is_tight);
-        let cast = place_cast(m, stage, Rect { y: top, height: spare, ..page }, &note_rows);
+        // Each part may take the rows that the later ones can do without.
+        let timeline_min = axis::AxisRows::least(&stage.timeline).total() + 2 * free.gap;
+        let reply_min = if notes.has_fresh_reply() { REPLY_ROWS } else { 0 };
+        let guide_max = free.all_but(timeline_min + MIN_CAST_ROWS + reply_min);
+        let guide_lines = frame::guide_lines(m, scene, page.width, guide_max);
+        let guide = free.take_bottom(frame::guide_rows(m, &guide_lines, guide_max));
 
-        let timeline_top = cast.area.bottom() + if cast.area.height > 0 { air } else { 0 };
-        let for_notes = note_rows.above_lit_reply() + transcript_rows(m, stage, width, is_tight);
-        let height = bottom.saturating_sub(timeline_top + air + for_notes as u16);
+        let cast = place_cast(m, stage, free.top_rows(free.all_but(timeline_min)), &notes);
+        free.continue_below(cast.area);
+
+        let timeline_max = free.all_but(free.gap + notes.preferred_rows());
         let timeline_rows =
-            axis::AxisRows::within(&stage.timeline, width, height, meter_rows(stage));
-        let timeline = Rect { y: timeline_top, height: timeline_rows.total(), ..page };
-        let notes_top = timeline.bottom() + air;
-        let notes = Rect { y: notes_top, height: bottom.saturating_sub(notes_top), ..page };
-        let for_latest = note_rows.lit_figures + note_rows.gap + note_rows.latest_reply;
+            axis::AxisRows::within(&stage.timeline, page.width, timeline_max, notes.meter_rows());
+        let timeline = free.top_rows(timeline_rows.total());
+        let rest = free.rest_below(timeline);
         StageLayout {
-            overflow: (for_latest as u16).saturating_sub(notes.height),
-            header: Rect { height: 1, ..page },
+            header: Rect { height: HEADER_ROWS, ..page },
             maps,
             cast,
             timeline,
             timeline_rows,
-            notes,
-            note_lines: note_lines(m, stage, notes, is_tight),
-            guide: Rect { y: bottom, height: guide_rows, ..page },
+            notes: rest,
+            note_lines: notes.lines(usize::from(rest.height)),
+            overflow: notes.overflow(rest.height),
+            guide,
             guide_lines,
         }
     }
 }
 
-/// The rows that the most important notes need.
-struct NoteRows {
-    lit_figures: usize,
-    /// The empty row between those figures and a reply, if there is one.
-    gap: usize,
-    lit_reply: usize,
-    latest_reply: usize,
+/// The rows between the header and the footer that no part has taken yet.
+struct FreeRows {
+    /// The stage, centred on the screen.
+    page: Rect,
+    /// The empty rows between two parts.
+    gap: u16,
+    top: u16,
+    bottom: u16,
 }
 
-impl NoteRows {
-    fn of(stage: &StageFrame, width: u16, is_tight: bool) -> NoteRows {
-        let lit = stage.figures.iter().filter(|figure| figure.lit);
-        let lit_figures = figure::lines(lit, width, !is_tight).len();
-        NoteRows {
-            lit_figures,
-            gap: usize::from(!is_tight && lit_figures > 0),
-            lit_reply: transcript::min_rows(&stage.transcript, width, is_tight),
-            latest_reply: transcript::latest_rows(&stage.transcript, width, is_tight),
+impl FreeRows {
+    fn new(area: Rect, footer_rows: u16) -> FreeRows {
+        let width = area.width.saturating_sub(2).min(MAX_WIDTH);
+        let gap = u16::from(area.height >= SPACIOUS_HEIGHT);
+        FreeRows {
+            page: Rect { x: (area.width - width) / 2, width, ..area },
+            gap,
+            top: HEADER_ROWS + gap,
+            bottom: area.bottom().saturating_sub(footer_rows),
         }
     }
 
-    fn above_lit_reply(&self) -> usize {
-        self.lit_figures + if self.lit_reply > 0 { self.gap } else { 0 }
+    fn all_but(&self, reserved: u16) -> u16 {
+        self.bottom.saturating_sub(self.top + reserved)
+    }
+
+    fn top_rows(&self, height: u16) -> Rect {
+        Rect { y: self.top, height, ..self.page }
+    }
+
+    fn continue_below(&mut self, part: Rect) {
+        self.top = part.bottom() + if part.height > 0 { self.gap } else { 0 };
+    }
+
+    fn take_bottom(&mut self, height: u16) -> Rect {
+        self.bottom = self.bottom.saturating_sub(height);
+        Rect { y: self.bottom, height, ..self.page }
+    }
+
+    fn rest_below(self, part: Rect) -> Rect {
+        let y = part.bottom() + self.gap;
+        Rect { y, height: self.bottom.saturating_sub(y), ..self.page }
     }
 }
 
 /// Places the hosts at the top of `shared`, and leaves rows below them for the notes.
-fn place_cast(m: &Model, stage: &StageFrame, shared: Rect, notes: &NoteRows) -> Cast {
+fn place_cast(m: &Model, stage: &StageFrame, shared: Rect, notes: &StageNotes<'_>) -> Cast {
     let spare = shared.height;
-    let mut needed = (notes.above_lit_reply() + notes.lit_reply) as u16;
-    let for_labels = axis::AxisRows::for_more_labels(&stage.timeline, shared.width);
-    let mut wanted = (needed + for_labels).max(reserved_rows(stage, spare));
-    if is_console(m) && has_fresh_reply(stage) {
-        // The hosts give way to a reply that then fits. Otherwise they keep a few rows.
-        let reply = notes.latest_reply as u16;
-        let may_cover = reply <= spare && !stage.actors().any(|actor| actor.lit);
-        let most = if may_cover { spare } else { spare.saturating_sub(MIN_CAST_ROWS) };
-        needed = needed.max((notes.lit_figures as u16 + reply).min(most));
-        wanted = wanted.max(needed);
+    let must_leave = notes.lit_rows().max(console_rows(stage, notes, spare));
+    let with_labels =
+        notes.lit_rows() + axis::AxisRows::for_more_labels(&stage.timeline, shared.width);
+    let should_leave = must_leave.max(with_labels).max(reserved_rows(stage, spare));
+    let room = Rect { height: spare.saturating_sub(must_leave), ..shared };
+    Cast::place(m, stage, room, spare.saturating_sub(should_leave))
+}
+
+/// Returns how many of the `spare` rows the hosts yield to a reply in the console. They give way
+/// entirely to a reply that then fits. Otherwise they keep a few rows.
+fn console_rows(stage: &StageFrame, notes: &StageNotes<'_>, spare: u16) -> u16 {
+    if !notes.is_console() || !notes.has_fresh_reply() {
+        return 0;
     }
-    let room = Rect { height: spare.saturating_sub(needed), ..shared };
-    Cast::place(m, stage, room, spare.saturating_sub(wanted))
+    let reply = notes.latest_reply_rows as u16;
+    let may_cover = reply <= spare && !stage.actors().any(|actor| actor.lit);
+    let most = if may_cover { spare } else { spare.saturating_sub(MIN_CAST_ROWS) };
+    (notes.lit_figure_rows as u16 + reply).min(most)
 }
 
 /// Returns how many of the `spare` rows the hosts leave free even if nothing needs them yet.
@@ -137,65 +149,4 @@ fn reserved_rows(stage: &StageFrame, spare: u16) -> u16 {
     let reserved = USUAL_TIMELINE_ROWS + (usual_spare / 3).min(MAX_RESERVED_ROWS);
     let reserved = if stage.timeline.is_hidden { reserved / 2 } else { reserved };
     reserved.saturating_sub(for_timeline)
-}
-
-fn has_fresh_reply(stage: &StageFrame) -> bool {
-    stage.transcript.last().is_some_and(|exchange| exchange.is_fresh)
-}
-
-/// Whether the user is typing commands, so that their replies matter most.
-fn is_console(m: &Model) -> bool {
-    let is_open = matches!(m.overlay, Overlay::Asking(Ask::Console, _));
-    m.panel == Panel::Console || is_open && !m.prompt_has_focus()
-}
-
-/// Returns the rows of the meters that nothing points at.
-fn meter_rows(stage: &StageFrame) -> u16 {
-    let rows = stage.figures.iter().filter(|figure| !figure.lit).flat_map(|figure| &figure.rows);
-    rows.filter(|row| matches!(row.gauge, Some(Gauge::Meter { .. }))).count() as u16
-}
-
-/// Returns the rows that the transcript gets before anything that nothing points at.
-fn transcript_rows(m: &Model, stage: &StageFrame, width: u16, is_tight: bool) -> usize {
-    let latest = transcript::latest_rows(&stage.transcript, width, is_tight);
-    let ordinary = if has_fresh_reply(stage) { latest.min(LATEST_COMMAND_ROWS) } else { 0 };
-    let wanted = if is_console(m) { latest } else { ordinary };
-    wanted.max(transcript::min_rows(&stage.transcript, width, is_tight))
-}
-
-/// Returns the figures that fit, and below them as much of the transcript as fits.
-fn note_lines(m: &Model, stage: &StageFrame, area: Rect, is_tight: bool) -> Vec<MarkedLine> {
-    let rows = usize::from(area.height);
-    let exchanges = &stage.transcript;
-    let is_console = is_console(m);
-    let for_transcript = transcript_rows(m, stage, area.width, is_tight);
-    let gap = usize::from(!is_tight && for_transcript > 0);
-
-    let draw = |added: &[usize]| {
-        let all = stage.figures.iter().enumerate();
-        let shown = all.filter(|(index, figure)| figure.lit || added.contains(index));
-        figure::lines(shown.map(|(_, figure)| figure), area.width, !is_tight)
-    };
-    // Neighbours align with each other, so a figure's height is known only beside the others.
-    let mut added = Vec::new();
-    for index in (0..stage.figures.len()).filter(|&index| !stage.figures[index].lit) {
-        added.push(index);
-        if draw(&added).len() + gap + for_transcript > rows {
-            added.pop();
-        }
-    }
-    let mut lines = draw(&added);
-    if !lines.is_empty() && gap > 0 {
-        lines.push(MarkedLine::default());
-    }
-    let left = rows.saturating_sub(lines.len());
-    let view = transcript::Viewport {
-        width: area.width,
-        rows: left,
-        is_tight,
-        can_scroll: is_console,
-        lang: m.lang,
-    };
-    lines.extend(view.lines(exchanges, if is_console { usize::from(m.scroll) } else { 0 }));
-    lines
 }

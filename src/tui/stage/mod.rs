@@ -15,6 +15,7 @@ mod labels;
 mod layout;
 mod map;
 mod mesh;
+mod notes;
 mod route;
 mod table;
 mod transcript;
@@ -27,6 +28,7 @@ use ratatui::style::Style;
 pub(crate) use check::missing;
 
 use self::layout::StageLayout;
+use super::keys::ArrowKey;
 use super::lesson::wrap::width;
 use super::model::Model;
 use super::theme::{Ink, Theme};
@@ -81,32 +83,41 @@ pub(super) fn packet_at(m: &Model, at: Position) -> Option<PacketChoice> {
     mesh::packet_at(&stage, &layout.cast, at)
 }
 
-/// Returns the nearest node in a direction from the selected one, such as `(1, 0)` for the right.
+/// Returns the nearest node in a direction from the selected one.
 /// While the stage shows somebody's beliefs, that may be a client.
-pub(super) fn neighbour(m: &Model, (dx, dy): (i32, i32)) -> Option<usize> {
+pub(super) fn neighbour(m: &Model, direction: ArrowKey) -> Option<usize> {
     let (stage, StageLayout { cast, .. }) = lay_out(m, m.area());
     if cast.is_table() {
-        return next_in_table(&stage, m.eyes().unwrap_or(m.node), (dx, dy));
+        return next_in_table(&stage, m.eyes().unwrap_or(m.node), direction);
     }
     let hosts = if m.eyes().is_some() { host_count(m) } else { m.nodes() };
-    let centre = |area: Rect| (i32::from(area.x + area.width / 2), i32::from(area.y));
     let Some(selected) = cast.area_of(m.eyes().unwrap_or(m.node)) else {
         return cast.places.iter().map(|place| place.host).find(|&host| host < m.nodes());
     };
-    let (x, y) = centre(selected);
-    let distance = |area: Rect| {
-        let (to_x, to_y) = centre(area);
-        let along = (to_x - x) * dx + (to_y - y) * dy;
-        let across = ((to_x - x) * dy + (to_y - y) * dx).abs();
-        (along > 0).then_some(if dx == 0 { (along, across) } else { (across, along) })
-    };
-    let nodes = cast.places.iter().filter(|place| place.host < hosts);
-    let nearest = nodes.filter_map(|place| Some((distance(place.area)?, place.host))).min();
-    nearest.map(|(_, host)| host)
+    let centre = |area: Rect| Position { x: area.x + area.width / 2, y: area.y };
+    let from = centre(selected);
+    let nearest = cast
+        .places
+        .iter()
+        .filter(|place| place.host < hosts && lies_towards(from, centre(place.area), direction))
+        .min_by_key(|place| {
+            let to = centre(place.area);
+            (to.y.abs_diff(from.y), to.x.abs_diff(from.x), place.host)
+        });
+    nearest.map(|place| place.host)
+}
+
+fn lies_towards(from: Position, to: Position, direction: ArrowKey) -> bool {
+    match direction {
+        ArrowKey::Left => to.x < from.x,
+        ArrowKey::Right => to.x > from.x,
+        ArrowKey::Up => to.y < from.y,
+        ArrowKey::Down => to.y > from.y,
+    }
 }
 
 /// Moves from shard to shard, or within one, because a table does not name every node.
-fn next_in_table(stage: &StageFrame, node: usize, (dx, dy): (i32, i32)) -> Option<usize> {
+fn next_in_table(stage: &StageFrame, node: usize, direction: ArrowKey) -> Option<usize> {
     let mut rows = Vec::new();
     for actors in stage.shards_in_order().into_iter().chain([&stage.sentinels[..]]) {
         let mut hosts = Vec::from_iter(actors.iter().map(|actor| actor.host));
@@ -115,8 +126,14 @@ fn next_in_table(stage: &StageFrame, node: usize, (dx, dy): (i32, i32)) -> Optio
     }
     let y = rows.iter().position(|row| row.contains(&node)).unwrap_or(0);
     let x = rows[y].iter().position(|&host| host == node).unwrap_or(0);
-    let row = rows.get(y.checked_add_signed(dy as isize)?)?;
-    row.get(x.checked_add_signed(dx as isize)?).or(row.last()).copied()
+    let (x, y) = match direction {
+        ArrowKey::Left => (x.checked_sub(1)?, y),
+        ArrowKey::Right => (x + 1, y),
+        ArrowKey::Up => (x, y.checked_sub(1)?),
+        ArrowKey::Down => (x, y + 1),
+    };
+    let row = rows.get(y)?;
+    row.get(x).or(row.last()).copied()
 }
 
 /// A line of text, with a mark in the margin if the lesson points at it.

@@ -1,5 +1,7 @@
 //! Lays out and draws the table that stands for a large deployment.
 
+use std::ops::Range;
+
 use ratatui::layout::Rect;
 
 use super::cast::HostArea;
@@ -40,32 +42,14 @@ pub(super) struct TableLayout {
 
 impl TableLayout {
     pub fn new(m: &Model, stage: &StageFrame, room: Rect) -> TableLayout {
-        let heads = stage.table(1, None, m.lang).columns;
-        let has_titles = heads.len() > 1 && room.height > 2;
-        let most_clients = heads.iter().map(|column| column.clients.len()).max().unwrap_or(0);
-        let spare = room.height.saturating_sub(1 + u16::from(has_titles));
-        let client_rows = (most_clients.min(MAX_CLIENT_ROWS) as u16).min(spare);
+        let TableHead { has_titles, client_rows } = TableHead::within(m, stage, room.height);
         let first_row = room.y + u16::from(has_titles) + client_rows;
         let most_rows = usize::from(room.bottom() - first_row);
         let mut table = stage.table(most_rows, Some(m.eyes().unwrap_or(m.node)), m.lang);
         table.rows.truncate(most_rows);
         let area = Rect { height: first_row - room.y + table.rows.len() as u16, ..room };
-        let labels = if room.width >= WIDE_TABLE_WIDTH { WIDE_LABELS } else { NARROW_LABELS };
-        let stride = (room.width + GUTTER - labels) / table.columns.len().max(1) as u16;
-        let cell = |index: u16| Rect {
-            x: room.x + labels + index * stride,
-            width: stride - GUTTER,
-            ..area
-        };
-        let cells = Vec::from_iter((0..table.columns.len() as u16).map(cell));
-        let mut clients = Vec::new();
-        for (column, cell) in table.columns.iter().zip(&cells) {
-            for (&host, y) in column.clients.iter().zip(first_row - client_rows..first_row) {
-                // A line of text begins with a margin.
-                let area = Rect { x: cell.x - 1, y, width: cell.width + 1, height: 1 };
-                clients.push(HostArea { host, area });
-            }
-        }
+        let cells = column_areas(area, table.columns.len() as u16);
+        let clients = place_clients(&table, &cells, first_row - client_rows..first_row);
         let mut listings = Vec::new();
         for (row, y) in table.rows.iter().zip(first_row..) {
             for (groups, cell) in row.cells.iter().zip(&cells) {
@@ -126,6 +110,45 @@ impl TableLayout {
     }
 }
 
+/// What stands above the rows of the nodes.
+struct TableHead {
+    has_titles: bool,
+    client_rows: u16,
+}
+
+impl TableHead {
+    /// Leaves at least one row for the nodes.
+    fn within(m: &Model, stage: &StageFrame, height: u16) -> TableHead {
+        // Only the columns matter here, so a table of one row will do.
+        let columns = stage.table(1, None, m.lang).columns;
+        let has_titles = columns.len() > 1 && height > 2;
+        let most_clients = columns.iter().map(|column| column.clients.len()).max().unwrap_or(0);
+        let spare = height.saturating_sub(1 + u16::from(has_titles));
+        TableHead { has_titles, client_rows: (most_clients.min(MAX_CLIENT_ROWS) as u16).min(spare) }
+    }
+}
+
+/// Divides the area to the right of the labels into equal columns.
+fn column_areas(area: Rect, count: u16) -> Vec<Rect> {
+    let labels = if area.width >= WIDE_TABLE_WIDTH { WIDE_LABELS } else { NARROW_LABELS };
+    let stride = (area.width + GUTTER - labels) / count.max(1);
+    let column =
+        |index: u16| Rect { x: area.x + labels + index * stride, width: stride - GUTTER, ..area };
+    (0..count).map(column).collect()
+}
+
+fn place_clients(table: &StageTable, cells: &[Rect], rows: Range<u16>) -> Vec<HostArea> {
+    let mut clients = Vec::new();
+    for (column, cell) in table.columns.iter().zip(cells) {
+        for (&host, y) in column.clients.iter().zip(rows.clone()) {
+            // A line of text begins with a margin.
+            let area = Rect { x: cell.x - 1, y, width: cell.width + 1, height: 1 };
+            clients.push(HostArea { host, area });
+        }
+    }
+    clients
+}
+
 fn find(stage: &StageFrame, host: usize) -> &Actor {
     stage.actors().find(|actor| actor.host == host).expect("the table was made from this stage")
 }
@@ -138,7 +161,9 @@ fn list_cell(stage: &StageFrame, groups: &[NodeGroup], cell: Rect) -> Vec<Listin
         let left = cell.right().saturating_sub(x);
         let share = left / (groups.len() - index) as u16;
         let area = |width| Rect { x, width, ..cell };
-        let shared = list(stage, group, area(share.saturating_sub(u16::from(share < left))));
+        // A group tries its equal share, less a blank before the next one, and then all the rest.
+        let blank = u16::from(share < left);
+        let shared = list(stage, group, area(share.saturating_sub(blank)));
         let Some(listing) = shared.or_else(|| list(stage, group, area(left))) else { break };
         let names = listing.named.last().map_or(x, |place| place.area.right());
         x = (x + share).max(names + columns(&listing.more) + columns(&listing.state) + 1);

@@ -15,20 +15,42 @@ use crate::tui::{model::Model, theme::Ink};
 use crate::world::probe::beliefs::{Belief, SlotBelief};
 use crate::world::probe::view::{Observer, Opinion, Role};
 
-// The widths of a cell that holds words, a symbol with a number, or a symbol.
-const WORD_CELL: u16 = 9;
-const NUMBER_CELL: u16 = 4;
-const SYMBOL_CELL: u16 = 2;
-const NARROW_CELL: u16 = 1;
 /// The columns for a row's state and epoch.
 const STATE_WIDTH: u16 = 14;
 /// A disagreement about more nodes only counts them.
 const MAX_NAMED: usize = 4;
 
+/// How much a cell of the matrix holds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CellSize {
+    Words,
+    /// A symbol with a number.
+    Number,
+    Symbol,
+    /// A symbol without a blank after it.
+    Narrow,
+}
+
+impl CellSize {
+    fn widest_within(room: u16) -> CellSize {
+        let sizes = [CellSize::Words, CellSize::Number, CellSize::Symbol];
+        sizes.into_iter().find(|size| size.width() <= room).unwrap_or(CellSize::Narrow)
+    }
+
+    fn width(self) -> u16 {
+        match self {
+            CellSize::Words => 9,
+            CellSize::Number => 4,
+            CellSize::Symbol => 2,
+            CellSize::Narrow => 1,
+        }
+    }
+}
+
 /// The columns of the matrix.
 struct MatrixColumns {
     name_width: u16,
-    cell_width: u16,
+    cell: CellSize,
     nodes: Range<usize>,
 }
 
@@ -38,21 +60,16 @@ impl MatrixColumns {
         let longest_name = (0..m.nodes()).map(|i| m.node_name(i).len()).max().unwrap_or(0);
         let name_width = longest_name.clamp(2, 8) as u16;
         let room = width.saturating_sub(name_width + STATE_WIDTH);
-        let cell_width = match room / m.nodes().max(1) as u16 {
-            WORD_CELL.. => WORD_CELL,
-            NUMBER_CELL.. => NUMBER_CELL,
-            SYMBOL_CELL.. => SYMBOL_CELL,
-            _ => NARROW_CELL,
-        };
-        let nodes = visible_nodes(m, usize::from(room / cell_width).min(m.nodes()));
-        MatrixColumns { name_width, cell_width, nodes }
+        let cell = CellSize::widest_within(room / m.nodes().max(1) as u16);
+        let nodes = visible_nodes(m, usize::from(room / cell.width()).min(m.nodes()));
+        MatrixColumns { name_width, cell, nodes }
     }
 
     fn headings(&self, m: &Model, disputed: &[usize]) -> Vec<Line<'static>> {
         let margin = " ".repeat(usize::from(self.name_width) + 2);
         let mut lines = Vec::new();
         // Narrow columns show only the last digit of a name, so a ruler marks the tens.
-        if self.cell_width == NARROW_CELL {
+        if self.cell == CellSize::Narrow {
             let names = self.nodes.clone().map(|node| m.node_name(node));
             lines.push(m.theme.line(margin.clone() + &ruler(names), Ink::Faint));
         }
@@ -63,7 +80,7 @@ impl MatrixColumns {
             if node == m.node {
                 style = style.add_modifier(Modifier::UNDERLINED | Modifier::BOLD);
             }
-            spans.push(Span::styled(fit(m.node_name(node), self.cell_width), style));
+            spans.push(Span::styled(fit(m.node_name(node), self.cell.width()), style));
         }
         spans.push(m.theme.span(m.say(localized("  state epoch", "  状态  纪元")), Ink::Faint));
         lines.push(Line::from(spans));
@@ -81,8 +98,12 @@ impl MatrixColumns {
         ];
         let runs = beliefs.rows.get(believer).is_some_and(Option::is_some);
         for node in self.nodes.clone() {
-            let (text, ink) = content(beliefs.get(believer, node), runs, self.cell_width);
-            spans.push(theme.span(fit(&text, self.cell_width), ink));
+            let (text, ink) = match self.cell {
+                cell if runs => content(beliefs.get(believer, node), cell),
+                CellSize::Words | CellSize::Number => ("·".into(), Ink::Faint),
+                CellSize::Symbol | CellSize::Narrow => (" ".into(), Ink::Faint),
+            };
+            spans.push(theme.span(fit(&text, self.cell.width()), ink));
         }
         if let Some(own) = beliefs.get(believer, believer) {
             spans.push(match is_ok(m, believer) {
@@ -106,7 +127,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let disputed: Vec<usize> = (0..m.nodes()).filter(|&node| differ_about(m, node)).collect();
     let mut lines = vec![title(m, &disputed)];
     lines.extend(columns.headings(m, &disputed));
-    let legend = wrap(&legend(m, columns.cell_width), usize::from(area.width).saturating_sub(2));
+    let legend = wrap(&legend(m, columns.cell), usize::from(area.width).saturating_sub(2));
     let room = usize::from(area.height).saturating_sub(lines.len() + legend.len());
     lines.extend(visible_nodes(m, room.clamp(1, m.nodes())).map(|node| columns.row(m, node)));
     lines.extend(legend.iter().map(|line| m.theme.line(format!(" {line}"), Ink::Faint)));
@@ -188,15 +209,15 @@ fn title(m: &Model, disputed: &[usize]) -> Line<'static> {
 }
 
 /// Explains the symbols of cells that are this wide.
-fn legend(m: &Model, cell: u16) -> String {
+fn legend(m: &Model, cell: CellSize) -> String {
     const ALWAYS: Localized =
         localized("◉ itself   - unknown   ~ handshake", "◉ 自己   - 不认识   ~ 握手中");
     let signs = match cell {
-        WORD_CELL => localized(
+        CellSize::Words => localized(
             "M2 master with epoch 2   r replica   FAIL 1 with 1 failure report",
             "M2 纪元为 2 的主节点   r 从节点   FAIL 1 带 1 份故障报告",
         ),
-        NUMBER_CELL => localized(
+        CellSize::Number => localized(
             "M2 master with epoch 2   r replica   ? PFAIL   F1 FAIL with 1 report",
             "M2 纪元为 2 的主节点   r 从节点   ? PFAIL   F1 FAIL，带 1 份故障报告",
         ),
@@ -229,10 +250,7 @@ fn fit(text: &str, cell: u16) -> String {
     format!("{shown:<cell$}")
 }
 
-fn content(belief: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
-    if !runs {
-        return (if cell > SYMBOL_CELL { "·".into() } else { " ".into() }, Ink::Faint);
-    }
+fn content(belief: Option<Belief>, cell: CellSize) -> (String, Ink) {
     let Some(belief) = belief else { return ("-".into(), Ink::Faint) };
     if belief.is_self {
         return ("◉".into(), Ink::Faint);
@@ -246,16 +264,16 @@ fn content(belief: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
         Role::Sentinel | Role::Unknown => "-".into(),
     };
     match (belief.opinion, cell) {
-        (Opinion::Failed, WORD_CELL) => (number("FAIL "), Ink::Bad),
-        (Opinion::Failed, NUMBER_CELL) => (number("F"), Ink::Bad),
+        (Opinion::Failed, CellSize::Words) => (number("FAIL "), Ink::Bad),
+        (Opinion::Failed, CellSize::Number) => (number("F"), Ink::Bad),
         (Opinion::Failed, _) => ("█".into(), Ink::Bad),
-        (Opinion::Suspected, WORD_CELL) => (number("PFAIL "), Ink::Warn),
-        (Opinion::Suspected, NUMBER_CELL) => (number("?"), Ink::Warn),
+        (Opinion::Suspected, CellSize::Words) => (number("PFAIL "), Ink::Warn),
+        (Opinion::Suspected, CellSize::Number) => (number("?"), Ink::Warn),
         (Opinion::Suspected, _) => ("?".into(), Ink::Warn),
         (Opinion::Stranger, _) => ("~".into(), Ink::Paused),
         (Opinion::Unknown, _) => ("-".into(), Ink::Faint),
-        (Opinion::Fine, WORD_CELL) => (format!("ok {role}"), Ink::Good),
-        (Opinion::Fine, NUMBER_CELL) => (role, Ink::Good),
+        (Opinion::Fine, CellSize::Words) => (format!("ok {role}"), Ink::Good),
+        (Opinion::Fine, CellSize::Number) => (role, Ink::Good),
         (Opinion::Fine, _) => ("·".into(), Ink::Good),
     }
 }

@@ -200,22 +200,49 @@ fn outage(m: &Model, branch: usize) -> (String, Ink) {
     }
 }
 
-/// Draws the current branch and another one, aligned by time. The first difference is highlighted.
+/// One of two compared branches, with its half of the panel.
+struct BranchSide<'a> {
+    /// The index in [`Model::futures`].
+    future: usize,
+    timeline: &'a Timeline,
+    view: &'a ClusterView,
+    area: Rect,
+}
+
+/// Draws another branch on the left, and the current one on the right.
 fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) {
-    let theme = m.theme;
     let half = (area.width - 1) / 2;
-    let left = Rect { width: half, ..area };
-    let right = Rect { x: area.x + half + 1, width: area.width - half - 1, ..area };
-    let there = other.world().view(m.observer);
-    let theirs = m.other.unwrap_or_default();
-    summary(m, frame, left, theirs, m.future, other, &there);
-    summary(m, frame, right, m.future, theirs, m.timeline(), &m.shot);
+    let left = BranchSide {
+        future: m.other.unwrap_or_default(),
+        timeline: other,
+        view: &other.world().view(m.observer),
+        area: Rect { width: half, ..area },
+    };
+    let right = BranchSide {
+        future: m.future,
+        timeline: m.timeline(),
+        view: &m.shot,
+        area: Rect { x: area.x + half + 1, width: area.width - half - 1, ..area },
+    };
+    summary(m, frame, &left, right.future);
+    summary(m, frame, &right, left.future);
     let rule = Rect { x: area.x + half, width: 1, ..area };
     for row in (0..area.height).filter(|&row| row != HEADER_ROWS - 1) {
-        put(frame, rule, row, "│", theme.style(Ink::Faint));
+        put(frame, rule, row, "│", m.theme.style(Ink::Faint));
     }
-    let their_events = other.record();
-    let our_events = m.record();
+    compare_events(m, frame, area, &left, &right);
+}
+
+/// Draws the events of both branches, aligned by time. The first difference is highlighted.
+fn compare_events(
+    m: &Model,
+    frame: &mut Frame<'_>,
+    area: Rect,
+    left: &BranchSide<'_>,
+    right: &BranchSide<'_>,
+) {
+    let their_events = left.timeline.record();
+    let our_events = right.timeline.record();
     let rows = merged(their_events, our_events, |e| m.has_listed_level(e));
     let first = rows.iter().position(|row| !matches!(row, Row::Both(..)));
     let shown = usize::from(area.height.saturating_sub(HEADER_ROWS));
@@ -232,15 +259,17 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
             Row::Left(i) => (Some(&their_events[i]), None, difference),
             Row::Right(j) => (None, Some(&our_events[j]), difference),
         };
-        put_line(frame, left, y, event(m, their_event, other, mark, left.width));
-        put_line(frame, right, y, event(m, our_event, m.timeline(), mark, right.width));
+        put_line(frame, left.area, y, event(m, their_event, left, mark));
+        put_line(frame, right.area, y, event(m, our_event, right, mark));
     }
     let line = match first.map(|i| rows[i]) {
-        Some(Row::Both(i, _) | Row::Left(i)) => first_difference(m, other, &their_events[i]),
-        Some(Row::Right(j)) => first_difference(m, m.timeline(), &our_events[j]),
+        Some(Row::Both(i, _) | Row::Left(i)) => {
+            first_difference(m, left.timeline, &their_events[i])
+        }
+        Some(Row::Right(j)) => first_difference(m, right.timeline, &our_events[j]),
         None => m.say(localized(" no difference so far", " 到目前为止没有区别")).into(),
     };
-    put(frame, area, HEADER_ROWS - 1, &line, theme.style(Ink::Accent));
+    put(frame, area, HEADER_ROWS - 1, &line, m.theme.style(Ink::Accent));
 }
 
 fn first_difference(m: &Model, branch: &Timeline, event: &Event) -> String {
@@ -256,19 +285,19 @@ fn first_difference(m: &Model, branch: &Timeline, event: &Event) -> String {
 
 /// Draws a three-line summary of a branch: its name and health, its nodes, and the actions that the
 /// other branch lacks.
-fn summary(
-    m: &Model,
-    frame: &mut Frame<'_>,
-    area: Rect,
-    future: usize,
-    other: usize,
-    timeline: &Timeline,
-    view: &ClusterView,
-) {
+fn summary(m: &Model, frame: &mut Frame<'_>, side: &BranchSide<'_>, other: usize) {
+    put_line(frame, side.area, 0, branch_title(m, side));
+    put_line(frame, side.area, 1, branch_nodes(m, side));
+    let (actions, ink) = own_actions(m, side.future, other);
+    let room = usize::from(side.area.width).saturating_sub(2);
+    put(frame, side.area, 2, &format!(" {}", shorten(&actions, room)), m.theme.style(ink));
+}
+
+fn branch_title(m: &Model, side: &BranchSide<'_>) -> Line<'static> {
+    let BranchSide { future, view, area, .. } = *side;
     let theme = m.theme;
     let name = m.future_name(future);
     let (ink, dot) = health_ink(view.health.level);
-    let world = timeline.world();
     let name = shorten(name, usize::from(area.width).saturating_sub(24));
     let mut title = vec![
         Span::styled(format!(" {name} "), theme.style(Ink::Accent).reversed()),
@@ -279,9 +308,14 @@ fn summary(
             theme.span(format!(" {} {}", m.say(EPOCH), view.health.current_epoch), Ink::Text),
         );
     }
-    put_line(frame, area, 0, title);
+    Line::from(title)
+}
+
+fn branch_nodes(m: &Model, side: &BranchSide<'_>) -> Line<'static> {
+    let theme = m.theme;
+    let world = side.timeline.world();
     let mut spans = vec![Span::raw(" ")];
-    for (i, node) in view.nodes.iter().enumerate() {
+    for (i, node) in side.view.nodes.iter().enumerate() {
         let (sign, ink) = match node.slots {
             _ if node.host.is_some_and(|h| !world.process(h).runs()) => ('†', Ink::Bad),
             0 if node.role == Role::Master => ('●', Ink::Text),
@@ -294,29 +328,30 @@ fn summary(
     if let Observer::Node(_) = m.observer {
         spans.push(theme.span(m.observer_text(), Ink::Faint));
     }
-    put_line(frame, area, 1, Line::from(spans));
+    Line::from(spans)
+}
+
+fn own_actions(m: &Model, future: usize, other: usize) -> (String, Ink) {
     let done = m.own_actions(future, Some(other));
     let done: Vec<String> = done
         .iter()
         .map(|(at, a)| format!("{} {}", seconds(m.relative(*at), 3), steps::short_in(a, m.lang)))
         .collect();
-    let (done, ink) = if done.is_empty() {
+    if done.is_empty() {
         (m.say(localized("no actions", "没有操作")).to_string(), Ink::Faint)
     } else {
         (done.join(", "), Ink::Text)
-    };
-    let room = usize::from(area.width).saturating_sub(2);
-    put(frame, area, 2, &format!(" {}", shorten(&done, room)), theme.style(ink));
+    }
 }
 
 /// Returns one side of a row. `event` is `None` if only the other branch has the event.
 fn event(
     m: &Model,
     event: Option<&Event>,
-    branch: &Timeline,
+    side: &BranchSide<'_>,
     mark: RowMark,
-    width: u16,
 ) -> Vec<Span<'static>> {
+    let branch = side.timeline;
     let is_first = mark == RowMark::FirstDifference;
     let sign = m.theme.span(format!(" {}", mark.sign()), Ink::Accent);
     let Some(event) = event else { return if is_first { vec![sign] } else { Vec::new() } };
@@ -329,5 +364,5 @@ fn event(
     let text =
         format!("{:>11} {host:<6} {}", seconds(m.relative(event.at), 4), m.words_of(branch, event));
     let style = if is_first { m.theme.style(ink).bold() } else { m.theme.style(ink) };
-    vec![sign, Span::styled(shorten(&text, usize::from(width).saturating_sub(3)), style)]
+    vec![sign, Span::styled(shorten(&text, usize::from(side.area.width).saturating_sub(3)), style)]
 }

@@ -6,8 +6,9 @@ use ratatui::{Frame, layout::Rect};
 use super::{chart, padded, popup};
 use crate::trace::text::Topic;
 use crate::tui::keys::{Action, Group, KEYMAP, LINE_KEYS};
+use crate::tui::model::{Model, Overlay};
 use crate::tui::words::{self, Localized, localized};
-use crate::tui::{lesson::wrap::wrap, model::Model, theme::Ink};
+use crate::tui::{lesson::wrap::wrap, theme::Ink};
 
 /// Minimum screen width for laying out the help in two columns.
 const TWO_COLUMN_WIDTH: u16 = 110;
@@ -51,7 +52,7 @@ pub fn help_height(m: &Model) -> u16 {
 
 /// Draws the help: its first page at position 0, then all keys and a legend of the symbols.
 pub fn draw(m: &Model, frame: &mut Frame<'_>, all: Rect, position: u16) {
-    let Some(skip) = position.checked_sub(1) else {
+    let Some(skip) = position.checked_sub(Overlay::ALL_KEYS) else {
         first_page(m, frame, all);
         return;
     };

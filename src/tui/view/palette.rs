@@ -28,7 +28,7 @@ pub fn draw(palette: &CommandPalette, theme: Theme, frame: &mut Frame<'_>) {
     let rows = usize::from(inside.height) - 3;
     let skip = (palette.chosen + 1).saturating_sub(rows);
     let room = usize::from(inside.width);
-    for (row, (i, item)) in palette.shown().enumerate().skip(skip).take(rows).enumerate() {
+    for (row, (i, item)) in palette.found.iter().enumerate().skip(skip).take(rows).enumerate() {
         let chosen = i == palette.chosen;
         let key =
             format!("{}{}", item.key, " ".repeat(SHORTCUT_WIDTH.saturating_sub(width(&item.key))));
