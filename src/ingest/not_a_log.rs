@@ -89,4 +89,3 @@ fn is_pid_and_role(word: &str) -> bool {
     let Some((pid, role)) = word.split_once(':') else { return false };
     pid.parse::<u32>().is_ok() && matches!(role, "M" | "S" | "X" | "C")
 }
-

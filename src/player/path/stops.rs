@@ -88,4 +88,3 @@ fn closing_stops(lesson: &Lesson, staging: &Staging) -> Vec<Stop> {
     }
     rest
 }
-
