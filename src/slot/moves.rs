@@ -70,21 +70,8 @@ pub fn plan_moves(
     choice: Choice,
 ) -> MovePlan {
     let mut load: Vec<u64> = masters.iter().map(|set| tally.of(set).by(measure)).collect();
-    // The slots that each master can give away, sorted by load or by slot number.
-    let mut owned: Vec<Vec<(u64, u16)>> = Vec::new();
-    for set in masters {
-        let mut slots = Vec::new();
-        for slot in set.iter() {
-            let weight = tally.slot(slot).by(measure);
-            match choice {
-                Choice::Lowest => slots.push((u64::from(slot), slot)),
-                Choice::Any if weight > 0 => slots.push((weight, slot)),
-                Choice::Any => {}
-            }
-        }
-        slots.sort_unstable();
-        owned.push(slots);
-    }
+    let mut owned =
+        Vec::from_iter(masters.iter().map(|set| movable_slots(tally, set, measure, choice)));
     let n = masters.len().max(1) as u64;
     let total: u64 = load.iter().sum();
     let mean = total / n;
@@ -106,11 +93,10 @@ pub fn plan_moves(
         let pick = match choice {
             Choice::Lowest => 0,
             Choice::Any => {
-                owned[from].partition_point(|(load, _)| *load <= wanted).saturating_sub(1)
+                owned[from].partition_point(|slot| slot.weight <= wanted).saturating_sub(1)
             }
         };
-        let Some(&(_, slot)) = owned[from].get(pick) else { break };
-        let weight = tally.slot(slot).by(measure);
+        let Some(&WeighedSlot { slot, weight }) = owned[from].get(pick) else { break };
         if weight >= gap {
             break;
         }
@@ -120,6 +106,29 @@ pub fn plan_moves(
         moves.push(Move { slot, from, to, load: weight });
     }
     MovePlan { reached: is_balanced(&load), moves, after: load, at_least: over.max(under) }
+}
+
+struct WeighedSlot {
+    slot: u16,
+    weight: u64,
+}
+
+/// Returns the slots that a master can give away, the lowest or the lightest first.
+fn movable_slots(
+    tally: &Tally,
+    set: &SlotSet,
+    measure: Measure,
+    choice: Choice,
+) -> Vec<WeighedSlot> {
+    let mut slots = Vec::new();
+    for slot in set.iter() {
+        slots.push(WeighedSlot { slot, weight: tally.slot(slot).by(measure) });
+    }
+    if choice == Choice::Any {
+        slots.retain(|slot| slot.weight > 0);
+        slots.sort_by_key(|slot| slot.weight);
+    }
+    slots
 }
 
 #[cfg(test)]
