@@ -68,7 +68,24 @@ impl Model {
     pub(super) fn must_wait(&self, key: KeyEvent) -> bool {
         let is_text = self.is_for_prompt(key);
         let action = if is_text { None } else { keys::action(key) };
-        let acts = match &self.overlay {
+        let has_queue = self.playback.has_queued_keys();
+        // Behind queued keys, a letter may turn out to be part of a command.
+        let may_be_text = has_queue && self.has_prompt();
+        if action == Some(Action::Quit) && !may_be_text {
+            return false;
+        }
+        if self.is_finishing_command() {
+            return true;
+        }
+        let is_busy = self.is_seeking() || self.is_forming_for_prompt();
+        is_busy && (has_queue || self.key_changes_run(key, action))
+    }
+
+    fn key_changes_run(&self, key: KeyEvent, action: Option<Action>) -> bool {
+        if keys::line(key).is_some() {
+            return true;
+        }
+        match &self.overlay {
             Overlay::Asking(Ask::Console, _) => key.code == KeyCode::Enter,
             Overlay::Acts => true,
             Overlay::None | Overlay::Why => {
@@ -78,14 +95,7 @@ impl Model {
                 )
             }
             _ => false,
-        };
-        let acts = acts || keys::line(key).is_some();
-        let is_busy = self.is_seeking() || self.is_forming_for_prompt();
-        let is_behind_seek = is_busy && (acts || self.playback.has_queued_keys());
-        // Behind queued keys, a letter may turn out to be part of a command.
-        let is_letter = self.has_prompt() && self.playback.has_queued_keys();
-        (is_behind_seek || self.is_finishing_command())
-            && (is_letter || action != Some(Action::Quit))
+        }
     }
 
     /// Whether a key is text input or selects from a menu.
