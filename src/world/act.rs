@@ -115,7 +115,7 @@ impl World {
             Action::Command { node, words } => {
                 if let Some(h) = self.running(node) {
                     let words: Vec<String> =
-                        words.iter().map(|w| self.with_placeholders_filled(w)).collect();
+                        words.iter().map(|w| self.fill_whole_placeholder(w)).collect();
                     let words: Vec<&str> = words.iter().map(String::as_str).collect();
                     self.leave_blocked_connection(h);
                     self.send_as_operator(h, &words);

@@ -57,14 +57,14 @@ impl World {
     pub(crate) fn fill_placeholders(&self, word: &str) -> String {
         let fill = |part: &str| {
             let (before, name) = part.split_at(part.find('{').unwrap_or(part.len()));
-            before.to_string() + &self.with_placeholders_filled(name)
+            before.to_string() + &self.fill_whole_placeholder(name)
         };
         word.split_inclusive('}').map(fill).collect()
     }
 
     /// Replaces a word such as `{n3.id}` or `{n3.ip}` with the current node id or address of n3.
     /// Returns other words unchanged.
-    pub(super) fn with_placeholders_filled(&self, word: &str) -> String {
+    pub(super) fn fill_whole_placeholder(&self, word: &str) -> String {
         let name = word.strip_prefix('{').and_then(|w| w.strip_suffix(".ip}"));
         if let Some(host) = name.and_then(|name| self.host(name)) {
             return self.hosts[host].address().to_string();
