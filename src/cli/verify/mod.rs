@@ -194,8 +194,8 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
     wall_clock::one(args, &scenario, &source)
 }
 
-/// Opens the folder for the real trials of a scenario, and returns those that it has. `server` is the
-/// setting that names the program.
+/// Opens the folder for the real trials of a scenario, and returns those that it has. `server` is
+/// the setting that names the program.
 fn open_store(
     args: &VerifyArgs,
     dir: &Path,
