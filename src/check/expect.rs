@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use super::wording::{Wording, worded};
-use super::{happening::Pattern, judge::list, ledger::Cause};
+use super::wording::{Wording, list, worded};
+use super::{happening::Pattern, ledger::Cause};
 use crate::base::{Dur, Lang, Localized, listed, localized, tr};
 use crate::report::grouped;
 use crate::slot::SlotSet;
@@ -74,6 +74,12 @@ impl Count {
     }
 }
 
+impl fmt::Display for Count {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.describe(Lang::En))
+    }
+}
+
 /// A count of writes that a scenario can check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum WriteCount {
@@ -136,12 +142,6 @@ impl WriteCount {
             Count::AtLeast(_) => tr!(lang, "at least {number} {noun}", "至少 {number} 次{noun}"),
             Count::AtMost(_) => tr!(lang, "at most {number} {noun}", "最多 {number} 次{noun}"),
         }
-    }
-}
-
-impl fmt::Display for Count {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.describe(Lang::En))
     }
 }
 
@@ -293,30 +293,7 @@ impl Expect {
                 let epoch = want.describe(lang);
                 tr!(lang, "currentEpoch of {node} is {epoch}", "{node} 的 currentEpoch 是 {epoch}")
             }
-            Expect::Failover { of, by, within } => {
-                let by = if by.is_empty() {
-                    tr!(lang, "a replica", "某个从节点")
-                } else {
-                    by.join(localized(" or ", " 或 ").get(lang))
-                };
-                match within {
-                    Some(limit) => {
-                        let limit = wording.time(*limit);
-                        worded!(
-                            wording,
-                            "{by} takes over the slots of {of} within {limit} of its fault",
-                            "{by} replaces {of} within {limit} of its fault",
-                            "{by} 在故障后 {limit} 之内取代 {of}"
-                        )
-                    }
-                    None => worded!(
-                        wording,
-                        "{by} takes over the slots of {of}",
-                        "{by} replaces {of}",
-                        "{by} 取代 {of}"
-                    ),
-                }
-            }
+            Expect::Failover { of, by, within } => describe_failover(of, by, *within, wording),
             Expect::NoFailover { of: Some(of) } => {
                 worded!(
                     wording,
@@ -377,24 +354,7 @@ impl Expect {
                     "{node} 认为集群{health}"
                 )
             }
-            Expect::RedisCli { exit, prints } => match (exit, prints) {
-                (None, None) => tr!(lang, "redis-cli is done", "redis-cli 已结束"),
-                (Some(code), None) => tr!(
-                    lang,
-                    "redis-cli is done with exit code {code}",
-                    "redis-cli 已结束，退出码 {code}"
-                ),
-                (None, Some(text)) => tr!(
-                    lang,
-                    "redis-cli is done and printed {text}",
-                    "redis-cli 已结束，并打印 {text}"
-                ),
-                (Some(code), Some(text)) => tr!(
-                    lang,
-                    "redis-cli is done with exit code {code} and printed {text}",
-                    "redis-cli 已结束，退出码 {code}，并打印 {text}"
-                ),
-            },
+            Expect::RedisCli { exit, prints } => describe_redis_cli(*exit, prints.as_deref(), lang),
             Expect::Reply { node, want } => {
                 let reply = match want {
                     ReplyWanted::Is(t) => t.clone(),
@@ -417,6 +377,49 @@ impl Expect {
                 "所有运行中的节点对槽和角色的视图一致"
             ),
         }
+    }
+}
+
+fn describe_failover(of: &str, by: &[String], within: Option<Dur>, wording: Wording) -> String {
+    let lang = wording.lang();
+    let by = if by.is_empty() {
+        tr!(lang, "a replica", "某个从节点")
+    } else {
+        by.join(localized(" or ", " 或 ").get(lang))
+    };
+    match within {
+        Some(limit) => {
+            let limit = wording.time(limit);
+            worded!(
+                wording,
+                "{by} takes over the slots of {of} within {limit} of its fault",
+                "{by} replaces {of} within {limit} of its fault",
+                "{by} 在故障后 {limit} 之内取代 {of}"
+            )
+        }
+        None => worded!(
+            wording,
+            "{by} takes over the slots of {of}",
+            "{by} replaces {of}",
+            "{by} 取代 {of}"
+        ),
+    }
+}
+
+fn describe_redis_cli(exit: Option<u8>, prints: Option<&str>, lang: Lang) -> String {
+    match (exit, prints) {
+        (None, None) => tr!(lang, "redis-cli is done", "redis-cli 已结束"),
+        (Some(code), None) => {
+            tr!(lang, "redis-cli is done with exit code {code}", "redis-cli 已结束，退出码 {code}")
+        }
+        (None, Some(text)) => {
+            tr!(lang, "redis-cli is done and printed {text}", "redis-cli 已结束，并打印 {text}")
+        }
+        (Some(code), Some(text)) => tr!(
+            lang,
+            "redis-cli is done with exit code {code} and printed {text}",
+            "redis-cli 已结束，退出码 {code}，并打印 {text}"
+        ),
     }
 }
 

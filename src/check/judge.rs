@@ -1,23 +1,24 @@
-//! Checks whether an expectation holds in the current state of a world.
+//! Checks whether an expectation holds in the current state of a world. `observation` has the words
+//! for what it finds.
 
-use super::agreement::{Disagreement, disagreement};
-use super::expect::{
-    Count, Expect, ReplyWanted, Role, SlotsWanted, WriteCount, WritesWanted, describe_event,
-    refusal_name,
-};
+use super::agreement::disagreement;
+use super::expect::{Count, Expect, ReplyWanted, Role, SlotsWanted, WritesWanted};
 use super::happening::Pattern;
 use super::ledger::{Book, Ledger, ledger};
 use super::nodes::{
     events_on, first_fault, last_fault, last_reply, promotions, role_of, running_nodes, server,
 };
-use super::wording::{Wording, worded};
+use super::observation::{
+    FaultTiming, NodeAnswer, NodeReport, Observation, SeenFailover, ToolOutcome,
+};
+use super::wording::Wording;
 use super::{Expectation, Verdict};
-use crate::base::{Dur, Lang, Localized, SimTime, localized, tr};
+use crate::base::{Dur, Lang};
 use crate::redis::bus::Bus;
 use crate::redis::data::keyspace::Object;
 use crate::redis::repl::LinkState;
 use crate::redis::server::Server;
-use crate::trace::{CantFailover, Event, Fact, HostId};
+use crate::trace::{CantFailover, Fact, HostId};
 use crate::world::World;
 use crate::world::probe::promotions::Promotion;
 
@@ -34,265 +35,201 @@ pub(crate) fn judge_in(
     expectation: &Expectation,
     wording: Wording,
 ) -> Verdict {
-    let Evaluation { ok, seen } = evaluate(w, book, &expectation.expect, wording);
+    let Evaluation { ok, seen } = evaluate(w, book, &expectation.expect, wording.lang());
     Verdict {
         at: expectation.at,
         line: expectation.line,
         text: expectation.expect.describe(wording),
         ok,
-        seen,
+        seen: seen.describe(w, wording),
     }
 }
 
-struct Evaluation {
-    /// Whether the expectation holds.
-    ok: bool,
-    /// Describes the actual state.
-    seen: String,
+pub(super) fn holds(w: &World, book: &Book, expect: &Expect) -> bool {
+    evaluate(w, book, expect, Lang::En).ok
 }
 
-impl Evaluation {
-    fn new(ok: bool, seen: String) -> Evaluation {
+struct Evaluation<'a> {
+    /// Whether the expectation holds.
+    ok: bool,
+    seen: Observation<'a>,
+}
+
+impl<'a> Evaluation<'a> {
+    fn new(ok: bool, seen: Observation<'a>) -> Self {
         Evaluation { ok, seen }
     }
 
-    fn met(seen: String) -> Evaluation {
+    fn met(seen: Observation<'a>) -> Self {
         Evaluation { ok: true, seen }
     }
 
-    fn unmet(seen: String) -> Evaluation {
+    fn unmet(seen: Observation<'a>) -> Self {
         Evaluation { ok: false, seen }
     }
 }
 
-const DOWN: Localized = localized("it is down", "它没有运行");
-/// A verdict for people names this many of the nodes that do not meet an expectation.
-const MAX_NAMED_NODES: usize = 3;
-/// The number of characters that a verdict quotes from a reply.
-const MAX_QUOTED_REPLY: usize = 200;
-const NO_NODE: Localized = localized("no node is running", "没有节点在运行");
-
-/// Joins items with the language's list separator.
-pub(super) fn list(items: &[String], lang: Lang) -> String {
-    items.join(localized(", ", "，").get(lang))
-}
-
-pub(super) fn holds(w: &World, book: &Book, expect: &Expect) -> bool {
-    evaluate(w, book, expect, Wording::Stored).ok
-}
-
-fn evaluate(w: &World, book: &Book, expect: &Expect, wording: Wording) -> Evaluation {
-    let lang = wording.lang();
+/// `lang` is the language in which a node's health lists its issues.
+fn evaluate<'a>(w: &'a World, book: &Book, expect: &'a Expect, lang: Lang) -> Evaluation<'a> {
     match expect {
-        Expect::ClusterState { node, ok } => {
-            judge_each_node(w, node.as_deref(), wording, says, |_, bus| {
-                let state = if bus.state_ok { "ok" } else { "fail" };
-                Evaluation::new(bus.state_ok == *ok, state.into())
+        Expect::ClusterState { node, ok } => judge_each_node(w, node.as_deref(), |_, bus| {
+            (bus.state_ok == *ok, NodeAnswer::ClusterState { ok: bus.state_ok })
+        }),
+        Expect::Epoch { node, want } => judge_each_node(w, node.as_deref(), |_, bus| {
+            (want.holds(bus.current_epoch), NodeAnswer::Epoch(bus.current_epoch))
+        }),
+        Expect::Health { node, overall } => {
+            judge_each_node(w, node.as_deref(), |host, _| match w.health_in(host, lang) {
+                Some(health) => (health.overall == *overall, NodeAnswer::Health(health)),
+                None => (false, NodeAnswer::Silence),
             })
         }
-        Expect::Epoch { node, want } => {
-            judge_each_node(w, node.as_deref(), wording, says, |_, bus| {
-                Evaluation::new(want.holds(bus.current_epoch), bus.current_epoch.to_string())
-            })
-        }
-        Expect::Role { node, .. } if w.host(node).is_some_and(|h| w.sentinel(h).is_some()) => {
-            Evaluation::unmet(tr!(lang, "it is a running sentinel", "它是正在运行的哨兵"))
-        }
-        Expect::Role { node, role } => {
-            let is = role_of(w, node);
-            let ok = *role == is || matches!((role, &is), (Role::Replica, Role::ReplicaOf(_)));
-            Evaluation::new(ok, tr!(lang, "it is {}", "它{}", is.text(lang)))
-        }
-        Expect::Slots { node, want } => judge_slots(w, node, want, lang),
-        Expect::Failover { of, by, within } => judge_failover(w, of, by, *within, wording),
-        Expect::NoFailover { of } => judge_no_failover(w, of.as_deref(), wording),
-        Expect::Refused { node, why } => judge_refusal(w, node, *why, wording),
-        Expect::Migrated { node, to } => judge_migration(w, node, to.as_deref(), lang),
         Expect::Knows { who, node, knows } => {
             let Some(id) = w.host(node).and_then(|h| w.node_id(h)) else {
-                let seen = tr!(lang, "{node} never had a node ID", "{node} 从未有过节点 ID");
-                return Evaluation::new(!knows, seen);
+                return Evaluation::new(!knows, Observation::NoNodeId { node });
             };
-            judge_each_node(w, who.as_deref(), wording, does, |_, bus| {
-                let found = bus.find(id).is_some();
-                let seen = if found {
-                    localized("knows it", "认识它")
-                } else {
-                    localized("does not know it", "不认识它")
-                };
-                Evaluation::new(found == *knows || bus.me().id == id, seen.get(lang).to_string())
+            judge_each_node(w, who.as_deref(), |_, bus| {
+                let is_known = bus.find(id).is_some();
+                (is_known == *knows || bus.me().id == id, NodeAnswer::Peer { is_known })
             })
         }
-        Expect::Writes(want) => judge_writes(w, book, want, wording),
-        Expect::Link { node, up } => judge_link(w, node, *up, lang),
-        Expect::Key { node, key, value } => judge_key(w, node, key, value.as_deref(), lang),
-        Expect::Health { node, overall } => {
-            judge_each_node(w, node.as_deref(), wording, says, |host, _| {
-                match w.health_in(host, lang) {
-                    None => {
-                        Evaluation::unmet(worded!(wording, "it does not answer", "nothing", "为空"))
-                    }
-                    Some(health) => Evaluation::new(health.overall == *overall, health.text(lang)),
-                }
-            })
+        Expect::Role { node, role } => judge_role(w, node, role),
+        Expect::Slots { node, want } => judge_slots(w, node, want),
+        Expect::Failover { of, by, within } => judge_failover(w, of, by, *within),
+        Expect::NoFailover { of } => judge_no_failover(w, of.as_deref()),
+        Expect::Refused { node, why } => judge_refusal(w, node, *why),
+        Expect::Migrated { node, to } => judge_migration(w, node, to.as_deref()),
+        Expect::Writes(want) => judge_writes(w, book, want),
+        Expect::Link { node, up } => {
+            let Evaluation { ok: is_up, seen } = judge_link_up(w, node);
+            Evaluation::new(is_up == *up, seen)
         }
-        Expect::RedisCli { exit, prints } => judge_redis_cli(w, *exit, prints.as_deref(), lang),
-        Expect::Reply { node, want } => judge_reply(w, node, want, lang),
-        Expect::Happened { what, times, since } => judge_happened(w, what, *times, *since, wording),
-        Expect::Order(patterns) => judge_order(w, patterns, wording),
-        Expect::Agreement => judge_agreement(w, lang),
-    }
-}
-
-fn judge_no_failover(w: &World, of: Option<&str>, wording: Wording) -> Evaluation {
-    let lang = wording.lang();
-    let found = promotions(w, of);
-    let seen = match found.first() {
-        None => tr!(lang, "there was none", "没有发生"),
-        Some(first) => {
-            let winner = w.names.host_name(first.winner);
-            let time = time_since_formed(w, first.at, wording);
-            tr!(lang, "{winner} was promoted at {time}", "{winner} 在 {time} 升为主节点")
-        }
-    };
-    Evaluation::new(found.is_empty(), seen)
-}
-
-fn judge_refusal(w: &World, node: &str, why: CantFailover, wording: Wording) -> Evaluation {
-    let lang = wording.lang();
-    let reason = |e: &Event| if let Fact::CantFailover { why } = e.fact { Some(why) } else { None };
-    let ok = events_on(w, node).any(|e| reason(e) == Some(why));
-    let name = |why| match wording {
-        Wording::Stored => format!("{why:?}"),
-        Wording::People(_) => refusal_name(why).into(),
-    };
-    let said: Vec<String> = events_on(w, node).filter_map(reason).map(name).collect();
-    let seen = if said.is_empty() {
-        tr!(lang, "it logged no reason", "它没有记录原因")
-    } else {
-        tr!(lang, "it logged {}", "它记录了 {}", list(&said, lang))
-    };
-    Evaluation::new(ok, seen)
-}
-
-fn judge_migration(w: &World, node: &str, to: Option<&str>, lang: Lang) -> Evaluation {
-    let target = |e: &Event| {
-        if let Fact::MigratingTo { master } = e.fact { Some(master) } else { None }
-    };
-    let moves: Vec<String> =
-        events_on(w, node).filter_map(target).map(|to| w.names.nick(to)).collect();
-    let ok = to.map_or(!moves.is_empty(), |to| moves.iter().any(|moved| moved == to));
-    let seen = if moves.is_empty() {
-        tr!(lang, "it stayed", "它没有迁移")
-    } else {
-        tr!(lang, "it moved to {}", "它迁移到了 {}", list(&moves, lang))
-    };
-    Evaluation::new(ok, seen)
-}
-
-fn judge_link(w: &World, node: &str, up: bool, lang: Lang) -> Evaluation {
-    let Some(Server { repl, .. }) = server(w, node) else {
-        return Evaluation::new(!up, DOWN.get(lang).into());
-    };
-    let host = w.host(node);
-    if host.is_some_and(|host| w.hosts[host].paused) {
-        return Evaluation::new(!up, tr!(lang, "its process is paused", "它的进程已暂停"));
-    }
-    if !repl.is_replica() {
-        return Evaluation::new(!up, tr!(lang, "it has no master", "它没有主节点"));
-    }
-    let seen = match host.and_then(|host| w.trouble_of(host)) {
-        Some(trouble) => tr!(lang, "it has {trouble}", "它有 {trouble}"),
-        None => tr!(lang, "the state of the link is {:?}", "链路的状态是 {:?}", repl.state),
-    };
-    let is_up = repl.state == LinkState::Connected;
-    Evaluation::new(is_up == up, seen)
-}
-
-fn judge_key(w: &World, node: &str, key: &str, value: Option<&str>, lang: Lang) -> Evaluation {
-    match w.host(node).and_then(|host| w.db(host)) {
-        None => Evaluation::unmet(DOWN.get(lang).to_string()),
-        Some(db) => match (db.get(key.as_bytes()), value) {
-            (None, want) => {
-                Evaluation::new(want.is_none(), tr!(lang, "there is no such key", "没有这个键"))
-            }
-            (Some(Object::String(is)), want) => {
-                let is = String::from_utf8_lossy(is);
-                Evaluation::new(want == Some(&*is), tr!(lang, "it is {is}", "它是 {is}"))
-            }
-            (Some(other), _) => {
-                Evaluation::unmet(tr!(lang, "it is a {}", "它是 {}", other.kind().name()))
-            }
+        Expect::Key { node, key, value } => judge_key(w, node, key, value.as_deref()),
+        Expect::RedisCli { exit, prints } => judge_redis_cli(w, *exit, prints.as_deref()),
+        Expect::Reply { node, want } => judge_reply(w, node, want),
+        Expect::Happened { what, times, since } => judge_happened(w, what, *times, *since),
+        Expect::Order(patterns) => judge_order(w, patterns),
+        Expect::Agreement => match disagreement(w) {
+            Some(found) => Evaluation::unmet(Observation::Disagreement(found)),
+            None => Evaluation::met(Observation::Agreement),
         },
     }
 }
 
-fn judge_reply(w: &World, node: &str, want: &ReplyWanted, lang: Lang) -> Evaluation {
-    let Some(text) = last_reply(w, node) else {
-        return Evaluation::unmet(tr!(
-            lang,
-            "it has not answered any command",
-            "它还没有响应过任何命令"
-        ));
-    };
-    let ok = match want {
-        ReplyWanted::Is(t) => t == text,
-        ReplyWanted::StartsWith(t) => text.starts_with(t.as_str()),
-        ReplyWanted::Contains(t) => text.contains(t.as_str()),
-    };
-    let reply: String = text.chars().take(MAX_QUOTED_REPLY).collect();
-    Evaluation::new(ok, tr!(lang, "it replied {reply}", "它返回 {reply}"))
-}
-
-fn judge_happened(
-    w: &World,
-    what: &Pattern,
-    times: Count,
-    since: Option<Dur>,
-    wording: Wording,
-) -> Evaluation {
-    let lang = wording.lang();
-    let from = w.formed_at.unwrap_or_default() + since.unwrap_or_default();
-    let found: Vec<&Event> =
-        w.trace.events.iter().filter(|e| e.at >= from && what.matches(w, e)).collect();
-    let seen = match found.first() {
-        None => tr!(lang, "it did not happen", "没有发生"),
-        Some(e) => {
-            let time = time_since_formed(w, e.at, wording);
-            match found.len() {
-                1 => worded!(
-                    wording,
-                    "1 times, first at {time}",
-                    "it happened once, at {time}",
-                    "它在 {time} 发生了一次"
-                ),
-                count => worded!(
-                    wording,
-                    "{count} times, first at {time}",
-                    "it happened {count} times, first at {time}",
-                    "它发生了 {count} 次，第一次在 {time}"
-                ),
-            }
+/// Checks one node, or all running nodes. `check` returns whether a node meets the expectation,
+/// and its answer.
+fn judge_each_node<'a>(
+    w: &'a World,
+    node: Option<&'a str>,
+    check: impl Fn(HostId, &Bus) -> (bool, NodeAnswer),
+) -> Evaluation<'a> {
+    if let Some(node) = node {
+        let Some((ok, answer)) = w.host(node).and_then(|h| Some(check(h, w.bus(h)?))) else {
+            return Evaluation::unmet(Observation::Down);
+        };
+        return Evaluation::new(ok, Observation::OneNode(NodeReport { node, answer }));
+    }
+    if running_nodes(w).next().is_none() {
+        return Evaluation::unmet(Observation::NoNodes);
+    }
+    let mut wrong = Vec::new();
+    for (host, bus) in running_nodes(w) {
+        let (ok, answer) = check(host, bus);
+        if !ok {
+            wrong.push(NodeReport { node: w.names.host_name(host), answer });
         }
+    }
+    Evaluation::new(wrong.is_empty(), Observation::DifferingNodes(wrong))
+}
+
+fn judge_role(w: &World, node: &str, want: &Role) -> Evaluation<'static> {
+    if w.host(node).is_some_and(|host| w.sentinel(host).is_some()) {
+        return Evaluation::unmet(Observation::Sentinel);
+    }
+    let role = role_of(w, node);
+    let ok = *want == role || matches!((want, &role), (Role::Replica, Role::ReplicaOf(_)));
+    Evaluation::new(ok, Observation::Role(role))
+}
+
+fn judge_slots<'a>(w: &'a World, node: &str, want: &SlotsWanted) -> Evaluation<'a> {
+    let Some(bus) = w.host(node).and_then(|h| w.bus(h)) else {
+        return Evaluation::unmet(Observation::Down);
     };
-    Evaluation::new(times.holds(found.len() as u64), seen)
+    let claim = bus.me().slots;
+    match want {
+        SlotsWanted::Count(count) => {
+            let owned = w.names.claim_len(claim);
+            Evaluation::new(count.holds(owned.into()), Observation::SlotCount(owned))
+        }
+        SlotsWanted::These(set) => {
+            let slots = w.names.slots(claim);
+            Evaluation::new(**slots == **set, Observation::Slots(slots))
+        }
+    }
 }
 
-/// Formats a time as whole milliseconds since the deployment was formed.
-fn time_since_formed(w: &World, at: SimTime, wording: Wording) -> String {
-    wording.time(Dur::ms(w.since_formed(at).max(0) as u64 / 1000))
+fn judge_failover<'a>(
+    w: &'a World,
+    of: &'a str,
+    by: &[String],
+    within: Option<Dur>,
+) -> Evaluation<'a> {
+    let mut failovers = Vec::new();
+    for Promotion { at, winner, .. } in promotions(w, Some(of)) {
+        let timing = match (last_fault(w, of, at), first_fault(w, of, at)) {
+            (Some(fault), _) => FaultTiming::After(at.since(fault)),
+            (None, Some(fault)) => FaultTiming::Before(fault.since(at)),
+            (None, None) => FaultTiming::NoFault,
+        };
+        failovers.push(SeenFailover { winner: w.names.host_name(winner), timing });
+    }
+    if failovers.is_empty() {
+        return Evaluation::unmet(Observation::NotReplaced { of });
+    }
+    let ok = failovers.iter().any(|failover| {
+        within.is_none_or(|limit| failover.timing.is_within(limit))
+            && (by.is_empty() || by.iter().any(|name| name == failover.winner))
+    });
+    Evaluation::new(ok, Observation::Failovers(failovers))
 }
 
-fn judge_writes(w: &World, book: &Book, want: &WritesWanted, wording: Wording) -> Evaluation {
+fn judge_no_failover<'a>(w: &'a World, of: Option<&str>) -> Evaluation<'a> {
+    match promotions(w, of).first() {
+        Some(first) => {
+            let winner = w.names.host_name(first.winner);
+            Evaluation::unmet(Observation::Promotion { winner, at: first.at })
+        }
+        None => Evaluation::met(Observation::NoPromotion),
+    }
+}
+
+fn judge_refusal(w: &World, node: &str, want: CantFailover) -> Evaluation<'static> {
+    let mut reasons = Vec::new();
+    for event in events_on(w, node) {
+        if let Fact::CantFailover { why } = event.fact {
+            reasons.push(why);
+        }
+    }
+    Evaluation::new(reasons.contains(&want), Observation::Refusals(reasons))
+}
+
+fn judge_migration(w: &World, node: &str, to: Option<&str>) -> Evaluation<'static> {
+    let mut masters = Vec::new();
+    for event in events_on(w, node) {
+        if let Fact::MigratingTo { master } = event.fact {
+            masters.push(w.names.nick(master));
+        }
+    }
+    let ok = masters.iter().any(|master| to.is_none_or(|to| master == to));
+    Evaluation::new(ok, Observation::MovedTo(masters))
+}
+
+fn judge_writes<'a>(w: &World, book: &Book, want: &'a WritesWanted) -> Evaluation<'a> {
     let ledger = ledger(w, book, want.client.as_deref());
     let wrong = unmet_counts(&ledger, want);
     let ok = wrong.conditions().next().is_none() && wrong.lost_by.is_empty();
-    let seen = match wording {
-        Wording::Stored => stored_counts(&ledger, want),
-        Wording::People(lang) if ok => want.clause(lang),
-        Wording::People(lang) => wrong.clause(lang),
-    };
-    Evaluation::new(ok, seen)
+    let unmet = if ok { None } else { Some(Box::new(wrong)) };
+    Evaluation::new(ok, Observation::Writes { want, ledger, unmet })
 }
 
 /// Returns the actual value of each count that does not meet its condition.
@@ -313,216 +250,90 @@ fn unmet_counts(ledger: &Ledger, want: &WritesWanted) -> WritesWanted {
     wrong
 }
 
-fn stored_counts(ledger: &Ledger, want: &WritesWanted) -> String {
-    let mut stored = Vec::new();
-    for what in WriteCount::ALL {
-        // A breakdown of lost writes by cause means little without all counts.
-        if want.counts[what.index()].is_some() || !want.lost_by.is_empty() {
-            stored.push(format!("{} {}", ledger.count(what), what.name()));
+fn judge_link_up(w: &World, node: &str) -> Evaluation<'static> {
+    let (Some(host), Some(Server { repl, .. })) = (w.host(node), server(w, node)) else {
+        return Evaluation::unmet(Observation::Down);
+    };
+    if w.hosts[host].paused {
+        return Evaluation::unmet(Observation::Paused);
+    }
+    if !repl.is_replica() {
+        return Evaluation::unmet(Observation::NoMaster);
+    }
+    let seen = w.trouble_of(host).map_or(Observation::Link(repl.state), Observation::LinkTrouble);
+    Evaluation::new(repl.state == LinkState::Connected, seen)
+}
+
+fn judge_key(w: &World, node: &str, key: &str, want: Option<&str>) -> Evaluation<'static> {
+    let Some(db) = w.host(node).and_then(|host| w.db(host)) else {
+        return Evaluation::unmet(Observation::Down);
+    };
+    match db.get(key.as_bytes()) {
+        None => Evaluation::new(want.is_none(), Observation::NoKey),
+        Some(Object::String(bytes)) => {
+            let value = String::from_utf8_lossy(bytes).into_owned();
+            Evaluation::new(want == Some(value.as_str()), Observation::Value(value))
         }
+        Some(other) => Evaluation::unmet(Observation::OtherType(other.kind().name())),
     }
-    if !want.lost_by.is_empty() {
-        stored.extend(ledger.lost_by_cause.iter().map(|(by, n)| format!("{n} {}", by.name())));
-    }
-    list(&stored, Lang::En)
-}
-
-fn says(node: &str, answer: &str, lang: Lang) -> String {
-    tr!(lang, "{node} says {answer}", "{node} 报告 {answer}")
-}
-
-fn does(node: &str, action: &str, lang: Lang) -> String {
-    tr!(lang, "{node} {action}", "{node} {action}")
-}
-
-/// Checks one node, or all running nodes. On failure, the answer names the offending nodes.
-/// `clause` joins the name of a node and its answer.
-fn judge_each_node(
-    w: &World,
-    node: Option<&str>,
-    wording: Wording,
-    clause: fn(&str, &str, Lang) -> String,
-    check: impl Fn(HostId, &Bus) -> Evaluation,
-) -> Evaluation {
-    let lang = wording.lang();
-    if let Some(name) = node {
-        return match w.host(name).and_then(|h| Some(check(h, w.bus(h)?))) {
-            Some(evaluation) if wording == Wording::Stored => evaluation,
-            Some(Evaluation { ok, seen }) => Evaluation::new(ok, clause(name, &seen, lang)),
-            None => Evaluation::unmet(DOWN.get(lang).into()),
-        };
-    }
-    if running_nodes(w).next().is_none() {
-        return Evaluation::unmet(NO_NODE.get(lang).into());
-    }
-    let mut wrong = Vec::new();
-    for (host, bus) in running_nodes(w) {
-        let Evaluation { ok, seen } = check(host, bus);
-        if !ok {
-            let name = w.names.host_name(host);
-            wrong.push(match wording {
-                Wording::Stored => format!("{name}: {seen}"),
-                Wording::People(lang) => clause(name, &seen, lang),
-            });
-        }
-    }
-    if wrong.is_empty() {
-        return Evaluation::met(tr!(lang, "all of them", "全部如此"));
-    }
-    if wording != Wording::Stored && wrong.len() > MAX_NAMED_NODES {
-        let first = &wrong[0];
-        let count = wrong.len();
-        return Evaluation::unmet(tr!(
-            lang,
-            "{first} ({count} nodes differ)",
-            "{first}（共 {count} 个节点不符）"
-        ));
-    }
-    Evaluation::unmet(list(&wrong, lang))
 }
 
 /// Checks the exit code and the output of the last run of redis-cli.
-fn judge_redis_cli(w: &World, exit: Option<u8>, prints: Option<&str>, lang: Lang) -> Evaluation {
+fn judge_redis_cli<'a>(w: &'a World, exit: Option<u8>, prints: Option<&str>) -> Evaluation<'a> {
     let Some(tool) = w.tools().last() else {
-        return Evaluation::unmet(tr!(lang, "it was never run", "从未运行过"));
+        return Evaluation::unmet(Observation::ToolNeverRun);
     };
-    let nothing = || tr!(lang, "nothing", "没有输出");
-    let last = tool.output().last().map_or_else(nothing, |l| l.to_string());
-    let Some(code) = tool.exit_code() else {
-        let seen =
-            tr!(lang, "it is still running; its last line: {last}", "还在运行；最后一行：{last}");
-        return Evaluation::unmet(seen);
+    let output = tool.output();
+    let outcome = match tool.exit_code() {
+        None => ToolOutcome::Running,
+        Some(code) if exit.is_some_and(|want| want != code) => {
+            // Search the whole output, because the error may be far above the last line.
+            let complaint = output.iter().map(AsRef::as_ref).find(|line: &&str| is_complaint(line));
+            ToolOutcome::WrongExit { code, complaint }
+        }
+        Some(_) if prints.is_some_and(|text| !output.iter().any(|line| line.contains(text))) => {
+            ToolOutcome::NotPrinted
+        }
+        Some(_) => ToolOutcome::AsExpected,
     };
-    if exit.is_some_and(|want| want != code) {
-        // Search the whole output, because the error may be far above the last line.
-        let wrong = |l: &&std::sync::Arc<str>| l.starts_with("[ERR]") || l.starts_with("[WARNING]");
-        let seen = match tool.output().iter().find(wrong) {
-            Some(why) => {
-                tr!(lang, "its exit code is {code}, because: {why}", "退出码是 {code}，因为：{why}")
-            }
-            None => {
-                tr!(
-                    lang,
-                    "its exit code is {code}; its last line: {last}",
-                    "退出码是 {code}；最后一行：{last}"
-                )
-            }
-        };
-        return Evaluation::unmet(seen);
-    }
-    match prints {
-        Some(text) if !tool.output().iter().any(|l| l.contains(text)) => Evaluation::unmet(tr!(
-            lang,
-            "it did not; its last line: {last}",
-            "没有；最后一行：{last}"
-        )),
-        _ => Evaluation::met(tr!(lang, "its last line: {last}", "最后一行：{last}")),
-    }
+    let last_line = output.last().map(AsRef::as_ref);
+    Evaluation::new(outcome == ToolOutcome::AsExpected, Observation::Tool { outcome, last_line })
 }
 
-fn judge_slots(w: &World, node: &str, want: &SlotsWanted, lang: Lang) -> Evaluation {
-    let Some(bus) = w.host(node).and_then(|h| w.bus(h)) else {
-        return Evaluation::unmet(DOWN.get(lang).into());
-    };
-    let claim = bus.me().slots;
-    match want {
-        SlotsWanted::Count(n) => {
-            let len = w.names.claim_len(claim);
-            Evaluation::new(n.holds(len.into()), tr!(lang, "it owns {len}", "它负责 {len}"))
-        }
-        SlotsWanted::These(set) => {
-            let slots = w.names.slots(claim);
-            let seen = if slots.is_empty() {
-                tr!(lang, "it owns no slots", "它不负责任何槽")
-            } else {
-                tr!(lang, "it owns {slots}", "它负责 {slots}")
-            };
-            Evaluation::new(**slots == **set, seen)
-        }
-    }
+fn is_complaint(line: &str) -> bool {
+    line.starts_with("[ERR]") || line.starts_with("[WARNING]")
 }
 
-fn judge_failover(
+fn judge_reply<'a>(w: &'a World, node: &str, want: &ReplyWanted) -> Evaluation<'a> {
+    let Some(reply) = last_reply(w, node) else { return Evaluation::unmet(Observation::NoReply) };
+    let ok = match want {
+        ReplyWanted::Is(text) => reply == text,
+        ReplyWanted::StartsWith(text) => reply.starts_with(text),
+        ReplyWanted::Contains(text) => reply.contains(text),
+    };
+    Evaluation::new(ok, Observation::Reply(reply))
+}
+
+fn judge_happened(
     w: &World,
-    of: &str,
-    by: &[String],
-    within: Option<Dur>,
-    wording: Wording,
-) -> Evaluation {
-    let lang = wording.lang();
-    let mut seen: Vec<String> = Vec::new();
-    let mut ok = false;
-    for Promotion { at, winner, .. } in promotions(w, Some(of)) {
-        let winner = w.names.host_name(winner);
-        let took = last_fault(w, of, at).map(|t| at.since(t));
-        seen.push(match (took, first_fault(w, of, at)) {
-            (Some(took), _) => {
-                let time = wording.measured_time(took);
-                tr!(
-                    lang,
-                    "{winner} took over {time} after the fault",
-                    "{winner} 在故障后 {time} 接管"
-                )
-            }
-            (None, Some(fault)) => {
-                let time = wording.measured_time(fault.since(at));
-                tr!(
-                    lang,
-                    "{winner} took over {time} before the fault",
-                    "{winner} 在故障前 {time} 接管"
-                )
-            }
-            (None, None) => tr!(lang, "{winner} took over", "{winner} 已接管"),
-        });
-        let in_time = within.is_none_or(|limit| took.is_some_and(|d| d <= limit));
-        ok |= in_time && (by.is_empty() || by.iter().any(|b| b == winner));
-    }
-    if seen.is_empty() {
-        let none = worded!(
-            wording,
-            "no replica took over the slots of {of}",
-            "no replica replaced {of}",
-            "没有从节点取代 {of}"
-        );
-        return Evaluation::unmet(none);
-    }
-    Evaluation::new(ok, list(&seen, lang))
+    what: &Pattern,
+    times: Count,
+    since: Option<Dur>,
+) -> Evaluation<'static> {
+    let from = w.formed_at.unwrap_or_default() + since.unwrap_or_default();
+    let events = w.trace.events.iter().filter(|e| e.at >= from && what.matches(w, e));
+    let moments = Vec::from_iter(events.map(|event| event.at));
+    Evaluation::new(times.holds(moments.len() as u64), Observation::HappenedAt(moments))
 }
 
-fn judge_order(w: &World, patterns: &[Pattern], wording: Wording) -> Evaluation {
-    let lang = wording.lang();
+fn judge_order<'a>(w: &World, patterns: &'a [Pattern]) -> Evaluation<'a> {
     let formed = w.formed_at.unwrap_or_default();
     let mut from = w.trace.events.partition_point(|e| e.at < formed);
     for pattern in patterns {
         let Some(i) = w.trace.events[from..].iter().position(|e| pattern.matches(w, e)) else {
-            let event = describe_event(pattern, wording);
-            let none = tr!(
-                lang,
-                "there was no \"{event}\" after the events before it",
-                "前面的事件之后没有“{event}”"
-            );
-            return Evaluation::unmet(none);
+            return Evaluation::unmet(Observation::MissingEvent(pattern));
         };
         from += i + 1;
     }
-    Evaluation::met(tr!(lang, "in this order", "顺序如此"))
-}
-
-fn judge_agreement(w: &World, lang: Lang) -> Evaluation {
-    let found = disagreement(w);
-    let seen = match found {
-        None => tr!(lang, "they do", "确实如此"),
-        Some(Disagreement::NoNodes) => NO_NODE.get(lang).into(),
-        Some(Disagreement::AboutSlots(a, b)) => tr!(
-            lang,
-            "{a} and {b} disagree about the owner of a slot",
-            "{a} 和 {b} 对某个槽由谁负责有分歧"
-        ),
-        Some(Disagreement::AboutRoles(a, b)) => tr!(
-            lang,
-            "{a} and {b} disagree about who is a replica of whom",
-            "{a} 和 {b} 对谁是谁的从节点有分歧"
-        ),
-    };
-    Evaluation::new(found.is_none(), seen)
+    Evaluation::met(Observation::InOrder)
 }

@@ -22,15 +22,10 @@
 //! assert_eq!(outcome.world.trace.digest, again.world.trace.digest, "same seed, same run");
 //! ```
 
+mod agreement;
 mod deprecated;
 #[doc(hidden)]
 pub mod expect;
-/// Names of events in scenarios.
-#[doc(hidden)]
-pub mod happening {
-    pub use crate::trace::happening::{HAPPENINGS, Happening, Pattern, happening};
-}
-mod agreement;
 mod instead;
 #[doc(hidden)]
 pub mod invariant;
@@ -39,6 +34,7 @@ mod judge;
 pub mod ledger;
 mod mishap;
 mod nodes;
+mod observation;
 mod onlooker;
 pub(crate) mod recovery;
 mod routines;
@@ -75,6 +71,12 @@ pub(crate) use wording::Wording;
 
 #[doc(hidden)]
 pub use deprecated::*;
+
+/// Names of events in scenarios.
+#[doc(hidden)]
+pub mod happening {
+    pub use crate::trace::happening::{HAPPENINGS, Happening, Pattern, happening};
+}
 
 /// How often a search looks whether its run may end.
 const REST_CHECK_PERIOD: Dur = Dur::secs(1);

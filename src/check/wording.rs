@@ -1,6 +1,6 @@
 //! The two wordings of an expectation: the stored one, and the one for people.
 
-use crate::base::{Dur, Lang};
+use crate::base::{Dur, Lang, localized};
 
 /// Like `tr!`, for a text that reads differently when it is stored. The stored text comes first.
 macro_rules! worded {
@@ -51,4 +51,9 @@ impl Wording {
             _ => format!("{} min {} s", us / 60_000_000, us / 1_000_000 % 60),
         }
     }
+}
+
+/// Joins items with the language's list separator.
+pub(super) fn list(items: &[String], lang: Lang) -> String {
+    items.join(localized(", ", "，").get(lang))
 }
