@@ -12,17 +12,22 @@ use crate::world::probe::view::{Process, Role};
 /// If a run has at least this many events up to [`Level::Notice`], only headlines are listed.
 const MAX_EVENTS: usize = 60_000;
 
-/// Returns the chart up to `end`. A blind chart says only how far the run is known.
-pub fn chart(branch: &Branch, end: SimTime, is_blind: bool, lang: Lang) -> Value {
-    let known = branch.relative(branch.simulated_to().min(end));
-    if is_blind {
-        return json!({"known": known, "lanes": [], "events": []});
-    }
+/// Returns the chart up to `end`.
+pub fn chart(branch: &Branch, end: SimTime, lang: Lang) -> Value {
     let states = |lane: &Lane| -> Value {
         lane.states.iter().map(|(at, s)| json!([branch.relative(*at), state(s)])).collect()
     };
     let lanes: Value = branch.lanes().lanes.iter().map(states).collect();
-    json!({"known": known, "lanes": lanes, "events": events(branch, lang)})
+    json!({"known": known_to(branch, end), "lanes": lanes, "events": events(branch, lang)})
+}
+
+/// Returns a chart that says only how far the run is known.
+pub fn blind(branch: &Branch, end: SimTime) -> Value {
+    json!({"known": known_to(branch, end), "lanes": [], "events": []})
+}
+
+fn known_to(branch: &Branch, end: SimTime) -> i64 {
+    branch.relative(branch.simulated_to().min(end))
 }
 
 /// Lists the events. `i` is the index of an event, and `cause` the index of the one that caused it.

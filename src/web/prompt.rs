@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::{FailureTimeouts, Session};
+use super::{Session, info::FailureTimeouts};
 use crate::base::{Dur, Error, SimTime, error};
 use crate::player::adviser::{self, AdviceQuestion};
 use crate::player::coach::Coach;
