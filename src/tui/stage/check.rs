@@ -2,9 +2,11 @@
 
 use ratatui::{buffer::Buffer, layout::Rect};
 
-use super::{actor::essential_lines, layout::StageLayout, mesh};
+use super::layout::{HEADER_ROWS, StageLayout};
+use super::{actor::essential_lines, mesh, route::Board};
 use crate::player::stage::{
-    Actor, Cue, FigureRow, FigureShape, PhaseSpan, Phrase, SlotMap, Span, StageFrame,
+    Actor, Arrow, Cue, FigureRow, FigureShape, PhaseSpan, Phrase, ShownExchange, SlotMap, Span,
+    StageFrame,
 };
 use crate::scenario::lesson::pointer::Pointer;
 use crate::tui::{lesson::wrap::width, model::Model};
@@ -16,33 +18,30 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
         return vec!["stage".into()];
     }
     let (stage, layout) = super::lay_out(m, screen.area);
+    let text = ScreenText::of(screen, HEADER_ROWS, m.area().bottom());
+    let board = layout.cast.board(&stage);
+    let rendered = RenderedStage { stage, layout, board, screen, text };
+
     let mut missing = Vec::new();
-    let rows = |from: u16, to: u16| ScreenText::of(screen, from, to);
-    let is_cluster = m.timeline().world().is_cluster();
-    let map = rows(layout.maps.y, layout.maps.bottom());
-    if is_cluster && !stage.maps.first().is_some_and(|actual| map.has_map(actual)) {
+    if m.is_cluster() && !rendered.has_slot_map() {
         missing.push(Pointer::Slots.to_string());
     }
-    let timeline = rows(layout.timeline.y, layout.timeline.bottom());
-    let has_phases = followed_phases(&stage).all(|phase| timeline.has(&phase.name));
-    let has_scale = stage.timeline.is_hidden || timeline.has("├");
-    if !has_phases || !has_scale || layout.timeline.bottom() > layout.guide.y {
+    if !rendered.has_timeline() {
         missing.push(Pointer::Timeline.to_string());
     }
-
     let scene = m.scene();
-    let everything = rows(1, m.area().bottom());
     for pointer in &m.cue.pointers {
         // On a stage with only this pointer, everything that is lit belongs to it.
         let pointers = vec![pointer.clone()];
         let cue = Cue { pointers, is_blind: m.cue.is_blind, is_lesson: true, ..Cue::default() };
-        let parts = lit_parts(&scene.stage(&cue), &stage, &layout, screen, &everything);
-        if parts.is_empty() || parts.contains(&false) {
+        let alone = scene.stage(&cue);
+        let parts = lit_parts(&alone);
+        if parts.is_empty() || !parts.iter().all(|&part| rendered.has(part)) {
             missing.push(pointer.to_string());
         }
     }
     for figure in m.cue.figures.iter().flat_map(|figure| &figure.rows) {
-        if !figure.text.iter().all(|span| everything.has(&span.text)) {
+        if !figure.text.iter().all(|span| rendered.text.has(&span.text)) {
             missing.push(figure.label.clone());
         }
     }
@@ -50,73 +49,123 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     missing
 }
 
+/// A part of the stage that a lesson points at.
+#[derive(Clone, Copy)]
+enum LitPart<'a> {
+    Map(&'a SlotMap),
+    SlotMark(&'a Phrase),
+    Actor(&'a Actor),
+    Wall,
+    Arrow(&'a Arrow),
+    FigureRow(&'a FigureRow, FigureShape),
+    Timeline,
+    Phase(&'a PhaseSpan),
+    Exchange(&'a ShownExchange),
+}
+
+fn lit_parts(stage: &StageFrame) -> Vec<LitPart<'_>> {
+    let mut parts = Vec::new();
+    for map in &stage.maps {
+        if map.lit {
+            parts.push(LitPart::Map(map));
+        }
+        for mark in map.marks.iter().filter(|mark| mark.lit) {
+            parts.push(LitPart::SlotMark(&mark.label));
+        }
+    }
+    parts.extend(stage.actors().filter(|actor| actor.lit).map(LitPart::Actor));
+    if stage.wall.as_ref().is_some_and(|wall| wall.lit) {
+        parts.push(LitPart::Wall);
+    }
+    parts.extend(stage.arrows.iter().filter(|arrow| arrow.lit).map(LitPart::Arrow));
+    for figure in stage.figures.iter().chain(&stage.timeline.writes).filter(|figure| figure.lit) {
+        parts.extend(figure.rows.iter().map(|row| LitPart::FigureRow(row, figure.shape)));
+    }
+    if stage.timeline.lit {
+        parts.push(LitPart::Timeline);
+    }
+    parts.extend(followed_phases(stage).filter(|phase| phase.lit).map(LitPart::Phase));
+    parts.extend(stage.transcript.iter().filter(|exchange| exchange.lit).map(LitPart::Exchange));
+    parts
+}
+
 fn followed_phases(stage: &StageFrame) -> impl Iterator<Item = &PhaseSpan> {
     stage.timeline.lane.iter().flat_map(|lane| &lane.phases)
 }
 
-/// For each part that is lit on `alone`, returns whether the screen of `stage` shows it in full.
-fn lit_parts(
-    alone: &StageFrame,
-    stage: &StageFrame,
-    layout: &StageLayout,
-    screen: &Buffer,
-    text: &ScreenText,
-) -> Vec<bool> {
-    let mut parts = Vec::new();
-    for map in &alone.maps {
-        if map.lit {
-            parts.push(text.has_map(map));
-        }
-        let marks = map.marks.iter().filter(|mark| mark.lit);
-        let scale = ScreenText::of(screen, layout.maps.y, layout.maps.y + 1);
-        parts.extend(marks.map(|mark| scale.has_phrase(&mark.label) && scale.has("▼")));
-    }
-    for actor in alone.actors().filter(|actor| actor.lit) {
-        let actor = stage.actors().find(|same| same.host == actor.host).unwrap_or(actor);
-        parts.push(has_actor(actor, layout, screen));
-    }
-    let cast = ScreenText::of(screen, layout.cast.area.y, layout.cast.area.bottom());
-    if alone.wall.as_ref().is_some_and(|wall| wall.lit) {
-        parts.push(cast.has("┃") || cast.has("━"));
-    }
-    let board = layout.cast.board(stage);
-    for arrow in alone.arrows.iter().filter(|arrow| arrow.lit) {
-        let key = (arrow.from, arrow.to, arrow.kind);
-        let index = stage.arrows.iter().position(|same| (same.from, same.to, same.kind) == key);
-        let is_drawn = index.is_some_and(|index| {
-            board.has_route(index) || mesh::is_straight(arrow, stage, &layout.cast)
-        });
-        parts.push(is_drawn && cast.has(&arrow.label));
-    }
-    for figure in alone.figures.iter().chain(&alone.timeline.writes).filter(|figure| figure.lit) {
-        parts.extend(figure.rows.iter().map(|row| text.has_row(row, figure.shape)));
-    }
-    if alone.timeline.lit {
-        parts.push(true);
-    }
-    let phases = followed_phases(alone).filter(|phase| phase.lit);
-    parts.extend(phases.map(|phase| text.has(&phase.name) && text.has(&phase.took)));
-    for exchange in alone.transcript.iter().filter(|exchange| exchange.lit) {
-        let mut lines = exchange.reply.iter().filter(|line| line.lit);
-        parts.push(text.has(&exchange.command) && lines.all(|line| text.has(&line.text)));
-    }
-    parts
+/// A stage, and the screen that it has been drawn on.
+struct RenderedStage<'a> {
+    stage: StageFrame,
+    layout: StageLayout,
+    board: Board,
+    screen: &'a Buffer,
+    /// Everything below the header.
+    text: ScreenText,
 }
 
-/// Whether the actor's place shows its name and what it is doing.
-fn has_actor(actor: &Actor, layout: &StageLayout, screen: &Buffer) -> bool {
-    let Some(area) = layout.cast.area_of(actor.host) else { return false };
-    let text = ScreenText::within(screen, area);
-    let needed = usize::from(essential_lines(actor));
-    text.has(&actor.name) && actor.lines.iter().take(needed).all(|line| text.has_phrase(line))
+impl RenderedStage<'_> {
+    fn has_slot_map(&self) -> bool {
+        self.stage.maps.first().is_some_and(|map| self.rows_of(self.layout.maps).has_map(map))
+    }
+
+    fn has_timeline(&self) -> bool {
+        let text = self.rows_of(self.layout.timeline);
+        let has_phases = followed_phases(&self.stage).all(|phase| text.has(&phase.name));
+        let has_scale = self.stage.timeline.is_hidden || text.has("├");
+        has_phases && has_scale && self.layout.timeline.bottom() <= self.layout.guide.y
+    }
+
+    /// Returns whether the screen shows a part in full.
+    fn has(&self, part: LitPart<'_>) -> bool {
+        match part {
+            LitPart::Map(map) => self.text.has_map(map),
+            LitPart::SlotMark(label) => {
+                let scale = self.rows_of(Rect { height: 1, ..self.layout.maps });
+                scale.has_phrase(label) && scale.has("▼")
+            }
+            LitPart::Actor(actor) => self.has_actor(actor),
+            LitPart::Wall => {
+                let cast = self.rows_of(self.layout.cast.area);
+                cast.has("┃") || cast.has("━")
+            }
+            LitPart::Arrow(arrow) => self.has_arrow(arrow),
+            LitPart::FigureRow(row, shape) => self.text.has_row(row, shape),
+            // The timeline is checked even if nothing points at it.
+            LitPart::Timeline => true,
+            LitPart::Phase(phase) => self.text.has(&phase.name) && self.text.has(&phase.took),
+            LitPart::Exchange(exchange) => {
+                let mut lines = exchange.reply.iter().filter(|line| line.lit);
+                self.text.has(&exchange.command) && lines.all(|line| self.text.has(&line.text))
+            }
+        }
+    }
+
+    /// Returns whether the actor's place shows its name and what it is doing.
+    fn has_actor(&self, actor: &Actor) -> bool {
+        let actor = self.stage.actors().find(|drawn| drawn.host == actor.host).unwrap_or(actor);
+        let Some(area) = self.layout.cast.area_of(actor.host) else { return false };
+        let text = ScreenText::within(self.screen, area);
+        let needed = usize::from(essential_lines(actor));
+        text.has(&actor.name) && actor.lines.iter().take(needed).all(|line| text.has_phrase(line))
+    }
+
+    fn has_arrow(&self, arrow: &Arrow) -> bool {
+        let is_same = |drawn: &Arrow| {
+            drawn.from == arrow.from && drawn.to == arrow.to && drawn.kind == arrow.kind
+        };
+        let Some(index) = self.stage.arrows.iter().position(is_same) else { return false };
+        let cast = &self.layout.cast;
+        let is_drawn = self.board.has_route(index) || mesh::is_straight(arrow, &self.stage, cast);
+        is_drawn && self.rows_of(cast.area).has(&arrow.label)
+    }
+
+    fn rows_of(&self, area: Rect) -> ScreenText {
+        ScreenText::of(self.screen, area.y, area.bottom())
+    }
 }
 
 /// A part of the screen without blanks and margin marks, so that wrapped lines join up.
 struct ScreenText(String);
-
-fn without_blanks(text: &str) -> String {
-    text.chars().filter(|c| !c.is_whitespace() && *c != '▌').collect()
-}
 
 impl ScreenText {
     fn of(screen: &Buffer, from: u16, to: u16) -> ScreenText {
@@ -160,4 +209,8 @@ impl ScreenText {
         let largest = map.ranges.iter().max_by_key(|range| range.last - range.first);
         self.has(&map.title) && largest.is_some_and(|range| self.has_phrase(&range.label))
     }
+}
+
+fn without_blanks(text: &str) -> String {
+    text.chars().filter(|c| !c.is_whitespace() && *c != '▌').collect()
 }

@@ -9,7 +9,7 @@ use crate::tui::model::Model;
 
 /// The greatest width of the stage.
 const MAX_WIDTH: u16 = 180;
-const HEADER_ROWS: u16 = 1;
+pub(super) const HEADER_ROWS: u16 = 1;
 /// The rows that the hosts leave for the timeline even if it needs fewer.
 const USUAL_TIMELINE_ROWS: u16 = 2;
 /// From this height on, empty rows separate the parts.
