@@ -1,6 +1,6 @@
 //! Applies actions to the world.
 
-use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
+use std::{net::Ipv4Addr, sync::Arc};
 
 use super::host::{Power, Program};
 use super::{Ev, NO_HOST, World, build::planned_addresses, plan::Action};
@@ -18,8 +18,8 @@ impl World {
         let Some(formed) = self.formed_at else { return };
         debug_assert!(at > self.now, "a step is in the future");
         let i = Arc::make_mut(&mut self.plan).insert_step(at.since(formed), action);
-        for w in self.waiting.iter_mut().filter(|w| w.step >= i) {
-            w.step += 1;
+        for waiting in self.waiting.iter_mut().filter(|waiting| waiting.step >= i) {
+            waiting.step += 1;
         }
         for routine in self.routines.all.iter_mut().filter(|routine| routine.step >= i) {
             routine.step += 1;
@@ -53,110 +53,48 @@ impl World {
     pub(super) fn apply(&mut self, action: &Action) {
         self.unpark_all_links();
         match action {
-            Action::Kill { node } => {
-                if let Some(h) = self.running(node) {
-                    let fact = self.emit(h, FactId::NONE, Fact::Killed);
-                    self.end_process(h, fact);
-                }
-            }
-            Action::Crash { node } => {
-                if let Some(h) = self.host(node) {
-                    let fact = self.emit(h, FactId::NONE, Fact::Crashed);
-                    self.lose_power(h, fact);
-                }
-            }
+            Action::Kill { node } => self.kill(node),
+            Action::Crash { node } => self.crash(node),
             Action::Start { node, wipe } => {
                 if let Some(h) = self.host(node) {
                     if *wipe {
-                        self.hosts[h].disk = Disk::default();
-                        self.wipe_real(h);
+                        self.wipe_disk(h);
                     }
                     self.start(h, FactId::NONE);
                 }
             }
-            Action::Terminate { node } => {
-                if let Some(h) = self.running(node) {
-                    self.input(h, Input::Terminate, FactId::NONE);
+            Action::Terminate { node } => self.terminate(node),
+            Action::Pause { node } => self.pause_process(node),
+            Action::Resume { node } => self.resume_process(node),
+            Action::Cut { .. } => {
+                for (from, to) in self.affected_links(action) {
+                    self.cut(from, to);
                 }
             }
-            Action::Pause { node } => {
-                if let Some(h) = self.running(node).filter(|&h| !self.hosts[h].paused) {
-                    self.hosts[h].paused = true;
-                    self.hosts[h].fault = self.emit(h, FactId::NONE, Fact::Paused);
+            Action::Heal { .. } => {
+                for (from, to) in self.affected_links(action) {
+                    self.heal(from, to);
                 }
             }
-            Action::Resume { node } => {
-                if let Some(h) = self.running(node).filter(|&h| self.hosts[h].paused) {
-                    self.resume_process(h);
+            Action::Slow { extra, .. } => {
+                for (from, to) in self.affected_links(action) {
+                    self.delay(from, to, *extra);
                 }
             }
-            Action::Cut { from, to, both } => {
-                for (a, b) in self.pairs(from, to, *both) {
-                    self.cut(a, b);
-                }
-            }
-            Action::Heal { from, to } => {
-                for (a, b) in self.cuts_between(from, to) {
-                    self.heal(a, b);
-                }
-            }
-            Action::Slow { from, to, extra } => {
-                for (a, b) in self.pairs(from, to, true) {
-                    self.delay(a, b, *extra);
-                }
-            }
-            Action::ClockJump { node, by_us } => {
-                if let Some(h) = self.host(node) {
-                    self.hosts[h].clock.jump(self.now, *by_us);
-                    self.schedule_cron(h);
-                    self.emit(h, FactId::NONE, Fact::ClockJumped { by_ms: by_us / 1000 });
-                }
-            }
-            Action::Command { node, words } => {
-                if let Some(h) = self.running(node) {
-                    let words: Vec<String> =
-                        words.iter().map(|w| self.fill_whole_placeholder(w)).collect();
-                    let words: Vec<&str> = words.iter().map(String::as_str).collect();
-                    self.leave_blocked_connection(h);
-                    self.send_as_operator(h, &words);
-                }
-            }
+            Action::ClockJump { node, by_us } => self.jump_clock(node, *by_us),
+            Action::Command { node, words } => self.run_command(node, words),
             Action::RedisCli { words, answers } => {
                 let words: Vec<String> = words.iter().map(|w| self.fill_placeholders(w)).collect();
                 self.run_redis_cli(&words, answers);
             }
-            Action::Busy { node, time } => {
-                if let Some(h) = self.running(node) {
-                    self.block_event_loop(h, *time);
-                }
-            }
-            Action::DiskFull { node, full } => {
-                if let Some(h) = self.host(node).filter(|&h| self.hosts[h].disk_full != *full) {
-                    self.hosts[h].disk_full = *full;
-                    let fact = if *full { Fact::DiskFull } else { Fact::DiskFreed };
-                    self.emit(h, FactId::NONE, fact);
-                }
-            }
-            Action::SlowDisk { node, extra } => {
-                if let Some(h) = self.host(node) {
-                    self.hosts[h].slow_disk = *extra;
-                    self.emit(h, FactId::NONE, Fact::DiskSlowed { by: *extra });
-                }
-            }
+            Action::Busy { node, time } => self.block_event_loop(node, *time),
+            Action::DiskFull { node, full } => self.set_disk_full(node, *full),
+            Action::SlowDisk { node, extra } => self.slow_down_disk(node, *extra),
             Action::Error { node, command, error } => {
                 self.force_error(node, command, error.as_deref());
             }
-            Action::Copy { from, to } => {
-                let from = self.fill_placeholders(from);
-                let to = self.fill_placeholders(to);
-                let found = if to.is_empty() {
-                    self.remove_file(&from)
-                } else {
-                    self.copy_file(&from, &to)
-                };
-                let fact = Fact::FileCopied { from: from.into(), to: to.into(), found };
-                self.emit(NO_HOST, FactId::NONE, fact);
-            }
+            Action::Copy { from, .. } if action.removes_file() => self.run_rm(from),
+            Action::Copy { from, to } => self.run_cp(from, to),
             Action::Restart { node, wipe } => self.restart(node, *wipe, |_, _| {}),
             Action::Move { node, ip, wipe } => {
                 self.restart(node, *wipe, |w, h| w.change_address(h, *ip))
@@ -170,7 +108,36 @@ impl World {
         }
     }
 
-    fn resume_process(&mut self, h: HostId) {
+    fn kill(&mut self, node: &str) {
+        let Some(h) = self.running(node) else { return };
+        let fact = self.emit(h, FactId::NONE, Fact::Killed);
+        self.end_process(h, fact);
+    }
+
+    fn crash(&mut self, node: &str) {
+        let Some(h) = self.host(node) else { return };
+        let fact = self.emit(h, FactId::NONE, Fact::Crashed);
+        self.lose_power(h, fact);
+    }
+
+    fn wipe_disk(&mut self, h: HostId) {
+        self.hosts[h].disk = Disk::default();
+        self.wipe_real(h);
+    }
+
+    fn terminate(&mut self, node: &str) {
+        let Some(h) = self.running(node) else { return };
+        self.input(h, Input::Terminate, FactId::NONE);
+    }
+
+    fn pause_process(&mut self, node: &str) {
+        let Some(h) = self.running(node).filter(|&h| !self.hosts[h].paused) else { return };
+        self.hosts[h].paused = true;
+        self.hosts[h].fault = self.emit(h, FactId::NONE, Fact::Paused);
+    }
+
+    fn resume_process(&mut self, node: &str) {
+        let Some(h) = self.running(node).filter(|&h| self.hosts[h].paused) else { return };
         let host = &mut self.hosts[h];
         host.paused = false;
         // The signal interrupts the poll, which then reports no readable sockets, so
@@ -181,7 +148,23 @@ impl World {
         self.stall(h, late);
     }
 
-    fn block_event_loop(&mut self, h: HostId, time: Dur) {
+    fn jump_clock(&mut self, node: &str, by_us: i64) {
+        let Some(h) = self.host(node) else { return };
+        self.hosts[h].clock.jump(self.now, by_us);
+        self.schedule_cron(h);
+        self.emit(h, FactId::NONE, Fact::ClockJumped { by_ms: by_us / 1000 });
+    }
+
+    fn run_command(&mut self, node: &str, words: &[String]) {
+        let Some(h) = self.running(node) else { return };
+        let words: Vec<String> = words.iter().map(|w| self.fill_whole_placeholder(w)).collect();
+        let words: Vec<&str> = words.iter().map(String::as_str).collect();
+        self.leave_blocked_connection(h);
+        self.send_as_operator(h, &words);
+    }
+
+    fn block_event_loop(&mut self, node: &str, time: Dur) {
+        let Some(h) = self.running(node) else { return };
         let fact = self.emit(h, FactId::NONE, Fact::Busy { what: SLOW_COMMAND, time });
         let host = &mut self.hosts[h];
         host.busy_until = host.busy_until.max(self.now + time);
@@ -191,11 +174,19 @@ impl World {
         self.queue.push(host.busy_until, Ev::Free { host: h, life: host.life });
     }
 
-    fn cut(&mut self, from: HostId, to: HostId) {
-        // If the link is cut already, that first cut is the cause, and stays in force.
-        let first = self.net.cuts.get(&(from, to)).copied().unwrap_or(FactId::NONE);
-        let fact = self.emit(NO_HOST, first, Fact::LinkCut { from, to });
-        self.net.cuts.entry((from, to)).or_insert(fact);
+    fn set_disk_full(&mut self, node: &str, is_full: bool) {
+        let Some(h) = self.host(node) else { return };
+        if self.hosts[h].disk_full != is_full {
+            self.hosts[h].disk_full = is_full;
+            let fact = if is_full { Fact::DiskFull } else { Fact::DiskFreed };
+            self.emit(h, FactId::NONE, fact);
+        }
+    }
+
+    fn slow_down_disk(&mut self, node: &str, extra: Dur) {
+        let Some(h) = self.host(node) else { return };
+        self.hosts[h].slow_disk = extra;
+        self.emit(h, FactId::NONE, Fact::DiskSlowed { by: extra });
     }
 
     fn force_error(&mut self, node: &str, command: &str, error: Option<&str>) {
@@ -209,6 +200,16 @@ impl World {
             };
             self.emit(h, FactId::NONE, fact);
         }
+    }
+
+    /// Kills a process and starts it again. In between, calls `change` if it is one of the plan's
+    /// nodes.
+    fn restart(&mut self, node: &str, wipe: bool, change: impl FnOnce(&mut World, HostId)) {
+        self.act(&Action::Kill { node: node.into() });
+        if let Some(h) = self.host(node).filter(|h| h.index() < self.plan.nodes.len()) {
+            change(self, h);
+        }
+        self.act(&Action::Start { node: node.into(), wipe });
     }
 
     fn change_address(&mut self, h: HostId, ip: Ipv4Addr) {
@@ -231,57 +232,7 @@ impl World {
         self.emit(h, FactId::NONE, Fact::Upgraded { release });
     }
 
-    pub(super) fn heal(&mut self, from: HostId, to: HostId) {
-        self.net.cuts.remove(&(from, to));
-        self.emit(NO_HOST, FactId::NONE, Fact::LinkHealed { from, to });
-    }
-
-    pub(super) fn delay(&mut self, from: HostId, to: HostId, extra: Dur) {
-        if extra == Dur::ZERO {
-            self.net.slow.remove(&(from, to));
-        } else {
-            self.net.slow.insert((from, to), extra);
-        }
-    }
-
-    /// Kills a process and starts it again. In between, calls `change` if it is one of the plan's
-    /// nodes.
-    fn restart(&mut self, node: &str, wipe: bool, change: impl FnOnce(&mut World, HostId)) {
-        self.act(&Action::Kill { node: node.into() });
-        if let Some(h) = self.host(node).filter(|h| h.index() < self.plan.nodes.len()) {
-            change(self, h);
-        }
-        self.act(&Action::Start { node: node.into(), wipe });
-    }
-
     pub(super) fn running(&self, node: &str) -> Option<HostId> {
         self.host(node).filter(|&h| self.hosts[h].power == Power::Up)
-    }
-
-    /// Returns the cut links between two groups, or all of them if both groups are empty.
-    pub(super) fn cuts_between(&self, from: &[String], to: &[String]) -> Vec<(HostId, HostId)> {
-        let is_all = from.is_empty() && to.is_empty();
-        let named = BTreeSet::from_iter(self.pairs(from, to, true));
-        self.net.cuts.keys().copied().filter(|link| is_all || named.contains(link)).collect()
-    }
-
-    /// Returns the links from one group to another, and with `both` also those back.
-    pub(super) fn pairs(
-        &self,
-        from: &[String],
-        to: &[String],
-        both: bool,
-    ) -> Vec<(HostId, HostId)> {
-        let receivers = Vec::from_iter(to.iter().filter_map(|name| self.host(name)));
-        let mut links = Vec::new();
-        for sender in from.iter().filter_map(|name| self.host(name)) {
-            for &receiver in receivers.iter().filter(|&&receiver| receiver != sender) {
-                links.push((sender, receiver));
-                if both {
-                    links.push((receiver, sender));
-                }
-            }
-        }
-        links
     }
 }

@@ -120,23 +120,6 @@ impl Faults {
     }
 }
 
-fn has_duration(list: &[Fault]) -> bool {
-    list.iter().any(|fault| fault.id.is_some())
-}
-
-fn may_repair(action: &Action) -> bool {
-    matches!(
-        action,
-        Action::Start { .. }
-            | Action::Resume { .. }
-            | Action::Heal { .. }
-            | Action::Slow { .. }
-            | Action::DiskFull { .. }
-            | Action::SlowDisk { .. }
-            | Action::Error { .. }
-    )
-}
-
 impl World {
     /// Applies a fault that lasts until [`World::end_fault`] is called with the returned id.
     pub(super) fn begin_fault(&mut self, action: &Action) -> FaultId {
@@ -256,20 +239,14 @@ impl World {
 
     /// Returns the conditions that a fault or a repair asks for.
     fn effects(&self, action: &Action) -> Vec<(Target, Condition)> {
-        let on_links =
-            |pairs: Vec<_>, target: fn(HostId, HostId) -> Target, condition: Condition| {
-                Vec::from_iter(pairs.into_iter().map(|(a, b)| (target(a, b), condition.clone())))
-            };
+        let on_links = |target: fn(HostId, HostId) -> Target, condition: Condition| {
+            let links = self.affected_links(action).into_iter();
+            Vec::from_iter(links.map(|(from, to)| (target(from, to), condition.clone())))
+        };
         match action {
-            Action::Cut { from, to, both } => {
-                on_links(self.pairs(from, to, *both), Target::Link, Condition::Broken)
-            }
-            Action::Heal { from, to } => {
-                on_links(self.cuts_between(from, to), Target::Link, Condition::Normal)
-            }
-            Action::Slow { from, to, extra } => {
-                on_links(self.pairs(from, to, true), Target::Latency, Condition::delayed_by(*extra))
-            }
+            Action::Cut { .. } => on_links(Target::Link, Condition::Broken),
+            Action::Heal { .. } => on_links(Target::Link, Condition::Normal),
+            Action::Slow { extra, .. } => on_links(Target::Latency, Condition::delayed_by(*extra)),
             _ => match action.node().and_then(|node| self.host(node)) {
                 Some(host) => self.effects_on(host, action),
                 None => Vec::new(),
@@ -364,4 +341,21 @@ impl World {
         }
         true
     }
+}
+
+fn has_duration(list: &[Fault]) -> bool {
+    list.iter().any(|fault| fault.id.is_some())
+}
+
+fn may_repair(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::Start { .. }
+            | Action::Resume { .. }
+            | Action::Heal { .. }
+            | Action::Slow { .. }
+            | Action::DiskFull { .. }
+            | Action::SlowDisk { .. }
+            | Action::Error { .. }
+    )
 }

@@ -1,10 +1,10 @@
 //! The files that an operator can list, copy and remove. `n1:dump.rdb` names a file of a node, and
 //! any other name is a path on the operator's machine.
 
-use super::{DUMP, NODES_CONF, World};
+use super::{DUMP, NO_HOST, NODES_CONF, World};
 use crate::redis::File;
 use crate::resp::glob_match;
-use crate::trace::HostId;
+use crate::trace::{Fact, FactId, HostId};
 
 /// The folder with a node's append-only files. It can be removed, but not copied.
 pub(crate) const AOF_DIR: &str = "appendonlydir";
@@ -37,9 +37,26 @@ impl World {
         }
     }
 
+    /// Copies a file, and records the outcome. The names may contain placeholders.
+    pub(super) fn run_cp(&mut self, from: &str, to: &str) {
+        let from = self.fill_placeholders(from);
+        let to = self.fill_placeholders(to);
+        let found = self.copy_file(&from, &to);
+        let fact = Fact::FileCopied { from: from.into(), to: to.into(), found };
+        self.emit(NO_HOST, FactId::NONE, fact);
+    }
+
+    /// Removes a file. The released trace format records that as a copy without a destination.
+    pub(super) fn run_rm(&mut self, name: &str) {
+        let name = self.fill_placeholders(name);
+        let found = self.remove_file(&name);
+        let fact = Fact::FileCopied { from: name.into(), to: "".into(), found };
+        self.emit(NO_HOST, FactId::NONE, fact);
+    }
+
     /// Returns whether the source exists. A running process does not notice when its files are
     /// replaced.
-    pub(super) fn copy_file(&mut self, from: &str, to: &str) -> bool {
+    fn copy_file(&mut self, from: &str, to: &str) -> bool {
         let Some(file) = self.file(from) else { return false };
         let Some((host, name)) = self.on_a_node(to) else {
             self.files.insert(to.to_string(), file);
@@ -55,7 +72,7 @@ impl World {
     }
 
     /// Returns whether the file existed.
-    pub(super) fn remove_file(&mut self, name: &str) -> bool {
+    fn remove_file(&mut self, name: &str) -> bool {
         let Some((host, name)) = self.on_a_node(name) else {
             let path = self.operator_path(name).cloned();
             return path.is_some_and(|path| self.files.remove(&path).is_some());

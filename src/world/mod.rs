@@ -5,11 +5,11 @@
 //! data, so a clone is a checkpoint. [`World::act`] applies faults and operators' commands.
 //!
 //! Start with `event`. Then read `turn` (one turn of an event loop), `timers`, `io` and `net`
-//! (TCP), `process` (starting and killing processes, disks), `act` (faults) and `operator`
-//! (commands). `build`, `formation` and `settled` lead up to time zero, and `probe` answers
-//! questions about the state of a world. `routine` has the steps that are decided during the run,
-//! `faults` the rules for faults that overlap, `journal` their record, `readings` the figures over
-//! time, `parking` a shortcut for dead nodes, and `real` the hosts that run real servers.
+//! (TCP), `process` (starting and killing processes, disks), `act` and `links` (faults) and
+//! `operator` (commands). `build`, `formation` and `settled` lead up to time zero, and `probe`
+//! answers questions about the state of a world. `routine` has the steps that are decided during
+//! the run, `faults` the rules for faults that overlap, `journal` their record, `readings` the
+//! figures over time, `parking` a shortcut for dead nodes, and `real` the hosts of real servers.
 //!
 //! ```
 //! use slotscope::base::Dur;
@@ -49,6 +49,7 @@ mod inbox;
 mod io;
 pub(crate) mod journal;
 mod layout;
+mod links;
 pub mod net;
 mod operator;
 mod parking;

@@ -94,6 +94,14 @@ impl Action {
         Action::Copy { from: name, to: String::new() }
     }
 
+    pub(crate) fn removes_file(&self) -> bool {
+        matches!(self, Action::Copy { to, .. } if to.is_empty())
+    }
+
+    pub(crate) fn heals_all_links(&self) -> bool {
+        matches!(self, Action::Heal { from, to } if from.is_empty() && to.is_empty())
+    }
+
     /// Returns the name of the node, if the action is about a single one.
     pub(crate) fn node(&self) -> Option<&str> {
         node_of!(self).map(String::as_str)
