@@ -15,12 +15,12 @@
 
 use std::fmt;
 
-use super::super::World;
 use crate::base::{Lang, Localized, localized, tr};
 use crate::redis::server::commands::cluster::info_text;
 use crate::redis_output::{ClusterInfo, parse_cluster_info};
 use crate::slot::SLOTS;
 use crate::trace::HostId;
+use crate::world::World;
 
 /// The health of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -69,30 +69,9 @@ impl Health {
     }
 
     fn described_in(info: &ClusterInfo, lang: Lang) -> Health {
-        let mut overall = Overall::Healthy;
-        let mut issues = Vec::new();
-        if !info.state_ok {
-            overall = Overall::Unhealthy;
-            issues.push(tr!(lang, "cluster_state is not ok", "cluster_state 不是 ok"));
-        }
-        if info.slots_assigned != u32::from(SLOTS) {
-            overall = Overall::Degraded;
-            let assigned = info.slots_assigned;
-            issues.push(tr!(
-                lang,
-                "not all slots are assigned: {assigned}/{SLOTS}",
-                "还有槽没有分配：{assigned}/{SLOTS}"
-            ));
-        }
-        if info.slots_fail > 0 {
-            overall = Overall::Unhealthy;
-            let failed = info.slots_fail;
-            issues.push(tr!(
-                lang,
-                "{failed} slots belong to failed nodes",
-                "{failed} 个槽由已下线（FAIL）的节点负责"
-            ));
-        }
+        let found = Issue::all_in(info);
+        let overall = found.last().map_or(Overall::Healthy, Issue::overall);
+        let issues = found.iter().map(|issue| issue.text(lang)).collect();
         Health { overall, issues, hides_a_failure: !info.state_ok && overall != Overall::Unhealthy }
     }
 
@@ -115,6 +94,52 @@ impl Health {
 impl fmt::Display for Health {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text(Lang::En))
+    }
+}
+
+enum Issue {
+    StateNotOk,
+    Uncovered { assigned: u32 },
+    FailedSlots(u32),
+}
+
+impl Issue {
+    /// Returns the issues in the order in which a monitor checks for them.
+    fn all_in(info: &ClusterInfo) -> Vec<Issue> {
+        let mut issues = Vec::new();
+        if !info.state_ok {
+            issues.push(Issue::StateNotOk);
+        }
+        if info.slots_assigned != u32::from(SLOTS) {
+            issues.push(Issue::Uncovered { assigned: info.slots_assigned });
+        }
+        if info.slots_fail > 0 {
+            issues.push(Issue::FailedSlots(info.slots_fail));
+        }
+        issues
+    }
+
+    fn overall(&self) -> Overall {
+        match self {
+            Issue::StateNotOk | Issue::FailedSlots(_) => Overall::Unhealthy,
+            Issue::Uncovered { .. } => Overall::Degraded,
+        }
+    }
+
+    fn text(&self, lang: Lang) -> String {
+        match self {
+            Issue::StateNotOk => tr!(lang, "cluster_state is not ok", "cluster_state 不是 ok"),
+            Issue::Uncovered { assigned } => tr!(
+                lang,
+                "not all slots are assigned: {assigned}/{SLOTS}",
+                "还有槽没有分配：{assigned}/{SLOTS}"
+            ),
+            Issue::FailedSlots(failed) => tr!(
+                lang,
+                "{failed} slots belong to failed nodes",
+                "{failed} 个槽由已下线（FAIL）的节点负责"
+            ),
+        }
     }
 }
 

@@ -45,7 +45,6 @@ impl World {
 
     pub(super) fn non_cluster_view(&self, observer: Observer, lang: Lang) -> ClusterView {
         let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.blank_node_view(h)).collect();
-        let mut runs = true;
         match observer {
             Observer::Truth => {
                 for h in self.node_hosts() {
@@ -54,26 +53,32 @@ impl World {
                 self.fill_doubts(&mut nodes);
                 fill_lags(&mut nodes);
             }
-            Observer::Node(me) => {
-                match (self.sentinel(me), self.server(me)) {
-                    (Some(s), _) => self.fill_from_sentinel(s, &mut nodes),
-                    (_, Some(s)) => self.fill_from_server(s, &mut nodes),
-                    _ => runs = false,
+            Observer::Node(me) if self.can_observe(observer) => {
+                if let Some(sentinel) = self.sentinel(me) {
+                    self.fill_from_sentinel(sentinel, &mut nodes);
+                } else if let Some(server) = self.server(me) {
+                    self.fill_from_server(server, &mut nodes);
                 }
-                if runs {
-                    self.fill_true_state(me, &mut nodes[me.index()]);
-                    nodes[me.index()].is_observer = true;
-                }
+                self.fill_true_state(me, &mut nodes[me.index()]);
+                nodes[me.index()].is_observer = true;
             }
+            Observer::Node(_) => {}
         }
-        let health = self.non_cluster_health(observer, runs, &nodes, lang);
+        let health = self.non_cluster_health(observer, &nodes, lang);
         ClusterView {
             at: self.now(),
             observer,
-            observer_runs: runs,
+            observer_runs: self.can_observe(observer),
             nodes,
             slots: Vec::new(),
             health,
+        }
+    }
+
+    fn can_observe(&self, observer: Observer) -> bool {
+        match observer {
+            Observer::Truth => true,
+            Observer::Node(me) => self.sentinel(me).is_some() || self.server(me).is_some(),
         }
     }
 
@@ -130,12 +135,9 @@ impl World {
                     node.role = Role::Master;
                     node.epoch = group.config_epoch;
                 } else {
-                    node.role = if instance.role == ReportedRole::Master {
-                        Role::Master
-                    } else {
-                        Role::Replica
-                    };
-                    node.master = (instance.role != ReportedRole::Master).then(|| master.clone());
+                    let is_replica = instance.role != ReportedRole::Master;
+                    node.role = if is_replica { Role::Replica } else { Role::Master };
+                    node.master = is_replica.then(|| master.clone());
                     node.offset = instance.slave.repl_offset as i64;
                 }
             }
@@ -159,14 +161,7 @@ impl World {
     }
 
     /// Assesses the health of the deployment, which should have exactly one running master.
-    fn non_cluster_health(
-        &self,
-        observer: Observer,
-        runs: bool,
-        nodes: &[NodeView],
-        lang: Lang,
-    ) -> Health {
-        use HealthLevel::{Degraded, Healthy, Unhealthy};
+    fn non_cluster_health(&self, observer: Observer, nodes: &[NodeView], lang: Lang) -> Health {
         let is_up = |n: &&NodeView| match observer {
             Observer::Truth => n.process == Process::Up,
             Observer::Node(_) => n.opinion == Opinion::Fine,
@@ -174,33 +169,54 @@ impl World {
         let masters = nodes.iter().filter(|n| n.role == Role::Master).filter(is_up).count();
         let is_doubted = |n: &&NodeView| matches!(n.opinion, Opinion::Suspected | Opinion::Failed);
         let down = nodes.iter().filter(is_doubted).count();
-        let level = if !runs || masters == 0 {
-            Unhealthy
-        } else if masters > 1 || down > 0 {
-            Degraded
-        } else {
-            Healthy
-        };
-
         let mut issues = Vec::new();
-        if !runs {
-            issues.push(tr!(lang, "it is not running and cannot be asked", "它没有运行，无法询问"));
+        if !self.can_observe(observer) {
+            issues.push(Issue::ObserverDown);
         } else if masters == 0 {
-            issues.push(tr!(lang, "no master is available", "没有可用的主节点"));
+            issues.push(Issue::NoMaster);
         } else if masters > 1 {
-            issues.push(tr!(lang, "{masters} nodes are masters", "有 {masters} 个主节点"));
+            issues.push(Issue::SeveralMasters(masters));
         }
-        if down == 1 {
-            issues.push(tr!(lang, "a sentinel sees 1 node as down", "有哨兵认为 1 个节点已下线"));
-        } else if down > 1 {
-            issues.push(tr!(
-                lang,
-                "a sentinel sees {down} nodes as down",
-                "有哨兵认为 {down} 个节点已下线"
-            ));
+        if down > 0 {
+            issues.push(Issue::SeenAsDown(down));
         }
+        let level = issues.iter().map(Issue::level).max().unwrap_or(HealthLevel::Healthy);
+        let issues = issues.iter().map(|issue| issue.text(lang)).collect();
         let epoch = self.sentinels().map(|(_, s)| s.current_epoch).max().unwrap_or(0);
         Health::without_slots(level, epoch, issues)
+    }
+}
+
+/// A reason why a deployment is not healthy.
+enum Issue {
+    ObserverDown,
+    NoMaster,
+    SeveralMasters(usize),
+    SeenAsDown(usize),
+}
+
+impl Issue {
+    fn level(&self) -> HealthLevel {
+        match self {
+            Issue::ObserverDown | Issue::NoMaster => HealthLevel::Unhealthy,
+            Issue::SeveralMasters(_) | Issue::SeenAsDown(_) => HealthLevel::Degraded,
+        }
+    }
+
+    fn text(&self, lang: Lang) -> String {
+        match self {
+            Issue::ObserverDown => {
+                tr!(lang, "it is not running and cannot be asked", "它没有运行，无法询问")
+            }
+            Issue::NoMaster => tr!(lang, "no master is available", "没有可用的主节点"),
+            Issue::SeveralMasters(n) => tr!(lang, "{n} nodes are masters", "有 {n} 个主节点"),
+            Issue::SeenAsDown(1) => {
+                tr!(lang, "a sentinel sees 1 node as down", "有哨兵认为 1 个节点已下线")
+            }
+            Issue::SeenAsDown(n) => {
+                tr!(lang, "a sentinel sees {n} nodes as down", "有哨兵认为 {n} 个节点已下线")
+            }
+        }
     }
 }
 

@@ -6,9 +6,15 @@ use crate::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
 use crate::redis::bus::node::{Flags, Node, Row};
 use crate::redis::bus::time::Mstime;
 use crate::redis::bus::{Bus, nodes_conf::flags_text};
+use crate::redis::repl::LinkState;
 use crate::slot::SLOTS;
-use crate::trace::{HostId, NodeId};
+use crate::trace::HostId;
 use crate::world::{World, host::Power};
+
+/// Ordinary work, such as a cron run, takes this long at most, and does not show as busy.
+const LONGEST_ORDINARY_WORK: Dur = Dur::ms(5);
+/// A node without a host is named after this many digits of its id.
+const SHORT_ID_LEN: usize = 8;
 
 /// Whose view of the deployment is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -236,8 +242,7 @@ impl World {
             Power::Stopped => Process::Stopped,
             Power::Starting => Process::Starting,
             Power::Up if h.paused => Process::Paused,
-            // Ordinary work, such as a cron run, takes a few milliseconds at most and is not shown.
-            Power::Up if h.busy_until.since(self.now()) > Dur::ms(5) => Process::Busy,
+            Power::Up if h.busy_until.since(self.now()) > LONGEST_ORDINARY_WORK => Process::Busy,
             Power::Up => Process::Up,
         }
     }
@@ -294,12 +299,7 @@ impl World {
     }
 
     fn view_of_stopped_node(&self, host: HostId, lang: Lang) -> ClusterView {
-        let name = &self.hosts[host].name;
-        let issues = vec![tr!(
-            lang,
-            "{name} is not running and cannot be asked",
-            "{name} 没有运行，无法询问"
-        )];
+        let issues = vec![Issue::ObserverDown(&self.hosts[host].name).text(lang)];
         ClusterView {
             at: self.now(),
             observer: Observer::Node(host),
@@ -333,7 +333,8 @@ impl World {
             }
             index.insert(id, i);
         }
-        let slot_run = |(run, owner): (std::ops::RangeInclusive<u16>, Option<NodeId>)| {
+        let mut slots = Vec::new();
+        for (run, owner) in bus.owners.runs() {
             let owner = owner.and_then(|id| index.get(&id).copied());
             let state = match owner.map(|i| nodes[i].opinion) {
                 None => SlotState::Unassigned,
@@ -341,11 +342,10 @@ impl World {
                 Some(Opinion::Suspected) => SlotState::Suspected,
                 Some(_) => SlotState::Served,
             };
-            SlotRun { first: *run.start(), last: *run.end(), owner, state }
-        };
-        let slots: Vec<SlotRun> = bus.owners.runs().map(slot_run).collect();
-        let fail = tr!(lang, "cluster_state is fail", "cluster_state 是 fail");
-        let health = health(&slots, bus.state_ok, bus.current_epoch, fail, lang);
+            slots.push(SlotRun { first: *run.start(), last: *run.end(), owner, state });
+        }
+        let state_issue = (!bus.state_ok).then_some(Issue::StateFail);
+        let health = health(&slots, state_issue, bus.current_epoch, lang);
         let observer = Observer::Node(me);
         ClusterView { at: self.now(), observer, observer_runs: true, nodes, slots, health }
     }
@@ -366,7 +366,7 @@ impl World {
         };
         NodeView {
             host: None,
-            name: self.names.node_name(row.id).to_string()[..8].to_string(),
+            name: self.names.node_name(row.id).to_string()[..SHORT_ID_LEN].to_string(),
             role: role(row.flags),
             master: master.map(|m| self.names.nick(m.id)),
             process: Process::Off,
@@ -401,16 +401,12 @@ impl World {
                 epoch = epoch.max(bus.current_epoch);
             }
         }
-        let ok = failing == 0 && up > 0;
-        let not_ok = match up {
-            0 => tr!(lang, "no node is running", "没有节点在运行"),
-            _ => tr!(
-                lang,
-                "{failing} of {up} running nodes report fail",
-                "{up} 个运行中的节点里有 {failing} 个报告 fail"
-            ),
+        let state_issue = if up == 0 {
+            Some(Issue::NoNodeRuns)
+        } else {
+            (failing > 0).then_some(Issue::NodesReportFail { failing, up })
         };
-        let health = health(&slots, ok, epoch, not_ok, lang);
+        let health = health(&slots, state_issue, epoch, lang);
         ClusterView {
             at: self.now(),
             observer: Observer::Truth,
@@ -449,7 +445,7 @@ impl World {
         let Some(server) = self.server(host) else { return node };
         node.offset = server.repl.announced_offset();
         if server.repl.is_replica() {
-            node.link = Some(server.repl.state == crate::redis::repl::LinkState::Connected);
+            node.link = Some(server.repl.state == LinkState::Connected);
         }
         let Some(bus) = &server.bus else { return node };
         let me = bus.me();
@@ -494,11 +490,11 @@ pub(super) fn role(flags: Flags) -> Role {
     }
 }
 
+/// Assesses a cluster. `state_issue` is the reason why its state is not ok, if there is one.
 fn health(
     slots: &[SlotRun],
-    state_ok: bool,
+    state_issue: Option<Issue<'_>>,
     current_epoch: u64,
-    not_ok: String,
     lang: Lang,
 ) -> Health {
     let count = |state| {
@@ -507,28 +503,16 @@ fn health(
     let slots_pfail = count(SlotState::Suspected);
     let slots_fail = count(SlotState::Failed);
     let slots_assigned = SLOTS - count(SlotState::Unassigned);
-    let mut issues = Vec::new();
-    if !state_ok {
-        issues.push(not_ok);
+    let state_ok = state_issue.is_none();
+    let mut issues = Vec::from_iter(state_issue);
+    if slots_fail > 0 {
+        issues.push(Issue::FailedSlots(slots_fail));
     }
-    match slots_fail {
-        0 => {}
-        1 => issues.push(tr!(lang, "the owner of 1 slot is down", "1 个槽的负责节点已下线")),
-        n => issues.push(tr!(lang, "the owner of {n} slots is down", "{n} 个槽的负责节点已下线")),
+    if slots_assigned < SLOTS {
+        issues.push(Issue::UnassignedSlots(SLOTS - slots_assigned));
     }
-    match SLOTS - slots_assigned {
-        0 => {}
-        1 => issues.push(tr!(lang, "1 slot has no owner", "1 个槽没有负责节点")),
-        n => issues.push(tr!(lang, "{n} slots have no owner", "{n} 个槽没有负责节点")),
-    }
-    match slots_pfail {
-        0 => {}
-        1 => issues.push(tr!(lang, "the owner of 1 slot is suspected", "1 个槽的负责节点疑似下线")),
-        n => issues.push(tr!(
-            lang,
-            "the owner of {n} slots is suspected",
-            "{n} 个槽的负责节点疑似下线"
-        )),
+    if slots_pfail > 0 {
+        issues.push(Issue::SuspectedSlots(slots_pfail));
     }
     let level = if !state_ok || slots_fail > 0 {
         HealthLevel::Unhealthy
@@ -537,5 +521,51 @@ fn health(
     } else {
         HealthLevel::Healthy
     };
+    let issues = issues.iter().map(|issue| issue.text(lang)).collect();
     Health { level, state_ok, slots_assigned, slots_pfail, slots_fail, current_epoch, issues }
+}
+
+/// A reason why a cluster is not healthy.
+#[derive(Clone, Copy)]
+enum Issue<'a> {
+    ObserverDown(&'a str),
+    StateFail,
+    NoNodeRuns,
+    NodesReportFail { failing: u32, up: u32 },
+    FailedSlots(u16),
+    UnassignedSlots(u16),
+    SuspectedSlots(u16),
+}
+
+impl Issue<'_> {
+    fn text(self, lang: Lang) -> String {
+        match self {
+            Issue::ObserverDown(name) => {
+                tr!(lang, "{name} is not running and cannot be asked", "{name} 没有运行，无法询问")
+            }
+            Issue::StateFail => tr!(lang, "cluster_state is fail", "cluster_state 是 fail"),
+            Issue::NoNodeRuns => tr!(lang, "no node is running", "没有节点在运行"),
+            Issue::NodesReportFail { failing, up } => tr!(
+                lang,
+                "{failing} of {up} running nodes report fail",
+                "{up} 个运行中的节点里有 {failing} 个报告 fail"
+            ),
+            Issue::FailedSlots(1) => {
+                tr!(lang, "the owner of 1 slot is down", "1 个槽的负责节点已下线")
+            }
+            Issue::FailedSlots(n) => {
+                tr!(lang, "the owner of {n} slots is down", "{n} 个槽的负责节点已下线")
+            }
+            Issue::UnassignedSlots(1) => tr!(lang, "1 slot has no owner", "1 个槽没有负责节点"),
+            Issue::UnassignedSlots(n) => {
+                tr!(lang, "{n} slots have no owner", "{n} 个槽没有负责节点")
+            }
+            Issue::SuspectedSlots(1) => {
+                tr!(lang, "the owner of 1 slot is suspected", "1 个槽的负责节点疑似下线")
+            }
+            Issue::SuspectedSlots(n) => {
+                tr!(lang, "the owner of {n} slots is suspected", "{n} 个槽的负责节点疑似下线")
+            }
+        }
+    }
 }
