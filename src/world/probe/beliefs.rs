@@ -1,9 +1,10 @@
 //! How each cluster node sees the other nodes and the slots. During a failover, the nodes disagree.
 
-use super::view::{Opinion, Role, opinion, role};
+use super::view::{Opinion, Role, SlotRun, opinion, role};
 use crate::base::{Dur, Id};
 use crate::redis::bus::node::Flags;
 use crate::redis::bus::time::Mstime;
+use crate::slot::SLOTS;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -63,38 +64,36 @@ impl Beliefs {
 impl World {
     /// Returns each node's current view of the other nodes.
     pub fn beliefs(&self) -> Beliefs {
-        let n = self.plan.nodes.len();
-        let rows = self.node_hosts().map(|host| {
-            let bus = self.bus(host)?;
-            let now_ms = self.hosts[host].clock.read(self.now()).ms();
-            let mut row = vec![None; n];
-            for &r in bus.nodes.order() {
-                let seen = bus.row(r);
-                let Some(about) = self.node_with_id(seen.id) else { continue };
-                let is_self = seen.is(Flags::MYSELF);
-                let pong = Mstime::or_zero(bus.nodes.heartbeat(r).pong_received);
-                row[about.index()] = Some(Belief {
-                    opinion: opinion(seen),
-                    role: role(seen.flags),
-                    epoch: bus.shown_epoch(seen),
-                    master: bus.master_of(seen).and_then(|master| self.names.owner(master)),
-                    reports: bus.nodes.report_count(r),
-                    pong_age: (!is_self && pong > 0).then(|| Dur::ms(now_ms.saturating_sub(pong))),
-                    is_self,
-                });
-            }
-            Some(row)
-        });
-        Beliefs { rows: rows.collect() }
+        Beliefs { rows: self.node_hosts().map(|host| self.beliefs_of(host)).collect() }
+    }
+
+    fn beliefs_of(&self, host: HostId) -> Option<Vec<Option<Belief>>> {
+        let bus = self.bus(host)?;
+        let now_ms = self.hosts[host].clock.read(self.now()).ms();
+        let mut row = vec![None; self.plan.nodes.len()];
+        for &r in bus.nodes.order() {
+            let seen = bus.row(r);
+            let Some(about) = self.node_with_id(seen.id) else { continue };
+            let is_self = seen.is(Flags::MYSELF);
+            let pong = Mstime::or_zero(bus.nodes.heartbeat(r).pong_received);
+            row[about.index()] = Some(Belief {
+                opinion: opinion(seen),
+                role: role(seen.flags),
+                epoch: bus.shown_epoch(seen),
+                master: bus.master_of(seen).and_then(|master| self.names.owner(master)),
+                reports: bus.nodes.report_count(r),
+                pong_age: (!is_self && pong > 0).then(|| Dur::ms(now_ms.saturating_sub(pong))),
+                is_self,
+            });
+        }
+        Some(row)
     }
 
     /// Returns what a cluster node thinks of another.
     pub(crate) fn opinion(&self, holder: HostId, about: HostId) -> Opinion {
-        let row = || {
-            let bus = self.bus(holder)?;
-            Some(bus.row(bus.find(self.node_id(about)?)?))
-        };
-        row().map_or(Opinion::Unknown, opinion)
+        let Some(bus) = self.bus(holder) else { return Opinion::Unknown };
+        let node = self.node_id(about).and_then(|id| bus.find(id));
+        node.map_or(Opinion::Unknown, |node| opinion(bus.row(node)))
     }
 
     /// Returns the masters that have told a cluster node that another one is failing.
@@ -111,20 +110,21 @@ impl World {
     /// Returns what each running node believes about a slot.
     pub fn slot_beliefs(&self, slot: u16) -> Vec<SlotBelief> {
         let host = |id| self.names.owner(id);
-        let of = |(believer, server): (HostId, &crate::redis::server::Server)| {
-            let bus = server.bus.as_ref()?;
+        let mut beliefs = Vec::new();
+        for (believer, server) in self.servers() {
+            let Some(bus) = &server.bus else { continue };
             let owner = bus.owners.get(slot);
             let row = owner.and_then(|id| bus.find(id)).map(|r| bus.row(r));
-            Some(SlotBelief {
+            beliefs.push(SlotBelief {
                 believer,
                 owner: owner.and_then(host),
                 epoch: row.map_or(0, |r| bus.shown_epoch(r)),
                 migrating_to: bus.migrating_to.get(&slot).copied().and_then(host),
                 importing_from: bus.importing_from.get(&slot).copied().and_then(host),
                 keys: server.db.total_in_slot(slot),
-            })
-        };
-        self.servers().filter_map(of).collect()
+            });
+        }
+        beliefs
     }
 
     /// Returns up to `at_most` of the keys that a node stores in a slot.
@@ -136,13 +136,13 @@ impl World {
 
     /// Divides the slots into `cells` equal ranges, and returns the number of keys in each, as
     /// stored on the slots' owners.
-    pub fn keys_by_part(&self, owners: &[super::view::SlotRun], cells: usize) -> Vec<u64> {
+    pub fn keys_by_part(&self, owners: &[SlotRun], cells: usize) -> Vec<u64> {
         let mut out = vec![0; cells];
         for (host, server) in self.servers() {
             for slot in server.db.used_slots() {
                 let run = owners.partition_point(|r| r.last < slot);
                 if owners.get(run).and_then(|r| r.owner) == Some(host.index()) {
-                    let cell = usize::from(slot) * cells / usize::from(crate::slot::SLOTS);
+                    let cell = usize::from(slot) * cells / usize::from(SLOTS);
                     out[cell] += server.db.total_in_slot(slot);
                 }
             }

@@ -14,9 +14,12 @@ use crate::trace::{Event, FactId, HostId};
 use crate::world::plan::{NodeSpec, Plan};
 use crate::world::timeline::Timeline;
 
-/// The values in [`Lane::opinions`].
-const PFAIL: Option<bool> = Some(false);
-const FAIL: Option<bool> = Some(true);
+/// How sure an observer is that a node has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Doubt {
+    Pfail,
+    Fail,
+}
 
 /// A node's state during one interval of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,10 +137,8 @@ pub struct Lanes {
     /// The winner and the milestones of each completed failover, from an analysis of the whole
     /// trace. The layers above fill this in.
     pub(crate) explained: Vec<(HostId, Milestones)>,
-    addresses: Vec<Addr>,
-    /// For each node, true if it has no cluster state because it is a sentinel or has cluster mode
-    /// disabled.
-    lacks_cluster_state: Vec<bool>,
+    /// In the order of `lanes`.
+    nodes: Vec<PlannedNode>,
     /// Events that started a disagreement between nodes about a failure, the owner of slots, or the
     /// cluster state.
     pub disagreements: Vec<FactId>,
@@ -146,12 +147,26 @@ pub struct Lanes {
     states_differ: bool,
     /// Number of facts processed so far.
     done: usize,
-    /// Current suspicions, keyed by (suspected node, observer): `true` for FAIL, `false` for PFAIL.
-    opinions: BTreeMap<(HostId, HostId), bool>,
+    /// Current suspicions, keyed by (suspected node, observer).
+    opinions: BTreeMap<(HostId, HostId), Doubt>,
     faults: BTreeMap<HostId, SimTime>,
     /// When each link was cut, keyed by (sender, receiver).
     cuts: BTreeMap<(HostId, HostId), SimTime>,
     elections: BTreeMap<HostId, SimTime>,
+}
+
+/// What the lanes need to know about a node beyond the trace.
+#[derive(Clone, Debug)]
+struct PlannedNode {
+    addr: Addr,
+    has_cluster_state: bool,
+}
+
+impl PlannedNode {
+    fn of(node: &NodeSpec) -> PlannedNode {
+        let has_cluster_state = node.conf.cluster_enabled && node.sentinel.is_none();
+        PlannedNode { addr: node.addr(), has_cluster_state }
+    }
 }
 
 impl Lanes {
@@ -168,12 +183,7 @@ impl Lanes {
         let lane = Lane { states: vec![(SimTime::ZERO, state)], ..Lane::default() };
         Lanes {
             lanes: vec![lane; nodes],
-            addresses: plan.nodes.iter().map(NodeSpec::addr).collect(),
-            lacks_cluster_state: plan
-                .nodes
-                .iter()
-                .map(|n| !n.conf.cluster_enabled || n.sentinel.is_some())
-                .collect(),
+            nodes: plan.nodes.iter().map(PlannedNode::of).collect(),
             ..Lanes::default()
         }
     }
@@ -199,7 +209,9 @@ impl Lanes {
     /// Returns a node's state at time `t`.
     pub fn at(&self, node: usize, t: SimTime) -> LaneState {
         let states = &self.lanes[node].states;
-        states[states.partition_point(|(at, _)| *at <= t).saturating_sub(1)].1
+        let later = states.partition_point(|(at, _)| *at <= t);
+        let (_, state) = states[later.saturating_sub(1)];
+        state
     }
 
     /// Returns the history of `node` as seen by `by`, except for the role, which is always the
@@ -224,17 +236,17 @@ impl Lanes {
         let mut opinion = None;
         let mut out: Vec<(SimTime, LaneState)> = Vec::new();
         for at in times {
-            while let Some((_, _, o)) = held.next_if(|(t, ..)| *t <= at) {
-                opinion = *o;
+            while let Some((_, _, is_fail)) = held.next_if(|(t, ..)| *t <= at) {
+                opinion = is_fail.map(|is_fail| if is_fail { Doubt::Fail } else { Doubt::Pfail });
             }
-            let looks = self.at(by, at).process.runs();
+            let holder_runs = self.at(by, at).process.runs();
             let state = LaneState {
-                process: if looks { Process::Up } else { Process::Off },
+                process: if holder_runs { Process::Up } else { Process::Off },
                 role: self.at(node, at).role,
                 state_ok: true,
                 syncing: false,
-                suspected_by: u16::from(looks && opinion == PFAIL),
-                failed_by: u16::from(looks && opinion == FAIL),
+                suspected_by: u16::from(holder_runs && opinion == Some(Doubt::Pfail)),
+                failed_by: u16::from(holder_runs && opinion == Some(Doubt::Fail)),
             };
             if out.last().is_none_or(|(_, last)| *last != state) {
                 out.push((at, state));
@@ -279,7 +291,7 @@ impl Lanes {
         let mut state = last;
         update(&mut state);
         if last_at == at {
-            lane.states[later - 1].1 = state;
+            lane.states[later - 1] = (at, state);
         } else if state != last {
             lane.states.insert(later, (at, state));
         }

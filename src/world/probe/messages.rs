@@ -68,54 +68,58 @@ pub fn flights(timeline: &Timeline, from: SimTime, to: SimTime) -> Vec<Flight> {
 
 /// Extracts the packets from a trace recorded at [`Level::Packet`].
 pub fn recorded(events: &[Event], names: &Registry) -> Vec<Flight> {
-    let mut out: Vec<Flight> = Vec::new();
-    let mut open: BTreeMap<(HostId, HostId, u16, u32), VecDeque<usize>> = BTreeMap::new();
+    let mut flights: Vec<Flight> = Vec::new();
+    // Indexes into `flights`, oldest first.
+    let mut unread: BTreeMap<Signature, VecDeque<usize>> = BTreeMap::new();
     for e in events {
         match e.fact {
-            Fact::PacketSent { to, kind, len } => {
+            Fact::PacketSent { to, kind, len: bytes } => {
+                let from = e.host;
                 let to = names.owner(to);
                 if let Some(to) = to {
-                    open.entry((e.host, to, kind, len)).or_default().push_back(out.len());
+                    let signature = Signature { from, to, kind, bytes };
+                    unread.entry(signature).or_default().push_back(flights.len());
                 }
-                out.push(Flight {
-                    from: e.host,
-                    to,
-                    kind,
-                    bytes: len,
-                    sent: Some(e.at),
-                    read: None,
-                });
+                flights.push(Flight { from, to, kind, bytes, sent: Some(e.at), read: None });
             }
-            Fact::PacketReceived { from, kind, len } => {
+            Fact::PacketReceived { from, kind, len: bytes } => {
                 let Some(from) = names.owner(from) else { continue };
+                let signature = Signature { from, to: e.host, kind, bytes };
                 let to = Some(e.host);
                 let read = Some(e.at);
-                match open.get_mut(&(from, e.host, kind, len)).and_then(VecDeque::pop_front) {
-                    Some(i) => out[i].read = read,
-                    None => out.push(Flight { from, to, kind, bytes: len, sent: None, read }),
+                match unread.get_mut(&signature).and_then(VecDeque::pop_front) {
+                    Some(index) => flights[index].read = read,
+                    None => flights.push(Flight { from, to, kind, bytes, sent: None, read }),
                 }
             }
             _ => {}
         }
     }
-    out
+    flights
+}
+
+/// The properties by which a received packet is matched to a sent one.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Signature {
+    from: HostId,
+    to: HostId,
+    kind: u16,
+    bytes: u32,
 }
 
 /// Returns all runs of `serverCron` after `from`, up to `to`.
 pub fn ticks(timeline: &Timeline, from: SimTime, to: SimTime) -> Vec<Tick> {
     let mut out = Vec::new();
-    let mut before = Vec::new();
+    let mut latest = None;
     let count = |w: &World| -> Vec<u32> { w.node_hosts().map(|h| w.cron_generation(h)).collect() };
     timeline.replay(from, to, Level::Headline).advance(u64::MAX, |w| {
-        if before.is_empty() {
-            before = count(w);
-        }
+        let before = latest.take().unwrap_or_else(|| count(w));
         w.step();
         let after = count(w);
         for h in w.node_hosts().filter(|h| before[h.index()] != after[h.index()]) {
             out.push(Tick { at: w.now(), host: h });
         }
-        before = after;
+        latest = Some(after);
     });
     out
 }

@@ -152,17 +152,21 @@ fn is_settled(server: &Server, count: usize, first: Option<&Bus>) -> bool {
         return false;
     }
     let Some(bus) = &server.bus else { return first.is_none() };
-    let bad = Flags::FAILING | Flags::HANDSHAKE | Flags::NOADDR;
-    let agrees = |row: &Row| {
-        let known = first.and_then(|first| Some((first, first.row(first.find(row.id)?))));
-        known.is_some_and(|(first, other)| {
-            other.slots == row.slots && first.master_of(other) == bus.master_of(row)
-        })
-    };
-    let is_fine =
-        |row: &Row| !row.is(bad) && (row.link.is_some() || row.is(Flags::MYSELF)) && agrees(row);
+    let Some(first) = first else { return false };
     bus.state_ok
         && bus.nodes.len() == count
         && (bus.me().is_master() || server.repl.is_replica())
-        && bus.in_order().all(is_fine)
+        && bus.in_order().all(|row| is_reachable(row) && agree_on(row, bus, first))
+}
+
+fn is_reachable(row: &Row) -> bool {
+    let has_link = row.link.is_some() || row.is(Flags::MYSELF);
+    has_link && !row.is(Flags::FAILING | Flags::HANDSHAKE | Flags::NOADDR)
+}
+
+/// Returns whether `other` knows the node in a row of `bus` with the same slots and master.
+fn agree_on(row: &Row, bus: &Bus, other: &Bus) -> bool {
+    let Some(node) = other.find(row.id) else { return false };
+    let other_row = other.row(node);
+    other_row.slots == row.slots && other.master_of(other_row) == bus.master_of(row)
 }

@@ -39,13 +39,6 @@ struct Peer<'a> {
     group: GroupId,
 }
 
-/// Returns whether a sentinel has this id, or knows a sentinel of the group that has it.
-fn knows(sentinel: &Sentinel, g: GroupId, id: &Arc<str>) -> bool {
-    let mut others = sentinel.groups[g].sentinels.iter();
-    *id == sentinel.myid
-        || others.any(|&other| sentinel.instances[other].runid.as_ref() == Some(id))
-}
-
 impl World {
     /// Returns whether the node is expected to be running. False only if it needs a step to start
     /// it and is currently [`Power::Stopped`].
@@ -152,4 +145,11 @@ impl World {
     fn is_deployed(&self, sentinel: &Sentinel, instance: InstanceId) -> bool {
         self.host_at(sentinel.instances[instance].addr).is_some_and(|h| self.takes_part(h))
     }
+}
+
+/// Returns whether a sentinel has this id, or knows a sentinel of the group that has it.
+fn knows(sentinel: &Sentinel, g: GroupId, id: &Arc<str>) -> bool {
+    let mut others = sentinel.groups[g].sentinels.iter();
+    *id == sentinel.myid
+        || others.any(|&other| sentinel.instances[other].runid.as_ref() == Some(id))
 }

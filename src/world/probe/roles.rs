@@ -33,7 +33,8 @@ impl World {
     }
 
     pub(in crate::world) fn true_owner(&self, slot: u16) -> Option<HostId> {
-        self.true_owners().into_iter().find(|(slots, _)| slots.contains(&slot))?.1
+        let (_, owner) = self.true_owners().into_iter().find(|(slots, _)| slots.contains(&slot))?;
+        owner
     }
 
     /// Returns the first master of each running sentinel. The newest configuration comes first.

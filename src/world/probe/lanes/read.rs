@@ -1,6 +1,8 @@
 //! What each fact of the trace changes in the lanes.
 
-use super::{FAIL, FailoverPhases, LaneState, Lanes, Mark, MarkKind, PFAIL};
+use std::ops::RangeInclusive;
+
+use super::{Doubt, FailoverPhases, LaneState, Lanes, Mark, MarkKind};
 use crate::base::{Dur, Id, SimTime};
 use crate::redis::{Addr, registry::Registry};
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Watched};
@@ -29,7 +31,7 @@ impl Lanes {
             Fact::Started { .. } => {
                 // Redis saves nodes.conf when it marks a node as FAIL, but not when it marks a node
                 // as PFAIL. So normally, only FAIL survives a restart.
-                self.opinions.retain(|(_, holder), failed| *holder != host || *failed);
+                self.opinions.retain(|(_, holder), doubt| *holder != host || *doubt == Doubt::Fail);
                 self.set_process(host, at, Process::Starting);
                 self.update_state(host, at, |state| {
                     state.state_ok = false;
@@ -39,7 +41,7 @@ impl Lanes {
             }
             Fact::Ready { .. } | Fact::SentinelNote(SentinelNote::Running { .. }) => {
                 self.set_process(host, at, Process::Up);
-                if self.lacks_cluster_state.get(host.index()).copied().unwrap_or(false) {
+                if self.nodes.get(host.index()).is_some_and(|node| !node.has_cluster_state) {
                     // A node without cluster mode has no cluster state, so it counts as ok.
                     self.update_state(host, at, |state| state.state_ok = true);
                 }
@@ -108,7 +110,7 @@ impl Lanes {
                 }
             }
             Fact::Pfail { node } => {
-                self.set_opinion(who(*node), host, at, PFAIL);
+                self.set_opinion(who(*node), host, at, Some(Doubt::Pfail));
                 if self.is_master(who(*node)) {
                     self.failover_after_fault(who(*node)).suspected.get_or_insert(at);
                 }
@@ -117,7 +119,7 @@ impl Lanes {
                 self.clear_opinion(who(*node), host, at)
             }
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
-                self.set_opinion(who(*node), host, at, FAIL);
+                self.set_opinion(who(*node), host, at, Some(Doubt::Fail));
                 if self.is_master(who(*node)) {
                     self.failover_after_fault(who(*node)).failed.get_or_insert(at);
                 }
@@ -158,12 +160,12 @@ impl Lanes {
         }
     }
 
-    fn set_opinion(&mut self, about: HostId, holder: HostId, at: SimTime, opinion: Option<bool>) {
+    fn set_opinion(&mut self, about: HostId, holder: HostId, at: SimTime, opinion: Option<Doubt>) {
         if let Some(lane) = self.lanes.get_mut(about.index()) {
-            lane.opinions.push((at, holder, opinion));
+            lane.opinions.push((at, holder, opinion.map(|doubt| doubt == Doubt::Fail)));
         }
         match opinion {
-            Some(failed) => self.opinions.insert((about, holder), failed),
+            Some(doubt) => self.opinions.insert((about, holder), doubt),
             None => self.opinions.remove(&(about, holder)),
         };
         self.recount_opinions(about, at);
@@ -181,12 +183,16 @@ impl Lanes {
 
     fn recount_opinions(&mut self, about: HostId, at: SimTime) {
         let runs = |h: HostId| h.index() < self.lanes.len() && self.current_state(h).process.runs();
-        let held = self.opinions.range((about, HostId(0))..=(about, HostId(u32::MAX)));
-        let count = |fail: bool| {
-            held.clone().filter(|((_, by), f)| **f == fail && runs(*by)).count() as u16
-        };
-        let suspected_by = count(false);
-        let failed_by = count(true);
+        let mut suspected_by = 0;
+        let mut failed_by = 0;
+        for (&(_, holder), doubt) in self.opinions.range(pairs_starting_with(about)) {
+            if runs(holder) {
+                match doubt {
+                    Doubt::Pfail => suspected_by += 1,
+                    Doubt::Fail => failed_by += 1,
+                }
+            }
+        }
         self.update_state(about, at, |state| {
             state.suspected_by = suspected_by;
             state.failed_by = failed_by;
@@ -194,7 +200,8 @@ impl Lanes {
     }
 
     fn current_state(&self, host: HostId) -> LaneState {
-        self.lanes[host.index()].states.last().expect("a lane has a first state").1
+        let (_, state) = self.lanes[host.index()].states.last().expect("a lane has a first state");
+        *state
     }
 
     fn set_process(&mut self, host: HostId, at: SimTime, process: Process) {
@@ -220,7 +227,7 @@ impl Lanes {
     /// Returns when the node last stopped responding, or when its messages stopped reaching most
     /// other nodes, whichever is later.
     fn last_fault(&self, host: HostId) -> Option<SimTime> {
-        let links = || self.cuts.range((host, HostId(0))..=(host, HostId(u32::MAX)));
+        let links = || self.cuts.range(pairs_starting_with(host));
         let is_cut_off = links().count() * 2 > self.lanes.len() - 1;
         let cut = if is_cut_off { links().map(|(_, at)| *at).max() } else { None };
         self.faults.get(&host).copied().max(cut)
@@ -242,29 +249,31 @@ impl Lanes {
 
     fn host_at(&self, place: Place) -> Option<HostId> {
         let addr = Addr::from(place);
-        self.addresses.iter().position(|a| *a == addr).map(HostId::new)
+        self.nodes.iter().position(|node| node.addr == addr).map(HostId::new)
     }
 
     /// Processes a sentinel event, treating S_DOWN as PFAIL and O_DOWN as FAIL.
     fn read_sentinel_event(&mut self, host: HostId, at: SimTime, id: FactId, e: &SentinelEvent) {
-        let about =
-            e.about.as_ref().and_then(|s| Some((self.host_at(s.at)?, s.kind == Watched::Master)));
+        let about = e.about.as_ref().and_then(|subject| self.host_at(subject.at));
         match (e.event, about) {
-            (Kind::Sdown, Some((about, master))) => {
-                self.set_opinion(about, host, at, PFAIL);
-                if master && !self.is_replaced(about) {
+            (Kind::Sdown, Some(about)) => {
+                let is_master = e.about.as_ref().is_some_and(|it| it.kind == Watched::Master);
+                self.set_opinion(about, host, at, Some(Doubt::Pfail));
+                if is_master && !self.is_replaced(about) {
                     self.failover_after_fault(about).suspected.get_or_insert(at);
                 }
             }
-            (Kind::Odown, Some((about, _))) => {
-                self.set_opinion(about, host, at, FAIL);
+            (Kind::Odown, Some(about)) => {
+                self.set_opinion(about, host, at, Some(Doubt::Fail));
                 if !self.is_replaced(about) {
                     self.open_failover(about, None).failed.get_or_insert(at);
                 }
             }
-            (Kind::OdownCleared, Some((about, _))) => self.set_opinion(about, host, at, PFAIL),
-            (Kind::SdownCleared, Some((about, _))) => self.clear_opinion(about, host, at),
-            (Kind::TryFailover, Some((about, _))) => {
+            (Kind::OdownCleared, Some(about)) => {
+                self.set_opinion(about, host, at, Some(Doubt::Pfail))
+            }
+            (Kind::SdownCleared, Some(about)) => self.clear_opinion(about, host, at),
+            (Kind::TryFailover, Some(about)) => {
                 self.add_mark(host, at, MarkKind::ElectionStarted, id);
                 if !self.is_replaced(about) {
                     self.open_failover(about, None).election = Some(at);
@@ -272,7 +281,7 @@ impl Lanes {
             }
             (Kind::Vote, _) => self.add_mark(host, at, MarkKind::Voted, id),
             (Kind::Elected, _) => self.add_mark(host, at, MarkKind::Won, id),
-            (Kind::Promoted, Some((winner, _))) => {
+            (Kind::Promoted, Some(winner)) => {
                 let master = e.about.as_ref().and_then(|s| self.host_at(s.master));
                 if let Some(victim) = master {
                     let failover = self.open_failover(victim, None);
@@ -312,12 +321,7 @@ impl Lanes {
                 else {
                     return;
                 };
-                let state = self.current_state(about);
-                let others = self.running().filter(|&h| h != about).count();
-                let suspected = usize::from(state.suspected_by);
-                let failed = usize::from(state.failed_by);
-                let differ = [suspected, failed, others.saturating_sub(suspected + failed)];
-                if differ.iter().filter(|n| **n > 0).count() > 1 {
+                if self.opinions_differ(about) {
                     self.disputed.insert(about)
                 } else {
                     self.disputed.remove(&about);
@@ -341,6 +345,16 @@ impl Lanes {
         }
     }
 
+    /// Returns whether the other running nodes disagree on whether a node has failed.
+    fn opinions_differ(&self, about: HostId) -> bool {
+        let state = self.current_state(about);
+        let others = self.running().filter(|&h| h != about).count();
+        let suspected = usize::from(state.suspected_by);
+        let failed = usize::from(state.failed_by);
+        let fine = others.saturating_sub(suspected + failed);
+        [suspected, failed, fine].into_iter().filter(|&holders| holders > 0).count() > 1
+    }
+
     fn running(&self) -> impl Iterator<Item = HostId> + '_ {
         (0..self.lanes.len())
             .map(HostId::new)
@@ -358,11 +372,14 @@ impl Lanes {
     /// Called when a node's cluster state returns to ok at `at`. If all running nodes now report
     /// ok, extends recent failovers to that time.
     fn extend_spread(&mut self, at: SimTime) {
-        let all = (0..self.lanes.len())
+        let are_all_ok = (0..self.lanes.len())
             .map(|i| self.current_state(HostId::new(i)))
             .all(|state| state.state_ok || !state.process.runs());
-        for failover in self.failovers.iter_mut().rev() {
-            if failover.won.is_some_and(|won| at.since(won) < SPREAD_WINDOW) && all {
+        if !are_all_ok {
+            return;
+        }
+        for failover in &mut self.failovers {
+            if failover.won.is_some_and(|won| at.since(won) < SPREAD_WINDOW) {
                 failover.spread = Some(at);
             }
         }
@@ -382,4 +399,8 @@ impl Lanes {
         });
         &mut self.failovers[i]
     }
+}
+
+fn pairs_starting_with(host: HostId) -> RangeInclusive<(HostId, HostId)> {
+    (host, HostId(0))..=(host, HostId(u32::MAX))
 }
