@@ -55,42 +55,6 @@ struct SimulatedClient {
     has_subscribed: bool,
 }
 
-pub(super) fn to_wire(addr: Addr) -> SocketAddrV4 {
-    match addr.ip.ip() {
-        Some(IpAddr::V4(ip)) => SocketAddrV4::new(ip, addr.port),
-        _ => SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, addr.port),
-    }
-}
-
-fn data<W: AsRef<[u8]>>(socket: SocketId, words: &[W]) -> Note {
-    let mut bytes = Vec::new();
-    encode_command(words, &mut bytes);
-    Note::Data { socket, bytes }
-}
-
-/// Simulated clients know no passwords, so they log in as a user that needs none.
-fn log_in(socket: SocketId) -> Note {
-    data(socket, &["AUTH", TRUSTED_USER, "-"])
-}
-
-/// The name of a request is its third line, after the number of words and its own length.
-fn is_psync(bytes: &[u8]) -> bool {
-    bytes.starts_with(b"*") && bytes.split(|&byte| byte == b'\n').nth(2) == Some(b"PSYNC\r")
-}
-
-/// Returns whether an input may end the process.
-pub(super) fn may_end(input: &Input) -> bool {
-    const COMMANDS: [&[u8]; 2] = [b"DEBUG", b"SHUTDOWN"];
-
-    match input {
-        Input::Terminate => true,
-        Input::Message { message: Message::Request(words), .. } => {
-            words.first().is_some_and(|name| COMMANDS.iter().any(|c| name.eq_ignore_ascii_case(c)))
-        }
-        _ => false,
-    }
-}
-
 impl Bridge {
     pub fn new(node: &NodeSpec, scale: u64) -> Bridge {
         Bridge {
@@ -228,7 +192,7 @@ impl Bridge {
         &mut self,
         cx: &mut Cx<'_>,
         note: Note,
-        mut on_reply: impl FnMut(&mut Cx<'_>, &Command, &Value),
+        on_reply: impl FnMut(&mut Cx<'_>, &Command, &Value),
     ) {
         match note {
             Note::Connect { socket, to } => {
@@ -254,21 +218,7 @@ impl Bridge {
                 cx.out.push(Effect::NextTurn);
                 let Some(client) = client else { return cx.send(*conn, Message::Bytes(bytes)) };
                 client.replies.feed(&bytes);
-                while let Ok(Some(reply)) = client.replies.next_reply() {
-                    if !std::mem::replace(&mut client.is_logged_in, true) {
-                        continue;
-                    }
-                    if client.has_subscribed
-                        && let Some(words) = published(&reply)
-                    {
-                        cx.send(*conn, Message::Published(words));
-                        continue;
-                    }
-                    if let Some(request) = client.unanswered.pop_front() {
-                        on_reply(cx, &request, &reply);
-                    }
-                    cx.send(*conn, Message::Reply(reply));
-                }
+                client.forward_replies(cx, *conn, on_reply);
             }
             _ => {}
         }
@@ -276,20 +226,49 @@ impl Bridge {
 
     /// Returns the notes that make a copy of the process answer these commands.
     pub fn questions(&self, commands: &[&[&str]]) -> Vec<Note> {
-        let peer = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 1);
-        let mut notes = vec![Note::Accepted { socket: QUESTIONS, port: self.port, peer }];
-        notes.push(log_in(QUESTIONS));
+        let mut notes = self.local_session(QUESTIONS);
         notes.extend(commands.iter().map(|words| data(QUESTIONS, words)));
         notes
     }
 
     /// Returns the notes that make the process run these commands. Nobody gets the replies.
     pub fn orders(&self, commands: &[String]) -> Vec<Note> {
-        let peer = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 1);
-        let mut notes = vec![Note::Accepted { socket: ORDERS, port: self.port, peer }];
-        notes.push(log_in(ORDERS));
+        let mut notes = self.local_session(ORDERS);
         notes.extend(commands.iter().map(|line| data(ORDERS, &Vec::from_iter(line.split(' ')))));
         notes
+    }
+
+    /// Returns the notes that open a connection from the process's own machine, and log in.
+    fn local_session(&self, socket: SocketId) -> Vec<Note> {
+        let peer = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 1);
+        vec![Note::Accepted { socket, port: self.port, peer }, log_in(socket)]
+    }
+}
+
+impl SimulatedClient {
+    /// Sends the client all replies that are complete.
+    fn forward_replies(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        mut on_reply: impl FnMut(&mut Cx<'_>, &Command, &Value),
+    ) {
+        while let Ok(Some(reply)) = self.replies.next_reply() {
+            // The first reply is to the AUTH of `log_in`.
+            if !std::mem::replace(&mut self.is_logged_in, true) {
+                continue;
+            }
+            if self.has_subscribed
+                && let Some(words) = published(&reply)
+            {
+                cx.send(conn, Message::Published(words));
+                continue;
+            }
+            if let Some(request) = self.unanswered.pop_front() {
+                on_reply(cx, &request, &reply);
+            }
+            cx.send(conn, Message::Reply(reply));
+        }
     }
 }
 
@@ -311,4 +290,40 @@ fn published(reply: &Value) -> Option<Command> {
         return None;
     }
     items.iter().map(|item| item.as_bytes().map(Bytes::from)).collect()
+}
+
+pub(super) fn to_wire(addr: Addr) -> SocketAddrV4 {
+    match addr.ip.ip() {
+        Some(IpAddr::V4(ip)) => SocketAddrV4::new(ip, addr.port),
+        _ => SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, addr.port),
+    }
+}
+
+fn data<W: AsRef<[u8]>>(socket: SocketId, words: &[W]) -> Note {
+    let mut bytes = Vec::new();
+    encode_command(words, &mut bytes);
+    Note::Data { socket, bytes }
+}
+
+/// Simulated clients know no passwords, so they log in as a user that needs none.
+fn log_in(socket: SocketId) -> Note {
+    data(socket, &["AUTH", TRUSTED_USER, "-"])
+}
+
+/// The name of a request is its third line, after the number of words and its own length.
+fn is_psync(bytes: &[u8]) -> bool {
+    bytes.starts_with(b"*") && bytes.split(|&byte| byte == b'\n').nth(2) == Some(b"PSYNC\r")
+}
+
+/// Returns whether an input may end the process.
+pub(super) fn may_end(input: &Input) -> bool {
+    const COMMANDS: [&[u8]; 2] = [b"DEBUG", b"SHUTDOWN"];
+
+    match input {
+        Input::Terminate => true,
+        Input::Message { message: Message::Request(words), .. } => {
+            words.first().is_some_and(|name| COMMANDS.iter().any(|c| name.eq_ignore_ascii_case(c)))
+        }
+        _ => false,
+    }
 }

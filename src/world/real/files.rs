@@ -49,10 +49,12 @@ pub(super) fn write_first(
 ) -> Result<(), Error> {
     machine.wipe()?;
     let mut conf = configuration(node);
-    if node.sentinel.is_none() {
+    if node.sentinel.is_some() {
+        machine.write_file(SENTINEL_CONF, conf.as_bytes())?;
+    } else {
         conf += scaled_settings;
+        machine.write_file(REDIS_CONF, conf.as_bytes())?;
     }
-    machine.write_file(arguments(node)[0], conf.as_bytes())?;
     if let Some(file) = &disk.nodes_conf {
         let mut image = file.image().into_owned();
         // Without shard ids, a server would invent them, and save the file for each that it learns.

@@ -2,7 +2,7 @@
 
 use super::{RealHost, files};
 use crate::base::{Dur, Id as _, SimTime};
-use crate::real_server::wire::Note;
+use crate::real_server::{End, wire::Note};
 use crate::redis::bus::Bus;
 use crate::redis::registry::{NodeName, Registry};
 use crate::trace::{
@@ -132,6 +132,15 @@ impl Change {
     }
 }
 
+/// How much of a portrait is renewed after a turn.
+#[derive(Clone, Copy)]
+enum PortraitUpdate {
+    Nothing,
+    /// The table of nodes, from nodes.conf.
+    Table,
+    Whole,
+}
+
 /// Limits the portraits for unknown lines, of which Valkey logs several for each slot of a reshard.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LookBudget {
@@ -212,7 +221,7 @@ impl World {
         host: HostId,
         notes: &[Note],
         mut cause: FactId,
-        is_alive: bool,
+        end: Option<&End>,
     ) -> FactId {
         let port = self.plan.nodes[host.index()].conf.port;
         let Some(real) = &mut self.hosts[host].real else { return cause };
@@ -223,10 +232,33 @@ impl World {
             change = Change::Anything;
         }
         self.add_former_owners(host, &mut facts);
-        let Some(process) = self.hosts[host].real.as_mut().and_then(|real| real.process.as_mut())
-        else {
+        let Some(update) = self.plan_portrait_update(host, notes, &facts, change) else {
             return cause;
         };
+        if end.is_none() {
+            self.update_portrait(host, update, &mut facts);
+        }
+        for fact in facts {
+            self.follow_real_data(host, &fact);
+            let reason = self.reason_for(host, &fact);
+            if let Some(reason) = reason {
+                self.emit(host, cause, Fact::SentinelThought(Box::new(reason)));
+            }
+            cause = self.emit_real(host, fact, cause);
+        }
+        cause
+    }
+
+    /// Marks what a turn has made stale, and returns how much of the portrait to renew now. `None`
+    /// if the host has no process.
+    fn plan_portrait_update(
+        &mut self,
+        host: HostId,
+        notes: &[Note],
+        facts: &[Fact],
+        change: Change,
+    ) -> Option<PortraitUpdate> {
+        let process = self.hosts[host].real.as_mut()?.process.as_mut()?;
         let has_saved = notes.iter().any(saves_configuration);
         let has_changed = match change {
             Change::Nothing => false,
@@ -244,24 +276,28 @@ impl World {
         // The checks note whose data a replica has at this moment.
         let has_synced = facts.contains(&Fact::SyncDone);
         let needs_portrait = process.needs_portrait && (is_watched || has_synced);
-        if is_alive && (needs_portrait || self.hosts[host].program.is_none()) {
-            add_unlogged(&mut facts, self.repaint(host));
-        } else if is_alive && has_saved && is_watched {
-            add_unlogged(&mut facts, self.repaint_table(host).unwrap_or_default());
-            // CLUSTER RESET also ends the replication, which is not in the table.
-            if self.server(host).is_some_and(|it| it.is_master() && it.repl.is_replica()) {
-                add_unlogged(&mut facts, self.repaint(host));
+        Some(if needs_portrait || self.hosts[host].program.is_none() {
+            PortraitUpdate::Whole
+        } else if has_saved && is_watched {
+            PortraitUpdate::Table
+        } else {
+            PortraitUpdate::Nothing
+        })
+    }
+
+    /// Renews a portrait, and adds the changes that it shows to `facts`.
+    fn update_portrait(&mut self, host: HostId, update: PortraitUpdate, facts: &mut Vec<Fact>) {
+        match update {
+            PortraitUpdate::Nothing => {}
+            PortraitUpdate::Table => {
+                add_unlogged(facts, self.repaint_table(host).unwrap_or_default());
+                // CLUSTER RESET also ends the replication, which is not in the table.
+                if self.server(host).is_some_and(|it| it.is_master() && it.repl.is_replica()) {
+                    add_unlogged(facts, self.repaint(host));
+                }
             }
+            PortraitUpdate::Whole => add_unlogged(facts, self.repaint(host)),
         }
-        for fact in facts {
-            self.follow_real_data(host, &fact);
-            let reason = self.reason_for(host, &fact);
-            if let Some(reason) = reason {
-                self.emit(host, cause, Fact::SentinelThought(Box::new(reason)));
-            }
-            cause = self.emit_real(host, fact, cause);
-        }
-        cause
     }
 
     /// Says whose slots a node has taken, which only its portrait from before the turn knows.
@@ -297,24 +333,30 @@ impl World {
             if follows_last_step(&fact, cause) { log.last_step } else { suspects_fault };
         let cause = own_cause.or(cause);
         let election_epoch = log.election_epoch;
-        if let Some(Program::Server(server)) = &mut self.hosts[host].program
-            && let Some(bus) = &mut server.bus
-        {
-            bus.election.epoch = election_epoch;
-            if let Fact::StateChanged { ok } = fact {
-                bus.state_ok = ok;
-            }
-        }
-        if let Some(Program::Sentinel(sentinel)) = &mut self.hosts[host].program
-            && let Fact::Sentinel(event) = &fact
-        {
-            sentinel.note_real_event(event, election_epoch);
+        if let Some(portrait) = &mut self.hosts[host].program {
+            apply_to_portrait(portrait, &fact, election_epoch);
         }
         let id = self.emit(host, cause, fact);
         if is_step && let Some(real) = &mut self.hosts[host].real {
             real.log.last_step = id;
         }
         id
+    }
+}
+
+fn apply_to_portrait(portrait: &mut Program, fact: &Fact, election_epoch: u64) {
+    if let Program::Server(server) = portrait
+        && let Some(bus) = &mut server.bus
+    {
+        bus.election.epoch = election_epoch;
+        if let Fact::StateChanged { ok } = *fact {
+            bus.state_ok = ok;
+        }
+    }
+    if let Program::Sentinel(sentinel) = portrait
+        && let Fact::Sentinel(event) = fact
+    {
+        sentinel.note_real_event(event, election_epoch);
     }
 }
 

@@ -11,6 +11,9 @@ use crate::world::World;
 const LAST_LINES: usize = 4;
 /// The exit code that SENTINEL SIMULATE-FAILURE asks for.
 const SIMULATED_FAILURE: i32 = 99;
+/// Shells report death by a signal as this number plus the signal's.
+const SIGNAL_EXIT_BASE: i32 = 128;
+const SIGKILL: i32 = 9;
 
 /// Something that has ended a real process against the plan.
 #[derive(Clone, Debug)]
@@ -58,17 +61,15 @@ impl World {
     }
 
     pub(super) fn end_real(&mut self, host: HostId, end: End) {
-        const SIGKILL: i32 = 9;
-        // Shells report death by a signal as 128 plus its number.
         let code = match end {
             End::Exited(code) => code,
             End::Signalled(signal) => {
                 self.record_mishap(host, MishapKind::Crashed { signal });
-                128 + signal
+                SIGNAL_EXIT_BASE + signal
             }
             End::Spinning(seconds) => {
                 self.record_mishap(host, MishapKind::Spinning { seconds });
-                128 + SIGKILL
+                SIGNAL_EXIT_BASE + SIGKILL
             }
         };
         if code == 1 && self.last_lines(host).iter().any(|line| line.contains("FATAL CONFIG")) {

@@ -36,7 +36,7 @@ use writes::AnswerWatch;
 
 /// The monotonic clock of every process at the start of a run. Programs take 0 for "never".
 const UPTIME: Dur = Dur::secs(1000);
-const NEVER_SUSPECTS: NodeTime = NodeTime(u64::MAX);
+
 /// The real part of a host.
 #[derive(Clone, Debug)]
 pub(crate) struct RealHost {
@@ -84,7 +84,7 @@ struct RealProcess {
     /// The deadline that ended the latest turn, on the monotonic clock.
     wakes_at: u64,
     /// From when on it may suspect a node without logging that.
-    may_suspect_from: NodeTime,
+    may_suspect_from: Option<NodeTime>,
     /// When it has last got a packet of the cluster bus from each host.
     heard_at: BTreeMap<HostId, NodeTime>,
     /// Fetched when somebody asks for it, and forgotten at the next turn.
@@ -93,7 +93,50 @@ struct RealProcess {
     earlier_data: Arc<Databases>,
 }
 
+impl RealProcess {
+    fn new(bridge: Bridge, conf: Arc<Config>) -> RealProcess {
+        RealProcess {
+            bridge,
+            conf,
+            is_disk_full: false,
+            has_failed_to_append: false,
+            holds_data: false,
+            pending: Vec::new(),
+            clocks: Note::Run { wall_clock: 0, monotonic_clock: 0, sync_time: 0 },
+            is_portrait_old: true,
+            needs_portrait: true,
+            looks: LookBudget::default(),
+            answer: None,
+            is_answer_old: true,
+            answer_watch: AnswerWatch::default(),
+            wakes_at: 0,
+            may_suspect_from: None,
+            heard_at: BTreeMap::new(),
+            data: OnceLock::new(),
+            earlier_data: Arc::default(),
+        }
+    }
+
+    /// Marks the portrait and the fetched data as older than the coming turn.
+    fn outdate_snapshots(&mut self) {
+        self.is_portrait_old = true;
+        if let Some(data) = self.data.take() {
+            self.earlier_data = data;
+        }
+    }
+}
+
 impl RealHost {
+    fn new(machine: Box<dyn Machine>) -> RealHost {
+        RealHost {
+            machine: Arc::new(Mutex::new(SharedMachine { machine, turns: 0 })),
+            turns: 0,
+            has_files: false,
+            log: LogReader::default(),
+            process: None,
+        }
+    }
+
     fn shared(&self) -> MutexGuard<'_, SharedMachine> {
         self.machine.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -149,16 +192,7 @@ impl World {
         let Some(program) = &h.rules.real else { unreachable!("only real nodes get here") };
         let real = match &mut h.real {
             Some(real) => real,
-            none => {
-                let machine = SharedMachine { machine: (program.new_machine)()?, turns: 0 };
-                none.insert(Box::new(RealHost {
-                    machine: Arc::new(Mutex::new(machine)),
-                    turns: 0,
-                    has_files: false,
-                    log: LogReader::default(),
-                    process: None,
-                }))
-            }
+            none => none.insert(Box::new(RealHost::new((program.new_machine)()?))),
         };
         if !std::mem::replace(&mut real.has_files, true) {
             let scaled = miniature::settings(&conf, &plan);
@@ -169,26 +203,9 @@ impl World {
         let start = Note::Start { pid: h.pid.into(), seed, address: bridge::to_wire(spec.addr()) };
         let mut pending = vec![start];
         pending.extend(has_declared_data.then(|| Note::Rates(miniature::rates(&plan))));
-        real.process = Some(RealProcess {
-            bridge: Bridge::new(spec, scale),
-            conf,
-            is_disk_full: false,
-            has_failed_to_append: false,
-            holds_data: has_declared_data && (h.disk.rdb.is_some() || h.disk.aof.is_some()),
-            pending,
-            clocks: Note::Run { wall_clock: 0, monotonic_clock: 0, sync_time: 0 },
-            is_portrait_old: true,
-            needs_portrait: true,
-            looks: LookBudget::default(),
-            answer: None,
-            is_answer_old: true,
-            answer_watch: AnswerWatch::default(),
-            wakes_at: 0,
-            may_suspect_from: NEVER_SUSPECTS,
-            heard_at: BTreeMap::new(),
-            data: OnceLock::new(),
-            earlier_data: Arc::default(),
-        });
+        let holds_data = has_declared_data && (h.disk.rdb.is_some() || h.disk.aof.is_some());
+        let bridge = Bridge::new(spec, scale);
+        real.process = Some(RealProcess { holds_data, pending, ..RealProcess::new(bridge, conf) });
         h.skips_idle_runs = false;
         Ok(())
     }
@@ -217,6 +234,7 @@ impl World {
         self.measure_send_buffers(host);
         let may_suspect = self.may_suspect_silently(host);
         self.note_senders(host, &inputs);
+
         let h = &mut self.hosts[host];
         let clocks = Note::Run {
             wall_clock: h.clock.read(self.now).0,
@@ -238,17 +256,14 @@ impl World {
         }
         notes.push(clocks.clone());
         process.clocks = clocks;
-        process.is_portrait_old = true;
         let runs_cron = process.wakes_at <= (self.now + UPTIME).0;
         process.needs_portrait |= runs_cron && may_suspect;
         process.is_answer_old |= process.may_change_answer_silently(runs_cron);
         process.is_answer_old |= notes.iter().any(writes::has_pause);
-        if let Some(data) = process.data.take() {
-            process.earlier_data = data;
-        }
+        process.outdate_snapshots();
 
         let (notes, end) = real.turn(&notes);
-        let cause = self.trace_real_turn(host, &notes, cause, end.is_none());
+        let cause = self.trace_real_turn(host, &notes, cause, end.as_ref());
         let without_delay = self.add_real_effects(host, notes, cause);
         if let Some(end) = end {
             self.end_real(host, end);
@@ -389,12 +404,15 @@ impl World {
         let h = &mut self.hosts[host];
         let name = path.rsplit(|&byte| byte == b'/').next().unwrap_or_default();
         let is_folder = !name.contains(&b'.');
-        let time = match (is_sentinel, is_folder) {
-            (true, true) => model.rewrite.draw(&mut h.rng),
-            (true, false) => Dur::ZERO,
-            (false, true) => model.machine.replace_file,
-            (false, false) if files::is_configuration(name) => model.save.draw(&mut h.rng),
-            (false, false) => model.machine.fsync,
+        let time = if is_sentinel {
+            // The whole rewrite is counted once, when the folder is synced.
+            if is_folder { model.rewrite.draw(&mut h.rng) } else { Dur::ZERO }
+        } else if is_folder {
+            model.machine.replace_file
+        } else if files::is_configuration(name) {
+            model.save.draw(&mut h.rng)
+        } else {
+            model.machine.fsync
         };
         time + h.slow_disk
     }

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use super::miniature::as_declared;
-use super::{NEVER_SUSPECTS, RealHost, RealProcess, bridge, files::SENTINEL_CONF};
+use super::{RealHost, RealProcess, bridge, files::SENTINEL_CONF};
 use crate::base::{Id as _, NodeTime};
-use crate::params::{SentinelConf, parse_sentinel_conf};
+use crate::params::{Config, SentinelConf, parse_sentinel_conf};
 use crate::real_server::wire::{COPY_FOLDER, Note};
 use crate::redis::bus::{Bus, node::Flags, time::Mstime};
 use crate::redis::data::files::rdb::RdbFile;
@@ -37,7 +37,8 @@ impl RealHost {
         let Some(process) = &self.process else { return Vec::new() };
         notes.extend(process.bridge.questions(commands));
         notes.push(process.clocks.clone());
-        bridge::answers(&self.shared().machine.turn(&notes).0)
+        let (output, _) = self.shared().machine.turn(&notes);
+        bridge::answers(&output)
     }
 
     /// Returns the data of the running process. If it cannot answer, as while it loads a file,
@@ -60,7 +61,7 @@ impl RealHost {
         Some(as_declared(RdbFile::read_any_version(&bytes).ok()?.rdb.data, process.conf.declared))
     }
 
-    fn server_report(&self, is_cluster: bool, names: &mut Registry) -> Option<SelfReport> {
+    fn server_report(&self, conf: &Config, names: &mut Registry) -> Option<SelfReport> {
         let questions: [&[&str]; 4] = [
             &["INFO", "replication"],
             &["INFO", "persistence"],
@@ -72,7 +73,7 @@ impl RealHost {
         let sections = [parse_info(replication.as_bytes()?), parse_info(persistence.as_bytes()?)];
         let fields = sections.into_iter().flatten().flatten().flat_map(|section| section.fields);
         let info = InfoSection { title: String::new(), fields: fields.collect() };
-        if !is_cluster {
+        if !conf.cluster_enabled {
             return Some(SelfReport { info, cluster: None });
         }
         let state = parse_cluster_info(state.as_bytes()?).ok()?;
@@ -162,15 +163,17 @@ impl World {
 
     /// A master that checks for a quorum as soon as it suspects a node does not log the suspicion.
     /// Returns the earliest time at which that can happen.
-    fn next_unlogged_suspicion(&self, host: HostId, portrait: Option<&Program>) -> NodeTime {
+    fn next_unlogged_suspicion(
+        &self,
+        host: HostId,
+        portrait: Option<&Program>,
+    ) -> Option<NodeTime> {
         let h = &self.hosts[host];
         let is_silent = h.rules.cluster.pfail_checks_quorum == PfailCheck::Masters;
-        let Some(bus) = bus_of(portrait).filter(|bus| is_silent && bus.me().is_master()) else {
-            return NEVER_SUSPECTS;
-        };
+        let bus = bus_of(portrait).filter(|bus| is_silent && bus.me().is_master())?;
         let of_next_ping = h.clock.read(self.now).ms() + bus.conf.cluster_node_timeout;
         let of_sent_pings = bus.nodes.all().filter_map(|(node, _)| bus.pfail_time(node));
-        NodeTime(of_sent_pings.map(Mstime::ms).fold(of_next_ping, u64::min) * 1000)
+        Some(NodeTime(of_sent_pings.map(Mstime::ms).fold(of_next_ping, u64::min) * 1000))
     }
 
     /// Returns whether that time has come, and a node that is not flagged yet has indeed been
@@ -185,7 +188,8 @@ impl World {
             heard_at.is_none_or(|at| at.ms() + bus.conf.cluster_node_timeout <= now.ms())
         };
         let mut others = bus.rows().filter(|row| !row.is(Flags::MYSELF) && !row.is(Flags::FAILING));
-        process.may_suspect_from <= now && others.any(|row| is_silent(row.id))
+        process.may_suspect_from.is_some_and(|from| from <= now)
+            && others.any(|row| is_silent(row.id))
     }
 
     pub(super) fn note_senders(&mut self, host: HostId, inputs: &[(Input, FactId)]) {
@@ -206,7 +210,7 @@ impl World {
         let h = &mut self.hosts[host];
         let real = h.real.as_ref()?;
         let conf = real.process.as_ref()?.conf.clone();
-        let report = real.server_report(conf.cluster_enabled, &mut self.names)?;
+        let report = real.server_report(&conf, &mut self.names)?;
         if let Some((nodes, _)) = &report.cluster {
             h.disk.nodes_conf = Some(NodesFile::Image(nodes.clone()));
         }
@@ -241,9 +245,11 @@ impl World {
             let mut sentinel = Sentinel::boot(cx, conf, &file, &Disk::default(), pid);
             let is_in_tilt = info.as_str().is_some_and(|info| info.contains("sentinel_tilt:1"));
             sentinel.tilt_start = is_in_tilt.then_some(cx.now.ms() as i64);
-            for (master, answers) in file.masters.iter().zip(groups.chunks_exact(3)) {
-                let mut descriptions = vec![&answers[0]];
-                descriptions.extend(answers[1..].iter().filter_map(Value::as_array).flatten());
+            let (groups, _) = groups.as_chunks();
+            for (master, [own, replicas, sentinels]) in file.masters.iter().zip(groups) {
+                let mut descriptions = vec![own];
+                descriptions.extend(replicas.as_array().into_iter().flatten());
+                descriptions.extend(sentinels.as_array().into_iter().flatten());
                 sentinel.portray_group(cx, &master.name, &descriptions, before);
             }
             sentinel
@@ -333,11 +339,9 @@ fn table_changes(old: &Bus, new: &Bus, names: &Registry) -> Vec<Fact> {
             facts.push(Fact::PfailCleared { node: row.id });
         }
     }
-    let is_same_node = old.me().id == new.me().id;
-    for row in old.rows().filter(|row| !row.in_handshake() && new.find(row.id).is_none()) {
-        if is_same_node {
-            facts.push(Fact::NodeForgotten { node: row.id });
-        }
+    if old.me().id == new.me().id {
+        let forgotten = old.rows().filter(|row| !row.in_handshake() && new.find(row.id).is_none());
+        facts.extend(forgotten.map(|row| Fact::NodeForgotten { node: row.id }));
     }
     facts
 }
