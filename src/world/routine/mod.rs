@@ -189,27 +189,38 @@ impl World {
         template: &Action,
         rng: &mut Rng,
     ) -> Option<SimTime> {
-        while let Some(due) = progress.endings.first_entry().filter(|it| it.key().0 <= self.now) {
-            let ((_, id), fault) = due.remove_entry();
-            if self.is_still_stopping(&fault) {
-                progress.endings.insert((self.now + POLL, id), fault);
-            } else if self.end_fault(id, &fault)
-                && let Some(repair) = fault.undoing()
-            {
-                self.remember(repair);
-            }
-        }
+        self.end_due_faults(&mut progress.endings);
         if progress.faults < schedule.times && progress.next_fault <= self.now {
             let (least, most) = schedule.every;
             progress.faults += 1;
             progress.next_fault = self.now + least + Dur(rng.below64(most.0 - least.0 + 1));
             match self.resolve(template, rng) {
                 Ok(faults) => self.inject(faults, schedule.lasts, &mut progress.endings),
-                Err(setback) => drop(progress.setback.get_or_insert((self.now, setback))),
+                Err(setback) => {
+                    progress.setback.get_or_insert((self.now, setback));
+                }
             }
         }
         let next_fault = (progress.faults < schedule.times).then_some(progress.next_fault);
-        progress.endings.keys().take(1).map(|&(due, _)| due).chain(next_fault).min()
+        let next_ending = progress.endings.keys().next().map(|&(due, _)| due);
+        next_ending.into_iter().chain(next_fault).min()
+    }
+
+    fn end_due_faults(&mut self, endings: &mut Endings) {
+        while let Some(first) = endings.first_entry() {
+            let (due, id) = *first.key();
+            if due > self.now {
+                break;
+            }
+            let fault = first.remove();
+            if self.is_still_stopping(&fault) {
+                endings.insert((self.now + POLL, id), fault);
+            } else if self.end_fault(id, &fault)
+                && let Some(repair) = fault.undoing()
+            {
+                self.remember(repair);
+            }
+        }
     }
 
     /// Returns whether all that is left of a routine is to wait for paused processes to exit.

@@ -146,10 +146,6 @@ impl Roll {
     }
 }
 
-fn wait_unless(is_done: bool, holdup: Holdup) -> Result<(), Holdup> {
-    if is_done { Ok(()) } else { Err(holdup) }
-}
-
 impl World {
     /// Returns when there is more to do.
     pub(super) fn go_on_rolling(
@@ -175,8 +171,8 @@ impl World {
                 return Some(roll.since + time);
             }
             if self.now.since(roll.since) < rolling.patience {
-                let end_of_grace = roll.end_of_grace(rolling).unwrap_or(SimTime::MAX);
-                return Some(end_of_grace.min(self.now + POLL));
+                let poll = self.now + POLL;
+                return Some(roll.end_of_grace(rolling).map_or(poll, |end| end.min(poll)));
             }
             if let Some(stop) = roll.stop {
                 self.end_fault(stop, template);
@@ -248,15 +244,7 @@ impl World {
             RollStage::Return => {
                 self.check_process(host)?;
                 self.rejoin(roll, host)?;
-                match rolling.probe {
-                    ReadinessProbe::InSync => self.check_deployment()?,
-                    ReadinessProbe::Ping => self.check_pong(host)?,
-                    ReadinessProbe::ClusterOk => {
-                        self.check_pong(host)?;
-                        let is_ok = self.bus(host).is_none_or(|bus| bus.state_ok);
-                        wait_unless(is_ok, Holdup::Disagreement(host))?;
-                    }
-                }
+                self.check_readiness(host, rolling.probe)?;
                 RollStage::Pause
             }
             RollStage::Pause => {
@@ -280,18 +268,16 @@ impl World {
         let asker = named.iter().find(|named| named.master == Some(host));
         let has_slots = self.claimed(host).is_some_and(|slots| !slots.is_empty());
         let mut replicas = self.followers(host);
-        if !has_slots && asker.is_none() || replicas.is_empty() && roll.asked_at.is_none() {
+        let is_master = has_slots || asker.is_some();
+        let has_asked = roll.asked_at.is_some();
+        if !is_master || (replicas.is_empty() && !has_asked) {
             return Ok(());
         }
         replicas.retain(|&replica| self.server(replica).is_some_and(probe::is_in_sync));
         let Some(&successor) = replicas.first() else {
-            return Err(if roll.asked_at.is_some() {
-                Holdup::Handover
-            } else {
-                Holdup::NoSuccessor
-            });
+            return Err(if has_asked { Holdup::Handover } else { Holdup::NoSuccessor });
         };
-        if let (None, Some(time)) = (roll.asked_at, rolling.holds_writes) {
+        if !has_asked && let Some(time) = rolling.holds_writes {
             self.tell(host, &format!("CLIENT PAUSE {} WRITE", time.as_ms()));
         }
         if roll.may_ask(self.now) {
@@ -321,6 +307,18 @@ impl World {
     fn unused_address(&self) -> Ipv4Addr {
         let highest = self.plan.nodes.iter().map(|node| node.ip.to_bits()).max().unwrap_or(0);
         Ipv4Addr::from_bits(highest.wrapping_add(1))
+    }
+
+    fn check_readiness(&self, host: HostId, probe: ReadinessProbe) -> Result<(), Holdup> {
+        match probe {
+            ReadinessProbe::InSync => self.check_deployment(),
+            ReadinessProbe::Ping => self.check_pong(host),
+            ReadinessProbe::ClusterOk => {
+                self.check_pong(host)?;
+                let is_ok = self.bus(host).is_none_or(|bus| bus.state_ok);
+                wait_unless(is_ok, Holdup::Disagreement(host))
+            }
+        }
     }
 
     fn check_process(&self, host: HostId) -> Result<(), Holdup> {
@@ -378,4 +376,8 @@ impl World {
         }
         Ok(())
     }
+}
+
+fn wait_unless(is_done: bool, holdup: Holdup) -> Result<(), Holdup> {
+    if is_done { Ok(()) } else { Err(holdup) }
 }

@@ -43,23 +43,31 @@ pub(super) enum Members {
 }
 
 impl Group {
-    const WORDS: [(Group, &str); 7] = [
-        (Group::Node, "node"),
-        (Group::Master, "master"),
-        (Group::Replica, "replica"),
-        (Group::Sentinel, "sentinel"),
-        (Group::Host, "host"),
-        (Group::Rack, "rack"),
-        (Group::Zone, "zone"),
+    const ALL: [Group; 7] = [
+        Group::Node,
+        Group::Master,
+        Group::Replica,
+        Group::Sentinel,
+        Group::Host,
+        Group::Rack,
+        Group::Zone,
     ];
 
     fn parse(word: &str) -> Option<Group> {
         let singular = word.strip_suffix('s').unwrap_or(word);
-        Group::WORDS.iter().find(|(_, known)| *known == singular).map(|(group, _)| *group)
+        Group::ALL.into_iter().find(|group| group.word() == singular)
     }
 
     pub fn word(self) -> &'static str {
-        Group::WORDS[self as usize].1
+        match self {
+            Group::Node => "node",
+            Group::Master => "master",
+            Group::Replica => "replica",
+            Group::Sentinel => "sentinel",
+            Group::Host => "host",
+            Group::Rack => "rack",
+            Group::Zone => "zone",
+        }
     }
 
     /// Returns the name of a place, if this is a group of places.
