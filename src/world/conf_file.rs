@@ -5,7 +5,7 @@ use crate::params::{LOAD_MODULE, directive};
 use crate::resp::quote_if_needed;
 
 /// Directives that depend on where the server runs, and not on the scenario.
-const DECIDED: [&str; 13] = [
+const LOCAL_DIRECTIVES: [&str; 13] = [
     "port",
     "cluster-port",
     "bind",
@@ -38,14 +38,10 @@ const OVERRIDDEN: [(&str, &str); 13] = [
     ("unixsocket", ""),
 ];
 
-fn overriding_value(directive: &str) -> Option<&'static str> {
-    OVERRIDDEN.iter().find(|(name, _)| *name == directive).map(|(_, value)| *value)
-}
-
 impl NodeSpec {
     /// Returns a line for each directive that has a non-default value and is supported by the
-    /// node's version, except those in [`DECIDED`]. For a sentinel, also includes its `sentinel`
-    /// lines.
+    /// node's version, except those in [`LOCAL_DIRECTIVES`]. For a sentinel, also includes its
+    /// `sentinel` lines.
     pub(crate) fn directives(&self) -> String {
         self.directives_except(&[])
     }
@@ -90,7 +86,9 @@ impl NodeSpec {
             let name = line.directive();
             if name == LOAD_MODULE {
                 modules.push(line.arguments());
-            } else if !DECIDED.contains(&name) && modelled.iter().all(|(other, _)| *other != name) {
+            } else if !LOCAL_DIRECTIVES.contains(&name)
+                && modelled.iter().all(|(other, _)| *other != name)
+            {
                 settings.retain(|(earlier, _)| *earlier != name);
                 settings.push((name, line.words.join(" ")));
             }
@@ -106,7 +104,10 @@ impl NodeSpec {
         let mut known = (*self.conf).clone();
         known.adapt(self.rules.version.release());
         for (name, text) in self.conf.changed().into_iter().chain(self.conf.of_versions()) {
-            if DECIDED.contains(&name) || skipped.contains(&name) || known.value(name).is_none() {
+            if LOCAL_DIRECTIVES.contains(&name)
+                || skipped.contains(&name)
+                || known.value(name).is_none()
+            {
                 continue;
             }
             let many = directive(name).is_some_and(|d| d.kind.takes_many()) && !text.is_empty();
@@ -118,4 +119,8 @@ impl NodeSpec {
         }
         out
     }
+}
+
+fn overriding_value(directive: &str) -> Option<&'static str> {
+    OVERRIDDEN.iter().find(|(name, _)| *name == directive).map(|(_, value)| *value)
 }

@@ -19,6 +19,8 @@ const REAL_CHECK_PERIOD: Dur = Dur::ms(250);
 /// must not be the same in all copies. Gossip renews that within three seconds, but the nodes also
 /// tend to ping the victim together, every half node timeout.
 const DIVERGENCE: Dur = Dur::secs(3);
+/// The limit of that random part.
+const LONGEST_PING_CYCLE: Dur = Dur::secs(30);
 /// Timeout for forming a deployment, in simulated time.
 pub const FORMATION_LIMIT: Dur = Dur::secs(600);
 
@@ -56,10 +58,7 @@ impl World {
         }
         if !self.is_ready() {
             if self.is_forming() {
-                let is_like_real = self.plan.forms_like_real_programs();
-                let period =
-                    if self.is_real() || is_like_real { REAL_CHECK_PERIOD } else { CHECK_PERIOD };
-                self.queue.push(self.now + period, Ev::Watch);
+                self.queue.push(self.now + self.check_period(), Ev::Watch);
             }
             return;
         }
@@ -72,6 +71,14 @@ impl World {
             self.continue_as(self.seed);
         } else {
             self.begin_plan();
+        }
+    }
+
+    fn check_period(&self) -> Dur {
+        if self.is_real() || self.plan.forms_like_real_programs() {
+            REAL_CHECK_PERIOD
+        } else {
+            CHECK_PERIOD
         }
     }
 
@@ -110,7 +117,8 @@ impl World {
 
     /// Returns [`DIVERGENCE`] plus this run's part of a ping cycle.
     fn divergence(&self) -> Dur {
-        let cycle_ms = self.plan.nodes[0].conf.cluster_node_timeout.div_ceil(2000).min(30) * 1000;
+        let half_timeout_ms = self.plan.nodes[0].conf.cluster_node_timeout.div_ceil(2);
+        let cycle_ms = half_timeout_ms.next_multiple_of(1000).min(LONGEST_PING_CYCLE.as_ms());
         DIVERGENCE + Dur::ms(Rng::named(self.key, "divergence").below64(cycle_ms))
     }
 

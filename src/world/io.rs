@@ -2,7 +2,9 @@
 
 use super::host::{Power, Program};
 use super::inbox::unread_bytes;
-use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, SYN_BYTES, Waiting};
+use super::net::{
+    Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, SYN_BYTES, Waiting, opposite,
+};
 use super::parking::EVENTS_PER_RETRY;
 use super::resend::{Resend, gives_up, next_syn};
 use super::{Ev, NO_HOST, NodePort, World};
@@ -91,12 +93,11 @@ impl World {
         let generation = c.generation;
         let tries = c.syn_tries();
         if self.is_unreachable(from, to) {
-            self.queue
-                .push(next_syn(at, tries), Ev::Retry { conn: id, generation, side: CLIENT as u8 });
+            self.queue.push(next_syn(at, tries), retry_event(id, generation, CLIENT));
             return;
         }
-        let d = self.net.latency(id, CLIENT, SYN_BYTES, at);
-        self.queue_for_attempt(at + d, id, Ev::Syn { conn: id, generation });
+        let latency = self.net.latency(id, CLIENT, SYN_BYTES, at);
+        self.queue_for_attempt(at + latency, id, Ev::Syn { conn: id, generation });
     }
 
     pub(super) fn syn(&mut self, id: ConnId, generation: u16) {
@@ -108,7 +109,7 @@ impl World {
         if self.net.is_cut(to, from) {
             // The SYN-ACK is lost, so the client sends its SYN again.
             let at = next_syn(self.now, tries);
-            self.queue.push(at, Ev::Retry { conn: id, generation, side: CLIENT as u8 });
+            self.queue.push(at, retry_event(id, generation, CLIENT));
             return;
         }
         if !self.is_listening(to) || !self.accepts_connections(to, from) {
@@ -172,9 +173,9 @@ impl World {
         self.input(host, Input::Connected { conn: id, tag }, FactId::NONE);
         // Data queued during the handshake goes out ahead of this turn's data.
         if self.net.current(id, generation).is_some()
-            && let Some(w) = self.net.take_waiting(id, CLIENT)
+            && let Some(waiting) = self.net.take_waiting(id, CLIENT)
         {
-            self.send_waiting(id, CLIENT, w);
+            self.send_waiting(id, CLIENT, waiting);
         }
     }
 
@@ -219,18 +220,18 @@ impl World {
         if !c.open(side) {
             return;
         }
-        if c.hosts[1 - side] == NO_HOST {
+        if c.hosts[opposite(side)] == NO_HOST {
             self.tell_operator(host, id, message, cause);
             return;
         }
         let bus = c.is_bus();
-        let flows = c.can_send(side, at);
+        let can_send = c.can_send(side, at);
         let bytes = message.wire_len();
         let flight = self.net.store_message(message, cause);
         if bus {
             self.net.count_packet(host, bytes);
         }
-        if flows {
+        if can_send {
             self.transmit(id, side, flight, bytes, at);
         } else {
             self.queue_unsent(id, side, flight, bytes, at);
@@ -251,7 +252,7 @@ impl World {
         if c.state() == ConnState::Free || c.hosts[side] != host || !c.open(side) {
             return (0, 0);
         }
-        let peer = self.hosts.get(c.hosts[1 - side]);
+        let peer = self.hosts.get(c.hosts[opposite(side)]);
         let unread = peer.map_or(0, |peer| unread_bytes(&peer.inbox, id));
         (self.net.waiting_bytes(id, side), unread)
     }
@@ -303,7 +304,7 @@ impl World {
     fn transmit(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
         let from = c.hosts[side];
-        let to = c.hosts[1 - side];
+        let to = c.hosts[opposite(side)];
         let generation = c.generation;
         let bus = c.is_bus();
         if self.is_unreachable(from, to) || c.stuck(side) {
@@ -342,9 +343,9 @@ impl World {
 
     /// Sends the messages queued at `side`. Data held back by Nagle's algorithm goes out as one
     /// segment.
-    fn send_waiting(&mut self, id: ConnId, side: usize, w: Waiting) {
+    fn send_waiting(&mut self, id: ConnId, side: usize, waiting: Waiting) {
         self.begin_write();
-        for flight in w.messages {
+        for flight in waiting.messages {
             let bytes = self.net.flight(flight).message.wire_len();
             if let Some(arrival) = self.net.segment_to_join(id, side, self.write)
                 && !self.net.conn(id).stuck(side)
@@ -354,7 +355,7 @@ impl World {
                 self.transmit(id, side, flight, bytes, self.now);
             }
         }
-        if w.fin {
+        if waiting.fin {
             self.send_fin(id, side, self.now);
         }
     }
@@ -379,8 +380,8 @@ impl World {
             return;
         }
         // All the queued data fits in one segment, so send it at once.
-        let Some(w) = self.net.take_waiting(id, CLIENT) else { return };
-        self.send_waiting(id, CLIENT, w);
+        let Some(waiting) = self.net.take_waiting(id, CLIENT) else { return };
+        self.send_waiting(id, CLIENT, waiting);
     }
 
     pub(super) fn deliver(&mut self, id: ConnId, generation: u16, side: u8, flight: Flight) {
@@ -390,9 +391,9 @@ impl World {
             return;
         };
         let from = c.hosts[side];
-        let to = c.hosts[1 - side];
-        let tag = c.tags[1 - side];
-        let open = c.open(1 - side);
+        let to = c.hosts[opposite(side)];
+        let tag = c.tags[opposite(side)];
+        let open = c.open(opposite(side));
         if self.is_unreachable(from, to) {
             // The message is lost, and the sender's kernel retransmits it.
             self.queue_lost(id, side, Some(flight), self.now);
@@ -435,8 +436,8 @@ impl World {
             self.release_connection(id);
             return;
         }
-        if let Some(w) = self.net.find_waiting(id, side) {
-            w.fin = true;
+        if let Some(waiting) = self.net.find_waiting(id, side) {
+            waiting.fin = true;
             return;
         }
         self.send_fin(id, side, at);
@@ -445,7 +446,7 @@ impl World {
     fn send_fin(&mut self, id: ConnId, side: usize, at: SimTime) {
         let c = self.net.conn(id);
         let from = c.hosts[side];
-        let to = c.hosts[1 - side];
+        let to = c.hosts[opposite(side)];
         let generation = c.generation;
         if to == NO_HOST || from == NO_HOST {
             self.release_connection(id);
@@ -453,22 +454,22 @@ impl World {
         }
         if self.is_unreachable(from, to) {
             self.queue_lost(id, side, None, at);
-            if let Some(w) = self.net.find_waiting(id, side) {
-                w.fin = true;
+            if let Some(waiting) = self.net.find_waiting(id, side) {
+                waiting.fin = true;
             }
             return;
         }
-        let d = self.net.latency(id, side, FIN_BYTES, at);
-        let arrival = (at + d).max(self.net.conn(id).last_arrival[side]);
+        let latency = self.net.latency(id, side, FIN_BYTES, at);
+        let arrival = (at + latency).max(self.net.conn(id).last_arrival[side]);
         self.queue.push(arrival, Ev::Fin { conn: id, generation, side: side as u8 });
     }
 
     pub(super) fn fin(&mut self, id: ConnId, generation: u16, side: u8) {
         let side = usize::from(side);
         let Some(c) = self.net.current(id, generation) else { return };
-        let to = c.hosts[1 - side];
-        let tag = c.tags[1 - side];
-        let open = c.open(1 - side);
+        let to = c.hosts[opposite(side)];
+        let tag = c.tags[opposite(side)];
+        let open = c.open(opposite(side));
         if open {
             let fault = self.hosts[self.net.conn(id).hosts[side]].fault;
             self.input(to, Input::Closed { conn: id, tag }, fault);
@@ -503,12 +504,12 @@ impl World {
         let generation = c.generation;
         let first = !c.stuck(side);
         c.set_stuck(side, true);
-        let w = self.net.waiting_mut(id, side);
-        w.messages.extend(flight);
+        let waiting = self.net.waiting_mut(id, side);
+        waiting.messages.extend(flight);
         if first {
             let resend = Resend::begin(at, rtt);
-            w.resend = Some(resend);
-            self.queue.push(resend.due, Ev::Retry { conn: id, generation, side: side as u8 });
+            waiting.resend = Some(resend);
+            self.queue.push(resend.due, retry_event(id, generation, side));
         }
     }
 
@@ -536,14 +537,16 @@ impl World {
     fn send_on_cut_link(&mut self, id: ConnId, side: usize, flight: Flight, at: SimTime) {
         let c = self.net.conn(id);
         let from = c.hosts[side];
-        let to = c.hosts[1 - side];
+        let to = c.hosts[opposite(side)];
         let generation = c.generation;
         let nagle = c.has_nagle(side);
-        let through = !self.is_unreachable(from, to);
-        let w = self.net.waiting_mut(id, side);
-        w.messages.push(flight);
-        let Some(resend) = w.resend.as_mut().filter(|r| r.can_send() && !nagle) else { return };
-        if through {
+        let is_reachable = !self.is_unreachable(from, to);
+        let waiting = self.net.waiting_mut(id, side);
+        waiting.messages.push(flight);
+        let Some(resend) = waiting.resend.as_mut().filter(|r| r.can_send() && !nagle) else {
+            return;
+        };
+        if is_reachable {
             // The link is back up. This message arrives out of order, and the duplicate ACK
             // triggers a retransmission.
             return self.retransmit_queued(id, side);
@@ -551,7 +554,7 @@ impl World {
         let before = resend.due;
         resend.note_sent(at);
         if resend.due < before {
-            self.queue.push(resend.due, Ev::Retry { conn: id, generation, side: side as u8 });
+            self.queue.push(resend.due, retry_event(id, generation, side));
         }
     }
 
@@ -559,7 +562,7 @@ impl World {
         let side = usize::from(side);
         let Some(c) = self.net.current(id, generation) else { return };
         let from = c.hosts[side];
-        let to = c.hosts[1 - side];
+        let to = c.hosts[opposite(side)];
         if c.state() == ConnState::Connecting && side == CLIENT {
             let tries = self.net.conn_mut(id).try_syn_again();
             if gives_up(tries) {
@@ -570,14 +573,14 @@ impl World {
             return;
         }
         let cut = self.is_unreachable(from, to);
-        let Some(resend) = self.net.find_waiting(id, side).and_then(|w| w.resend.as_mut()) else {
+        let Some(resend) =
+            self.net.find_waiting(id, side).and_then(|waiting| waiting.resend.as_mut())
+        else {
             return;
         };
         // The timer may have been re-armed since this event was scheduled.
         if self.now < resend.due || !resend.fire(self.now) || cut {
-            return self
-                .queue
-                .push(resend.due, Ev::Retry { conn: id, generation, side: side as u8 });
+            return self.queue.push(resend.due, retry_event(id, generation, side));
         }
         self.retransmit_queued(id, side);
     }
@@ -585,33 +588,40 @@ impl World {
     /// Retransmits everything that was queued while the link was down.
     fn retransmit_queued(&mut self, id: ConnId, side: usize) {
         self.net.conn_mut(id).set_stuck(side, false);
-        let Some(w) = self.net.take_waiting(id, side) else { return };
+        let Some(waiting) = self.net.take_waiting(id, side) else { return };
         let c = self.net.conn(id);
-        let to = c.hosts[1 - side];
+        let to = c.hosts[opposite(side)];
         let generation = c.generation;
-        let open = c.open(1 - side);
+        let open = c.open(opposite(side));
         if !open && self.hosts[to].power != Power::Off {
             // The peer no longer knows this connection, so its kernel replies with an RST.
-            for flight in w.messages {
+            for flight in waiting.messages {
                 drop(self.net.take_message(flight));
             }
-            let d = self.net.latency(id, 1 - side, FIN_BYTES, self.now);
-            self.queue.push(self.now + d, Ev::Fin { conn: id, generation, side: (1 - side) as u8 });
+            let latency = self.net.latency(id, opposite(side), FIN_BYTES, self.now);
+            self.queue.push(
+                self.now + latency,
+                Ev::Fin { conn: id, generation, side: opposite(side) as u8 },
+            );
             return;
         }
-        let again = w.resend.and_then(|r| r.first_retransmission_len());
+        let first_len = waiting.resend.and_then(|r| r.first_retransmission_len());
         let mut at = self.now;
-        for (i, flight) in w.messages.into_iter().enumerate() {
+        for (i, flight) in waiting.messages.into_iter().enumerate() {
             let bytes = self.net.flight(flight).message.wire_len();
-            if again == Some(i) && self.is_stream(id, side, flight) {
+            if first_len == Some(i) && self.is_stream(id, side, flight) {
                 at += self.net.late_ack_delay(id);
             }
             self.transmit(id, side, flight, bytes, at);
         }
-        if w.fin {
+        if waiting.fin {
             self.send_fin(id, side, at);
         }
     }
+}
+
+fn retry_event(conn: ConnId, generation: u16, side: usize) -> Ev {
+    Ev::Retry { conn, generation, side: side as u8 }
 }
 
 fn refers_to(input: &Input, id: ConnId) -> bool {

@@ -36,9 +36,21 @@ const WAKE: [(Dur, u64); 3] = [(Dur::us(200), 10), (Dur::ms(2), 40), (Dur::ms(20
 
 pub(super) const SYN_BYTES: u32 = 60;
 
+/// Latency between a node and a real program. The real sockets add their own latency.
+const REAL_PROGRAM_LATENCY: Dur = Dur::us(1);
+
+/// See [`Network::number_of`].
+const FIRST_LATE_NUMBER: u32 = 20_000;
+
 /// Indexes of the two ends of a connection.
 pub const CLIENT: usize = 0;
 pub const SERVER: usize = 1;
+
+/// Returns the other end of a connection.
+#[inline]
+pub(super) const fn opposite(side: usize) -> usize {
+    1 - side
+}
 
 /// A message that has been sent but not yet read. [`Network`] stores it under a [`Flight`] id.
 #[derive(Clone, Debug)]
@@ -60,12 +72,6 @@ pub struct Waiting {
     /// The retransmission timer, if messages were lost.
     pub resend: Option<Resend>,
 }
-
-/// Latency between a node and a real program. The real sockets add their own latency.
-const REAL_WAY: Dur = Dur::us(1);
-
-/// See [`Network::number_of`].
-const FIRST_LATE_NUMBER: u32 = 20_000;
 
 /// All connections, and the messages in flight.
 #[derive(Clone, Debug)]
@@ -340,7 +346,7 @@ impl Network {
     ) -> impl Iterator<Item = HostId> {
         self.conns.iter().filter_map(move |conn| {
             let side = conn.hosts.iter().position(|&host| host == from)?;
-            (conn.wire_busy[side] > now).then_some(conn.hosts[1 - side])
+            (conn.wire_busy[side] > now).then_some(conn.hosts[opposite(side)])
         })
     }
 
@@ -360,9 +366,9 @@ impl Network {
     /// Like [`Network::latency`], for a reader that has been idle for `idle`.
     fn latency_to(&mut self, id: ConnId, side: usize, bytes: u32, idle: Dur, at: SimTime) -> Dur {
         let c = &mut self.conns[id.0 as usize];
-        let link = (c.hosts[side], c.hosts[1 - side]);
+        let link = (c.hosts[side], c.hosts[opposite(side)]);
         if c.is_real() {
-            return REAL_WAY + self.slow.get(&link).copied().unwrap_or_default();
+            return REAL_PROGRAM_LATENCY + self.slow.get(&link).copied().unwrap_or_default();
         }
         let crosses_zones = c.crosses_zones;
         let draw = c.rng.u64();
@@ -373,24 +379,24 @@ impl Network {
     /// Returns the part of a latency that does not depend on the length of the data.
     fn delay(&self, link: (HostId, HostId), crosses_zones: bool, idle: Dur, draw: u64) -> Dur {
         let model = &self.model;
-        let q = if crosses_zones { &model.latency_zones } else { &model.latency };
+        let quantiles = if crosses_zones { &model.latency_zones } else { &model.latency };
         // The upper half of the random number determines the latency, and the lower half determines
         // whether the packet is lost.
-        let mut d = q.at((draw >> 32) as u32);
+        let mut latency = quantiles.at((draw >> 32) as u32);
         if model.wakes {
             let percent =
                 WAKE.iter().find(|(slept, _)| idle <= *slept).map_or(100, |&(_, percent)| percent);
-            d = Dur(d.0 * percent / 100);
+            latency = Dur(latency.0 * percent / 100);
         }
         if model.loss_ppm > 0
             && (u64::from(draw as u32) * 1_000_000) >> 32 < u64::from(model.loss_ppm)
         {
-            d += RTO;
+            latency += RTO;
         }
         if !self.slow.is_empty() {
-            d += self.slow.get(&link).copied().unwrap_or_default();
+            latency += self.slow.get(&link).copied().unwrap_or_default();
         }
-        d
+        latency
     }
 
     /// Sends `bytes` bytes from `side` to a reader that has been idle for `idle`. Returns the
@@ -404,9 +410,9 @@ impl Network {
         idle: Dur,
         at: SimTime,
     ) -> SimTime {
-        let d = self.latency_to(id, side, bytes, idle, at);
+        let latency = self.latency_to(id, side, bytes, idle, at);
         let c = self.conn_mut(id);
-        let arrival = (at + d).max(c.last_arrival[side]);
+        let arrival = (at + latency).max(c.last_arrival[side]);
         c.note_sent(side, bytes, write, arrival);
         if side == SERVER && c.is_bus() {
             c.note_piggybacked_ack(at, arrival);
@@ -426,14 +432,14 @@ impl Network {
     /// algorithm treats them as one segment.
     pub fn segment_to_join(&self, id: ConnId, side: usize, write: u32) -> Option<SimTime> {
         let c = self.conn(id);
-        (c.has_nagle(side) && c.acks.on_way > 0 && c.write == write)
+        (c.has_nagle(side) && c.acks.in_flight > 0 && c.write == write)
             .then_some(c.last_arrival[CLIENT])
     }
 
     /// Records that data from `side` was lost and must be retransmitted.
     pub fn note_lost(&mut self, id: ConnId, side: usize) {
         if side == CLIENT {
-            self.conn_mut(id).acks.on_way = 0;
+            self.conn_mut(id).acks.in_flight = 0;
         }
     }
 
@@ -448,16 +454,16 @@ impl Network {
             return;
         }
         c.see_delayed_ack(now);
-        if c.acks.on_way == 0 {
+        if c.acks.in_flight == 0 {
             // This message belongs to a segment that has already been counted.
             return;
         }
         let jitter = (u64::from(c.rng.u32()) * JIFFY_US) >> 32;
-        let a = &mut c.acks;
-        let is_long = a.on_way > mss;
-        a.update_segment_estimate();
-        let paused = a.last_received == SimTime::ZERO || now.since(a.last_received) > RTO;
-        a.last_received = now;
+        let acks = &mut c.acks;
+        let is_long = acks.in_flight > mss;
+        acks.update_segment_estimate();
+        let paused = acks.last_received == SimTime::ZERO || now.since(acks.last_received) > RTO;
+        acks.last_received = now;
         if paused {
             c.quick_acks = c.quick_acks.max(c.acks.quick_acks_after_pause());
         }
@@ -498,9 +504,9 @@ impl Network {
     /// Records that the server process cannot read now, so its kernel sends no ACK until the
     /// delayed-ACK timer fires.
     pub fn note_not_read(&mut self, id: ConnId) {
-        let a = &mut self.conn_mut(id).acks;
-        if let Some(delayed) = a.delayed_ack_time() {
-            a.acked_at = a.acked_at.min(delayed);
+        let acks = &mut self.conn_mut(id).acks;
+        if let Some(delayed) = acks.delayed_ack_time() {
+            acks.acked_at = acks.acked_at.min(delayed);
         }
     }
 

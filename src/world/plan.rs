@@ -21,6 +21,10 @@ pub use crate::world::deprecated::plan::*;
 
 /// The numbers of nodes with which trials share their formed clusters by default.
 const SHARED_SIZES: std::ops::RangeInclusive<usize> = 200..=1000;
+/// The number of formed clusters that they then share.
+const SHARED_FORMATIONS: u64 = 2;
+/// The default distance from the client port to the cluster bus port.
+const BUS_PORT_OFFSET: u16 = 10_000;
 
 /// A deployment with its clients, and the steps of the scenario. Together with a seed, it
 /// determines a run.
@@ -52,7 +56,7 @@ impl Plan {
             Formation::RedisCli { .. } | Formation::NodesConf { .. } | Formation::Seats(_)
         );
         let is_slow = is_cluster && !self.starts_settled();
-        if is_slow && SHARED_SIZES.contains(&self.nodes.len()) { 2 } else { 0 }
+        if is_slow && SHARED_SIZES.contains(&self.nodes.len()) { SHARED_FORMATIONS } else { 0 }
     }
 
     /// Returns whether the cluster starts as if it had been running for a long time.
@@ -327,7 +331,7 @@ impl NodeSpec {
         if self.conf.cluster_port != 0 {
             self.conf.cluster_port
         } else {
-            self.conf.port.wrapping_add(10000)
+            self.conf.port.wrapping_add(BUS_PORT_OFFSET)
         }
     }
 }

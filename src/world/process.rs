@@ -12,13 +12,17 @@ const WRITEBACK_PERIOD: Dur = Dur::secs(5);
 /// How long a process sleeps at its start if it measures the speed of the processor's clock.
 const CLOCK_CALIBRATION: Dur = Dur::ms(30);
 
+/// Each host has its own range of process ids.
+const FIRST_PID: u32 = 1000;
+const PIDS_PER_HOST: u32 = 100;
+
 impl World {
     pub(super) fn start(&mut self, host: HostId, cause: FactId) {
         let h = &mut self.hosts[host];
         if h.power == Power::Up || h.power == Power::Starting {
             return;
         }
-        let pid = 1000 + 100 * self.net.number_of(host) + h.boots + 1;
+        let pid = FIRST_PID + PIDS_PER_HOST * self.net.number_of(host) + h.boots + 1;
         self.launch(host, pid, cause);
     }
 
@@ -32,10 +36,12 @@ impl World {
         h.pid = pid;
         self.names.set_unresolvable(host, false);
         let mut after = self.boot_model.draw(&mut h.rng);
-        // The first starts are spread at random, so it only shows beside a real program.
+        // The first starts are spread at random, so the calibration only matters for a restart,
+        // or in a comparison with real programs.
         let node = self.plan.nodes.get(host.index());
-        let shows = node.is_some_and(|node| self.formed_at.is_some() || node.conf.forms_like_real);
-        if shows && h.rules.texts.calibrates_clock && h.rules.real.is_none() {
+        let matters =
+            node.is_some_and(|node| self.formed_at.is_some() || node.conf.forms_like_real);
+        if matters && h.rules.texts.calibrates_clock && h.rules.real.is_none() {
             after += CLOCK_CALIBRATION;
         }
         let life = h.life;

@@ -17,6 +17,8 @@ use crate::trace::{Event, Fact, Level, Trace};
 const SPACING: u64 = 4_000;
 /// Number of recent commands that are checked for late replies.
 const RECENT_COMMANDS: usize = 64;
+/// A deployment forms in steps of this length, so as not to overshoot the time when it is formed.
+const FORMING_STEP: Dur = Dur::ms(10);
 /// Approximate memory limit for checkpoints, in bytes.
 const BUDGET: u64 = 192 << 20;
 /// Debug-level facts are no longer recorded once the trace reaches this length, which takes an hour
@@ -30,8 +32,8 @@ pub struct Timeline {
     /// The checkpoints, sorted by time. The first is at the start of the run.
     checkpoints: Vec<Arc<Checkpoint>>,
     spacing: u64,
-    now: World,
-    /// Number of `actions` that have been added to the plan of `now`.
+    world: World,
+    /// Number of `actions` that have been added to the plan of `world`.
     actions_done: usize,
     /// The user's actions, in chronological order.
     actions: Vec<(SimTime, Action)>,
@@ -127,14 +129,6 @@ struct Checkpoint {
 }
 
 impl Timeline {
-    /// Returns the names of all nodes in the record, including nodes that join after the current
-    /// time.
-    pub fn names(&self) -> &Registry {
-        let now = &self.now.names;
-        let last = self.checkpoints.last().map(|c| &c.world.names);
-        last.filter(|n| n.node_count() > now.node_count()).unwrap_or(now)
-    }
-
     pub fn new(plan: Arc<Plan>, seed: u64, level: Level) -> Timeline {
         Timeline::with_checkpoint_interval(plan, seed, level, SPACING)
     }
@@ -156,7 +150,7 @@ impl Timeline {
         let mut t = Timeline {
             checkpoints: Vec::new(),
             spacing: spacing.max(1),
-            now: world,
+            world,
             actions_done: 0,
             actions: Vec::new(),
             record: Trace::new(Level::Debug),
@@ -181,11 +175,19 @@ impl Timeline {
 
     /// Returns the world at the current time.
     pub fn world(&self) -> &World {
-        &self.now
+        &self.world
     }
 
     pub fn now(&self) -> SimTime {
-        self.now.now()
+        self.world.now()
+    }
+
+    /// Returns the names of all nodes in the record, including nodes that join after the current
+    /// time.
+    pub fn names(&self) -> &Registry {
+        let now = &self.world.names;
+        let last = self.checkpoints.last().map(|checkpoint| &checkpoint.world.names);
+        last.filter(|n| n.node_count() > now.node_count()).unwrap_or(now)
     }
 
     pub fn checkpoints(&self) -> usize {
@@ -229,7 +231,7 @@ impl Timeline {
         loop {
             let action = self.actions.get(self.actions_done).filter(|(at, _)| *at <= t).cloned();
             let stop = action.as_ref().map_or(t, |(at, _)| SimTime(at.0 - 1));
-            while self.now.next_time().is_some_and(|next| next <= stop) {
+            while self.world.next_time().is_some_and(|next| next <= stop) {
                 if left == 0 {
                     self.record_new_facts();
                     return false;
@@ -238,12 +240,12 @@ impl Timeline {
                 self.step();
                 self.checkpoint_if_due();
             }
-            self.now.run_until(stop);
+            self.world.run_until(stop);
             let Some((at, action)) = action else {
                 self.record_new_facts();
                 return true;
             };
-            self.now.add_step(at, action);
+            self.world.add_step(at, action);
             self.actions_done += 1;
         }
     }
@@ -251,9 +253,9 @@ impl Timeline {
     /// Dispatches an event, and stops recording debug events once the trace is too long.
     /// Checking this on every step ensures that all replays record the same events.
     fn step(&mut self) {
-        self.now.step();
-        if self.now.trace.events.len() >= self.max_debug_facts {
-            self.now.trace.level = self.now.trace.level.min(Level::Notice);
+        self.world.step();
+        if self.world.trace.events.len() >= self.max_debug_facts {
+            self.world.trace.level = self.world.trace.level.min(Level::Notice);
         }
     }
 
@@ -263,33 +265,36 @@ impl Timeline {
     /// The action becomes a step in the run's plan. Everything recorded after the current time,
     /// including later actions, is discarded. Does nothing before the deployment is formed.
     pub fn act(&mut self, action: Action) {
-        if self.now.formed_at.is_none() {
+        if self.world.formed_at.is_none() {
             return;
         }
-        self.seek(self.now.now());
-        let mut at = SimTime(self.now.now().0 + 1);
-        while self.now.next_time() == Some(at) {
-            while self.now.next_time() == Some(at) {
+        self.seek(self.world.now());
+        let mut at = SimTime(self.world.now().0 + 1);
+        while self.world.next_time() == Some(at) {
+            while self.world.next_time() == Some(at) {
                 self.step();
             }
             at = SimTime(at.0 + 1);
         }
         self.actions.truncate(self.actions_done);
-        self.record.events.truncate(self.now.trace.events.len());
+        self.record.events.truncate(self.world.trace.events.len());
         self.commands.retain(|&i| i < self.record.events.len());
-        self.checkpoints.retain(|c| c.world.now() <= self.now.now());
-        self.formed_at = self.now.formed_at;
-        self.known_to = self.now.now();
+        self.checkpoints.retain(|checkpoint| checkpoint.world.now() <= self.world.now());
+        self.formed_at = self.world.formed_at;
+        self.known_to = self.world.now();
         self.actions.push((at, action));
         self.seek(at);
     }
 
     /// Prepares a replay from `from` to `to`, for inspecting details that were not recorded.
     pub fn replay(&self, from: SimTime, to: SimTime, level: Level) -> Replay {
-        let c = self.checkpoint_before(from);
-        let actions =
-            self.actions[c.actions_done..].iter().filter(|(at, _)| *at <= to).cloned().collect();
-        Replay { world: c.world.clone(), actions, from, to, level, has_begun: false }
+        let checkpoint = self.checkpoint_before(from);
+        let actions = self.actions[checkpoint.actions_done..]
+            .iter()
+            .filter(|(at, _)| *at <= to)
+            .cloned()
+            .collect();
+        Replay { world: checkpoint.world.clone(), actions, from, to, level, has_begun: false }
     }
 
     /// Returns the world as it was at a time, without the earlier part of its trace.
@@ -311,7 +316,10 @@ impl Timeline {
     }
 
     fn checkpoint_before(&self, t: SimTime) -> &Arc<Checkpoint> {
-        let i = self.checkpoints.partition_point(|c| c.world.now() <= t).saturating_sub(1);
+        let i = self
+            .checkpoints
+            .partition_point(|checkpoint| checkpoint.world.now() <= t)
+            .saturating_sub(1);
         &self.checkpoints[i]
     }
 
@@ -324,60 +332,58 @@ impl Timeline {
     /// Like [`Timeline::run_until_formed`], but returns `None` after about `events` events so that
     /// the UI stays responsive.
     pub fn form_at_most(&mut self, events: u64) -> Option<bool> {
-        let most = self.now.dispatched().saturating_add(events);
-        while self.now.formed_at.is_none() {
-            if self.now.now() >= SimTime::ZERO + super::FORMATION_LIMIT {
+        let most = self.world.dispatched().saturating_add(events);
+        while self.world.formed_at.is_none() {
+            if self.world.now() >= SimTime::ZERO + super::FORMATION_LIMIT {
                 return Some(false);
             }
-            if self.now.dispatched() >= most {
+            if self.world.dispatched() >= most {
                 return None;
             }
-            // Advance in small steps, so as not to overshoot the time at which the deployment
-            // forms.
-            self.seek(self.now.now() + Dur::ms(10));
+            self.seek(self.world.now() + FORMING_STEP);
         }
-        self.seek(self.now.formed_at?);
+        self.seek(self.world.formed_at?);
         Some(true)
     }
 
     /// Restores the last checkpoint at or before `t`, unless the current world is between that
     /// checkpoint and `t`.
     fn restore_checkpoint(&mut self, t: SimTime) {
-        let back = t < self.now.now();
-        let c = Arc::clone(self.checkpoint_before(t));
-        if !back && c.world.dispatched() <= self.now.dispatched() {
+        let goes_back = t < self.world.now();
+        let checkpoint = Arc::clone(self.checkpoint_before(t));
+        if !goes_back && checkpoint.world.dispatched() <= self.world.dispatched() {
             return;
         }
-        let mut world = c.world.clone();
+        let mut world = checkpoint.world.clone();
         // Reuse the facts that both worlds share instead of copying them, because the record can be
         // long.
-        let mut events = std::mem::take(&mut self.now.trace.events);
-        events.truncate(c.facts);
-        events.extend_from_slice(&self.record.events[events.len()..c.facts]);
+        let mut events = std::mem::take(&mut self.world.trace.events);
+        events.truncate(checkpoint.facts);
+        events.extend_from_slice(&self.record.events[events.len()..checkpoint.facts]);
         world.trace.events = events;
-        for &i in &c.unanswered {
+        for &i in &checkpoint.unanswered {
             if let Fact::Command { reply, .. } = &mut world.trace.events[i].fact {
                 *reply = "".into();
             }
         }
-        self.actions_done = c.actions_done;
-        self.now = world;
+        self.actions_done = checkpoint.actions_done;
+        self.world = world;
     }
 
     fn checkpoint_if_due(&mut self) {
-        let last = self.checkpoints.last().map_or(0, |c| c.world.dispatched());
-        if self.now.dispatched() >= last + self.spacing {
+        let last = self.checkpoints.last().map_or(0, |checkpoint| checkpoint.world.dispatched());
+        if self.world.dispatched() >= last + self.spacing {
             self.checkpoint();
         }
     }
 
     fn checkpoint(&mut self) {
         self.record_new_facts();
-        let events = std::mem::take(&mut self.now.trace.events);
-        let world = self.now.clone();
-        self.now.trace.events = events;
-        let unanswered = self.unanswered(&self.now.trace.events);
-        let facts = self.now.trace.events.len();
+        let events = std::mem::take(&mut self.world.trace.events);
+        let world = self.world.clone();
+        self.world.trace.events = events;
+        let unanswered = self.unanswered(&self.world.trace.events);
+        let facts = self.world.trace.events.len();
         let weight = Weight::of(&world);
         let actions_done = self.actions_done;
         self.checkpoints.push(Arc::new(Checkpoint {
@@ -417,7 +423,7 @@ impl Timeline {
 
     /// Adds new facts and late replies to the record.
     fn record_new_facts(&mut self) {
-        let facts = &self.now.trace.events;
+        let facts = &self.world.trace.events;
         if facts.len() >= self.record.events.len() {
             for i in self.unanswered(&self.record.events) {
                 self.record.events[i] = facts[i].clone();
@@ -427,8 +433,8 @@ impl Timeline {
             self.commands.extend((known..facts.len()).filter(is_command));
             self.record.events.extend_from_slice(&facts[known..]);
         }
-        self.known_to = self.known_to.max(self.now.now());
-        self.formed_at = self.formed_at.or(self.now.formed_at);
+        self.known_to = self.known_to.max(self.world.now());
+        self.formed_at = self.formed_at.or(self.world.formed_at);
     }
 }
 

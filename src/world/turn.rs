@@ -2,10 +2,10 @@
 //!
 //! Start with [`World::turn`], then read [`World::apply_effects`].
 
-use super::host::{Power, Program};
+use super::host::{Host, Power, Program};
 use super::inbox::{Inbox, conn_of, next_input, sort_by_read};
 use super::net::{self, Flight, Network};
-use super::{Ev, World, queue::Queue};
+use super::{Ev, World, plan::HostModel, queue::Queue};
 use crate::base::{Dur, SimTime};
 use crate::redis::{Cx, DiskWrite, Effect, Input, Message, Timer};
 use crate::trace::{ConnId, Fact, FactId, HostId};
@@ -135,22 +135,31 @@ impl World {
             return;
         }
         if self.hosts[host].is_reading(now) {
-            if std::mem::take(&mut self.hosts[host].timers_first) {
-                self.turn(host, First::OnlyTimers);
-                // The timer handlers take time, and the process only reads its input once they are
-                // done.
-                let handler_time = self.hosts[host].last_poll.since(now);
-                if handler_time > Dur::ZERO {
-                    self.stall(host, handler_time);
-                    return;
-                }
-            }
-            if self.hosts[host].is_reading(now) {
-                self.turn(host, First::Nothing);
-            }
-            return;
+            self.resume_event_loop(host);
+        } else {
+            self.resume_blocking_call(host);
         }
-        // During a blocking call, the process reads only from the connection it is blocked on.
+    }
+
+    fn resume_event_loop(&mut self, host: HostId) {
+        let now = self.now;
+        if std::mem::take(&mut self.hosts[host].timers_first) {
+            self.turn(host, First::OnlyTimers);
+            // The timer handlers take time, and input is only read once they are done.
+            let handler_time = self.hosts[host].last_poll.since(now);
+            if handler_time > Dur::ZERO {
+                self.stall(host, handler_time);
+                return;
+            }
+        }
+        if self.hosts[host].is_reading(now) {
+            self.turn(host, First::Nothing);
+        }
+    }
+
+    /// During a blocking call, the process reads only from the connection it is blocked on.
+    fn resume_blocking_call(&mut self, host: HostId) {
+        let now = self.now;
         let h = &mut self.hosts[host];
         let Some(conn) = h.waits_for else { return };
         if !h.is_running(now) {
@@ -237,15 +246,26 @@ impl World {
         }
         h.last_poll = now;
         if let Some(conn) = program.blocked_on() {
-            self.unpark_links_of(host);
-            let h = &mut self.hosts[host];
-            h.waits_for = Some(conn);
-            h.held.extend(self.outbox.extract_if(.., |effect| !belongs_to_call(effect, conn)));
+            self.enter_blocking_call(host, conn);
         }
+        self.finish_turn(host, &ended);
+    }
+
+    /// Blocks the process on a connection, and defers the effects that are not part of that call.
+    fn enter_blocking_call(&mut self, host: HostId, conn: ConnId) {
+        self.unpark_links_of(host);
+        let h = &mut self.hosts[host];
+        h.waits_for = Some(conn);
+        h.held.extend(self.outbox.extract_if(.., |effect| !belongs_to_call(effect, conn)));
+    }
+
+    /// Applies the effects of a turn, frees the connections that it has seen closed, and prepares
+    /// the next wake-up.
+    fn finish_turn(&mut self, host: HostId, ended: &[ConnId]) {
         if !self.outbox.is_empty() {
             self.apply_effects(host);
         }
-        for conn in ended {
+        for &conn in ended {
             self.release_connection(conn);
         }
         let cron = &self.hosts[host].cron;
@@ -272,7 +292,7 @@ impl World {
             self.follow_parked_links(host, Some(end));
         }
         let mut rounds = rounds.into_iter();
-        let mut leave = rounds.next().unwrap_or(end);
+        let mut round_end = rounds.next().unwrap_or(end);
         let mut exit = None;
         let mut blocked_until = self.now;
         let mut effects = std::mem::take(&mut self.outbox);
@@ -283,31 +303,33 @@ impl World {
                     if is_bus && self.hosts[host].rules.cluster.one_write_per_packet {
                         self.begin_write();
                     }
-                    let at = if is_bus { leave + self.neighbour_time } else { leave };
+                    let at = if is_bus { round_end + self.neighbour_time } else { round_end };
                     self.send(host, conn, message, cause, at);
                 }
                 Effect::Write(conn, message, cause) => {
                     self.send(host, conn, message, cause, self.now)
                 }
-                Effect::Connect(conn, addr, tag) => self.connect(host, conn, addr, tag, leave),
-                Effect::Close(conn) => self.close(host, conn, leave),
+                Effect::Connect(conn, addr, tag) => self.connect(host, conn, addr, tag, round_end),
+                Effect::Close(conn) => self.close(host, conn, round_end),
                 Effect::Tag(conn, tag) => {
                     let c = self.net.conn_mut(conn);
                     c.tags[c.side_of(host)] = tag;
                 }
-                Effect::Arm(Timer::Cron, d) => self.hosts[host].set_cron(leave, d, &self.plan.host),
-                Effect::Arm(timer, d) => self.arm(host, timer, leave, d),
-                Effect::ArmWhenSent(timer, d, conns) => {
-                    self.arm_when_sent(host, timer, leave, d, conns)
+                Effect::Arm(Timer::Cron, delay) => {
+                    self.hosts[host].set_cron(round_end, delay, &self.plan.host)
+                }
+                Effect::Arm(timer, delay) => self.arm(host, timer, round_end, delay),
+                Effect::ArmWhenSent(timer, delay, conns) => {
+                    self.arm_when_sent(host, timer, round_end, delay, conns)
                 }
                 Effect::CheckSendBuffer(conn, limit) => {
-                    self.check_send_buffer(host, conn, limit, leave)
+                    self.check_send_buffer(host, conn, limit, round_end)
                 }
-                Effect::Fsync(timer) => self.arm(host, timer, leave, self.fsync_time(host)),
+                Effect::Fsync(timer) => self.arm(host, timer, round_end, self.fsync_time(host)),
                 Effect::NextTurn => self.begin_write(),
                 Effect::NextRound(_) => {
                     self.begin_write();
-                    leave = rounds.next().unwrap_or(end);
+                    round_end = rounds.next().unwrap_or(end);
                 }
                 Effect::Disarm(timer) => self.hosts[host].timer_mut(timer).disarm(),
                 Effect::Persist(write) => {
@@ -319,7 +341,7 @@ impl World {
                 }
                 Effect::Busy(time) => blocked_until += time,
                 Effect::Recorded(_) | Effect::FsyncNow => {}
-                Effect::Issue(conn, words) => self.send_tool_command(host, conn, words, leave),
+                Effect::Issue(conn, words) => self.send_tool_command(host, conn, words, round_end),
                 Effect::Answered(conn, message) => self.record_tool_reply(conn, message),
                 Effect::Exit(code) => exit = Some(code),
             }
@@ -347,28 +369,22 @@ impl World {
     /// fsync.
     fn occupy_process(&mut self, host: HostId) -> (Vec<SimTime>, SimTime) {
         let mut rounds = Vec::new();
-        let mut leave = self.now;
+        let mut end = self.now;
         let mut events = Vec::new();
         for effect in &self.outbox {
             match effect {
                 Effect::Recorded(event) => events.push(*event),
-                Effect::Busy(d) => leave += *d,
-                Effect::NextRound(d) => {
-                    leave += *d;
-                    rounds.push(leave);
+                Effect::Busy(time) => end += *time,
+                Effect::NextRound(time) => {
+                    end += *time;
+                    rounds.push(end);
                 }
-                Effect::FsyncNow => leave += self.fsync_time(host),
-                Effect::Persist(DiskWrite::NodesConf { sync, .. }) => {
-                    let model = &self.plan.host;
-                    let takes = if *sync { model.save } else { model.write };
-                    leave += takes.draw(&mut self.hosts[host].rng);
-                    if *sync {
-                        let h = &self.hosts[host];
-                        leave += h.slow_disk;
-                        if h.rules.cluster.replaces_conf {
-                            leave += model.machine.replace_file + h.slow_disk;
-                        }
-                    }
+                Effect::FsyncNow => end += self.fsync_time(host),
+                Effect::Persist(DiskWrite::NodesConf { sync: false, .. }) => {
+                    end += self.plan.host.write.draw(&mut self.hosts[host].rng);
+                }
+                Effect::Persist(DiskWrite::NodesConf { sync: true, .. }) => {
+                    end += synced_save_time(&mut self.hosts[host], &self.plan.host);
                 }
                 _ => {}
             }
@@ -376,14 +392,23 @@ impl World {
         for event in events {
             self.trigger_steps(event);
         }
-        if leave > self.now {
+        if end > self.now {
             let h = &mut self.hosts[host];
-            h.busy_until = leave;
-            h.last_poll = leave;
-            self.queue.push(leave, Ev::Free { host, life: h.life });
+            h.busy_until = end;
+            h.last_poll = end;
+            self.queue.push(end, Ev::Free { host, life: h.life });
         }
-        (rounds, leave)
+        (rounds, end)
     }
+}
+
+/// Returns a random time for writing nodes.conf and syncing it to the disk.
+fn synced_save_time(host: &mut Host, model: &HostModel) -> Dur {
+    let mut time = model.save.draw(&mut host.rng) + host.slow_disk;
+    if host.rules.cluster.replaces_conf {
+        time += model.machine.replace_file + host.slow_disk;
+    }
+    time
 }
 
 /// Passes all pending inputs to the program, in one or more event loop iterations. Returns the

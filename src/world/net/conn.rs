@@ -21,7 +21,7 @@ pub(super) struct Acks {
     /// to acknowledge.
     pub(super) delay: u16,
     /// Size of the in-flight segment in bytes, or zero once it has been received.
-    pub(super) on_way: u16,
+    pub(super) in_flight: u16,
     /// The receiver's estimate of the full segment size in bytes, usually the size of the largest
     /// segment so far.
     pub(super) full: u16,
@@ -33,7 +33,7 @@ const FRESH: Acks = Acks {
     acked_at: SimTime::ZERO,
     last_received: SimTime::ZERO,
     delay: 0,
-    on_way: 0,
+    in_flight: 0,
     full: 0,
     short: 0,
 };
@@ -53,7 +53,7 @@ impl Acks {
     ///
     /// linux: tcp_measure_rcv_mss
     pub(super) fn update_segment_estimate(&mut self) {
-        let len = std::mem::take(&mut self.on_way);
+        let len = std::mem::take(&mut self.in_flight);
         if len >= self.full {
             self.full = len;
             self.short = 0;
@@ -230,8 +230,8 @@ impl Conn {
         self.last_arrival[side] = arrival;
         if self.has_nagle(side) {
             self.acks.acked_at = SimTime::MAX;
-            self.acks.on_way =
-                self.acks.on_way.saturating_add(bytes.min(u32::from(u16::MAX)) as u16);
+            self.acks.in_flight =
+                self.acks.in_flight.saturating_add(bytes.min(u32::from(u16::MAX)) as u16);
             self.write = write;
         }
     }
