@@ -19,17 +19,6 @@ const ENDS: [u64; 5] = [0, 1 << 31, (1u64 << 32) * 9 / 10, (1u64 << 32) * 99 / 1
 /// seconds apart.
 const STEEP: u64 = u64::MAX;
 
-/// Returns a number just above `span / width` of an interval, with 64 fractional bits, or [`STEEP`]
-/// if it does not fit.
-///
-/// Multiplying by it is exact: the upper half of `offset * slope` equals `span * offset / width`
-/// rounded down (Granlund, Montgomery 1994).
-const fn interval_slope(interval: usize, bounds: &[Dur; 5]) -> u64 {
-    let width = ENDS[interval + 1] - ENDS[interval];
-    let span = bounds[interval + 1].0.saturating_sub(bounds[interval].0);
-    if span >= width { STEEP } else { (((span as u128) << 64) / width as u128) as u64 + 1 }
-}
-
 /// Minimum, median, 90th and 99th percentile, maximum.
 impl From<[Dur; 5]> for Quantiles {
     fn from(bounds: [Dur; 5]) -> Quantiles {
@@ -105,8 +94,8 @@ impl Quantiles {
         match self.slopes[interval] {
             STEEP => self.at_steep(interval, offset),
             slope => {
-                Dur(self.bounds[interval].0
-                    + ((u128::from(offset) * u128::from(slope)) >> 64) as u64)
+                let rise = (u128::from(offset) * u128::from(slope)) >> 64;
+                Dur(self.bounds[interval].0 + rise as u64)
             }
         }
     }
@@ -115,9 +104,8 @@ impl Quantiles {
         let low = self.bounds[interval].0;
         let high = self.bounds[interval + 1].0;
         let width = ENDS[interval + 1] - ENDS[interval];
-        Dur(low
-            + (u128::from(high.saturating_sub(low)) * u128::from(offset) / u128::from(width))
-                as u64)
+        let rise = u128::from(high.saturating_sub(low)) * u128::from(offset) / u128::from(width);
+        Dur(low + rise as u64)
     }
 
     pub fn draw(&self, rng: &mut Rng) -> Dur {
@@ -128,6 +116,17 @@ impl Quantiles {
     pub fn is_ordered(&self) -> bool {
         self.bounds.is_sorted()
     }
+}
+
+/// Returns a number just above `span / width` of an interval, with 64 fractional bits, or [`STEEP`]
+/// if it does not fit.
+///
+/// Multiplying by it is exact: the upper half of `offset * slope` equals `span * offset / width`
+/// rounded down (Granlund, Montgomery 1994).
+const fn interval_slope(interval: usize, bounds: &[Dur; 5]) -> u64 {
+    let width = ENDS[interval + 1] - ENDS[interval];
+    let span = bounds[interval + 1].0.saturating_sub(bounds[interval].0);
+    if span >= width { STEEP } else { (((span as u128) << 64) / width as u128) as u64 + 1 }
 }
 
 /// Samples an exponential distribution: `-mean * ln(u / 2^32)` for a uniform `u`. The error is

@@ -11,8 +11,9 @@ impl Hex<'_> {
     pub(crate) fn parse(text: &str) -> Option<[u8; 20]> {
         let mut id = [0; 20];
         let digit = |b: u8| char::from(b).to_digit(16);
-        for (to, pair) in id.iter_mut().zip(text.as_bytes().as_chunks::<2>().0) {
-            *to = (digit(pair[0])? * 16 + digit(pair[1])?) as u8;
+        let (pairs, _) = text.as_bytes().as_chunks();
+        for (byte, &[high, low]) in id.iter_mut().zip(pairs) {
+            *byte = (digit(high)? * 16 + digit(low)?) as u8;
         }
         (text.len() == 40).then_some(id)
     }
@@ -21,8 +22,9 @@ impl Hex<'_> {
     pub fn digits(&self) -> [u8; 40] {
         const DIGITS: &[u8; 16] = b"0123456789abcdef";
         let mut text = [0; 40];
-        for (two, byte) in text.as_chunks_mut::<2>().0.iter_mut().zip(self.0) {
-            *two = [DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]];
+        let (pairs, _) = text.as_chunks_mut::<2>();
+        for (pair, byte) in pairs.iter_mut().zip(self.0) {
+            *pair = [DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]];
         }
         text
     }

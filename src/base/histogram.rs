@@ -13,21 +13,6 @@ pub(crate) struct Histogram {
     max: Dur,
 }
 
-/// Returns by how many bits a value is shifted, so that only its significant ones remain.
-fn coarseness(us: u64) -> u32 {
-    us.checked_ilog2().unwrap_or(0).saturating_sub(PRECISION_BITS)
-}
-
-fn bucket_of(time: Dur) -> usize {
-    let shift = coarseness(time.0);
-    ((shift as usize) << PRECISION_BITS) + (time.0 >> shift) as usize
-}
-
-fn least_in(bucket: usize) -> Dur {
-    let shift = (bucket >> PRECISION_BITS).saturating_sub(1);
-    Dur(((bucket - (shift << PRECISION_BITS)) as u64) << shift)
-}
-
 impl Histogram {
     pub fn add(&mut self, time: Dur) {
         let bucket = bucket_of(time);
@@ -78,6 +63,21 @@ impl Histogram {
     pub fn bytes(&self) -> usize {
         size_of_val(&self.buckets[..])
     }
+}
+
+/// Returns by how many bits a value is shifted, so that only its significant ones remain.
+fn coarseness(us: u64) -> u32 {
+    us.checked_ilog2().unwrap_or(0).saturating_sub(PRECISION_BITS)
+}
+
+fn bucket_of(time: Dur) -> usize {
+    let shift = coarseness(time.0);
+    ((shift as usize) << PRECISION_BITS) + (time.0 >> shift) as usize
+}
+
+fn least_in(bucket: usize) -> Dur {
+    let shift = (bucket >> PRECISION_BITS).saturating_sub(1);
+    Dur(((bucket - (shift << PRECISION_BITS)) as u64) << shift)
 }
 
 #[cfg(test)]

@@ -9,6 +9,16 @@ use std::ops::{Add, AddAssign, Mul, Sub};
 
 use super::{Error, error, tr};
 
+// Units, in microseconds.
+const MILLISECOND: u64 = 1000;
+const SECOND: u64 = 1000 * MILLISECOND;
+const MINUTE: u64 = 60 * SECOND;
+const HOUR: u64 = 60 * MINUTE;
+const DAY: u64 = 24 * HOUR;
+
+/// Rounded durations are written with minutes from this length on.
+const MINUTES_FROM: u64 = 100 * SECOND;
+
 /// True time, in microseconds since the start of the simulation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct SimTime(pub u64);
@@ -32,16 +42,16 @@ impl Dur {
     }
 
     pub const fn ms(ms: u64) -> Dur {
-        Dur(ms * 1000)
+        Dur(ms * MILLISECOND)
     }
 
     pub const fn secs(secs: u64) -> Dur {
-        Dur(secs * 1_000_000)
+        Dur(secs * SECOND)
     }
 
     /// Returns the duration in whole milliseconds, rounded down.
     pub const fn as_ms(self) -> u64 {
-        self.0 / 1000
+        self.0 / MILLISECOND
     }
 
     /// Returns the duration in milliseconds, or an error if a fraction would be lost.
@@ -58,7 +68,7 @@ impl Dur {
 
     /// Rounds up to whole milliseconds, the unit of `epoll_wait` timeouts.
     pub const fn ceil_ms(self) -> Dur {
-        Dur(self.0.div_ceil(1000) * 1000)
+        Dur(self.0.div_ceil(MILLISECOND) * MILLISECOND)
     }
 
     pub const fn saturating_sub(self, other: Dur) -> Dur {
@@ -68,15 +78,16 @@ impl Dur {
     /// Rounds the duration to three digits, and writes it with its unit: `85 µs`, `1.25 ms`,
     /// `340 ms`, `19.4 s`, `3 min 20 s`. A whole number, such as `15 s`, has no decimals.
     pub(crate) fn rounded(self) -> String {
-        let step = 10u64.pow(self.0.checked_ilog10().unwrap_or(0).saturating_sub(2).min(6));
+        let dropped_digits = self.0.checked_ilog10().unwrap_or(0).saturating_sub(2);
+        let step = 10u64.pow(dropped_digits).min(SECOND);
         let us = self.0.saturating_add(step / 2) / step * step;
         let (unit, name) = match us {
             0 => return "0 s".into(),
-            1..1_000 => (1, "µs"),
-            1_000..1_000_000 => (1_000, "ms"),
-            1_000_000..100_000_000 => (1_000_000, "s"),
-            _ if us.is_multiple_of(60_000_000) => return format!("{} min", us / 60_000_000),
-            _ => return format!("{} min {} s", us / 60_000_000, us / 1_000_000 % 60),
+            1..MILLISECOND => (1, "µs"),
+            MILLISECOND..SECOND => (MILLISECOND, "ms"),
+            SECOND..MINUTES_FROM => (SECOND, "s"),
+            _ if us.is_multiple_of(MINUTE) => return format!("{} min", us / MINUTE),
+            _ => return format!("{} min {} s", us / MINUTE, us / SECOND % 60),
         };
         let whole = us / unit;
         match whole {
@@ -91,7 +102,7 @@ impl Dur {
     /// Traces and JSON keep their minutes.
     #[cfg(feature = "engine")]
     pub(crate) fn readable(self) -> String {
-        let secs = self.0.saturating_add(500_000) / 1_000_000;
+        let secs = self.0.saturating_add(SECOND / 2) / SECOND;
         match (secs / 3600, secs / 60 % 60, secs % 60) {
             (0, ..) => self.rounded(),
             (hours, 0, 0) => format!("{hours} h"),
@@ -120,11 +131,11 @@ impl Dur {
         }
         let scale: u64 = match unit.trim() {
             "us" | "µs" => 1,
-            "ms" => 1_000,
-            "s" => 1_000_000,
-            "m" | "min" => 60_000_000,
-            "h" => 3_600_000_000,
-            "d" => 86_400_000_000,
+            "ms" => MILLISECOND,
+            "s" => SECOND,
+            "m" | "min" => MINUTE,
+            "h" => HOUR,
+            "d" => DAY,
             "" => {
                 return Err(tr!(
                     "`{text}` has no unit: write `{trimmed}ms` or `{trimmed}s`",
@@ -166,12 +177,12 @@ impl SimTime {
 impl NodeTime {
     /// Returns the whole milliseconds since the epoch, like Redis's `mstime()`.
     pub const fn ms(self) -> u64 {
-        self.0 / 1000
+        self.0 / MILLISECOND
     }
 
     /// Returns the whole seconds since the epoch, like Redis's `server.unixtime`.
     pub const fn unix(self) -> u64 {
-        self.0 / 1_000_000
+        self.0 / SECOND
     }
 
     pub const fn since(self, earlier: NodeTime) -> Dur {
@@ -215,7 +226,7 @@ impl Mul<u64> for Dur {
 
 /// Formats microseconds as seconds, such as `12.345678`.
 fn write_secs(us: u64, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    write!(f, "{}.{:06}", us / 1_000_000, us % 1_000_000)
+    write!(f, "{}.{:06}", us / SECOND, us % SECOND)
 }
 
 impl fmt::Debug for SimTime {
@@ -235,10 +246,10 @@ impl fmt::Debug for NodeTime {
 impl fmt::Display for Dur {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let us = self.0;
-        if us.is_multiple_of(1_000_000) {
-            write!(f, "{}s", us / 1_000_000)
-        } else if us.is_multiple_of(1000) {
-            write!(f, "{}ms", us / 1000)
+        if us.is_multiple_of(SECOND) {
+            write!(f, "{}s", us / SECOND)
+        } else if us.is_multiple_of(MILLISECOND) {
+            write!(f, "{}ms", us / MILLISECOND)
         } else {
             write!(f, "{us}us")
         }

@@ -12,6 +12,12 @@ const MAX_BULK_BEFORE_AUTH: i64 = 16_384;
 
 /// Maximum nesting depth of a reply.
 const MAX_DEPTH: usize = 64;
+/// The header of a list reserves memory for at most this many items.
+const MAX_RESERVED_ITEMS: usize = 1024;
+/// Consumed bytes stay in a buffer until there are more than this many.
+const MIN_DISCARDED: usize = 4096;
+
+const CRLF: &[u8] = b"\r\n";
 
 /// A protocol error in a request. The server sends it as an error reply and then closes the
 /// connection.
@@ -109,7 +115,7 @@ impl RequestReader {
             return Ok(None);
         };
         let count = integer(&line[1..]).filter(|&count| count <= i64::from(i32::MAX));
-        let taken = line.len() + 2;
+        let taken = line.len() + CRLF.len();
         match count {
             None => return fail("invalid multibulk length"),
             Some(count) if count > MAX_WORDS_BEFORE_AUTH && self.limits.must_authenticate => {
@@ -130,11 +136,11 @@ impl RequestReader {
             }
             let Some(len) = self.bulk_len else { return Ok(None) };
             let rest = self.buffer.rest();
-            if rest.len() < len + 2 {
+            if rest.len() < len + CRLF.len() {
                 return Ok(None);
             }
             self.words.push(rest[..len].to_vec());
-            self.buffer.skip(len + 2);
+            self.buffer.skip(len + CRLF.len());
             self.bulk_len = None;
             self.words_left -= 1;
         }
@@ -159,7 +165,7 @@ impl RequestReader {
         if len > MAX_BULK_BEFORE_AUTH && self.limits.must_authenticate {
             return fail("unauthenticated bulk length");
         }
-        let taken = line.len() + 2;
+        let taken = line.len() + CRLF.len();
         self.buffer.skip(taken);
         Ok(Some(len as usize))
     }
@@ -232,7 +238,7 @@ impl ReplyReader {
             let Some(line) = self.buffer.header_line("too big line in a reply")? else {
                 return Ok(None);
             };
-            let taken = line.len() + 2;
+            let taken = line.len() + CRLF.len();
             let Some(&kind) = line.first() else {
                 return fail("an empty line where a reply begins");
             };
@@ -271,15 +277,15 @@ impl ReplyReader {
     fn read_string(&mut self, string: OpenString) -> Result<Option<Value>, ProtocolError> {
         let OpenString { kind, len } = string;
         let rest = self.buffer.rest();
-        if rest.len() < len + 2 {
+        if rest.len() < len + CRLF.len() {
             return Ok(None);
         }
-        let (bytes, end) = rest[..len + 2].split_at(len);
-        if end != b"\r\n" {
+        let (bytes, end) = rest[..len + CRLF.len()].split_at(len);
+        if end != CRLF {
             return fail("a string does not end with a line end");
         }
         let value = string_value(kind, bytes)?;
-        self.buffer.skip(len + 2);
+        self.buffer.skip(len + CRLF.len());
         self.string = None;
         Ok(Some(value))
     }
@@ -287,7 +293,7 @@ impl ReplyReader {
     /// Starts parsing a list. An empty list is already complete and is returned immediately.
     fn open_list(&mut self, kind: u8, len: usize) -> Result<Option<Value>, ProtocolError> {
         let left = if kind == b'%' { len.saturating_mul(2) } else { len };
-        let list = OpenList { kind, left, items: Vec::with_capacity(left.min(1024)) };
+        let list = OpenList { kind, left, items: Vec::with_capacity(left.min(MAX_RESERVED_ITEMS)) };
         if left == 0 {
             return Ok(Some(close_list(list)));
         }
@@ -311,7 +317,7 @@ struct Buffer {
 
 impl Buffer {
     fn feed(&mut self, bytes: &[u8]) {
-        if self.read > 4096 && self.read * 2 > self.bytes.len() {
+        if self.read > MIN_DISCARDED && self.read * 2 > self.bytes.len() {
             self.bytes.drain(..self.read);
             self.read = 0;
         }
@@ -339,7 +345,7 @@ impl Buffer {
                 self.scanned = nul.map_or(len, |nul| self.scanned + nul);
                 Ok(None)
             }
-            Some(end) if end + 2 > len => Ok(None),
+            Some(end) if end + CRLF.len() > len => Ok(None),
             Some(end) => Ok(Some(&self.bytes[self.read..self.read + end])),
         }
     }

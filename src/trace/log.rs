@@ -16,6 +16,10 @@ use super::wording::{Votes, Writer};
 use super::{Event, Fact, HostId, Job, LogLevel, NodeId};
 use crate::base::{Hex, Release};
 
+const SECONDS_PER_DAY: u64 = 86_400;
+/// The number of process ids that a server's children take in turn.
+const CHILD_PIDS: u32 = 50;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogLine {
     pub pid: u32,
@@ -45,29 +49,21 @@ impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ms = self.0 / 1000 % 1000;
         let secs = self.0 / 1_000_000;
-        let CalendarDate { year, month, day, .. } = CalendarDate::of(secs / 86_400);
-        let of_day = secs % 86_400;
-        write!(
-            f,
-            "{day:02} {month} {year} {:02}:{:02}:{:02}.{ms:03}",
-            of_day / 3600,
-            of_day / 60 % 60,
-            of_day % 60
-        )
+        let CalendarDate { year, month, day, .. } = CalendarDate::of(secs / SECONDS_PER_DAY);
+        write!(f, "{day:02} {month} {year} {}.{ms:03}", time_of_day(secs))
     }
 }
 
 /// Formats Unix seconds like C's `ctime`, in UTC and without the newline:
 /// `Mon Nov 23 09:49:26 2026`.
 pub fn ctime(secs: u64) -> String {
-    let CalendarDate { year, month, day, weekday } = CalendarDate::of(secs / 86_400);
-    let of_day = secs % 86_400;
-    format!(
-        "{weekday} {month} {day:>2} {:02}:{:02}:{:02} {year}",
-        of_day / 3600,
-        of_day / 60 % 60,
-        of_day % 60
-    )
+    let CalendarDate { year, month, day, weekday } = CalendarDate::of(secs / SECONDS_PER_DAY);
+    format!("{weekday} {month} {day:>2} {} {year}", time_of_day(secs))
+}
+
+/// Formats Unix seconds as `HH:MM:SS`.
+fn time_of_day(secs: u64) -> String {
+    format!("{:02}:{:02}:{:02}", secs / 3600 % 24, secs / 60 % 60, secs % 60)
 }
 
 /// How far a process has got through its start-up log lines.
@@ -115,7 +111,7 @@ impl LoggingProcess {
 
     fn fork_line(&self, event: &Event, job: Job) -> LogLine {
         // Process ids are synthetic. A child's pid falls between its parent's and the next host's.
-        let child = self.pid + 50 + self.children % 50;
+        let child = self.pid + CHILD_PIDS + self.children % CHILD_PIDS;
         let what = match job {
             Job::Sockets => "Background RDB transfer",
             Job::Disk => "Background saving",

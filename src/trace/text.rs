@@ -100,23 +100,28 @@ impl Topic {
 
     /// Returns an ASCII character that identifies the topic in monochrome output.
     pub fn mark(self) -> char {
-        self.mark_and_name().0
+        match self {
+            Topic::Action => '!',
+            Topic::Detection => '?',
+            Topic::Election => '+',
+            Topic::Role => '@',
+            Topic::State => '=',
+            Topic::Process => '.',
+            Topic::Replication => '~',
+            Topic::Client => '>',
+        }
     }
 
     pub fn name(self) -> &'static str {
-        self.mark_and_name().1
-    }
-
-    fn mark_and_name(self) -> (char, &'static str) {
         match self {
-            Topic::Action => ('!', "fault or step"),
-            Topic::Detection => ('?', "failure detection"),
-            Topic::Election => ('+', "election"),
-            Topic::Role => ('@', "roles and slots"),
-            Topic::State => ('=', "cluster state"),
-            Topic::Process => ('.', "process or link"),
-            Topic::Replication => ('~', "replication"),
-            Topic::Client => ('>', "client"),
+            Topic::Action => "fault or step",
+            Topic::Detection => "failure detection",
+            Topic::Election => "election",
+            Topic::Role => "roles and slots",
+            Topic::State => "cluster state",
+            Topic::Process => "process or link",
+            Topic::Replication => "replication",
+            Topic::Client => "client",
         }
     }
 
@@ -250,8 +255,9 @@ pub fn cannot_said(why: CantFailover) -> Localized {
 
 /// Returns the first line of a reply, shortened if necessary.
 pub(super) fn first_line(text: &str) -> String {
+    const MAX_CHARS: usize = 60;
     let line = text.lines().next().unwrap_or("");
-    let cut: String = line.chars().take(60).collect();
+    let cut: String = line.chars().take(MAX_CHARS).collect();
     if cut.len() < text.trim_end().len() { format!("{cut}...") } else { cut }
 }
 

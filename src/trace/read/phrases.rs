@@ -13,6 +13,9 @@ use crate::trace::{
     CantFailover, DenyReason, EpochCause, Fact, FailClearReason, FailoverKind, NodeId,
 };
 
+/// The number of hex digits in the id of a node or a sentinel.
+const ID_LEN: usize = 40;
+
 /// The text captured by a pattern's placeholders, in order.
 #[derive(Default)]
 pub(crate) struct Captures<'a> {
@@ -176,13 +179,15 @@ phrases! { t;
     "MASTER timeout: no data nor PING received" => Fact::MasterTimedOut;
     "MASTER <-> REPLICA sync started" => Fact::SyncStarted;
     "Full resync from master: ~:%" => Fact::FullResync { replid: Hex::parse(t.words[0])?, offset: t.numbers[0] };
-    // With a second connection for the copy, a replica does not log the id and the offset.
-    "Starting to receive RDB and replication stream in parallel" => Fact::FullResync { replid: [0; 20], offset: -1 };
-    "Dual channel replication: ~RDB load in background" => Fact::FullResync { replid: [0; 20], offset: -1 };
-    "MASTER <-> REPLICA sync: ~RDB load in background" => Fact::FullResync { replid: [0; 20], offset: -1 };
+    "Starting to receive RDB and replication stream in parallel" => DUAL_CHANNEL_RESYNC;
+    "Dual channel replication: ~RDB load in background" => DUAL_CHANNEL_RESYNC;
+    "MASTER <-> REPLICA sync: ~RDB load in background" => DUAL_CHANNEL_RESYNC;
     "MASTER <-> REPLICA sync: Finished with success" => Fact::SyncDone;
     "Successful partial resynchronization with master" => Fact::PartialResync { new_replid: None };
 }
+
+/// With a second connection for the copy, a replica does not log the id and the offset.
+const DUAL_CHANNEL_RESYNC: Fact = Fact::FullResync { replid: [0; 20], offset: -1 };
 
 /// Reasons that Redis logs when a FAILOVER is aborted.
 const ABORT_REASONS: [&str; 4] = [
@@ -262,10 +267,10 @@ fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captu
                 text = &text[sign + digits..];
             }
             b'@' => {
-                let Some(id) = text.get(..40).filter(|id| is_id(id)) else { return false };
+                let Some(id) = text.get(..ID_LEN).filter(|id| is_id(id)) else { return false };
                 captured.ids[captured.filled.ids] = id;
                 captured.filled.ids += 1;
-                text = &text[40..];
+                text = &text[ID_LEN..];
                 if text.starts_with(" (")
                     && let Some((_, after_name)) = text.split_once(')')
                 {
@@ -313,5 +318,5 @@ fn starts_with_word(text: &[u8], word: &[u8]) -> bool {
 
 /// Returns whether the word is a node or sentinel id: 40 hex digits.
 pub fn is_id(word: &str) -> bool {
-    word.len() == 40 && word.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'))
+    word.len() == ID_LEN && word.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'))
 }
