@@ -72,24 +72,18 @@ pub fn plan_moves(
     let mut load: Vec<u64> = masters.iter().map(|set| tally.of(set).by(measure)).collect();
     let mut owned =
         Vec::from_iter(masters.iter().map(|set| movable_slots(tally, set, measure, choice)));
-    let n = masters.len().max(1) as u64;
-    let total: u64 = load.iter().sum();
-    let mean = total / n;
-    let slack = u64::try_from(u128::from(total) * u128::from(permille) / (1000 * u128::from(n)))
-        .unwrap_or(u64::MAX);
-    let low = mean.saturating_sub(slack);
-    let high = total.div_ceil(n).saturating_add(slack);
-    let over: u64 = load.iter().map(|&l| l.saturating_sub(high)).sum();
-    let under: u64 = load.iter().map(|&l| low.saturating_sub(l)).sum();
+    let band = LoadBand::around_mean(&load, permille);
+    let at_least = band.least_to_move(&load);
     let mut moves = Vec::new();
-    let is_balanced = |load: &[u64]| load.iter().all(|&l| (low..=high).contains(&l));
     // Moved slots are removed from `owned`, so each slot moves at most once.
-    while !is_balanced(&load) {
+    while !band.contains_all(&load) {
         let by_load = |&i: &usize| (load[i], i);
         let Some(from) = (0..load.len()).max_by_key(by_load) else { break };
         let Some(to) = (0..load.len()).min_by_key(by_load) else { break };
         let gap = load[from] - load[to];
-        let wanted = (load[from] - mean.min(load[from])).min(mean.saturating_sub(load[to])).max(1);
+        let surplus = load[from].saturating_sub(band.mean);
+        let shortfall = band.mean.saturating_sub(load[to]);
+        let wanted = surplus.min(shortfall).max(1);
         let pick = match choice {
             Choice::Lowest => 0,
             Choice::Any => {
@@ -105,7 +99,39 @@ pub fn plan_moves(
         load[to] += weight;
         moves.push(Move { slot, from, to, load: weight });
     }
-    MovePlan { reached: is_balanced(&load), moves, after: load, at_least: over.max(under) }
+    MovePlan { reached: band.contains_all(&load), moves, after: load, at_least }
+}
+
+/// The range of loads at which a master counts as balanced.
+struct LoadBand {
+    low: u64,
+    mean: u64,
+    high: u64,
+}
+
+impl LoadBand {
+    fn around_mean(loads: &[u64], permille: u64) -> LoadBand {
+        let n = loads.len().max(1) as u64;
+        let total: u64 = loads.iter().sum();
+        let mean = total / n;
+        let slack =
+            u64::try_from(u128::from(total) * u128::from(permille) / (1000 * u128::from(n)))
+                .unwrap_or(u64::MAX);
+        let low = mean.saturating_sub(slack);
+        let high = total.div_ceil(n).saturating_add(slack);
+        LoadBand { low, mean, high }
+    }
+
+    fn contains_all(&self, loads: &[u64]) -> bool {
+        loads.iter().all(|load| (self.low..=self.high).contains(load))
+    }
+
+    /// Returns a lower bound on the load that must move to bring all masters into the band.
+    fn least_to_move(&self, loads: &[u64]) -> u64 {
+        let over: u64 = loads.iter().map(|&load| load.saturating_sub(self.high)).sum();
+        let under: u64 = loads.iter().map(|&load| self.low.saturating_sub(load)).sum();
+        over.max(under)
+    }
 }
 
 struct WeighedSlot {

@@ -18,18 +18,21 @@ impl SlotSet {
     pub fn contains(&self, slot: u16) -> bool {
         self.words[usize::from(slot >> 6)] >> (slot & 63) & 1 == 1
     }
+
     /// Adds `slot` to the set. Returns false if it was already present.
     pub fn insert(&mut self, slot: u16) -> bool {
         let new = !self.contains(slot);
         self.words[usize::from(slot >> 6)] |= 1 << (slot & 63);
         new
     }
+
     /// Removes `slot` from the set. Returns false if it was not present.
     pub fn remove(&mut self, slot: u16) -> bool {
         let old = self.contains(slot);
         self.words[usize::from(slot >> 6)] &= !(1 << (slot & 63));
         old
     }
+
     pub fn insert_range(&mut self, range: RangeInclusive<u16>) {
         let mut from = usize::from(*range.start());
         let end = usize::from(*range.end()) + 1;
@@ -39,41 +42,49 @@ impl SlotSet {
             from = upto;
         }
     }
+
     /// Adds every slot in `other` to this set.
     pub fn insert_all(&mut self, other: &SlotSet) {
         for (mine, word) in self.words.iter_mut().zip(&other.words) {
             *mine |= word;
         }
     }
+
     /// Removes every slot in `other` from this set.
     pub fn remove_all(&mut self, other: &SlotSet) {
         for (mine, word) in self.words.iter_mut().zip(&other.words) {
             *mine &= !word;
         }
     }
+
     /// Keeps only the slots that are also in `other`.
     pub fn keep_all(&mut self, other: &SlotSet) {
         for (mine, word) in self.words.iter_mut().zip(&other.words) {
             *mine &= word;
         }
     }
+
     /// Returns the slots in this set that are not in the other.
     pub fn without(&self, other: &SlotSet) -> SlotSet {
         let mut left = self.clone();
         left.remove_all(other);
         left
     }
+
     pub fn from_range(range: RangeInclusive<u16>) -> SlotSet {
         let mut set = SlotSet::EMPTY;
         set.insert_range(range);
         set
     }
+
     pub fn len(&self) -> u16 {
         self.words.iter().map(|word| word.count_ones() as u16).sum()
     }
+
     pub fn is_empty(&self) -> bool {
         self.words.iter().all(|&word| word == 0)
     }
+
     /// Returns the slots in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = u16> + '_ {
         self.words.iter().enumerate().flat_map(|(i, &word)| {
@@ -88,11 +99,13 @@ impl SlotSet {
             })
         })
     }
+
     /// Returns the ranges of consecutive slots in ascending order.
     pub fn ranges(&self) -> Vec<RangeInclusive<u16>> {
         let mut out = Vec::new();
         let mut first = None;
-        for (b, block) in self.words.as_chunks::<8>().0.iter().enumerate() {
+        let (blocks, _) = self.words.as_chunks::<8>();
+        for (number, block) in blocks.iter().enumerate() {
             // Fast path: most blocks just continue the previous range or gap.
             let as_before = if first.is_some() { u64::MAX } else { 0 };
             if block.iter().fold(0, |differs, word| differs | word ^ as_before) == 0 {
@@ -104,7 +117,7 @@ impl SlotSet {
                 let mut edges = word ^ (word << 1 | before);
                 before = word >> 63;
                 while edges != 0 {
-                    let at = (b * 8 + i) as u16 * 64 + edges.trailing_zeros() as u16;
+                    let at = (number * block.len() + i) as u16 * 64 + edges.trailing_zeros() as u16;
                     edges &= edges - 1;
                     match first.take() {
                         Some(first) => out.push(first..=at - 1),
@@ -116,6 +129,7 @@ impl SlotSet {
         out.extend(first.map(|first| first..=SLOTS - 1));
         out
     }
+
     pub fn words(&self) -> &[u64; 256] {
         &self.words
     }
@@ -126,20 +140,24 @@ impl Ord for SlotSet {
     fn cmp(&self, other: &SlotSet) -> Ordering {
         // Most sets are equal in most blocks, and testing for equality is much faster than
         // ordering.
-        let mut blocks = self.words.as_chunks::<32>().0.iter().zip(other.words.as_chunks::<32>().0);
-        blocks.find(|(a, b)| a != b).map_or(Ordering::Equal, |(a, b)| a.cmp(b))
+        let (mine, _) = self.words.as_chunks::<32>();
+        let (theirs, _) = other.words.as_chunks::<32>();
+        mine.iter().zip(theirs).find(|(a, b)| a != b).map_or(Ordering::Equal, |(a, b)| a.cmp(b))
     }
 }
+
 impl PartialOrd for SlotSet {
     fn partial_cmp(&self, other: &SlotSet) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
+
 impl Default for SlotSet {
     fn default() -> Self {
         SlotSet::EMPTY
     }
 }
+
 impl FromIterator<u16> for SlotSet {
     fn from_iter<I: IntoIterator<Item = u16>>(iter: I) -> Self {
         let mut set = SlotSet::EMPTY;
@@ -149,6 +167,7 @@ impl FromIterator<u16> for SlotSet {
         set
     }
 }
+
 impl fmt::Display for SlotSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (i, r) in self.ranges().iter().enumerate() {
@@ -164,6 +183,7 @@ impl fmt::Display for SlotSet {
         Ok(())
     }
 }
+
 impl fmt::Debug for SlotSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "SlotSet({self})")

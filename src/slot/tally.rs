@@ -30,6 +30,7 @@ impl Load {
             Measure::Bytes => self.bytes,
         }
     }
+
     pub fn add(&mut self, other: Load) {
         self.keys = self.keys.saturating_add(other.keys);
         self.bytes = self.bytes.saturating_add(other.bytes);
