@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::Id as _;
 use crate::params::DIRECTIVES;
-use crate::trace::HostId;
+use crate::trace::{HostId, NodeId};
 use crate::world::World;
 use crate::world::probe::view::Observer;
 
@@ -19,10 +19,13 @@ pub(in crate::player) enum Change {
     Resumed {
         node: HostId,
     },
-    /// The node runs, and was down or frozen in between. `is_new` if it has never run before.
+    /// The node runs for the first time.
+    Started {
+        node: HostId,
+    },
+    /// The node runs, and was down or frozen in between.
     Back {
         node: HostId,
-        is_new: bool,
     },
     /// The node has become a master, or follows another one.
     Role {
@@ -34,12 +37,15 @@ pub(in crate::player) enum Change {
         from: Option<HostId>,
         to: Option<HostId>,
     },
-    /// The node has marked a slot as migrating to `peer`, or as importing from it.
-    OpenSlot {
+    Migrating {
         node: HostId,
         slot: u16,
         peer: HostId,
-        is_migrating: bool,
+    },
+    Importing {
+        node: HostId,
+        slot: u16,
+        peer: HostId,
     },
     ClosedSlot {
         node: HostId,
@@ -76,7 +82,7 @@ pub(in crate::player) struct Setting {
     pub new: String,
 }
 
-/// Returns the changes, the weightiest first.
+/// Returns the changes, the most important first.
 pub(in crate::player) fn between(before: &World, after: &World) -> Vec<Change> {
     let runs_in_both = |node: &HostId| before.hosts[*node].is_up() && after.hosts[*node].is_up();
     let lasting = Vec::from_iter(after.node_hosts().filter(runs_in_both));
@@ -103,8 +109,10 @@ fn process_or_role(before: &World, after: &World, node: HostId) -> Option<Change
         (!has_same_role).then_some(Change::Role { node })
     } else if has_same_role && old.paused && old.boots == new.boots {
         Some(Change::Resumed { node })
+    } else if old.boots == 0 {
+        Some(Change::Started { node })
     } else {
-        Some(Change::Back { node, is_new: old.boots == 0 })
+        Some(Change::Back { node })
     }
 }
 
@@ -132,20 +140,26 @@ fn slots(before: &World, after: &World) -> Vec<Change> {
 fn open_slots(before: &World, after: &World, node: HostId) -> Option<Change> {
     let old = before.bus(node)?;
     let new = after.bus(node)?;
-    let marks = [
-        (&old.migrating_to, &new.migrating_to, true),
-        (&old.importing_from, &new.importing_from, false),
-    ];
-    for (old, new, is_migrating) in marks {
-        if let Some((&slot, &peer)) = new.iter().find(|(slot, _)| !old.contains_key(slot)) {
-            let peer = after.names.owner(peer)?;
-            return Some(Change::OpenSlot { node, slot, peer, is_migrating });
-        }
-        if let Some(&slot) = old.keys().find(|slot| !new.contains_key(slot)) {
-            return Some(Change::ClosedSlot { node, slot });
-        }
+    if let Some((slot, peer)) = first_extra_mark(&new.migrating_to, &old.migrating_to) {
+        return Some(Change::Migrating { node, slot, peer: after.names.owner(peer)? });
     }
-    None
+    if let Some((slot, _)) = first_extra_mark(&old.migrating_to, &new.migrating_to) {
+        return Some(Change::ClosedSlot { node, slot });
+    }
+    if let Some((slot, peer)) = first_extra_mark(&new.importing_from, &old.importing_from) {
+        return Some(Change::Importing { node, slot, peer: after.names.owner(peer)? });
+    }
+    let (slot, _) = first_extra_mark(&old.importing_from, &new.importing_from)?;
+    Some(Change::ClosedSlot { node, slot })
+}
+
+/// Returns the first slot that is in `marks` but not in `others`, with its peer.
+fn first_extra_mark(
+    marks: &BTreeMap<u16, NodeId>,
+    others: &BTreeMap<u16, NodeId>,
+) -> Option<(u16, NodeId)> {
+    let (slot, peer) = marks.iter().find(|(slot, _)| !others.contains_key(slot))?;
+    Some((*slot, *peer))
 }
 
 /// Returns the other nodes in the table of a cluster node, or those that a sentinel watches.

@@ -5,7 +5,7 @@ use super::{Actor, ActorKind, AtRisk, Cue, Phrase, Scene};
 use crate::base::{localized, tr};
 use crate::player::{panels::Ink, words};
 use crate::scenario::lesson::pointer::Pointer;
-use crate::world::probe::view::{Opinion, Process};
+use crate::world::probe::view::Process;
 
 impl Scene<'_> {
     /// Returns an actor that has a name and an address, but nothing else to say.
@@ -131,50 +131,6 @@ impl Scene<'_> {
         }
         Phrase::new(tr!(self.lang, "{writes} writes at risk", "{writes} 条写入可能丢失"), Ink::Warn)
             .or(short)
-    }
-
-    /// See [`Actor::state`].
-    fn server_state(&self, node: usize, at_risk: &AtRisk) -> Option<Phrase> {
-        let view = self.node(node);
-        let is_replica = self.is_responsive(node) && !self.is_master(node);
-        let (text, ink) = if !self.was_started(node) {
-            (localized("not started", "未启动"), Ink::Faint)
-        } else if self.successor(node).is_some() && !is_replica {
-            (localized("replaced", "被接替"), Ink::Bad)
-        } else if matches!(view.opinion, Opinion::Suspected | Opinion::Failed)
-            && self.is_missed(node)
-        {
-            let (verdict, ink) = self.verdict(view.opinion);
-            return Some(Phrase::new(verdict, ink));
-        } else if view.process.is_down() {
-            (localized("down", "宕机"), Ink::Bad)
-        } else if view.process != Process::Up {
-            (words::process(view.process), Ink::Warn)
-        } else if at_risk.on(node) > 0 {
-            (localized("at risk", "可能丢失"), Ink::Warn)
-        } else if self.is_refusing(node) {
-            (localized("refuses", "拒绝"), Ink::Bad)
-        } else if self.candidacy(node).is_some() {
-            (localized("candidate", "候选"), Ink::Accent)
-        } else if is_replica && self.lanes.at(node, self.now()).syncing {
-            (localized("syncing", "同步中"), Ink::Accent)
-        } else if is_replica && self.master_of(node).is_some_and(|it| self.is_lagging(node, it)) {
-            (localized("no link", "断开"), Ink::Faint)
-        } else if let Some(mark) = self.protection_mark(node).filter(|it| it.ink != Ink::Good) {
-            return Some(mark);
-        } else if !is_replica && self.has_won_last(node) {
-            (localized("took over", "已接替"), Ink::Good)
-        } else {
-            return None;
-        };
-        Some(Phrase::new(text.get(self.lang), ink))
-    }
-
-    /// Whether the doubts about a node matter. Those behind a wall doubt everybody.
-    fn is_missed(&self, node: usize) -> bool {
-        self.is_cut_off(node)
-            || !self.is_responsive(node)
-            || self.node(node).opinion == Opinion::Failed
     }
 
     /// Adds the election that a node holds, its epoch where that matters, or its timeout.

@@ -14,18 +14,6 @@ pub(super) const NEWS_SHOWN: Dur = Dur::ms(800);
 /// How long a dot takes from one end of a link to the other.
 pub(super) const DOT_TRAVEL_TIME: Dur = Dur::ms(600);
 
-pub(super) fn arrow(from: usize, to: usize, kind: ArrowKind, ink: Ink) -> Arrow {
-    Arrow { from, to, kind, label: String::new(), ink, broken: false, way: None, lit: false }
-}
-
-pub(super) fn message(from: usize, to: usize, label: impl Into<String>, ink: Ink) -> Arrow {
-    Arrow { label: label.into(), ..arrow(from, to, ArrowKind::Message, ink) }
-}
-
-fn broken_link(from: usize, to: usize, label: String, ink: Ink) -> Arrow {
-    Arrow { label, broken: true, ..arrow(from, to, ArrowKind::Cut, ink) }
-}
-
 impl Scene<'_> {
     pub(super) fn arrows(&self, cue: &Cue) -> Vec<Arrow> {
         let mut arrows = self.replication_arrows();
@@ -53,15 +41,19 @@ impl Scene<'_> {
             }
         }
         for arrow in &mut arrows {
-            let from = self.name(arrow.from);
-            let to = self.name(arrow.to);
-            arrow.lit |= cue.pointers.iter().any(|pointer| match pointer {
-                Pointer::Arrow(a, b) => a == from && b == to || a == to && b == from,
-                Pointer::Wall => arrow.kind == ArrowKind::Cut,
-                _ => false,
-            });
+            arrow.lit |= self.is_pointed_at(arrow, cue);
         }
         arrows
+    }
+
+    fn is_pointed_at(&self, arrow: &Arrow, cue: &Cue) -> bool {
+        let from = self.name(arrow.from);
+        let to = self.name(arrow.to);
+        cue.pointers.iter().any(|pointer| match pointer {
+            Pointer::Arrow(a, b) => a == from && b == to || a == to && b == from,
+            Pointer::Wall => arrow.kind == ArrowKind::Cut,
+            _ => false,
+        })
     }
 
     /// Returns the position of a message that was sent some time ago, while it is seen to travel.
@@ -74,8 +66,9 @@ impl Scene<'_> {
         (self.now().0 % DOT_TRAVEL_TIME.0 * u64::from(FULL_LENGTH) / DOT_TRAVEL_TIME.0) as u32
     }
 
-    fn link(&self, from: usize, to: usize, kind: ArrowKind, works: bool, ink: Ink) -> Arrow {
-        if works && !self.is_cut(from, to) {
+    fn link(&self, from: usize, to: usize, kind: ArrowKind, ink: Ink) -> Arrow {
+        let is_up = |host: usize| !self.is_node(host) || self.is_responsive(host);
+        if is_up(from) && is_up(to) && !self.is_cut(from, to) {
             Arrow { way: Some(self.dot_position()), ..arrow(from, to, kind, ink) }
         } else {
             Arrow { broken: true, ..arrow(from, to, kind, Ink::Bad) }
@@ -86,13 +79,7 @@ impl Scene<'_> {
         let mut arrows = Vec::new();
         for client in self.client_hosts() {
             for node in self.write_targets(client) {
-                arrows.push(self.link(
-                    client,
-                    node,
-                    ArrowKind::Traffic,
-                    self.is_responsive(node),
-                    Ink::Faint,
-                ));
+                arrows.push(self.link(client, node, ArrowKind::Traffic, Ink::Faint));
             }
         }
         arrows
@@ -105,9 +92,7 @@ impl Scene<'_> {
                 continue;
             }
             let Some(master) = self.master_of(replica) else { continue };
-            let works = self.is_responsive(master) && self.is_responsive(replica);
-            let mut link =
-                self.link(master, replica, ArrowKind::Replication, works, self.colour(master));
+            let mut link = self.link(master, replica, ArrowKind::Replication, self.colour(master));
             if self.world.plan.clients.is_empty() || self.node(replica).link != Some(true) {
                 link.way = None;
             }
@@ -235,4 +220,16 @@ impl Scene<'_> {
         })?;
         Some(packet_arrow(latest))
     }
+}
+
+pub(super) fn arrow(from: usize, to: usize, kind: ArrowKind, ink: Ink) -> Arrow {
+    Arrow { from, to, kind, label: String::new(), ink, broken: false, way: None, lit: false }
+}
+
+pub(super) fn message(from: usize, to: usize, label: impl Into<String>, ink: Ink) -> Arrow {
+    Arrow { label: label.into(), ..arrow(from, to, ArrowKind::Message, ink) }
+}
+
+fn broken_link(from: usize, to: usize, label: String, ink: Ink) -> Arrow {
+    Arrow { label, broken: true, ..arrow(from, to, ArrowKind::Cut, ink) }
 }

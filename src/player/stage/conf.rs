@@ -11,24 +11,6 @@ use crate::trace::HostId;
 const MAX_LINES: usize = 7;
 const ID_DIGITS: usize = 4;
 
-fn with_short_ids(line: &str) -> String {
-    let short = |word: &str| match word.get(..ID_DIGITS) {
-        Some(digits) if word.len() == RUN_ID_LEN => format!("{digits}…"),
-        _ => word.to_string(),
-    };
-    line.split(' ').map(short).collect::<Vec<_>>().join(" ")
-}
-
-/// Returns a row for each line, with the name of the file before the first.
-fn file_rows(name: &str, lines: Vec<Vec<Span>>) -> Vec<FigureRow> {
-    let mut rows = Vec::new();
-    for text in lines.into_iter().take(MAX_LINES) {
-        let label = if rows.is_empty() { name.into() } else { String::new() };
-        rows.push(FigureRow { label, gauge: None, text });
-    }
-    rows
-}
-
 impl Scene<'_> {
     pub(super) fn conf_rows(&self, node: usize) -> Option<Vec<FigureRow>> {
         let host = HostId::new(node);
@@ -89,4 +71,22 @@ impl Scene<'_> {
         }
         lines
     }
+}
+
+/// Returns a row for each line, with the name of the file before the first.
+fn file_rows(name: &str, lines: Vec<Vec<Span>>) -> Vec<FigureRow> {
+    let mut rows = Vec::new();
+    for text in lines.into_iter().take(MAX_LINES) {
+        let label = if rows.is_empty() { name.into() } else { String::new() };
+        rows.push(FigureRow { label, gauge: None, text });
+    }
+    rows
+}
+
+fn with_short_ids(line: &str) -> String {
+    let short = |word: &str| match word.get(..ID_DIGITS) {
+        Some(digits) if word.len() == RUN_ID_LEN => format!("{digits}…"),
+        _ => word.to_string(),
+    };
+    line.split(' ').map(short).collect::<Vec<_>>().join(" ")
 }

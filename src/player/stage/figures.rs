@@ -23,16 +23,6 @@ const LONG_QUEUE: u64 = 1000;
 
 const NO_REPLY: Localized = localized("does not reply", "没有响应");
 
-/// Returns a segment of `part / whole` that is visible, however small it is.
-fn segment(part: u64, whole: u64, texture: Texture, ink: Ink) -> Segment {
-    let length = (part * u64::from(FULL_LENGTH)).div_ceil(whole.max(part).max(1)) as u32;
-    Segment { length, texture, ink }
-}
-
-fn bar(label: impl Into<String>, segments: Vec<Segment>, text: Span) -> FigureRow {
-    FigureRow { label: label.into(), gauge: Some(Gauge::Bar(segments)), text: vec![text] }
-}
-
 impl Scene<'_> {
     /// Returns the figures, most important first: those of the cue, then those that the moment
     /// suggests. A small screen may leave out any that are not lit.
@@ -365,4 +355,14 @@ impl Scene<'_> {
         }
         Span::new(text, if count == 0 { Ink::Warn } else { Ink::Text })
     }
+}
+
+/// Returns a segment of `part / whole` that is visible, however small it is.
+fn segment(part: u64, whole: u64, texture: Texture, ink: Ink) -> Segment {
+    let length = (part * u64::from(FULL_LENGTH)).div_ceil(whole.max(part).max(1)) as u32;
+    Segment { length, texture, ink }
+}
+
+fn bar(label: impl Into<String>, segments: Vec<Segment>, text: Span) -> FigureRow {
+    FigureRow { label: label.into(), gauge: Some(Gauge::Bar(segments)), text: vec![text] }
 }

@@ -66,44 +66,6 @@ impl WriteFate {
     }
 }
 
-pub(super) fn words_of(request: &[String]) -> Vec<Bytes> {
-    request.iter().map(|word| word.as_bytes().into()).collect()
-}
-
-/// Returns a key or a value as one word of at most `most` characters.
-fn word(bytes: &[u8], most: usize) -> String {
-    let is_plain = |text: &&str| {
-        !text.is_empty() && !text.contains(char::is_whitespace) && printable(text) == *text
-    };
-    let text =
-        str::from_utf8(bytes).ok().filter(is_plain).map_or_else(|| quote(bytes), String::from);
-    shortened(&text, most)
-}
-
-pub(super) fn key_name(key: &[u8]) -> String {
-    word(key, LONG_KEY)
-}
-
-pub(super) fn error_code(reply: &str) -> &str {
-    reply.trim_start_matches("(error) ").split(' ').next().unwrap_or_default()
-}
-
-pub(super) fn shortened(text: &str, most: usize) -> String {
-    if text.chars().count() <= most {
-        return text.into();
-    }
-    text.chars().take(most - 1).chain(['…']).collect()
-}
-
-/// Returns a key with its sign, and with its value if that is short.
-fn key_label(key: &[u8], value: Option<&Bytes>) -> String {
-    let key = word(key, LONG_KEY);
-    match value.filter(|value| value.len() <= LONG_VALUE) {
-        Some(value) => format!("{KEY_SIGN} {key}={}", word(value, LONG_KEY)),
-        None => format!("{KEY_SIGN} {key}"),
-    }
-}
-
 impl Scene<'_> {
     pub(super) fn followed_write(&self) -> Option<&FollowedWrite> {
         let find = || {
@@ -196,6 +158,26 @@ impl Scene<'_> {
     /// Shows the stations of the latest write: its slot, the replies, and where it is now.
     pub(super) fn write_figure(&self, cue: &Cue) -> Option<Figure> {
         let FollowedWrite { exchange, key } = self.followed_write()?;
+        let (mut stations, node) = self.stations(key, exchange)?;
+        let mut is_news = exchange.at >= self.ago(NEWS_FOR);
+        if exchange.status == CommandStatus::Failed {
+            stations.push(Span::new(tr!(self.lang, "not stored", "没有写入"), Ink::Warn));
+        } else if let Some(effect) = self.effect() {
+            let fate = self.fate(effect, node);
+            is_news |= fate.is_worrying();
+            stations.push(self.describe_fate(fate));
+        }
+        for station in &mut stations[1..] {
+            station.text.insert_str(0, " → ");
+        }
+        let value = self.effect().and_then(|effect| effect.after.as_ref()?.object.string());
+        let row = FigureRow::text(key_label(key, value), stations);
+        let lit = cue.has(&Pointer::LastWrite) || !cue.is_lesson && exchange.by_user && is_news;
+        Some(Figure::new(vec![row], lit))
+    }
+
+    /// Returns the slot of a write and each reply to it, and the node that was asked last.
+    fn stations(&self, key: &[u8], exchange: &CommandExchange) -> Option<(Vec<Span>, usize)> {
         let mut stations = Vec::new();
         if self.is_cluster() {
             let slot = key_slot(key);
@@ -215,21 +197,7 @@ impl Scene<'_> {
                 Span::new(tr!(self.lang, "{node}: no reply", "{node}：没有响应"), Ink::Warn)
             }
         });
-        let mut is_news = exchange.at >= self.ago(NEWS_FOR);
-        if exchange.status == CommandStatus::Failed {
-            stations.push(Span::new(tr!(self.lang, "not stored", "没有写入"), Ink::Warn));
-        } else if let Some(effect) = self.effect() {
-            let fate = self.fate(effect, node);
-            is_news |= fate.is_worrying();
-            stations.push(self.describe_fate(fate));
-        }
-        for station in &mut stations[1..] {
-            station.text.insert_str(0, " → ");
-        }
-        let value = self.effect().and_then(|effect| effect.after.as_ref()?.object.string());
-        let row = FigureRow::text(key_label(key, value), stations);
-        let lit = cue.has(&Pointer::LastWrite) || !cue.is_lesson && exchange.by_user && is_news;
-        Some(Figure::new(vec![row], lit))
+        Some((stations, node))
     }
 
     fn station(&self, node: usize, reply: &str, ink: Ink) -> Span {
@@ -318,4 +286,42 @@ impl Scene<'_> {
         };
         Span::new(text, ink)
     }
+}
+
+pub(super) fn words_of(request: &[String]) -> Vec<Bytes> {
+    request.iter().map(|word| word.as_bytes().into()).collect()
+}
+
+pub(super) fn key_name(key: &[u8]) -> String {
+    word(key, LONG_KEY)
+}
+
+/// Returns a key with its sign, and with its value if that is short.
+fn key_label(key: &[u8], value: Option<&Bytes>) -> String {
+    let key = word(key, LONG_KEY);
+    match value.filter(|value| value.len() <= LONG_VALUE) {
+        Some(value) => format!("{KEY_SIGN} {key}={}", word(value, LONG_KEY)),
+        None => format!("{KEY_SIGN} {key}"),
+    }
+}
+
+/// Returns a key or a value as one word of at most `most` characters.
+fn word(bytes: &[u8], most: usize) -> String {
+    let is_plain = |text: &&str| {
+        !text.is_empty() && !text.contains(char::is_whitespace) && printable(text) == *text
+    };
+    let text =
+        str::from_utf8(bytes).ok().filter(is_plain).map_or_else(|| quote(bytes), String::from);
+    shortened(&text, most)
+}
+
+pub(super) fn shortened(text: &str, most: usize) -> String {
+    if text.chars().count() <= most {
+        return text.into();
+    }
+    text.chars().take(most - 1).chain(['…']).collect()
+}
+
+pub(super) fn error_code(reply: &str) -> &str {
+    reply.trim_start_matches("(error) ").split(' ').next().unwrap_or_default()
 }

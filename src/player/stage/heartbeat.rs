@@ -18,23 +18,6 @@ const TRAVEL_TIME: Dur = Dur::ms(400);
 /// With more nodes, only the watcher has lines, because all would be a thicket.
 const MAX_MESH: usize = 8;
 
-/// Returns the kind of a PING, a PONG or a MEET, on the cluster bus or among sentinels.
-pub(super) fn beat_of(message: &Message) -> Option<Kind> {
-    match message {
-        Message::Bus(packet) if packet.kind.is_heartbeat() => Some(packet.kind),
-        Message::Request(words) if words[0] == b"PING" => Some(Kind::Ping),
-        Message::Reply(Value::Status(text)) if text == "PONG" => Some(Kind::Pong),
-        _ => None,
-    }
-}
-
-/// Returns when a packet is seen to leave, and to arrive.
-fn shown_times(packet: &Tapped) -> Range<SimTime> {
-    let is_answer = beat_of(&packet.message) == Some(Kind::Pong);
-    let leaves = if is_answer { packet.sent + TRAVEL_TIME } else { packet.sent };
-    leaves..packet.arrives.unwrap_or(leaves).max(leaves + TRAVEL_TIME)
-}
-
 impl Scene<'_> {
     /// Returns a line between two running nodes if one knows the other, and their link works.
     pub(super) fn mesh(&self, cue: &Cue) -> Vec<MeshLink> {
@@ -98,4 +81,21 @@ impl Scene<'_> {
         })?;
         Some(packet.silence? + self.now().since(packet.sent))
     }
+}
+
+/// Returns the kind of a PING, a PONG or a MEET, on the cluster bus or among sentinels.
+pub(super) fn beat_of(message: &Message) -> Option<Kind> {
+    match message {
+        Message::Bus(packet) if packet.kind.is_heartbeat() => Some(packet.kind),
+        Message::Request(words) if words[0] == b"PING" => Some(Kind::Ping),
+        Message::Reply(Value::Status(text)) if text == "PONG" => Some(Kind::Pong),
+        _ => None,
+    }
+}
+
+/// Returns when a packet is seen to leave, and to arrive.
+fn shown_times(packet: &Tapped) -> Range<SimTime> {
+    let is_answer = beat_of(&packet.message) == Some(Kind::Pong);
+    let leaves = if is_answer { packet.sent + TRAVEL_TIME } else { packet.sent };
+    leaves..packet.arrives.unwrap_or(leaves).max(leaves + TRAVEL_TIME)
 }

@@ -26,6 +26,59 @@ impl Scene<'_> {
         lanes
     }
 
+    fn failover_lane(&self, failover: &FailoverProgress, cue: &Cue) -> OutageLane {
+        let mut phases = Vec::new();
+        for time in &failover.done {
+            // A sentinel asks for votes at once, and the beginning of a silence may be unknown.
+            if time.length() > Dur::ZERO || time.phase == Phase::Votes {
+                phases.push(self.finished_phase(*time, cue));
+            }
+        }
+        let mut end = failover.last_phase_end();
+        if phases.is_empty() && (failover.winner.is_some() || failover.current.is_none()) {
+            // TAKEOVER takes no time at all.
+            let instant = PhaseTime { phase: Phase::Start, from: end, to: end };
+            phases.push(self.finished_phase(instant, cue));
+        }
+        if failover.winner.is_some() {
+            phases.extend(failover.outage.and_then(|outage| self.aftermath(outage, end)));
+            end = failover.served_at();
+        }
+        if let Some(time) = failover.first_write {
+            phases.push(self.finished_phase(time, cue));
+            end = time.to;
+        }
+        if let Some(phase) = failover.current {
+            let name = self.open_phase_name(failover, phase);
+            let span = Span { from: end, to: self.now(), is_over: false };
+            phases.push(self.failover_phase(phase, name, span, cue));
+        }
+        OutageLane { title: self.failover_title(failover), phases, count: 1 }
+    }
+
+    fn finished_phase(&self, PhaseTime { phase, from, to }: PhaseTime, cue: &Cue) -> PhaseSpan {
+        let name = failovers::label(phase, !self.is_cluster());
+        self.failover_phase(phase, name, Span { from, to, is_over: true }, cue)
+    }
+
+    fn failover_phase(&self, phase: Phase, name: Localized, span: Span, cue: &Cue) -> PhaseSpan {
+        let unlit = self.phase_span(name.get(self.lang).into(), span, failovers::ink(phase));
+        PhaseSpan { lit: cue.has(&Pointer::Phase(phase)), ..unlit }
+    }
+
+    /// Names the phase that is under way.
+    fn open_phase_name(&self, failover: &FailoverProgress, phase: Phase) -> Localized {
+        let is_blocked = self.situation() == Situation::ShardLost(failover.victim);
+        match phase {
+            Phase::ElectionDelay | Phase::Votes if is_blocked => localized("stuck", "无法接替"),
+            Phase::Votes if self.situation() == Situation::Failed(failover.victim) => {
+                localized("wait for a retry", "等待重试")
+            }
+            Phase::Agreement => localized(phase.name().en, "等待共识"),
+            _ => failovers::label(phase, !self.is_cluster()),
+        }
+    }
+
     fn phase_span(&self, name: String, span: Span, ink: Ink) -> PhaseSpan {
         PhaseSpan {
             name,
@@ -36,50 +89,6 @@ impl Scene<'_> {
             ink,
             lit: false,
         }
-    }
-
-    fn phase_name(&self, failover: &FailoverProgress, phase: Phase, is_over: bool) -> Localized {
-        let is_blocked = !is_over && self.situation() == Situation::ShardLost(failover.victim);
-        match phase {
-            Phase::ElectionDelay | Phase::Votes if is_blocked => localized("stuck", "无法接替"),
-            Phase::Votes if !is_over && self.situation() == Situation::Failed(failover.victim) => {
-                localized("wait for a retry", "等待重试")
-            }
-            Phase::Agreement if !is_over => localized(phase.name().en, "等待共识"),
-            _ => failovers::label(phase, !self.is_cluster()),
-        }
-    }
-
-    fn failover_lane(&self, failover: &FailoverProgress, cue: &Cue) -> OutageLane {
-        let span = |PhaseTime { phase, from, to }: PhaseTime, is_over: bool| {
-            let name = self.phase_name(failover, phase, is_over).get(self.lang).to_string();
-            let span = self.phase_span(name, Span { from, to, is_over }, failovers::ink(phase));
-            PhaseSpan { lit: cue.has(&Pointer::Phase(phase)), ..span }
-        };
-        let mut phases = Vec::new();
-        for time in &failover.done {
-            // A sentinel asks for votes at once, and the beginning of a silence may be unknown.
-            if time.length() > Dur::ZERO || time.phase == Phase::Votes {
-                phases.push(span(*time, true));
-            }
-        }
-        let mut end = failover.last_phase_end();
-        if phases.is_empty() && (failover.winner.is_some() || failover.current.is_none()) {
-            // TAKEOVER takes no time at all.
-            phases.push(span(PhaseTime { phase: Phase::Start, from: end, to: end }, true));
-        }
-        if failover.winner.is_some() {
-            phases.extend(failover.outage.and_then(|outage| self.aftermath(outage, end)));
-            end = failover.served_at();
-        }
-        if let Some(time) = failover.first_write {
-            phases.push(span(time, true));
-            end = time.to;
-        }
-        if let Some(phase) = failover.current {
-            phases.push(span(PhaseTime { phase, from: end, to: self.now() }, false));
-        }
-        OutageLane { title: self.failover_title(failover), phases, count: 1 }
     }
 
     /// Returns the part of an outage that follows a promotion, if it is more than latency.

@@ -34,6 +34,7 @@ mod parts;
 mod seating;
 mod sentinels;
 mod server_lines;
+mod server_state;
 mod shards;
 mod sides;
 mod situation;

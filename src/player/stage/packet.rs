@@ -11,16 +11,6 @@ use crate::trace::NodeId;
 use crate::world::probe::tap::Tapped;
 use crate::world::probe::view::Opinion;
 
-/// Returns the type of a bus packet, or else the first word of a message.
-fn title(message: &Message) -> String {
-    match message {
-        Message::Bus(packet) => packet.kind.name().to_uppercase(),
-        Message::Request(words) => String::from_utf8_lossy(&words[0]).to_uppercase(),
-        Message::Reply(value) => value.as_str().unwrap_or_default().into(),
-        _ => String::new(),
-    }
-}
-
 impl Scene<'_> {
     fn picked(&self, cue: &Cue) -> Option<&Tapped> {
         let choice = cue.packet?;
@@ -101,4 +91,14 @@ pub(super) fn packet_arrow(packet: &Tapped) -> Arrow {
     let arrow =
         message(packet.from.index(), packet.to.index(), title(&packet.message), Ink::Accent);
     Arrow { broken: packet.arrives.is_none(), ..arrow }
+}
+
+/// Returns the type of a bus packet, or else the first word of a message.
+fn title(message: &Message) -> String {
+    match message {
+        Message::Bus(packet) => packet.kind.name().to_uppercase(),
+        Message::Request(words) => String::from_utf8_lossy(&words[0]).to_uppercase(),
+        Message::Reply(value) => value.as_str().unwrap_or_default().into(),
+        _ => String::new(),
+    }
 }

@@ -57,7 +57,7 @@ impl Scene<'_> {
             _ if self.is_down() => Status::WritesDown,
             _ if missing > 0 => Status::NodesDown(missing),
             HealthLevel::Healthy if !self.world.net.cuts.is_empty() => Status::LinkCut,
-            HealthLevel::Healthy if self.failing_client().is_some() => Status::FailingClient,
+            HealthLevel::Healthy if self.has_failing_client() => Status::FailingClient,
             HealthLevel::Healthy if self.is_unprotected() => Status::Unprotected,
             _ => Status::Health(level),
         }

@@ -13,27 +13,6 @@ pub(super) const PING_OVERDUE_AFTER: Dur = Dur::ms(200);
 const TIMERS_IN_ROW: usize = 6;
 const MAX_TIMERS: usize = 2 * TIMERS_IN_ROW;
 
-/// Returns how full a timer is.
-pub(super) fn fill(passed: Dur, whole: Dur) -> u32 {
-    (passed.0.min(whole.0) * u64::from(FULL_LENGTH) / whole.0.max(1)) as u32
-}
-
-/// Whether a peer is doubted, or should have answered by now.
-pub(super) fn is_worrying(silence: &Silence) -> bool {
-    silence.left == Dur::ZERO || silence.unanswered > PING_OVERDUE_AFTER
-}
-
-/// If not all peers fit, neither those that are missed nor the others crowd out the rest.
-fn peers_to_show(silences: Vec<(usize, Silence)>) -> Vec<usize> {
-    let (mut missed, mut heard): (Vec<_>, Vec<_>) =
-        silences.into_iter().partition(|(_, silence)| is_worrying(silence));
-    heard.truncate(MAX_TIMERS.saturating_sub(missed.len()).max(MAX_TIMERS / 2));
-    missed.truncate(MAX_TIMERS - heard.len());
-    let mut shown = Vec::from_iter(missed.into_iter().chain(heard).map(|(peer, _)| peer));
-    shown.sort_unstable();
-    shown
-}
-
 impl Scene<'_> {
     /// Returns the node whose timers and packets stand out. If the selected one has no timers, it
     /// is the first that has.
@@ -153,4 +132,25 @@ impl Scene<'_> {
         ];
         Some((Phrase::of(forms, Ink::Warn), self.timer(node, peer)?.fill))
     }
+}
+
+/// Returns how full a timer is.
+pub(super) fn fill(passed: Dur, whole: Dur) -> u32 {
+    (passed.0.min(whole.0) * u64::from(FULL_LENGTH) / whole.0.max(1)) as u32
+}
+
+/// Whether a peer is doubted, or should have answered by now.
+pub(super) fn is_worrying(silence: &Silence) -> bool {
+    silence.left == Dur::ZERO || silence.unanswered > PING_OVERDUE_AFTER
+}
+
+/// If not all peers fit, neither those that are missed nor the others crowd out the rest.
+fn peers_to_show(silences: Vec<(usize, Silence)>) -> Vec<usize> {
+    let (mut missed, mut heard): (Vec<_>, Vec<_>) =
+        silences.into_iter().partition(|(_, silence)| is_worrying(silence));
+    heard.truncate(MAX_TIMERS.saturating_sub(missed.len()).max(MAX_TIMERS / 2));
+    missed.truncate(MAX_TIMERS - heard.len());
+    let mut shown = Vec::from_iter(missed.into_iter().chain(heard).map(|(peer, _)| peer));
+    shown.sort_unstable();
+    shown
 }

@@ -11,6 +11,10 @@ use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Fact, HostId};
 use crate::world::probe::view::Process;
 
+/// Enough keys to meet every master of a deployment whose arrows can be drawn.
+const SAMPLED_KEYS: usize = 300;
+const FIRST_WRITE_WITHIN: Dur = Dur::ms(100);
+
 /// A write that has ended.
 pub(super) struct EndedWrite {
     pub at: SimTime,
@@ -69,16 +73,6 @@ impl AtRisk {
     fn contains(&self, client: HostId, write: AckedWrite) -> bool {
         self.by_master.values().any(|writes| write.is_in(writes, client))
     }
-}
-
-pub(super) fn only_reads(client: &ClientSpec) -> bool {
-    // `reads` counts in thousandths.
-    matches!(client, ClientSpec::App(app) if app.reads == 1000)
-}
-
-/// Whether a write counts only once WAIT confirms it. One that does not count may still be there.
-pub(super) fn waits_for_replicas(client: &ClientSpec) -> bool {
-    matches!(client, ClientSpec::App(app) if app.wait.is_some())
 }
 
 impl Scene<'_> {
@@ -140,33 +134,29 @@ impl Scene<'_> {
 
     /// Returns the nodes that a client sends its writes to.
     pub(super) fn write_targets(&self, client: usize) -> Vec<usize> {
-        /// Enough keys to meet every master of a deployment whose arrows can be drawn.
-        const SAMPLE: usize = 300;
-        let host = HostId::new(client);
-        let address = match self.client_spec(client) {
-            ClientSpec::Writer { node, .. } | ClientSpec::Prober { node, .. } => Some(*node),
-            ClientSpec::Sentinel(_) => self.world.sentinel_client(host).and_then(|c| c.master()),
-            ClientSpec::App(_) | ClientSpec::Outside(_) => None,
-        };
-        let fixed = address.and_then(|address| self.world.last_host_at(address));
-        let mut targets: Vec<usize> = fixed.into_iter().map(HostId::index).collect();
-        if let Some(app) = self.world.client(host).and_then(|client| client.app()) {
-            let mut masters: Vec<topology::Node> = app
-                .slots()
-                .take(SAMPLE)
-                .filter_map(|slot| Some(app.topology.shard(slot)?.master))
-                .collect();
-            masters.sort_unstable();
-            masters.dedup();
+        let mut targets = Vec::from_iter(self.single_target(client));
+        if let Some(app) = self.world.client(HostId::new(client)).and_then(|client| client.app()) {
+            let shards = app.slots().take(SAMPLED_KEYS).filter_map(|slot| app.topology.shard(slot));
+            let masters = BTreeSet::from_iter(shards.map(|shard| shard.master));
             targets.extend(masters.into_iter().filter_map(|node| self.host_in_map(app, node)));
         }
         // Before its first write, a client without a slot map has only one choice.
-        let has_begun = self.now() > self.formed_at() + Dur::ms(100);
+        let has_begun = self.now() > self.formed_at() + FIRST_WRITE_WITHIN;
         if targets.is_empty() && !has_begun && !self.is_cluster() {
             targets.extend(self.shards().first().map(|shard| shard.master));
         }
         targets.sort_unstable();
         targets
+    }
+
+    /// Returns the node of a client that talks to one at a time.
+    fn single_target(&self, client: usize) -> Option<usize> {
+        let address = match self.client_spec(client) {
+            ClientSpec::Writer { node, .. } | ClientSpec::Prober { node, .. } => *node,
+            ClientSpec::Sentinel(_) => self.world.sentinel_client(HostId::new(client))?.master()?,
+            ClientSpec::App(_) | ClientSpec::Outside(_) => return None,
+        };
+        self.world.last_host_at(address).map(HostId::index)
     }
 
     /// Returns how many commands of a client wait for a reply from the node.
@@ -250,4 +240,14 @@ impl Scene<'_> {
         }
         graded
     }
+}
+
+pub(super) fn only_reads(client: &ClientSpec) -> bool {
+    // `reads` counts in thousandths.
+    matches!(client, ClientSpec::App(app) if app.reads == 1000)
+}
+
+/// Whether a write counts only once WAIT confirms it. One that does not count may still be there.
+pub(super) fn waits_for_replicas(client: &ClientSpec) -> bool {
+    matches!(client, ClientSpec::App(app) if app.wait.is_some())
 }

@@ -78,6 +78,13 @@ impl Scene<'_> {
         self.lang.scope(|| names(self.world, hosts))
     }
 
+    /// Returns the names with the form of a verb that English needs: "n1 is", "n1 and n2 are".
+    pub(super) fn with_verb(&self, hosts: &BTreeSet<HostId>, one: &str, several: &str) -> String {
+        let names = self.listed(hosts);
+        let verb = if hosts.len() == 1 { one } else { several };
+        tr!(self.lang, "{names} {verb}", "{names}")
+    }
+
     /// Says what is wrong with some masters at present, as a clause that begins with their names.
     fn describe_reason(&self, reason: Reason, masters: &BTreeSet<HostId>) -> String {
         let subject = self.with_verb(masters, "is", "are");

@@ -1,21 +1,10 @@
-//! The steps of a failover that is under way, and what to watch for in each.
+//! The steps of a failover that is under way.
 
-use crate::base::{Dur, Id, tr};
-use crate::player::stage::{Scene, Situation};
-use crate::player::text::about;
-use crate::redis::bus::failover::Election;
-use crate::trace::HostId;
+use crate::base::tr;
+use crate::player::stage::Scene;
 use crate::world::probe::view::Process;
 
 impl Scene<'_> {
-    /// Puts what is wrong with a node, if anything is, before a sentence.
-    fn after_state_of(&self, node: usize, sentence: String) -> String {
-        match self.absence_of(node) {
-            Some(state) => tr!(self.lang, "{state}. {sentence}", "{state}。{sentence}"),
-            None => sentence,
-        }
-    }
-
     pub(super) fn explain_isolation(&self, master: usize) -> String {
         let text = if self.is_refusing(master) {
             tr!(self.lang, "It has noticed, and refuses writes.", "它已经发现，于是拒绝写入。")
@@ -148,74 +137,11 @@ impl Scene<'_> {
         }
     }
 
-    /// Returns the state of the election of each running replica of a cluster's master.
-    fn elections(&self, master: usize) -> impl Iterator<Item = &Election> {
-        let nodes = self.shard_of(master).into_iter().flat_map(|shard| shard.nodes.iter().copied());
-        let replicas = nodes.filter(move |&node| node != master && self.is_responsive(node));
-        replicas.filter_map(|node| Some(&self.world.bus(HostId::new(node))?.election))
-    }
-
-    fn has_scheduled_election(&self, master: usize) -> bool {
-        self.elections(master).any(|election| election.time.is_some() && !election.sent)
-    }
-
-    fn all_masters_refuse(&self) -> bool {
-        self.voting_nodes()
-            .into_iter()
-            .all(|node| !self.is_responsive(node) || self.is_refusing(node))
-    }
-
-    pub(super) fn what_to_watch(&self) -> Option<String> {
-        Some(match self.situation() {
-            _ if self.is_stuck() => return None,
-            Situation::Silent(victim) if self.is_cluster() => {
-                let timeout = Dur::ms(self.world.plan.nodes[victim].conf.cluster_node_timeout);
-                let timeout = about(timeout);
-                tr!(
-                    self.lang,
-                    "Watch: the others wait {timeout} for a reply to their PING \
-                     (cluster-node-timeout).",
-                    "注意看：其他节点发出 PING，等满 {timeout} \
-                     才会怀疑它（cluster-node-timeout）。"
-                )
-            }
-            Situation::Silent(_) => tr!(
-                self.lang,
-                "Watch: each sentinel waits for a reply to its PING (down-after-milliseconds).",
-                "注意看：每个哨兵都在等 PING 的响应（down-after-milliseconds）。"
-            ),
-            Situation::Suspected(_) if self.is_cluster() => tr!(
-                self.lang,
-                "Watch: a majority of the masters must agree.",
-                "注意看：多数主节点要达成一致。"
-            ),
-            Situation::Suspected(_) => tr!(
-                self.lang,
-                "Watch: as many sentinels as the quorum must agree.",
-                "注意看：认为它下线的哨兵数要达到 quorum。"
-            ),
-            Situation::Failed(master) if !self.has_scheduled_election(master) => return None,
-            Situation::Failed(_) if self.all_masters_refuse() => tr!(
-                self.lang,
-                "Watch: all masters refuse writes, while a replica waits to ask for votes.",
-                "注意看：所有主节点都拒绝写入，而从节点要等片刻才请求投票。"
-            ),
-            Situation::Failed(_) => tr!(
-                self.lang,
-                "Watch: a replica waits a moment before it asks for votes.",
-                "注意看：从节点要等片刻才请求投票。"
-            ),
-            Situation::Voting { .. } if self.vote_in_progress().is_some() => tr!(
-                self.lang,
-                "Time runs slowly now, because the votes take about a millisecond.",
-                "现在放慢了时间，因为投票只要大约一毫秒。"
-            ),
-            Situation::Won { .. } if self.service.cut_pairs.is_empty() => tr!(
-                self.lang,
-                "Watch: the clients have to find the new master.",
-                "注意看：客户端还得找到新的主节点。"
-            ),
-            _ => return None,
-        })
+    /// Puts what is wrong with a node, if anything is, before a sentence.
+    fn after_state_of(&self, node: usize, sentence: String) -> String {
+        match self.absence_of(node) {
+            Some(state) => tr!(self.lang, "{state}. {sentence}", "{state}。{sentence}"),
+            None => sentence,
+        }
     }
 }

@@ -1,102 +1,63 @@
 //! The captions about the clients: writes that are lost, at risk or stuck, and stale reads.
 
+use std::collections::BTreeSet;
+
 use crate::base::{Dur, Id, SimTime, localized, tr};
 use crate::check::Cause;
 use crate::explain::outage::{describe_setback, why_stuck};
 use crate::player::stage::{Cue, Scene, Span};
 use crate::player::{panels::Ink, text::about};
 use crate::redis::tools::clients::ClientSpec;
+use crate::service::StuckClient;
+use crate::trace::HostId;
 
 /// For this long, harm that is over is still news.
 const HARM_SHOWN: Dur = Dur::secs(10);
 
+enum ClientHarm {
+    Lost(LossTally),
+    AtRisk {
+        writes: u64,
+        masters: BTreeSet<HostId>,
+    },
+    StaleReads {
+        stale: u64,
+        reads: u64,
+    },
+    Stuck(StuckClient),
+    /// The client fails because the scenario ties it to one node.
+    Tied {
+        client: usize,
+        node: usize,
+    },
+    Failing {
+        client: usize,
+        failed: usize,
+        all: usize,
+    },
+}
+
+/// The lost writes in all, through the latest cause, and through the most frequent one.
+struct LossTally {
+    total: u64,
+    latest: (Cause, u64),
+    main: (Cause, u64),
+}
+
 impl Scene<'_> {
     pub(super) fn harm(&self) -> Vec<Span> {
-        let mut sentences = Vec::from_iter(self.explain_loss());
-        sentences.extend(self.explain_risk());
-        sentences.extend(self.stale_reads());
-        if !self.is_down() {
-            let stuck = self.stuck_client().or_else(|| self.tied_client());
-            let stuck = stuck.or_else(|| self.failing_client());
-            sentences.extend(stuck.map(|text| Span::new(text, Ink::Warn)));
+        let all = [
+            self.loss_tally().map(ClientHarm::Lost),
+            self.risk(),
+            self.stale_reads(),
+            self.client_trouble(),
+        ];
+        let mut sentences = Vec::new();
+        for harm in all.into_iter().flatten() {
+            let ink = if matches!(harm, ClientHarm::Lost(_)) { Ink::Bad } else { Ink::Warn };
+            sentences.push(Span::new(self.describe_harm(harm), ink));
         }
         sentences
-    }
-
-    fn explain_risk(&self) -> Option<Span> {
-        let at_risk = self.writes_at_risk(&Cue::default());
-        let masters = at_risk.masters();
-        if masters.is_empty() {
-            return None;
-        }
-        let writes = self.acknowledged_writes(at_risk.total());
-        let names = self.listed(&masters);
-        let text = if masters.len() == 1 {
-            tr!(
-                self.lang,
-                "At risk: {writes} that only {names} has. A failover would lose them.",
-                "有 {writes}只在 {names} 上，一旦故障转移就会丢失。"
-            )
-        } else {
-            tr!(
-                self.lang,
-                "At risk: {writes} that only {names} have.",
-                "有 {writes}只在 {names} 上，可能丢失。"
-            )
-        };
-        Some(Span::new(text, Ink::Warn))
-    }
-
-    /// Names the latest cause of a loss and, if that is another one, the cause of most losses.
-    fn explain_loss(&self) -> Option<Span> {
-        let (latest, count) = self.loss()?;
-        let ledger = self.accounts.at(self.now())?;
-        let (&main, &most) = ledger.lost_by_cause.iter().max_by_key(|(_, count)| **count)?;
-        let total = self.acknowledged_writes(ledger.lost);
-        let cause = self.why_lost(latest);
-        let text = if ledger.lost == count {
-            tr!(self.lang, "Lost: {total}. The cause: {cause}.", "丢失了 {total}。原因：{cause}。")
-        } else if most == count {
-            tr!(
-                self.lang,
-                "Lost: {total}, {count} of them because {cause}.",
-                "丢失了 {total}，其中 {count} 次是因为{cause}。"
-            )
-        } else {
-            let main_cause = self.why_lost(main);
-            tr!(
-                self.lang,
-                "Lost: {total}, {most} because {main_cause}, and {count} because {cause}.",
-                "丢失了 {total}，其中 {most} 次是因为{main_cause}，{count} 次是因为{cause}。"
-            )
-        };
-        Some(Span::new(text, Ink::Bad))
-    }
-
-    fn why_lost(&self, cause: Cause) -> &'static str {
-        let text = if cause == Cause::DiedFirst && self.is_stuck() {
-            localized("a master died, and took its data with it", "主节点宕机，数据也随之丢失")
-        } else {
-            cause.explanation()
-        };
-        text.get(self.lang)
-    }
-
-    /// Counts the recent reads that have returned an outdated value.
-    fn stale_reads(&self) -> Option<Span> {
-        let now = self.accounts.at(self.now())?;
-        let before = self.accounts.at(self.ago(HARM_SHOWN));
-        let stale = now.stale_reads.saturating_sub(before.map_or(0, |ledger| ledger.stale_reads));
-        let reads = now.reads.saturating_sub(before.map_or(0, |ledger| ledger.reads));
-        if stale == 0 {
-            return None;
-        }
-        let text = tr!(
-            self.lang,
-            "{stale} of the last {reads} reads returned an outdated value.",
-            "最近 {reads} 次读取中，有 {stale} 次读到了旧值。"
-        );
-        Some(Span::new(text, Ink::Warn))
     }
 
     /// Returns the cause of the latest loss, and how many writes it has cost. `None` if that loss
@@ -122,35 +83,74 @@ impl Scene<'_> {
         }
     }
 
-    /// Says why a client cannot write although the servers would let it, or could not around the
-    /// latest outage.
-    pub(super) fn stuck_client(&self) -> Option<String> {
-        let all = self.account.stuck_clients(self.world);
-        let began = self.account.outages.last().map(|outage| outage.span.from);
-        let is_news =
-            |to: SimTime| began.is_some_and(|began| to >= began) && to >= self.ago(HARM_SHOWN);
-        let stuck = all.iter().find(|stuck| !stuck.span.is_over || is_news(stuck.span.to))?;
-        if stuck.span.is_over {
-            return Some(self.lang.scope(|| why_stuck(self.world, stuck)));
-        }
-        let client = self.name(stuck.client.index());
-        let time = about(stuck.own_part);
-        let why = self.lang.scope(|| describe_setback(stuck));
-        Some(tr!(
-            self.lang,
-            "The servers are ready, but writes of {client} have been failing for {time}: {why}.",
-            "服务器可以接受写入，但 {client} 的写入已经持续失败了 {time}：{why}。"
-        ))
-    }
-
     /// Whether the servers accept writes, and no client fails all the same.
     pub(super) fn are_writes_fine(&self) -> bool {
         let mut stuck = self.account.stuck_clients(self.world).into_iter();
-        !self.is_down() && stuck.all(|it| it.span.is_over) && self.failing_client().is_none()
+        !self.is_down() && stuck.all(|it| it.span.is_over) && !self.has_failing_client()
+    }
+
+    pub(in crate::player::stage) fn has_failing_client(&self) -> bool {
+        self.failing_client().is_some()
+    }
+
+    /// Returns a client that cannot write although the servers would let it, or could not around
+    /// the latest outage.
+    pub(super) fn stuck_client(&self) -> Option<StuckClient> {
+        let began = self.account.outages.last().map(|outage| outage.span.from);
+        let is_news =
+            |to: SimTime| began.is_some_and(|began| to >= began) && to >= self.ago(HARM_SHOWN);
+        let all = self.account.stuck_clients(self.world);
+        all.into_iter().find(|stuck| !stuck.span.is_over || is_news(stuck.span.to))
+    }
+
+    fn loss_tally(&self) -> Option<LossTally> {
+        let latest = self.loss()?;
+        let ledger = self.accounts.at(self.now())?;
+        let (&cause, &count) = ledger.lost_by_cause.iter().max_by_key(|(_, count)| **count)?;
+        Some(LossTally { total: ledger.lost, latest, main: (cause, count) })
+    }
+
+    fn risk(&self) -> Option<ClientHarm> {
+        let at_risk = self.writes_at_risk(&Cue::default());
+        let masters = at_risk.masters();
+        (!masters.is_empty()).then(|| ClientHarm::AtRisk { writes: at_risk.total(), masters })
+    }
+
+    /// Counts the recent reads that have returned an outdated value.
+    fn stale_reads(&self) -> Option<ClientHarm> {
+        let now = self.accounts.at(self.now())?;
+        let before = self.accounts.at(self.ago(HARM_SHOWN));
+        let stale = now.stale_reads.saturating_sub(before.map_or(0, |ledger| ledger.stale_reads));
+        let reads = now.reads.saturating_sub(before.map_or(0, |ledger| ledger.reads));
+        (stale > 0).then_some(ClientHarm::StaleReads { stale, reads })
+    }
+
+    /// Finds a client whose writes fail while all slots are served.
+    fn client_trouble(&self) -> Option<ClientHarm> {
+        if self.is_down() {
+            return None;
+        }
+        let stuck = self.stuck_client().map(ClientHarm::Stuck);
+        stuck.or_else(|| self.tied_client()).or_else(|| self.failing_client())
+    }
+
+    fn tied_client(&self) -> Option<ClientHarm> {
+        let is_tied =
+            |client: &usize| matches!(self.client_spec(*client), ClientSpec::Writer { .. });
+        let tied = Vec::from_iter(self.client_hosts().filter(is_tied));
+        if tied.is_empty() {
+            return None;
+        }
+        let writes = self.writes_since(self.ago(Dur::secs(1)));
+        let client = tied.into_iter().find(|&client| {
+            let latest = writes.iter().filter(|write| write.client == client).max_by_key(|w| w.at);
+            latest.is_some_and(|write| !write.succeeded())
+        })?;
+        Some(ClientHarm::Tied { client, node: *self.write_targets(client).first()? })
     }
 
     /// Counts the failures of a client in the last second, unless an outage accounts for them.
-    pub(in crate::player::stage) fn failing_client(&self) -> Option<String> {
+    fn failing_client(&self) -> Option<ClientHarm> {
         let since = self.ago(Dur::secs(1));
         let outage = self.account.outages.last();
         if outage.is_some_and(|it| !it.span.is_over || it.span.to > self.ago(HARM_SHOWN)) {
@@ -160,37 +160,100 @@ impl Scene<'_> {
         let client = writes.iter().find(|write| !write.succeeded())?.client;
         writes.retain(|write| write.client == client);
         let failed = writes.iter().filter(|write| !write.succeeded()).count();
-        let all = writes.len();
-        let client = self.name(client);
-        Some(tr!(
-            self.lang,
-            "{failed} of the last {all} writes of {client} have failed or timed out.",
-            "{client} 最近的 {all} 次写入中，有 {failed} 次失败或超时。"
-        ))
+        Some(ClientHarm::Failing { client, failed, all: writes.len() })
     }
 
-    /// Names a client that fails because the scenario ties it to one node.
-    fn tied_client(&self) -> Option<String> {
-        let is_tied = |client: usize| {
-            let spec = self.client_spec(client);
-            matches!(spec, ClientSpec::Writer { .. })
-        };
-        let tied = Vec::from_iter(self.client_hosts().filter(|&client| is_tied(client)));
-        if tied.is_empty() {
-            return None;
+    fn describe_harm(&self, harm: ClientHarm) -> String {
+        match harm {
+            ClientHarm::Lost(tally) => self.describe_loss(tally),
+            ClientHarm::AtRisk { writes, masters } => self.describe_risk(writes, &masters),
+            ClientHarm::StaleReads { stale, reads } => tr!(
+                self.lang,
+                "{stale} of the last {reads} reads returned an outdated value.",
+                "最近 {reads} 次读取中，有 {stale} 次读到了旧值。"
+            ),
+            ClientHarm::Stuck(stuck) if stuck.span.is_over => {
+                self.lang.scope(|| why_stuck(self.world, &stuck))
+            }
+            ClientHarm::Stuck(stuck) => {
+                let client = self.name(stuck.client.index());
+                let time = about(stuck.own_part);
+                let why = self.lang.scope(|| describe_setback(&stuck));
+                tr!(
+                    self.lang,
+                    "The servers are ready, but writes of {client} have been failing for {time}: \
+                     {why}.",
+                    "服务器可以接受写入，但 {client} 的写入已经持续失败了 {time}：{why}。"
+                )
+            }
+            ClientHarm::Tied { client, node } => {
+                let client = self.name(client);
+                let node = self.name(node);
+                tr!(
+                    self.lang,
+                    "{client} writes only to {node}, and fails there.",
+                    "{client} 只往 {node} 写，所以一直失败。"
+                )
+            }
+            ClientHarm::Failing { client, failed, all } => {
+                let client = self.name(client);
+                tr!(
+                    self.lang,
+                    "{failed} of the last {all} writes of {client} have failed or timed out.",
+                    "{client} 最近的 {all} 次写入中，有 {failed} 次失败或超时。"
+                )
+            }
         }
-        let writes = self.writes_since(self.ago(Dur::secs(1)));
-        let client = tied.into_iter().find(|&client| {
-            let latest = writes.iter().filter(|write| write.client == client).max_by_key(|w| w.at);
-            latest.is_some_and(|write| !write.succeeded())
-        })?;
-        let node = self.name(*self.write_targets(client).first()?);
-        let client = self.name(client);
-        Some(tr!(
-            self.lang,
-            "{client} writes only to {node}, and fails there.",
-            "{client} 只往 {node} 写，所以一直失败。"
-        ))
+    }
+
+    fn describe_loss(&self, tally: LossTally) -> String {
+        let (latest, count) = tally.latest;
+        let (main, most) = tally.main;
+        let total = self.acknowledged_writes(tally.total);
+        let cause = self.why_lost(latest);
+        if tally.total == count {
+            tr!(self.lang, "Lost: {total}. The cause: {cause}.", "丢失了 {total}。原因：{cause}。")
+        } else if most == count {
+            tr!(
+                self.lang,
+                "Lost: {total}, {count} of them because {cause}.",
+                "丢失了 {total}，其中 {count} 次是因为{cause}。"
+            )
+        } else {
+            let main_cause = self.why_lost(main);
+            tr!(
+                self.lang,
+                "Lost: {total}, {most} because {main_cause}, and {count} because {cause}.",
+                "丢失了 {total}，其中 {most} 次是因为{main_cause}，{count} 次是因为{cause}。"
+            )
+        }
+    }
+
+    fn describe_risk(&self, writes: u64, masters: &BTreeSet<HostId>) -> String {
+        let writes = self.acknowledged_writes(writes);
+        let names = self.listed(masters);
+        if masters.len() == 1 {
+            tr!(
+                self.lang,
+                "At risk: {writes} that only {names} has. A failover would lose them.",
+                "有 {writes}只在 {names} 上，一旦故障转移就会丢失。"
+            )
+        } else {
+            tr!(
+                self.lang,
+                "At risk: {writes} that only {names} have.",
+                "有 {writes}只在 {names} 上，可能丢失。"
+            )
+        }
+    }
+
+    fn why_lost(&self, cause: Cause) -> &'static str {
+        let text = if cause == Cause::DiedFirst && self.is_stuck() {
+            localized("a master died, and took its data with it", "主节点宕机，数据也随之丢失")
+        } else {
+            cause.explanation()
+        };
+        text.get(self.lang)
     }
 
     fn acknowledged_writes(&self, count: u64) -> String {

@@ -1,21 +1,25 @@
 //! The caption. It has three sources:
 //!
-//! - the account of the service and the ledger: `failover`, `outage`, `background` and `harm`, with
-//!   the `faults` that are in force
+//! - the account of the service and the ledger: `failover`, `outage`, `background`, `complication`
+//!   and `harm`, with the `faults` that are in force, the `strays` among the masters and a `hint`
 //! - `protection`: what the death of a master would do
-//! - the latest action: `action` says what has changed, `reply` what has come of a command, and
-//!   `phrasebook` what it means
+//! - the latest action: `action` and `change` say what has changed, `reply` what has come of a
+//!   command, and `phrasebook` what it means
 
 mod action;
 mod background;
+mod change;
 mod clauses;
+mod complication;
 mod failover;
 mod faults;
 mod harm;
+mod hint;
 mod outage;
 mod phrasebook;
 mod protection;
 mod reply;
+mod strays;
 
 use std::collections::BTreeSet;
 

@@ -1,12 +1,10 @@
 //! The captions that quote the account of the service.
 
-use std::collections::BTreeSet;
-
 use crate::base::{Dur, Id, localized, tr};
 use crate::explain::outage::story;
-use crate::player::stage::{Scene, Situation};
+use crate::player::stage::Scene;
 use crate::player::text::about;
-use crate::service::{Cause, Reason, Refusal};
+use crate::service::Reason;
 use crate::slot::SLOTS;
 use crate::trace::HostId;
 
@@ -197,154 +195,5 @@ impl Scene<'_> {
     fn is_out_of_reach(&self, master: usize) -> bool {
         let mut others = self.voting_nodes().into_iter().filter(|&voter| voter != master);
         self.is_cut_off(master) || others.all(|voter| self.is_cut(voter, master))
-    }
-
-    /// Describes the trouble that the sentence about the situation leaves out.
-    pub(super) fn further_trouble(&self) -> Vec<String> {
-        let mut sentences = Vec::from_iter(self.background());
-        if !matches!(self.situation(), Situation::Unserved | Situation::NoMajority { .. }) {
-            let causes = self.describe_causes(self.situation().victim());
-            sentences.extend(causes.map(|clause| self.sentence(&clause)));
-        }
-        sentences
-            .extend(self.explain_stranded_clients().or_else(|| self.explain_stopped_cluster()));
-        sentences.extend(self.explain_partial_coverage());
-        if self.service.has_two_masters() && self.situation() != Situation::TwoMasters {
-            sentences.push(self.explain_two_masters());
-        }
-        sentences.extend(self.explain_needless_failover());
-        sentences.extend(self.explain_fresh_master());
-        sentences
-    }
-
-    /// Says why no failover comes to clients that are cut off from working masters.
-    fn explain_stranded_clients(&self) -> Option<String> {
-        let pairs = &self.service.cut_pairs;
-        if self.situation() != Situation::Unserved || pairs.is_empty() {
-            return None;
-        }
-        let clients = BTreeSet::from_iter(pairs.iter().map(|(client, _)| *client));
-        let is_refused = |cause: &Cause| {
-            cause.reason == Reason::Refuses(Refusal::ClusterDown)
-                && self.is_cut_off(cause.master.index())
-        };
-        let is_replaced =
-            |node: &HostId| self.is_cut_off(node.index()) && self.successor(node.index()).is_some();
-        let replaced = BTreeSet::from_iter(self.world.node_hosts().filter(is_replaced));
-        let clients = self.listed(&clients);
-        Some(if !replaced.is_empty() {
-            tr!(
-                self.lang,
-                "The other side has replaced {}, but {clients} cannot get there.",
-                "另一侧已经接替了 {}，但 {clients} 连不过去。",
-                self.listed(&replaced)
-            )
-        } else if self.service.causes.iter().any(is_refused) {
-            tr!(
-                self.lang,
-                "The masters near {clients} are a minority, and refuse writes until the network \
-                 heals.",
-                "{clients} 所在一侧的主节点是少数派，拒绝写入，只能等网络恢复。"
-            )
-        } else {
-            tr!(
-                self.lang,
-                "No failover will help {clients}, because the other nodes see no fault there.",
-                "其他节点看不出问题，所以不会有故障转移，{clients} 只能等网络恢复。"
-            )
-        })
-    }
-
-    /// Says why masters without a fault refuse writes, unless a failover will end that.
-    fn explain_stopped_cluster(&self) -> Option<String> {
-        let stopped = Reason::Refuses(Refusal::ClusterDown);
-        let causes = self.service.causes.iter().filter(|cause| cause.reason == stopped);
-        let masters = BTreeSet::from_iter(causes.map(|cause| cause.master));
-        if masters.is_empty() || self.service.absent_masters().is_empty() {
-            return None;
-        }
-        let refuse = self.with_verb(&masters, "refuses", "refuse");
-        match self.situation() {
-            Situation::NoMajority { .. } => Some(tr!(
-                self.lang,
-                "Without a majority, {refuse} writes too.",
-                "凑不成多数，{refuse} 也拒绝写入。"
-            )),
-            Situation::ShardLost(_) | Situation::Unserved => Some(tr!(
-                self.lang,
-                "While a slot has no working master, {refuse} writes too.",
-                "只要有槽没有可用的主节点，{refuse} 也拒绝写入。"
-            )),
-            _ => None,
-        }
-    }
-
-    /// Names the masters that go on although another is lost, because a setting lets them.
-    fn explain_partial_coverage(&self) -> Option<String> {
-        let is_tolerant = |master: &HostId| {
-            self.world.server(*master).is_some_and(|it| !it.conf.cluster_require_full_coverage)
-        };
-        let masters = BTreeSet::from_iter(self.service.writers.iter().copied().filter(is_tolerant));
-        if !self.is_stuck() || !self.is_cluster() || masters.is_empty() {
-            return None;
-        }
-        Some(tr!(
-            self.lang,
-            "With cluster-require-full-coverage no, {} writes.",
-            "{} 的 cluster-require-full-coverage 为 no，所以仍然接受写入。",
-            self.with_verb(&masters, "still accepts", "still accept")
-        ))
-    }
-
-    /// Says what a master that has just started is waiting for.
-    fn explain_fresh_master(&self) -> Option<String> {
-        if self.situation() != Situation::Unserved {
-            return None;
-        }
-        let is_fresh = |master: &HostId| {
-            let now = self.world.hosts[*master].clock.read(self.now());
-            self.world.bus(*master).is_some_and(|bus| bus.has_just_started(now.into()))
-        };
-        let fresh = self.service.causes.iter().map(|cause| cause.master).find(is_fresh)?;
-        let master = self.name(fresh.index());
-        Some(tr!(
-            self.lang,
-            "{master} has just started, and waits 2 s in case it has been replaced meanwhile.",
-            "{master} 刚刚启动，要先等 2 秒，以防自己已经被接替。"
-        ))
-    }
-
-    /// Says why a master was replaced that still runs, and that most nodes can reach.
-    fn explain_needless_failover(&self) -> Option<String> {
-        let failover = self.failover().filter(|it| it.winner.is_some() && !it.is_manual)?;
-        let victim = failover.victim;
-        if !self.is_responsive(victim) || self.is_cut_off(victim) {
-            return None;
-        }
-        let apart = self.nodes_apart_from(victim);
-        let is_slow = self.world.net.slow.keys().any(|(sender, _)| sender.index() == victim);
-        let master = self.name(victim);
-        Some(if !apart.is_empty() {
-            let others = self.listed(&apart);
-            tr!(
-                self.lang,
-                "{master} runs, but {others} cannot reach it, which was enough for a failover.",
-                "{master} 仍在运行，但 {others} 连不上它，这就足以触发故障转移。"
-            )
-        } else if is_slow && self.is_master(victim) {
-            tr!(
-                self.lang,
-                "{master} was given up because its network is slow, and does not know that yet.",
-                "{master} 因为网络太慢被判定为下线，而它自己还不知道。"
-            )
-        } else if is_slow {
-            tr!(
-                self.lang,
-                "{master} runs, but its network is so slow that it counted as failed.",
-                "{master} 仍在运行，但它的网络太慢，所以被判定为下线。"
-            )
-        } else {
-            return None;
-        })
     }
 }

@@ -4,6 +4,9 @@
 //! into the other files of the caption.
 
 use crate::base::{Localized, localized};
+use crate::player::transcript::CommandStatus;
+
+const MAX_TERM_WORDS: usize = 3;
 
 pub(super) struct Meaning {
     /// Separated by `|`. A subcommand follows its command after a space.
@@ -24,20 +27,13 @@ macro_rules! meanings {
     (@lesson $lesson:literal) => { Some(concat!("lessons/", $lesson)) };
 }
 
-fn find(meanings: &'static [Meaning], term: &str) -> Option<&'static Meaning> {
-    meanings.iter().find(|it| it.terms.split('|').any(|known| known.eq_ignore_ascii_case(term)))
-}
-
-/// Looks up a command, or `--cluster` with its subcommand.
-pub(super) fn command(words: &[String], has_succeeded: bool) -> Option<&'static Meaning> {
-    for count in (1..=words.len().min(3)).rev() {
+/// Looks up a command, or `--cluster` with its subcommand. The longest term wins.
+pub(super) fn command(words: &[String], status: CommandStatus) -> Option<&'static Meaning> {
+    let replies = if status == CommandStatus::Done { REPLIES } else { &[] };
+    (1..=words.len().min(MAX_TERM_WORDS)).rev().find_map(|count| {
         let term = words[..count].join(" ");
-        let of_reply = if has_succeeded { find(REPLIES, &term) } else { None };
-        if let Some(meaning) = of_reply.or_else(|| find(COMMANDS, &term)) {
-            return Some(meaning);
-        }
-    }
-    None
+        find(replies, &term).or_else(|| find(COMMANDS, &term))
+    })
 }
 
 /// Looks up the first word of an error reply.
@@ -52,6 +48,10 @@ pub(super) fn setting(name: &str) -> Option<&'static Meaning> {
 /// Looks up the console's verb for an action.
 pub(super) fn fault(verb: &str) -> Option<&'static Meaning> {
     find(FAULTS, verb)
+}
+
+fn find(meanings: &'static [Meaning], term: &str) -> Option<&'static Meaning> {
+    meanings.iter().find(|it| it.terms.split('|').any(|known| known.eq_ignore_ascii_case(term)))
 }
 
 const ERRORS: &[Meaning] = meanings! {

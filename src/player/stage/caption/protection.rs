@@ -7,6 +7,7 @@ use crate::player::panels::Ink;
 use crate::player::protection::Prospect;
 use crate::player::stage::{Phrase, Scene, Span};
 use crate::rerun::readiness::Readiness;
+use crate::trace::HostId;
 
 impl Scene<'_> {
     pub(in crate::player::stage) fn protection_mark(&self, node: usize) -> Option<Phrase> {
@@ -22,6 +23,11 @@ impl Scene<'_> {
                 Phrase::new(tr!(self.lang, "! unprotected", "! 无保护"), Ink::Bad).or("!")
             }
         })
+    }
+
+    pub(in crate::player::stage) fn lacks_protection(&self, node: usize) -> bool {
+        let prospect = self.prospects.iter().find(|it| it.master.index() == node);
+        prospect.is_some_and(|it| !matches!(it.readiness, Readiness::Ready { .. }))
     }
 
     fn worst_prospect(&self) -> Option<&Prospect> {
@@ -44,18 +50,10 @@ impl Scene<'_> {
 
     /// Names the harm that the death of a master would do, or else the time of a failover.
     pub(super) fn explain_protection(&self) -> Option<Span> {
-        let mut lost = Vec::new();
-        let mut lagging = None;
-        let mut longest = None;
-        for prospect in self.prospects {
-            match prospect.readiness {
-                Readiness::Ready { downtime } => longest = longest.max(Some(downtime)),
-                Readiness::LosesData { .. } => lagging = lagging.or(Some(prospect.master)),
-                Readiness::NoRecovery => lost.push(prospect),
-            }
-        }
+        let ProtectionSurvey { unreplaceable, first_lagging, longest_failover } =
+            ProtectionSurvey::of(self.prospects);
         let mut warnings = Vec::new();
-        if let Some((first, others)) = lost.split_first() {
+        if let Some((first, others)) = unreplaceable.split_first() {
             warnings.push(self.explain_lack_of_protection(first));
             let others = BTreeSet::from_iter(others.iter().map(|it| it.master));
             if !others.is_empty() {
@@ -63,7 +61,7 @@ impl Scene<'_> {
                 warnings.push(tr!(self.lang, "{others} no better off.", "{others} 也一样。"));
             }
         }
-        if let Some(master) = lagging {
+        if let Some(master) = first_lagging {
             warnings.push(tr!(
                 self.lang,
                 "If {} died now, a replica would take over without the latest writes.",
@@ -72,7 +70,7 @@ impl Scene<'_> {
             ));
         }
         if warnings.is_empty() {
-            return longest.map(|downtime| self.explain_readiness(downtime));
+            return longest_failover.map(|downtime| self.explain_readiness(downtime));
         }
         Some(Span::new(warnings.join(&tr!(self.lang, " ", "")), Ink::Warn))
     }
@@ -123,5 +121,31 @@ impl Scene<'_> {
                 "如果 {master} 现在宕机，没有节点会接替它。"
             ),
         }
+    }
+}
+
+/// The prospects of all masters, by their readiness.
+#[derive(Default)]
+struct ProtectionSurvey<'a> {
+    unreplaceable: Vec<&'a Prospect>,
+    first_lagging: Option<HostId>,
+    longest_failover: Option<Dur>,
+}
+
+impl ProtectionSurvey<'_> {
+    fn of(prospects: &[Prospect]) -> ProtectionSurvey<'_> {
+        let mut survey = ProtectionSurvey::default();
+        for prospect in prospects {
+            match prospect.readiness {
+                Readiness::Ready { downtime } => {
+                    survey.longest_failover = survey.longest_failover.max(Some(downtime));
+                }
+                Readiness::LosesData { .. } => {
+                    survey.first_lagging.get_or_insert(prospect.master);
+                }
+                Readiness::NoRecovery => survey.unreplaceable.push(prospect),
+            }
+        }
+        survey
     }
 }
