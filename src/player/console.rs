@@ -11,13 +11,11 @@
 //! Menus and keys produce the same lines.
 
 pub use super::completion::{complete, completions};
-use super::{checks, files, launch::Launch, shell};
-use crate::base::{Bilingual, Dur, Error, Localized, error, localized, text};
+use super::{checks, shell, verb_line::VerbLine};
+use crate::base::{Bilingual, Error, Localized, error, localized, text};
 use crate::files::lookalike;
 #[doc(hidden)]
 pub use crate::player::deprecated::console::*;
-use crate::redis::tools::cli::{CommandLine, has_subcommand};
-use crate::redis::{Addr, server::command};
 use crate::resp::split_args;
 use crate::scenario::{lesson::Lang, typed};
 use crate::slot::{SLOTS, key_slot};
@@ -144,6 +142,45 @@ pub const VERBS: &[Verb] = verbs! {
     "help" "" localized("list these commands", "列出这些命令");
 };
 
+/// The action menu for the selected node, as (key, description, console command).
+pub const ACTS: &[(char, Localized, &str)] = &[
+    ('k', localized("kill -9", "kill -9（杀死）"), "kill {}"),
+    ('s', localized("start", "启动"), "start {}"),
+    ('e', localized("start with an empty disk", "用空磁盘启动"), "start-empty {}"),
+    ('r', localized("kill -9 and restart immediately", "kill -9 并马上启动"), "restart {}"),
+    ('t', localized("SIGTERM", "SIGTERM（正常停止）"), "stop {}"),
+    ('w', localized("power loss", "断电"), "power-loss {}"),
+    ('p', localized("pause (SIGSTOP)", "暂停（SIGSTOP）"), "pause {}"),
+    ('g', localized("resume (SIGCONT)", "继续（SIGCONT）"), "resume {}"),
+    ('x', localized("cut off from all others", "与其他所有节点断网"), "cut {}"),
+    ('h', localized("undo all cuts", "恢复所有断网"), "heal"),
+    ('l', localized("50 ms more latency", "延迟增加 50 ms"), "slow {} 50ms"),
+    ('n', localized("normal latency", "恢复正常延迟"), "slow {} 0ms"),
+    ('+', localized("clock 5 s forward", "时钟拨快 5 s"), "clock {} +5s"),
+    ('-', localized("clock 5 s back", "时钟拨慢 5 s"), "clock {} -5s"),
+    ('b', localized("busy for 3 s", "忙 3 s"), "busy {} 3s"),
+    ('d', localized("fill the disk", "磁盘写满"), "fill-disk {}"),
+    ('D', localized("make room on the disk", "磁盘又有空间"), "free-disk {}"),
+    ('f', localized("CLUSTER FAILOVER", "手动故障转移（FAILOVER）"), "{}> CLUSTER FAILOVER"),
+    (
+        'F',
+        localized("CLUSTER FAILOVER FORCE", "强制故障转移（FORCE）"),
+        "{}> CLUSTER FAILOVER FORCE",
+    ),
+    (
+        'T',
+        localized("CLUSTER FAILOVER TAKEOVER", "直接接管（TAKEOVER）"),
+        "{}> CLUSTER FAILOVER TAKEOVER",
+    ),
+];
+
+/// Returns the entries of [`ACTS`] that apply to this kind of deployment.
+pub(crate) fn menu_actions(
+    is_cluster: bool,
+) -> impl Iterator<Item = &'static (char, Localized, &'static str)> {
+    ACTS.iter().filter(move |(_, _, line)| is_cluster || !line.contains("CLUSTER"))
+}
+
 /// Returns the lines that `help` prints. The faults come first.
 pub(crate) fn help(is_cluster: bool, lang: Lang) -> Vec<String> {
     let any = localized("any Redis command, sent to a node", "任何 Redis 命令，发给某个节点");
@@ -244,7 +281,7 @@ pub(super) fn find_node(plan: &Plan, word: &str) -> Result<usize, Error> {
     })
 }
 
-fn node_names(plan: &Plan) -> impl Iterator<Item = &str> {
+pub(super) fn node_names(plan: &Plan) -> impl Iterator<Item = &str> {
     plan.nodes.iter().map(|node| node.name.as_str()).filter(|name| !name.is_empty())
 }
 
@@ -253,237 +290,15 @@ pub(crate) fn parse_time(text: &str) -> Result<i64, Error> {
     super::text::parse_time(text).map_err(|_| Error::new(not_a_time(text)))
 }
 
-fn parse_duration(text: &str) -> Result<Dur, Error> {
-    match u64::try_from(parse_time(text)?) {
-        Ok(us) => Ok(Dur(us)),
-        Err(_) => Err(error!("The duration must not be negative.", "时长不能是负数")),
-    }
-}
-
-fn parse_opinion(word: &str) -> Result<Opinion, Error> {
-    let mut all = [Opinion::Fine, Opinion::Suspected, Opinion::Failed].into_iter();
-    all.find(|opinion| opinion.word().eq_ignore_ascii_case(word)).ok_or_else(|| {
-        error!("The opinion must be ok, pfail or fail.", "状态只能是 ok、pfail 或 fail")
-    })
-}
-
-/// A line that starts with one of the [`VERBS`].
-struct VerbLine<'a> {
-    verb: &'a str,
-    arguments: &'a [String],
-    /// The whole line, as it was typed.
-    text: &'a str,
-    plan: &'a Plan,
-}
-
-impl VerbLine<'_> {
-    fn parse(&self) -> Result<Request, Error> {
-        Ok(match (self.verb, self.arguments) {
-            ("go", _) => Request::GoTo(self.text_after_verb()),
-            ("slot", [slot, ..]) => Request::Slot(slot.clone()),
-            ("save", [_, ..]) => Request::Save(self.text_after_verb()),
-            ("name", [_, ..]) => Request::Name(self.text_after_verb()),
-            ("steps", _) => Request::Steps,
-            ("help", _) => Request::Help,
-            ("when", [believer, about] | [believer, about, _]) => {
-                let opinion = self.arguments.get(2).map(|word| parse_opinion(word)).transpose()?;
-                let believer = find_node(self.plan, believer)?;
-                let about = find_node(self.plan, about)?;
-                Request::When { believer, about, opinion }
-            }
-            _ => Request::Do(self.actions()?),
-        })
-    }
-
-    fn actions(&self) -> Result<Vec<Action>, Error> {
-        match self.verb {
-            "kill" => self.for_every_node(|node| Action::Kill { node }),
-            "start" => self.for_every_node(|node| Action::Start { node, wipe: false }),
-            "start-empty" => self.for_every_node(|node| Action::Start { node, wipe: true }),
-            "restart" => self.for_every_node(|node| Action::Restart { node, wipe: false }),
-            "stop" => self.for_every_node(|node| Action::Terminate { node }),
-            "power-loss" => self.for_every_node(|node| Action::Crash { node }),
-            "pause" => self.for_every_node(|node| Action::Pause { node }),
-            "resume" => self.for_every_node(|node| Action::Resume { node }),
-            "fill-disk" => self.for_every_node(|node| Action::DiskFull { node, full: true }),
-            "free-disk" => self.for_every_node(|node| Action::DiskFull { node, full: false }),
-            "rm" => self.removals(),
-            _ => Ok(vec![self.single_action()?]),
-        }
-    }
-
-    fn single_action(&self) -> Result<Action, Error> {
-        Ok(match (self.verb, self.arguments) {
-            ("cut", _) => self.cut()?,
-            ("heal", []) => Action::Heal { from: Vec::new(), to: Vec::new() },
-            ("heal", hosts) => {
-                Action::Heal { from: self.hosts(hosts)?, to: self.hosts_except(&[]) }
-            }
-            ("slow", [host, time]) => {
-                let from = vec![self.host(host)?];
-                Action::Slow { to: self.hosts_except(&from), from, extra: parse_duration(time)? }
-            }
-            ("clock", [node, time]) => {
-                Action::ClockJump { node: self.node(node)?, by_us: parse_time(time)? }
-            }
-            ("busy", [node, time]) => {
-                Action::Busy { node: self.node(node)?, time: parse_duration(time)? }
-            }
-            ("slow-disk", [node, time]) => {
-                Action::SlowDisk { node: self.node(node)?, extra: parse_duration(time)? }
-            }
-            ("error", [node, command, text @ ..]) => {
-                let node = self.node(node)?;
-                if command::lookup(command.as_bytes()).is_none() {
-                    return Err(error!("Unknown command `{command}`", "没有命令 `{command}`"));
-                }
-                let error = (!text.is_empty()).then(|| text.join(" "));
-                Action::Error { node, command: command.clone(), error }
-            }
-            ("redis-cli", words) => parse_redis_cli(words, self.plan)?,
-            ("redis-server" | "redis-sentinel", words) => Action::Start {
-                node: Launch::parse(self.verb, words)?.node(self.plan)?,
-                wipe: false,
-            },
-            ("cp", [from, to]) => Action::Copy { from: self.file(from)?, to: self.file(to)? },
-            _ => return Err(self.usage()),
-        })
-    }
-
-    fn for_every_node(&self, action: fn(String) -> Action) -> Result<Vec<Action>, Error> {
-        if self.arguments.is_empty() {
-            return Err(self.usage());
-        }
-        self.arguments.iter().map(|word| self.node(word).map(action)).collect()
-    }
-
-    fn cut(&self) -> Result<Action, Error> {
-        let mut sides = self.arguments.splitn(2, |word| word == "from");
-        let from = self.hosts(sides.next().unwrap_or_default())?;
-        if from.is_empty() {
-            return Err(self.usage());
-        }
-        let to = match sides.next() {
-            Some(to) => self.hosts(to)?,
-            None => self.hosts_except(&from),
-        };
-        Ok(Action::Cut { from, to, both: true })
-    }
-
-    fn removals(&self) -> Result<Vec<Action>, Error> {
-        let mut actions = Vec::new();
-        for word in self.arguments.iter().filter(|word| !word.starts_with('-')) {
-            actions.push(Action::remove_file(self.file(word)?));
-        }
-        if actions.is_empty() { Err(self.usage()) } else { Ok(actions) }
-    }
-
-    fn usage(&self) -> Error {
-        let verb = self.verb;
-        let form = VERBS.iter().find(|known| known.word == verb).map_or("", |known| known.form);
-        error!("Usage: {verb} {form}", "用法：{verb} {form}")
-    }
-
-    fn text_after_verb(&self) -> String {
-        self.text[self.verb.len()..].trim().to_string()
-    }
-
-    /// Returns the name of the node that has this name or port.
-    fn node(&self, word: &str) -> Result<String, Error> {
-        Ok(self.plan.nodes[find_node(self.plan, word)?].name.clone())
-    }
-
-    /// Like [`VerbLine::node`], but also accepts a client.
-    fn host(&self, word: &str) -> Result<String, Error> {
-        let is_client = self.plan.clients.iter().any(|client| client.name == word);
-        if is_client { Ok(word.into()) } else { self.node(word) }
-    }
-
-    fn hosts(&self, words: &[String]) -> Result<Vec<String>, Error> {
-        words.iter().map(|word| self.host(word)).collect()
-    }
-
-    fn hosts_except(&self, excluded: &[String]) -> Vec<String> {
-        let clients = self.plan.clients.iter().map(|client| client.name.as_str());
-        let all = node_names(self.plan).chain(clients).map(String::from);
-        all.filter(|name| !excluded.contains(name)).collect()
-    }
-
-    fn file(&self, word: &str) -> Result<String, Error> {
-        files::parse_name(&with_ip_and_port(word, self.plan), self.plan)
-    }
-}
-
 /// Expands placeholders such as `{n3.ip}` and `{n3.port}`, as in scenario files.
-fn with_ip_and_port(word: &str, plan: &Plan) -> String {
+pub(super) fn with_ip_and_port(word: &str, plan: &Plan) -> String {
     let mut out = word.to_string();
     for node in plan.nodes.iter().filter(|node| word.contains(&node.name)) {
-        let addr: Addr = node.addr();
+        let addr = node.addr();
         out = out.replace(&format!("{{{}.ip}}", node.name), &addr.ip.to_string());
         out = out.replace(&format!("{{{}.port}}", node.name), &addr.port.to_string());
     }
     out
-}
-
-/// Replaces `{n3}` in an argument of redis-cli with the address of n3.
-fn with_addresses(word: &str, plan: &Plan) -> String {
-    let mut out = word.to_string();
-    for node in &plan.nodes {
-        out = out.replace(&format!("{{{}}}", node.name), &node.addr().to_string());
-    }
-    out
-}
-
-fn parse_redis_cli(words: &[String], plan: &Plan) -> Result<Action, Error> {
-    let mut words: Vec<String> = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
-    // In a Redis command, braces may be a key's hash tag.
-    if has_subcommand(&words) {
-        words = words.iter().map(|w| with_addresses(w, plan)).collect();
-    }
-    let words = typed::redis_cli_with_nodes(&words, &plan.nodes);
-    shell::check_reshard(&words, plan)?;
-    CommandLine::parse(&words)?;
-    let answers = if has_subcommand(&words) { vec!["yes".into()] } else { Vec::new() };
-    Ok(Action::RedisCli { words, answers })
-}
-
-/// The action menu for the selected node, as (key, description, console command).
-pub const ACTS: &[(char, Localized, &str)] = &[
-    ('k', localized("kill -9", "kill -9（杀死）"), "kill {}"),
-    ('s', localized("start", "启动"), "start {}"),
-    ('e', localized("start with an empty disk", "用空磁盘启动"), "start-empty {}"),
-    ('r', localized("kill -9 and restart immediately", "kill -9 并马上启动"), "restart {}"),
-    ('t', localized("SIGTERM", "SIGTERM（正常停止）"), "stop {}"),
-    ('w', localized("power loss", "断电"), "power-loss {}"),
-    ('p', localized("pause (SIGSTOP)", "暂停（SIGSTOP）"), "pause {}"),
-    ('g', localized("resume (SIGCONT)", "继续（SIGCONT）"), "resume {}"),
-    ('x', localized("cut off from all others", "与其他所有节点断网"), "cut {}"),
-    ('h', localized("undo all cuts", "恢复所有断网"), "heal"),
-    ('l', localized("50 ms more latency", "延迟增加 50 ms"), "slow {} 50ms"),
-    ('n', localized("normal latency", "恢复正常延迟"), "slow {} 0ms"),
-    ('+', localized("clock 5 s forward", "时钟拨快 5 s"), "clock {} +5s"),
-    ('-', localized("clock 5 s back", "时钟拨慢 5 s"), "clock {} -5s"),
-    ('b', localized("busy for 3 s", "忙 3 s"), "busy {} 3s"),
-    ('d', localized("fill the disk", "磁盘写满"), "fill-disk {}"),
-    ('D', localized("make room on the disk", "磁盘又有空间"), "free-disk {}"),
-    ('f', localized("CLUSTER FAILOVER", "手动故障转移（FAILOVER）"), "{}> CLUSTER FAILOVER"),
-    (
-        'F',
-        localized("CLUSTER FAILOVER FORCE", "强制故障转移（FORCE）"),
-        "{}> CLUSTER FAILOVER FORCE",
-    ),
-    (
-        'T',
-        localized("CLUSTER FAILOVER TAKEOVER", "直接接管（TAKEOVER）"),
-        "{}> CLUSTER FAILOVER TAKEOVER",
-    ),
-];
-
-/// Returns the entries of [`ACTS`] that apply to this kind of deployment.
-pub(crate) fn menu_actions(
-    is_cluster: bool,
-) -> impl Iterator<Item = &'static (char, Localized, &'static str)> {
-    ACTS.iter().filter(move |(_, _, line)| is_cluster || !line.contains("CLUSTER"))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! L5: the parts of the player that the terminal and browser front ends share.
 //!
 //! - [`console`] parses a line that the user types, and [`transcript`] lists the replies.
-//! - `completion` completes a line when the user presses Tab.
+//! - `verb_line` parses the console's own commands, and `completion` completes a line on Tab.
 //! - `pending` decides whether time must run for a command, and `files` has the file commands.
 //! - `launch` adds the nodes that a line starts, and `shell` answers the other lines of tutorials.
 //! - `checks` finds typos in a line, and faults that would do nothing.
@@ -52,6 +52,7 @@ pub(crate) mod stage;
 pub mod steps;
 pub mod text;
 pub mod transcript;
+mod verb_line;
 pub mod words;
 mod write_history;
 
