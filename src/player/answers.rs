@@ -20,6 +20,26 @@ const COUNTS: [Localized; 7] = [
     localized("stale reads", "读到旧值的次数"),
 ];
 
+/// Translations of the comments that follow commands in lessons.
+const COMMENTS: &[Localized] = &[
+    localized("used_memory against maxmemory", "used_memory 与 maxmemory"),
+    localized("what kept the thread", "是什么占用了线程"),
+    localized("what CONFIG SET changed, into redis.conf", "把 CONFIG SET 的修改写入 redis.conf"),
+    localized("what the others felt", "其他客户端感受到的延迟"),
+    localized("the map as this node has it", "这个节点所知的槽与节点"),
+    localized("masters with their replicas", "主节点和它们的从节点"),
+    localized("Redis 7; before: ADDSLOTS 0 1 2 ...", "Redis 7 起；之前：ADDSLOTS 0 1 2 ..."),
+    localized("-c follows the redirection", "-c 会跟随重定向"),
+    localized("finds tags that are too popular", "找出过热的标签"),
+    localized("after a move that was broken off", "迁移中断之后"),
+    localized("is it still a master?", "它还是主节点吗？"),
+    localized("the phases and the votes of this run", "这次运行的各阶段和投票"),
+    localized("this one never asks for votes", "这个节点从不请求投票"),
+    localized("gives the data up", "放弃那部分数据"),
+    localized("after a write that matters", "在重要的写入之后"),
+    localized("on the same connection: (integer) 1", "在同一个连接上：(integer) 1"),
+];
+
 /// Joins a label and its value with a colon.
 pub(crate) fn labelled(label: &str, value: &str, lang: Lang) -> String {
     tr!(lang, "{label}: {value}", "{label}：{value}")
@@ -107,26 +127,6 @@ pub fn command(text: &str, lang: Lang) -> String {
     });
     translated.unwrap_or_else(|| text.to_string())
 }
-
-/// Translations of the comments that follow commands in lessons.
-const COMMENTS: &[Localized] = &[
-    localized("used_memory against maxmemory", "used_memory 与 maxmemory"),
-    localized("what kept the thread", "是什么占用了线程"),
-    localized("what CONFIG SET changed, into redis.conf", "把 CONFIG SET 的修改写入 redis.conf"),
-    localized("what the others felt", "其他客户端感受到的延迟"),
-    localized("the map as this node has it", "这个节点所知的槽与节点"),
-    localized("masters with their replicas", "主节点和它们的从节点"),
-    localized("Redis 7; before: ADDSLOTS 0 1 2 ...", "Redis 7 起；之前：ADDSLOTS 0 1 2 ..."),
-    localized("-c follows the redirection", "-c 会跟随重定向"),
-    localized("finds tags that are too popular", "找出过热的标签"),
-    localized("after a move that was broken off", "迁移中断之后"),
-    localized("is it still a master?", "它还是主节点吗？"),
-    localized("the phases and the votes of this run", "这次运行的各阶段和投票"),
-    localized("this one never asks for votes", "这个节点从不请求投票"),
-    localized("gives the data up", "放弃那部分数据"),
-    localized("after a write that matters", "在重要的写入之后"),
-    localized("on the same connection: (integer) 1", "在同一个连接上：(integer) 1"),
-];
 
 #[cfg(test)]
 mod tests {

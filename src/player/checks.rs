@@ -8,12 +8,8 @@ use crate::redis::server::commands::absent::is_unsupported;
 use crate::trace::HostId;
 use crate::world::{World, plan::Action, probe::view::Process};
 
-fn misspelt(typed: &str, meant: &str) -> Error {
-    error!(
-        "Unknown command `{typed}`. Did you mean `{meant}`?",
-        "没有命令 `{typed}`。是不是 `{meant}`？"
-    )
-}
+pub(crate) const NOT_FORMED: Localized =
+    localized("Wait until all nodes are ready.", "请等所有节点就绪。");
 
 /// Checks that the words start with a command of Redis or Sentinel.
 ///
@@ -46,6 +42,13 @@ pub(crate) fn check_spelling(words: &[String], verbs: &[&str]) -> Result<(), Err
         return Err(misspelt(&words[..2].join(" "), &meant));
     }
     Ok(())
+}
+
+fn misspelt(typed: &str, meant: &str) -> Error {
+    error!(
+        "Unknown command `{typed}`. Did you mean `{meant}`?",
+        "没有命令 `{typed}`。是不是 `{meant}`？"
+    )
 }
 
 /// The actions of a line that change something, and the reasons why the others do not.
@@ -109,17 +112,6 @@ fn why_no_effect(world: &World, action: &Action) -> Option<NoEffect> {
     }
 }
 
-pub(crate) const NOT_FORMED: Localized =
-    localized("Wait until all nodes are ready.", "请等所有节点就绪。");
-
-pub(crate) fn not_running(node: &str) -> Bilingual {
-    text!("{node} is not running.", "{node} 没有运行。")
-}
-
-pub(crate) fn paused(node: &str) -> Bilingual {
-    text!("{node} is paused. Resume it first.", "{node} 已暂停，请先用 resume 让它继续。")
-}
-
 fn why_no_effect_on(world: &World, node: &str, action: &Action) -> Option<NoEffect> {
     use NoEffect::{Impossible, Needless};
 
@@ -171,4 +163,12 @@ fn why_no_effect_on(world: &World, node: &str, action: &Action) -> Option<NoEffe
         )),
         _ => return None,
     })
+}
+
+pub(crate) fn not_running(node: &str) -> Bilingual {
+    text!("{node} is not running.", "{node} 没有运行。")
+}
+
+pub(crate) fn paused(node: &str) -> Bilingual {
+    text!("{node} is paused. Resume it first.", "{node} 已暂停，请先用 resume 让它继续。")
 }

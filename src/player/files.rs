@@ -61,6 +61,11 @@ pub(crate) fn list(line: &str, world: &World, lang: Lang) -> Option<Result<Vec<S
         return None;
     }
     let place = words.find(|word| !word.starts_with('-')).unwrap_or("/");
+    Some(list_place(place, world, lang))
+}
+
+/// Lists the user's files under a path, or the files of a node.
+fn list_place(place: &str, world: &World, lang: Lang) -> Result<Vec<String>, Error> {
     let mut lines = Vec::new();
     if place.starts_with('/') {
         for (path, file) in &world.files {
@@ -69,10 +74,8 @@ pub(crate) fn list(line: &str, world: &World, lang: Lang) -> Option<Result<Vec<S
             }
         }
     } else {
-        let node = match find_node(&world.plan, place.trim_end_matches(':')) {
-            Ok(node) => world.names.host_name(HostId::new(node)),
-            Err(why) => return Some(Err(why)),
-        };
+        let node = find_node(&world.plan, place.trim_end_matches(':'))?;
+        let node = world.names.host_name(HostId::new(node));
         for name in NODE_FILES.map(|file| format!("{node}:{file}")) {
             if world.has_file(&name) {
                 lines.push(describe(&name, world.file(&name).as_ref(), lang));
@@ -82,7 +85,7 @@ pub(crate) fn list(line: &str, world: &World, lang: Lang) -> Option<Result<Vec<S
     if lines.is_empty() {
         lines.push(localized("(no files)", "（没有文件）").get(lang).into());
     }
-    Some(Ok(lines))
+    Ok(lines)
 }
 
 fn describe(name: &str, file: Option<&File>, lang: Lang) -> String {

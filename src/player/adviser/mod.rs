@@ -42,12 +42,6 @@ pub(crate) fn is_request(line: &str) -> bool {
     line.trim() == VERB
 }
 
-/// Returns the times of the steps that change the run, including the user's actions so far.
-fn change_times(world: &World) -> impl Iterator<Item = SimTime> {
-    let formed = world.formed_at.unwrap_or_default();
-    steps::change_times(&world.plan).map(move |at| formed + at)
-}
-
 /// Returns when advice is due without a request, if there is an outage then: once nobody has done
 /// anything for longer than a failover usually takes.
 pub(crate) fn due_time(timeline: &Timeline) -> Option<SimTime> {
@@ -238,4 +232,10 @@ pub(crate) fn needs_time(consultation: &mut Option<Consultation>, timeline: &Tim
     follow(consultation, timeline);
     let is_waiting = consultation.as_ref().is_some_and(|c| c.has_begun() && c.is_waiting());
     is_waiting || super::pending::is_pending(timeline)
+}
+
+/// Returns the times of the steps that change the run, including the user's actions so far.
+fn change_times(world: &World) -> impl Iterator<Item = SimTime> {
+    let formed = world.formed_at.unwrap_or_default();
+    steps::change_times(&world.plan).map(move |at| formed + at)
 }

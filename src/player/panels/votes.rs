@@ -42,37 +42,15 @@ fn push_failover(
     account: &Account,
     out: &mut Vec<PanelLine>,
 ) {
-    let kind = match failover.kind {
-        FailoverKind::Automatic => localized("failover", "故障转移"),
-        FailoverKind::Manual => localized("manual failover", "手动故障转移"),
-        FailoverKind::Forced => localized("forced failover", "强制故障转移"),
-        FailoverKind::Takeover => localized("takeover", "接管（TAKEOVER）"),
-    };
-    let winner = failover.winner.map_or("?", |w| cx.name(w));
     let promoted = failover.times.won.unwrap_or(cx.now());
     let outage = account.outage_of(failover.victim, failover.injected_at, promoted);
     let outage = outage.map(|outage| outage.span);
-    let time = cx.time(failover.injected_at);
-    let victim = cx.name(failover.victim);
-    let title = tr!(
-        cx.lang,
-        " {time} {kind}: {victim} → {winner} ",
-        " {time} {kind}：{victim} → {winner} "
-    );
-    out.push(vec![
-        (title, if failover.injected_at > cx.now() { Ink::Faint } else { Ink::Accent }),
-        describe_outage(cx, outage),
-    ]);
-    let mut phases = Vec::new();
-    for phase in &failover.phases {
-        if let Some(length) = phase_length(phase, outage) {
-            phases.push(format!("{} {}", cx.localize(words::phase(phase.name)), about(length)));
-        }
-    }
-    out.push(vec![(format!("   {}", phases.join(" · ")), Ink::Text)]);
+    out.push(vec![title(cx, failover), describe_outage(cx, outage)]);
+    out.push(phases_line(cx, failover, outage));
     let is_open = failover.winner.is_none();
     for ballot in &failover.ballots {
-        push_ballot(cx, ballot, is_open, out);
+        out.push(request_line(cx, ballot));
+        push_answers(cx, failover, ballot, out);
     }
     // While there is no winner yet, skip the replicas whose elections are already listed above.
     let asks = |loser: &&Loser| {
@@ -80,8 +58,36 @@ fn push_failover(
     };
     for loser in failover.losers.iter().filter(|loser| !asks(loser)) {
         let (mark, ink) = if is_open { ('·', Ink::Text) } else { ('↓', Ink::Warn) };
-        out.push(vec![(format!("   {mark} {}", describe_loser(cx, loser, is_open)), ink)]);
+        out.push(vec![(format!("   {mark} {}", describe_loser(cx, failover, loser)), ink)]);
     }
+}
+
+fn title(cx: &PanelContext<'_>, failover: &Failover) -> (String, Ink) {
+    let kind = match failover.kind {
+        FailoverKind::Automatic => localized("failover", "故障转移"),
+        FailoverKind::Manual => localized("manual failover", "手动故障转移"),
+        FailoverKind::Forced => localized("forced failover", "强制故障转移"),
+        FailoverKind::Takeover => localized("takeover", "接管（TAKEOVER）"),
+    };
+    let winner = failover.winner.map_or("?", |w| cx.name(w));
+    let time = cx.time(failover.injected_at);
+    let victim = cx.name(failover.victim);
+    let title = tr!(
+        cx.lang,
+        " {time} {kind}: {victim} → {winner} ",
+        " {time} {kind}：{victim} → {winner} "
+    );
+    (title, if failover.injected_at > cx.now() { Ink::Faint } else { Ink::Accent })
+}
+
+fn phases_line(cx: &PanelContext<'_>, failover: &Failover, outage: Option<Span>) -> PanelLine {
+    let mut phases = Vec::new();
+    for phase in &failover.phases {
+        if let Some(length) = phase_length(phase, outage) {
+            phases.push(format!("{} {}", cx.localize(words::phase(phase.name)), about(length)));
+        }
+    }
+    vec![(format!("   {}", phases.join(" · ")), Ink::Text)]
 }
 
 fn describe_outage(cx: &PanelContext<'_>, outage: Option<Span>) -> (String, Ink) {
@@ -106,7 +112,8 @@ fn phase_length(phase: &explain::Phase, outage: Option<Span>) -> Option<Dur> {
 }
 
 /// Describes why a replica did not win or, while nobody has won, what it is going to do.
-fn describe_loser(cx: &PanelContext<'_>, loser: &Loser, is_open: bool) -> String {
+fn describe_loser(cx: &PanelContext<'_>, failover: &Failover, loser: &Loser) -> String {
+    let is_open = failover.winner.is_none();
     let name = cx.name(loser.host);
     match (&loser.why, loser.plan) {
         (LoserWhy::Unfinished, Some(plan)) if is_open && plan.due > cx.now() => tr!(
@@ -141,7 +148,7 @@ fn describe_loser(cx: &PanelContext<'_>, loser: &Loser, is_open: bool) -> String
     }
 }
 
-fn push_ballot(cx: &PanelContext<'_>, ballot: &Ballot, is_open: bool, out: &mut Vec<PanelLine>) {
+fn request_line(cx: &PanelContext<'_>, ballot: &Ballot) -> PanelLine {
     let (mark, ink) = if ballot.won { ("★", Ink::Good) } else { ("◇", Ink::Warn) };
     let asks = tr!(
         cx.lang,
@@ -157,7 +164,15 @@ fn push_ballot(cx: &PanelContext<'_>, ballot: &Ballot, is_open: bool, out: &mut 
         let votes = tr!(cx.lang, "  {received} of {needed} votes", "  {received}/{needed} 票");
         head.push((votes, ink));
     }
-    out.push(head);
+    head
+}
+
+fn push_answers(
+    cx: &PanelContext<'_>,
+    failover: &Failover,
+    ballot: &Ballot,
+    out: &mut Vec<PanelLine>,
+) {
     for (by, at) in &ballot.granted {
         let voter = cx.name(*by);
         let delay = about(at.since(ballot.started));
@@ -176,7 +191,7 @@ fn push_ballot(cx: &PanelContext<'_>, ballot: &Ballot, is_open: bool, out: &mut 
     }
     for by in &ballot.silent {
         let voter = cx.name(*by);
-        let text = if is_open {
+        let text = if failover.winner.is_none() {
             tr!(
                 cx.lang,
                 "       …    {voter} has not answered yet",

@@ -76,58 +76,6 @@ impl CheckResult {
     }
 }
 
-/// Returns the console lines that carry out `steps` in a run that has paused at `now`.
-pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
-    let mut lines = Vec::new();
-    for step in steps {
-        if step.at > now {
-            now = step.at;
-            let time = seconds(now.0 as i64, 6);
-            lines.push(format!("go {}", time.trim_end_matches('0').trim_end_matches('.')));
-        }
-        lines.push(steps::with_names(&steps::line(&step.action)));
-    }
-    lines
-}
-
-/// Returns a goal's line with its number. `without` is the goal without the learner's actions.
-pub(crate) fn goal_line(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
-    let line = goal_text(met, without, lang);
-    if met.ok || met.is_about_harm {
-        line
-    } else {
-        tr!(lang, "Not yet: {line}", "未达成：{line}")
-    }
-}
-
-fn goal_text(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
-    let text = met.text.get(lang);
-    let Some((measure, n)) = &met.number else {
-        let seen = met.seen.get(lang).lines().next().unwrap_or_default();
-        if met.ok || seen.is_empty() {
-            return text.into();
-        }
-        return tr!(lang, "{text} (actual: {seen})", "{text}（实际：{seen}）");
-    };
-    let line = labelled(text.trim_end_matches(['.', '。']), &with_unit(measure, n, lang), lang);
-    match without.and_then(|met| met.number.as_ref()) {
-        Some((_, before)) if before != n => {
-            let before = with_unit(measure, before, lang);
-            tr!(lang, "{line} ({before} without your changes)", "{line}（不做改动时是 {before}）")
-        }
-        _ => line,
-    }
-}
-
-fn has_typed(mistake: &Mistake, actions: &[(SimTime, Action)]) -> bool {
-    let line = |action: &Action| steps::line(action).to_lowercase();
-    let typed: Vec<String> = actions.iter().map(|(_, action)| line(action)).collect();
-    match &mistake.like {
-        Some(part) => typed.iter().any(|line| line.contains(&part.to_lowercase())),
-        None => mistake.steps.iter().all(|step| typed.contains(&line(&step.action))),
-    }
-}
-
 impl LessonPath {
     pub fn assignment(&self) -> &Assignment {
         &self.assignment
@@ -404,5 +352,57 @@ impl LessonPath {
         };
         card.button(LessonInput::Enter, enter.get(lang));
         card.button(LessonInput::Exercise, words::START_OVER.get(lang));
+    }
+}
+
+/// Returns the console lines that carry out `steps` in a run that has paused at `now`.
+pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
+    let mut lines = Vec::new();
+    for step in steps {
+        if step.at > now {
+            now = step.at;
+            let time = seconds(now.0 as i64, 6);
+            lines.push(format!("go {}", time.trim_end_matches('0').trim_end_matches('.')));
+        }
+        lines.push(steps::with_names(&steps::line(&step.action)));
+    }
+    lines
+}
+
+/// Returns a goal's line with its number. `without` is the goal without the learner's actions.
+pub(crate) fn goal_line(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
+    let line = goal_text(met, without, lang);
+    if met.ok || met.is_about_harm {
+        line
+    } else {
+        tr!(lang, "Not yet: {line}", "未达成：{line}")
+    }
+}
+
+fn goal_text(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
+    let text = met.text.get(lang);
+    let Some((measure, n)) = &met.number else {
+        let seen = met.seen.get(lang).lines().next().unwrap_or_default();
+        if met.ok || seen.is_empty() {
+            return text.into();
+        }
+        return tr!(lang, "{text} (actual: {seen})", "{text}（实际：{seen}）");
+    };
+    let line = labelled(text.trim_end_matches(['.', '。']), &with_unit(measure, n, lang), lang);
+    match without.and_then(|met| met.number.as_ref()) {
+        Some((_, before)) if before != n => {
+            let before = with_unit(measure, before, lang);
+            tr!(lang, "{line} ({before} without your changes)", "{line}（不做改动时是 {before}）")
+        }
+        _ => line,
+    }
+}
+
+fn has_typed(mistake: &Mistake, actions: &[(SimTime, Action)]) -> bool {
+    let line = |action: &Action| steps::line(action).to_lowercase();
+    let typed: Vec<String> = actions.iter().map(|(_, action)| line(action)).collect();
+    match &mistake.like {
+        Some(part) => typed.iter().any(|line| line.contains(&part.to_lowercase())),
+        None => mistake.steps.iter().all(|step| typed.contains(&line(&step.action))),
     }
 }

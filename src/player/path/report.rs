@@ -65,10 +65,6 @@ impl ExamReport {
     }
 }
 
-fn timestamp(at: Dur) -> String {
-    seconds(at.0 as i64, 6).trim_start_matches('+').into()
-}
-
 impl LessonPath {
     fn report(&self) -> ExamReport {
         let answer = self.best_answer();
@@ -116,4 +112,8 @@ impl LessonPath {
             text: serde_json::to_string_pretty(&report).unwrap_or_default() + "\n",
         });
     }
+}
+
+fn timestamp(at: Dur) -> String {
+    seconds(at.0 as i64, 6).trim_start_matches('+').into()
 }

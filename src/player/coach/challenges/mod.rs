@@ -61,8 +61,12 @@ impl Challenges {
                 titles.push(challenge.title);
             }
         }
+        self.announcement(&titles)
+    }
+
+    fn announcement(&self, titles: &[Localized]) -> Option<Bilingual> {
         let (reached, all) = self.score();
-        let announcement = match titles[..] {
+        Some(match *titles {
             [] => return None,
             [title] => text!(
                 "✓ Challenge done ({reached} of {all}): {title}",
@@ -75,8 +79,7 @@ impl Challenges {
                     "✓ 完成挑战（{reached}/{all}）：{title}，另有 {more} 项"
                 )
             }
-        };
-        Some(announcement)
+        })
     }
 
     pub fn choose(&mut self, row: usize) {

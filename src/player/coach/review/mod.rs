@@ -14,7 +14,8 @@ use crate::report::counted;
 use crate::rerun::{Harm, HarmKind};
 use crate::scenario::vary::try_varied_text;
 use crate::scenario::{Directives, Loaded, Source};
-use crate::world::plan::Plan;
+use crate::service::Account;
+use crate::world::{World, plan::Plan, timeline::Timeline};
 
 /// The most changes that are listed.
 const MAX_HELPS: usize = 4;
@@ -69,26 +70,8 @@ impl Review {
                 "还没有可以复盘的：到目前为止没有中断，也没有丢失写入。"
             ));
         }
-        let formed = world.formed_at.unwrap_or_default();
-        let mut actions = Vec::new();
-        for (at, action) in run.timeline.actions() {
-            if *at <= world.now() {
-                actions.push((at.since(formed), action.clone()));
-            }
-        }
-        // An outage can begin long after its cause, as it does with a full disk.
-        let last_outage = evidence.account.outages.last().map(|it| it.span.from.since(formed));
-        let end = world
-            .plan
-            .steps
-            .iter()
-            .map(|step| step.at)
-            .chain(last_outage)
-            .max()
-            .unwrap_or_default();
-        let saved = save::Run { source, named: &[], seed: world.seed, actions: &actions, end };
-        let text = save::with_run(&saved, &source.text, &source.dir, Directives::Known)?;
-        let source = Source { text, ..source.clone() };
+        let end = last_trouble(world, &evidence.account);
+        let source = with_past_actions(source, run.timeline, end)?;
         let search = SlicedSearch::new(Loaded::read(source.clone(), Directives::Known)?, end);
         let state = ReviewState::Searching(Box::new(search));
         Ok(Review { source, end, state, chosen: 0, replayed: None })
@@ -211,6 +194,30 @@ impl Review {
             menu.pick = Some(MenuPick { label, line: line_to_own_run() });
         }
     }
+}
+
+/// Returns the time of the last step, or the beginning of the last outage if that is later.
+fn last_trouble(world: &World, account: &Account) -> Dur {
+    let formed = world.formed_at.unwrap_or_default();
+    let last_step = world.plan.steps.iter().map(|step| step.at).max();
+    // An outage can begin long after its cause, as it does with a full disk.
+    let last_outage = account.outages.last().map(|outage| outage.span.from.since(formed));
+    last_step.max(last_outage).unwrap_or_default()
+}
+
+/// Returns the scenario with the user's actions so far as steps.
+fn with_past_actions(source: &Source, timeline: &Timeline, end: Dur) -> Result<Source, Error> {
+    let world = timeline.world();
+    let formed = world.formed_at.unwrap_or_default();
+    let mut actions = Vec::new();
+    for (at, action) in timeline.actions() {
+        if *at <= world.now() {
+            actions.push((at.since(formed), action.clone()));
+        }
+    }
+    let saved = save::Run { source, named: &[], seed: world.seed, actions: &actions, end };
+    let text = save::with_run(&saved, &source.text, &source.dir, Directives::Known)?;
+    Ok(Source { text, ..source.clone() })
 }
 
 fn change_text(help: &Help) -> String {

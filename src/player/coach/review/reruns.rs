@@ -12,6 +12,9 @@ use crate::world::plan::Plan;
 
 /// The events of all reruns together. It is enough for ten minutes in a sandbox.
 const BUDGET: u64 = 30_000_000;
+/// The part of them that the unchanged run may use.
+const OWN_BUDGET: u64 = BUDGET / 10;
+const FULL_PROGRESS: u64 = 1000;
 /// Each run goes on without the user until it has recovered, so that an outage counts in full.
 const LENGTH: RunLength = RunLength::UntilRecovered;
 
@@ -84,7 +87,7 @@ impl SlicedSearch {
     fn begin_run(&self) -> SlicedRun {
         let Some(search) = &self.search else {
             let Scenario { plan, seed, script, .. } = &self.own.scenario;
-            return SlicedRun::new(plan, *seed, script.end, LENGTH, patience(plan), BUDGET / 10);
+            return SlicedRun::new(plan, *seed, script.end, LENGTH, patience(plan), OWN_BUDGET);
         };
         let (plan, seed) = &self.wanted[self.results.len()];
         let runs_left = self.wanted.len() - self.results.len();
@@ -115,7 +118,7 @@ impl SlicedSearch {
             self.wanted = runs;
         }
         let runs_left = search.expected_runs().saturating_sub(self.results.len());
-        self.progress += (1000 - self.progress) / (runs_left as u64 + 1);
+        self.progress += (FULL_PROGRESS - self.progress) / (runs_left as u64 + 1);
         None
     }
 }
