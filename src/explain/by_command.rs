@@ -69,21 +69,29 @@ fn describe_second_master(w: &World, e: &Event, master: HostId) -> String {
 
 /// Returns a sentence for each `CLUSTER FAILOVER` that its replica gave up.
 pub(super) fn timeouts(w: &World) -> Vec<String> {
+    timeouts_of_replicas(w).into_iter().map(|e| describe_timeout(w, e)).collect()
+}
+
+fn timeouts_of_replicas(w: &World) -> Vec<&Event> {
     let mut asked: Vec<HostId> = Vec::new();
-    let mut remarks = Vec::new();
+    let mut timeouts = Vec::new();
     for e in &w.trace.events {
         match e.fact {
             Fact::ManualAccepted { .. } => asked.push(e.host),
             // The master has a timeout of its own.
             Fact::Promoted { .. } => asked.retain(|host| *host != e.host),
-            Fact::ManualTimedOut if asked.contains(&e.host) => remarks.push(tr!(
-                "At {}, CLUSTER FAILOVER on {} timed out.",
-                "在 {} 时，{} 上的 CLUSTER FAILOVER 超时。",
-                e.at.since(w.trace.time_zero()).rounded(),
-                w.names.host_name(e.host)
-            )),
+            Fact::ManualTimedOut if asked.contains(&e.host) => timeouts.push(e),
             _ => {}
         }
     }
-    remarks
+    timeouts
+}
+
+fn describe_timeout(w: &World, e: &Event) -> String {
+    tr!(
+        "At {}, CLUSTER FAILOVER on {} timed out.",
+        "在 {} 时，{} 上的 CLUSTER FAILOVER 超时。",
+        e.at.since(w.trace.time_zero()).rounded(),
+        w.names.host_name(e.host)
+    )
 }

@@ -5,7 +5,7 @@ use crate::base::{Dur, Histogram, tr};
 use crate::report::{bytes, counted, fine_percent, grouped};
 use crate::service::Span;
 use crate::service::syncs::{SyncCause, Syncs};
-use crate::trace::Fact;
+use crate::trace::{Fact, HostId};
 use crate::world::World;
 use crate::world::readings::{Period, Readings};
 
@@ -229,25 +229,36 @@ impl Experience {
 }
 
 fn longest_tool(w: &World) -> Option<(String, Span)> {
+    let mut tools = cluster_tool_runs(w);
+    tools.retain(|tool| matches!(tool.name, "reshard" | "rebalance" | "fix"));
+    let longest = tools.iter().max_by_key(|tool| (!tool.span.is_over, tool.span.length()))?;
+    Some((longest.name.into(), longest.span))
+}
+
+/// A run of `redis-cli --cluster` with the subcommand `name`.
+struct ClusterToolRun<'a> {
+    host: HostId,
+    name: &'a str,
+    span: Span,
+}
+
+fn cluster_tool_runs(w: &World) -> Vec<ClusterToolRun<'_>> {
     let mut tools = Vec::new();
     for event in &w.trace.events {
         match &event.fact {
             Fact::ToolStarted { line } => {
                 let name = line.split(' ').skip_while(|word| *word != "--cluster").nth(1);
                 let span = Span { from: event.at, to: w.now(), is_over: false };
-                tools.extend(name.map(|name| (event.host, name, span)));
+                tools.extend(name.map(|name| ClusterToolRun { host: event.host, name, span }));
             }
             Fact::ToolEnded { .. } => {
-                if let Some((.., span)) = tools.iter_mut().rfind(|(host, ..)| *host == event.host) {
-                    span.to = event.at;
-                    span.is_over = true;
+                if let Some(tool) = tools.iter_mut().rfind(|tool| tool.host == event.host) {
+                    tool.span.to = event.at;
+                    tool.span.is_over = true;
                 }
             }
             _ => {}
         }
     }
-    tools.retain(|(_, name, _)| ["reshard", "rebalance", "fix"].contains(name));
-    let (_, name, span) =
-        tools.into_iter().max_by_key(|(.., span)| (!span.is_over, span.length()))?;
-    Some((name.into(), span))
+    tools
 }

@@ -58,7 +58,7 @@ pub(super) fn lost_writes(w: &World, book: &Book, recaps: &[&Recap]) -> Vec<Lost
     let mut all: Vec<LostWrites> = Vec::new();
     for (loss, count) in losses {
         let (lag, behind_lag) = lag(w, &syncs, loss);
-        let triggers = trigger(w, recaps, loss, !behind_lag.is_empty());
+        let triggers = trigger(w, recaps, loss, &behind_lag);
         let mut blame = triggers.clone();
         blame.add(behind_lag.clone());
         // A fault that both holds the writes back and ends the master's term needs no other.
@@ -88,12 +88,7 @@ fn lag(w: &World, syncs: &Syncs, loss: Loss) -> (Option<Lag>, Blame) {
     };
     let at = loss.last_ack;
     let mut blame = blame::broken_replication(w, master, successor, at);
-    let mut lag = blame.faults(w).find_map(|fault| match fault.kind {
-        FaultKind::Cut => Some(Lag::CutOff),
-        FaultKind::Delay => Some(Lag::SlowLink),
-        _ if w.stances.at(successor, at)?.1.role == Role::Down => Some(Lag::Down),
-        kind => kind.freezes_process().then_some(Lag::Frozen),
-    });
+    let mut lag = blame.faults(w).find_map(|fault| lag_through(w, fault.kind, successor, at));
     if had_restarted {
         blame.add(blame::last_stop(w, successor, loss.at));
     }
@@ -107,13 +102,28 @@ fn lag(w: &World, syncs: &Syncs, loss: Loss) -> (Option<Lag>, Blame) {
     (lag, blame)
 }
 
+fn lag_through(w: &World, fault: FaultKind, replica: HostId, at: SimTime) -> Option<Lag> {
+    match fault {
+        FaultKind::Cut => Some(Lag::CutOff),
+        FaultKind::Delay => Some(Lag::SlowLink),
+        _ => {
+            let (_, stance) = w.stances.at(replica, at)?;
+            if stance.role == Role::Down {
+                Some(Lag::Down)
+            } else {
+                fault.freezes_process().then_some(Lag::Frozen)
+            }
+        }
+    }
+}
+
 /// Returns what made the node that had the writes lose its place or its data.
-fn trigger(w: &World, recaps: &[&Recap], loss: Loss, has_lagged: bool) -> Blame {
+fn trigger(w: &World, recaps: &[&Recap], loss: Loss, behind_lag: &Blame) -> Blame {
     match loss.course {
         LossCourse::Unreplicated { master, successor, .. } => {
             let mut blame = replacement(w, recaps, master, successor, loss.at);
             // A replica that keeps up would lose next to nothing through the master's fault alone.
-            if has_lagged || blame.is_empty() {
+            if !behind_lag.is_empty() || blame.is_empty() {
                 blame.add(blame::incapacity(w, master, loss.at));
             }
             blame
@@ -127,22 +137,23 @@ fn trigger(w: &World, recaps: &[&Recap], loss: Loss, has_lagged: bool) -> Blame 
             blame.add(Blame::of(later.faults(w).filter(|fault| !has_lasting || lasts(fault))));
             blame
         }
-        LossCourse::Restart { master } => {
-            let is_wipe = |it: &&Entry| it.kind == FaultKind::EmptyDisk && it.node == Some(master);
-            let wipes = Blame::of(w.journal.during(loss.last_ack, loss.at).filter(is_wipe));
-            let mut blame =
-                if wipes.is_empty() { blame::last_stop(w, master, loss.at) } else { wipes };
-            // What an isolated master acknowledges would be lost without the restart, too.
-            let isolation = w.isolating_faults(master, loss.last_ack).into_iter();
-            let dooms = |it: &&Entry| it.kind == FaultKind::Cut && blame::outlasts_timeout(w, it);
-            blame.add(Blame::of(isolation.filter(dooms)));
-            blame
-        }
+        LossCourse::Restart { master } => behind_restart(w, master, loss),
         LossCourse::Other if matches!(loss.cause, Cause::Overtaken | Cause::Unexplained) => {
             Blame::default()
         }
         LossCourse::Stray { .. } | LossCourse::Other => blame::last_command(w, loss.at),
     }
+}
+
+fn behind_restart(w: &World, master: HostId, loss: Loss) -> Blame {
+    let is_wipe = |it: &&Entry| it.kind == FaultKind::EmptyDisk && it.node == Some(master);
+    let wipes = Blame::of(w.journal.during(loss.last_ack, loss.at).filter(is_wipe));
+    let mut blame = if wipes.is_empty() { blame::last_stop(w, master, loss.at) } else { wipes };
+    // What an isolated master acknowledges would be lost without the restart, too.
+    let isolation = w.isolating_faults(master, loss.last_ack).into_iter();
+    let dooms = |it: &&Entry| it.kind == FaultKind::Cut && blame::outlasts_timeout(w, it);
+    blame.add(Blame::of(isolation.filter(dooms)));
+    blame
 }
 
 /// Returns the pauses and partitions that kept a replaced master from learning of its successor.

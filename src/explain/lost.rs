@@ -1,5 +1,6 @@
 //! Finds out why no replica has replaced a lost master in a simulated world.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::copies::{self, Relation};
@@ -10,40 +11,6 @@ use crate::redis::{Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId}
 use crate::slot::{SLOTS, SlotSet};
 use crate::trace::{HostId, NodeId};
 use crate::world::World;
-
-/// A view of the world's current state, for querying which nodes are running and which can reach
-/// each other.
-#[derive(Clone, Copy)]
-struct Connectivity<'a> {
-    w: &'a World,
-}
-
-impl Connectivity<'_> {
-    fn is_running(self, h: HostId) -> bool {
-        self.w.hosts[h].is_active()
-    }
-
-    fn is_cut(self, a: HostId, b: HostId) -> bool {
-        self.w.net.is_cut(a, b) || self.w.net.is_cut(b, a)
-    }
-
-    /// Returns the host for a node table entry. `None` if that host has since changed its node id.
-    fn host(self, row: &Row) -> Option<HostId> {
-        self.w.names.owner(row.id).filter(|&h| self.w.node_id(h) == Some(row.id))
-    }
-
-    /// Returns whether `from` knows the current address of `to`.
-    fn can_find(self, from: HostId, to: HostId) -> bool {
-        let endpoint = |bus: &Bus| Some(bus.row(bus.find(self.w.node_id(to)?)?).endpoint);
-        let at = self.w.bus(from).and_then(endpoint).map(|at| self.w.names.endpoint_of(at));
-        at.and_then(|at| self.w.host_at(Addr { ip: at.ip?, port: at.port })) == Some(to)
-    }
-
-    /// Returns whether two nodes can connect. Only one of them needs to know the other's address.
-    fn can_talk(self, a: HostId, b: HostId) -> bool {
-        a == b || !self.is_cut(a, b) && (self.can_find(a, b) || self.can_find(b, a))
-    }
-}
 
 /// Returns what the nodes know about a master when the run ends. `None` if the master is running
 /// and needs no replacement. `node` is `None` for a master outside a cluster.
@@ -132,7 +99,8 @@ impl<'a> Electorate<'a> {
             return None;
         }
         let connectivity = self.connectivity;
-        let is_cut = |other: HostId| other != master && connectivity.is_cut(other, master);
+        let is_cut =
+            |other: HostId| other != master && connectivity.w.is_cut_between(other, master);
         let cut = self.hosts.iter().filter(|&&voter| is_cut(voter)).count();
         if !self.is_majority(self.size - cut) {
             return Some(MasterState::CutOff);
@@ -220,26 +188,13 @@ pub(crate) fn is_outnumbered(w: &World, node: HostId) -> bool {
 /// Returns the masters that own slots when the run ends, and the slots without an owner. If several
 /// masters claim a slot, the one with the highest configEpoch owns it.
 pub(crate) fn last_owners(w: &World) -> (Vec<(HostId, NodeId)>, SlotSet) {
-    let connectivity = Connectivity { w };
-    let mut newest: BTreeMap<NodeId, (u64, ClaimId)> = BTreeMap::new();
-    for bus in w.node_hosts().filter_map(|h| w.bus(h)) {
-        // A running node is the authority on its own slots, so ignore what other nodes believe
-        // about it.
-        let is_told = |row: &Row| {
-            row.id == bus.me().id || connectivity.host(row).is_none_or(|h| w.bus(h).is_none())
-        };
-        for row in bus.in_order().filter(|row| row.may_vote() && is_told(row)) {
-            let known = newest.entry(row.id).or_default();
-            *known = (*known).max((row.config_epoch, row.slots));
-        }
-    }
-    let mut claims: Vec<(NodeId, (u64, ClaimId))> = newest.into_iter().collect();
-    claims.sort_by_key(|(_, (epoch, _))| std::cmp::Reverse(*epoch));
+    let mut claims = Vec::from_iter(newest_claims(w));
+    claims.sort_by_key(|(_, claim)| Reverse(claim.epoch));
     let mut free = SlotSet::from_range(0..=SLOTS - 1);
     let mut owners = Vec::new();
-    for (node, (_, claim)) in claims {
+    for (node, claim) in claims {
         let mut won = free.clone();
-        won.keep_all(w.names.slots(claim));
+        won.keep_all(w.names.slots(claim.slots));
         free.remove_all(&won);
         if !won.is_empty()
             && let Some(host) = w.names.owner(node)
@@ -249,4 +204,58 @@ pub(crate) fn last_owners(w: &World) -> (Vec<(HostId, NodeId)>, SlotSet) {
     }
     owners.sort_unstable();
     (owners, free)
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct EpochClaim {
+    epoch: u64,
+    slots: ClaimId,
+}
+
+/// Returns the newest claim of each master that any running node knows.
+fn newest_claims(w: &World) -> BTreeMap<NodeId, EpochClaim> {
+    let connectivity = Connectivity { w };
+    let mut newest: BTreeMap<NodeId, EpochClaim> = BTreeMap::new();
+    for bus in w.node_hosts().filter_map(|h| w.bus(h)) {
+        // A running node is the authority on its own slots, so ignore what other nodes believe
+        // about it.
+        let is_credible = |row: &Row| {
+            row.id == bus.me().id || connectivity.host(row).is_none_or(|h| w.bus(h).is_none())
+        };
+        for row in bus.in_order().filter(|row| row.may_vote() && is_credible(row)) {
+            let known = newest.entry(row.id).or_default();
+            *known = (*known).max(EpochClaim { epoch: row.config_epoch, slots: row.slots });
+        }
+    }
+    newest
+}
+
+/// A view of the world's current state, for querying which nodes are running and which can reach
+/// each other.
+#[derive(Clone, Copy)]
+struct Connectivity<'a> {
+    w: &'a World,
+}
+
+impl Connectivity<'_> {
+    fn is_running(self, h: HostId) -> bool {
+        self.w.hosts[h].is_active()
+    }
+
+    /// Returns the host for a node table entry. `None` if that host has since changed its node id.
+    fn host(self, row: &Row) -> Option<HostId> {
+        self.w.names.owner(row.id).filter(|&h| self.w.node_id(h) == Some(row.id))
+    }
+
+    /// Returns whether `from` knows the current address of `to`.
+    fn can_find(self, from: HostId, to: HostId) -> bool {
+        let endpoint = |bus: &Bus| Some(bus.row(bus.find(self.w.node_id(to)?)?).endpoint);
+        let at = self.w.bus(from).and_then(endpoint).map(|at| self.w.names.endpoint_of(at));
+        at.and_then(|at| self.w.host_at(Addr { ip: at.ip?, port: at.port })) == Some(to)
+    }
+
+    /// Returns whether two nodes can connect. Only one of them needs to know the other's address.
+    fn can_talk(self, a: HostId, b: HostId) -> bool {
+        a == b || !self.w.is_cut_between(a, b) && (self.can_find(a, b) || self.can_find(b, a))
+    }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use super::{Failover, LoserWhy, story::TraceStory};
+use super::{Ballot, Failover, LoserWhy, story::TraceStory};
 use crate::base::{Dur, SimTime};
 use crate::trace::{CantFailover, Event, Fact, HostId};
 
@@ -83,30 +83,11 @@ pub(super) fn mechanisms(
     failover: &Failover,
     to: SimTime,
 ) -> Vec<Mechanism> {
-    let mut out = election_mechanisms(failover);
-    let victim = failover.victim_node;
-    let declared = |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == victim);
-    let first = story.events(failover.injected_at, to).find(declared).map(|e| e.host);
-    if let Some(host) = first
-        && !story.is_master(host, failover.injected_at)
-    {
-        out.push(Mechanism::FailByReplica { host });
-    }
+    let mut out = simultaneous_elections(&failover.ballots);
+    out.extend(retries(&failover.ballots));
+    out.extend(fail_by_replica(story, failover, to));
     out.extend(blips(story, failover, to));
-    for (_, e) in story.between(failover.injected_at, to) {
-        match e.fact {
-            Fact::RankUpdated { rank, added_ms } if added_ms > 0 => {
-                out.push(Mechanism::RankUpdated { host: e.host, rank, added_ms });
-            }
-            Fact::MigratingTo { master } => {
-                out.push(Mechanism::Migration {
-                    host: e.host,
-                    to: story.owner(master).unwrap_or(e.host),
-                });
-            }
-            _ => {}
-        }
-    }
+    out.extend(story.events(failover.injected_at, to).filter_map(|e| recorded_in(story, e)));
     let stale =
         failover.losers.iter().filter(|l| l.why == LoserWhy::Refused(CantFailover::DataAge));
     out.extend(stale.map(|l| Mechanism::StaleReplica { host: l.host }));
@@ -114,44 +95,69 @@ pub(super) fn mechanisms(
     out
 }
 
-fn election_mechanisms(failover: &Failover) -> Vec<Mechanism> {
+fn simultaneous_elections(mut ballots: &[Ballot]) -> Vec<Mechanism> {
     let mut out = Vec::new();
-    let mut rest = &failover.ballots[..];
-    while let Some(first) = rest.first() {
-        let near = rest
-            .iter()
-            .take_while(|ballot| ballot.started.since(first.started) <= SIMULTANEOUS_WITHIN)
-            .count();
-        let (group, later) = rest.split_at(near);
-        let candidates = group.iter().map(|ballot| ballot.candidate).collect();
-        let apart = group[near - 1].started.since(first.started);
-        match near {
-            1 => {}
-            _ if group.iter().any(|ballot| ballot.won) => {
-                out.push(Mechanism::Contested { candidates, apart })
-            }
-            _ => out.push(Mechanism::SplitVote { candidates, apart }),
-        }
-        rest = later;
-    }
-    let mut last: BTreeMap<HostId, SimTime> = BTreeMap::new();
-    for ballot in &failover.ballots {
-        if let Some(before) = last.insert(ballot.candidate, ballot.started) {
-            out.push(Mechanism::Retry {
-                host: ballot.candidate,
-                waited: ballot.started.since(before),
+    while let Some(first) = ballots.first() {
+        let is_near = |it: &&Ballot| it.started.since(first.started) <= SIMULTANEOUS_WITHIN;
+        let (group, later) = ballots.split_at(ballots.iter().take_while(is_near).count());
+        if let [_, .., last] = group {
+            let candidates = group.iter().map(|ballot| ballot.candidate).collect();
+            let apart = last.started.since(first.started);
+            out.push(if group.iter().any(|ballot| ballot.won) {
+                Mechanism::Contested { candidates, apart }
+            } else {
+                Mechanism::SplitVote { candidates, apart }
             });
+        }
+        ballots = later;
+    }
+    out
+}
+
+fn retries(ballots: &[Ballot]) -> Vec<Mechanism> {
+    let mut out = Vec::new();
+    let mut last_start: BTreeMap<HostId, SimTime> = BTreeMap::new();
+    for &Ballot { candidate, started, .. } in ballots {
+        if let Some(before) = last_start.insert(candidate, started) {
+            out.push(Mechanism::Retry { host: candidate, waited: started.since(before) });
         }
     }
     out
 }
 
+fn fail_by_replica(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Option<Mechanism> {
+    let victim = failover.victim_node;
+    let declares = |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == victim);
+    let host = story.events(failover.injected_at, to).find(declares)?.host;
+    (!story.is_master(host, failover.injected_at)).then_some(Mechanism::FailByReplica { host })
+}
+
+/// Returns the mechanism that one event shows by itself.
+fn recorded_in(story: TraceStory<'_>, event: &Event) -> Option<Mechanism> {
+    let host = event.host;
+    match event.fact {
+        Fact::RankUpdated { rank, added_ms } if added_ms > 0 => {
+            Some(Mechanism::RankUpdated { host, rank, added_ms })
+        }
+        Fact::MigratingTo { master } => {
+            Some(Mechanism::Migration { host, to: story.owner(master).unwrap_or(host) })
+        }
+        _ => None,
+    }
+}
+
+/// A change of a node's `cluster_state`.
+enum StateChange {
+    Ok(SimTime),
+    Fail(SimTime),
+}
+
 fn blips(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Vec<Mechanism> {
-    let mut changes: BTreeMap<HostId, Vec<(SimTime, bool)>> = BTreeMap::new();
-    for (_, e) in story.between(failover.injected_at, to).filter(|(_, e)| e.host != failover.victim)
-    {
+    let mut changes: BTreeMap<HostId, Vec<StateChange>> = BTreeMap::new();
+    for e in story.events(failover.injected_at, to).filter(|e| e.host != failover.victim) {
         if let Fact::StateChanged { ok } = e.fact {
-            changes.entry(e.host).or_default().push((e.at, ok));
+            let change = if ok { StateChange::Ok(e.at) } else { StateChange::Fail(e.at) };
+            changes.entry(e.host).or_default().push(change);
         }
     }
     let won = failover.times.won.unwrap_or(SimTime::MAX);
@@ -162,8 +168,7 @@ fn blips(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Vec<Mechani
         if let Some(length) = first_blip_after(&list, won) {
             longest = longest.max(length);
             uncovered.push(host);
-        } else if list.windows(3).any(|states| matches!(states, [(_, true), (_, false), (_, true)]))
-        {
+        } else if list.windows(3).any(is_relapse) {
             flapped.push(host);
         }
     }
@@ -178,13 +183,19 @@ fn blips(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Vec<Mechani
 }
 
 /// Returns the length of the first brief `fail` among a node's changes of `cluster_state`.
-fn first_blip_after(changes: &[(SimTime, bool)], won: SimTime) -> Option<Dur> {
+fn first_blip_after(changes: &[StateChange], won: SimTime) -> Option<Dur> {
     changes.windows(2).find_map(|pair| match *pair {
-        [(down, false), (up, true)] if down > won && up.since(down) < MAX_BLIP => {
+        [StateChange::Fail(down), StateChange::Ok(up)]
+            if down > won && up.since(down) < MAX_BLIP =>
+        {
             Some(up.since(down))
         }
         _ => None,
     })
+}
+
+fn is_relapse(changes: &[StateChange]) -> bool {
+    matches!(changes, [StateChange::Ok(_), StateChange::Fail(_), StateChange::Ok(_)])
 }
 
 fn delayed_ack(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Option<Mechanism> {

@@ -41,6 +41,7 @@ mod mechanism;
 mod membership;
 pub(crate) mod obstacle;
 pub(crate) mod outage;
+mod phase_table;
 mod promotions;
 mod reach;
 pub(crate) mod recap;

@@ -19,6 +19,8 @@ use crate::world::journal::Entry;
 
 /// The number of reasons that the story of an outage names.
 const MAX_REASONS: usize = 3;
+/// A client was spared if its part of an outage was shorter by more than this.
+const SPARED_MARGIN: Dur = Dur::secs(1);
 
 /// Says how long writes were down. `None` if they never were.
 pub(crate) fn outages_sentence(account: &Account) -> Option<String> {
@@ -59,6 +61,20 @@ pub(crate) fn second_master_sentence(
     account: &Account,
     losses: &[LostWrites],
 ) -> Option<String> {
+    let (masters, total) = second_masters(account, losses);
+    if masters.is_empty() {
+        return None;
+    }
+    let masters = names(w, &masters);
+    let total = total.readable();
+    Some(tr!(
+        "{masters} took writes as a second master for {total}.",
+        "{masters} 作为第二个主节点接受写入 {total}。"
+    ))
+}
+
+/// Returns the masters that took lost writes beside another master, and for how long in all.
+fn second_masters(account: &Account, losses: &[LostWrites]) -> (BTreeSet<HostId>, Dur) {
     let mut masters = BTreeSet::new();
     let mut total = Dur::ZERO;
     for time in account.splits() {
@@ -75,15 +91,7 @@ pub(crate) fn second_master_sentence(
         }
         total += longest;
     }
-    if masters.is_empty() {
-        return None;
-    }
-    let masters = names(w, &masters);
-    let total = total.readable();
-    Some(tr!(
-        "{masters} took writes as a second master for {total}.",
-        "{masters} 作为第二个主节点接受写入 {total}。"
-    ))
+    (masters, total)
 }
 
 /// Says for how long clients could have written to two masters, for runs whose writes are not
@@ -133,19 +141,7 @@ pub(crate) fn describe_setback(stuck: &StuckClient) -> String {
 
 /// Says for which clients an outage was much shorter than for the others, if it was for any.
 pub(crate) fn spared_sentence(w: &World, outage: &Outage) -> Option<String> {
-    let mut hit = Vec::new();
-    let mut spared = Vec::new();
-    let mut longest = Dur::ZERO;
-    for client in &w.plan.clients {
-        let span = w.host(&client.name).and_then(|host| outage.clients.get(&host));
-        let length = span.map_or(Dur::ZERO, |span| span.length());
-        if length + Dur::secs(1) < outage.span.length() {
-            spared.push(&client.name);
-            longest = longest.max(length);
-        } else {
-            hit.push(&client.name);
-        }
-    }
+    let ClientImpact { hit, spared, longest_spared: longest } = ClientImpact::of(w, outage);
     if hit.is_empty() || spared.is_empty() {
         return None;
     }
@@ -163,6 +159,32 @@ pub(crate) fn spared_sentence(w: &World, outage: &Outage) -> Option<String> {
         "The outage lasted {whole} for {hit}, and {longest} for {spared}.",
         "对 {hit} 来说不可用时间有 {whole}，对 {spared} 来说只有 {longest}。"
     ))
+}
+
+/// The names of the clients, by how much of an outage they have suffered.
+struct ClientImpact<'a> {
+    hit: Vec<&'a String>,
+    spared: Vec<&'a String>,
+    longest_spared: Dur,
+}
+
+impl<'a> ClientImpact<'a> {
+    fn of(w: &'a World, outage: &Outage) -> ClientImpact<'a> {
+        let mut hit = Vec::new();
+        let mut spared = Vec::new();
+        let mut longest_spared = Dur::ZERO;
+        for client in &w.plan.clients {
+            let span = w.host(&client.name).and_then(|host| outage.clients.get(&host));
+            let length = span.map_or(Dur::ZERO, |span| span.length());
+            if length + SPARED_MARGIN < outage.span.length() {
+                spared.push(&client.name);
+                longest_spared = longest_spared.max(length);
+            } else {
+                hit.push(&client.name);
+            }
+        }
+        ClientImpact { hit, spared, longest_spared }
+    }
 }
 
 /// Says what caused an outage, and which of the `failovers` took place in it.
@@ -297,10 +319,6 @@ fn describe_backdrop(w: &World, backdrop: Backdrop, masters: &[HostId]) -> Strin
 fn describe_reason(w: &World, reason: Reason, masters: &[HostId]) -> String {
     let was = if masters.len() == 1 { "was" } else { "were" };
     let masters = names(w, masters);
-    let code = match reason {
-        Reason::Refuses(refusal) => refusal.code().unwrap_or_default(),
-        _ => "",
-    };
     match reason {
         Reason::Down => tr!("{masters} {was} down", "{masters} 下线"),
         Reason::Frozen => tr!("{masters} {was} frozen", "{masters} 被暂停"),
@@ -315,33 +333,41 @@ fn describe_reason(w: &World, reason: Reason, masters: &[HostId]) -> String {
             "{masters} sent new keys to a node that did not take them",
             "{masters} 把新的键转给了不接收它们的节点"
         ),
-        Reason::Refuses(Refusal::Other) => {
+        Reason::Refuses(refusal) => describe_refusal(refusal, &masters, was),
+        Reason::Unannounced => {
+            tr!("no sentinel in reach named {masters}", "连得上的哨兵都没有指向 {masters}")
+        }
+    }
+}
+
+/// `was` is the form of the English verb that suits `masters`.
+fn describe_refusal(refusal: Refusal, masters: &str, was: &str) -> String {
+    let code = refusal.code().unwrap_or_default();
+    match refusal {
+        Refusal::Other => {
             tr!("{masters} replied with errors", "{masters} 返回错误")
         }
-        Reason::Refuses(Refusal::OutOfMemory) => {
+        Refusal::OutOfMemory => {
             tr!("{masters} {was} at maxmemory ({code})", "{masters} 的内存达到 maxmemory（{code}）")
         }
-        Reason::Refuses(Refusal::DiskError) => {
+        Refusal::DiskError => {
             tr!(
                 "{masters} could not save to disk ({code})",
                 "{masters} 的数据存不到磁盘上（{code}）"
             )
         }
-        Reason::Refuses(Refusal::TooFewReplicas) => tr!(
+        Refusal::TooFewReplicas => tr!(
             "{masters} had fewer replicas than min-replicas-to-write ({code})",
             "{masters} 的从节点少于 min-replicas-to-write（{code}）"
         ),
-        Reason::Refuses(Refusal::Loading) => {
+        Refusal::Loading => {
             tr!("{masters} {was} loading data ({code})", "{masters} 在加载数据（{code}）")
         }
-        Reason::Refuses(Refusal::ClusterDown) => {
+        Refusal::ClusterDown => {
             tr!(
                 "{masters} considered the cluster down ({code})",
                 "{masters} 认为集群不可用（{code}）"
             )
-        }
-        Reason::Unannounced => {
-            tr!("no sentinel in reach named {masters}", "连得上的哨兵都没有指向 {masters}")
         }
     }
 }

@@ -1,6 +1,5 @@
 //! Which nodes run and reach each other, in a world or under an assumption about it.
 
-use crate::trace::HostId;
 use crate::world::{World, plan::NodeSpec};
 
 /// Nodes are given by name, because a sentinel may know some that the world does not have.
@@ -26,7 +25,7 @@ impl NodeReach<'_> {
             NodeReach::Ideal => true,
             NodeReach::Actual(w) => {
                 let (Some(a), Some(b)) = (w.host(a), w.host(b)) else { return false };
-                w.hosts[a].is_active() && w.hosts[b].is_active() && !is_cut(w, a, b)
+                w.hosts[a].is_active() && w.hosts[b].is_active() && !w.is_cut_between(a, b)
             }
             NodeReach::AfterLoss { w, machines } => {
                 let actual = NodeReach::Actual(w);
@@ -38,11 +37,6 @@ impl NodeReach<'_> {
             }
         }
     }
-}
-
-/// Returns whether the network between two hosts is cut in either direction.
-pub(super) fn is_cut(w: &World, a: HostId, b: HostId) -> bool {
-    w.net.is_cut(a, b) || w.net.is_cut(b, a)
 }
 
 /// Returns the machine that the plan puts a node on. By default, each node has its own.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::story::{TraceStory, marked_as_failed};
-use super::{Failover, recap::Recap};
+use super::{Ballot, Failover, recap::Recap};
 use crate::base::{Dur, SimTime, tr};
 use crate::trace::phase::{Milestones, Phase};
 use crate::trace::{Event, Fact, FailoverKind, HostId};
@@ -21,29 +21,7 @@ pub(super) fn recap(story: TraceStory<'_>, failover: &Failover) -> Recap {
         FailoverKind::Manual | FailoverKind::Forced => describe_handover(),
         FailoverKind::Takeover => BTreeMap::new(),
     };
-    let winner = failover.winner.map(name).unwrap_or_default();
-    let votes = match won {
-        Some(ballot) if ballot.needed > 0 => tr!(
-            "{} votes for {winner}, {} needed",
-            "{winner} 得到 {} 票，需要 {} 票",
-            ballot.received,
-            ballot.needed
-        ),
-        // Real logs don't record how many votes were needed.
-        _ => {
-            tr!("{} votes for {winner}", "{winner} 得到 {} 票", won.map_or(0, |b| b.granted.len()))
-        }
-    };
-    let serves = tr!("{winner} starts to serve the slots", "{winner} 开始服务这些槽");
-    let spreads = tr!(
-        "until the last running node knows who serves the slots",
-        "直到最后一个运行中的节点知道这些槽由谁负责"
-    );
-    reasons.extend([
-        (Phase::Votes, votes),
-        (Phase::FirstWrite, serves),
-        (Phase::Propagation, spreads),
-    ]);
+    reasons.extend(describe_promotion(&failover.winner.map(name).unwrap_or_default(), won));
     let first_write = failover.winner.zip(failover.times.slots_served);
     Recap {
         milestones: milestones(story, failover),
@@ -254,5 +232,31 @@ fn describe_handover() -> BTreeMap<Phase, String> {
         (Phase::Offset, offset),
         (Phase::CatchUp, catch_up),
         (Phase::Start, tr!("until it asks for votes", "直到它请求投票")),
+    ])
+}
+
+/// Describes the phases from the election on. `won` is the ballot that the winner won.
+fn describe_promotion(winner: &str, won: Option<&Ballot>) -> BTreeMap<Phase, String> {
+    let votes = match won {
+        Some(ballot) if ballot.needed > 0 => tr!(
+            "{} votes for {winner}, {} needed",
+            "{winner} 得到 {} 票，需要 {} 票",
+            ballot.received,
+            ballot.needed
+        ),
+        // Real logs don't record how many votes were needed.
+        _ => {
+            tr!("{} votes for {winner}", "{winner} 得到 {} 票", won.map_or(0, |b| b.granted.len()))
+        }
+    };
+    let serves = tr!("{winner} starts to serve the slots", "{winner} 开始服务这些槽");
+    let spreads = tr!(
+        "until the last running node knows who serves the slots",
+        "直到最后一个运行中的节点知道这些槽由谁负责"
+    );
+    BTreeMap::from([
+        (Phase::Votes, votes),
+        (Phase::FirstWrite, serves),
+        (Phase::Propagation, spreads),
     ])
 }

@@ -129,38 +129,6 @@ pub(crate) fn votes_needed(known: usize, quorum: usize) -> usize {
     majority(known).max(quorum)
 }
 
-/// Explains that these sentinels are in TILT, so they do not report a master as down.
-pub(crate) fn describe_tilt(names: &[&str]) -> String {
-    let who = listed(names);
-    if names.len() == 1 {
-        return tr!(
-            "{who} is in TILT: until it ends, a sentinel does not report a master as down",
-            "{who} 处于 TILT 模式：在它结束之前，哨兵不会报告主节点下线"
-        );
-    }
-    tr!(
-        "{who} are in TILT: until it ends, a sentinel does not report a master as down",
-        "{who} 处于 TILT 模式：在它结束之前，哨兵不会报告主节点下线"
-    )
-}
-
-/// Explains how a lost node's unresolvable host name causes TILT. `lookup` is how long a DNS lookup
-/// blocks a sentinel, if known.
-pub(crate) fn describe_slow_lookups(name: &str, lookup: Option<Dur>) -> String {
-    match lookup.map(Dur::rounded) {
-        Some(time) => tr!(
-            "{name} does not resolve any more. Each lookup blocks a sentinel for {time}, and more \
-             than 2 s cause TILT",
-            "{name} 已无法解析。每次查询都会让哨兵阻塞 {time}，而阻塞超过 2 s 就会进入 TILT 模式"
-        ),
-        None => tr!(
-            "{name} does not resolve any more. Each lookup blocks a sentinel, and more than 2 s \
-             cause TILT",
-            "{name} 已无法解析。每次查询都会让哨兵阻塞，而阻塞超过 2 s 就会进入 TILT 模式"
-        ),
-    }
-}
-
 impl MonitoredMaster {
     /// Returns the potential attempt by the sentinel that is best placed to lead a failover.
     pub(super) fn best_prospect(&self, reach: NodeReach<'_>) -> Option<Prospect<'_>> {
@@ -207,4 +175,31 @@ impl MonitoredMaster {
 /// Sentinels with the same id count as one.
 fn distinct_ids<'a>(sentinels: impl Iterator<Item = &'a SentinelKnowledge>) -> usize {
     BTreeSet::from_iter(sentinels.map(|sentinel| &sentinel.myid)).len()
+}
+
+/// Explains that these sentinels are in TILT, so they do not report a master as down.
+pub(crate) fn describe_tilt(names: &[&str]) -> String {
+    let who = listed(names);
+    let is = if names.len() == 1 { "is" } else { "are" };
+    tr!(
+        "{who} {is} in TILT: until it ends, a sentinel does not report a master as down",
+        "{who} 处于 TILT 模式：在它结束之前，哨兵不会报告主节点下线"
+    )
+}
+
+/// Explains how a lost node's unresolvable host name causes TILT. `lookup` is how long a DNS lookup
+/// blocks a sentinel, if known.
+pub(crate) fn describe_slow_lookups(name: &str, lookup: Option<Dur>) -> String {
+    match lookup.map(Dur::rounded) {
+        Some(time) => tr!(
+            "{name} does not resolve any more. Each lookup blocks a sentinel for {time}, and more \
+             than 2 s cause TILT",
+            "{name} 已无法解析。每次查询都会让哨兵阻塞 {time}，而阻塞超过 2 s 就会进入 TILT 模式"
+        ),
+        None => tr!(
+            "{name} does not resolve any more. Each lookup blocks a sentinel, and more than 2 s \
+             cause TILT",
+            "{name} 已无法解析。每次查询都会让哨兵阻塞，而阻塞超过 2 s 就会进入 TILT 模式"
+        ),
+    }
 }

@@ -153,10 +153,6 @@ pub(super) fn describe_delay(rules: &Rules, node_timeout: u64, delay_ms: i64) ->
     )
 }
 
-fn list(hosts: &[HostId], names: &impl Names) -> String {
-    abbreviated_names(&hosts.iter().map(|h| names.host(*h)).collect::<Vec<_>>())
-}
-
 impl Mechanism {
     /// Describes the mechanism, assuming Redis 7.0 behaviour.
     pub fn text(&self, names: &impl Names) -> String {
@@ -296,6 +292,10 @@ impl LoserWhy {
         };
         text.get(lang).to_string()
     }
+}
+
+fn list(hosts: &[HostId], names: &impl Names) -> String {
+    abbreviated_names(&hosts.iter().map(|h| names.host(*h)).collect::<Vec<_>>())
 }
 
 #[cfg(test)]

@@ -39,42 +39,6 @@ pub(in crate::explain) fn attempts_from(
         .collect()
 }
 
-/// Extracts the sentinel event from a trace event, if it is one.
-pub(super) fn sentinel_event(e: &Event) -> Option<&SentinelEvent> {
-    if let Fact::Sentinel(event) = &e.fact { Some(event) } else { None }
-}
-
-/// Returns the sentinel's reasoning, if the event records any.
-pub(super) fn thought(e: &Event) -> Option<&SentinelThought> {
-    if let Fact::SentinelThought(thought) = &e.fact { Some(thought) } else { None }
-}
-
-/// Returns the epoch that a sentinel event announces.
-pub(super) fn epoch_of(logged: &SentinelEvent) -> Option<u64> {
-    if let Detail::Epoch(epoch) = logged.detail { Some(epoch) } else { None }
-}
-
-pub(super) fn monitors_group(node: &NodeSpec, group: &str) -> bool {
-    node.sentinel.iter().flat_map(|s| &s.masters).any(|m| m.name == group)
-}
-
-/// Returns the data node that has an address, or had it before it moved.
-pub(super) fn node_at(story: TraceStory<'_>, at: Place) -> Option<HostId> {
-    let found =
-        story.plan.nodes.iter().position(|n| n.sentinel.is_none() && n.listens_at(at.into()));
-    let had_it = |&host: &HostId| {
-        let node = story.plan.nodes.get(host.index());
-        node.is_some_and(|node| node.sentinel.is_none() && node.conf.port == at.port)
-    };
-    found.map(|i| HostId(i as u32)).or_else(|| story.names.former_hosts(at.address()).find(had_it))
-}
-
-/// Returns the name of the node at an address, or the address if there is none.
-pub(super) fn name_at(story: TraceStory<'_>, at: Place) -> String {
-    let name = node_at(story, at).map(|h| story.names.host_name(h).to_string());
-    name.unwrap_or_else(|| format!("{}:{}", at.address(), at.port))
-}
-
 /// The context needed to analyse one failover attempt.
 pub(super) struct AttemptContext<'a> {
     pub story: TraceStory<'a>,
@@ -206,7 +170,6 @@ struct AttemptCourse {
 }
 
 fn follow_attempt(story: TraceStory<'_>, id: FactId, by: HostId, group: &str) -> AttemptCourse {
-    use Kind::*;
     let mut steps: BTreeMap<Kind, SimTime> = BTreeMap::new();
     let mut chosen: Option<Place> = None;
     let began = story.time(id).unwrap_or(SimTime::ZERO);
@@ -219,28 +182,34 @@ fn follow_attempt(story: TraceStory<'_>, id: FactId, by: HostId, group: &str) ->
         else {
             continue;
         };
-        let over = match logged.event {
-            AbortNotElected => Some(Outcome::NotElected),
-            AbortNoGoodSlave => Some(Outcome::NoGoodSlave),
-            AbortSlaveTimeout | AbortMasterTimeout => Some(Outcome::SlaveTimeout),
-            ConfigUpdate => Some(Outcome::Superseded(
-                story.sentinel_name(logged.about.as_ref().map_or("", |a| &a.name)),
-            )),
-            Switch => {
-                Some(Outcome::Promoted(chosen.map_or_else(String::new, |at| name_at(story, at))))
-            }
-            Selected => {
-                chosen = logged.about.as_ref().map(|a| a.at);
-                None
-            }
-            _ => None,
-        };
+        if logged.event == Kind::Selected {
+            chosen = logged.about.as_ref().map(|replica| replica.at);
+        }
         steps.entry(logged.event).or_insert(e.at);
-        if let Some(outcome) = over {
+        if let Some(outcome) = outcome_of(story, logged, chosen) {
             return AttemptCourse { outcome, ended: e.at, steps, chosen };
         }
     }
     AttemptCourse { outcome: Outcome::Unfinished, ended: story.end(), steps, chosen }
+}
+
+/// Returns `None` unless the event ends an attempt.
+fn outcome_of(
+    story: TraceStory<'_>,
+    logged: &SentinelEvent,
+    chosen: Option<Place>,
+) -> Option<Outcome> {
+    Some(match logged.event {
+        Kind::AbortNotElected => Outcome::NotElected,
+        Kind::AbortNoGoodSlave => Outcome::NoGoodSlave,
+        Kind::AbortSlaveTimeout | Kind::AbortMasterTimeout => Outcome::SlaveTimeout,
+        Kind::ConfigUpdate => {
+            let id = logged.about.as_ref().map_or("", |sentinel| &sentinel.name);
+            Outcome::Superseded(story.sentinel_name(id))
+        }
+        Kind::Switch => Outcome::Promoted(chosen.map(|at| name_at(story, at)).unwrap_or_default()),
+        _ => return None,
+    })
 }
 
 fn replica_candidates(cx: &AttemptContext<'_>) -> Vec<Eligible> {
@@ -283,4 +252,40 @@ pub(super) fn ms_reported_as_replica(cx: &AttemptContext<'_>, by: HostId) -> Opt
     };
     let (why, for_ms) = cx.story.between(SimTime::ZERO, cx.began).rev().find_map(|(_, e)| of(e))?;
     (why == DownWhy::SaysReplica).then_some(for_ms)
+}
+
+/// Extracts the sentinel event from a trace event, if it is one.
+pub(super) fn sentinel_event(e: &Event) -> Option<&SentinelEvent> {
+    if let Fact::Sentinel(event) = &e.fact { Some(event) } else { None }
+}
+
+/// Returns the sentinel's reasoning, if the event records any.
+pub(super) fn thought(e: &Event) -> Option<&SentinelThought> {
+    if let Fact::SentinelThought(thought) = &e.fact { Some(thought) } else { None }
+}
+
+/// Returns the epoch that a sentinel event announces.
+pub(super) fn epoch_of(logged: &SentinelEvent) -> Option<u64> {
+    if let Detail::Epoch(epoch) = logged.detail { Some(epoch) } else { None }
+}
+
+pub(super) fn monitors_group(node: &NodeSpec, group: &str) -> bool {
+    node.sentinel.iter().flat_map(|s| &s.masters).any(|m| m.name == group)
+}
+
+/// Returns the data node that has an address, or had it before it moved.
+pub(super) fn node_at(story: TraceStory<'_>, at: Place) -> Option<HostId> {
+    let found =
+        story.plan.nodes.iter().position(|n| n.sentinel.is_none() && n.listens_at(at.into()));
+    let had_it = |&host: &HostId| {
+        let node = story.plan.nodes.get(host.index());
+        node.is_some_and(|node| node.sentinel.is_none() && node.conf.port == at.port)
+    };
+    found.map(|i| HostId(i as u32)).or_else(|| story.names.former_hosts(at.address()).find(had_it))
+}
+
+/// Returns the name of the node at an address, or the address if there is none.
+pub(super) fn name_at(story: TraceStory<'_>, at: Place) -> String {
+    let name = node_at(story, at).map(|h| story.names.host_name(h).to_string());
+    name.unwrap_or_else(|| format!("{}:{}", at.address(), at.port))
 }

@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::attempt::sentinel_event;
-use super::obstacle::obstacles;
-use crate::base::{Address, Id as _, SimTime, listed, tr};
-use crate::explain::reach::{NodeReach, is_cut};
-use crate::explain::summary::{Lost, stopped_at};
+use crate::base::{Address, Id as _, SimTime};
 use crate::explain::watch::{
     Drawback, KnownPeer, KnownReplica, MonitoredMaster, SentinelKnowledge, UnresolvedName,
 };
@@ -144,7 +141,7 @@ impl MonitorView<'_> {
         let node = w.host_at(replica);
         // While a replica is cut off from its master, its data only gets older.
         let is_cut_off =
-            node.zip(w.host_at(self.master_addr())).is_some_and(|(a, b)| is_cut(w, a, b));
+            node.zip(w.host_at(self.master_addr())).is_some_and(|(a, b)| w.is_cut_between(a, b));
         if (when == Horizon::Now || is_cut_off)
             && let Some(unfit) = self.why_ineligible(replica)
         {
@@ -195,46 +192,4 @@ fn addr(host: &str, port: u16) -> Addr {
 fn name_at(w: &World, host: &str, port: u16) -> String {
     let node = w.host_at(addr(host, port));
     node.map_or_else(|| format!("{host}:{port}"), |h| w.names.host_name(h).to_string())
-}
-
-/// Returns the monitored masters that are down and have not been replaced.
-pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
-    let reach = NodeReach::Actual(w);
-    let mut all = Vec::new();
-    for watch in monitored_masters(w, Horizon::Now).iter().filter(|watch| watch.is_down) {
-        let is_forced = watch.sentinels.iter().any(|s| s.is_forcing && reach.is_running(&s.name));
-        let obstacles = obstacles(watch, reach);
-        let mut causes = Vec::new();
-        if !is_forced && !obstacles.is_empty() {
-            causes.extend(describe_leavers(w, watch));
-            causes.extend(obstacles.iter().map(|obstacle| obstacle.describe(watch)));
-        }
-        let since = w.host(&watch.master).and_then(|host| stopped_at(w, host));
-        all.push(Lost { masters: vec![watch.master.clone()], since, causes });
-    }
-    all
-}
-
-/// Names the running sentinels that no longer monitor a master, if the others are too few.
-fn describe_leavers(w: &World, watch: &MonitoredMaster) -> Option<String> {
-    let mut leavers = Vec::new();
-    for (host, sentinel) in w.sentinels() {
-        let node = w.plan.nodes.get(host.index())?;
-        let mut monitored = node.sentinel.iter().flat_map(|conf| &conf.masters);
-        if monitored.any(|it| it.name == watch.group) && sentinel.group(&watch.group).is_none() {
-            leavers.push(node.name.as_str());
-        }
-    }
-    let running =
-        Vec::from_iter(watch.sentinels.iter().filter(|s| NodeReach::Actual(w).is_running(&s.name)));
-    if leavers.is_empty() || running.iter().any(|s| running.len() >= s.votes_needed()) {
-        return None;
-    }
-    let monitor = if leavers.len() == 1 { "monitors" } else { "monitor" };
-    Some(tr!(
-        "{} no longer {monitor} {}, which leaves too few sentinels",
-        "{} 不再监控 {}，剩下的哨兵不够",
-        listed(&leavers),
-        watch.master
-    ))
 }

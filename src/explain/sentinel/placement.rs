@@ -56,28 +56,28 @@ pub struct Row {
 impl Row {
     /// Summarises the result in a few words.
     pub fn verdict(&self) -> &'static str {
-        let verdict = match (self.detects && self.authorises, self.master_lost, self.replicas_left)
-        {
-            (_, true, 0) => localized(
+        let can_elect = self.detects && self.authorises;
+        let verdict = match self {
+            Row { master_lost: true, replicas_left: 0, .. } => localized(
                 "no failover: no replica can be promoted",
                 "无法故障转移：没有可提升的从节点",
             ),
-            (true, true, _) => localized("failover", "故障转移"),
-            (true, false, 0) => localized(
-                "the master keeps running, without a replica that could replace it",
-                "主节点继续运行，但没有能接替它的从节点",
-            ),
-            (true, false, _) => localized(
-                "the master keeps running, and a failover is possible",
-                "主节点继续运行，需要时也能故障转移",
-            ),
-            (false, true, _) => localized(
+            Row { master_lost: true, .. } if can_elect => localized("failover", "故障转移"),
+            Row { master_lost: true, .. } => localized(
                 "no failover: the sentinels cannot agree",
                 "无法故障转移：哨兵无法达成一致",
             ),
-            (false, false, _) => localized(
+            _ if !can_elect => localized(
                 "the master keeps running, but no failover is possible",
                 "主节点继续运行，但已无法故障转移",
+            ),
+            Row { replicas_left: 1.., .. } => localized(
+                "the master keeps running, and a failover is possible",
+                "主节点继续运行，需要时也能故障转移",
+            ),
+            Row { replicas_left: 0, .. } => localized(
+                "the master keeps running, without a replica that could replace it",
+                "主节点继续运行，但没有能接替它的从节点",
             ),
         };
         verdict.get(Lang::current())
@@ -99,11 +99,6 @@ pub(crate) fn placements_now(w: &World) -> Vec<Placement> {
     monitored_masters(w, Horizon::Later).iter().map(|watch| placement(w, watch)).collect()
 }
 
-/// Returns whether a configured address refers to the node.
-fn is_at(node: &NodeSpec, host: &str, port: u16) -> bool {
-    node.listens_at(Addr { ip: Address::parse(host), port })
-}
-
 /// Returns a `[sentinel, replica, replica's master]` triple for each sentinel that mistakenly
 /// monitors a replica.
 pub fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
@@ -120,49 +115,9 @@ pub fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
     out
 }
 
-/// Returns each host with the processes of this master that run on it.
-fn processes_by_host(w: &World, watch: &MonitoredMaster) -> Vec<(String, Vec<String>)> {
-    let replicas = watch.sentinels.iter().flat_map(|s| &s.replicas).map(|r| &r.name);
-    let sentinels = watch.sentinels.iter().map(|s| &s.name);
-    let mut hosts: Vec<(String, Vec<String>)> = Vec::new();
-    for name in [&watch.master].into_iter().chain(replicas).chain(sentinels) {
-        let Some(machine) = machine_of(w, name) else { continue };
-        match hosts.iter_mut().find(|(host, _)| host == machine) {
-            Some((_, all)) if all.contains(name) => {}
-            Some((_, all)) => all.push(name.clone()),
-            None => hosts.push((machine.to_string(), vec![name.clone()])),
-        }
-    }
-    hosts
-}
-
-fn effect_of_losing(w: &World, watch: &MonitoredMaster, lost: &[&str]) -> Row {
-    let reach = NodeReach::AfterLoss { w, machines: lost };
-    let best = watch.best_prospect(reach);
-    let is_unreachable = best.as_ref().is_some_and(|best| {
-        best.has_quorum() && !NodeReach::Actual(w).connects(&best.by.name, &watch.master)
-    });
-    let replicas_left = match &best {
-        Some(best) => best.eligible_replicas,
-        None => {
-            let counts = watch.sentinels.iter().map(|sentinel| {
-                sentinel
-                    .replicas
-                    .iter()
-                    .filter(|r| r.drawback.is_none() && reach.is_running(&r.name))
-                    .count()
-            });
-            counts.max().unwrap_or(0)
-        }
-    };
-    Row {
-        sentinels_left: watch.sentinels.iter().filter(|s| reach.is_running(&s.name)).count(),
-        detects: best.as_ref().is_some_and(Prospect::has_quorum),
-        authorises: best.as_ref().is_some_and(Prospect::has_majority),
-        master_lost: !reach.is_running(&watch.master) || is_unreachable,
-        replicas_left,
-        lost: lost.iter().map(|host| host.to_string()).collect(),
-    }
+/// Returns whether a configured address refers to the node.
+fn is_at(node: &NodeSpec, host: &str, port: u16) -> bool {
+    node.listens_at(Addr { ip: Address::parse(host), port })
 }
 
 fn placement(w: &World, watch: &MonitoredMaster) -> Placement {
@@ -190,17 +145,61 @@ fn placement(w: &World, watch: &MonitoredMaster) -> Placement {
     }
 }
 
+/// Returns each host with the processes of this master that run on it.
+fn processes_by_host(w: &World, watch: &MonitoredMaster) -> Vec<(String, Vec<String>)> {
+    let replicas = watch.sentinels.iter().flat_map(|s| &s.replicas).map(|r| &r.name);
+    let sentinels = watch.sentinels.iter().map(|s| &s.name);
+    let mut hosts: Vec<(String, Vec<String>)> = Vec::new();
+    for name in [&watch.master].into_iter().chain(replicas).chain(sentinels) {
+        let Some(machine) = machine_of(w, name) else { continue };
+        match hosts.iter_mut().find(|(host, _)| host == machine) {
+            Some((_, all)) if all.contains(name) => {}
+            Some((_, all)) => all.push(name.clone()),
+            None => hosts.push((machine.to_string(), vec![name.clone()])),
+        }
+    }
+    hosts
+}
+
+fn effect_of_losing(w: &World, watch: &MonitoredMaster, lost: &[&str]) -> Row {
+    let reach = NodeReach::AfterLoss { w, machines: lost };
+    let best = watch.best_prospect(reach);
+    let is_unreachable = best.as_ref().is_some_and(|best| {
+        best.has_quorum() && !NodeReach::Actual(w).connects(&best.by.name, &watch.master)
+    });
+    let replicas_left = match &best {
+        Some(best) => best.eligible_replicas,
+        None => watch.sentinels.iter().map(|it| fit_replicas(it, reach)).max().unwrap_or(0),
+    };
+    Row {
+        sentinels_left: watch.sentinels.iter().filter(|s| reach.is_running(&s.name)).count(),
+        detects: best.as_ref().is_some_and(Prospect::has_quorum),
+        authorises: best.as_ref().is_some_and(Prospect::has_majority),
+        master_lost: !reach.is_running(&watch.master) || is_unreachable,
+        replicas_left,
+        lost: lost.iter().map(|host| host.to_string()).collect(),
+    }
+}
+
+/// Counts the running replicas that a sentinel would promote.
+fn fit_replicas(sentinel: &SentinelKnowledge, reach: NodeReach<'_>) -> usize {
+    let running = sentinel.replicas.iter().filter(|replica| reach.is_running(&replica.name));
+    running.filter(|replica| replica.drawback.is_none()).count()
+}
+
 /// Returns every combination of `count` names.
 fn subsets<'a>(names: &[&'a str], count: usize) -> Vec<Vec<&'a str>> {
     if count == 0 {
         return vec![Vec::new()];
     }
-    let starting_at = |i: usize| {
-        subsets(&names[i + 1..], count - 1)
-            .into_iter()
-            .map(move |rest| [&names[i..=i], &rest].concat())
-    };
-    (0..names.len()).flat_map(starting_at).collect()
+    let mut all = Vec::new();
+    for (index, &first) in names.iter().enumerate() {
+        for mut subset in subsets(&names[index + 1..], count - 1) {
+            subset.insert(0, first);
+            all.push(subset);
+        }
+    }
+    all
 }
 
 #[cfg(test)]

@@ -14,6 +14,9 @@ use crate::trace::{Event, Fact, FactId, HostId, Names, NodeId, Trace};
 use crate::world::plan::Plan;
 pub(super) use index::StoryIndex;
 
+const SHORT_ID_LEN: usize = 8;
+const DEFAULT_NODE_TIMEOUT_MS: u64 = 15_000;
+
 /// A trace with the context needed to interpret it.
 #[derive(Clone, Copy)]
 pub(super) struct TraceStory<'a> {
@@ -23,44 +26,6 @@ pub(super) struct TraceStory<'a> {
     index: &'a StoryIndex,
     /// The relevant events, in chronological order. `None` means all events.
     focus: Option<&'a [FactId]>,
-}
-
-/// Returns the version rules in effect on a host at a given time, taking upgrades into account.
-pub fn rules_at(trace: &Trace, plan: &Plan, host: HostId, at: SimTime) -> Arc<Rules> {
-    let first = plan.nodes.get(host.index()).map(|node| node.rules.clone()).unwrap_or_default();
-    // Without an upgrade in the plan, there is no need to search the trace.
-    if !plan.has_upgrade() {
-        return first;
-    }
-    let before = &trace.events[..trace.events.partition_point(|e| e.at <= at)];
-    let release = before.iter().rev().filter(|e| e.host == host).find_map(|e| match &e.fact {
-        Fact::Upgraded { release } => Version::read(release).ok(),
-        _ => None,
-    });
-    release.map_or(first.clone(), |version| Arc::new(first.in_version(version)))
-}
-
-/// Returns whether the event stops or freezes a process.
-pub(super) fn stops_process(fact: &Fact) -> bool {
-    matches!(fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Paused)
-}
-
-/// Returns whether the event is a replica scheduling or starting an election, or logging why it
-/// cannot.
-pub(super) fn is_candidacy(fact: &Fact) -> bool {
-    matches!(
-        fact,
-        Fact::ElectionScheduled { .. } | Fact::ElectionStarted { .. } | Fact::CantFailover { .. }
-    )
-}
-
-/// Returns the node that the event marks as FAIL, if any.
-pub(super) fn marked_as_failed(fact: &Fact) -> Option<NodeId> {
-    if let Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } = *fact {
-        Some(node)
-    } else {
-        None
-    }
 }
 
 impl<'a> TraceStory<'a> {
@@ -154,7 +119,7 @@ impl<'a> TraceStory<'a> {
 
     /// Returns the name of the sentinel with this id, falling back to a prefix of the id.
     pub fn sentinel_name(self, id: &str) -> String {
-        self.names.called_by(id).unwrap_or_else(|| id.chars().take(8).collect())
+        self.names.called_by(id).unwrap_or_else(|| id.chars().take(SHORT_ID_LEN).collect())
     }
 
     pub fn end(self) -> SimTime {
@@ -167,7 +132,10 @@ impl<'a> TraceStory<'a> {
 
     /// Returns the node's `cluster-node-timeout` in ms.
     pub fn node_timeout(self, host: HostId) -> u64 {
-        self.plan.nodes.get(host.index()).map_or(15_000, |n| n.conf.cluster_node_timeout)
+        self.plan
+            .nodes
+            .get(host.index())
+            .map_or(DEFAULT_NODE_TIMEOUT_MS, |n| n.conf.cluster_node_timeout)
     }
 
     /// Breaks a node's election delay down into its components. `at` matters because an upgrade may
@@ -235,4 +203,42 @@ impl<'a> TraceStory<'a> {
 /// Returns the node whose failure caused the event.
 pub(crate) fn failed_node(trace: &Trace, of: FactId) -> Option<NodeId> {
     trace.chain(of).into_iter().find_map(|id| marked_as_failed(&trace.get(id)?.fact))
+}
+
+/// Returns the version rules in effect on a host at a given time, taking upgrades into account.
+pub fn rules_at(trace: &Trace, plan: &Plan, host: HostId, at: SimTime) -> Arc<Rules> {
+    let first = plan.nodes.get(host.index()).map(|node| node.rules.clone()).unwrap_or_default();
+    // Without an upgrade in the plan, there is no need to search the trace.
+    if !plan.has_upgrade() {
+        return first;
+    }
+    let before = &trace.events[..trace.events.partition_point(|e| e.at <= at)];
+    let release = before.iter().rev().filter(|e| e.host == host).find_map(|e| match &e.fact {
+        Fact::Upgraded { release } => Version::read(release).ok(),
+        _ => None,
+    });
+    release.map_or(first.clone(), |version| Arc::new(first.in_version(version)))
+}
+
+/// Returns whether the event stops or freezes a process.
+pub(super) fn stops_process(fact: &Fact) -> bool {
+    matches!(fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Paused)
+}
+
+/// Returns whether the event is a replica scheduling or starting an election, or logging why it
+/// cannot.
+pub(super) fn is_candidacy(fact: &Fact) -> bool {
+    matches!(
+        fact,
+        Fact::ElectionScheduled { .. } | Fact::ElectionStarted { .. } | Fact::CantFailover { .. }
+    )
+}
+
+/// Returns the node that the event marks as FAIL, if any.
+pub(super) fn marked_as_failed(fact: &Fact) -> Option<NodeId> {
+    if let Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } = *fact {
+        Some(node)
+    } else {
+        None
+    }
 }
