@@ -19,9 +19,16 @@ pub(super) struct LogActivity {
 struct Activity {
     first: u64,
     last: u64,
-    /// For each gap in the log, the time of the last line before it and the gap's length.
-    gaps: Vec<(u64, Dur)>,
+    gaps: Vec<LogGap>,
+    /// Pauses up to this length are not kept.
     min_gap: Dur,
+}
+
+#[derive(Debug)]
+struct LogGap {
+    /// The time of the last line before it.
+    start: u64,
+    length: Dur,
 }
 
 impl LogActivity {
@@ -35,10 +42,10 @@ impl LogActivity {
             self.hosts.entry(host).or_insert(Activity { first: clock, ..Activity::default() });
         let pause = elapsed(activity.last, clock);
         if pause > activity.min_gap.max(MIN_GAP) && activity.last > 0 {
-            activity.gaps.push((activity.last, pause));
+            activity.gaps.push(LogGap { start: activity.last, length: pause });
             if activity.gaps.len() > MAX_GAPS {
                 activity.min_gap = activity.min_gap.max(MIN_GAP) * 2;
-                activity.gaps.retain(|(_, pause)| *pause > activity.min_gap);
+                activity.gaps.retain(|gap| gap.length > activity.min_gap);
             }
         }
         activity.last = clock;
@@ -57,7 +64,7 @@ impl LogActivity {
     /// Returns whether the host logged a line after `from`, and no later than `to`.
     pub fn has_logged_between(&self, host: HostId, from: u64, to: u64) -> bool {
         let Some(activity) = self.hosts.get(&host) else { return false };
-        let covers = |&(start, length): &(u64, Dur)| start <= from && elapsed(start, to) < length;
+        let covers = |gap: &LogGap| gap.start <= from && elapsed(gap.start, to) < gap.length;
         from < to
             && activity.first <= to
             && from < activity.last
@@ -68,7 +75,7 @@ impl LogActivity {
     /// or permanently. `missed` is when other nodes noticed the failure.
     pub fn last_silence_before(&self, host: HostId, missed: u64) -> Option<u64> {
         let activity = self.hosts.get(&host)?;
-        let ends = activity.gaps.iter().map(|(end, _)| *end).chain([activity.last]);
+        let ends = activity.gaps.iter().map(|gap| gap.start).chain([activity.last]);
         ends.filter(|end| *end <= missed).max()
     }
 }

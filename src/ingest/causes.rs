@@ -48,21 +48,6 @@ pub(super) fn node_of(host: HostId, names: &Registry) -> Option<NodeId> {
     (0..names.node_count()).map(NodeId::new).find(|&n| names.owner(n) == Some(host))
 }
 
-/// Returns the master that other nodes saw `winner` replace after its promotion at `promoted`.
-fn seen_replaced(
-    winner: HostId,
-    promoted: u64,
-    events: &[Event],
-    servers: LoggedServers<'_>,
-) -> Option<NodeId> {
-    events.iter().find_map(|e| match e.fact {
-        Fact::ReplacedReturned { node, by, .. } => {
-            servers.is_news_of(winner, promoted, by, e.clock).then_some(node)
-        }
-        _ => None,
-    })
-}
-
 impl Causes {
     /// Pre-collects information that the logs reveal too late or not at all: each winner's old
     /// master, and any replica-to-master mappings supplied by the user.
@@ -188,4 +173,19 @@ impl HostCauses {
         self.asked_master = None;
         self.scheduled = None;
     }
+}
+
+/// Returns the master that other nodes saw `winner` replace after its promotion at `promoted`.
+fn seen_replaced(
+    winner: HostId,
+    promoted: u64,
+    events: &[Event],
+    servers: LoggedServers<'_>,
+) -> Option<NodeId> {
+    events.iter().find_map(|e| match e.fact {
+        Fact::ReplacedReturned { node, by, .. } => {
+            servers.is_news_of(winner, promoted, by, e.clock).then_some(node)
+        }
+        _ => None,
+    })
 }

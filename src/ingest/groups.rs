@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::group_faults::{GroupFault, may_be_master, never_up_hint, unreachable_master};
 use super::link::MasterLink;
 use super::process::LoggedProcess;
 use super::servers::{LoggedServers, stopped};
@@ -40,10 +41,10 @@ impl<'a> GroupJudge<'a> {
             ..LogVerdict::default()
         };
         let mut named: BTreeMap<&str, Vec<HostAndView<'a>>> = BTreeMap::new();
-        for &(host, view) in
-            running.iter().filter(|(_, view)| view.announced_master_down().is_none())
-        {
-            named.entry(view.announced_master()).or_default().push((host, view));
+        for &(host, view) in &running {
+            if view.announced_master_down().is_none() {
+                named.entry(view.announced_master()).or_default().push((host, view));
+            }
         }
         let unfit: Vec<LogProblem> = named.keys().filter_map(|at| self.unfit_master(at)).collect();
         named.retain(|at, _| self.unfit_master(at).is_none());
@@ -52,25 +53,33 @@ impl<'a> GroupJudge<'a> {
             None if unfit.is_empty() => verdict.problems.extend(self.master_down(&running)),
             None => verdict.problems.extend(unfit),
             Some(_) if named.len() > 1 => verdict.problems.extend(self.two_masters(&named)),
-            Some(master) => {
-                let supporters = &named[master];
-                verdict.witness = self.witness(master, supporters);
-                self.add_dissenters(master, supporters, &running, &mut verdict);
-                self.add_tilts(supporters, &mut verdict);
-                self.add_other_masters(master, supporters, &mut verdict);
-                self.add_unreachable_replicas(supporters, &mut verdict);
-                self.add_replica_problems(master, supporters, &mut verdict);
-                verdict.problems.extend(self.missing_sentinels(supporters));
-                if let Some(server) = self.server_at(master) {
-                    verdict.problems.extend(server.disk_problem(self.servers.name(server.host)));
-                }
-            }
+            Some(master) => self.judge_with_master(master, &named[master], &running, &mut verdict),
         }
         if master.is_none() {
             let links = self.members().filter_map(|s| s.link_problem(self.servers.name(s.host)));
             verdict.problems.extend(links);
         }
         verdict
+    }
+
+    /// Judges a group with one working `master`, which its `supporters` consider up.
+    fn judge_with_master(
+        &self,
+        master: &str,
+        supporters: &[HostAndView<'a>],
+        running: &[HostAndView<'a>],
+        verdict: &mut LogVerdict,
+    ) {
+        verdict.witness = self.witness(master, supporters);
+        self.add_dissenters(master, supporters, running, verdict);
+        self.add_tilts(supporters, verdict);
+        self.add_other_masters(master, supporters, verdict);
+        self.add_unreachable_replicas(supporters, verdict);
+        self.add_replica_problems(master, supporters, verdict);
+        verdict.problems.extend(self.missing_sentinels(supporters));
+        if let Some(server) = self.server_at(master) {
+            verdict.problems.extend(server.disk_problem(self.servers.name(server.host)));
+        }
     }
 
     /// Returns the latest line that shows `master` answering a sentinel or a replica.
@@ -114,12 +123,9 @@ impl<'a> GroupJudge<'a> {
         let server = self.server_at(address)?;
         let name = self.servers.name(server.host);
         if server.run.is_replica {
-            let text = tr!(
-                "The sentinels name {name} as the master, but it is a replica.",
-                "哨兵认为 {name} 是主节点，但它是从节点。"
-            );
+            let fault = GroupFault::MasterIsReplica { server: name };
             let line = server.role_line.as_ref()?;
-            return Some(LogProblem::new(Harm::Outage, text, line).at(Gate::Suspicion));
+            return Some(fault.problem(Harm::Outage, line).at(Gate::Suspicion));
         }
         let line = self.servers.exit_evidence(server)?;
         let is_refused = self.servers.get(line.host).is_some_and(|replica| {
@@ -129,11 +135,8 @@ impl<'a> GroupJudge<'a> {
         if line.host != server.host && !is_refused {
             return None;
         }
-        let text = tr!(
-            "{name} is not running, but a sentinel still considers it up.",
-            "{name} 没有在运行，但仍有哨兵认为它在线。"
-        );
-        let mut problem = LogProblem::new(Harm::Outage, text, line).at(Gate::Suspicion);
+        let fault = GroupFault::UnnoticedExit { server: name };
+        let mut problem = fault.problem(Harm::Outage, line).at(Gate::Suspicion);
         problem.details = self.idle_sentences();
         problem.is_master_down = true;
         problem.down_master = Some(server.host);
@@ -182,18 +185,15 @@ impl<'a> GroupJudge<'a> {
             if view.announced_master() != master
                 && let Some(line) = &view.last
             {
-                let text = tr!(
-                    "{name} names {} as the master, not {master}.",
-                    "{name} 认为主节点是 {}，而不是 {master}。",
-                    view.announced_master()
-                );
-                verdict.problems.push(LogProblem::new(harm, text, line).at(Gate::Clients));
+                let fault = GroupFault::NamesOtherMaster {
+                    sentinel: name,
+                    other: view.announced_master(),
+                    master,
+                };
+                verdict.problems.push(fault.problem(harm, line).at(Gate::Clients));
             } else if let Some(line) = view.announced_master_down() {
-                let text = tr!(
-                    "{name} considers the master down, but not all sentinels do.",
-                    "{name} 认为主节点已下线，但并非所有哨兵都这样认为。"
-                );
-                verdict.problems.push(LogProblem::new(harm, text, line).at(Gate::Agreement));
+                let fault = GroupFault::LoneSuspicion { sentinel: name };
+                verdict.problems.push(fault.problem(harm, line).at(Gate::Agreement));
             }
         }
     }
@@ -203,8 +203,8 @@ impl<'a> GroupJudge<'a> {
         let tilts: Vec<&Quote> = supporters.iter().filter_map(|(s, _)| self.tilts.get(s)).collect();
         if let Some(line) = tilts.first() {
             let harm = if tilts.len() == supporters.len() { Harm::Doubt } else { Harm::Risk };
-            let text = tr!("Not all sentinels watch the master.", "并非所有哨兵都在监控主节点。");
-            let mut problem = LogProblem::new(harm, text, line).at(Gate::Suspicion);
+            let fault = GroupFault::Tilt;
+            let mut problem = fault.problem(harm, line).at(Gate::Suspicion);
             problem.details = self.idle_sentences();
             verdict.problems.push(problem);
         }
@@ -298,11 +298,8 @@ impl<'a> GroupJudge<'a> {
                 && self.views.former_masters.contains(other)
                 && let Some(line) = &server.role_line
             {
-                let text = tr!(
-                    "{name} follows {other}, not {master}.",
-                    "{name} 跟随的是 {other}，而不是 {master}。"
-                );
-                verdict.problems.push(LogProblem::new(Harm::Replica, text, line));
+                let fault = GroupFault::FollowsOldMaster { replica: name, other, master };
+                verdict.problems.push(fault.problem(Harm::Replica, line));
             }
             verdict.shows_replicas |= server.run.link.synced().is_some();
         }
@@ -324,13 +321,9 @@ impl<'a> GroupJudge<'a> {
         let mut problem = if reached < needed && knows_all {
             let lacks_quorum = self.views.quorum.is_some_and(|quorum| reached < quorum);
             let gate = if lacks_quorum { Gate::Agreement } else { Gate::Votes };
-            let text = tr!(
-                "{} cannot lead a failover: that takes {needed} sentinels, and it reaches \
-                 {reached}, counting itself.",
-                "{} 无法主持故障转移：这需要 {needed} 个哨兵，而它连同自己只能联系到 {reached} 个。",
-                self.servers.name(*host)
-            );
-            LogProblem::new(Harm::Risk, text, line).at(gate).because(unreachable)
+            let fault =
+                GroupFault::CannotLead { sentinel: self.servers.name(*host), needed, reached };
+            fault.problem(Harm::Risk, line).at(gate).because(unreachable)
         } else {
             LogProblem::new(Harm::Risk, unreachable, line)
         };
@@ -348,36 +341,4 @@ impl<'a> GroupJudge<'a> {
         let mut reached = own.chain(others).filter(|id| is_reached(id));
         reached.find_map(|id| self.views.addresses.get(id)).cloned()
     }
-}
-
-/// Returns the doubt about a server that has not been seen to follow the new master.
-fn may_be_master(name: &str, master: &str, line: &Quote) -> LogProblem {
-    let text = tr!(
-        "{name} has not become a replica of {master}.",
-        "{name} 还没有成为 {master} 的从节点。"
-    );
-    LogProblem::new(Harm::Doubt, text, line).at(Gate::Clients).because(tr!(
-        "If it is running, it accepts writes too.",
-        "如果它还在运行，那么它也在接受写入。"
-    ))
-}
-
-/// Returns the problem of a replaced master that the sentinels do not reach.
-fn unreachable_master(name: &str, line: &Quote) -> LogProblem {
-    let text = tr!("The old master {name} is still unreachable.", "原主节点 {name} 仍然连不上。");
-    LogProblem::new(Harm::OldMaster, text, line).because(tr!(
-        "If it is only cut off, it still accepts writes.",
-        "如果它只是被隔离了，那么它仍在接受写入。"
-    ))
-}
-
-/// Says what to check if a peer may never have answered.
-fn never_up_hint(peer: &ViewedPeer) -> Option<String> {
-    Some(tr!(
-        "{} has been down since {} after its discovery. Check its announced address and its \
-         password.",
-        "{} 被发现 {} 后就一直处于下线状态。请检查它通告的地址和它的密码。",
-        peer.address,
-        peer.down_from_the_start()?.rounded()
-    ))
 }

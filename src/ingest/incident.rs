@@ -67,18 +67,22 @@ impl Incident {
 
     /// Returns the first and the last known time of the outage.
     pub fn span(&self) -> (u64, u64) {
-        let reached = &self.recap.milestones;
-        let known = milestone_times(reached).chain(self.lasted_until);
-        let first = reached.began.map(|at| at.0).or(known.clone().min());
-        (first.unwrap_or(0), known.max().unwrap_or(0))
+        (self.first_time(), self.last_time())
     }
 
     pub(super) fn first_time(&self) -> u64 {
-        self.span().0
+        match self.recap.milestones.began {
+            Some(SimTime(began)) => began,
+            None => self.known_times().min().unwrap_or(0),
+        }
     }
 
     pub(super) fn last_time(&self) -> u64 {
-        self.span().1
+        self.known_times().max().unwrap_or(0)
+    }
+
+    fn known_times(&self) -> impl Iterator<Item = u64> {
+        milestone_times(&self.recap.milestones).chain(self.lasted_until)
     }
 
     /// Returns how long the outage was. `None` if the logs lack its beginning or its end.

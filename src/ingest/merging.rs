@@ -23,37 +23,15 @@ struct LogWriter<'a> {
     scan: &'a ProcessScan,
 }
 
-/// Returns the processes that wrote the logs. A log's sole writer is named after the file.
-/// Processes that share a log are named after their host or pid.
-fn writers<'a>(logs: &[impl Source], log_scans: &'a [LogScan]) -> Vec<LogWriter<'a>> {
-    let mut out: Vec<LogWriter<'_>> = Vec::new();
-    for (log, log_scan) in logs.iter().zip(log_scans) {
-        let of_log = log.name();
-        let is_shared = log_scan.processes.len() > 1;
-        let names = log_scan.writers.display_names(of_log);
-        for (name, scan) in names.into_iter().zip(&log_scan.processes) {
-            let is_taken = is_shared && out.iter().any(|other| other.name == name);
-            let name = if is_taken { format!("{of_log}/{name}") } else { name };
-            out.push(LogWriter { name, scan });
-        }
-    }
-    out
-}
-
-/// Merges the logs. If any come from sentinels, also calls `hear` with each line and its writer's
-/// name, one log at a time.
+/// Merges the logs. If any come from sentinels, also calls `on_line` with each line and its
+/// writer's name, one log at a time.
 pub(super) fn merge_logs<S: Source>(
     logs: &[S],
     known: &Known,
     within: &RangeInclusive<u64>,
-    hear: &mut dyn FnMut(&str, &Line<'_>),
+    on_line: &mut dyn FnMut(&str, &Line<'_>),
 ) -> Result<MergedLogs, Vec<Error>> {
-    let mut errors = Vec::new();
-    for (i, log) in logs.iter().enumerate() {
-        if logs[..i].iter().any(|other| other.name() == log.name()) {
-            errors.push(error!("two logs have the name {}", "有两份日志都叫 {}", log.name()));
-        }
-    }
+    let mut errors = duplicate_names(logs);
     let log_scans: Vec<LogScan> = logs.iter().map(|log| LogScan::scan(log, &mut errors)).collect();
     let writers = writers(logs, &log_scans);
     let writer_names: Vec<&str> = writers.iter().map(|writer| writer.name.as_str()).collect();
@@ -84,7 +62,7 @@ pub(super) fn merge_logs<S: Source>(
             }
         } else if within.contains(&line.clock) {
             if has_sentinels {
-                hear(&writer.name, &line);
+                on_line(&writer.name, &line);
             }
             collector.process_line(process, &line, &mut names);
         } else if line.clock < *within.start() && line.is_notice() {
@@ -106,6 +84,33 @@ pub(super) fn merge_logs<S: Source>(
     Ok(MergedLogs { events, names, processes, activity, warnings, plan, span, notes })
 }
 
+fn duplicate_names(logs: &[impl Source]) -> Vec<Error> {
+    let mut errors = Vec::new();
+    for (i, log) in logs.iter().enumerate() {
+        if logs[..i].iter().any(|other| other.name() == log.name()) {
+            errors.push(error!("two logs have the name {}", "有两份日志都叫 {}", log.name()));
+        }
+    }
+    errors
+}
+
+/// Returns the processes that wrote the logs. A log's sole writer is named after the file.
+/// Processes that share a log are named after their host or pid.
+fn writers<'a>(logs: &[impl Source], log_scans: &'a [LogScan]) -> Vec<LogWriter<'a>> {
+    let mut out: Vec<LogWriter<'_>> = Vec::new();
+    for (log, log_scan) in logs.iter().zip(log_scans) {
+        let of_log = log.name();
+        let is_shared = log_scan.processes.len() > 1;
+        let names = log_scan.writers.display_names(of_log);
+        for (name, scan) in names.into_iter().zip(&log_scan.processes) {
+            let is_taken = is_shared && out.iter().any(|other| other.name == name);
+            let name = if is_taken { format!("{of_log}/{name}") } else { name };
+            out.push(LogWriter { name, scan });
+        }
+    }
+    out
+}
+
 /// Calls `visit` with each line and its writer, one log at a time, and oldest line first.
 fn read_lines(
     logs: &[impl Source],
@@ -116,15 +121,15 @@ fn read_lines(
     for (log, scan) in logs.iter().zip(log_scans) {
         let mut writers = scan.writers.clone();
         let mut unwrapper = Unwrapper::default();
-        let mut hear = |_: u64, text: &str| {
+        let mut on_line = |_: u64, text: &str| {
             let unwrapped = unwrapper.line(text);
             let Some(line) = read::line(unwrapped.text) else { return Ok(()) };
             visit(HostId::new(first_host + writers.index_of(unwrapped.from, line.pid)), line)
         };
         if scan.is_newest_first() {
-            log.read_back(&mut hear)?;
+            log.read_back(&mut on_line)?;
         } else {
-            log.read(&mut hear)?;
+            log.read(&mut on_line)?;
         }
         first_host += scan.processes.len();
     }

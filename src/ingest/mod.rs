@@ -23,6 +23,7 @@ mod causes;
 mod cluster;
 mod data_history;
 mod failed_starts;
+mod group_faults;
 mod groups;
 mod gunzip;
 mod handovers;

@@ -14,6 +14,10 @@ use crate::trace::read::{self, Line, is_broken, is_id, line};
 /// Maximum number of node ids to remember from a log. If any log contains more, writers are not
 /// identified by elimination.
 pub(super) const MAX_IDS: usize = 100_000;
+/// The length up to which a skipped line is kept.
+const KEPT_CHARS: usize = 200;
+/// The length up to which a note quotes a skipped line.
+const QUOTED_CHARS: usize = 120;
 
 /// The result of the first pass over a log.
 #[derive(Debug, Default)]
@@ -110,33 +114,41 @@ impl LogScan {
     fn read(&mut self, log: &impl Source) -> Result<(), Error> {
         let mut unwrapper = Unwrapper::default();
         log.read(&mut |number, text| {
-            let unwrapped = unwrapper.line(text);
-            let Some(line) = line(unwrapped.text) else {
-                self.skip_line(number, unwrapped.text);
-                return Ok(());
-            };
-            if is_broken(line.text) {
-                self.skip_line(number, unwrapped.text);
-            }
-            if self.year.is_none() {
-                self.year = read::year(line.clock);
-            }
-            self.steps_forward += u64::from(line.clock > self.last && self.last > 0);
-            self.steps_back += u64::from(line.clock < self.last);
-            self.last = line.clock;
-            let writer = self.writers.index_of(unwrapped.from, line.pid);
-            if writer == self.processes.len() {
-                self.processes.push(ProcessScan::default());
-            }
-            let process = &mut self.processes[writer];
-            process.process_line(&line);
-            // In Redis 2.8 and earlier, lines start with `[` and do not identify child processes,
-            // so multiple pids do not imply that multiple servers share the log.
-            let may_be_child = line.role == 'C' || unwrapped.text.starts_with('[');
-            self.is_interleaved |= process.pids.is_interleaved() && !may_be_child;
+            self.process_line(&mut unwrapper, number, text);
             Ok(())
         })?;
         Ok(())
+    }
+
+    fn process_line(&mut self, unwrapper: &mut Unwrapper, number: u64, text: &str) {
+        let unwrapped = unwrapper.line(text);
+        let Some(line) = line(unwrapped.text) else {
+            self.skip_line(number, unwrapped.text);
+            return;
+        };
+        if is_broken(line.text) {
+            self.skip_line(number, unwrapped.text);
+        }
+        self.record_time(line.clock);
+        let writer = self.writers.index_of(unwrapped.from, line.pid);
+        if writer == self.processes.len() {
+            self.processes.push(ProcessScan::default());
+        }
+        let process = &mut self.processes[writer];
+        process.process_line(&line);
+        // In Redis 2.8 and earlier, lines start with `[` and do not identify child processes,
+        // so multiple pids do not imply that multiple servers share the log.
+        let may_be_child = line.role == 'C' || unwrapped.text.starts_with('[');
+        self.is_interleaved |= process.pids.is_interleaved() && !may_be_child;
+    }
+
+    fn record_time(&mut self, clock: u64) {
+        if self.year.is_none() {
+            self.year = read::year(clock);
+        }
+        self.steps_forward += u64::from(clock > self.last && self.last > 0);
+        self.steps_back += u64::from(clock < self.last);
+        self.last = clock;
     }
 
     fn skip_line(&mut self, number: u64, text: &str) {
@@ -148,7 +160,7 @@ impl LogScan {
             self.skipped += 1;
             self.first_skipped.get_or_insert_with(|| SkippedLine {
                 number,
-                text: text.trim_end().chars().take(200).collect(),
+                text: text.trim_end().chars().take(KEPT_CHARS).collect(),
             });
             if self.skipped_trouble.is_none() && meaning(text).is_some() && line(text).is_none() {
                 self.skipped_trouble = Some(SkippedLine { number, text: text.into() });
@@ -177,7 +189,7 @@ impl LogScan {
 
     fn skipped_note(&self, log: &str) -> Option<Bilingual> {
         let SkippedLine { number, text } = self.first_skipped.as_ref()?;
-        let cut: String = text.chars().take(120).collect();
+        let cut: String = text.chars().take(QUOTED_CHARS).collect();
         let dots = if cut.len() < text.len() { "..." } else { "" };
         Some(match self.skipped {
             1 => text!(
@@ -288,6 +300,7 @@ fn own_id_in<'a>(line: &Line<'a>) -> Option<&'a str> {
 /// Returns the ids and names of other nodes in a line. Only the leading ids count, because later
 /// ones may identify a shard or the writer itself.
 fn mentioned(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    /// The beginning of each kind of line, and the number of ids that count.
     const OF_OTHERS: [(&str, usize); 21] = [
         ("Pinging node ", 1),
         ("Connecting with Node ", 1),

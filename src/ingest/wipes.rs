@@ -60,30 +60,54 @@ pub(super) fn early_promotion(servers: LoggedServers<'_>) -> Option<LogProblem> 
 /// Returns the doubt about a master that may have started empty, if there is no other log.
 pub(super) fn suspect(servers: LoggedServers<'_>) -> Option<LogProblem> {
     let [master] = servers.processes else { return None };
-    let name = servers.name(master.host);
-    if let Some(line) = &master.data.early_refusal {
-        let text = tr!(
-            "{name} started, and a replica with another history has to copy whatever it loaded.",
-            "{name} 刚刚启动，一个复制历史不同的从节点只能全量复制它加载的数据。"
-        );
-        return Some(LogProblem::new(Harm::Doubt, text, line).because(tr!(
-            "The earlier lines of its log say why it started, and whether it loaded any data.",
-            "它为什么启动、是否加载了数据，请看更早的日志。"
-        )));
+    Some(PossibleWipe::find(master)?.problem(servers.name(master.host)))
+}
+
+/// A sign in a master's log that a replica may have lost its data.
+enum PossibleWipe<'a> {
+    RefusedHistory(&'a Quote),
+    CopiedEmptyStart { replica: &'a str, line: &'a Quote },
+}
+
+impl<'a> PossibleWipe<'a> {
+    fn find(master: &'a LoggedProcess) -> Option<PossibleWipe<'a>> {
+        if let Some(line) = &master.data.early_refusal {
+            return Some(PossibleWipe::RefusedHistory(line));
+        }
+        let start = master.data.empty_starts.first()?;
+        if start.is_restart || !start.refused_history {
+            return None;
+        }
+        let (replica, line) = start.copied_by.first()?;
+        Some(PossibleWipe::CopiedEmptyStart { replica, line })
     }
-    let start = master.data.empty_starts.first()?;
-    let (replica, line) = start.copied_by.first()?;
-    if start.is_restart || !start.refused_history {
-        return None;
+
+    fn problem(self, name: &str) -> LogProblem {
+        match self {
+            PossibleWipe::RefusedHistory(line) => {
+                let text = tr!(
+                    "{name} started, and a replica with another history has to copy whatever it \
+                     loaded.",
+                    "{name} 刚刚启动，一个复制历史不同的从节点只能全量复制它加载的数据。"
+                );
+                LogProblem::new(Harm::Doubt, text, line).because(tr!(
+                    "The earlier lines of its log say why it started, and whether it loaded \
+                     any data.",
+                    "它为什么启动、是否加载了数据，请看更早的日志。"
+                ))
+            }
+            PossibleWipe::CopiedEmptyStart { replica, line } => {
+                let text = tr!(
+                    "{name} started without data, and {replica} copied it.",
+                    "{name} 启动时没有数据，{replica} 随后复制了它。"
+                );
+                LogProblem::new(Harm::Doubt, text, line).because(tr!(
+                    "Unless that replica was new, its data is lost. Its log shows that.",
+                    "除非这个从节点是新加的，否则它的数据已经丢失。详情见它的日志。"
+                ))
+            }
+        }
     }
-    let text = tr!(
-        "{name} started without data, and {replica} copied it.",
-        "{name} 启动时没有数据，{replica} 随后复制了它。"
-    );
-    Some(LogProblem::new(Harm::Doubt, text, line).because(tr!(
-        "Unless that replica was new, its data is lost. Its log shows that.",
-        "除非这个从节点是新加的，否则它的数据已经丢失。详情见它的日志。"
-    )))
 }
 
 /// Returns the copy with which a replica gave up its data for that of a master after `start`.
@@ -173,20 +197,12 @@ impl<'a> Wipe<'a> {
         let last = lines.into_iter().max_by_key(|line| line.clock)?;
         let master = self.start.map(|start| servers.name(start.line.host));
         let promoted = self.start.and_then(|start| start.promoted).filter(|at| *at <= last.clock);
-        let title = match master {
-            Some(master) if promoted.is_some() => tr!(
-                "{master} was promoted without data, and {replicas} copied the empty master",
-                "{master} 在没有数据时被提升，{replicas} 随后复制了这个空的主节点"
-            ),
-            Some(master) => tr!(
-                "{master} restarted without data, and {replicas} copied the empty master",
-                "{master} 重启后没有数据，{replicas} 随后复制了这个空的主节点"
-            ),
-            None => tr!(
-                "{replicas} dropped its data and copied an empty master",
-                "{replicas} 丢弃了自己的数据，复制了一个空的主节点"
-            ),
+        let cause = match master {
+            Some(master) if promoted.is_some() => WipeCause::Promotion { master },
+            Some(master) => WipeCause::Restart { master },
+            None => WipeCause::Unknown,
         };
+        let title = cause.title(&replicas);
         let began = promoted.or(self.start.map(|start| start.started)).unwrap_or(last.clock);
         let mut incident = Incident::new(master.map(String::from), Some((began, Sign::Command)));
         let mut problem = LogProblem::new(Harm::LostData, tr!("{title}.", "{title}。"), last);
@@ -205,5 +221,31 @@ impl<'a> Wipe<'a> {
         incident.lasted_until = Some(last.clock);
         incident.ended = Some(last.clock);
         Some((incident, problem))
+    }
+}
+
+/// How the master came to be empty.
+enum WipeCause<'a> {
+    Promotion { master: &'a str },
+    Restart { master: &'a str },
+    Unknown,
+}
+
+impl WipeCause<'_> {
+    fn title(self, replicas: &str) -> String {
+        match self {
+            WipeCause::Promotion { master } => tr!(
+                "{master} was promoted without data, and {replicas} copied the empty master",
+                "{master} 在没有数据时被提升，{replicas} 随后复制了这个空的主节点"
+            ),
+            WipeCause::Restart { master } => tr!(
+                "{master} restarted without data, and {replicas} copied the empty master",
+                "{master} 重启后没有数据，{replicas} 随后复制了这个空的主节点"
+            ),
+            WipeCause::Unknown => tr!(
+                "{replicas} dropped its data and copied an empty master",
+                "{replicas} 丢弃了自己的数据，复制了一个空的主节点"
+            ),
+        }
     }
 }

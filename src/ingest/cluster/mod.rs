@@ -72,20 +72,6 @@ struct ClusterReader<'a> {
 /// The masters that voted for a candidate in an epoch.
 type VotersByElection = BTreeMap<(HostId, u64), BTreeSet<HostId>>;
 
-/// Collects all votes in advance. Logs have a resolution of a millisecond and clocks differ, so a
-/// vote can be sorted before the start of its election, or after the win.
-fn voters(trace: &Trace, names: &Registry) -> VotersByElection {
-    let mut voters = VotersByElection::new();
-    for event in &trace.events {
-        if let Fact::VoteGranted { to, epoch } = event.fact
-            && let Some(candidate) = names.owner(to)
-        {
-            voters.entry((candidate, epoch)).or_default().insert(event.host);
-        }
-    }
-    voters
-}
-
 /// Returns the outages in the logs, which end at `end`, and the verdict if any log is from a
 /// cluster.
 pub(super) fn outages(
@@ -127,6 +113,20 @@ pub(super) fn outages(
         reader.add_cluster_down(end);
     }
     (reader.incidents, Some(verdict))
+}
+
+/// Collects all votes in advance. Logs have a resolution of a millisecond and clocks differ, so a
+/// vote can be sorted before the start of its election, or after the win.
+fn voters(trace: &Trace, names: &Registry) -> VotersByElection {
+    let mut voters = VotersByElection::new();
+    for event in &trace.events {
+        if let Fact::VoteGranted { to, epoch } = event.fact
+            && let Some(candidate) = names.owner(to)
+        {
+            voters.entry((candidate, epoch)).or_default().insert(event.host);
+        }
+    }
+    voters
 }
 
 impl ClusterReader<'_> {

@@ -423,7 +423,14 @@ impl LoggedProcess {
         } else if is_ready(line.text) {
             self.run.is_ready = true;
             self.data.record_ready(self.quote(line), self.first, self.run.is_restart);
-        } else if is("Background saving error")
+        } else {
+            self.apply_disk_line(line);
+        }
+    }
+
+    fn apply_disk_line(&mut self, line: &Line<'_>) {
+        let is = |phrase: &str| captures(phrase, line.text).is_some();
+        if is("Background saving error")
             || is("Background saving terminated by signal 9")
             || is("Can't save in background")
         {

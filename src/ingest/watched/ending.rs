@@ -142,18 +142,7 @@ impl SentinelReader<'_> {
         }
         incident.title = Some(tr!("{name} has no master", "{name} 没有主节点"));
         incident.lasted_until = Some(end);
-        let text = if group.orders.len() == 1 {
-            tr!(
-                "A sentinel has told the master of {name} to replicate itself. Check whether its \
-                 sentinel.conf lists that address as a replica too.",
-                "有哨兵让 {name} 的主节点去复制它自己。请检查 sentinel.conf 是否把这个地址也列为从节点。"
-            )
-        } else {
-            tr!(
-                "The sentinels have told servers of {name} to follow each other.",
-                "哨兵让 {name} 的服务器互相跟随。"
-            )
-        };
+        let text = describe_circle(name, group.orders.len());
         let gate = if group.views.is_down() { Gate::Clients } else { Gate::Suspicion };
         Some((incident, LogProblem::new(Harm::Outage, text, last).at(gate)))
     }
@@ -167,5 +156,21 @@ impl SentinelReader<'_> {
         }
         let lookup = self.idleness.unresolved.first().map(|name| describe_slow_lookups(name, None));
         [describe_tilt(&names)].into_iter().chain(lookup).collect()
+    }
+}
+
+/// Says that this many servers of a group were told to replicate in a circle.
+fn describe_circle(name: &str, servers: usize) -> String {
+    if servers == 1 {
+        tr!(
+            "A sentinel has told the master of {name} to replicate itself. Check whether its \
+             sentinel.conf lists that address as a replica too.",
+            "有哨兵让 {name} 的主节点去复制它自己。请检查 sentinel.conf 是否把这个地址也列为从节点。"
+        )
+    } else {
+        tr!(
+            "The sentinels have told servers of {name} to follow each other.",
+            "哨兵让 {name} 的服务器互相跟随。"
+        )
     }
 }

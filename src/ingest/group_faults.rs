@@ -1,0 +1,89 @@
+//! The words for what `groups` finds.
+
+use super::verdict::{Harm, LogProblem, Quote};
+use super::views::ViewedPeer;
+use crate::base::tr;
+use crate::explain::gate::Gate;
+
+/// What is wrong in a group whose sentinels consider some master up.
+pub(super) enum GroupFault<'a> {
+    MasterIsReplica { server: &'a str },
+    UnnoticedExit { server: &'a str },
+    NamesOtherMaster { sentinel: &'a str, other: &'a str, master: &'a str },
+    LoneSuspicion { sentinel: &'a str },
+    Tilt,
+    FollowsOldMaster { replica: &'a str, other: &'a str, master: &'a str },
+    CannotLead { sentinel: &'a str, needed: usize, reached: usize },
+}
+
+impl GroupFault<'_> {
+    pub fn problem(&self, harm: Harm, line: &Quote) -> LogProblem {
+        LogProblem::new(harm, self.describe(), line)
+    }
+
+    fn describe(&self) -> String {
+        match self {
+            Self::MasterIsReplica { server } => tr!(
+                "The sentinels name {server} as the master, but it is a replica.",
+                "哨兵认为 {server} 是主节点，但它是从节点。"
+            ),
+            Self::UnnoticedExit { server } => tr!(
+                "{server} is not running, but a sentinel still considers it up.",
+                "{server} 没有在运行，但仍有哨兵认为它在线。"
+            ),
+            Self::NamesOtherMaster { sentinel, other, master } => tr!(
+                "{sentinel} names {other} as the master, not {master}.",
+                "{sentinel} 认为主节点是 {other}，而不是 {master}。"
+            ),
+            Self::LoneSuspicion { sentinel } => tr!(
+                "{sentinel} considers the master down, but not all sentinels do.",
+                "{sentinel} 认为主节点已下线，但并非所有哨兵都这样认为。"
+            ),
+            Self::Tilt => {
+                tr!("Not all sentinels watch the master.", "并非所有哨兵都在监控主节点。")
+            }
+            Self::FollowsOldMaster { replica, other, master } => tr!(
+                "{replica} follows {other}, not {master}.",
+                "{replica} 跟随的是 {other}，而不是 {master}。"
+            ),
+            Self::CannotLead { sentinel, needed, reached } => tr!(
+                "{sentinel} cannot lead a failover: that takes {needed} sentinels, and it reaches \
+                 {reached}, counting itself.",
+                "{sentinel} 无法主持故障转移：这需要 {needed} 个哨兵，\
+                 而它连同自己只能联系到 {reached} 个。"
+            ),
+        }
+    }
+}
+
+/// Returns the doubt about a server that has not been seen to follow the new master.
+pub(super) fn may_be_master(name: &str, master: &str, line: &Quote) -> LogProblem {
+    let text = tr!(
+        "{name} has not become a replica of {master}.",
+        "{name} 还没有成为 {master} 的从节点。"
+    );
+    LogProblem::new(Harm::Doubt, text, line).at(Gate::Clients).because(tr!(
+        "If it is running, it accepts writes too.",
+        "如果它还在运行，那么它也在接受写入。"
+    ))
+}
+
+/// Returns the problem of a replaced master that the sentinels do not reach.
+pub(super) fn unreachable_master(name: &str, line: &Quote) -> LogProblem {
+    let text = tr!("The old master {name} is still unreachable.", "原主节点 {name} 仍然连不上。");
+    LogProblem::new(Harm::OldMaster, text, line).because(tr!(
+        "If it is only cut off, it still accepts writes.",
+        "如果它只是被隔离了，那么它仍在接受写入。"
+    ))
+}
+
+/// Says what to check if a peer may never have answered.
+pub(super) fn never_up_hint(peer: &ViewedPeer) -> Option<String> {
+    Some(tr!(
+        "{} has been down since {} after its discovery. Check its announced address and its \
+         password.",
+        "{} 被发现 {} 后就一直处于下线状态。请检查它通告的地址和它的密码。",
+        peer.address,
+        peer.down_from_the_start()?.rounded()
+    ))
+}
