@@ -1,12 +1,13 @@
-//! A container on paper: its variables and files, and the servers that it would start.
+//! A model of a container: its variables and files, and the servers that it would start.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use super::images::Image;
+use super::placeholders::shown;
 use super::server::{Creation, ServerConfig};
 use super::service::{ComposeService, MountSource};
-use super::variables::{Variables, shown};
+use super::variables::Variables;
 use super::{Project, dockerfile};
 
 /// The working directory of the official images.

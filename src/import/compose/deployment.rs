@@ -126,29 +126,52 @@ pub(super) fn choose<'a>(
         return Err(nothing_found(containers, &all, input));
     };
     let used: BTreeSet<&str> = chosen.processes().map(|p| &*p.container.service.name).collect();
-    let mut others: Vec<&str> = all.iter().map(|p| &*p.container.service.name).collect();
-    others.retain(|name| !used.contains(name));
-    others.dedup();
+    let others = unused_services(all.iter().map(|process| process.container), &used);
     if !others.is_empty() {
-        let others = abbreviated_names(&others);
-        remarks.leave_out(if has_choice {
-            tr!(
-                "The servers of {others}. --service selects another deployment.",
-                "{others} 中的服务器。可以用 --service 选择另一个部署。"
-            )
+        let omitted = if has_choice {
+            OmittedServices::OtherDeployments
         } else {
-            tr!("The servers of {others}.", "{others} 中的服务器。")
-        });
+            OmittedServices::LoneServers
+        };
+        remarks.leave_out(omitted.describe(&others));
     }
-    let puzzling = containers.iter().filter(|container| container.runs_unknown_program());
-    let mut puzzling: Vec<&str> = puzzling.map(|container| &*container.service.name).collect();
-    puzzling.retain(|name| !used.contains(name));
-    if !puzzling.is_empty() {
-        let services = abbreviated_names(&puzzling);
-        remarks.leave_out(tr!(
-            "What {services} would do. No server was found there.",
-            "{services} 会做的事，其中没有找到服务器。"
-        ));
+    let unknown = unused_services(containers.iter().filter(|it| it.runs_unknown_program()), &used);
+    if !unknown.is_empty() {
+        remarks.leave_out(OmittedServices::UnknownPrograms.describe(&unknown));
     }
     Ok(chosen)
+}
+
+/// Returns the names of the containers' services, except those that are `used`.
+fn unused_services<'a>(
+    containers: impl Iterator<Item = &'a Container<'a>>,
+    used: &BTreeSet<&str>,
+) -> Vec<&'a str> {
+    let mut names: Vec<&str> = containers.map(|it| it.service.name.as_str()).collect();
+    names.retain(|name| !used.contains(name));
+    names.dedup();
+    names
+}
+
+enum OmittedServices {
+    OtherDeployments,
+    LoneServers,
+    UnknownPrograms,
+}
+
+impl OmittedServices {
+    fn describe(self, services: &[&str]) -> String {
+        let services = abbreviated_names(services);
+        match self {
+            Self::OtherDeployments => tr!(
+                "The servers of {services}. --service selects another deployment.",
+                "{services} 中的服务器。可以用 --service 选择另一个部署。"
+            ),
+            Self::LoneServers => tr!("The servers of {services}.", "{services} 中的服务器。"),
+            Self::UnknownPrograms => tr!(
+                "What {services} would do. No server was found there.",
+                "{services} 会做的事，其中没有找到服务器。"
+            ),
+        }
+    }
 }

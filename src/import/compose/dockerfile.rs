@@ -33,12 +33,7 @@ pub(super) fn apply(container: &mut Container<'_>, build: &Build) {
             }
             ("ARG", _) => {
                 for word in &words {
-                    let (name, default) = word.split_once('=').unzip();
-                    let name = name.unwrap_or(word);
-                    let given = build.arguments.iter().find(|(known, _)| known == name);
-                    if let Some(value) = given.map(|(_, value)| value.as_str()).or(default) {
-                        container.variables.set(name, value);
-                    }
+                    declare_argument(container, build, word);
                 }
             }
             ("ENV", [name, value @ ..]) if !name.contains('=') => {
@@ -60,6 +55,16 @@ pub(super) fn apply(container: &mut Container<'_>, build: &Build) {
             ("ENTRYPOINT", _) => container.entrypoint = command(rest),
             _ => {}
         }
+    }
+}
+
+/// Applies `NAME` or `NAME=default` of an `ARG` instruction.
+fn declare_argument(container: &mut Container<'_>, build: &Build, word: &str) {
+    let (name, default) = word.split_once('=').unzip();
+    let name = name.unwrap_or(word);
+    let given = build.arguments.iter().find(|(known, _)| known == name);
+    if let Some(value) = given.map(|(_, value)| value.as_str()).or(default) {
+        container.variables.set(name, value);
     }
 }
 

@@ -1,9 +1,9 @@
 //! What the well-known images start, and which version they have.
 
 use super::container::{Container, file_name};
+use super::placeholders::is_unknown;
 use super::server::{ComposeAddress, Creation};
 use super::shell;
-use super::variables::is_unknown;
 use crate::redis::rules::Version;
 use crate::scenario::MAX_NODES;
 

@@ -59,8 +59,9 @@ impl ServerCopy<'_> {
             AddressMatch::NameAndPort => listens && self.names.contains(&host),
             AddressMatch::SimilarNameAndPort => listens && self.has_name_like(host),
             AddressMatch::SimilarName => !is_loopback(host) && self.has_name_like(host),
-            AddressMatch::PublishedPort => service.published.iter().any(|&(outer, inner)| {
-                Some(outer) == address.port && self.port.is_none_or(|port| port == inner)
+            AddressMatch::PublishedPort => service.published.iter().any(|mapping| {
+                Some(mapping.host) == address.port
+                    && self.port.is_none_or(|port| port == mapping.container)
             }),
             AddressMatch::Port => listens,
         }
@@ -104,8 +105,8 @@ impl ServerCopy<'_> {
 }
 
 /// A placeholder for the server of a container whose program is unknown.
-static UNKNOWN_SERVER: ServerConfig = ServerConfig::unknown(false);
-static UNKNOWN_SENTINEL: ServerConfig = ServerConfig::unknown(true);
+static UNKNOWN_SERVER: ServerConfig = ServerConfig::unknown_server();
+static UNKNOWN_SENTINEL: ServerConfig = ServerConfig::unknown_sentinel();
 
 /// Lists the servers of each copy of each container.
 pub(super) fn processes<'a>(
@@ -128,11 +129,7 @@ pub(super) fn processes<'a>(
             ));
         }
         for server in servers {
-            let mut names: Vec<&str> = service.addresses.iter().map(String::as_str).collect();
-            for name in ["cluster-announce-ip", "cluster-announce-hostname", "replica-announce-ip"]
-            {
-                names.extend(server.value(name).and_then(<[String]>::first).map(String::as_str));
-            }
+            let names = names_of(container, server);
             let port = server.port();
             for copy in 1..=copies {
                 let name = &service.name;
@@ -151,6 +148,15 @@ pub(super) fn processes<'a>(
         }
     }
     Ok(all)
+}
+
+/// Returns the addresses of a server's container, and those that the server announces.
+fn names_of<'a>(container: &Container<'a>, server: &'a ServerConfig) -> Vec<&'a str> {
+    let mut names: Vec<&str> = container.service.addresses.iter().map(String::as_str).collect();
+    for name in ["cluster-announce-ip", "cluster-announce-hostname", "replica-announce-ip"] {
+        names.extend(server.value(name).and_then(<[String]>::first).map(String::as_str));
+    }
+    names
 }
 
 /// Returns the words of a service's name, without numbers.

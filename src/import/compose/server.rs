@@ -1,7 +1,7 @@
 //! A server or sentinel that a container starts, with the lines of its configuration.
 
 use super::container::Container;
-use super::variables::{is_empty, is_unknown, shown};
+use super::placeholders::{is_empty, is_unknown, shown};
 use super::{ExpansionBudget, MAX_DEPTH};
 use crate::params::{Config, SENTINEL_PORT, directive};
 use crate::resp::split_args;
@@ -64,15 +64,21 @@ impl ComposeAddress {
 }
 
 impl ServerConfig {
-    /// Returns a server or sentinel whose configuration is not known.
-    pub const fn unknown(is_sentinel: bool) -> ServerConfig {
+    /// Returns a server whose configuration is not known.
+    pub const fn unknown_server() -> ServerConfig {
         ServerConfig {
             lines: Vec::new(),
             unbalanced_lines: Vec::new(),
-            is_sentinel,
+            is_sentinel: false,
             has_file: true,
             is_incomplete: true,
         }
+    }
+
+    pub const fn unknown_sentinel() -> ServerConfig {
+        let mut config = ServerConfig::unknown_server();
+        config.is_sentinel = true;
+        config
     }
 
     /// Returns what it costs to keep and translate its lines.
@@ -105,10 +111,12 @@ impl ServerConfig {
 
     /// Returns the port for clients, if it is known.
     pub fn port(&self) -> Option<u16> {
-        let number = |name| self.value(name).map(|words| words.first()?.parse().ok());
-        match number("port") {
-            Some(Some(0)) => number("tls-port")?,
-            Some(port) => port,
+        match self.value("port") {
+            Some(words) => match words.first()?.parse::<u16>().ok()? {
+                // Port 0 turns plain connections off.
+                0 => self.value("tls-port")?.first()?.parse().ok(),
+                port => Some(port),
+            },
             None if self.is_incomplete => None,
             None if self.is_sentinel => Some(SENTINEL_PORT),
             None => Some(Config::default().port),

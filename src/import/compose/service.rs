@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::variables::shown;
+use super::placeholders::shown;
 use super::yaml::Yaml;
 use super::{MAX_DEPTH, Project};
 use crate::base::{Error, error, text, tr};
@@ -34,8 +34,7 @@ pub(super) struct ComposeService {
     pub addresses: Vec<String>,
     /// Whether it uses the network of the host or of another container.
     pub shares_network: bool,
-    /// Ports of the host, each with the container's port behind it.
-    pub published: Vec<(u16, u16)>,
+    pub published: Vec<PortMapping>,
     /// The number of containers, if it is given.
     pub copies: Option<usize>,
     pub has_profile: bool,
@@ -47,6 +46,13 @@ pub(super) struct Build {
     pub context: PathBuf,
     pub dockerfile: MountSource,
     pub arguments: Vec<(String, String)>,
+}
+
+/// A port of the host, with the container's port behind it.
+#[derive(Clone, Debug)]
+pub(super) struct PortMapping {
+    pub host: u16,
+    pub container: u16,
 }
 
 /// The origin of a file or folder in a container.
@@ -300,7 +306,9 @@ fn network(service: &mut ComposeService, own: &Yaml) {
         let mut parts = port.text().unwrap_or_default().trim_end_matches("/tcp").rsplit(':');
         let inner = port.get("target").text().or(parts.next()).and_then(|p| p.parse().ok());
         let outer = port.get("published").text().or(parts.next()).and_then(|p| p.parse().ok());
-        service.published.extend(outer.zip(inner));
+        if let (Some(host), Some(container)) = (outer, inner) {
+            service.published.push(PortMapping { host, container });
+        }
     }
 }
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::container::Container;
 use super::images::ImageVersion;
+use super::placeholders::is_unknown;
 use super::server::{ConfigLine, ServerConfig};
-use super::variables::is_unknown;
 use crate::base::tr;
 use crate::explain::summary::abbreviated_names;
 use crate::params::sentinel::is_subdirective;
@@ -15,25 +15,36 @@ use crate::report::reported_by;
 use crate::resp::quote_if_needed;
 use crate::scenario::draft::Remarks;
 
+/// Warnings are given in this order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum StartCertainty {
+    Fails,
+    MayFail,
+}
+
 /// Warns once about each reason for which a server would not start.
 pub(super) fn check(containers: &[Container<'_>], remarks: &mut Remarks) {
-    let mut found: BTreeMap<(bool, String), Vec<&str>> = BTreeMap::new();
+    let mut found: BTreeMap<(StartCertainty, String), Vec<&str>> = BTreeMap::new();
     for container in containers {
         for server in &container.servers {
             let is_guess =
                 container.is_uncertain || server.is_incomplete || !container.image.is_known();
+            let certainty = if is_guess { StartCertainty::MayFail } else { StartCertainty::Fails };
             for reason in reasons(container, server) {
-                found.entry((is_guess, reason)).or_default().push(&container.service.name);
+                found.entry((certainty, reason)).or_default().push(&container.service.name);
             }
         }
     }
-    for ((is_guess, reason), mut services) in found {
+    for ((certainty, reason), mut services) in found {
         services.dedup();
         let services = abbreviated_names(&services);
-        remarks.warn(if is_guess {
-            tr!("{services} may not start. {reason}", "{services} 可能无法启动。{reason}")
-        } else {
-            tr!("{services} would not start. {reason}", "{services} 将无法启动。{reason}")
+        remarks.warn(match certainty {
+            StartCertainty::Fails => {
+                tr!("{services} would not start. {reason}", "{services} 将无法启动。{reason}")
+            }
+            StartCertainty::MayFail => {
+                tr!("{services} may not start. {reason}", "{services} 可能无法启动。{reason}")
+            }
         });
         remarks.assume(tr!(
             "All servers start, with defaults in place of rejected settings.",

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use super::deployment::ComposeDeployment;
 use super::images::ImageVersion;
+use super::placeholders::{is_unknown, shown};
 use super::process::ServerCopy;
 use super::reasons::missing_files;
 use super::server::ServerConfig;
-use super::variables::{is_unknown, shown};
 use crate::base::{Address, tr};
 use crate::explain::summary::abbreviated_names;
 use crate::params::sentinel::atoi;
@@ -200,7 +200,8 @@ fn note_sentinel_simplifications(
         let mut periods = sentinel.sentinel_lines(setting).filter_map(|line| line.get(1));
         if periods.any(|period| period != "0") {
             remarks.leave_out(tr!(
-                "`{setting}`, which replaces a master that restarts. A step with SENTINEL SET adds it.",
+                "`{setting}`, which replaces a master that restarts. A step with SENTINEL SET \
+                 adds it.",
                 "`{setting}`，它会替换重启过的主节点。可以用 SENTINEL SET 步骤加上。"
             ));
         }

@@ -9,6 +9,8 @@ use super::{ExpansionBudget, MAX_DEPTH};
 use crate::base::{Error, error};
 
 const MERGE_KEY: &str = "<<";
+/// The anchor id that the parser gives to a value without an anchor.
+const NO_ANCHOR: usize = 0;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Yaml {
@@ -113,7 +115,7 @@ pub(super) fn parse(
                     return Err(error.at(place(file, &span.start)));
                 };
                 budget.spend(known.value.bytes());
-                (known.clone(), 0)
+                (known.clone(), NO_ANCHOR)
             }
             _ => continue,
         };
@@ -122,7 +124,7 @@ pub(super) fn parse(
                 error!("nested deeper than {MAX_DEPTH} levels", "嵌套超过了 {MAX_DEPTH} 层");
             return Err(error.at(place(file, &span.start)));
         }
-        if anchor != 0 {
+        if anchor != NO_ANCHOR {
             budget.spend(found.value.bytes());
             anchors.insert(anchor, found.clone());
         }

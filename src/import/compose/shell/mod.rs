@@ -1,5 +1,5 @@
-//! Follows the shell scripts of a container on paper, to find the files that they write and the
-//! servers that they start.
+//! Follows the shell scripts of a container without running them, to find the files that they
+//! write and the servers that they start.
 //!
 //! `syntax` splits a script into commands, this file follows its blocks, `words` replaces quotes
 //! and variables, and `programs` and `utilities` have the few programs that are understood. All
@@ -18,8 +18,8 @@ use std::rc::Rc;
 use self::syntax::{Connector, InputRedirect, Keyword, ShellCommand, block_len, sections};
 use super::MAX_DEPTH;
 use super::container::Container;
+use super::placeholders::{UNKNOWN, is_unknown, without_unset};
 use super::service::MountSource;
-use super::variables::{UNKNOWN, is_unknown, without_unset};
 use crate::resp::glob_match;
 
 /// Follows a program with its arguments.
@@ -163,7 +163,12 @@ impl<'c, 'a> Shell<'c, 'a> {
         let mut outcome = self.block(block, &input);
         if let Some(output) = &end.output {
             let path = self.expand_word(&output.path);
-            self.write(&path, std::mem::take(&mut outcome.printed), output.appends);
+            let text = std::mem::take(&mut outcome.printed);
+            if output.appends {
+                self.append(&path, &text);
+            } else {
+                self.write(&path, text);
+            }
         }
         outcome
     }
@@ -174,10 +179,12 @@ impl<'c, 'a> Shell<'c, 'a> {
         text.unwrap_or_else(|| format!("{UNKNOWN}\n"))
     }
 
-    fn write(&mut self, path: &str, mut text: String, appends: bool) {
-        if appends {
-            text.insert_str(0, &self.container.read(path).unwrap_or_default());
-        }
+    fn append(&mut self, path: &str, text: &str) {
+        let old = self.container.read(path).unwrap_or_default();
+        self.write(path, old + text);
+    }
+
+    fn write(&mut self, path: &str, text: String) {
         self.spend(text.len());
         self.container.put_file(path, MountSource::Text(text));
     }

@@ -2,8 +2,9 @@
 
 use super::super::container::file_name;
 use super::super::images::{ENTRYPOINT, is_for_the_image};
+use super::super::placeholders::{is_empty, is_unknown};
+use super::super::reference::is_name;
 use super::super::server::{ComposeAddress, Creation};
-use super::super::variables::{is_empty, is_name, is_unknown};
 use super::{CommandResult, Shell};
 
 /// The file from which a server reads if its configuration is `-`.
@@ -155,7 +156,7 @@ impl Shell<'_, '_> {
         let mut arguments = arguments.to_vec();
         if let Some(dash) = arguments.iter().position(|word| word == "-" || word == STANDARD_INPUT)
         {
-            self.write(STANDARD_INPUT, input.into(), false);
+            self.write(STANDARD_INPUT, input.into());
             arguments.splice(dash..=dash, ["--include".into(), STANDARD_INPUT.into()]);
         }
         let before = self.container.servers.len();

@@ -2,7 +2,7 @@
 //!
 //! Blocks are not nested. Each keyword is a command of its own, and parentheses become braces.
 
-use super::super::variables::enclosed_len;
+use super::super::reference::enclosed_len;
 
 /// The first word of the command that a pattern of `case` becomes.
 const PATTERN: &str = ")";

@@ -1,7 +1,7 @@
 //! The standard utilities with which scripts test conditions, make text and write files.
 
 use super::super::container::file_name;
-use super::super::variables::{UNKNOWN, is_unknown, without_unset};
+use super::super::placeholders::{UNKNOWN, is_unknown, without_unset};
 use super::{CommandResult, Shell, sed};
 
 impl Shell<'_, '_> {
@@ -25,7 +25,11 @@ impl Shell<'_, '_> {
                 paths.iter().map(|path| self.contents(path)).collect::<String>(),
             ),
             ("tee", [path, ..]) => {
-                self.write(path, input.into(), arguments.iter().any(|word| word == "-a"));
+                if arguments.iter().any(|word| word == "-a") {
+                    self.append(path, input);
+                } else {
+                    self.write(path, input.into());
+                }
                 CommandResult::printing(input)
             }
             ("cp" | "mv", [from, to]) => {
@@ -143,7 +147,7 @@ impl Shell<'_, '_> {
         if let Some(path) = files.first()
             && arguments.iter().any(|word| word.starts_with("-i"))
         {
-            self.write(path, std::mem::take(&mut text), false);
+            self.write(path, std::mem::take(&mut text));
         }
         CommandResult::printing(text)
     }

@@ -1,6 +1,8 @@
 //! Replaces the quotes, variables and substitutions in the words of a script.
 
-use super::super::variables::{Reference, Replacement, UNKNOWN, enclosed_len};
+use super::super::placeholders::UNKNOWN;
+use super::super::reference::{Reference, enclosed_len};
+use super::super::variables::Replacement;
 use super::Shell;
 
 /// A part of a word, and whether it is protected from being split at spaces.
