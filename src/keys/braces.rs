@@ -24,19 +24,7 @@ impl TagProposal {
             return None;
         }
         let plain: Vec<Vec<u8>> = keys.iter().map(|key| without_braces(key)).collect();
-        let parts = word_ranges(&plain[0]);
-        let rank = |part: &[u8]| (identifies_one_object(part), part.len());
-        let mut best: Option<&[u8]> = None;
-        for (i, &(start, _)) in parts.iter().enumerate().take(MAX_PARTS) {
-            for &(_, end) in parts.iter().skip(i).take(MAX_PARTS) {
-                let part = &plain[0][start..end];
-                let is_better = best.is_none_or(|best| rank(best) < rank(part));
-                if is_better && plain.iter().all(|key| find_at_word_boundary(key, part).is_some()) {
-                    best = Some(part);
-                }
-            }
-        }
-        let tag = best?;
+        let tag = best_common_part(&plain)?;
         let keys: Option<Vec<Vec<u8>>> = plain.iter().map(|key| with_braces(key, tag)).collect();
         let keys = keys?;
         let slot = key_slot(tag);
@@ -50,6 +38,24 @@ impl TagProposal {
     pub fn escaped_keys(&self) -> Vec<String> {
         self.keys.iter().map(|key| display_key(key)).collect()
     }
+}
+
+/// Returns the sequence of words in all keys that makes the best hash tag.
+fn best_common_part(keys: &[Vec<u8>]) -> Option<&[u8]> {
+    let first = keys.first()?;
+    let parts = word_ranges(first);
+    let rank = |part: &[u8]| (identifies_one_object(part), part.len());
+    let mut best: Option<&[u8]> = None;
+    for (i, &(start, _)) in parts.iter().enumerate().take(MAX_PARTS) {
+        for &(_, end) in parts.iter().skip(i).take(MAX_PARTS) {
+            let part = &first[start..end];
+            let is_better = best.is_none_or(|best| rank(best) < rank(part));
+            if is_better && keys.iter().all(|key| find_at_word_boundary(key, part).is_some()) {
+                best = Some(part);
+            }
+        }
+    }
+    best
 }
 
 fn without_braces(key: &[u8]) -> Vec<u8> {

@@ -169,10 +169,6 @@ pub struct MovesRow {
     pub load: u64,
 }
 
-fn unit_name(measure: Measure) -> &'static str {
-    if matches!(measure, Measure::Keys) { "keys" } else { "bytes" }
-}
-
 impl Distribution {
     pub fn of(
         counted: &KeyCounts,
@@ -272,6 +268,10 @@ impl TagsReport {
             top: counted.tags.top(top).into_iter().map(tag).collect(),
         }
     }
+}
+
+fn unit_name(measure: Measure) -> &'static str {
+    if matches!(measure, Measure::Keys) { "keys" } else { "bytes" }
 }
 
 fn share(part: u64, all: u64) -> f64 {

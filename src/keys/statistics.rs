@@ -2,6 +2,9 @@
 
 use libm::{exp, lgamma, log, log1p};
 
+/// The relative error at which a series is cut off.
+const PRECISION: f64 = 1e-15;
+
 /// The result of Pearson's chi-square test.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct ChiSquare {
@@ -58,34 +61,44 @@ pub fn upper_gamma(a: f64, x: f64) -> f64 {
     }
     let front = exp(a * log(x) - x - lgamma(a));
     if x < a + 1.0 {
-        let mut term = 1.0 / a;
-        let mut sum = 1.0 / a;
-        let mut n = a;
-        while term.abs() > sum.abs() * 1e-15 {
-            n += 1.0;
-            term *= x / n;
-            sum += term;
-        }
-        return (1.0 - front * sum).clamp(0.0, 1.0);
+        return (1.0 - front * gamma_series(a, x)).clamp(0.0, 1.0);
     }
+    (front * gamma_fraction(a, x)).clamp(0.0, 1.0)
+}
+
+fn gamma_series(a: f64, x: f64) -> f64 {
+    let mut term = 1.0 / a;
+    let mut sum = 1.0 / a;
+    let mut n = a;
+    while term.abs() > sum.abs() * PRECISION {
+        n += 1.0;
+        term *= x / n;
+        sum += term;
+    }
+    sum
+}
+
+/// Evaluates the continued fraction by Lentz's method. The variables are named as in the book.
+fn gamma_fraction(a: f64, x: f64) -> f64 {
+    const MAX_TERMS: i32 = 100_000;
     let tiny = f64::MIN_POSITIVE / f64::EPSILON;
     let not_zero = |v: f64| if v.abs() < tiny { tiny } else { v };
     let mut b = x + 1.0 - a;
     let mut c = 1.0 / tiny;
     let mut d = 1.0 / b;
     let mut h = d;
-    for i in 1..100_000 {
+    for i in 1..MAX_TERMS {
         let an = -f64::from(i) * (f64::from(i) - a);
         b += 2.0;
         d = 1.0 / not_zero(an * d + b);
         c = not_zero(b + an / c);
         let step = d * c;
         h *= step;
-        if (step - 1.0).abs() < 1e-15 {
+        if (step - 1.0).abs() < PRECISION {
             break;
         }
     }
-    (front * h).clamp(0.0, 1.0)
+    h
 }
 
 #[cfg(test)]

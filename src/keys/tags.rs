@@ -71,20 +71,6 @@ impl Default for TopTags {
     }
 }
 
-/// Hashes a tag. Collisions are harmless because the tags are compared, too.
-fn hash(tag: &[u8]) -> u64 {
-    // The high half of the product depends on all bits, so mix it into the low half.
-    let mix = |h: u64, word: u64| {
-        let product = u128::from(h ^ word ^ 0x2545_F491_4F6C_DD1D) * 0x9E37_79B9_7F4A_7C15;
-        product as u64 ^ (product >> 64) as u64
-    };
-    let (words, rest) = tag.as_chunks::<8>();
-    let h = words.iter().fold(tag.len() as u64, |h, w| mix(h, u64::from_le_bytes(*w)));
-    let mut last = [0; 8];
-    last[..rest.len()].copy_from_slice(rest);
-    mix(h, u64::from_le_bytes(last))
-}
-
 impl TopTags {
     /// Counts keys with this tag. `slot` is the slot of the untruncated tag.
     pub fn add(&mut self, tag: &[u8], slot: u16, load: Load) {
@@ -169,6 +155,20 @@ impl TopTags {
         all.truncate(n);
         all
     }
+}
+
+/// Hashes a tag. Collisions are harmless because the tags are compared, too.
+fn hash(tag: &[u8]) -> u64 {
+    // The high half of the product depends on all bits, so mix it into the low half.
+    let mix = |h: u64, word: u64| {
+        let product = u128::from(h ^ word ^ 0x2545_F491_4F6C_DD1D) * 0x9E37_79B9_7F4A_7C15;
+        product as u64 ^ (product >> 64) as u64
+    };
+    let (words, rest) = tag.as_chunks::<8>();
+    let h = words.iter().fold(tag.len() as u64, |h, w| mix(h, u64::from_le_bytes(*w)));
+    let mut last = [0; 8];
+    last[..rest.len()].copy_from_slice(rest);
+    mix(h, u64::from_le_bytes(last))
 }
 
 #[cfg(test)]

@@ -25,17 +25,17 @@ impl<'a> MasterLine<'a> {
 }
 
 /// How the fullest master compares with the mean.
-pub struct KeySpread<'a> {
-    fullest: &'a str,
+pub struct KeySpread {
+    fullest: String,
     /// How far it is above the mean, and how far random keys would deviate, as shares of the mean.
     above: f64,
     chance: f64,
 }
 
-impl<'a> KeySpread<'a> {
+impl KeySpread {
     /// Returns `None` if the output lists fewer than two masters or no keys, or if the masters'
     /// slot counts differ by more than 1%.
-    pub fn of(text: &'a str) -> Option<KeySpread<'a>> {
+    pub fn of(text: &str) -> Option<KeySpread> {
         let masters: Vec<MasterLine<'_>> = text.lines().filter_map(MasterLine::parse).collect();
         let fullest = masters.iter().max_by_key(|m| m.keys)?;
         let least = masters.iter().map(|m| m.slots).min()?;
@@ -48,29 +48,35 @@ impl<'a> KeySpread<'a> {
         let above = fullest.keys as f64 * count / total - 1.0;
         // The standard deviation of a binomial distribution, relative to its mean.
         let chance = ((count - 1.0) / total).sqrt();
-        Some(KeySpread { fullest: fullest.address, above, chance })
+        Some(KeySpread { fullest: fullest.address.into(), above, chance })
     }
 
-    /// Returns text that starts with a full stop, because it is appended to a sentence.
+    /// Returns whether the fullest master has more keys than chance explains.
+    fn is_skewed(&self) -> bool {
+        const MAX_DEVIATIONS: f64 = 3.0;
+        self.above > MAX_DEVIATIONS * self.chance
+    }
+
+    /// Returns sentences without the final full stop.
     pub fn describe(&self) -> String {
-        let why = if self.above <= 3.0 * self.chance {
-            String::new()
-        } else {
-            tr!(
-                ". A few hash tags with many keys can cause this, and a list of keys shows them",
-                "。少数带有大量键的哈希标签会造成这种情况，可以通过键的列表找出它们"
-            )
-        };
         let found = tr!(
             "{} has {:.1}% more keys than the average",
             "{} 的键比平均值多 {:.1}%",
             self.fullest,
             self.above * 100.0
         );
-        tr!(
-            ". {found}, and with random keys, about {:.2}% are expected{why}",
-            "。{found}，而键随机分布时约为 {:.2}%{why}",
+        let comparison = tr!(
+            "{found}, and with random keys, about {:.2}% are expected",
+            "{found}，而键随机分布时约为 {:.2}%",
             self.chance * 100.0
+        );
+        if !self.is_skewed() {
+            return comparison;
+        }
+        tr!(
+            "{comparison}. A few hash tags with many keys can cause this, and a list of keys shows \
+             them",
+            "{comparison}。少数带有大量键的哈希标签会造成这种情况，可以通过键的列表找出它们"
         )
     }
 }

@@ -59,3 +59,27 @@ impl KeyCounts {
         }
     }
 }
+
+/// Whether all lines end with CR LF is only known at the end, so such a list is counted both ways.
+#[derive(Default)]
+pub(super) struct CrLfCounts {
+    /// The keys without their delimiter.
+    pub trimmed: KeyCounts,
+    /// With a final CR as part of the key. Only used if the list may have CR LF line ends.
+    pub with_cr: KeyCounts,
+}
+
+impl CrLfCounts {
+    pub fn merge(&mut self, other: CrLfCounts) {
+        self.trimmed.merge(other.trimmed);
+        self.with_cr.merge(other.with_cr);
+    }
+
+    /// Returns the counts without CR if every terminated line has one, and otherwise those with it.
+    pub fn resolve(self) -> KeyCounts {
+        let CrLfCounts { trimmed, with_cr } = self;
+        let is_crlf = with_cr.ending_in_cr > 0
+            && with_cr.ending_in_cr + with_cr.unterminated == with_cr.tally.total().keys;
+        if is_crlf { KeyCounts { is_crlf, ..trimmed } } else { with_cr }
+    }
+}

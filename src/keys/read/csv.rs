@@ -3,7 +3,7 @@
 use std::io::{BufReader, Read};
 
 use super::source::is_fence;
-use super::{InputError, KeyCounts};
+use super::{BUFFER_BYTES, InputError, KeyCounts};
 use crate::base::{listed, tr};
 use crate::files::decode_lossy;
 use crate::files::lookalike::{Lookalike, is_wide_separator, normalized};
@@ -86,7 +86,8 @@ pub fn detect_shape(start: &[u8]) -> Shape {
 pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
     let (start, input) = super::source::read_sample(input)?;
     let shape = detect_shape(&start);
-    let mut rows = shape.rows(BufReader::with_capacity(1 << 18, start.as_slice().chain(input)))?;
+    let mut rows =
+        shape.rows(BufReader::with_capacity(BUFFER_BYTES, start.as_slice().chain(input)))?;
     let header = shape.header.as_ref();
     let columns = header.map_or_else(KeyColumns::without_header, KeyColumns::of);
     let mut counted = KeyCounts::default();

@@ -10,31 +10,7 @@ pub fn decoration_note(sample: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(sample);
     let has_keys = |line: &&str| !line.is_empty() && !is_fence(line);
     let lines: Vec<&str> = text.lines().map(str::trim).filter(has_keys).collect();
-    let marks: [(String, Vec<&str>); 3] = [
-        (tr!("line numbers", "行号"), numbered_lines(&lines)),
-        (
-            tr!("bullets", "项目符号"),
-            lines.iter().copied().filter(|line| has_bullet(line)).collect(),
-        ),
-        (
-            tr!("quotes or brackets", "引号或括号"),
-            lines.iter().copied().filter(|line| is_wrapped(line)).collect(),
-        ),
-    ];
-    for (what, marked) in marks {
-        if marked.len() * 2 > lines.len() {
-            let example = shortened(marked[0]);
-            return Some(tr!(
-                "{what}, as in `{example}`, count as part of the keys",
-                "{what}（如 `{example}`）算作键的一部分"
-            ));
-        }
-    }
-    let last = find_line_number_block(&lines)?;
-    Some(tr!(
-        "the lines `1` to `{last}` look like line numbers, but count as keys",
-        "`1` 到 `{last}` 这些行像是行号，但都算作键"
-    ))
+    KeyDecoration::detect(&lines).map(KeyDecoration::describe)
 }
 
 /// Returns a note about the first indented line in the start of a list.
@@ -49,8 +25,55 @@ pub fn indent_note(sample: &[u8]) -> Option<String> {
     ))
 }
 
+/// What was copied with the keys. A text is the first line that has it.
+enum KeyDecoration<'a> {
+    LineNumbers(&'a str),
+    Bullets(&'a str),
+    Quotes(&'a str),
+    NumberBlock { last: usize },
+}
+
+impl<'a> KeyDecoration<'a> {
+    fn detect(lines: &[&'a str]) -> Option<KeyDecoration<'a>> {
+        let matching =
+            |test: fn(&str) -> bool| lines.iter().copied().filter(|line| test(line)).collect();
+        let first_if_most =
+            |marked: Vec<&'a str>| (marked.len() * 2 > lines.len()).then(|| marked[0]);
+        if let Some(line) = first_if_most(numbered_lines(lines)) {
+            Some(Self::LineNumbers(line))
+        } else if let Some(line) = first_if_most(matching(has_bullet)) {
+            Some(Self::Bullets(line))
+        } else if let Some(line) = first_if_most(matching(is_wrapped)) {
+            Some(Self::Quotes(line))
+        } else {
+            Some(Self::NumberBlock { last: find_line_number_block(lines)? })
+        }
+    }
+
+    fn describe(self) -> String {
+        match self {
+            Self::LineNumbers(line) => part_of_keys(&tr!("line numbers", "行号"), line),
+            Self::Bullets(line) => part_of_keys(&tr!("bullets", "项目符号"), line),
+            Self::Quotes(line) => part_of_keys(&tr!("quotes or brackets", "引号或括号"), line),
+            Self::NumberBlock { last } => tr!(
+                "the lines `1` to `{last}` look like line numbers, but count as keys",
+                "`1` 到 `{last}` 这些行像是行号，但都算作键"
+            ),
+        }
+    }
+}
+
+fn part_of_keys(what: &str, line: &str) -> String {
+    let example = shortened(line);
+    tr!(
+        "{what}, as in `{example}`, count as part of the keys",
+        "{what}（如 `{example}`）算作键的一部分"
+    )
+}
+
 fn shortened(line: &str) -> String {
-    display_key(line.chars().take(40).collect::<String>().replace('\t', " ").as_bytes())
+    const MAX_CHARS: usize = 40;
+    display_key(line.chars().take(MAX_CHARS).collect::<String>().replace('\t', " ").as_bytes())
 }
 
 /// Returns the lines whose number is one more or less than that of their neighbour.

@@ -3,14 +3,13 @@
 
 use std::num::NonZeroUsize;
 
-use super::cluster_info::KeySpread;
 use super::csv::{count_csv, detect_shape};
 use super::delimited::count_delimited;
 use super::source::KeyList;
 use super::terminal::TerminalStyle;
-use super::{InputError, KeyCounts, decorated, quoted, rdb, resp, terminal};
+use super::wrong_file::WrongFile;
+use super::{InputError, KeyCounts, bigkeys, decorated, quoted, rdb, resp, terminal};
 use crate::base::{listed, tr};
-use crate::redis_output::paste::{Kind, kind};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ListFormat {
@@ -25,7 +24,7 @@ enum ListFormat {
 impl ListFormat {
     fn detect(list: &KeyList<'_>, csv: bool) -> ListFormat {
         let (sample, whole) = list.sample();
-        if terminal::is_bigkeys_output(sample) {
+        if bigkeys::is_bigkeys_output(sample) {
             ListFormat::Bigkeys
         } else if is_resp(sample) {
             ListFormat::Resp
@@ -83,7 +82,8 @@ pub fn count(
     if array_line.is_some() && list.is_pasted() {
         list.strip_paste_noise();
     }
-    if let Some(what) = describe_wrong_file(&list.start) {
+    if let Some(wrong) = WrongFile::detect(&list.start) {
+        let what = wrong.describe();
         return Err(InputError::Other(tr!(
             "{what}; --raw treats each line as a key",
             "{what}；--raw 会把每一行当作一个键"
@@ -96,7 +96,7 @@ pub fn count(
     let mut notes = list.notes.clone();
     notes.extend(format.note(array_line));
     let mut counted = match format {
-        ListFormat::Bigkeys => terminal::count_bigkeys(list.into_reader())?,
+        ListFormat::Bigkeys => bigkeys::count_bigkeys(list.into_reader())?,
         ListFormat::Resp => resp::count(list.into_reader())?,
         ListFormat::Array => quoted::count_array(list.into_reader())?,
         ListFormat::Terminal => terminal::count_terminal_output(list.into_reader(), threads)?,
@@ -138,6 +138,14 @@ fn count_lines(
             "已忽略{what}；--raw 会保留全部字节"
         ));
     }
+    notes.extend(suffix_notes(&counted));
+    notes.extend(counted.odd_keys.nul_note());
+    Ok(counted)
+}
+
+/// Returns notes about keys that end with an invisible character.
+fn suffix_notes(counted: &KeyCounts) -> Vec<String> {
+    let mut notes = Vec::new();
     let all = counted.tally.total().keys;
     if counted.ending_in_cr > 0 && !counted.is_crlf {
         notes.push(suffix_note(counted.ending_in_cr, all, &tr!("a CR", "回车符"), "tr -d '\\r'"));
@@ -146,8 +154,7 @@ fn count_lines(
         let blank = tr!("a blank", "空白");
         notes.push(suffix_note(counted.ending_in_blank, all, &blank, "sed 's/[[:blank:]]*$//'"));
     }
-    notes.extend(counted.odd_keys.nul_note());
-    Ok(counted)
+    notes
 }
 
 fn suffix_note(count: u64, all: u64, what: &str, command: &str) -> String {
@@ -167,52 +174,6 @@ fn has_header(sample: &[u8]) -> bool {
 /// has all keys in one line.
 fn is_quoted_table(sample: &[u8]) -> bool {
     sample.trim_ascii_end().contains(&b'\n') && has_header(sample)
-}
-
-/// If a file is clearly not a key list, returns a message explaining what kind of file it is and
-/// how to extract the keys.
-fn describe_wrong_file(sample: &[u8]) -> Option<String> {
-    if sample.starts_with(&[0x1f, 0x8b]) {
-        return Some(tr!(
-            "this file is compressed: use `zcat FILE | slotscope slot --keys -`",
-            "这是压缩文件：请用 `zcat FILE | slotscope slot --keys -`"
-        ));
-    }
-    if sample.starts_with(b"VALKEY0") {
-        return Some(tr!(
-            "this is an RDB file of Valkey, but only the format of Redis 3.2 to 7.2 is \
-             supported",
-            "这是 Valkey 的 RDB 文件，但目前只支持 Redis 3.2 到 7.2 的格式"
-        ));
-    }
-    let text = String::from_utf8_lossy(sample);
-    if !is_output_of_redis(&text) {
-        return None;
-    }
-    let kind = kind(&text)?;
-    let judgement = KeySpread::of(&text).map(|spread| spread.describe()).unwrap_or_default();
-    Some(tr!(
-        "this is {kind}, not a list of keys: `redis-cli --scan` lists them{judgement}",
-        "这是{kind}，不是键的列表：可以用 `redis-cli --scan` 列出键{judgement}"
-    ))
-}
-
-/// Returns whether a text begins like a log, or like the reply to a command that lists no keys.
-fn is_output_of_redis(text: &str) -> bool {
-    let mut lines = 0;
-    let mut foreign_lines = 0;
-    for line in text.lines().take(100).filter(|line| !line.trim().is_empty()) {
-        lines += 1;
-        match kind(line) {
-            Some(Kind::ClusterTotals) => return true,
-            Some(Kind::Info) if line.starts_with("# ") => return true,
-            Some(Kind::ClusterNodes | Kind::ClusterCheck | Kind::Log | Kind::Monitor) => {
-                foreign_lines += 1;
-            }
-            _ => {}
-        }
-    }
-    foreign_lines * 2 > lines
 }
 
 /// Returns whether the sample begins with a RESP array, set, map or string.

@@ -1,7 +1,7 @@
 //! Reads lists of keys in many formats.
 //!
 //! `source` opens a list, and `format` detects what it is. `delimited`, `csv`, `resp`, `terminal`,
-//! `quoted` and `rdb` each count the keys of one format into [`KeyCounts`].
+//! `bigkeys`, `quoted` and `rdb` each count the keys of one format into [`KeyCounts`].
 
 use std::io;
 
@@ -9,6 +9,9 @@ use crate::base::tr;
 use crate::files::table::TableError;
 pub(crate) use counts::KeyCounts;
 
+mod batches;
+mod bigkeys;
+mod blocks;
 mod cluster_info;
 mod counts;
 mod csv;
@@ -23,9 +26,13 @@ pub(crate) mod source;
 mod terminal;
 #[cfg(test)]
 mod tests;
+mod wrong_file;
 
 /// Maximum length of a key in Redis.
 pub const MAX_KEY_BYTES: usize = 512 << 20;
+
+/// The size of the buffer for formats that one thread reads.
+const BUFFER_BYTES: usize = 256 << 10;
 
 /// An error in a list of keys.
 #[derive(Debug, thiserror::Error)]

@@ -5,7 +5,7 @@ use std::io::{BufRead, BufReader, Read};
 
 use memchr::memchr;
 
-use super::{InputError, KeyCounts, check_length};
+use super::{BUFFER_BYTES, InputError, KeyCounts, check_length};
 use crate::base::tr;
 use crate::resp::decode_escape;
 
@@ -41,20 +41,23 @@ pub fn unquote(text: &[u8]) -> Option<Cow<'_, [u8]>> {
 /// Decodes the escapes that JSON has but Redis does not: `\f`, `\uXXXX` and surrogate pairs.
 /// Returns the number of bytes consumed after the backslash.
 fn decode_json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
+    const UNIT_LEN: usize = "uXXXX".len();
+    const PAIR_LEN: usize = r"uXXXX\uXXXX".len();
+    const FORM_FEED: u8 = 0x0c;
     let unit = |at: usize| {
-        let hex = after.get(at..at + 5)?.strip_prefix(b"u")?;
+        let hex = after.get(at..at + UNIT_LEN)?.strip_prefix(b"u")?;
         u16::from_str_radix(std::str::from_utf8(hex).ok()?, 16).ok()
     };
     if after.first() == Some(&b'f') {
-        bytes.push(0x0c);
+        bytes.push(FORM_FEED);
         return Some(1);
     }
     let first = unit(0)?;
-    let second = if after.get(5) == Some(&b'\\') { unit(6) } else { None };
+    let second = if after.get(UNIT_LEN) == Some(&b'\\') { unit(UNIT_LEN + 1) } else { None };
     let mut units = char::decode_utf16([first].into_iter().chain(second));
     let c = units.next()?.unwrap_or(char::REPLACEMENT_CHARACTER);
     bytes.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes());
-    Some(if c.len_utf16() == 2 { 11 } else { 5 })
+    Some(if c.len_utf16() == 2 { PAIR_LEN } else { UNIT_LEN })
 }
 
 /// Returns whether a key list is written as arrays of strings: the output of `redis-cli --csv` (all
@@ -136,7 +139,7 @@ fn is_closed(inner: &[u8]) -> bool {
 /// Counts the keys in arrays of quoted strings, as redis-cli prints them. The cursor at the start
 /// of a SCAN reply is not a key.
 pub fn count_array(input: impl Read) -> Result<KeyCounts, InputError> {
-    let mut input = BufReader::with_capacity(1 << 18, input);
+    let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
     let mut counted = KeyCounts::default();
     let mut at = 0_u64;
     let mut text = Vec::new();

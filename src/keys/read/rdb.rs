@@ -12,56 +12,74 @@ use crate::slot::Load;
 const BLOCK_BYTES: usize = 1 << 20;
 /// Maximum size of a value. Anything larger indicates a corrupt file.
 const MAX_VALUE: usize = 4 << 30;
+const LOWEST_OPCODE: u8 = 0xf5;
 
 /// Returns whether `start` looks like the beginning of an RDB file.
 pub fn is_rdb_file(start: &[u8]) -> bool {
     // The byte after the version is an opcode, which never occurs in UTF-8 text.
-    start.starts_with(b"REDIS00") && start.get(9).is_some_and(|&b| b >= 0xf5)
+    start.starts_with(b"REDIS00")
+        && start.get("REDIS0011".len()).is_some_and(|&b| b >= LOWEST_OPCODE)
 }
 
 /// Counts the keys in an RDB file and the bytes that keys and values take up. Streams the file, so
 /// only the largest value has to fit in memory.
-pub fn count(mut input: impl Read) -> Result<KeyCounts, InputError> {
+pub fn count(input: impl Read) -> Result<KeyCounts, InputError> {
     let mut counted = KeyCounts::default();
-    let mut part = Vec::new();
-    let mut done = 0;
-    let mut ended = false;
-    let mut reader = None;
     let mut databases = 0;
-    let mut last = None;
+    let mut current_database = None;
+    read_items(input, |item, bytes| {
+        let Item::Key(entry) = item else { return };
+        counted.add(&entry.key, Load { keys: 1, bytes });
+        if current_database != Some(entry.db) {
+            current_database = Some(entry.db);
+            databases += 1;
+        }
+    })?;
+    counted.notes = notes(databases);
+    Ok(counted)
+}
+
+/// Calls `visit` with each item of the file and its size in bytes.
+fn read_items(mut input: impl Read, mut visit: impl FnMut(Item, u64)) -> Result<(), InputError> {
+    let mut buffer = Vec::new();
+    let mut consumed = 0;
+    let mut is_at_eof = false;
+    let mut reader = None;
     loop {
-        let mut rest = &part[done..];
+        let mut rest = &buffer[consumed..];
+        let available = rest.len();
         match RdbReader::step(&mut reader, &mut rest) {
-            Ok(Some(Item::End)) => break,
+            Ok(Some(Item::End)) => return Ok(()),
             Ok(item) => {
-                let next = part.len() - rest.len();
-                if let Some(Item::Key(entry)) = item {
-                    counted.add(&entry.key, Load { keys: 1, bytes: (next - done) as u64 });
-                    databases += u32::from(last.replace(entry.db) != Some(entry.db));
+                let size = available - rest.len();
+                consumed += size;
+                if let Some(item) = item {
+                    visit(item, size as u64);
                 }
-                done = next;
             }
-            Err(error) if error.truncated && !ended && part.len() - done < MAX_VALUE => {
-                part.drain(..done);
-                done = 0;
-                let more = part.len().max(BLOCK_BYTES);
-                ended = input.by_ref().take(more as u64).read_to_end(&mut part)? < more;
+            Err(error) if error.truncated && !is_at_eof && available < MAX_VALUE => {
+                buffer.drain(..consumed);
+                consumed = 0;
+                let more = available.max(BLOCK_BYTES);
+                is_at_eof = input.by_ref().take(more as u64).read_to_end(&mut buffer)? < more;
             }
             Err(error) => return Err(error.into()),
         }
     }
-    counted.notes.push(tr!(
+}
+
+fn notes(databases: u32) -> Vec<String> {
+    let mut notes = vec![tr!(
         "read as an RDB file; bytes are the sizes of keys and values in it",
         "按 RDB 文件读取；字节数是键和值在文件中的大小"
-    ));
+    )];
     if databases > 1 {
-        let note = tr!(
+        notes.push(tr!(
             "counted the keys of {databases} databases together; a cluster only has database 0",
             "{databases} 个数据库的键已合并计数；集群只有 0 号数据库"
-        );
-        counted.notes.push(note);
+        ));
     }
-    Ok(counted)
+    notes
 }
 
 impl From<FileError> for InputError {

@@ -10,6 +10,9 @@ use crate::base::{Error, error, tr};
 use crate::files::{Utf16, open_input, path_error, table::SAMPLE_BYTES};
 use crate::redis_output::paste::{clean_verbatim, is_shell_noise};
 
+/// The byte-order mark in UTF-8.
+const UTF8_BOM: &[u8] = "\u{feff}".as_bytes();
+
 pub type Input = Box<dyn Read + Send>;
 
 /// Opens a file or, for `-`, standard input. Also returns the length if it is known.
@@ -45,23 +48,25 @@ pub struct KeyList<'a> {
 impl<'a> KeyList<'a> {
     pub fn new(input: impl Read + Send + 'a) -> io::Result<KeyList<'a>> {
         let (mut start, rest) = read_sample(input)?;
-        let whole = start.len() < SAMPLE_BYTES;
+        let is_complete = start.len() < SAMPLE_BYTES;
         let Some(encoding) = detect_utf_16(&start) else {
-            let marked = start.starts_with(MARK);
-            start.drain(..if marked { MARK.len() } else { 0 });
+            let has_bom = start.starts_with(UTF8_BOM);
+            if has_bom {
+                start.drain(..UTF8_BOM.len());
+            }
             return Ok(KeyList {
                 start,
                 rest: Box::new(rest),
-                is_complete: whole,
-                has_bom: marked,
+                is_complete,
+                has_bom,
                 notes: Vec::new(),
             });
         };
         let text = Utf16::new(Cursor::new(start).chain(rest), encoding, true);
         let (start, rest) = read_sample(text)?;
-        let whole = start.len() < SAMPLE_BYTES;
+        let is_complete = start.len() < SAMPLE_BYTES;
         let notes = vec![tr!("read as {}", "按 {} 编码读取", encoding.name())];
-        Ok(KeyList { start, rest: Box::new(rest), is_complete: whole, has_bom: false, notes })
+        Ok(KeyList { start, rest: Box::new(rest), is_complete, has_bom: false, notes })
     }
 
     /// Returns the start of the list, and whether that is the whole list.
@@ -81,8 +86,8 @@ impl<'a> KeyList<'a> {
     /// in the sample.
     pub fn normalize_line_endings(&mut self) {
         let inner = self.start.strip_suffix(b"\r").unwrap_or(&self.start);
-        let alone = self.is_complete && memchr::memchr(b'\n', &self.start).is_none();
-        if alone && memchr::memchr(b'\r', inner).is_some() {
+        let has_no_lf = self.is_complete && memchr::memchr(b'\n', &self.start).is_none();
+        if has_no_lf && memchr::memchr(b'\r', inner).is_some() {
             for b in self.start.iter_mut().filter(|b| **b == b'\r') {
                 *b = b'\n';
             }
@@ -144,9 +149,6 @@ impl<'a> KeyList<'a> {
 pub fn is_fence(line: &str) -> bool {
     line.starts_with("```") || line.starts_with("~~~")
 }
-
-/// The byte-order mark in UTF-8.
-const MARK: &[u8] = "\u{feff}".as_bytes();
 
 /// Reads the first [`SAMPLE_BYTES`] bytes, and returns them with the rest of the input.
 pub fn read_sample<R: Read>(mut input: R) -> io::Result<(Vec<u8>, R)> {

@@ -1,18 +1,16 @@
-//! Counts keys in redis-cli's terminal output: numbered lists of quoted keys, and the keys reported
-//! by --bigkeys, --memkeys and --hotkeys.
+//! Counts keys in redis-cli's terminal output: numbered lists of quoted keys.
 
 use std::io::{BufRead, BufReader, Cursor, Read};
-use std::{borrow::Cow, collections::BTreeMap, num::NonZeroUsize};
+use std::{borrow::Cow, num::NonZeroUsize};
 
 use super::delimited::{Delimiter, count_delimited};
 use super::quoted::unquote;
-use super::{InputError, KeyCounts};
+use super::{BUFFER_BYTES, InputError, KeyCounts};
 use crate::base::tr;
 use crate::redis_output::paste::is_shell_noise;
-use crate::slot::Load;
 
 /// Maximum length of a line in bytes. Longer lines are not treated as terminal output.
-const MAX_LINE_BYTES: u64 = 16 << 20;
+pub(super) const MAX_LINE_BYTES: u64 = 16 << 20;
 
 /// A line of the input, interpreted as terminal output of redis-cli.
 enum TerminalLine<'a> {
@@ -38,44 +36,6 @@ impl TerminalLine<'_> {
             TerminalLine::Other => false,
         }
     }
-}
-
-fn parse_line(line: &[u8]) -> TerminalLine<'_> {
-    let mut rest = line.trim_ascii();
-    while let Some(quoted) = rest.strip_prefix(b"> ") {
-        rest = quoted.trim_ascii_start();
-    }
-    let mut number = 0;
-    let mut depth = 0;
-    while let Some((n, after)) = strip_item_number(rest) {
-        if depth == 0 {
-            number = n;
-        }
-        depth += 1;
-        rest = after;
-    }
-    if let Some(key) = unquote(rest) {
-        return TerminalLine::Key { key, number, depth };
-    }
-    let empty = matches!(
-        rest,
-        b"(empty array)" | b"(empty list or set)" | b"(empty set)" | b"(nil)" | b"```"
-    );
-    let around = || depth == 0 && std::str::from_utf8(rest).is_ok_and(is_shell_noise);
-    if rest.is_empty() || empty || around() {
-        TerminalLine::Nothing { number }
-    } else {
-        TerminalLine::Other
-    }
-}
-
-/// Strips a list item's number prefix, such as `12) ` or `12~ `, and returns the number and the
-/// remaining text.
-fn strip_item_number(text: &[u8]) -> Option<(u32, &[u8])> {
-    let digits = text.iter().take(10).take_while(|b| b.is_ascii_digit()).count();
-    let after =
-        text[digits..].strip_prefix(b") ").or_else(|| text[digits..].strip_prefix(b"~ "))?;
-    Some((std::str::from_utf8(&text[..digits]).ok()?.parse().ok()?, after.trim_ascii_start()))
 }
 
 /// How terminal output shows its keys.
@@ -107,7 +67,7 @@ pub fn count_terminal_output(
     input: impl Read + Send,
     threads: NonZeroUsize,
 ) -> Result<KeyCounts, InputError> {
-    let mut input = BufReader::with_capacity(1 << 18, input);
+    let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
     let mut parsed = KeyCounts::default();
     let mut as_is = KeyCounts::default();
     // The first item of a list, if it is a number. If the second item is a list, the number is a
@@ -169,65 +129,40 @@ pub fn count_terminal_output(
     Ok(parsed)
 }
 
-/// Returns whether the text is the output of --bigkeys, --memkeys or --hotkeys.
-pub fn is_bigkeys_output(sample: &[u8]) -> bool {
-    sample.split(|&b| b == b'\n').any(|line| parse_bigkeys_line(line).is_some())
+fn parse_line(line: &[u8]) -> TerminalLine<'_> {
+    let mut rest = line.trim_ascii();
+    while let Some(quoted) = rest.strip_prefix(b"> ") {
+        rest = quoted.trim_ascii_start();
+    }
+    let mut number = 0;
+    let mut depth = 0;
+    while let Some((n, after)) = strip_item_number(rest) {
+        if depth == 0 {
+            number = n;
+        }
+        depth += 1;
+        rest = after;
+    }
+    if let Some(key) = unquote(rest) {
+        return TerminalLine::Key { key, number, depth };
+    }
+    let empty = matches!(
+        rest,
+        b"(empty array)" | b"(empty list or set)" | b"(empty set)" | b"(nil)" | b"```"
+    );
+    let is_noise = || depth == 0 && std::str::from_utf8(rest).is_ok_and(is_shell_noise);
+    if rest.is_empty() || empty || is_noise() {
+        TerminalLine::Nothing { number }
+    } else {
+        TerminalLine::Other
+    }
 }
 
-/// Counts the keys in the output of `--bigkeys`, `--memkeys` or `--hotkeys`. A key that is listed
-/// several times counts once. Sizes are only used if the output gives them in bytes for all keys.
-pub fn count_bigkeys(input: impl Read) -> Result<KeyCounts, InputError> {
-    let mut input = BufReader::new(input);
-    let mut all = BTreeMap::new();
-    let mut line = Vec::new();
-    let mut sampled = None;
-    while input.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut line)? > 0 {
-        if let Some((key, bytes)) = parse_bigkeys_line(&line) {
-            all.insert(key.into_owned(), bytes);
-        }
-        let text = String::from_utf8_lossy(&line);
-        if let Some((_, after)) = text.split_once("Sampled ") {
-            sampled = after.split(' ').next().and_then(|n| n.parse::<u64>().ok()).or(sampled);
-        }
-        line.clear();
-    }
-    // --bigkeys gives bytes for strings, but the number of items for lists.
-    let all_have_sizes = all.values().all(Option::is_some);
-    let mut counted = KeyCounts::default();
-    for (key, bytes) in &all {
-        let bytes = match bytes {
-            Some(bytes) if all_have_sizes => *bytes,
-            _ => key.len() as u64,
-        };
-        counted.add(key, Load { keys: 1, bytes });
-    }
-    let of = sampled.map(|n| tr!(" of {n}", "（共 {n} 个）")).unwrap_or_default();
-    counted.notes.push(tr!(
-        "this output names only the biggest or hottest keys, {}{of}; `redis-cli --scan` lists all \
-         keys",
-        "这份输出只列出了最大或最热的 {} 个键{of}；`redis-cli --scan` 可以列出全部键",
-        all.len()
-    ));
-    Ok(counted)
-}
-
-/// Extracts the key and, if present, its size in bytes from a line such as `Biggest string found so
-/// far '"user:1"' with 5 bytes` or `Hot key '"a"' found so far with counter 3`.
-fn parse_bigkeys_line(line: &[u8]) -> Option<(Cow<'_, [u8]>, Option<u64>)> {
-    let line = line.trim_ascii();
-    let text = match line.strip_prefix(b"[") {
-        Some(after) => after[memchr::memchr(b']', after)? + 1..].trim_ascii_start(),
-        None => line,
-    };
-    if !text.starts_with(b"Biggest ") && !text.starts_with(b"Hot key ") {
-        return None;
-    }
-    let open = memchr::memchr(b'\'', text)?;
-    let close = memchr::memrchr(b'\'', text)?;
-    let inner = text.get(open + 1..close)?;
-    // Up to Redis 5, redis-cli prints the key only in single quotes. Newer versions add double
-    // quotes inside them.
-    let key = unquote(inner).unwrap_or(Cow::Borrowed(inner));
-    let size = std::str::from_utf8(&text[close + 1..]).ok()?.strip_suffix(" bytes");
-    Some((key, size.and_then(|s| s.rsplit(' ').next()?.parse().ok())))
+/// Strips a list item's number prefix, such as `12) ` or `12~ `, and returns the number and the
+/// remaining text.
+fn strip_item_number(text: &[u8]) -> Option<(u32, &[u8])> {
+    let digits = text.iter().take(10).take_while(|b| b.is_ascii_digit()).count();
+    let after =
+        text[digits..].strip_prefix(b") ").or_else(|| text[digits..].strip_prefix(b"~ "))?;
+    Some((std::str::from_utf8(&text[..digits]).ok()?.parse().ok()?, after.trim_ascii_start()))
 }
