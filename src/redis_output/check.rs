@@ -6,6 +6,9 @@ use super::nodes::{
 use super::{Line, MAX_TEXT_ERRORS, TextError, split_lines};
 use crate::base::tr;
 
+/// The number of lines below a node that may describe it.
+const MAX_DETAIL_LINES: usize = 3;
+
 /// Returns whether the text looks like the output of `redis-cli --cluster check` or a similar
 /// subcommand, which has lines that begin with `M: ` or `S: `.
 pub fn is_check(text: impl AsRef<[u8]>) -> bool {
@@ -28,18 +31,18 @@ pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> 
     let all = split_lines(&seen).map_err(|e| vec![e])?;
     let mut found = NodesText { nodes: Vec::new(), vars: None };
     let mut errors = Vec::new();
-    let mut last = 0;
+    let mut node_line = 0;
     for line in &all {
         if line.text.starts_with(">>> Performing Cluster Check") {
             found.nodes.clear();
         }
         if let Some(rest) = strip_role_prefix(line.text) {
-            last = line.number;
+            node_line = line.number;
             match parse_node(line, rest) {
                 Ok(node) => found.nodes.push(node),
                 Err(error) => errors.push(error),
             }
-        } else if line.number <= last + 3
+        } else if line.number <= node_line + MAX_DETAIL_LINES
             && let Some(node) = found.nodes.last_mut()
             && let Err(error) = parse_detail(line, node)
         {

@@ -5,6 +5,8 @@ use crate::resp::{Value, split_words};
 
 /// Maximum nesting depth.
 const MAX_DEPTH: usize = 64;
+/// Separates a key of a map from its value.
+const ARROW: &str = " => ";
 
 /// Parses one reply that redis-cli printed on a terminal. This is the inverse of `Value`'s
 /// `Display`.
@@ -90,7 +92,7 @@ impl<'a> Reader<'a> {
             return Err(line.error_at(text, "not 'key => value'"));
         };
         let key = parse_leaf(&line, &text[..arrow])?;
-        let rest = &text[arrow + 4..];
+        let rest = &text[arrow + ARROW.len()..];
         if rest.is_empty() {
             self.at += 1;
             if self.at == self.lines.len() {
@@ -99,7 +101,7 @@ impl<'a> Reader<'a> {
             return Ok((key, self.value(column, depth + 1)?));
         }
         if parse_index(rest).is_some() {
-            return Ok((key, self.value(column + arrow + 4, depth + 1)?));
+            return Ok((key, self.value(column + arrow + ARROW.len(), depth + 1)?));
         }
         self.at += 1;
         Ok((key, parse_leaf(&line, rest)?))
@@ -137,7 +139,7 @@ fn find_arrow(text: &str) -> Option<usize> {
             _ if escaped => escaped = false,
             b'\\' if quoted => escaped = true,
             b'"' => quoted = !quoted,
-            b' ' if !quoted && bytes[i..].starts_with(b" => ") => return Some(i),
+            b' ' if !quoted && bytes[i..].starts_with(ARROW.as_bytes()) => return Some(i),
             _ => {}
         }
     }

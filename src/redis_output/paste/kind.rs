@@ -34,7 +34,6 @@ pub enum Kind {
 
 /// Where a kind of text comes from.
 struct Origin {
-    kind: Kind,
     /// The name of the command, program or file.
     name: &'static str,
     /// The shell command that prints the text. `None` for files.
@@ -42,57 +41,14 @@ struct Origin {
 }
 
 impl Origin {
-    const fn output(kind: Kind, name: &'static str, command: &'static str) -> Origin {
-        Origin { kind, name, command: Some(command) }
+    const fn output(name: &'static str, command: &'static str) -> Origin {
+        Origin { name, command: Some(command) }
     }
 
-    const fn file(kind: Kind, name: &'static str) -> Origin {
-        Origin { kind, name, command: None }
+    const fn file(name: &'static str) -> Origin {
+        Origin { name, command: None }
     }
 }
-
-const KINDS: [Origin; 16] = [
-    Origin::output(Kind::ClusterNodes, "CLUSTER NODES", "redis-cli -h HOST -p PORT cluster nodes"),
-    Origin::output(Kind::ClusterSlots, "CLUSTER SLOTS", "redis-cli -h HOST -p PORT cluster slots"),
-    Origin::output(
-        Kind::ClusterShards,
-        "CLUSTER SHARDS",
-        "redis-cli -h HOST -p PORT cluster shards",
-    ),
-    Origin::output(Kind::ClusterInfo, "CLUSTER INFO", "redis-cli -h HOST -p PORT cluster info"),
-    Origin::output(Kind::ClusterLinks, "CLUSTER LINKS", "redis-cli -h HOST -p PORT cluster links"),
-    Origin::output(
-        Kind::ClusterCheck,
-        "`redis-cli --cluster check`",
-        "redis-cli --cluster check HOST:PORT",
-    ),
-    Origin::output(
-        Kind::ClusterTotals,
-        "`redis-cli --cluster info`",
-        "redis-cli --cluster info HOST:PORT",
-    ),
-    Origin::output(Kind::Info, "INFO", "redis-cli -h HOST -p PORT info"),
-    Origin::output(
-        Kind::SentinelMasters,
-        "SENTINEL MASTERS",
-        "redis-cli -p 26379 sentinel masters",
-    ),
-    Origin::output(
-        Kind::SentinelReplicas,
-        "SENTINEL REPLICAS",
-        "redis-cli -p 26379 sentinel replicas NAME",
-    ),
-    Origin::output(
-        Kind::SentinelSentinels,
-        "SENTINEL SENTINELS",
-        "redis-cli -p 26379 sentinel sentinels NAME",
-    ),
-    Origin::file(Kind::Log, "Redis"),
-    Origin::file(Kind::RedisConf, "redis.conf"),
-    Origin::file(Kind::SentinelConf, "sentinel.conf"),
-    Origin::file(Kind::Scenario, "scenario"),
-    Origin::output(Kind::Monitor, "MONITOR", "redis-cli -h HOST -p PORT monitor"),
-];
 
 impl Kind {
     /// Returns the shell command that prints this kind of text, or `None` if it comes from a file.
@@ -121,8 +77,45 @@ impl Kind {
         })
     }
 
-    fn origin(self) -> &'static Origin {
-        KINDS.iter().find(|row| row.kind == self).unwrap_or(&KINDS[0])
+    fn origin(self) -> Origin {
+        match self {
+            Kind::ClusterNodes => {
+                Origin::output("CLUSTER NODES", "redis-cli -h HOST -p PORT cluster nodes")
+            }
+            Kind::ClusterSlots => {
+                Origin::output("CLUSTER SLOTS", "redis-cli -h HOST -p PORT cluster slots")
+            }
+            Kind::ClusterShards => {
+                Origin::output("CLUSTER SHARDS", "redis-cli -h HOST -p PORT cluster shards")
+            }
+            Kind::ClusterInfo => {
+                Origin::output("CLUSTER INFO", "redis-cli -h HOST -p PORT cluster info")
+            }
+            Kind::ClusterLinks => {
+                Origin::output("CLUSTER LINKS", "redis-cli -h HOST -p PORT cluster links")
+            }
+            Kind::ClusterCheck => {
+                Origin::output("`redis-cli --cluster check`", "redis-cli --cluster check HOST:PORT")
+            }
+            Kind::ClusterTotals => {
+                Origin::output("`redis-cli --cluster info`", "redis-cli --cluster info HOST:PORT")
+            }
+            Kind::Info => Origin::output("INFO", "redis-cli -h HOST -p PORT info"),
+            Kind::SentinelMasters => {
+                Origin::output("SENTINEL MASTERS", "redis-cli -p 26379 sentinel masters")
+            }
+            Kind::SentinelReplicas => {
+                Origin::output("SENTINEL REPLICAS", "redis-cli -p 26379 sentinel replicas NAME")
+            }
+            Kind::SentinelSentinels => {
+                Origin::output("SENTINEL SENTINELS", "redis-cli -p 26379 sentinel sentinels NAME")
+            }
+            Kind::Log => Origin::file("Redis"),
+            Kind::RedisConf => Origin::file("redis.conf"),
+            Kind::SentinelConf => Origin::file("sentinel.conf"),
+            Kind::Scenario => Origin::file("scenario"),
+            Kind::Monitor => Origin::output("MONITOR", "redis-cli -h HOST -p PORT monitor"),
+        }
     }
 }
 
@@ -310,7 +303,7 @@ fn is_log_line(line: &str) -> bool {
         let before = &line.as_bytes()[..at];
         let after = &line.as_bytes()[at + 1..];
         before.last().is_some_and(u8::is_ascii_digit)
-            && matches!(after, [b'M' | b'S' | b'C' | b'X', b' ', digit, ..] if digit.is_ascii_digit())
+            && matches!(after, [b'M' | b'S' | b'C' | b'X', b' ', b'0'..=b'9', ..])
     };
     let is_old = |(pid, rest): (&str, &str)| {
         pid.parse::<u32>().is_ok() && rest.starts_with(|c: char| c.is_ascii_digit())
@@ -440,13 +433,6 @@ mod tests {
             "1) \"user:1\"\n",
         ] {
             assert_eq!(super::kind(text), None, "{text}");
-        }
-    }
-
-    #[test]
-    fn every_kind_has_a_row() {
-        for (i, row) in KINDS.iter().enumerate() {
-            assert_eq!(row.kind as usize, i);
         }
     }
 }

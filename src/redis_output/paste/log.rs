@@ -21,6 +21,8 @@ use std::ops::Range;
 use memchr::{memchr, memchr_iter};
 use serde_json::Value;
 
+use super::log_names::{file_name, name_in_command, name_in_heading, name_in_json, name_in_prefix};
+use super::syslog::{Syslog, timestamp_len};
 use super::without_colours;
 use crate::files::lookalike::plain_sentences;
 
@@ -63,51 +65,6 @@ const MAX_WRAPPERS: usize = 6;
 /// Fields in which log collectors store the line, in order of preference.
 const MESSAGE_FIELDS: [&str; 8] =
     ["log", "MESSAGE", "message", "msg", "line", "textPayload", "@message", "_raw"];
-
-/// Fields in which log collectors store the process name, in order of preference.
-const NAME_FIELDS: [&str; 10] = [
-    "pod_name",
-    "container_name",
-    "CONTAINER_NAME",
-    "pod",
-    "container",
-    "tag",
-    "_HOSTNAME",
-    "hostname",
-    "host",
-    "instance",
-];
-
-/// Returns the pod and the container in `kubectl logs POD -c CONTAINER` or `docker logs NAME`.
-fn name_in_command(line: &str) -> Option<String> {
-    const WITH_VALUE: [&str; 4] = ["-n", "--namespace", "--tail", "--since"];
-    let (tool, arguments) = line.split_once(" logs ")?;
-    if !tool.contains("kubectl") && !tool.ends_with("docker") {
-        return None;
-    }
-    let mut words = arguments.split(['|', '>']).next()?.split_ascii_whitespace();
-    let mut names = Vec::new();
-    while let Some(word) = words.next() {
-        if WITH_VALUE.contains(&word) {
-            words.next();
-        } else if !word.starts_with('-') {
-            names.push(file_name(word));
-        }
-    }
-    (!names.is_empty()).then(|| names.join("-"))
-}
-
-/// Returns the name in a heading that somebody has written, such as `**Replica 2 log:**`.
-fn name_in_heading(line: &str) -> Option<String> {
-    const ROLES: [&str; 6] = ["master", "primary", "slave", "replica", "sentinel", "node"];
-    const FILLERS: [&str; 6] = ["log", "logs", "of", "from", "on", "the"];
-    let heading = line.trim_matches([' ', '*', '#']).strip_suffix(':')?;
-    let heading = heading.trim_end_matches('*').to_lowercase();
-    let words = Vec::from_iter(heading.split_whitespace().filter(|word| !FILLERS.contains(word)));
-    let has_role = ROLES.iter().any(|role| heading.contains(role));
-    let is_host = words.len() == 1 && heading.contains(|c: char| c.is_ascii_digit());
-    (is_host || has_role && words.len() <= 2).then(|| words.join("-"))
-}
 
 impl Unwrapper {
     /// Unwraps the next log line, stripping whatever other tools have added. `line` must not
@@ -231,23 +188,12 @@ impl Unwrapper {
             ));
         }
         let message = MESSAGE_FIELDS.iter().find_map(|key| word(key))?.trim_end().to_string();
-        if let Some(name) = NAME_FIELDS.iter().find_map(|key| find_name(&object, key, 3)) {
+        if let Some(name) = name_in_json(&object) {
             let program = word("SYSLOG_IDENTIFIER").map_or_else(String::new, |p| format!("/{p}"));
             self.from = format!("{}{program}", name.trim_start_matches('/'));
         }
         Some(message)
     }
-}
-
-/// Searches up to `depth` levels deep for `key`. Returns its string value or, if it is an object,
-/// its `name` field.
-fn find_name<'a>(value: &'a Value, key: &str, depth: usize) -> Option<&'a str> {
-    let object = value.as_object()?;
-    let here = object.get(key).and_then(|v| v.as_str().or_else(|| v.get("name")?.as_str()));
-    if here.is_some() || depth == 0 {
-        return here;
-    }
-    object.values().find_map(|inner| find_name(inner, key, depth - 1))
 }
 
 /// Builds a standard Redis log line from the fields of a line in Valkey's logfmt or JSON format.
@@ -319,101 +265,6 @@ fn unquote_cell(text: &str) -> String {
         out.push(c);
     }
     out
-}
-
-/// Returns the process name from labels such as `{container="redis", pod="redis-0"}`.
-fn name_in_labels(text: &str) -> Option<&str> {
-    let (labels, _) = text.split_once('{')?.1.rsplit_once('}')?;
-    let pairs = || labels.split(',').filter_map(|pair| pair.split_once('='));
-    let of = |key: &&str| {
-        pairs().find(|(k, _)| k.trim() == *key).map(|(_, name)| name.trim().trim_matches('"'))
-    };
-    NAME_FIELDS.iter().find_map(of)
-}
-
-/// Extracts the process name from a prefix of unknown format. Tries a label, then a syslog header,
-/// then the first word that looks like a name.
-fn name_in_prefix(text: &str) -> String {
-    if let Some(name) = name_in_labels(text) {
-        return name.into();
-    }
-    let words = || {
-        text.split([' ', '\t', ',', '|', '"', '=', '(', ')', '{', '}']).filter(|w| !w.is_empty())
-    };
-    // Look for a syslog header such as `host redis-server[12]: ` after a date in any format.
-    let all: Vec<&str> = words().collect();
-    if let [.., host, program] = all[..]
-        && let Some(log) = Syslog::read(&format!("{host} {program} "))
-    {
-        return log.name();
-    }
-    let is_name = |w: &&str| w.contains(|c: char| c.is_alphabetic()) && timestamp_len(w).is_none();
-    let word = words().map(|w| w.trim_end_matches([':', '-', '>'])).find(is_name).unwrap_or("");
-    // Strip the line number from grep's `FILE:12:` prefix.
-    let numbered =
-        word.rsplit_once(':').filter(|(_, number)| number.bytes().all(|b| b.is_ascii_digit()));
-    file_name(numbered.map_or(word, |(file, _)| file)).into()
-}
-
-/// Returns the base name of `path`, truncated at `.log`.
-fn file_name(path: &str) -> &str {
-    let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
-    name.split_once(".log").map_or(name, |(stem, _)| if stem.is_empty() { name } else { stem })
-}
-
-/// Returns the length of the timestamp at the start of a line: `2026-12-20T10:55:28.421Z`,
-/// `Dec 20 10:55:28`.
-fn timestamp_len(text: &str) -> Option<usize> {
-    let forms = ["0000-00-00T00:00:00", "AAA _0 00:00:00", "AAA 0 00:00:00"];
-    let form = forms.into_iter().find(|form| starts_with_form(text, form))?;
-    // Include the fraction of a second and the time zone.
-    let end = text[form.len()..].find(|c: char| !(c.is_ascii_digit() || ".,+:-Z".contains(c)));
-    Some(end.map_or(text.len(), |end| form.len() + end))
-}
-
-fn starts_with_form(text: &str, form: &str) -> bool {
-    let fits = |(symbol, byte): (u8, u8)| match symbol {
-        b'0' => byte.is_ascii_digit(),
-        b'A' => byte.is_ascii_alphabetic(),
-        b'_' => byte == b' ' || byte.is_ascii_digit(),
-        b'T' => byte == b'T' || byte == b' ',
-        _ => byte == symbol,
-    };
-    text.len() >= form.len() && form.bytes().zip(text.bytes()).all(fits)
-}
-
-/// The header that syslog and journald put after the date, such as `host redis-server[12]: `.
-struct Syslog<'a> {
-    host: &'a str,
-    program: &'a str,
-    pid: u32,
-    /// Length of the header in bytes.
-    len: usize,
-}
-
-impl<'a> Syslog<'a> {
-    fn read(text: &'a str) -> Option<Syslog<'a>> {
-        let (host, rest) = text.split_once(' ')?;
-        let (tag, _) = rest.split_once(' ')?;
-        let word = tag.strip_suffix(':')?;
-        let is_word = |w: &str| !w.is_empty() && !w.contains([':', '"', '{', '|']);
-        let (program, pid) = match word.strip_suffix(']').and_then(|w| w.split_once('[')) {
-            Some((program, pid)) => (program, pid.parse().ok()?),
-            None => (word, 0),
-        };
-        let len = host.len() + 1 + tag.len() + 1;
-        (is_word(host) && is_word(program)).then_some(Syslog { host, program, pid, len })
-    }
-
-    fn name(&self) -> String {
-        format!("{}/{}", self.host, self.program)
-    }
-
-    /// Returns whether the line came from a Redis or Valkey server, rather than another program
-    /// sharing the log.
-    fn is_server(&self) -> bool {
-        ["redis", "valkey", "sentinel"].iter().any(|name| self.program.contains(name))
-    }
 }
 
 /// Parses a prefix such as `redis-1 | `, `[pod/redis-0/redis] `, `stdout F ` or `> `. Returns the

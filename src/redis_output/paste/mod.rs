@@ -23,8 +23,13 @@ mod colours;
 mod kind;
 mod kubernetes;
 pub mod log;
+mod log_names;
+mod markup;
+mod node_errors;
 mod nodes;
+mod numbering;
 mod shell;
+mod syslog;
 mod table;
 mod transcript;
 
@@ -36,8 +41,10 @@ pub(crate) use colours::without_colours;
 pub use kind::{Kind, kind, mistaken};
 pub(crate) use kind::{kind_of_line, wrong_kind};
 pub(crate) use kubernetes::KubernetesFile;
+pub(crate) use node_errors::errors_without_nodes;
 pub use nodes::nodes;
-pub(crate) use nodes::{Views, errors_without_nodes, has_nodes, join_lines, try_nodes};
+pub(crate) use nodes::{Views, has_nodes, join_lines, try_nodes};
+pub(crate) use numbering::{are_line_numbers, line_number};
 pub use shell::is_shell_noise;
 pub(crate) use transcript::{
     CliLogin, Exchange, Question, Transcript, address_in_url, host_and_port,
@@ -119,11 +126,11 @@ pub fn clean(text: &str) -> Pasted<'_> {
 
 fn cleaned_lines(text: &str) -> Vec<Line<'_>> {
     let mut lines = without_clutter(lines(text).map(|line| plain(without_colours(line))));
-    remove_backticks(&mut lines);
-    remove_bold(&mut lines);
-    remove_assignments(&mut lines);
-    leave_out_line_numbers(&mut lines);
-    leave_out_alternating_numbers(&mut lines);
+    markup::remove_backticks(&mut lines);
+    markup::remove_bold(&mut lines);
+    markup::remove_assignments(&mut lines);
+    numbering::leave_out_line_numbers(&mut lines);
+    numbering::leave_out_alternating_numbers(&mut lines);
     lines
 }
 
@@ -140,96 +147,11 @@ fn plain(line: Cow<'_, str>) -> Cow<'_, str> {
 fn without_clutter<'a>(lines: impl Iterator<Item = Cow<'a, str>>) -> Vec<Line<'a>> {
     let mut lines: Vec<Line<'_>> = lines.map(|text| Line { text, is_removed: false }).collect();
     // Unquote twice, because the `>` prefixes can be outside or inside a code fence.
-    unquote(&mut lines);
-    unfence(&mut lines);
-    unquote(&mut lines);
+    markup::unquote(&mut lines);
+    markup::unfence(&mut lines);
+    markup::unquote(&mut lines);
     shell::leave_out_shell_noise(&mut lines);
     lines
-}
-
-/// Removes the single backticks that people put around several lines, in place of a code fence.
-fn remove_backticks(lines: &mut [Line<'_>]) {
-    for line in lines.iter_mut().filter(|line| line.text.matches('`').count() == 1) {
-        let text = line.text.trim();
-        if let Some(inner) = text.strip_prefix('`').or(text.strip_suffix('`')) {
-            line.text = Cow::Owned(inner.into());
-        }
-    }
-}
-
-/// Removes the asterisks with which people highlight a line.
-fn remove_bold(lines: &mut [Line<'_>]) {
-    for line in lines {
-        if let Some(rest) = line.text.trim().strip_prefix("**")
-            && let Some(inner) = rest.strip_suffix("**")
-            && !inner.starts_with('*')
-        {
-            line.text = Cow::Owned(inner.into());
-        }
-    }
-}
-
-/// Removes `+ NAME='` and `'` around several lines, as in the trace of a shell script.
-fn remove_assignments(lines: &mut [Line<'_>]) {
-    let mut is_open = false;
-    for line in lines.iter_mut().filter(|line| line.text.matches('\'').count() == 1) {
-        if is_open && let Some(value) = line.text.trim_end().strip_suffix('\'') {
-            line.text = Cow::Owned(value.into());
-            is_open = false;
-        } else if line.text.starts_with('+')
-            && let Some((_, value)) = line.text.split_once("='")
-        {
-            line.text = Cow::Owned(value.into());
-            is_open = true;
-        }
-    }
-}
-
-/// Removes the line numbers that web pages put above or below a code block: 1, 2, 3 and so on, on
-/// one line or on several. They cannot be slots, which Redis would print as a range.
-fn leave_out_line_numbers(lines: &mut [Line<'_>]) {
-    for start in 0..lines.len() {
-        let mut next = 1_usize;
-        let mut end = start;
-        for line in &lines[start..] {
-            let words = || line.text.split_ascii_whitespace();
-            let counts_on = words().zip(next..).all(|(word, number)| word.parse() == Ok(number));
-            if !counts_on || end == start && words().next().is_none() {
-                break;
-            }
-            next += words().count();
-            end += 1;
-        }
-        if next > 2 {
-            for line in &mut lines[start..end] {
-                line.leave_out();
-            }
-        }
-    }
-}
-
-/// Removes line numbers that each stand above their line, as copied from an HTML table.
-fn leave_out_alternating_numbers(lines: &mut [Line<'_>]) {
-    let is_kept = |line: &&mut Line<'_>| !line.is_removed && !line.text.trim().is_empty();
-    let numbers: Vec<_> = lines.iter_mut().filter(is_kept).step_by(2).collect();
-    let counts_on = numbers.iter().zip(1_usize..).all(|(l, n)| l.text.trim().parse() == Ok(n));
-    if counts_on && numbers.len() > 2 {
-        for line in numbers {
-            line.leave_out();
-        }
-    }
-}
-
-/// Parses a line number such as `12`, `L12` or `12:`.
-pub(crate) fn line_number(label: &str) -> Option<u64> {
-    label.strip_prefix('L').unwrap_or(label).trim_end_matches(':').parse().ok()
-}
-
-/// Returns whether the labels of successive lines are line numbers rather than names of hosts,
-/// which would repeat.
-pub(crate) fn are_line_numbers<'a>(labels: impl Iterator<Item = &'a str>) -> bool {
-    let numbers: Option<Vec<u64>> = labels.map(line_number).collect();
-    numbers.is_some_and(|numbers| numbers.len() > 1 && numbers.is_sorted_by(|a, b| a < b))
 }
 
 /// Puts the cleaned lines of `text` together again.
@@ -274,56 +196,6 @@ impl Line<'_> {
 fn lines(text: &str) -> impl Iterator<Item = &str> {
     let end = if text.contains('\n') { '\n' } else { '\r' };
     text.strip_prefix('\u{feff}').unwrap_or(text).split(end).map(|line| line.trim_end_matches('\r'))
-}
-
-/// Strips email and Markdown quote prefixes (`> `) if every line has one.
-fn unquote(lines: &mut [Line<'_>]) {
-    // Lines that start with `>>> ` are redis-cli headings, not quotes.
-    let is_quoted = |text: &str| text.starts_with('>') && !text.starts_with(">>> ");
-    loop {
-        let mut kept =
-            lines.iter().filter(|l| !l.is_removed && !l.text.trim().is_empty()).peekable();
-        if kept.peek().is_none() || !kept.all(|l| is_quoted(l.text.trim_start())) {
-            return;
-        }
-        for line in lines.iter_mut().filter(|l| !l.is_removed) {
-            if let Some(mark) = line.text.find('>') {
-                let space = usize::from(line.text[mark + 1..].starts_with(' '));
-                line.remove_prefix(mark + 1 + space);
-            }
-        }
-    }
-}
-
-/// Removes code fences and the text outside them.
-fn unfence(lines: &mut [Line<'_>]) {
-    // In chats, text may share a line with the fence: "```id 10.0.0.1:7000 ...".
-    for line in lines.iter_mut().filter(|l| l.text.contains("```") && !is_fence(&l.text)) {
-        let text = line.text.trim();
-        let inner = text.strip_prefix("```").unwrap_or(text);
-        let inner = inner.strip_suffix("```").unwrap_or(inner).to_string();
-        line.text = Cow::Owned(inner);
-    }
-    // With only one fence, there is no way to tell which side is the code block, so remove only the
-    // fence itself.
-    let has_prose = lines.iter().filter(|line| is_fence(&line.text)).count() > 1;
-    let mut is_inside = false;
-    for line in lines {
-        if is_fence(&line.text) {
-            is_inside = !is_inside;
-            line.leave_out();
-        } else if has_prose && !is_inside {
-            line.leave_out();
-        }
-    }
-}
-
-/// Returns whether the line has a code fence, followed by at most the name of a language.
-fn is_fence(line: &str) -> bool {
-    let language = ["```", "~~~"].iter().find_map(|fence| line.trim().strip_prefix(fence));
-    language.is_some_and(|name| {
-        !name.trim().contains(|c: char| c.is_whitespace() || c == ':' || c == '`')
-    })
 }
 
 #[cfg(test)]
