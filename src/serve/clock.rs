@@ -31,28 +31,19 @@ impl Pace {
 
     /// `names` are the speeds that the error offers.
     fn read_among(word: &str, names: &[&str]) -> Result<Pace, Error> {
-        let names = names.join(&tr!(", ", "、"));
-        let wrong = || {
-            error!(
-                "unknown speed `{word}`: use {names}, or a factor such as 10 or 0.5",
-                "没有 `{word}` 这种速度：请用 {names}，或 10、0.5 这样的倍数"
-            )
-        };
         match word {
             "real" => return Ok(Pace::REAL),
             "leap" => return Ok(Pace::Leap),
             "stop" => return Ok(Pace::Thousandths(0)),
             _ => {}
         }
-        let (whole, part) = word
-            .trim_start_matches('x')
-            .split_once('.')
-            .unwrap_or((word.trim_start_matches('x'), ""));
-        let digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
-        if !digits(whole) || !digits(part) || whole.len() + part.len() == 0 || part.len() > 3 {
-            return Err(wrong());
-        }
-        let thousandths = format!("{whole}{part:0<3}").parse().map_err(|_| wrong())?;
+        let Some(thousandths) = parse_thousandths(word.trim_start_matches('x')) else {
+            let names = names.join(&tr!(", ", "、"));
+            return Err(error!(
+                "unknown speed `{word}`: use {names}, or a factor such as 10 or 0.5",
+                "没有 `{word}` 这种速度：请用 {names}，或 10、0.5 这样的倍数"
+            ));
+        };
         match thousandths {
             0..=1_000_000_000 => Ok(Pace::Thousandths(thousandths)),
             _ => Err(error!(
@@ -68,6 +59,17 @@ impl Pace {
             Pace::Leap => 1000,
         }
     }
+}
+
+/// Parses a number with at most three decimals.
+fn parse_thousandths(text: &str) -> Option<u64> {
+    let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
+    let has_only_digits = whole.bytes().chain(decimals.bytes()).all(|byte| byte.is_ascii_digit());
+    let is_empty = whole.is_empty() && decimals.is_empty();
+    if !has_only_digits || is_empty || decimals.len() > 3 {
+        return None;
+    }
+    format!("{whole}{decimals:0<3}").parse().ok()
 }
 
 /// What `--speed` and the control command `speed` choose.

@@ -3,22 +3,18 @@
 
 use std::path::Path;
 
-use super::failover::{self, FailoverProgress, FailoverWait, LOOK_INTERVAL};
-use super::{Pace, Server, Speed, text};
-use crate::base::{Dur, Error, Id as _, Lang, SimTime};
-use crate::player::checks;
-use crate::report::{Column, Report, Screen, Table};
-use crate::resp::{Protocol, Value, quote_if_odd};
-use crate::scenario::{Directives, real};
+use super::listings::format_seconds;
+use super::{Pace, Server, Speed, failover, text};
+use crate::base::{Dur, Error, Id as _, Lang};
+use crate::resp::{Protocol, Value};
+use crate::scenario::Directives;
 use crate::slot::key_slot;
-use crate::trace::{Event, HostId, text::headline};
-use crate::tui::console::{self, Request, VERBS};
+use crate::tui::console::VERBS;
 use crate::tui::text::parse_time;
-use crate::world::plan::{Action, NodeSpec};
-use crate::world::{World, probe::view::Process};
+use crate::world::plan::Action;
 
-/// How long a control command waits for a node to start or to reply, in simulated time.
-const MAX_WAIT: Dur = Dur::secs(1);
+/// The number of events that `events` lists by default.
+const DEFAULT_EVENTS: usize = 20;
 
 /// How long `wait-for-failover` waits by default, in simulated time.
 const FAILOVER_TIMEOUT: Dur = Dur::secs(600);
@@ -26,14 +22,6 @@ const FAILOVER_TIMEOUT: Dur = Dur::secs(600);
 const IS_A_PROCESS: &str = "this node is a process. A master that restarts before it has been \
     replaced is still the master, and its replicas copy what it loaded. To go ahead, start \
     redis-server again";
-
-/// A command that replies when simulated time has advanced.
-#[derive(Clone, Copy, Debug)]
-pub struct PendingStep {
-    pub connection: u32,
-    pub until: SimTime,
-    failover: Option<FailoverWait>,
-}
 
 /// A command that only `slotscope serve` has. All others are shared with the player's console.
 struct ServeCommand {
@@ -102,33 +90,53 @@ impl Server {
         connection: u32,
         node: Option<usize>,
         words: &[Vec<u8>],
-    ) -> Option<Value> {
+    ) -> Result<Option<Value>, Error> {
         let has_prefix = node.is_some() || words[0].eq_ignore_ascii_case(b"slotscope");
         let words = &words[usize::from(has_prefix)..];
         let lines: Vec<String> =
             words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect();
-        let Some(verb) = lines.first().map(|w| w.to_lowercase()) else { return Some(self.help()) };
+        let Some(verb) = lines.first().map(|w| w.to_lowercase()) else {
+            return Ok(Some(self.help()));
+        };
         let rest = &lines[1..];
-        let done = match (verb.as_str(), rest) {
-            // Client libraries send these when they connect.
-            ("hello", _) if node.is_none() => Ok(self.hello(connection, rest)),
-            ("client" | "command" | "select", _) if node.is_none() => handshake(&verb, rest),
-            ("ping", []) if node.is_none() => Ok(Value::status("PONG")),
-            // `redis-cli --pipe` ends with ECHO and random bytes.
-            ("echo", [_]) if node.is_none() => Ok(Value::Bulk(words[1].clone())),
+        match (verb.as_str(), rest) {
             ("quit", []) => {
                 if let Some(connection) = self.connections.get_mut(&connection) {
                     connection.send(&Value::ok());
                     connection.close_after_flush();
                 }
-                return None;
             }
-            ("join", _) if node.is_none() => self.join(connection, rest),
             ("terminate", []) if let Some(host) = self.host_of_program(connection) => {
                 // The program has received SIGTERM or SIGINT, and waits for its exit code.
                 self.act(Action::Terminate { node: self.world.names.host_name(host).into() });
-                return None;
             }
+            ("step", [time]) => self.begin_step(connection, parse_duration(time)?, None),
+            ("wait-for-failover", []) => self.wait_for_failover(connection, FAILOVER_TIMEOUT),
+            ("wait-for-failover", [time]) => {
+                self.wait_for_failover(connection, parse_duration(time)?);
+            }
+            _ => return self.answer(connection, node, &verb, rest, words).map(Some),
+        }
+        Ok(None)
+    }
+
+    /// Runs a command that replies at once. `words` are the bytes of `verb` and `rest`.
+    fn answer(
+        &mut self,
+        connection: u32,
+        node: Option<usize>,
+        verb: &str,
+        rest: &[String],
+        words: &[Vec<u8>],
+    ) -> Result<Value, Error> {
+        match (verb, rest) {
+            // Client libraries send these when they connect.
+            ("hello", _) if node.is_none() => Ok(self.hello(connection, rest)),
+            ("client" | "command" | "select", _) if node.is_none() => handshake(verb, rest),
+            ("ping", []) if node.is_none() => Ok(Value::status("PONG")),
+            // `redis-cli --pipe` ends with ECHO and random bytes.
+            ("echo", [_]) if node.is_none() => Ok(Value::Bulk(words[1].clone())),
+            ("join", _) if node.is_none() => self.join(connection, rest),
             ("help", _) => Ok(self.help()),
             ("nodes", []) => {
                 Ok(Value::Array(self.node_rows().into_iter().map(Value::bulks).collect()))
@@ -136,20 +144,9 @@ impl Server {
             ("nodes", [form]) if form.eq_ignore_ascii_case("table") => Ok(self.node_table()),
             ("digest", []) => Ok(text(&self.world.trace.digest.to_string())),
             ("time", []) => Ok(text(&format_seconds(self.world.now().since(self.formed_at)))),
-            ("step", [time]) => match parse_duration(time) {
-                Ok(time) => return self.begin_step(connection, time, None),
-                Err(wrong) => Err(wrong),
-            },
             ("master-of", []) if !self.world.is_cluster() => self.master_of(b""),
             ("master-of", []) => Err("a cluster needs a key: `master-of KEY`".into()),
             ("master-of", [_]) => self.master_of(&words[1]),
-            ("wait-for-failover", []) => {
-                return self.wait_for_failover(connection, FAILOVER_TIMEOUT);
-            }
-            ("wait-for-failover", [time]) => match parse_duration(time) {
-                Ok(timeout) => return self.wait_for_failover(connection, timeout),
-                Err(wrong) => Err(wrong),
-            },
             ("maint_notifications", _) if node.is_some() && self.maintenance.is_some() => {
                 self.set_notifications(connection, rest)
             }
@@ -157,11 +154,11 @@ impl Server {
             ("speed", []) if self.outage_skipper.is_some() => Ok(text("auto")),
             ("speed", []) => Ok(text(&format_pace(self.clock.pace()))),
             ("speed", [word]) => self.speed_command(word),
-            ("events", []) => Ok(self.last_events(20)),
-            ("events", [n]) => n
-                .parse()
-                .map(|n| self.last_events(n))
-                .map_err(|_| Error::new(format!("`{n}` is not a number"))),
+            ("events", []) => Ok(self.last_events(DEFAULT_EVENTS)),
+            ("events", [count]) => match count.parse() {
+                Ok(count) => Ok(self.last_events(count)),
+                Err(_) => Err(Error::new(format!("`{count}` is not a number"))),
+            },
             ("save", _) if self.programs.is_some() => {
                 Err("sessions of simulated programs cannot be saved".into())
             }
@@ -171,10 +168,9 @@ impl Server {
             }
             _ => match SERVE_COMMANDS.iter().find(|own| own.name == verb) {
                 Some(own) => Err(Error::new(format!("usage: {verb} {}", own.arguments))),
-                None => self.run_console_line(node, words, &verb),
+                None => self.run_console_line(node, words, verb),
             },
-        };
-        Some(done.unwrap_or_else(|wrong| Value::error(format!("ERR {wrong}"))))
+        }
     }
 
     fn save_session(&self, file: &Path) -> Result<Value, Error> {
@@ -190,23 +186,6 @@ impl Server {
                          or of several"
                 .into()),
         }
-    }
-
-    fn wait_for_failover(&mut self, connection: u32, timeout: Dur) -> Option<Value> {
-        let wait = FailoverWait::until(self.world.now() + timeout);
-        self.begin_step(connection, Dur::ZERO, Some(wait))
-    }
-
-    /// Lets simulated time advance. There is no reply until [`Server::end_steps`] sends it.
-    fn begin_step(
-        &mut self,
-        connection: u32,
-        time: Dur,
-        failover: Option<FailoverWait>,
-    ) -> Option<Value> {
-        self.connections.get_mut(&connection)?.is_stepping = true;
-        self.steps.push(PendingStep { connection, until: self.world.now() + time, failover });
-        None
     }
 
     fn speed_command(&mut self, word: &str) -> Result<Value, Error> {
@@ -228,172 +207,6 @@ impl Server {
         Value::fields([("server", text("slotscope")), ("proto", version)])
     }
 
-    /// Runs a player console command, which either injects a fault or sends a request to a node.
-    fn run_console_line(
-        &mut self,
-        receiver: Option<usize>,
-        words: &[Vec<u8>],
-        verb: &str,
-    ) -> Result<Value, Error> {
-        if words.iter().any(|word| str::from_utf8(word).is_err()) {
-            return Err("control commands must be UTF-8; send binary data to a node's port".into());
-        }
-        let node = receiver.unwrap_or(0);
-        // Commands are case-insensitive, as in Redis.
-        let known = VERBS.iter().find(|v| v.word == verb);
-        let mut line: Vec<String> = words.iter().map(|w| quote_if_odd(w)).collect();
-        if let Some(known) = known {
-            line[0] = verb.to_string();
-            let plan = &self.world.plan;
-            let named = line.get(1).is_some_and(|word| {
-                plan.nodes.iter().any(|n| n.is_called_by(word))
-                    || plan.clients.iter().any(|client| client.name == *word)
-            });
-            if known.form.starts_with("NODE") && receiver.is_none() && line.len() == 1 {
-                return Err(Error::new(format!("usage: {verb} {}", known.form)));
-            }
-            if known.form.starts_with("NODE") && !named {
-                // Without a node name, the command applies to the node that received it.
-                line.insert(1, quote_if_odd(plan.nodes[node].name.as_bytes()));
-            }
-        }
-        let line = line.join(" ");
-        let faults = VERBS.iter().filter(|verb| verb.is_fault()).map(|verb| verb.word);
-        let verbs: Vec<&str> = SERVE_COMMANDS.iter().map(|own| own.name).chain(faults).collect();
-        match console::parse_among(&line, &verbs, &self.world.plan, node)
-            .map_err(|why| why.to_string_in(Lang::En))?
-        {
-            Request::Do(actions) => self.run_actions(actions),
-            _ => Err(Error::new(format!(
-                "`{verb}` only works in the player: save the session and open it with `slotscope \
-                 play`"
-            ))),
-        }
-    }
-
-    /// Runs the actions of one line. The reply is OK only if all of them were done.
-    fn run_actions(&mut self, actions: Vec<Action>) -> Result<Value, Error> {
-        let plan = &self.world.plan;
-        if let Some(program) = plan.real_program()
-            && let Some(why) = actions.iter().find_map(|it| real::of_action(it, program))
-        {
-            return Err(Error::new(format!("real servers cannot do this: {why}")));
-        }
-        for name in actions.iter().filter_map(Action::node) {
-            if name.is_empty() {
-                return Err("no such node has started yet; `nodes` lists the nodes".into());
-            }
-            if let Some(host) = self.world.host(name) {
-                self.run_briefly(|world| world.process(host) != Process::Starting);
-            }
-        }
-        let checked = checks::check_faults(&self.world, actions, Lang::En)
-            .map_err(|why| why.to_string_in(Lang::En))?;
-        for action in checked.actions {
-            if let Some(request) = action.request() {
-                let node = action.node().and_then(|name| self.world.host(name));
-                self.note_ignored(node.map(HostId::index), request);
-            }
-            match &action {
-                Action::Command { node, .. } => return self.send_to_node(&node.clone(), action),
-                Action::RedisCli { .. } => {
-                    self.act(action);
-                    return Ok(Value::status("redis-cli has started. `events` shows how it ends."));
-                }
-                _ => self.act(action),
-            }
-        }
-        if checked.needless.is_empty() {
-            return Ok(Value::ok());
-        }
-        Ok(Value::status(checked.needless.join(" ")))
-    }
-
-    /// Sends a Redis command to a node, and returns the node's reply.
-    fn send_to_node(&mut self, name: &str, command: Action) -> Result<Value, Error> {
-        let not_running = || Error::new(checks::not_running(name).get(Lang::En));
-        let host = self.world.host(name).ok_or_else(not_running)?;
-        match self.world.process(host) {
-            Process::Up | Process::Busy => {}
-            Process::Paused => return Err(Error::new(checks::paused(name).get(Lang::En))),
-            _ => return Err(not_running()),
-        }
-        let is_shutdown = command.request().is_some_and(|r| r[0].eq_ignore_ascii_case("shutdown"));
-        let first_event = self.world.trace.events.len();
-        self.act(command);
-        let asked = self.world.first_command(host, first_event).ok_or_else(not_running)?;
-        self.run_briefly(|world| !world.awaits_reply(asked));
-        if self.world.awaits_reply(asked) {
-            return Err(Error::new(format!(
-                "{name} has not replied within a second, but may still do it"
-            )));
-        }
-        match self.world.reply_to(asked) {
-            Some(reply) => Ok(reply),
-            // A successful SHUTDOWN has no reply.
-            None if is_shutdown => Ok(Value::ok()),
-            None => Err(Error::new(format!("{name} ended before it replied"))),
-        }
-    }
-
-    /// Runs the simulation until `is_done` returns true, but no longer than [`MAX_WAIT`].
-    fn run_briefly(&mut self, is_done: impl Fn(&World) -> bool) {
-        let begin = self.world.now();
-        while !is_done(&self.world) && self.world.now().since(begin) < MAX_WAIT {
-            self.world.run_for(Dur::us(100));
-        }
-        if self.world.now() > begin {
-            // Otherwise, time would stand still until the real clock has caught up.
-            self.clock.restart(None, self.world.now());
-        }
-    }
-
-    /// Applies a fault or another action to the deployment, and records it in the session.
-    pub(super) fn act(&mut self, action: Action) {
-        if takes_node_away(&action) {
-            self.former_replicas = failover::replicas(&self.world);
-        }
-        if let Some(skipper) = &mut self.outage_skipper {
-            skipper.forget_forecast();
-        }
-        let at = self.next_input_time();
-        self.record.actions.push((at.since(self.formed_at), action.clone()));
-        self.world.replies.clear();
-        self.world.add_step(at, action);
-        self.world.run_until(at);
-        // The action may have opened or closed ports.
-        self.invalidate_listeners();
-        self.update_listeners();
-    }
-
-    /// Replies to the commands that have reached their target time.
-    pub(super) fn end_steps(&mut self) {
-        let now = self.world.now();
-        let due: Vec<_> = self.steps.extract_if(.., |step| step.until <= now).collect();
-        for mut step in due {
-            let wait = step.failover.as_mut();
-            let reply = match wait.map(|wait| wait.look(&self.world, &self.former_replicas)) {
-                None => Value::ok(),
-                Some(FailoverProgress::Waiting) => {
-                    self.steps.push(PendingStep { until: now + LOOK_INTERVAL, ..step });
-                    continue;
-                }
-                Some(FailoverProgress::Done { new_master }) => {
-                    self.former_replicas = failover::replicas(&self.world);
-                    text(&self.world.plan.nodes[new_master.index()].name)
-                }
-                Some(FailoverProgress::TimedOut) => {
-                    Value::error("ERR no failover was completed in time")
-                }
-            };
-            if let Some(connection) = self.connections.get_mut(&step.connection) {
-                connection.is_stepping = false;
-                connection.send(&reply);
-                self.pending.insert(step.connection);
-            }
-        }
-    }
-
     fn help(&self) -> Value {
         let own = SERVE_COMMANDS
             .iter()
@@ -404,51 +217,12 @@ impl Server {
         let faults = verbs.map(|v| format!("{} {}: {}", v.word, v.form, v.what.get(Lang::En)));
         Value::Array(own.chain(faults).map(|line| text(&line.replace(" :", ":"))).collect())
     }
-
-    /// Returns a line for each node, for people. Programs read the fields from plain `nodes`.
-    fn node_table(&self) -> Value {
-        let mut table = Table::new([""; 4].map(Column::left));
-        for row in self.node_rows() {
-            table.row(row);
-        }
-        let mut report = Report::default();
-        report.table(table);
-        let lines = report.render(Screen { width: 1000, ..Screen::PLAIN });
-        Value::bulks(lines.lines().map(str::trim_start))
-    }
-
-    /// Returns the name, address, role and state of each node.
-    fn node_rows(&self) -> Vec<[String; 4]> {
-        let row = |(i, node): (usize, &NodeSpec)| {
-            let host = HostId::new(i);
-            let role = match (self.world.server(host), self.world.sentinel(host)) {
-                (Some(server), _) if server.repl.is_replica() => "replica",
-                (Some(_), _) => "master",
-                (_, Some(_)) => "sentinel",
-                _ => "",
-            };
-            [&*node.name, &node.addr().to_string(), role, self.world.process(host).word()]
-                .map(String::from)
-        };
-        let nodes = self.world.plan.nodes.iter().enumerate();
-        nodes.filter(|(_, node)| !node.name.is_empty()).map(row).collect()
-    }
-
-    fn last_events(&self, count: usize) -> Value {
-        let all = &self.world.trace.events;
-        let last = &all[all.len().saturating_sub(count)..];
-        let line = |event: &Event| {
-            let at = format_seconds(event.at.since(self.formed_at));
-            let host = self.world.names.host_name(event.host);
-            text(&format!("{at} {host} {}", headline(&event.fact, &self.world.names)))
-        };
-        Value::Array(last.iter().map(line).collect())
-    }
 }
 
-fn takes_node_away(action: &Action) -> bool {
-    use Action::{Crash, Cut, Kill, Pause, Terminate};
-    matches!(action, Kill { .. } | Terminate { .. } | Crash { .. } | Pause { .. } | Cut { .. })
+/// Returns the names of the commands that only `serve` has, and those of the faults.
+pub(super) fn command_names() -> Vec<&'static str> {
+    let faults = VERBS.iter().filter(|verb| verb.is_fault()).map(|verb| verb.word);
+    SERVE_COMMANDS.iter().map(|own| own.name).chain(faults).collect()
 }
 
 /// Answers the CLIENT, COMMAND and SELECT requests that clients send when they connect.
@@ -464,10 +238,6 @@ fn handshake(verb: &str, rest: &[String]) -> Result<Value, Error> {
             )))
         }
     }
-}
-
-fn format_seconds(time: Dur) -> String {
-    format!("{}.{:06}", time.0 / 1_000_000, time.0 % 1_000_000)
 }
 
 fn parse_duration(word: &str) -> Result<Dur, Error> {

@@ -97,14 +97,14 @@ impl NodeFolder {
         let dir = self.aof_folder();
         let name = self.conf.appendfilename.clone();
         let list = dir.join(file_name(&name));
-        let wrong = |e: &dyn std::fmt::Display| format!("{}: {e}", list.display());
+        let with_path = |e: &dyn std::fmt::Display| format!("{}: {e}", list.display());
         match (read(&list)?, self.path_of(&name)) {
-            (Some(text), _) => self.manifest = Manifest::read(&text).map_err(|e| wrong(&e))?,
+            (Some(text), _) => self.manifest = Manifest::read(&text).map_err(|e| with_path(&e))?,
             (None, old) if old.is_file() => {
                 // A single-file AOF from before Redis 7 becomes the base file.
                 self.manifest = Manifest::from_legacy_file(&name);
-                fs::create_dir_all(&dir).map_err(|e| wrong(&e))?;
-                fs::rename(&old, dir.join(&name)).map_err(|e| wrong(&e))?;
+                fs::create_dir_all(&dir).map_err(|e| with_path(&e))?;
+                fs::rename(&old, dir.join(&name)).map_err(|e| with_path(&e))?;
                 replace_without_sync(&list, self.manifest.text().as_bytes())?;
             }
             _ => return Ok(None),
@@ -113,12 +113,15 @@ impl NodeFolder {
         let (image, cut) = replay::load(&self.manifest, self.conf.aof_load_truncated, &mut open)
             .map_err(|e| e.to_string())?;
         if let Some((file, whole)) = cut {
-            let file = File::options().write(true).open(dir.join(&file)).map_err(|e| wrong(&e))?;
-            file.set_len(whole).map_err(|e| wrong(&e))?;
+            let file =
+                File::options().write(true).open(dir.join(&file)).map_err(|e| with_path(&e))?;
+            file.set_len(whole).map_err(|e| with_path(&e))?;
         }
         if let Some(last) = self.manifest.incremental.last() {
-            let file =
-                File::options().append(true).open(dir.join(&last.file)).map_err(|e| wrong(&e))?;
+            let file = File::options()
+                .append(true)
+                .open(dir.join(&last.file))
+                .map_err(|e| with_path(&e))?;
             self.incremental_aof = Some(file);
         }
         Ok(Some(Box::new(image)))
@@ -145,7 +148,7 @@ impl NodeFolder {
                 Ok(())
             }
             DiskWrite::Rdb(Some(rdb)) => {
-                let used = rdb.data.keys_and_bytes().1;
+                let (_, used) = rdb.data.keys_and_bytes();
                 replace_without_sync(
                     &self.path_of(&self.conf.dbfilename),
                     &RdbFile::new((*rdb).clone(), now, used).write(),
@@ -169,7 +172,7 @@ impl NodeFolder {
     fn begin_aof(&mut self, image: &AofImage, now: u64) -> Result<(), Error> {
         let dir = self.aof_folder();
         let name = self.conf.appendfilename.clone();
-        let wrong = |e: std::io::Error| format!("{}: {e}", dir.display());
+        let with_path = |e: std::io::Error| format!("{}: {e}", dir.display());
         let mut list = Manifest::of(&name, image);
         if self.manifest.base.as_ref().map(|base| base.sequence) == Some(image.sequence) {
             list.base.clone_from(&self.manifest.base);
@@ -177,18 +180,19 @@ impl NodeFolder {
         if list == self.manifest {
             return Ok(());
         }
-        fs::create_dir_all(&dir).map_err(wrong)?;
+        fs::create_dir_all(&dir).map_err(with_path)?;
         if list.base != self.manifest.base
             && let Some(base) = &list.base
             && let StoredData::Data(data) = &image.written
         {
             let rdb = crate::redis::Rdb { data: data.clone(), repl: None };
-            let dump = RdbFile { is_base: true, ..RdbFile::new(rdb, now, data.keys_and_bytes().1) };
+            let (_, used) = data.keys_and_bytes();
+            let dump = RdbFile { is_base: true, ..RdbFile::new(rdb, now, used) };
             replace_without_sync(&dir.join(&base.file), &dump.write())?;
         }
         self.incremental_aof = None;
         if let Some(last) = list.incremental.last() {
-            self.incremental_aof = Some(File::create(dir.join(&last.file)).map_err(wrong)?);
+            self.incremental_aof = Some(File::create(dir.join(&last.file)).map_err(with_path)?);
         }
         replace_without_sync(&dir.join(file_name(&name)), list.text().as_bytes())?;
         let old = std::mem::replace(&mut self.manifest, list);

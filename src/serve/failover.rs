@@ -65,8 +65,8 @@ pub(super) fn replicas(world: &World) -> Vec<HostId> {
 
 /// Returns whether a failed master has a running replica, and most of those who vote are running.
 pub(super) fn can_replace(world: &World, master: HostId) -> bool {
-    let is_heir = |host| world.followed_by(host) == Some(master) && answers(world, host);
-    let mut others = guides(world);
+    let is_candidate = |host| world.followed_by(host) == Some(master) && answers(world, host);
+    let mut others = routers(world);
     others.retain(|&host| host != master);
     let Some(&witness) = others.last() else { return false };
     let needed = match world.bus(witness) {
@@ -75,7 +75,7 @@ pub(super) fn can_replace(world: &World, master: HostId) -> bool {
     };
     let may_vote = |host| world.bus(host).is_none_or(|bus| bus.me().may_vote());
     let voters = others.into_iter().filter(|&host| may_vote(host)).count();
-    voters >= needed && world.node_hosts().any(is_heir)
+    voters >= needed && world.node_hosts().any(is_candidate)
 }
 
 /// Returns the master that owns a slot, according to the newest claim that a running node knows. A
@@ -116,17 +116,17 @@ fn has_taken_over(world: &World, service: &Service, host: HostId) -> bool {
     // A successor that refuses writes has taken over all the same.
     let is_refusing = matches!(service.reason_of(host), Some(Reason::Refuses(_)));
     let is_master = service.writers.contains(&host) || is_refusing;
-    let guides = guides(world);
-    let agreeing = guides.iter().filter(|&&guide| sends_clients_to(world, guide, host)).count();
-    is_master && 2 * agreeing > guides.len()
+    let routers = routers(world);
+    let agreeing = routers.iter().filter(|&&router| sends_clients_to(world, router, host)).count();
+    is_master && 2 * agreeing > routers.len()
 }
 
 fn all_agree(world: &World, master: HostId) -> bool {
-    guides(world).into_iter().all(|guide| sends_clients_to(world, guide, master))
+    routers(world).into_iter().all(|router| sends_clients_to(world, router, master))
 }
 
 /// Returns the nodes that clients can ask for a master: sentinels, and the nodes of a cluster.
-fn guides(world: &World) -> Vec<HostId> {
+fn routers(world: &World) -> Vec<HostId> {
     let knows_masters = |host| world.sentinel(host).is_some() || world.bus(host).is_some();
     world.node_hosts().filter(|&host| knows_masters(host) && answers(world, host)).collect()
 }
@@ -135,11 +135,11 @@ fn answers(world: &World, host: HostId) -> bool {
     world.process(host) == Process::Up
 }
 
-fn sends_clients_to(world: &World, guide: HostId, master: HostId) -> bool {
-    if let Some(sentinel) = world.sentinel(guide) {
+fn sends_clients_to(world: &World, router: HostId, master: HostId) -> bool {
+    if let Some(sentinel) = world.sentinel(router) {
         return monitored_masters(world, sentinel).iter().any(|&(_, host)| host == master);
     }
-    let Some(bus) = world.bus(guide) else { return false };
+    let Some(bus) = world.bus(router) else { return false };
     let known = world.node_id(master).and_then(|id| bus.find(id));
     bus.state_ok && known.is_some_and(|node| bus.row(node).numslots > 0)
 }

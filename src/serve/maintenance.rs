@@ -149,16 +149,8 @@ impl Server {
         known.look(&self.world);
         let leaving = known.leaving_slots(&self.world, &before);
         let moved = known.moved_slots(&self.world, &before);
-        for (host, _) in &leaving {
-            *known.open_moves.entry(host.index()).or_default() += 1;
-        }
-        if !moved.is_empty() {
-            for count in known.open_moves.values_mut() {
-                *count = count.saturating_sub(1);
-            }
-        }
-        let is_at_rest = |node: &usize, _: &mut u32| !is_moving_slots(&self.world, *node);
-        let unclosed = Vec::from_iter(known.open_moves.extract_if(.., is_at_rest));
+        known.count_open_moves(&leaving, &moved);
+        let unclosed = known.take_cancelled_moves(&self.world);
 
         for (host, slots) in leaving {
             self.notify(Some(host.index()), "SMIGRATING", vec![text(&slots.replace(' ', ","))]);
@@ -237,6 +229,22 @@ impl Maintenance {
             };
             self.nodes.insert(host, state);
         }
+    }
+
+    fn count_open_moves(&mut self, leaving: &[(HostId, String)], moved: &[Value]) {
+        for (host, _) in leaving {
+            *self.open_moves.entry(host.index()).or_default() += 1;
+        }
+        if !moved.is_empty() {
+            for count in self.open_moves.values_mut() {
+                *count = count.saturating_sub(1);
+            }
+        }
+    }
+
+    /// Removes and returns the open moves of the nodes that no longer move any slots.
+    fn take_cancelled_moves(&mut self, world: &World) -> BTreeMap<usize, u32> {
+        self.open_moves.extract_if(.., |&node, _| !is_moving_slots(world, node)).collect()
     }
 
     /// Returns the slots that have begun to move, with their masters.

@@ -9,6 +9,7 @@
 //! `universe` lets these processes find the deployment, and `disk` maps their folders to simulated
 //! disks.
 
+mod actions;
 mod addresses;
 mod client;
 mod clock;
@@ -18,7 +19,9 @@ mod conversation;
 mod deprecated;
 mod disk;
 mod failover;
+mod input;
 mod listener;
+mod listings;
 mod maintenance;
 mod notes;
 mod outage;
@@ -26,6 +29,8 @@ mod output;
 mod pacing;
 pub mod programs;
 mod record;
+mod replies;
+mod steps;
 pub mod universe;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,43 +39,35 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use std::{io, sync::Arc};
 
-use mio::{Events, Interest, Poll, Token};
+use mio::{Events, Poll};
 
 use self::addresses::{check_addresses, open_listeners};
 pub(crate) use self::clock::Speed;
-use self::connection::{Connection, Deferred, READ_SIZE};
+use self::connection::{Connection, READ_SIZE};
 use self::listener::{Listener, Reachability};
-use self::maintenance::{Maintenance, Notifications};
-use self::notes::overflow_note;
+use self::maintenance::Maintenance;
 use self::outage::OutageSkipper;
 pub(crate) use self::output::MAX_UNSENT;
 use self::record::{OUTSIDE, Record};
 pub use self::{client::send_command, clock::Pace, record::MAX_RECORD};
-use self::{clock::Clock, control::PendingStep, programs::Programs};
-use crate::base::{Dur, Error, Id as _, Lang, SimTime, error, text};
-use crate::params::{Config, OutputLimit};
-use crate::redis::tools::clients::session::{ClientAction, Received};
-use crate::redis::{access::NOAUTH, server::command, tools::clients::ClientSpec};
+use self::{clock::Clock, programs::Programs, steps::PendingStep};
+use crate::base::{Error, Id as _, Lang, SimTime, error, text};
+use crate::redis::tools::clients::ClientSpec;
+use crate::redis::tools::clients::session::ClientAction;
 use crate::resp::Value;
 use crate::scenario::{Scenario, Source};
 use crate::trace::{HostId, Level};
 use crate::world::plan::{ClientPlan, Place, Plan};
-use crate::world::{World, host::Power, probe::view::Process};
+use crate::world::{World, host::Power};
 #[doc(hidden)]
 pub use deprecated::*;
 
-/// How far simulated time may run ahead of real time, so that replies are not held up by the clock.
-const MAX_LEAD: Dur = Dur::ms(1);
 /// How often to check for signals and stopped processes.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
-/// No script runs `kill` in less time.
-const MIN_SIGNAL: Duration = Duration::from_micros(500);
 /// Maximum number of open connections. Any beyond this are closed immediately.
 pub const MAX_CONNECTIONS: usize = 10_000;
 /// Once the trace exceeds this many events, only [`Level::Headline`] events are recorded.
 const MAX_DETAILED_EVENTS: usize = 500_000;
-/// Maximum number of distinct unknown commands to count.
-const MAX_UNKNOWN_COMMANDS: usize = 1000;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
@@ -104,6 +101,7 @@ pub struct Server {
     connections: BTreeMap<u32, Connection>,
     /// Connections with something to read or to send in this round.
     pending: BTreeSet<u32>,
+    /// Connections whose clients wait for a reply or a pushed message.
     waiting: BTreeSet<u32>,
     /// Connections with replies that their sockets have not accepted yet.
     backlogged: BTreeSet<u32>,
@@ -263,21 +261,7 @@ impl Server {
             }
             _ => {}
         }
-        let mut ready = Vec::new();
-        for event in &*events {
-            let Some(number) = event.token().0.checked_sub(self.listeners.len()) else {
-                self.accept(event.token().0);
-                continue;
-            };
-            let number = number as u32;
-            if let Some(connection) = self.connections.get_mut(&number) {
-                if event.is_readable() {
-                    connection.mark_readable();
-                }
-                self.pending.insert(number);
-                ready.push(number);
-            }
-        }
+        let ready = self.handle_events(events);
         self.read(&ready);
         if !self.inputs.is_empty() {
             self.deliver_inputs();
@@ -295,274 +279,6 @@ impl Server {
     /// Returns whether the network separates a node from the real clients.
     fn is_cut_off(&self, host: HostId) -> bool {
         self.world.net.is_cut(self.outside, host) || self.world.net.is_cut(host, self.outside)
-    }
-
-    // ---- input ----------------------------------------------------------------------------------
-
-    fn accept(&mut self, listener: usize) {
-        let is_control_port = listener + 1 >= self.listeners.len();
-        let node = if is_control_port { None } else { Some(listener) };
-        let notifications = if self.maintenance.is_some() {
-            Notifications::Off
-        } else {
-            Notifications::Unavailable
-        };
-        while let Some(mut stream) = self.listeners[listener].accept() {
-            let number = self.next_connection;
-            let token = Token(self.listeners.len() + number as usize);
-            let wants = Interest::READABLE | Interest::WRITABLE;
-            if self.connections.len() >= MAX_CONNECTIONS
-                || self.poll.registry().register(&mut stream, token, wants).is_err()
-            {
-                continue;
-            }
-            self.next_connection += 1;
-            let is_ipv6 = stream.peer_addr().is_ok_and(|peer| peer.is_ipv6());
-            let connection = Connection::new(stream, node, notifications);
-            self.connections.insert(number, connection);
-            self.pending.insert(number);
-            if let Some(node) = node {
-                self.summary.connections += 1;
-                let addr = self.world.plan.nodes[node].addr();
-                self.inputs.push((number, ClientAction::Open(addr)));
-                if is_ipv6 && let Some(outside) = self.world.outside(self.outside) {
-                    outside.mark_ipv6(number);
-                }
-            }
-        }
-    }
-
-    /// Reads once from each connection that has input. Like Redis, starts with the `ready`
-    /// connections, in the order that the kernel reported them.
-    fn read(&mut self, ready: &[u32]) {
-        let mut others = self.pending.clone();
-        for number in ready {
-            if others.remove(number) {
-                self.read_from(*number);
-            }
-        }
-        for number in others {
-            self.read_from(number);
-        }
-    }
-
-    fn read_from(&mut self, number: u32) {
-        let Some(connection) = self.connections.get_mut(&number) else { return };
-        if !connection.read(&mut self.buffer) {
-            self.disconnect(number);
-            return;
-        }
-        let node = connection.node;
-        let by_sentinel = node.is_some_and(|node| self.world.plan.nodes[node].sentinel.is_some());
-        let requests: Vec<_> = std::iter::from_fn(|| connection.next_request()).collect();
-        for words in requests {
-            self.summary.requests += 1;
-            if !by_sentinel && !self.world.is_real() && command::lookup(&words[0]).is_none() {
-                count_command(&mut self.summary.unknown, &words[0]);
-            }
-            self.note_ignored(node, &words);
-            let request = words.into_iter().map(Into::into).collect();
-            self.inputs.push((number, ClientAction::Send(request)));
-        }
-    }
-
-    /// Removes a closed connection. If it was connected to a node, also closes it in the
-    /// simulation.
-    fn disconnect(&mut self, number: u32) {
-        let connection = self.connections.remove(&number);
-        self.pending.remove(&number);
-        self.waiting.remove(&number);
-        self.backlogged.remove(&number);
-        self.steps.retain(|step| step.connection != number);
-        self.program_disconnected(number);
-        if connection.is_some_and(|connection| connection.node.is_some()) {
-            self.inputs.push((number, ClientAction::Close));
-        }
-    }
-
-    /// Advances the simulation to just before the next time at which input can be injected, and
-    /// returns that time.
-    fn next_input_time(&mut self) -> SimTime {
-        let due = self.clock.target_time(self.world.now());
-        self.world.next_free_time(due)
-    }
-
-    /// Delivers in-flight loopback traffic between nodes. A real kernel delivers it during the
-    /// write call, so a client that writes to a master and then reads from a replica cannot
-    /// overtake it. Slow links keep their delay.
-    fn await_loopback(&mut self) {
-        let limit = self.clock.target_time(self.world.now()) + MAX_LEAD;
-        let links = self.world.net.conns.iter().filter(|conn| !conn.is_bus() && !conn.is_real());
-        let last = links.flat_map(|conn| conn.last_arrival).filter(|&at| at <= limit).max();
-        if let Some(last) = last
-            && self.world.net.model.wakes
-            && last > self.world.now()
-        {
-            self.world.run_until(last);
-        }
-    }
-
-    /// Injects the clients' input, then runs the simulation briefly so that the nodes can reply.
-    fn deliver_inputs(&mut self) {
-        // A script that has paused between two requests may have sent a signal meanwhile.
-        if self.last_input_at.elapsed() >= MIN_SIGNAL {
-            self.notice_stopped_programs();
-        }
-        self.last_input_at = Instant::now();
-        let inputs = std::mem::take(&mut self.inputs);
-        self.check_files(&inputs);
-        self.await_loopback();
-        let at = self.next_input_time();
-        // Don't record sessions with attached programs, because they cannot be saved.
-        if self.programs.is_none() {
-            self.record.add(at.since(self.formed_at), &inputs);
-        }
-        let asked = inputs.iter().filter(|(_, what)| matches!(what, ClientAction::Send(_))).count();
-        self.world.schedule_input(self.outside, at, inputs);
-        if asked > 0 {
-            self.world.run_until_output(self.outside, asked, at + MAX_LEAD);
-            if self.clock.pace() == Pace::Thousandths(0) && self.world.net.model.wakes {
-                self.finish_transfers();
-            }
-        }
-    }
-
-    /// Runs the simulation until the requests and replies on loopback links have arrived. With a
-    /// stopped clock, a client would otherwise wait for them forever. Slow links keep their delay.
-    fn finish_transfers(&mut self) {
-        let mut last = self.world.now();
-        // A request travels, waits for its node, and its reply travels. The bound is for nodes that
-        // never stop sending.
-        for _ in 0..8 {
-            self.world.run_until(last);
-            let world = &self.world;
-            for conn in world.net.conns.iter().filter(|conn| conn.is_real()) {
-                let [client, node] = conn.hosts;
-                if world.net.slow.contains_key(&(client, node)) {
-                    continue;
-                }
-                last = last.max(conn.last_arrival[0]).max(conn.last_arrival[1]);
-                if world.process(node) == Process::Up && !world.hosts[node].inbox.is_empty() {
-                    last = last.max(world.hosts[node].busy_until);
-                }
-            }
-            if last == world.now() {
-                return;
-            }
-        }
-    }
-
-    // ---- output ---------------------------------------------------------------------------------
-
-    /// Queues replies from the simulation, and runs deferred control commands once all earlier
-    /// requests have been answered.
-    fn collect_replies(&mut self) {
-        for (number, what) in self.world.take_output(self.outside) {
-            let Some(connection) = self.connections.get_mut(&number) else { continue };
-            match what {
-                Received::Message(message) => connection.receive(message),
-                Received::Closed => connection.close_after_flush(),
-            }
-            self.pending.insert(number);
-        }
-        let asking: Vec<u32> = self.pending.iter().copied().collect();
-        for number in asking {
-            self.run_deferred(number);
-        }
-    }
-
-    /// Writes the queued replies to the sockets.
-    fn send_replies(&mut self) {
-        // A limit can also be reached without new replies, as time passes or after CONFIG SET.
-        let with_output: Vec<u32> = self.pending.union(&self.backlogged).copied().collect();
-        for number in with_output {
-            self.enforce_output_limit(number);
-        }
-        for number in std::mem::take(&mut self.pending) {
-            let Some(connection) = self.connections.get_mut(&number) else { continue };
-            if !connection.flush() {
-                self.disconnect(number);
-                continue;
-            }
-            if connection.has_input() {
-                self.pending.insert(number);
-            }
-            if connection.output.is_empty() {
-                self.backlogged.remove(&number);
-            } else {
-                self.backlogged.insert(number);
-            }
-            if connection.conversation.is_waiting() {
-                self.waiting.insert(number);
-            } else {
-                self.waiting.remove(&number);
-            }
-        }
-    }
-
-    /// Closes the connection if too many of its replies are unsent. A client in MONITOR mode
-    /// belongs to the class `normal`.
-    ///
-    /// redis: networking.c closeClientOnOutputBufferLimitReached, getClientType @7.0.15
-    fn enforce_output_limit(&mut self, number: u32) {
-        let Some(connection) = self.connections.get_mut(&number) else { return };
-        let node = connection.node;
-        let limits = node.map(|node| conf_of(&self.world, node).client_output_buffer_limit);
-        let (class, limit) = match limits {
-            Some(limits) if connection.conversation.is_subscriber() => ("pubsub", limits.pubsub),
-            Some(limits) => ("normal", limits.normal),
-            None => ("normal", OutputLimit { hard_bytes: 0, soft_bytes: 0, soft_seconds: 0 }),
-        };
-        let now = self.world.now().0 / 1_000_000;
-        let Some(overflow) = connection.output.overflow(limit, now) else { return };
-        self.disconnect(number);
-        self.note(node, || Some(overflow_note(overflow, class)));
-    }
-
-    /// Runs a deferred control command once all earlier requests have been answered.
-    fn run_deferred(&mut self, number: u32) {
-        let Some(connection) = self.connections.get_mut(&number) else { return };
-        if connection.conversation.has_unanswered() {
-            return;
-        }
-        let node = connection.node;
-        match connection.deferred.take() {
-            Some(Deferred::ProtocolError(error)) => {
-                connection.send(&error.reply());
-                connection.close_after_flush();
-            }
-            Some(Deferred::Sync) => {
-                let why = "ERR the simulator does not support SYNC and PSYNC from real programs";
-                connection.send(&Value::error(why));
-            }
-            Some(Deferred::Command(words)) => {
-                let answer = match node {
-                    Some(node) if !self.is_authorised(number, node) => Some(Value::error(NOAUTH)),
-                    _ => self.control_command(number, node, &words),
-                };
-                if let Some(answer) = answer
-                    && let Some(connection) = self.connections.get_mut(&number)
-                {
-                    connection.send(&answer);
-                }
-            }
-            None => {}
-        }
-    }
-
-    /// Returns whether the connection may send control commands through the node's port. If the
-    /// node has a password, the client must have authenticated.
-    fn is_authorised(&mut self, connection: u32, node: usize) -> bool {
-        let conn = self.world.outside(self.outside).and_then(|outside| outside.conn(connection));
-        let server = self.world.server(HostId::new(node));
-        let conf = server.map_or(&self.world.plan.nodes[node].conf, |server| &server.conf);
-        let client = server.zip(conn).and_then(|(server, conn)| server.client(conn));
-        let has_authenticated = if self.world.is_real() {
-            self.connections.get(&connection).is_some_and(|c| c.conversation.has_authenticated)
-        } else {
-            client.is_some_and(|client| client.authenticated)
-        };
-        conf.requirepass.is_empty() || has_authenticated
     }
 
     /// Makes the next update of the listeners take place even without new events.
@@ -596,16 +312,6 @@ impl Server {
     }
 }
 
-/// Returns the current configuration of a node, or its initial one if the node is down.
-fn conf_of(world: &World, node: usize) -> &Config {
-    let host = HostId::new(node);
-    match (world.server(host), world.sentinel(host)) {
-        (Some(server), _) => &server.conf,
-        (_, Some(sentinel)) => &sentinel.conf,
-        _ => &world.plan.nodes[node].conf,
-    }
-}
-
 /// Adds the client that represents all real clients. It gets a unique name, because a saved session
 /// already contains such a client.
 fn with_outside(mut plan: Plan) -> Plan {
@@ -619,13 +325,6 @@ fn with_outside(mut plan: Plan) -> Plan {
     let name = std::iter::once(OUTSIDE.to_string()).chain(names).find(is_free).unwrap_or_default();
     plan.clients.push(ClientPlan { name, ip, place: Place::default(), spec });
     plan
-}
-
-fn count_command(names: &mut BTreeMap<String, u64>, name: &[u8]) {
-    let name = String::from_utf8_lossy(&name[..name.len().min(64)]).to_uppercase();
-    if names.len() < MAX_UNKNOWN_COMMANDS || names.contains_key(&name) {
-        *names.entry(name).or_default() += 1;
-    }
 }
 
 fn text(words: &str) -> Value {

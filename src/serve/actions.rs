@@ -1,0 +1,156 @@
+//! The control commands that act on the deployment: faults, and requests to nodes.
+
+use super::{Server, control::command_names, failover};
+use crate::base::{Dur, Error, Id as _, Lang};
+use crate::player::checks;
+use crate::resp::{Value, quote_if_odd};
+use crate::scenario::real;
+use crate::trace::HostId;
+use crate::tui::console::{self, Request, VERBS};
+use crate::world::{World, plan::Action, probe::view::Process};
+
+/// How long a control command waits for a node to start or to reply, in simulated time.
+const MAX_WAIT: Dur = Dur::secs(1);
+
+impl Server {
+    /// Runs a player console command, which either injects a fault or sends a request to a node.
+    pub(super) fn run_console_line(
+        &mut self,
+        receiver: Option<usize>,
+        words: &[Vec<u8>],
+        verb: &str,
+    ) -> Result<Value, Error> {
+        if words.iter().any(|word| str::from_utf8(word).is_err()) {
+            return Err("control commands must be UTF-8; send binary data to a node's port".into());
+        }
+        let node = receiver.unwrap_or(0);
+        // Commands are case-insensitive, as in Redis.
+        let known = VERBS.iter().find(|v| v.word == verb);
+        let mut line: Vec<String> = words.iter().map(|w| quote_if_odd(w)).collect();
+        if let Some(known) = known {
+            line[0] = verb.to_string();
+            let plan = &self.world.plan;
+            let named = line.get(1).is_some_and(|word| {
+                plan.nodes.iter().any(|n| n.is_called_by(word))
+                    || plan.clients.iter().any(|client| client.name == *word)
+            });
+            if known.form.starts_with("NODE") && receiver.is_none() && line.len() == 1 {
+                return Err(Error::new(format!("usage: {verb} {}", known.form)));
+            }
+            if known.form.starts_with("NODE") && !named {
+                // Without a node name, the command applies to the node that received it.
+                line.insert(1, quote_if_odd(plan.nodes[node].name.as_bytes()));
+            }
+        }
+        let line = line.join(" ");
+        match console::parse_among(&line, &command_names(), &self.world.plan, node)
+            .map_err(|why| why.to_string_in(Lang::En))?
+        {
+            Request::Do(actions) => self.run_actions(actions),
+            _ => Err(Error::new(format!(
+                "`{verb}` only works in the player: save the session and open it with `slotscope \
+                 play`"
+            ))),
+        }
+    }
+
+    /// Runs the actions of one line. The reply is OK only if all of them were done.
+    fn run_actions(&mut self, actions: Vec<Action>) -> Result<Value, Error> {
+        let plan = &self.world.plan;
+        if let Some(program) = plan.real_program()
+            && let Some(why) = actions.iter().find_map(|it| real::of_action(it, program))
+        {
+            return Err(Error::new(format!("real servers cannot do this: {why}")));
+        }
+        for name in actions.iter().filter_map(Action::node) {
+            if name.is_empty() {
+                return Err("no such node has started yet; `nodes` lists the nodes".into());
+            }
+            if let Some(host) = self.world.host(name) {
+                self.run_briefly(|world| world.process(host) != Process::Starting);
+            }
+        }
+        let checked = checks::check_faults(&self.world, actions, Lang::En)
+            .map_err(|why| why.to_string_in(Lang::En))?;
+        for action in checked.actions {
+            if let Some(request) = action.request() {
+                let node = action.node().and_then(|name| self.world.host(name));
+                self.note_ignored(node.map(HostId::index), request);
+            }
+            match &action {
+                Action::Command { node, .. } => return self.send_to_node(&node.clone(), action),
+                Action::RedisCli { .. } => {
+                    self.act(action);
+                    return Ok(Value::status("redis-cli has started. `events` shows how it ends."));
+                }
+                _ => self.act(action),
+            }
+        }
+        if checked.needless.is_empty() {
+            return Ok(Value::ok());
+        }
+        Ok(Value::status(checked.needless.join(" ")))
+    }
+
+    /// Sends a Redis command to a node, and returns the node's reply.
+    fn send_to_node(&mut self, name: &str, command: Action) -> Result<Value, Error> {
+        let not_running = || Error::new(checks::not_running(name).get(Lang::En));
+        let host = self.world.host(name).ok_or_else(not_running)?;
+        match self.world.process(host) {
+            Process::Up | Process::Busy => {}
+            Process::Paused => return Err(Error::new(checks::paused(name).get(Lang::En))),
+            _ => return Err(not_running()),
+        }
+        let is_shutdown = command.request().is_some_and(|r| r[0].eq_ignore_ascii_case("shutdown"));
+        let first_event = self.world.trace.events.len();
+        self.act(command);
+        let asked = self.world.first_command(host, first_event).ok_or_else(not_running)?;
+        self.run_briefly(|world| !world.awaits_reply(asked));
+        if self.world.awaits_reply(asked) {
+            return Err(Error::new(format!(
+                "{name} has not replied within a second, but may still do it"
+            )));
+        }
+        match self.world.reply_to(asked) {
+            Some(reply) => Ok(reply),
+            // A successful SHUTDOWN has no reply.
+            None if is_shutdown => Ok(Value::ok()),
+            None => Err(Error::new(format!("{name} ended before it replied"))),
+        }
+    }
+
+    /// Runs the simulation until `is_done` returns true, but no longer than [`MAX_WAIT`].
+    fn run_briefly(&mut self, is_done: impl Fn(&World) -> bool) {
+        let begin = self.world.now();
+        while !is_done(&self.world) && self.world.now().since(begin) < MAX_WAIT {
+            self.world.run_for(Dur::us(100));
+        }
+        if self.world.now() > begin {
+            // Otherwise, time would stand still until the real clock has caught up.
+            self.clock.restart(None, self.world.now());
+        }
+    }
+
+    /// Applies a fault or another action to the deployment, and records it in the session.
+    pub(super) fn act(&mut self, action: Action) {
+        if takes_node_away(&action) {
+            self.former_replicas = failover::replicas(&self.world);
+        }
+        if let Some(skipper) = &mut self.outage_skipper {
+            skipper.forget_forecast();
+        }
+        let at = self.next_input_time();
+        self.record.actions.push((at.since(self.formed_at), action.clone()));
+        self.world.replies.clear();
+        self.world.add_step(at, action);
+        self.world.run_until(at);
+        // The action may have opened or closed ports.
+        self.invalidate_listeners();
+        self.update_listeners();
+    }
+}
+
+fn takes_node_away(action: &Action) -> bool {
+    use Action::{Crash, Cut, Kill, Pause, Terminate};
+    matches!(action, Kill { .. } | Terminate { .. } | Crash { .. } | Pause { .. } | Cut { .. })
+}

@@ -1,0 +1,134 @@
+//! Passes the replies of the simulation, and those to control commands, to the sockets.
+
+use super::{Server, connection::Deferred, notes::overflow_note};
+use crate::base::Id as _;
+use crate::params::{Config, OutputLimit};
+use crate::redis::{access::NOAUTH, tools::clients::session::Received};
+use crate::resp::Value;
+use crate::trace::HostId;
+use crate::world::World;
+
+impl Server {
+    /// Queues replies from the simulation, and runs deferred control commands once all earlier
+    /// requests have been answered.
+    pub(super) fn collect_replies(&mut self) {
+        for (number, what) in self.world.take_output(self.outside) {
+            let Some(connection) = self.connections.get_mut(&number) else { continue };
+            match what {
+                Received::Message(message) => connection.receive(message),
+                Received::Closed => connection.close_after_flush(),
+            }
+            self.pending.insert(number);
+        }
+        let asking: Vec<u32> = self.pending.iter().copied().collect();
+        for number in asking {
+            self.run_deferred(number);
+        }
+    }
+
+    /// Writes the queued replies to the sockets.
+    pub(super) fn send_replies(&mut self) {
+        // A limit can also be reached without new replies, as time passes or after CONFIG SET.
+        let with_output: Vec<u32> = self.pending.union(&self.backlogged).copied().collect();
+        for number in with_output {
+            self.enforce_output_limit(number);
+        }
+        for number in std::mem::take(&mut self.pending) {
+            let Some(connection) = self.connections.get_mut(&number) else { continue };
+            if !connection.flush() {
+                self.disconnect(number);
+                continue;
+            }
+            if connection.has_input() {
+                self.pending.insert(number);
+            }
+            if connection.output.is_empty() {
+                self.backlogged.remove(&number);
+            } else {
+                self.backlogged.insert(number);
+            }
+            if connection.conversation.is_waiting() {
+                self.waiting.insert(number);
+            } else {
+                self.waiting.remove(&number);
+            }
+        }
+    }
+
+    /// Closes the connection if too many of its replies are unsent. A client in MONITOR mode
+    /// belongs to the class `normal`.
+    ///
+    /// redis: networking.c closeClientOnOutputBufferLimitReached, getClientType @7.0.15
+    fn enforce_output_limit(&mut self, number: u32) {
+        let Some(connection) = self.connections.get_mut(&number) else { return };
+        let node = connection.node;
+        let limits = node.map(|node| conf_of(&self.world, node).client_output_buffer_limit);
+        let (class, limit) = match limits {
+            Some(limits) if connection.conversation.is_subscriber() => ("pubsub", limits.pubsub),
+            Some(limits) => ("normal", limits.normal),
+            None => ("normal", OutputLimit { hard_bytes: 0, soft_bytes: 0, soft_seconds: 0 }),
+        };
+        let now = self.world.now().0 / 1_000_000;
+        let Some(overflow) = connection.output.overflow(limit, now) else { return };
+        self.disconnect(number);
+        self.note(node, || Some(overflow_note(overflow, class)));
+    }
+
+    /// Runs a deferred control command once all earlier requests have been answered.
+    fn run_deferred(&mut self, number: u32) {
+        let Some(connection) = self.connections.get_mut(&number) else { return };
+        if connection.conversation.has_unanswered() {
+            return;
+        }
+        let node = connection.node;
+        match connection.deferred.take() {
+            Some(Deferred::ProtocolError(error)) => {
+                connection.send(&error.reply());
+                connection.close_after_flush();
+            }
+            Some(Deferred::Sync) => {
+                let why = "ERR the simulator does not support SYNC and PSYNC from real programs";
+                connection.send(&Value::error(why));
+            }
+            Some(Deferred::Command(words)) => {
+                let answer = match node {
+                    Some(node) if !self.is_authorised(number, node) => Some(Value::error(NOAUTH)),
+                    _ => self
+                        .control_command(number, node, &words)
+                        .unwrap_or_else(|error| Some(Value::error(format!("ERR {error}")))),
+                };
+                if let Some(answer) = answer
+                    && let Some(connection) = self.connections.get_mut(&number)
+                {
+                    connection.send(&answer);
+                }
+            }
+            None => {}
+        }
+    }
+
+    /// Returns whether the connection may send control commands through the node's port. If the
+    /// node has a password, the client must have authenticated.
+    fn is_authorised(&mut self, connection: u32, node: usize) -> bool {
+        let conn = self.world.outside(self.outside).and_then(|outside| outside.conn(connection));
+        let server = self.world.server(HostId::new(node));
+        let conf = server.map_or(&self.world.plan.nodes[node].conf, |server| &server.conf);
+        let client = server.zip(conn).and_then(|(server, conn)| server.client(conn));
+        let has_authenticated = if self.world.is_real() {
+            self.connections.get(&connection).is_some_and(|c| c.conversation.has_authenticated)
+        } else {
+            client.is_some_and(|client| client.authenticated)
+        };
+        conf.requirepass.is_empty() || has_authenticated
+    }
+}
+
+/// Returns the current configuration of a node, or its initial one if the node is down.
+fn conf_of(world: &World, node: usize) -> &Config {
+    let host = HostId::new(node);
+    match (world.server(host), world.sentinel(host)) {
+        (Some(server), _) => &server.conf,
+        (_, Some(sentinel)) => &sentinel.conf,
+        _ => &world.plan.nodes[node].conf,
+    }
+}
