@@ -35,11 +35,13 @@ pub(super) fn disagreement(w: &World) -> Option<Disagreement<'_>> {
 
 /// Returns each running node and its master, as seen by `bus`.
 fn masters_by_node(w: &World, bus: &Bus) -> Vec<(NodeId, NodeId)> {
-    let up =
-        |id: NodeId| w.names.owner(id).is_some_and(|h| w.server(h).is_some() && !w.hosts[h].paused);
-    let master = |master: Option<_>| master.map_or(NodeId::NONE, |master| bus.id(master));
-    let mut out: Vec<_> =
-        bus.in_order().filter(|r| up(r.id)).map(|r| (r.id, master(r.slaveof))).collect();
-    out.sort_unstable();
-    out
+    let mut masters = Vec::new();
+    for row in bus.in_order() {
+        let Some(host) = w.names.owner(row.id) else { continue };
+        if w.server(host).is_some() && !w.hosts[host].paused {
+            masters.push((row.id, row.slaveof.map_or(NodeId::NONE, |master| bus.id(master))));
+        }
+    }
+    masters.sort_unstable();
+    masters
 }

@@ -21,17 +21,22 @@ pub(super) fn verdicts(w: &World, wording: Wording) -> Vec<Verdict> {
 /// Returns when a server first crashed, and how. In the model, that is a failed assertion.
 pub(super) fn first_crash(w: &World) -> Option<(SimTime, Violation)> {
     if let Some(mishap) = w.mishaps.first() {
-        let mut seen = Lang::En.scope(|| mishap.describe(w));
-        // The failed assertion tells one crash from another.
-        if let Some((_, place)) = mishap.log.iter().find_map(|line| line.split_once("==> ")) {
-            seen += &format!(" at {place}");
-        } else if matches!(mishap.kind, MishapKind::Exited { .. }) {
-            seen += &format!(": {}", mishap.log.join(" / "));
-        }
-        return Some((mishap.at, Violation::Verbatim(seen)));
+        return Some((mishap.at, Violation::Verbatim(stored_text(w, mishap))));
     }
+    // Exit codes from 128 on mean that a signal has ended the process.
     let crash = w.trace.events.iter().find(|e| matches!(e.fact, Fact::Exited { code: 128.. }))?;
     Some((crash.at, violation::crashed(w.names.host_name(crash.host))))
+}
+
+/// Describes a mishap in English, with the part of the log that tells it from others.
+fn stored_text(w: &World, mishap: &Mishap) -> String {
+    let what = Lang::En.scope(|| mishap.describe(w));
+    let assertion = mishap.log.iter().find_map(|line| line.split_once("==> "));
+    match (assertion, &mishap.kind) {
+        (Some((_, place)), _) => format!("{what} at {place}"),
+        (None, MishapKind::Exited { .. }) => format!("{what}: {}", mishap.log.join(" / ")),
+        (None, _) => what,
+    }
 }
 
 impl Mishap {

@@ -11,7 +11,7 @@ const EVENTS_PER_LOOK: u32 = 1024;
 
 type Look = dyn Fn(&World) -> bool + Send + Sync + RefUnwindSafe;
 
-/// Is shown the world now and then. By default, nobody looks.
+/// A callback that inspects the world periodically, and may stop the run. The default has none.
 #[derive(Clone, Default)]
 pub(crate) struct Onlooker {
     look: Option<Arc<Look>>,

@@ -70,6 +70,8 @@ pub(super) struct StoredForm {
 /// Declares a function for each kind: `name(values) "stored" => "English", "中文", "Title";`. The
 /// English text may be left out if it is the stored one, which has to name all of the values.
 macro_rules! kinds {
+    (@title) => { None };
+    (@title $title:literal) => { Some($title) };
     (@shown $en:literal, $zh:literal) => { text!($en, $zh) };
     (@shown $stored:literal $en:literal, $zh:literal) => { text!($en, $zh) };
     ($(
@@ -81,7 +83,7 @@ macro_rules! kinds {
                 kind: stringify!($name),
                 stored: format!($stored),
                 shown: kinds!(@shown $stored $($en)?, $zh),
-                title: [$(Some($title),)? None][0],
+                title: kinds!(@title $($title)?),
             }
         })*
 

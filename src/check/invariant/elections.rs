@@ -46,13 +46,6 @@ struct CastVote {
     is_master_down: bool,
 }
 
-/// Returns whether a command sets what a server logs, or in which form.
-pub(super) fn changes_logging(command: &str) -> bool {
-    let command = command.to_lowercase();
-    let settings = ["loglevel", "log-format", "log-timestamp-format"];
-    command.starts_with("config set") && settings.iter().any(|name| command.contains(name))
-}
-
 impl Monitor {
     pub(super) fn check_epoch(&mut self, w: &World, e: &Event) {
         let Some(bus) = w.bus(e.host) else { return };
@@ -220,4 +213,11 @@ fn can_win(w: &World, bus: &Bus) -> bool {
     let is_master_down = running_nodes(w).all(|(_, other)| other.me().id != master);
     let are_links_well = w.net.cuts.is_empty() && w.net.slow.is_empty();
     are_links_well && are_disks_fast && has_majority && is_master_down
+}
+
+/// Returns whether a command sets what a server logs, or in which form.
+pub(super) fn changes_logging(command: &str) -> bool {
+    let command = command.to_lowercase();
+    let settings = ["loglevel", "log-format", "log-timestamp-format"];
+    command.starts_with("config set") && settings.iter().any(|name| command.contains(name))
 }

@@ -13,17 +13,23 @@ const REPORT_VALIDITY: u64 = 2;
 /// Extra report age to tolerate, to allow for network delay and full socket buffers.
 const REPORT_SLACK: Dur = Dur::secs(5);
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum SuspicionState {
+    Ongoing,
+    Ended(SimTime),
+}
+
 impl Monitor {
-    /// Records the time until which `host` suspects `node`.
-    pub(super) fn record_suspicion(&mut self, host: HostId, node: NodeId, until: SimTime) {
-        self.suspicions.entry(node).or_default().insert(host, until);
+    /// Records that `host` suspects `node`, or no longer does.
+    pub(super) fn record_suspicion(&mut self, host: HostId, node: NodeId, state: SuspicionState) {
+        self.suspicions.entry(node).or_default().insert(host, state);
     }
 
     /// Clears the suspicions held by a process that has stopped.
     pub(super) fn end_suspicions(&mut self, host: HostId, at: SimTime) {
         let own = self.suspicions.values_mut().filter_map(|by| by.get_mut(&host));
-        for until in own.filter(|until| **until == SimTime::MAX) {
-            *until = at;
+        for state in own.filter(|state| **state == SuspicionState::Ongoing) {
+            *state = SuspicionState::Ended(at);
         }
     }
 
@@ -31,22 +37,24 @@ impl Monitor {
     pub(super) fn load_suspicions(&mut self, w: &World, host: HostId) {
         let Some(bus) = w.bus(host) else { return };
         for row in bus.in_order().filter(|r| r.is(Flags::FAILING)) {
-            self.record_suspicion(host, row.id, SimTime::MAX);
+            self.record_suspicion(host, row.id, SuspicionState::Ongoing);
         }
     }
 
     pub(super) fn check_fail_quorum(&mut self, w: &World, e: &Event, node: NodeId, needed: u32) {
-        self.record_suspicion(e.host, node, SimTime::MAX);
+        self.record_suspicion(e.host, node, SuspicionState::Ongoing);
         let Some(bus) = w.bus(e.host) else { return };
         if bus.me().is_replica() {
             self.rare_events.insert(InvariantId::FailByReplica);
         }
         let window = Dur::ms(bus.conf.cluster_node_timeout * REPORT_VALIDITY) + REPORT_SLACK;
-        let since = e.at.since(SimTime::ZERO + window);
-        let recent = |until: SimTime| until.since(SimTime::ZERO) >= since;
+        let is_recent = |state| match state {
+            SuspicionState::Ongoing => true,
+            SuspicionState::Ended(at) => e.at <= at + window,
+        };
         let suspecting = self.suspicions[&node]
             .iter()
-            .filter(|&(&by, &until)| recent(until) && is_or_was_master(w, by));
+            .filter(|&(&by, &state)| is_recent(state) && is_or_was_master(w, by));
         let masters = suspecting.take(needed as usize).count() as u32;
         if masters < needed {
             let who = w.names.host_name(e.host);

@@ -25,6 +25,7 @@ use crate::world::World;
 use catalogue::InvariantId;
 use elections::{ElectionHistory, changes_logging};
 use end::require_all_running;
+use failures::SuspicionState;
 use faults::FaultTimes;
 use sentinels::SentinelHistory;
 use slots::Claim;
@@ -105,9 +106,8 @@ pub struct Monitor {
     sentinels: SentinelHistory,
     faults: FaultTimes,
     state_fail_counts: BTreeMap<HostId, u32>,
-    /// When each suspicion ended, or `MAX` if it is ongoing. Keyed by the suspected node, then by
-    /// the suspecting host.
-    suspicions: BTreeMap<NodeId, BTreeMap<HostId, SimTime>>,
+    /// Keyed by the suspected node, then by the suspecting host.
+    suspicions: BTreeMap<NodeId, BTreeMap<HostId, SuspicionState>>,
     shards: ShardHistory,
     /// The last successor of each master, and when it took over.
     successors: BTreeMap<NodeId, (HostId, SimTime)>,
@@ -254,10 +254,10 @@ impl Monitor {
             }
             Fact::Started { .. } if w.formed_at.is_some() => self.load_epoch(w, e.host),
             Fact::Pfail { node } | Fact::FailMessage { node, .. } => {
-                self.record_suspicion(e.host, node, SimTime::MAX);
+                self.record_suspicion(e.host, node, SuspicionState::Ongoing);
             }
             Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => {
-                self.record_suspicion(e.host, node, e.at);
+                self.record_suspicion(e.host, node, SuspicionState::Ended(e.at));
             }
             Fact::FailQuorum { node, needed, .. } => self.check_fail_quorum(w, e, node, needed),
             Fact::VoteGranted { to, epoch } => self.check_vote(w, e, to, epoch),

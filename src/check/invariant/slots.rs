@@ -15,12 +15,6 @@ pub(super) struct Claim {
     slots: ClaimId,
 }
 
-/// Returns the claim of a running master that has slots.
-fn own_claim(w: &World, host: HostId) -> Option<Claim> {
-    let me = w.bus(host)?.me();
-    me.may_vote().then_some(Claim { epoch: me.config_epoch, slots: me.slots })
-}
-
 impl Monitor {
     pub(super) fn record_first_claims(&mut self, w: &World) {
         for (host, _) in w.servers() {
@@ -178,4 +172,10 @@ fn rivals<'a>(
 
 fn overlap(a: &SlotSet, b: &SlotSet) -> bool {
     a.words().iter().zip(b.words()).any(|(a, b)| a & b != 0)
+}
+
+/// Returns the claim of a running master that has slots.
+fn own_claim(w: &World, host: HostId) -> Option<Claim> {
+    let me = w.bus(host)?.me();
+    me.may_vote().then_some(Claim { epoch: me.config_epoch, slots: me.slots })
 }

@@ -12,10 +12,10 @@ use std::sync::Arc;
 use super::loss::{Loss, LossCourse, OwnerChange, situation_now};
 use super::owners::{Move, Owners, Process};
 use super::record::{AckedWrites, WriteRecord};
+use super::values::{copies, has_key, has_member, newest_replica, version_on, write_number};
 use super::{Cause, clients};
 use crate::check::shards::ShardHistory;
-use crate::redis::data::keyspace::Object;
-use crate::redis::tools::clients::history::{History, Register, version};
+use crate::redis::tools::clients::history::{History, Register};
 use crate::redis::tools::clients::{App, ClientSpec};
 use crate::slot::key_slot;
 use crate::trace::{Fact, HostId};
@@ -45,9 +45,21 @@ pub struct Book {
     /// For each write by a client without a [`History`], the number of leading entries in
     /// `owner_changes` that it is known to have survived.
     pub(super) survived: BTreeMap<HostId, Vec<usize>>,
-    /// The dispatched and recorded event counts at the time [`Book::close`] last settled all
-    /// writes.
-    closed_at: Option<(u64, usize)>,
+    /// When [`Book::close`] last settled all writes.
+    closed_at: Option<EventCounts>,
+}
+
+/// Identifies a moment of a run, even among several at the same time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct EventCounts {
+    dispatched: u64,
+    recorded: usize,
+}
+
+impl EventCounts {
+    fn of(w: &World) -> EventCounts {
+        EventCounts { dispatched: w.dispatched(), recorded: w.trace.events.len() }
+    }
 }
 
 /// What the latest events have done that calls for a look at the keys.
@@ -136,7 +148,7 @@ impl Book {
 
     /// Returns whether `close` has been called and nothing has happened in the world since.
     pub(super) fn is_closed(&self, w: &World) -> bool {
-        self.closed_at == Some((w.dispatched(), w.trace.events.len()))
+        self.closed_at == Some(EventCounts::of(w))
     }
 
     /// Returns a copy in which all writes so far are settled, for several counts of one moment.
@@ -156,11 +168,34 @@ impl Book {
         }
         self.verify(w, Cause::Unexplained);
         self.mark_erased_as_lost(w);
-        self.closed_at = Some((w.dispatched(), w.trace.events.len()));
+        self.closed_at = Some(EventCounts::of(w));
     }
 
     /// Handles slots that changed owner. Writes that the new owner does not have are lost.
     fn apply_moves(&mut self, w: &World, moves: &[Move]) {
+        let mut groups = self.group_by_owners(w, moves);
+        for (host, app) in apps(w) {
+            let mut record = self.records.remove(&host).unwrap_or_default();
+            record.read_history(w, app);
+            for (key, register) in app.history.registers.iter() {
+                if register.issued > 0
+                    && let Some(change) = groups.iter().find(|change| change.moves(register.slot))
+                {
+                    self.apply_change(w, &mut record, app, key, change);
+                }
+            }
+            self.records.insert(host, record);
+        }
+        Arc::make_mut(&mut self.owner_changes).append(&mut groups);
+        self.note_survivors(w);
+        self.promoted.clear();
+        self.promoted_without_data.clear();
+        let taken: Vec<HostId> = moves.iter().map(|m| m.to.host).collect();
+        self.forced.retain(|h| !taken.contains(h));
+    }
+
+    /// Returns one change for each pair of an old and a new owner.
+    fn group_by_owners(&self, w: &World, moves: &[Move]) -> Vec<OwnerChange> {
         let mut groups: Vec<OwnerChange> = Vec::new();
         for moved in moves {
             match groups
@@ -181,24 +216,7 @@ impl Book {
                 }
             }
         }
-        for (host, app) in apps(w) {
-            let mut record = self.records.remove(&host).unwrap_or_default();
-            record.read_history(w, app);
-            for (key, register) in app.history.registers.iter() {
-                if register.issued > 0
-                    && let Some(change) = groups.iter().find(|change| change.moves(register.slot))
-                {
-                    self.apply_change(w, &mut record, app, key, change);
-                }
-            }
-            self.records.insert(host, record);
-        }
-        Arc::make_mut(&mut self.owner_changes).append(&mut groups);
-        self.note_survivors(w);
-        self.promoted.clear();
-        self.promoted_without_data.clear();
-        let taken: Vec<HostId> = moves.iter().map(|m| m.to.host).collect();
-        self.forced.retain(|h| !taken.contains(h));
+        groups
     }
 
     fn apply_change(
@@ -230,10 +248,7 @@ impl Book {
                     record.mark_lost(history, key, from, to, stray);
                 }
             }
-            let replicas =
-                w.servers().filter(|(host, s)| s.repl.is_replica() && Some(*host) != old);
-            let copies = replicas.map(|(host, _)| (version_on(w, host, app, key), host));
-            if let Some((version, replica)) = copies.max() {
+            if let Some((version, replica)) = newest_replica(w, app, key, old) {
                 let loss = Loss { copy_on: Some(replica), ..loss };
                 record.mark_lost(history, key, has, version.min(register.acked), loss);
             }
@@ -284,13 +299,13 @@ impl Book {
 
     /// Returns whether a former owner got the slot back without an orderly handover.
     fn is_return_of_former_owner(&self, change: &OwnerChange, slot: u16) -> bool {
-        let was = |before: &OwnerChange| {
+        let was_owner = |before: &OwnerChange| {
             before.from.is_some_and(|f| f.host == change.to.host) && before.moves(slot)
         };
-        let other = change.from.is_some_and(|f| f.host != change.to.host);
-        other
+        let is_other_host = change.from.is_some_and(|f| f.host != change.to.host);
+        is_other_host
             && !matches!(change.cause, Cause::LeftBehind | Cause::Superseded | Cause::Resynced)
-            && self.owner_changes.iter().any(was)
+            && self.owner_changes.iter().any(was_owner)
     }
 
     /// Returns why writes are lost when `to` replaces `from` as the owner.
@@ -445,22 +460,6 @@ fn importer(w: &World, owner: Process, slot: u16) -> Option<HostId> {
     w.names.owner(*w.bus(owner.host)?.migrating_to.get(&slot)?)
 }
 
-pub(super) fn version_on(w: &World, host: HostId, app: &App, key: u32) -> u32 {
-    write_number(w.db(host).and_then(|db| db.get(&app.key(key))))
-}
-
-fn write_number(value: Option<&Object>) -> u32 {
-    match value {
-        Some(Object::String(v)) => version(v),
-        _ => 0,
-    }
-}
-
-/// Returns the key's values in the memory of running nodes and in the files of stopped ones.
-pub(super) fn copies<'a>(w: &'a World, key: &'a [u8]) -> impl Iterator<Item = &'a Object> {
-    w.node_hosts().filter_map(move |host| w.dataset(host).data?.get(key))
-}
-
 /// Returns whether the arguments of redis-cli contain `--cluster fix`.
 fn is_fix(line: &str) -> bool {
     let words: Vec<&str> = line.split(' ').collect();
@@ -473,18 +472,4 @@ fn may_delete(text: &str) -> bool {
     !["CLUSTER", "INFO", "CONFIG", "PING", "GET", "DBSIZE"]
         .iter()
         .any(|c| first.eq_ignore_ascii_case(c))
-}
-
-pub(super) fn has_key(w: &World, process: Process, key: &str) -> bool {
-    w.db(process.host).is_some_and(|db| db.get(key.as_bytes()).is_some())
-}
-
-/// Returns whether a node's data contains the writer's write with index `i`.
-pub(super) fn has_member(w: &World, process: Process, key: &str, i: usize) -> bool {
-    let found = w.db(process.host).and_then(|db| db.get(key.as_bytes()));
-    found.is_some_and(|value| is_member(value, i))
-}
-
-pub(super) fn is_member(value: &Object, i: usize) -> bool {
-    matches!(value, Object::Set(set) if set.contains(i.to_string().as_bytes()))
 }

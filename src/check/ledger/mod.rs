@@ -15,6 +15,7 @@ mod loss;
 pub(super) mod owners;
 mod record;
 mod tally;
+mod values;
 mod write_set;
 
 use std::{borrow::Cow, collections::BTreeMap};

@@ -56,6 +56,11 @@ impl Owners {
         self.of_slot.get(usize::from(slot)).copied().flatten()
     }
 
+    /// Returns the owner of all keys, in a deployment without cluster mode.
+    fn sole_owner(&self) -> Option<Process> {
+        self.owner_of(0)
+    }
+
     /// Returns each process that owns slots.
     pub fn processes(&self) -> Vec<Process> {
         let mut all = Vec::new();
@@ -82,7 +87,7 @@ impl Owners {
         }
         self.promoted_by_operator.insert(host);
         if self
-            .owner_of(0)
+            .sole_owner()
             .is_some_and(|owner| !self.is_running(w, owner) || is_out_of_reach(w, owner.host))
         {
             self.successor = Some(host);
@@ -92,7 +97,7 @@ impl Owners {
     /// Returns the claim of a master that an operator has put in the place of another. It counts
     /// even if the old master returns, unless the sentinels send clients only to that one.
     fn claim_by_operator(&self, w: &World, claims: &[MasterClaim]) -> Option<MasterClaim> {
-        let owner = self.owner_of(0).map(|owner| owner.host);
+        let owner = self.sole_owner().map(|owner| owner.host);
         let host =
             self.successor.or(owner.filter(|host| self.promoted_by_operator.contains(host)))?;
         let claim = claims.iter().find(|c| c.process.host == host)?;
@@ -109,7 +114,7 @@ impl Owners {
     /// master that is paused, cut off or restarted still regards itself as a master, but it does
     /// not count, even while its successor is down.
     fn claim_by_sentinels(&self, w: &World, claims: &[MasterClaim]) -> Option<MasterClaim> {
-        let Some(owner) = self.owner_of(0) else { return claims.first().copied() };
+        let Some(owner) = self.sole_owner() else { return claims.first().copied() };
         let current = claims.iter().find(|c| c.process.host == owner.host);
         if current.is_some() && (claims.len() == 1 || is_being_promoted(w, owner.host)) {
             return current.copied();
@@ -227,16 +232,23 @@ fn is_out_of_reach(w: &World, node: HostId) -> bool {
     !w.hosts[node].is_active() || w.hosts.ids().filter(is_client).any(is_cut)
 }
 
+/// Orders the sentinels' configurations. In the same epoch, a running sentinel outranks a file.
+#[derive(PartialEq, PartialOrd)]
+struct ConfigRank {
+    epoch: u64,
+    is_running: bool,
+}
+
 /// Returns the master of each group, according to the sentinel with the newest configuration. A
 /// sentinel that is down counts with its file.
 fn named_masters(w: &World) -> Vec<HostId> {
-    let mut newest: BTreeMap<String, ((u64, bool), Addr)> = BTreeMap::new();
+    let mut newest: BTreeMap<String, (ConfigRank, Addr)> = BTreeMap::new();
     for host in w.node_hosts() {
         let Some(given) = &w.plan.nodes[host.index()].sentinel else { continue };
         let running = w.sentinel(host).map(|s| s.current_config());
         let file = w.hosts[host].disk.sentinel_conf.as_ref().unwrap_or(given);
         for master in &running.as_ref().unwrap_or(file).masters {
-            let rank = (master.config_epoch, running.is_some());
+            let rank = ConfigRank { epoch: master.config_epoch, is_running: running.is_some() };
             if newest.get(&master.name).is_none_or(|(best, _)| rank > *best) {
                 let at = Addr { ip: Address::parse(&master.host), port: master.port };
                 newest.insert(master.name.clone(), (rank, at));

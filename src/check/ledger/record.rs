@@ -11,6 +11,9 @@ use crate::redis::tools::clients::{App, history::History};
 use crate::trace::HostId;
 use crate::world::World;
 
+/// Represents a node whose address no host has had. It never owns a slot.
+const UNKNOWN_NODE: HostId = HostId(u32::MAX);
+
 /// The writes to a key that are already settled, that is, known to be kept or lost.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Settled {
@@ -32,7 +35,7 @@ pub(super) struct KeyLoss {
     era: u32,
 }
 
-/// The writes of a key from which on another node acknowledged them, each with that node.
+/// The nodes that acknowledged a key's writes in turn, each with the number of its first write.
 type Acknowledgers = SmallVec<[(u32, HostId); 1]>;
 
 /// Bookkeeping for one client's writes.
@@ -63,7 +66,7 @@ impl WriteRecord {
     pub fn read_history(&mut self, w: &World, app: &App) {
         for change in &app.history.changes[self.changes_read..] {
             let addr = app.topology.nodes[usize::from(change.node)];
-            let host = w.last_host_at(addr).unwrap_or(HostId(u32::MAX));
+            let host = w.last_host_at(addr).unwrap_or(UNKNOWN_NODE);
             Arc::make_mut(&mut self.changes).entry(change.key).push((change.version, host));
         }
         self.changes_read = app.history.changes.len();
@@ -84,9 +87,8 @@ impl WriteRecord {
         let changes = &begun[first..];
         let mut out = SmallVec::new();
         for (i, &(version, by)) in changes.iter().enumerate() {
-            let end = changes.get(i + 1).map_or(u32::MAX, |(next, _)| next - 1);
             let first = from.max(version - 1);
-            let last = to.min(end);
+            let last = changes.get(i + 1).map_or(to, |(next, _)| to.min(next - 1));
             if first < last {
                 out.push(AckedWrites { from: first, to: last, by });
             }

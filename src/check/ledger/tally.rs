@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::book::{copies, has_key, has_member, is_member};
+use super::values::{copies, has_key, has_member, is_member};
+use super::write_set::WriteRange;
 use super::{Book, Cause, Ledger, Loss, LossCourse, WriteSet, clients};
 use crate::base::SimTime;
 use crate::redis::tools::clients::{Client, ClientSpec, Outcome, sentinel::SentinelClient};
@@ -10,7 +11,7 @@ use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::world::World;
 
-/// What has become of an acknowledged write.
+/// The outcome of an acknowledged write.
 #[derive(Clone, Copy)]
 pub(super) enum WriteFate {
     Kept,
@@ -42,7 +43,7 @@ impl Book {
         }
     }
 
-    /// Returns what has become of a writer's acknowledged write with index `i`.
+    /// Returns the outcome of a writer's acknowledged write with index `i`.
     fn fate(&self, w: &World, host: HostId, client: &Client, i: usize) -> WriteFate {
         let write = &client.writes[i];
         let (ClientSpec::Writer { node, key, .. }, Some((at, _))) = (&client.spec, write.done)
@@ -120,25 +121,12 @@ impl Book {
                 for (&key, losses) in &record.lost {
                     for loss in losses {
                         let acked = app.history.acked_between(key, loss.from, loss.to);
-                        set.add(host, key, (loss.from, loss.to), acked);
+                        set.add(host, key, WriteRange { after: loss.from, last: loss.to }, acked);
                     }
                 }
             }
-            for i in client
-                .acked()
-                .filter(|&i| matches!(self.fate(w, host, client, i), WriteFate::Lost(_)))
-            {
-                set.add_one(host, i);
-            }
         }
-        for host in w.hosts.ids() {
-            let Some(client) = w.sentinel_client(host) else { continue };
-            for i in 0..client.acks.len() {
-                if matches!(self.fate_with_sentinels(w, host, client, i), WriteFate::Lost(_)) {
-                    set.add_one(host, i);
-                }
-            }
-        }
+        self.visit_single_losses(w, |host, index, _| set.add_one(host, index));
         set
     }
 
@@ -148,27 +136,36 @@ impl Book {
         for (loss, count) in self.records.values().flat_map(|record| &record.losses) {
             *losses.entry(loss.as_of_now(w)).or_default() += count;
         }
-        let mut fates = Vec::new();
-        for (host, client) in clients(w) {
-            fates.extend(client.acked().map(|i| self.fate(w, host, client, i)));
-        }
-        for host in w.hosts.ids() {
-            let Some(client) = w.sentinel_client(host) else { continue };
-            let writes = 0..client.acks.len();
-            fates.extend(writes.map(|i| self.fate_with_sentinels(w, host, client, i)));
-        }
         // Like those of an application, the writes of one loss share the time of the last one.
         let mut merged: BTreeMap<Loss, (SimTime, u64)> = BTreeMap::new();
-        for fate in fates {
-            let WriteFate::Lost(loss) = fate else { continue };
+        self.visit_single_losses(w, |_, _, loss| {
             let (last, count) = merged.entry(Loss { last_ack: loss.at, ..loss }).or_default();
             *last = loss.last_ack.max(*last);
             *count += 1;
-        }
+        });
         for (loss, (last_ack, count)) in merged {
             *losses.entry(Loss { last_ack, ..loss }).or_default() += count;
         }
         losses
+    }
+
+    /// Visits the lost writes of the clients that list each write, with the client and the index.
+    fn visit_single_losses(&self, w: &World, mut visit: impl FnMut(HostId, usize, Loss)) {
+        for (host, client) in clients(w) {
+            for index in client.acked() {
+                if let WriteFate::Lost(loss) = self.fate(w, host, client, index) {
+                    visit(host, index, loss);
+                }
+            }
+        }
+        for host in w.hosts.ids() {
+            let Some(client) = w.sentinel_client(host) else { continue };
+            for index in 0..client.acks.len() {
+                if let WriteFate::Lost(loss) = self.fate_with_sentinels(w, host, client, index) {
+                    visit(host, index, loss);
+                }
+            }
+        }
     }
 
     fn changes_survived(&self, client: HostId, write: usize) -> usize {

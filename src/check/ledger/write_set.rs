@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::book::{is_member, version_on};
 use super::clients;
+use super::values::{is_member, version_on};
 use crate::redis::data::keyspace::Object;
-use crate::redis::tools::clients::ClientSpec;
+use crate::redis::tools::clients::{ClientSpec, sentinel::SentinelClient};
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -13,9 +13,16 @@ use crate::world::World;
 /// that is not an application has the key 0, and numbers its writes from 1.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct WriteSet {
-    /// `(after, last)` excludes write `after` and includes write `last`.
-    ranges: BTreeMap<(HostId, u32), Vec<(u32, u32)>>,
+    /// The writes of each client to each key.
+    ranges: BTreeMap<(HostId, u32), Vec<WriteRange>>,
     len: u64,
+}
+
+/// The writes to a key after number `after`, up to and including `last`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct WriteRange {
+    pub after: u32,
+    pub last: u32,
 }
 
 impl WriteSet {
@@ -26,7 +33,7 @@ impl WriteSet {
     pub fn contains(&self, client: HostId, key: u32, number: u32) -> bool {
         let ranges = self.ranges.get(&(client, key));
         ranges.is_some_and(|ranges| {
-            ranges.iter().any(|&(after, last)| after < number && number <= last)
+            ranges.iter().any(|range| range.after < number && number <= range.last)
         })
     }
 
@@ -35,7 +42,7 @@ impl WriteSet {
         let mut count = 0;
         for (&(client, key), ranges) in &self.ranges {
             let app = w.client(client).and_then(|client| client.app());
-            for number in ranges.iter().flat_map(|&(after, last)| after + 1..=last) {
+            for number in ranges.iter().flat_map(|range| range.after + 1..=range.last) {
                 if !other.contains(client, key, number) {
                     count +=
                         app.map_or(1, |app| app.history.acked_between(key, number - 1, number));
@@ -46,24 +53,19 @@ impl WriteSet {
     }
 
     /// Adds a range of a key's writes, of which `acked` were acknowledged.
-    pub(super) fn add(&mut self, client: HostId, key: u32, (after, last): (u32, u32), acked: u64) {
+    pub(super) fn add(&mut self, client: HostId, key: u32, range: WriteRange, acked: u64) {
         self.len += acked;
         let ranges = self.ranges.entry((client, key)).or_default();
         match ranges.last_mut() {
-            Some((_, end)) if *end == after => *end = last,
-            _ => ranges.push((after, last)),
+            Some(previous) if previous.last == range.after => previous.last = range.last,
+            _ => ranges.push(range),
         }
     }
 
     /// Adds the write at `index` of a client that is not an application.
     pub(super) fn add_one(&mut self, client: HostId, index: usize) {
-        self.add(client, 0, (index as u32, index as u32 + 1), 1);
+        self.add(client, 0, WriteRange { after: index as u32, last: index as u32 + 1 }, 1);
     }
-}
-
-/// Returns the values that these nodes have for a key.
-fn values_on<'a>(w: &'a World, nodes: &[HostId], key: &[u8]) -> Vec<&'a Object> {
-    nodes.iter().filter_map(|&node| w.db(node)?.get(key)).collect()
 }
 
 /// Returns the writes that `master` has acknowledged, but none of `replicas` has. `owns` tells
@@ -87,7 +89,7 @@ pub(crate) fn unreplicated(
                 let copied = copies.max().unwrap_or(0);
                 let missing = app.history.acked_between(key, copied, register.acked);
                 if missing > 0 {
-                    set.add(host, key, (copied, register.acked), missing);
+                    set.add(host, key, WriteRange { after: copied, last: register.acked }, missing);
                 }
             }
         } else if let ClientSpec::Writer { node, key, .. } = &client.spec
@@ -103,15 +105,31 @@ pub(crate) fn unreplicated(
     }
     for host in w.hosts.ids() {
         let Some(client) = w.sentinel_client(host) else { continue };
-        // Replication keeps the order of writes, so the missing ones are the last.
-        let is_missing = |(number, _, by): &&(u64, _, usize)| {
-            let key = format!("{}:{number}", client.spec.prefix);
-            is_master(client.addrs[*by]) && values_on(w, replicas, key.as_bytes()).is_empty()
-        };
-        let missing = client.acks.iter().rev().take_while(is_missing).count();
+        let missing = count_unreplicated(w, client, master, replicas);
         for index in client.acks.len() - missing..client.acks.len() {
             set.add_one(host, index);
         }
     }
     set
+}
+
+/// Counts the writes of a Sentinel client that only `master` has. Replication keeps their order, so
+/// these are the last ones.
+fn count_unreplicated(
+    w: &World,
+    client: &SentinelClient,
+    master: HostId,
+    replicas: &[HostId],
+) -> usize {
+    let missing = client.acks.iter().rev().take_while(|(number, _, by)| {
+        let key = format!("{}:{number}", client.spec.prefix);
+        w.last_host_at(client.addrs[*by]) == Some(master)
+            && values_on(w, replicas, key.as_bytes()).is_empty()
+    });
+    missing.count()
+}
+
+/// Returns the values that these nodes have for a key.
+fn values_on<'a>(w: &'a World, nodes: &[HostId], key: &[u8]) -> Vec<&'a Object> {
+    nodes.iter().filter_map(|&node| w.db(node)?.get(key)).collect()
 }

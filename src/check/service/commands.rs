@@ -107,12 +107,6 @@ impl CommandGoal {
     }
 }
 
-/// Returns whether a command, given as upper-case words, asks for a failover.
-fn starts_failover(words: &[&str]) -> bool {
-    matches!(words, ["FAILOVER", ..] | ["CLUSTER" | "SENTINEL", "FAILOVER", ..])
-        && !words.contains(&"ABORT")
-}
-
 impl AcceptedCommands {
     pub fn are_all_decided(&self) -> bool {
         self.pending.is_empty()
@@ -174,14 +168,16 @@ impl PendingCommand {
     fn what_went_wrong(&self, w: &World) -> Violation {
         let node = w.names.host_name(self.host);
         match self.goal {
-            CommandGoal::Moved { .. } => return violation::move_failed(node),
-            CommandGoal::Following => return violation::not_following(node),
-            CommandGoal::Met { .. } => return violation::not_met(node),
-            CommandGoal::Replaced { .. } if w.bus(self.host).is_none() => {
-                return violation::failover_failed(node);
-            }
-            CommandGoal::Replaced { .. } => {}
+            CommandGoal::Moved { .. } => violation::move_failed(node),
+            CommandGoal::Following => violation::not_following(node),
+            CommandGoal::Met { .. } => violation::not_met(node),
+            CommandGoal::Replaced { .. } if w.bus(self.host).is_some() => self.why_not_elected(w),
+            CommandGoal::Replaced { .. } => violation::failover_failed(node),
         }
+    }
+
+    fn why_not_elected(&self, w: &World) -> Violation {
+        let node = w.names.host_name(self.host);
         let has_asked = events_since(w, self.at)
             .any(|e| e.host == self.host && matches!(e.fact, Fact::ElectionStarted { .. }));
         match last_refusal(w, &[self.host], self.at) {
@@ -194,6 +190,12 @@ impl PendingCommand {
             None => violation::failover_failed(node),
         }
     }
+}
+
+/// Returns whether a command, given as upper-case words, asks for a failover.
+fn starts_failover(words: &[&str]) -> bool {
+    matches!(words, ["FAILOVER", ..] | ["CLUSTER" | "SENTINEL", "FAILOVER", ..])
+        && !words.contains(&"ABORT")
 }
 
 #[cfg(test)]

@@ -11,6 +11,8 @@ use crate::world::World;
 
 /// A sentinel that was reset hears of the replicas with the master's next INFO.
 const REDISCOVERY_TIME: Dur = Dur::secs(12);
+/// The time between two runs of serverCron, at the default `hz`.
+const CRON_PERIOD: Dur = Dur::ms(100);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Faults {
@@ -71,29 +73,9 @@ impl Faults {
     pub fn sample(&mut self, w: &World, now: SimTime, masters: &[Process]) {
         self.timeout = w.plan.detection_time();
         self.find_voters(w, masters);
-        for host in w.node_hosts() {
-            let h = &w.hosts[host];
-            let is_in_tilt = w.sentinel(host).is_some_and(|s| s.tilt_start.is_some());
-            let is_loading = w.server(host).is_some_and(|server| server.loading);
-            let is_spare = h.boots == 0;
-            if !h.is_active() && !is_spare || is_in_tilt || is_loading || h.slow_disk > Dur::ZERO {
-                self.mark_unwell(host, now);
-            }
-        }
-        // A new process on the same host is no help if it is not that master any more.
-        for master in masters.iter().filter(|&&master| !is_running(w, master)) {
-            self.mark_unwell(master.host, now);
-        }
+        self.look_at_nodes(w, now, masters);
         self.look_at_links(w, now);
-
-        let is_master_well = masters.iter().all(|master| self.is_healthy(master.host, now));
-        self.reset_until.retain(|_, until| now < *until);
-        for (host, _) in self.reset_until.clone() {
-            self.mark_unwell(host, now);
-            if !is_master_well {
-                self.reset_until.insert(host, now + REDISCOVERY_TIME);
-            }
-        }
+        self.look_at_reset_sentinels(now, masters);
         self.degraded_at = self.degraded_at.max(self.faulty_at);
         if w.servers().any(|(_, server)| server.repl.is_replica() && !server.repl.is_connected()) {
             self.degraded_at = self.degraded_at.max(now);
@@ -115,6 +97,34 @@ impl Faults {
         self.quorum = configured.max(self.voters.len() / 2 + 1);
     }
 
+    fn look_at_nodes(&mut self, w: &World, now: SimTime, masters: &[Process]) {
+        for host in w.node_hosts() {
+            let h = &w.hosts[host];
+            let is_in_tilt = w.sentinel(host).is_some_and(|s| s.tilt_start.is_some());
+            let is_loading = w.server(host).is_some_and(|server| server.loading);
+            let is_spare = h.boots == 0;
+            if !h.is_active() && !is_spare || is_in_tilt || is_loading || h.slow_disk > Dur::ZERO {
+                self.mark_unwell(host, now);
+            }
+        }
+        // A new process on the same host is no help if it is not that master any more.
+        for master in masters.iter().filter(|&&master| !is_running(w, master)) {
+            self.mark_unwell(master.host, now);
+        }
+    }
+
+    /// A sentinel that was reset cannot find the replicas while a master is unwell.
+    fn look_at_reset_sentinels(&mut self, now: SimTime, masters: &[Process]) {
+        let is_master_well = masters.iter().all(|master| self.is_healthy(master.host, now));
+        self.reset_until.retain(|_, until| now < *until);
+        for (host, _) in self.reset_until.clone() {
+            self.mark_unwell(host, now);
+            if !is_master_well {
+                self.reset_until.insert(host, now + REDISCOVERY_TIME);
+            }
+        }
+    }
+
     fn look_at_links(&mut self, w: &World, now: SimTime) {
         for &(from, to) in w.net.cuts.keys() {
             self.mark_broken(from, to, now);
@@ -126,7 +136,7 @@ impl Faults {
         for (&(from, to), &extra) in &w.net.slow {
             self.faulty_at = self.faulty_at.max(now);
             // A ping is sent after half the timeout, and each side may wait for its cron.
-            if extra + extra + Dur::ms(200) >= self.timeout {
+            if extra + extra + CRON_PERIOD * 2 >= self.timeout {
                 self.mark_broken(from, to, now);
             }
         }

@@ -19,6 +19,10 @@ use crate::world::World;
 
 /// The longest delay of the first candidate, and what each rival may add.
 const ELECTION_DELAY: Dur = Dur::secs(1);
+/// Votes count for at least this long, whatever the node timeout.
+const MIN_ELECTION_TIMEOUT: Dur = Dur::secs(2);
+/// Sentinels reject a replica whose data is older than this many timeouts.
+const MAX_DATA_AGE: u64 = 10;
 /// Five steps of a failover wait for a run of the cron.
 const CLUSTER_SLACK: Dur = Dur::ms(500);
 /// A second each for the next ping, the other sentinels' answers, the random delay, and the INFO
@@ -56,7 +60,7 @@ impl ElectionAttempt {
         let (master, ends, retry) = match &e.fact {
             Fact::ElectionScheduled { delay_ms, .. } => {
                 let bus = w.bus(e.host)?;
-                let timeout = Dur::ms((2 * bus.conf.cluster_node_timeout).max(2000));
+                let timeout = Dur::ms(2 * bus.conf.cluster_node_timeout).max(MIN_ELECTION_TIMEOUT);
                 let ends = e.at + Dur::ms(delay_ms.unsigned_abs()) + timeout;
                 (w.names.owner(bus.master_of(bus.me())?)?, ends, ends + timeout)
             }
@@ -190,7 +194,7 @@ fn can_take_over(w: &World, now: SimTime, faults: &Faults, host: HostId, master:
     };
     let is_eligible = match &server.bus {
         Some(_) => !server.conf.cluster_replica_no_failover && !is_too_old(&server.conf, age),
-        None => server.conf.replica_priority > 0 && Dur::secs(age) < faults.timeout * 10,
+        None => server.conf.replica_priority > 0 && Dur::secs(age) < faults.timeout * MAX_DATA_AGE,
     };
     is_eligible && w.last_host_at(followed) == Some(master.host)
 }

@@ -88,7 +88,11 @@ impl ServiceCheck {
         let outage = OutageKind::find(w, now, self.service.look(w, now), &self.masters);
         let is_healthy = outage.is_none() && self.faults.is_calm(w, now);
         self.commands.sample(w, now, is_healthy, &self.faults, &self.owners);
+        self.track_outage(w, now, outage);
+    }
 
+    /// Measures by how much the first overdue outage outlasts its excuse.
+    fn track_outage(&mut self, w: &World, now: SimTime, outage: Option<OutageKind>) {
         let Some(outage) = outage else {
             self.down_since = None;
             if let Some(overdue) = &mut self.overdue {
