@@ -1,88 +1,17 @@
-//! Applies the user's changes to the run, and manages its branches.
-
-use std::path::Path;
+//! Runs the user's console lines, and applies their changes to the run.
 
 use super::{Accounts, Ask, Model, Overlay, time::SeekGoal};
-use crate::base::{Dur, Error, Id, SimTime, error, text, tr};
+use crate::base::{Dur, Error, Id, SimTime, text};
 use crate::player::coach::Coach;
 use crate::player::connection::PromptConnection;
-use crate::player::save::{Run, try_save};
 use crate::player::{adviser, branches, checks, files, transcript::transcript};
-use crate::scenario::{self, Source};
-use crate::trace::{Event, Fact, HostId};
+use crate::trace::HostId;
 use crate::tui::console::{self, Request};
-use crate::tui::{
-    layout::areas,
-    panel::Panel,
-    steps,
-    words::{self, localized},
-};
-use crate::world::{plan::Action, probe::view::Process, timeline::Timeline};
+use crate::tui::{layout::areas, panel::Panel, steps, words::localized};
+use crate::world::{plan::Action, probe::view::Process};
 
-/// A branch of the run.
-#[derive(Default)]
-pub struct Future {
-    /// The branch name, which is empty for the original run.
-    pub name: String,
-    /// The branch's timeline. `None` for the current branch, whose timeline is held by the model.
-    pub timeline: Option<Timeline>,
-    /// When the branch diverged from its parent.
-    pub parted: Option<SimTime>,
-    /// The branch's write counts, outages and takeovers. `None` for the current branch, whose
-    /// figures are held by the model.
-    pub(super) accounts: Option<Accounts>,
-}
-
-/// A row in the side-by-side view of two traces, holding the event's index in one or both of them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Row {
-    Both(usize, usize),
-    Left(usize),
-    Right(usize),
-}
-
-/// Merges two traces by time, including only events for which `shown` returns true. Equal events
-/// share a row.
-pub fn merged(a: &[Event], b: &[Event], shown: impl Fn(&Event) -> bool) -> Vec<Row> {
-    let keep =
-        |all: &[Event]| -> Vec<usize> { (0..all.len()).filter(|&i| shown(&all[i])).collect() };
-    let left = keep(a);
-    let right = keep(b);
-    let mut i = 0;
-    let mut j = 0;
-    let mut out = Vec::new();
-    while i < left.len() || j < right.len() {
-        let x = left.get(i).map(|&i| &a[i]);
-        let y = right.get(j).map(|&j| &b[j]);
-        match (x, y) {
-            (Some(x), Some(y))
-                if x.at == y.at && x.host == y.host && is_same_fact(&x.fact, &y.fact) =>
-            {
-                out.push(Row::Both(left[i], right[j]));
-                i += 1;
-                j += 1;
-            }
-            (Some(x), y) if y.is_none_or(|y| x.at <= y.at) => {
-                out.push(Row::Left(left[i]));
-                i += 1;
-            }
-            _ => {
-                out.push(Row::Right(right[j]));
-                j += 1;
-            }
-        }
-    }
-    out
-}
-
-/// Returns whether two facts are equal. Commands are compared without their replies, because one of
-/// the traces may not have the reply yet.
-fn is_same_fact(a: &Fact, b: &Fact) -> bool {
-    match (a, b) {
-        (Fact::Command { text: a, .. }, Fact::Command { text: b, .. }) => a == b,
-        _ => a == b,
-    }
-}
+/// The run continues for at least this long after an action.
+const TIME_AFTER_ACTION: Dur = Dur::secs(5);
 
 impl Model {
     /// Applies an action at the current time.
@@ -207,65 +136,9 @@ impl Model {
             self.timeline.act(action);
         }
         let last = self.timeline.known_to();
-        self.window.extend_to(last.since(formed) + Dur::secs(5));
+        self.window.extend_to(last.since(formed) + TIME_AFTER_ACTION);
         self.accounts = Accounts::new(&self.timeline);
         self.reset_derived();
-    }
-
-    /// Returns the display name of branch `i`.
-    pub fn future_name(&self, i: usize) -> &str {
-        match self.futures[i].name.as_str() {
-            "" => self.say(words::AS_WRITTEN),
-            name => name,
-        }
-    }
-
-    /// Starts a new branch at the current time, leaving the existing one unchanged.
-    fn fork(&mut self, name: String) {
-        // Skip the notification while the cluster picture is visible, because it would hide the key
-        // hints.
-        if !self.shows_stage() {
-            self.notify(text!(
-                "New branch (X switches, | compares): {name}",
-                "新的分支（X 切换，| 并排比较）：{name}"
-            ));
-        }
-        let accounts = std::mem::replace(&mut self.accounts, Accounts::new(&self.timeline));
-        let parent = self.future;
-        let left = &mut self.futures[parent];
-        left.timeline = Some(self.timeline.clone());
-        left.accounts = Some(accounts);
-        let branch = Future { name, timeline: None, parted: Some(self.now()), accounts: None };
-        let dropped = branches::add(&mut self.futures, &mut self.future, branch);
-        self.other = Some(parent - usize::from(dropped.is_some_and(|i| i < parent)));
-    }
-
-    /// Switches to another branch, keeping the current time.
-    pub(super) fn switch_to(&mut self, i: usize) {
-        if i == self.future || i >= self.futures.len() {
-            self.notify(localized(
-                "There is no other branch yet. Change something first.",
-                "还没有别的分支。请先做点改变。",
-            ));
-            return;
-        }
-        let now = self.now();
-        let next = &mut self.futures[i];
-        let (Some(timeline), Some(accounts)) = (next.timeline.take(), next.accounts.take()) else {
-            return;
-        };
-        let left = &mut self.futures[self.future];
-        left.timeline = Some(std::mem::replace(&mut self.timeline, timeline));
-        left.accounts = Some(std::mem::replace(&mut self.accounts, accounts));
-        self.other = Some(self.future);
-        self.future = i;
-        self.drop_advice();
-        self.reset_derived();
-        self.seek(now);
-    }
-
-    pub(super) fn next_future(&mut self) {
-        self.switch_to((self.future + 1) % self.futures.len());
     }
 
     /// Rewinds to just before the user's last action.
@@ -320,46 +193,6 @@ impl Model {
 
     fn process(&self) -> Process {
         self.timeline.world().process(HostId::new(self.node))
-    }
-
-    /// Formats the user's actions as scenario steps.
-    pub fn steps_text(&self) -> String {
-        let formed = self.timeline.formed_at().unwrap_or_default();
-        let plan = self.timeline.plan();
-        let actions = self.timeline.actions().iter();
-        actions.map(|(at, action)| steps::toml(&plan, at.since(formed), action)).collect()
-    }
-
-    /// Writes the current branch as a scenario file.
-    pub(super) fn save(&mut self, file: &str) -> Result<(), Error> {
-        let Some(source) = &self.source else {
-            self.playback.restart_note();
-            return Err(error!(
-                "This run has no scenario file to add your actions to.",
-                "这次运行没有可以加入操作的场景文件。"
-            ));
-        };
-        self.write_scenario(source, Path::new(file))?;
-        self.note = Some(tr!(self.lang, "Saved as {file}", "已保存为 {file}"));
-        Ok(())
-    }
-
-    fn write_scenario(&self, source: &Source, file: &Path) -> Result<(), Error> {
-        let formed = self.timeline.formed_at().unwrap_or_default();
-        let actions: Vec<(Dur, Action)> =
-            self.timeline.actions().iter().map(|(at, a)| (at.since(formed), a.clone())).collect();
-        let named = match &self.named {
-            Some(named) => named.clone(),
-            None => scenario::named(source)?,
-        };
-        let run = Run {
-            source,
-            named: &named,
-            seed: self.seed,
-            actions: &actions,
-            end: self.window.length(),
-        };
-        try_save(&run, file, crate::scenario::Directives::Known, self.lang)
     }
 
     /// Returns the console transcript up to the current time, including `help` output. The flag is

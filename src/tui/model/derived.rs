@@ -15,6 +15,8 @@ use crate::world::timeline::Timeline;
 
 /// How far the count of lost writes may lag behind during playback.
 const MAX_COUNT_LAG: Dur = Dur::ms(200);
+/// The number of keys that the slot's panel lists.
+const MAX_LISTED_KEYS: usize = 24;
 
 /// Records which of the derived data is up to date.
 #[derive(Default)]
@@ -201,7 +203,8 @@ impl Model {
                 self.details.slot = world.slot_beliefs(self.slot);
                 let holder =
                     self.details.slot.iter().max_by_key(|b| (b.keys, b.owner == Some(b.believer)));
-                let keys = holder.map(|b| world.keys_of_slot(b.believer, self.slot, 24));
+                let keys =
+                    holder.map(|b| world.keys_of_slot(b.believer, self.slot, MAX_LISTED_KEYS));
                 self.details.slot_keys = keys.unwrap_or_default();
             }
             Panel::Sentinels => self.details.sentinels = world.sentinel_views(),

@@ -3,6 +3,7 @@
 
 mod actions;
 mod advice;
+mod branching;
 mod coach;
 mod derived;
 mod editing;
@@ -21,6 +22,7 @@ mod picture;
 mod playback;
 mod prompt;
 mod queries;
+mod saving;
 mod search;
 mod selection;
 mod shortcuts;
@@ -48,7 +50,7 @@ pub use crate::player::accounts::{Accounts, Takeover};
 pub use crate::player::landmarks::is_landmark;
 pub use crate::player::panels::Details;
 pub use crate::scenario::lesson::shown::SPEEDS;
-pub use actions::{Future, Row, merged};
+pub use branching::{Future, Row, merged};
 pub use events::Filter;
 pub use messages::{Msg, press, update};
 pub use overlay::{Ask, Overlay};

@@ -31,25 +31,29 @@ impl Model {
     }
 
     fn click(&mut self, areas: &Areas, at: Position) {
+        let has_popup = self.overlay.is_help()
+            || matches!(self.overlay, Overlay::Panels | Overlay::Acts | Overlay::Steps);
         if self.coach.has_menu() {
             self.coach.close_menu();
-            return;
-        }
-        if self.overlay.is_help()
-            || matches!(self.overlay, Overlay::Panels | Overlay::Acts | Overlay::Steps)
-        {
+        } else if has_popup {
             self.overlay = Overlay::None;
-            return;
+        } else if self.shows_stage() {
+            self.click_stage(at);
+        } else {
+            self.click_details(areas, at);
         }
-        if self.shows_stage() {
-            let host = stage::host_at(self, at);
-            if !self.pick_packet_at(at)
-                && let Some(host) = host
-            {
-                self.select_on_stage(host);
-            }
-            return;
+    }
+
+    fn click_stage(&mut self, at: Position) {
+        let host = stage::host_at(self, at);
+        if !self.pick_packet_at(at)
+            && let Some(host) = host
+        {
+            self.select_on_stage(host);
         }
+    }
+
+    fn click_details(&mut self, areas: &Areas, at: Position) {
         if let Some(panel) = areas.tabs.iter().find(|(_, r)| r.contains(at)).map(|(p, _)| *p) {
             self.show_panel(panel);
             return;

@@ -10,6 +10,18 @@ use crate::world::probe::messages::{Flight, Search, flights, ticks};
 const SHORT_SEARCH: Dur = Dur::ms(300);
 const LONG_SEARCH: Dur = Dur::secs(3);
 
+/// An interval has about this many packets, within the limits of its length.
+const PACKETS_PER_INTERVAL: u64 = 60;
+const MIN_INTERVAL: Dur = Dur::ms(20);
+const MAX_INTERVAL: Dur = Dur::secs(2);
+
+/// Events that the user can jump to, but that are not in the trace.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Untraced {
+    Packet,
+    Cron,
+}
+
 /// The packets sent around the current time. Finding them means running a copy of the simulation,
 /// so it is done in the background, one interval at a time.
 #[derive(Clone, Debug, Default)]
@@ -40,7 +52,7 @@ impl IntervalKey {
 
 impl Model {
     fn interval(&self) -> IntervalKey {
-        let step = interval(self.nodes() as u64).0;
+        let step = interval_length(self.nodes() as u64).0;
         IntervalKey {
             branch: self.future,
             actions: self.timeline.actions().len(),
@@ -57,7 +69,7 @@ impl Model {
     pub(super) fn look_for_packets(&mut self, events: u64) {
         let key = self.interval();
         if self.derived.packets.search.as_ref().is_none_or(|(which, _)| *which != key) {
-            let step = interval(self.nodes() as u64).0;
+            let step = interval_length(self.nodes() as u64).0;
             let from = SimTime((key.number * step).saturating_sub(step));
             self.derived.packets.search =
                 Some((key, Search::new(&self.timeline, from, SimTime((key.number + 2) * step))));
@@ -83,33 +95,7 @@ impl Model {
         let first = before.saturating_sub((rows * 2 / 3).max(1));
         all[first..].iter().take(rows).copied().collect()
     }
-}
 
-/// Returns an interval long enough for about sixty packets, clamped to between 20 ms and 2 s.
-/// Larger clusters send more packets, so their interval is shorter.
-fn interval(nodes: u64) -> Dur {
-    Dur((60_000_000 / (nodes * nodes / 10 + 2 * nodes).max(1)).clamp(20_000, 2_000_000))
-}
-
-fn nearest<T>(sorted: &[T], towards: Towards) -> Option<&T> {
-    match towards {
-        Towards::Next => sorted.first(),
-        Towards::Previous => sorted.last(),
-    }
-}
-
-fn choice_of(flight: &Flight) -> Option<PacketChoice> {
-    Some(PacketChoice { from: flight.from.index(), to: flight.to?.index(), sent: flight.read?.0 })
-}
-
-/// Events that the user can jump to, but that are not in the trace.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Untraced {
-    Packet,
-    Cron,
-}
-
-impl Model {
     /// Jumps to the next or previous packet read or serverCron call.
     pub(super) fn jump_to_untraced(&mut self, what: Untraced, towards: Towards) {
         let now = self.now();
@@ -179,4 +165,21 @@ impl Model {
         };
         tr!(self.lang, "{to} reads {kind} from {from}{took}", "{to} 读到 {from} 的 {kind}{took}")
     }
+}
+
+/// Returns the length of an interval. Larger clusters send more packets, so theirs is shorter.
+fn interval_length(nodes: u64) -> Dur {
+    let packets_per_second = (nodes * nodes / 10 + 2 * nodes).max(1);
+    Dur(Dur::secs(PACKETS_PER_INTERVAL).0 / packets_per_second).clamp(MIN_INTERVAL, MAX_INTERVAL)
+}
+
+fn nearest<T>(sorted: &[T], towards: Towards) -> Option<&T> {
+    match towards {
+        Towards::Next => sorted.first(),
+        Towards::Previous => sorted.last(),
+    }
+}
+
+fn choice_of(flight: &Flight) -> Option<PacketChoice> {
+    Some(PacketChoice { from: flight.from.index(), to: flight.to?.index(), sent: flight.read?.0 })
 }

@@ -15,6 +15,9 @@ use crate::world::{plan::Action, probe::view::Observer};
 
 /// The speed while nothing happens.
 const IDLE_SPEED: Speed = Speed::times(5);
+/// The run is not idle this long before a step, and this long after an important event.
+const BUSY_BEFORE_STEP: Dur = Dur::ms(1500);
+const BUSY_AFTER_LANDMARK: Dur = Dur::secs(3);
 
 /// The state of a player that has a stage.
 pub(super) struct StagePicture {
@@ -250,8 +253,8 @@ impl Model {
     fn is_quiet(&self) -> bool {
         let next = self.next_step(|_| true).unwrap_or(self.end());
         !self.is_sandbox()
-            && next > self.now() + Dur::ms(1500)
+            && next > self.now() + BUSY_BEFORE_STEP
             && self.reading_time_left() == Dur::ZERO
-            && !self.recent(Dur::secs(3)).any(|event| is_landmark(&event.fact))
+            && !self.recent(BUSY_AFTER_LANDMARK).any(|event| is_landmark(&event.fact))
     }
 }

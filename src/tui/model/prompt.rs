@@ -224,7 +224,10 @@ impl Model {
     pub(crate) fn binding_for(&self, line: &str) -> Option<&'static Binding> {
         let action = match line.parse::<char>() {
             Ok(c) => keys::action(KeyEvent::from(KeyCode::Char(c)))?,
-            Err(_) => WORDS.iter().find(|(word, _)| word.eq_ignore_ascii_case(line))?.1,
+            Err(_) => {
+                let (_, action) = WORDS.iter().find(|(word, _)| word.eq_ignore_ascii_case(line))?;
+                *action
+            }
         };
         KEYMAP.iter().find(|binding| binding.action == action)
     }

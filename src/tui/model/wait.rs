@@ -211,8 +211,8 @@ impl Model {
         if self.lesson.is_some() {
             return Speed::REAL_TIME;
         }
-        let doublings =
-            awaited.waited.saturating_sub(NORMAL_SPEED_FOR).0.div_ceil(1_000_000).min(6);
+        let overtime = awaited.waited.saturating_sub(NORMAL_SPEED_FOR);
+        let doublings = overtime.0.div_ceil(Dur::secs(1).0).min(MAX_SPEED.ilog2().into());
         let chosen = Speed::from(SPEEDS[self.speed.max(REAL_TIME)]);
         let limit = chosen.simulated.max(MAX_SPEED);
         Speed { simulated: (chosen.simulated << doublings).min(limit), ..chosen }

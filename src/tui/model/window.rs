@@ -5,6 +5,8 @@ use crate::base::{Dur, SimTime};
 use crate::world::plan::Plan;
 
 const ZOOM_MAX: u8 = 16;
+/// The shortest time that the chart covers.
+const MIN_SPAN: Dur = Dur::ms(1);
 
 pub(super) struct Window {
     /// Time from the formation of the deployment to the end of the scenario.
@@ -67,7 +69,8 @@ impl Model {
         if self.window.zoom == 0 {
             return (from, to);
         }
-        let span = Dur((to.since(from).0 >> self.window.zoom).max(1000));
+        let span = Dur(to.since(from).0 >> self.window.zoom).max(MIN_SPAN);
+        // The present stands a little to the right of the middle.
         let ahead = Dur(span.0 * 2 / 5);
         let end = (self.now() + ahead).clamp(from + span, to.max(from + span));
         (SimTime(end.0 - span.0), end)
