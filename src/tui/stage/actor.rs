@@ -11,6 +11,8 @@ use crate::tui::{model::Model, theme::Ink};
 /// The corners from the top left to the bottom right, then the horizontal and the vertical line.
 const PLAIN: [char; 6] = ['╭', '╮', '╰', '╯', '─', '│'];
 const LIT: [char; 6] = ['╔', '╗', '╚', '╝', '═', '║'];
+/// The least room for text in a client's box.
+const MIN_CLIENT_TEXT: u16 = 20;
 /// The columns of a timer.
 const TIMER_WIDTH: u16 = 5;
 /// The columns of a foot that is only a sign.
@@ -21,14 +23,9 @@ pub(super) fn client_width(client: &Actor, cell: Rect) -> u16 {
     let name = columns(&client.name) + 2;
     let line = |room: u16| client.lines.first().and_then(|line| fitting(line, room)).map(columns);
     if cell.height > 1 {
-        return cell.width.min(name.max(20) + 4);
+        return cell.width.min(name.max(MIN_CLIENT_TEXT) + 4);
     }
     name + 2 + line(cell.width.saturating_sub(name + 4)).map_or(0, |wide| wide + 2)
-}
-
-/// In a lesson, the keys that act on the selected node are not in use.
-fn is_selected(m: &Model, actor: &Actor) -> bool {
-    actor.host == m.node && !m.only_looked_at && m.lesson.is_none()
 }
 
 pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
@@ -164,27 +161,34 @@ fn sign_and_name(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, x: u16,
     name(m, actor, canvas, x, y)
 }
 
-/// Writes the name, and as much of the role, the zone and the address as fits. The sign tells the
-/// role, too, unless the node does not reply.
+/// Writes the name, and the details that fit.
 fn title(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
     canvas.sign(area.x, area.y, ' ', Ink::Text);
     let mut x = sign_and_name(m, actor, canvas, area.x + 1, area.y);
     let room = area.right().saturating_sub(x);
-    let role = (&actor.role, if actor.kind == ActorKind::Silent { actor.ink } else { Ink::Text });
-    let address = (&actor.address, Ink::Faint);
-    let place = if actor.zone.is_empty() { address } else { (&actor.zone, Ink::Faint) };
-    let last_resort = if actor.kind == ActorKind::Silent { role } else { place };
-    let all = vec![role, (&actor.zone, Ink::Faint), address];
-    let choices = [all, vec![role, place], vec![last_resort], Vec::new()];
-    let wide =
-        |parts: &[(&String, Ink)]| parts.iter().map(|(text, _)| columns(text) + 1).sum::<u16>();
-    let parts = choices.into_iter().find(|parts| wide(parts) <= room).unwrap_or_default();
-    for (text, ink) in parts.into_iter().filter(|(text, _)| !text.is_empty()) {
+    for (text, ink) in title_details(actor, room).into_iter().filter(|(text, _)| !text.is_empty()) {
         x = canvas.text(x, area.y, &format!(" {text}"), ink);
     }
     if x < area.right() {
         canvas.sign(x, area.y, ' ', Ink::Text);
     }
+}
+
+/// Returns as much of the role, the zone and the address as fits. The sign tells the role, too,
+/// unless the node does not reply.
+fn title_details(actor: &Actor, room: u16) -> Vec<(&str, Ink)> {
+    let is_silent = actor.kind == ActorKind::Silent;
+    let role = (actor.role.as_str(), if is_silent { actor.ink } else { Ink::Text });
+    let zone = (actor.zone.as_str(), Ink::Faint);
+    let address = (actor.address.as_str(), Ink::Faint);
+    let place = if actor.zone.is_empty() { address } else { zone };
+    let last_resort = if is_silent { role } else { place };
+    for details in [vec![role, zone, address], vec![role, place], vec![last_resort]] {
+        if details.iter().map(|(text, _)| columns(text) + 1).sum::<u16>() <= room {
+            return details;
+        }
+    }
+    Vec::new()
 }
 
 fn line(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
@@ -212,4 +216,9 @@ fn lines(actor: &Actor, room: u16) -> Vec<(String, Ink)> {
         }
     }
     lines
+}
+
+/// In a lesson, the keys that act on the selected node are not in use.
+fn is_selected(m: &Model, actor: &Actor) -> bool {
+    actor.host == m.node && !m.only_looked_at && m.lesson.is_none()
 }

@@ -3,7 +3,7 @@
 use ratatui::layout::Rect;
 
 use super::invitation::invitations;
-use super::{StageCanvas, columns};
+use super::{StageCanvas, columns, span_columns};
 use crate::base::{Lang, localized, tr};
 use crate::player::stage::{Guide, Scene, Situation, Span, StageFrame, format_clock};
 use crate::tui::lesson::wrap::wrap;
@@ -73,17 +73,8 @@ pub(super) fn footer_rows(m: &Model) -> u16 {
 }
 
 pub(super) fn header(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>, area: Rect) {
-    let mut right = Vec::new();
-    for span in &stage.status {
-        right.push(Span::new(format!("{}  ", span.text), span.ink));
-    }
-    let speed = m.speed_text();
-    if m.playing && speed != "1x" {
-        right.push(Span::new(format!("{speed} "), Ink::Accent));
-    }
-    right.push(Span::new(if m.playing { "▶ " } else { "‖ " }, Ink::Accent));
-    right.push(Span::new(format_clock(stage.timeline.now), Ink::Strong));
-    let wide: u16 = right.iter().map(|span| columns(&span.text)).sum();
+    let right = status_and_clock(m, stage);
+    let wide = span_columns(&right);
     canvas.spans(area.right().saturating_sub(wide), area.y, &right);
 
     let room = area.width.saturating_sub(wide + 2);
@@ -101,10 +92,24 @@ pub(super) fn header(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>
     if let Some((reached, all)) = m.coach.score() {
         let score = tr!(m.lang, " challenges {reached}/{all}", " 挑战 {reached}/{all}");
         let spans = [Span::new("   ^G", Ink::Accent), Span::new(score, Ink::Text)];
-        if end + spans.iter().map(|span| columns(&span.text)).sum::<u16>() <= area.x + room {
+        if end + span_columns(&spans) <= area.x + room {
             canvas.spans(end, area.y, &spans);
         }
     }
+}
+
+fn status_and_clock(m: &Model, stage: &StageFrame) -> Vec<Span> {
+    let mut spans = Vec::new();
+    for span in &stage.status {
+        spans.push(Span::new(format!("{}  ", span.text), span.ink));
+    }
+    let speed = m.speed_text();
+    if m.playing && speed != "1x" {
+        spans.push(Span::new(format!("{speed} "), Ink::Accent));
+    }
+    spans.push(Span::new(if m.playing { "▶ " } else { "‖ " }, Ink::Accent));
+    spans.push(Span::new(format_clock(stage.timeline.now), Ink::Strong));
+    spans
 }
 
 pub(super) fn guide(lines: &[Span], canvas: &mut StageCanvas<'_>, area: Rect) {

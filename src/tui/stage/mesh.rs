@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use ratatui::layout::{Margin, Position, Rect};
 
 use super::cast::Cast;
-use super::route::{Board, ink};
+use super::route::{Board, Heading, ink};
 use super::{StageCanvas, columns};
 use crate::player::stage::{
     Arrow, ArrowKind, FULL_LENGTH, MeshLink, PacketChoice, ShownPacket, StageFrame,
@@ -25,6 +25,8 @@ const ROWS_FOR_LINES: u16 = 2;
 /// The rows in which all lines can be told apart, and those in which they leave room for labels.
 const ROWS_FOR_MESH: u16 = 3;
 const ROWS_FOR_MESH_AND_LABELS: u16 = 6;
+/// The places for a label, in tenths of its wire. The best comes first.
+const LABEL_PLACES: [u32; 5] = [4, 2, 0, 6, 8];
 
 #[derive(Clone, Copy)]
 struct Dot {
@@ -46,20 +48,20 @@ impl Wire {
         let from = cast.area_of(from)?;
         let to = cast.area_of(to)?;
         if from.y != to.y {
-            let is_down = from.y < to.y;
+            let side = if from.y < to.y { Heading::Down } else { Heading::Up };
             return Some(Wire {
-                from: end(from, to, is_down),
-                to: end(to, from, !is_down),
+                from: end(from, to, side),
+                to: end(to, from, side.opposite()),
                 sag: 0,
             });
         }
         let hangs = from.bottom() == cast.gap().y;
-        let depth = i32::from(cast.gap().height) * DOT_ROWS * i32::from(from.x.abs_diff(to.x))
-            / i32::from(cast.area.width)
-            * 2
-            / 3;
-        let sag = if hangs { depth } else { -depth };
-        Some(Wire { from: end(from, to, hangs), to: end(to, from, hangs), sag })
+        // The further apart the boxes are, the more of the gap the wire takes, up to two thirds.
+        let gap = i32::from(cast.gap().height) * DOT_ROWS;
+        let distance = i32::from(from.x.abs_diff(to.x));
+        let depth = gap * distance / i32::from(cast.area.width) * 2 / 3;
+        let (side, sag) = if hangs { (Heading::Down, depth) } else { (Heading::Up, -depth) };
+        Some(Wire { from: end(from, to, side), to: end(to, from, side), sag })
     }
 
     /// Returns the dot after `step` of `steps` equal steps.
@@ -94,13 +96,13 @@ impl Wire {
 }
 
 /// Returns the dot below or above a box at which its wire to a partner ends.
-fn end(host: Rect, partner: Rect, is_below: bool) -> Dot {
+fn end(host: Rect, partner: Rect, side: Heading) -> Dot {
     let middle = |area: Rect| i32::from(area.x + area.width / 2) * DOT_COLUMNS;
     let reach = i32::from(host.width) * DOT_COLUMNS / 3;
     let x = middle(host) + ((middle(partner) - middle(host)) / 8).clamp(-reach, reach);
     let below = i32::from(host.bottom()) * DOT_ROWS;
     let above = i32::from(host.y) * DOT_ROWS - 1;
-    Dot { x, y: if is_below { below } else { above } }
+    Dot { x, y: if side == Heading::Down { below } else { above } }
 }
 
 fn cell_of(Dot { x, y }: Dot) -> Position {
@@ -251,11 +253,15 @@ pub(super) fn draw_arrows(
         canvas.sign(end.x, end.y, if wire.to.y < wire.from.y { '▲' } else { '▼' }, ink(arrow));
         taken.push(Rect::new(end.x, end.y, 1, 1));
     }
+    draw_labels(&wires, taken, canvas);
+}
+
+fn draw_labels(wires: &[(&Arrow, Wire)], mut taken: Vec<Rect>, canvas: &mut StageCanvas<'_>) {
     for (arrow, wire) in wires.iter().rev() {
         let text = format!(" {}{} ", if arrow.broken { "╳ " } else { "" }, arrow.label);
         let width = columns(&text);
         let around = |at: Position| Rect::new(at.x.saturating_sub(width / 2), at.y, width, 1);
-        let places = [4, 2, 0, 6, 8].map(|tenths| around(wire.cell(FULL_LENGTH * tenths / 10)));
+        let places = LABEL_PLACES.map(|tenths| around(wire.cell(FULL_LENGTH * tenths / 10)));
         let is_free = |area: &Rect| taken.iter().all(|other| !other.intersects(*area));
         if let Some(area) = places.into_iter().find(is_free) {
             canvas.label(area.x, area.y, &text, arrow.ink, arrow.lit);

@@ -16,8 +16,7 @@ const LATEST_COMMAND_ROWS: usize = 4;
 pub(super) struct StageNotes<'a> {
     model: &'a Model,
     stage: &'a StageFrame,
-    width: u16,
-    is_tight: bool,
+    format: transcript::ExchangeFormat,
     pub lit_figure_rows: usize,
     lit_reply_rows: usize,
     pub latest_reply_rows: usize,
@@ -27,15 +26,15 @@ impl<'a> StageNotes<'a> {
     pub fn new(model: &'a Model, stage: &'a StageFrame, page: Rect) -> StageNotes<'a> {
         let width = page.width;
         let is_tight = page.height < AIRY_NOTES_HEIGHT;
+        let format = transcript::ExchangeFormat { width, is_tight };
         let lit = stage.figures.iter().filter(|figure| figure.lit);
         StageNotes {
             model,
             stage,
-            width,
-            is_tight,
+            format,
             lit_figure_rows: figure::lines(lit, width, !is_tight).len(),
-            lit_reply_rows: transcript::min_rows(&stage.transcript, width, is_tight),
-            latest_reply_rows: transcript::latest_rows(&stage.transcript, width, is_tight),
+            lit_reply_rows: format.min_rows(&stage.transcript),
+            latest_reply_rows: format.latest_rows(&stage.transcript),
         }
     }
 
@@ -73,7 +72,7 @@ impl<'a> StageNotes<'a> {
 
     /// Adds the empty row that separates figures from replies.
     fn with_gap(&self, rows: usize) -> usize {
-        if self.is_tight || rows == 0 { rows } else { rows + 1 }
+        if self.format.is_tight || rows == 0 { rows } else { rows + 1 }
     }
 
     fn above_lit_reply(&self) -> usize {
@@ -103,9 +102,8 @@ impl<'a> StageNotes<'a> {
             lines.resize(self.with_gap(lines.len()), MarkedLine::default());
         }
         let view = transcript::Viewport {
-            width: self.width,
+            format: self.format,
             rows: rows.saturating_sub(lines.len()),
-            is_tight: self.is_tight,
             can_scroll: self.is_console(),
             lang: self.model.lang,
         };
@@ -121,7 +119,7 @@ impl<'a> StageNotes<'a> {
         let draw = |added: &[usize]| {
             let all = figures.iter().enumerate();
             let shown = all.filter(|(index, figure)| figure.lit || added.contains(index));
-            figure::lines(shown.map(|(_, figure)| figure), self.width, !self.is_tight)
+            figure::lines(shown.map(|(_, figure)| figure), self.format.width, !self.format.is_tight)
         };
         // Neighbours align with each other, so a figure's height is known only beside the others.
         let mut added = Vec::new();

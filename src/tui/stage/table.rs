@@ -72,25 +72,7 @@ impl TableLayout {
     }
 
     pub fn draw(&self, m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>) {
-        for (column, cell) in self.table.columns.iter().zip(&self.cells) {
-            if self.has_titles {
-                let title = fitting(&column.title, cell.width).unwrap_or_default();
-                canvas.text(cell.x, cell.y, title, column.title.ink);
-            }
-            let is_lit = stage.wall.as_ref().is_some_and(|wall| wall.lit);
-            for y in cell.y..cell.bottom() {
-                if column.has_wall {
-                    canvas.sign(
-                        cell.right() + 1,
-                        y,
-                        '┃',
-                        if is_lit { Ink::Voice } else { Ink::Bad },
-                    );
-                } else if Some(cell) != self.cells.last() {
-                    canvas.sign(cell.right() + 1, y, '│', Ink::Faint);
-                }
-            }
-        }
+        self.draw_columns(stage, canvas);
         for (row, y) in self.table.rows.iter().zip(self.first_row..) {
             let label = fitting(&row.label, self.cells[0].x - self.area.x - 1).unwrap_or_default();
             canvas.text(self.area.x, y, label, row.label.ink);
@@ -106,6 +88,25 @@ impl TableLayout {
             }
             end = canvas.text(end, *y, more, Ink::Text);
             canvas.text(end, *y, state, group.state.as_ref().map_or(Ink::Text, |state| state.ink));
+        }
+    }
+
+    /// Draws the title of each column, and the wall or the rule to its right.
+    fn draw_columns(&self, stage: &StageFrame, canvas: &mut StageCanvas<'_>) {
+        let is_lit = stage.wall.as_ref().is_some_and(|wall| wall.lit);
+        let wall_ink = if is_lit { Ink::Voice } else { Ink::Bad };
+        for (column, cell) in self.table.columns.iter().zip(&self.cells) {
+            if self.has_titles {
+                let title = fitting(&column.title, cell.width).unwrap_or_default();
+                canvas.text(cell.x, cell.y, title, column.title.ink);
+            }
+            for y in cell.y..cell.bottom() {
+                if column.has_wall {
+                    canvas.sign(cell.right() + 1, y, '┃', wall_ink);
+                } else if Some(cell) != self.cells.last() {
+                    canvas.sign(cell.right() + 1, y, '│', Ink::Faint);
+                }
+            }
         }
     }
 }

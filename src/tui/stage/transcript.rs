@@ -5,26 +5,15 @@ use crate::base::{Lang, localized};
 use crate::player::stage::{ReplyLine, ShownExchange, Span};
 use crate::tui::{lesson::wrap::fold, theme::Ink};
 
-/// The room for the transcript. If it is tight, a short reply stands beside its command.
+/// What stands between a command and a reply in the same row.
+const ARROW: &str = " → ";
+
+/// The room for the transcript.
 pub(super) struct Viewport {
-    pub width: u16,
+    pub format: ExchangeFormat,
     pub rows: usize,
-    pub is_tight: bool,
     pub can_scroll: bool,
     pub lang: Lang,
-}
-
-/// Returns the rows that the part which the lesson points at needs.
-pub(super) fn min_rows(exchanges: &[ShownExchange], width: u16, is_tight: bool) -> usize {
-    let Some(lit) = exchanges.last().filter(|exchange| exchange.lit) else { return 0 };
-    let view = Viewport { width, rows: 0, is_tight, can_scroll: false, lang: Lang::En };
-    view.whole(lit).len().min(view.lit_part(lit).len())
-}
-
-/// Returns the rows that the latest command needs with its whole reply.
-pub(super) fn latest_rows(exchanges: &[ShownExchange], width: u16, is_tight: bool) -> usize {
-    let view = Viewport { width, rows: 0, is_tight, can_scroll: false, lang: Lang::En };
-    exchanges.last().map_or(0, |exchange| view.whole(exchange).len())
 }
 
 impl Viewport {
@@ -32,32 +21,75 @@ impl Viewport {
     pub fn lines(&self, exchanges: &[ShownExchange], scroll: usize) -> Vec<MarkedLine> {
         let Some((latest, earlier)) = exchanges.split_last() else { return Vec::new() };
         if scroll > 0 {
-            let all: Vec<MarkedLine> = exchanges.iter().flat_map(|e| self.whole(e)).collect();
-            let first = all.len().saturating_sub(self.rows + scroll);
-            let has_more = first + self.rows < all.len();
-            let rows = self.rows.saturating_sub(usize::from(has_more));
-            let more = localized("… (pgdn shows more)", "……（pgdn 查看更多）").get(self.lang);
-            let mut lines: Vec<MarkedLine> = all.into_iter().skip(first).take(rows).collect();
-            if has_more {
-                lines.push(faint(more));
-            }
-            return lines;
+            return self.scrolled(exchanges, scroll);
         }
-        let mut lines = self.whole(latest);
+        let mut lines = self.format.whole(latest);
         if lines.len() > self.rows {
             if latest.lit {
-                return self.lit_part(latest);
+                return self.format.lit_part(latest);
             }
             return if latest.is_fresh { self.shortened(latest) } else { Vec::new() };
         }
         for exchange in earlier.iter().rev() {
-            let before = self.whole(exchange);
+            let before = self.format.whole(exchange);
             if before.len() + lines.len() > self.rows {
                 break;
             }
             lines.splice(0..0, before);
         }
         lines
+    }
+
+    fn scrolled(&self, exchanges: &[ShownExchange], scroll: usize) -> Vec<MarkedLine> {
+        let all: Vec<MarkedLine> = exchanges.iter().flat_map(|e| self.format.whole(e)).collect();
+        let first = all.len().saturating_sub(self.rows + scroll);
+        let has_more = first + self.rows < all.len();
+        let rows = self.rows.saturating_sub(usize::from(has_more));
+        let more = localized("… (pgdn shows more)", "……（pgdn 查看更多）").get(self.lang);
+        let mut lines: Vec<MarkedLine> = all.into_iter().skip(first).take(rows).collect();
+        if has_more {
+            lines.push(faint(more));
+        }
+        lines
+    }
+
+    /// Returns the command, and as much of its reply as fits. That is the end, as in a terminal,
+    /// unless it is a node's reply and the user cannot scroll.
+    fn shortened(&self, exchange: &ShownExchange) -> Vec<MarkedLine> {
+        let mut lines = self.format.command(exchange);
+        let Some(room) = self.rows.checked_sub(lines.len() + 1) else { return Vec::new() };
+        let filled = exchange.reply.iter().filter(|line| !line.text.trim().is_empty());
+        let reply: Vec<MarkedLine> = filled.flat_map(|line| self.format.reply(line)).collect();
+        let more = localized("… (pgup shows more)", "……（pgup 查看更多）").get(self.lang);
+        if self.can_scroll || exchange.command.contains("--cluster") {
+            lines.push(faint(if self.can_scroll { more } else { "…" }));
+            lines.extend_from_slice(&reply[reply.len().saturating_sub(room)..]);
+        } else {
+            lines.extend(reply.into_iter().take(room));
+            lines.push(faint("…"));
+        }
+        lines
+    }
+}
+
+/// How a command and its reply are broken into lines.
+#[derive(Clone, Copy)]
+pub(super) struct ExchangeFormat {
+    pub width: u16,
+    /// Whether rows are scarce, so that a short reply stands beside its command.
+    pub is_tight: bool,
+}
+
+impl ExchangeFormat {
+    /// Returns the rows that the part which the lesson points at needs.
+    pub fn min_rows(&self, exchanges: &[ShownExchange]) -> usize {
+        let Some(lit) = exchanges.last().filter(|exchange| exchange.lit) else { return 0 };
+        self.whole(lit).len().min(self.lit_part(lit).len())
+    }
+
+    /// Returns the rows that the latest command needs with its whole reply.
+    pub fn latest_rows(&self, exchanges: &[ShownExchange]) -> usize {
+        exchanges.last().map_or(0, |exchange| self.whole(exchange).len())
     }
 
     fn folded(&self, text: &str, ink: Ink, lit: bool) -> Vec<MarkedLine> {
@@ -77,9 +109,9 @@ impl Viewport {
         let mut lines = self.command(exchange);
         if let [reply] = &exchange.reply[..]
             && self.is_tight
-            && columns(&exchange.command) + 3 + columns(&reply.text) <= self.width
+            && columns(&exchange.command) + columns(ARROW) + columns(&reply.text) <= self.width
         {
-            lines[0].spans.push(Span::new(" → ", Ink::Faint));
+            lines[0].spans.push(Span::new(ARROW, Ink::Faint));
             lines[0].spans.push(Span::new(&reply.text, reply.ink));
             return lines;
         }
@@ -94,24 +126,6 @@ impl Viewport {
             exchange.reply.iter().filter(|line| line.lit).flat_map(|line| self.reply(line)),
         );
         if exchange.reply.iter().any(|line| !line.lit) {
-            lines.push(faint("…"));
-        }
-        lines
-    }
-
-    /// Returns the command, and as much of its reply as fits. That is the end, as in a terminal,
-    /// unless it is a node's reply and the user cannot scroll.
-    fn shortened(&self, exchange: &ShownExchange) -> Vec<MarkedLine> {
-        let mut lines = self.command(exchange);
-        let Some(room) = self.rows.checked_sub(lines.len() + 1) else { return Vec::new() };
-        let filled = exchange.reply.iter().filter(|line| !line.text.trim().is_empty());
-        let reply: Vec<MarkedLine> = filled.flat_map(|line| self.reply(line)).collect();
-        let more = localized("… (pgup shows more)", "……（pgup 查看更多）").get(self.lang);
-        if self.can_scroll || exchange.command.contains("--cluster") {
-            lines.push(faint(if self.can_scroll { more } else { "…" }));
-            lines.extend_from_slice(&reply[reply.len().saturating_sub(room)..]);
-        } else {
-            lines.extend(reply.into_iter().take(room));
             lines.push(faint("…"));
         }
         lines
