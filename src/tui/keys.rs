@@ -156,8 +156,8 @@ impl Key {
 
     /// Returns the key's display name.
     pub fn name(&self, lang: Lang) -> String {
-        match self.0 {
-            KeyCode::Char(' ') => words::SPACE.get(lang).into(),
+        match self {
+            Key(KeyCode::Char(' '), _) => words::SPACE.get(lang).into(),
             _ => self.to_string(),
         }
     }
@@ -165,12 +165,13 @@ impl Key {
 
 impl std::fmt::Display for Key {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Key(code, modifiers) = *self;
         for (bit, name) in [(KeyModifiers::CONTROL, "ctrl "), (KeyModifiers::SHIFT, "shift ")] {
-            if self.1.contains(bit) {
+            if modifiers.contains(bit) {
                 f.write_str(name)?;
             }
         }
-        match self.0 {
+        match code {
             KeyCode::Char(' ') => f.write_str(words::SPACE.en),
             KeyCode::Char(c) => write!(f, "{c}"),
             KeyCode::Left => f.write_str("←"),

@@ -13,6 +13,23 @@ pub const SMALLEST: (u16, u16) = (60, 18);
 /// lanes and a few events.
 pub const LEAST_ROWS: u16 = 12;
 
+/// Minimum screen width for showing a panel next to the event list.
+const SIDE_BY_SIDE_WIDTH: u16 = 140;
+/// Below this screen height, opening any panel other than the event list hides the slots, nodes and
+/// chart.
+const FULL_LAYOUT_HEIGHT: u16 = 34;
+/// The header, the title of the event list and the footer.
+const FIXED_ROWS: u16 = 3;
+/// Maximum number of rows for nodes that the observer knows, but the plan does not have.
+const MAX_STRANGERS: usize = 4;
+/// Columns reserved at the right of the title bar for the position in the event list.
+const POSITION_WIDTH: u16 = 26;
+/// The share of the width that the event list keeps beside a panel.
+const EVENTS_PERCENT: u16 = 45;
+/// The node table leaves more than half of the width to the chart, except on narrow screens.
+const TABLE_PERCENT: u16 = 47;
+const MIN_TABLE_WIDTH: u16 = 34;
+
 /// A column of the node table, in the order of the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Column {
@@ -96,22 +113,6 @@ impl Areas {
     pub fn is_log(&self, m: &Model, at: Position) -> bool {
         (m.panel == Panel::Events || self.panel_rows.is_some()) && self.log_rows.contains(at)
     }
-}
-
-/// Minimum screen width for showing a panel next to the event list.
-const SIDE_BY_SIDE_WIDTH: u16 = 140;
-/// Below this screen height, opening any panel other than the event list hides the slots, nodes and
-/// chart.
-const FULL_LAYOUT_HEIGHT: u16 = 34;
-/// The header, the title of the event list and the footer.
-const FIXED_ROWS: u16 = 3;
-/// Maximum number of rows for nodes that the observer knows, but the plan does not have.
-const MAX_STRANGERS: usize = 4;
-
-/// Splits rows of the screen into a part for the event list and one for a panel.
-fn side_by_side(area: Rect) -> (Rect, Rect) {
-    let events = area.width * 45 / 100;
-    (Rect { width: events, ..area }, Rect { x: events + 1, width: area.width - events - 1, ..area })
 }
 
 /// The rows of the parts whose height varies. The event list gets all that are left.
@@ -246,14 +247,13 @@ pub fn areas(m: &Model) -> Areas {
     }
 }
 
-/// Columns reserved at the right of the title bar for the position in the event list.
-const POSITION_WIDTH: u16 = 26;
+/// Splits rows of the screen into a part for the event list and one for a panel.
+fn side_by_side(area: Rect) -> (Rect, Rect) {
+    let events = area.width * EVENTS_PERCENT / 100;
+    (Rect { width: events, ..area }, Rect { x: events + 1, width: area.width - events - 1, ..area })
+}
 
-/// Lays out the panel tabs. If they don't all fit, only the current one and its neighbours are
-/// shown.
 fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
-    let all = Panel::of(m);
-    let width = |panel: &Panel| Span::raw(m.say(panel.title())).width() as u16 + 3;
     let right = match (m.panel, m.observer) {
         (Panel::Events, _) => POSITION_WIDTH,
         (_, Observer::Truth) => 3,
@@ -261,6 +261,23 @@ fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
         _ => Span::raw(m.observer_text()).width() as u16 + 7,
     };
     let room = title.width.saturating_sub(right);
+    let mut x = title.x + 2;
+    let mut out = Vec::new();
+    for panel in panels_with_tabs(m, room) {
+        let w = Span::raw(m.say(panel.title())).width() as u16 + 2;
+        if x + w > title.right() {
+            break;
+        }
+        out.push((panel, Rect { x, width: w, ..title }));
+        x += w + 1;
+    }
+    out
+}
+
+/// Returns the current panel, and as many of its neighbours as have room for their tabs.
+fn panels_with_tabs(m: &Model, room: u16) -> Vec<Panel> {
+    let all = Panel::of(m);
+    let width = |panel: &Panel| Span::raw(m.say(panel.title())).width() as u16 + 3;
     let at = all.iter().position(|panel| *panel == m.panel).unwrap_or(0);
     let mut first = at;
     let mut last = at;
@@ -275,17 +292,7 @@ fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
         last = last.max(nearest);
         used += width(&all[nearest]);
     }
-    let mut x = title.x + 2;
-    let mut out = Vec::new();
-    for panel in all.into_iter().skip(first).take(last + 1 - first) {
-        let w = Span::raw(m.say(panel.title())).width() as u16 + 2;
-        if x + w > title.right() {
-            break;
-        }
-        out.push((panel, Rect { x, width: w, ..title }));
-        x += w + 1;
-    }
-    out
+    all.into_iter().take(last + 1).skip(first).collect()
 }
 
 /// Returns the index of the first visible row in the event list. The current event is kept two
@@ -317,8 +324,7 @@ fn columns(m: &Model, width: u16) -> Vec<(Column, u16)> {
         (Column::Lag, 5),
         (Column::Flags, 18),
     ];
-    // Leave more than half of the width to the chart, except on narrow screens.
-    let mut room = (width * 47 / 100).max(34);
+    let mut room = (width * TABLE_PERCENT / 100).max(MIN_TABLE_WIDTH);
     let mut chosen = Vec::new();
     for (column, width) in by_priority {
         if !m.is_cluster() && matches!(column, Column::Slots | Column::Epoch | Column::Pong) {

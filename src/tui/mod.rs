@@ -24,6 +24,7 @@ mod palette;
 pub mod panel;
 pub mod picker;
 pub mod picture;
+mod ranking;
 mod run;
 #[doc(hidden)]
 pub mod session;

@@ -5,9 +5,25 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::console::{VERBS, menu_actions};
 use super::keys::{Action, Group, KEYMAP, Key};
+use super::ranking::{best_first, rank};
 use super::words::{Localized, localized};
 use super::{model::Model, panel::Panel, picker::Entry};
 use crate::scenario::lesson::Lang;
+
+/// The rows by which PgUp and PgDn move the selection.
+const PAGE_ROWS: usize = 10;
+const MAX_QUERY_BYTES: usize = 120;
+/// Added to the rank of a match in the keywords.
+const KEYWORD_PENALTY: usize = 4;
+/// In deployments with more nodes than this, actions are listed only for the selected node.
+const MAX_NODES_WITH_ACTIONS: usize = 12;
+
+// Labels shown in the shortcut column for items that have no shortcut.
+const PANEL: Localized = localized("panel", "面板");
+const NODE: Localized = localized("node", "节点");
+const CONSOLE: Localized = localized("console", "控制台");
+const LESSON: Localized = localized("lesson", "课程");
+const SCENARIO: Localized = localized("scenario", "场景");
 
 /// The effect of choosing an item in the command palette.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,16 +98,6 @@ pub(super) struct CommandPalette {
     pub lang: Lang,
 }
 
-/// In deployments with more nodes than this, actions are listed only for the selected node.
-const MAX_NODES_WITH_ACTIONS: usize = 12;
-
-// Labels shown in the shortcut column for items that have no shortcut.
-const PANEL: Localized = localized("panel", "面板");
-const NODE: Localized = localized("node", "节点");
-const CONSOLE: Localized = localized("console", "控制台");
-const LESSON: Localized = localized("lesson", "课程");
-const SCENARIO: Localized = localized("scenario", "场景");
-
 impl CommandPalette {
     /// Builds a palette from the player's actions (if there is a player) and the catalog entries.
     pub fn new(player: Option<&Model>, entries: &[Entry], lang: Lang) -> CommandPalette {
@@ -101,24 +107,7 @@ impl CommandPalette {
             add_nodes(m, lang, &mut items);
             add_verbs(lang, &mut items);
         }
-        if !entries.is_empty() {
-            let name = localized("all lessons and scenarios", "全部课程和场景").get(lang);
-            let what = localized("the list", "列表").get(lang);
-            items.push(
-                PaletteItem::new(LESSON.get(lang), name, PaletteCommand::List).description(what),
-            );
-        }
-        for (i, entry) in entries.iter().enumerate() {
-            let (key, name, what) = match entry.number {
-                Some(n) => (LESSON, format!("{n}  {}", entry.title.get(lang)), ""),
-                None => (SCENARIO, entry.title.get(lang).to_string(), entry.name.as_str()),
-            };
-            items.push(
-                PaletteItem::new(key.get(lang), &name, PaletteCommand::Open(i))
-                    .description(what)
-                    .keywords(&entry.search_text()),
-            );
-        }
+        add_entries(entries, lang, &mut items);
         CommandPalette {
             query: String::new(),
             chosen: 0,
@@ -166,8 +155,8 @@ impl CommandPalette {
             }
             KeyCode::Up => self.chosen = self.chosen.saturating_sub(1),
             KeyCode::Down | KeyCode::Tab => self.chosen = (self.chosen + 1).min(last),
-            KeyCode::PageUp => self.chosen = self.chosen.saturating_sub(10),
-            KeyCode::PageDown => self.chosen = (self.chosen + 10).min(last),
+            KeyCode::PageUp => self.chosen = self.chosen.saturating_sub(PAGE_ROWS),
+            KeyCode::PageDown => self.chosen = (self.chosen + PAGE_ROWS).min(last),
             KeyCode::Backspace => {
                 self.query.pop();
                 self.search();
@@ -176,7 +165,7 @@ impl CommandPalette {
                 self.query.clear();
                 self.search();
             }
-            KeyCode::Char(c) if !control && self.query.len() < 120 => {
+            KeyCode::Char(c) if !control && self.query.len() < MAX_QUERY_BYTES => {
                 self.query.push(c);
                 self.search();
             }
@@ -271,90 +260,23 @@ fn add_verbs(lang: Lang, items: &mut Vec<PaletteItem>) {
     }
 }
 
-/// The rank at which fuzzy (subsequence) matches start. Lower ranks are better.
-const FUZZY_RANK: usize = 40;
-// Added to the rank of a match, depending on where it is.
-const MID_WORD_PENALTY: usize = 4;
-const KEYWORD_PENALTY: usize = 4;
-const DESCRIPTION_PENALTY: usize = 6;
-
-/// Sorts items by their rank. Drops fuzzy matches if there is a substring match.
-pub(super) fn best_first<T>(mut found: Vec<(usize, T)>) -> Vec<T> {
-    found.sort_by_key(|(rank, _)| *rank);
-    let exact = found.first().is_some_and(|(rank, _)| *rank < FUZZY_RANK);
-    found
-        .into_iter()
-        .filter(|(rank, _)| !exact || *rank < FUZZY_RANK)
-        .map(|(_, item)| item)
-        .collect()
-}
-
-/// Ranks an item against a query (lower is better), or returns `None` if it does not match. Each
-/// query word must be a substring of the name or description, or a subsequence of the name.
-pub(super) fn rank(query: &str, name: &str, what: &str) -> Option<usize> {
-    let name = name.to_lowercase();
-    let what = what.to_lowercase();
-    let mut total = 0;
-    for word in query.to_lowercase().split_whitespace() {
-        total += if let Some(rank) = substring_rank(word, &name) {
-            rank
-        } else if let Some(rank) = substring_rank(word, &what) {
-            rank + DESCRIPTION_PENALTY
-        } else {
-            FUZZY_RANK + fuzzy_distance(word, &name)?
-        };
+/// Adds the list, and each lesson and scenario.
+fn add_entries(entries: &[Entry], lang: Lang, items: &mut Vec<PaletteItem>) {
+    if !entries.is_empty() {
+        let name = localized("all lessons and scenarios", "全部课程和场景").get(lang);
+        let what = localized("the list", "列表").get(lang);
+        items
+            .push(PaletteItem::new(LESSON.get(lang), name, PaletteCommand::List).description(what));
     }
-    Some(total)
-}
-
-/// Ranks the first occurrence of `word`. A whole word at the start of the text is best.
-fn substring_rank(word: &str, text: &str) -> Option<usize> {
-    let (before, after) = text.split_once(word)?;
-    let penalty = if before.ends_with(char::is_alphanumeric) { MID_WORD_PENALTY } else { 0 };
-    Some(
-        penalty
-            + usize::from(!before.is_empty())
-            + usize::from(after.starts_with(char::is_alphanumeric)),
-    )
-}
-
-/// Matches `word` as a subsequence of `text`, starting at a word boundary. Returns the number of
-/// characters skipped.
-fn fuzzy_distance(word: &str, text: &str) -> Option<usize> {
-    if word.chars().count() < 2 {
-        return None;
-    }
-    let first = word.chars().next()?;
-    let starts =
-        text.match_indices(first).filter(|&(at, _)| !text[..at].ends_with(char::is_alphanumeric));
-    let skipped = |from: usize| {
-        let mut rest = text[from..].chars();
-        word.chars().map(|c| rest.position(|t| t == c)).sum::<Option<usize>>()
-    };
-    starts.filter_map(|(at, _)| skipped(at)).min().filter(|n| *n <= word.len() + 2)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_few_letters_find_the_best_match() {
-        let best = |query: &str, names: &[&'static str]| {
-            let all = names.iter().filter_map(|n| Some((rank(query, n, "")?, *n)));
-            all.min().map(|(_, name)| name)
+    for (i, entry) in entries.iter().enumerate() {
+        let (key, name, what) = match entry.number {
+            Some(n) => (LESSON, format!("{n}  {}", entry.title.get(lang)), ""),
+            None => (SCENARIO, entry.title.get(lang).to_string(), entry.name.as_str()),
         };
-        let names =
-            ["kill n1", "kill n12", "slow n1 50ms", "20 Lost writes", "5 By hand 200 times"];
-        assert_eq!(best("kill n1", &names), Some("kill n1"));
-        assert_eq!(best("n12", &names), Some("kill n12"));
-        assert_eq!(best("20", &names), Some("20 Lost writes"));
-        assert_eq!(best("lwr", &names), Some("20 Lost writes"), "letters in their order");
-        assert_eq!(best("writes lost", &names), Some("20 Lost writes"), "words in any order");
-        assert_eq!(best("xyz", &names), None);
-        assert_eq!(best("", &names), Some("20 Lost writes"), "an empty query matches everything");
-        assert!(rank("丢失", "Lost writes 写入丢失", "").is_some());
-        assert!(rank("ill", "kill", "") > rank("kill", "kill", ""));
-        assert!(rank("panel", "Writes", "a panel") > rank("writes", "Writes", "a panel"));
+        items.push(
+            PaletteItem::new(key.get(lang), &name, PaletteCommand::Open(i))
+                .description(what)
+                .keywords(&entry.search_text()),
+        );
     }
 }

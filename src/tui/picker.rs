@@ -8,12 +8,16 @@ use ratatui::crossterm::event::{
 };
 use ratatui::{Frame, layout::Size};
 
-use super::palette::{best_first, rank};
+use super::ranking::{best_first, rank};
 use super::session::{Screen, ScreenRequest};
 use super::words::Localized;
 use super::{Msg, lesson::progress::Mark, model::Model, theme::Theme, view::list as drawn};
 use crate::player::words::is_listed;
 use crate::scenario::lesson::{Lang, Text, course::begins_section};
+
+/// The rows by which PgUp and PgDn move the selection.
+const PAGE_ROWS: i64 = 10;
+const MAX_QUERY_BYTES: usize = 80;
 
 /// A lesson or a scenario that can be opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -257,7 +261,7 @@ impl List {
 
     /// Returns the number of rows that the list can show.
     pub(super) fn visible_rows(&self, height: u16) -> usize {
-        usize::from(height.saturating_sub(3 + self.about_rows(height).max(1)))
+        usize::from(height.saturating_sub(drawn::HEADER_ROWS + 1 + self.about_rows(height).max(1)))
     }
 
     /// Returns the first visible row, keeping the selection centred where possible.
@@ -348,7 +352,7 @@ impl List {
                 query.pop();
             }
             KeyCode::Char('u') if control => query.clear(),
-            KeyCode::Char(c) if !control && query.len() < 80 => query.push(c),
+            KeyCode::Char(c) if !control && query.len() < MAX_QUERY_BYTES => query.push(c),
             _ => {
                 self.navigate(key.code);
                 return;
@@ -363,10 +367,10 @@ impl List {
             (KeyCode::Enter, _) => self.enter(),
             (KeyCode::Up, _) => self.move_selection(-1),
             (KeyCode::Down, _) => self.move_selection(1),
-            (KeyCode::PageUp, _) => self.move_selection(-10),
-            (KeyCode::PageDown, _) => self.move_selection(10),
-            (KeyCode::Home, _) => self.move_selection(i64::from(i32::MIN)),
-            (KeyCode::End, _) => self.move_selection(i64::from(i32::MAX)),
+            (KeyCode::PageUp, _) => self.move_selection(-PAGE_ROWS),
+            (KeyCode::PageDown, _) => self.move_selection(PAGE_ROWS),
+            (KeyCode::Home, _) => self.move_selection(-(self.rows.len() as i64)),
+            (KeyCode::End, _) => self.move_selection(self.rows.len() as i64),
             (KeyCode::Right, Some(&ListRow::Folder(first))) if self.open_folder != Some(first) => {
                 self.toggle_folder(first)
             }
@@ -377,24 +381,27 @@ impl List {
         }
     }
 
-    /// The wheel moves the selection. A click opens or closes a folder, or selects an entry. A
-    /// second click opens the entry.
     fn handle_mouse(&mut self, mouse: MouseEvent) {
         match mouse.kind {
             MouseEventKind::ScrollUp => self.move_selection(-1),
             MouseEventKind::ScrollDown => self.move_selection(1),
-            MouseEventKind::Down(MouseButton::Left) => {
-                let height = self.size.height;
-                let Some(row) = usize::from(mouse.row).checked_sub(2) else { return };
-                let i = self.first_visible(height) + row;
-                if row < self.visible_rows(height)
-                    && matches!(self.rows.get(i), Some(ListRow::Entry(_) | ListRow::Folder(_)))
-                {
-                    let before = std::mem::replace(&mut self.chosen, i);
-                    if before == i || matches!(self.rows[i], ListRow::Folder(_)) {
-                        self.enter();
-                    }
-                }
+            MouseEventKind::Down(MouseButton::Left) => self.click(mouse.row),
+            _ => {}
+        }
+    }
+
+    /// Opens or closes a folder, or selects an entry. A second click opens the entry.
+    fn click(&mut self, y: u16) {
+        let Some(row) = y.checked_sub(drawn::HEADER_ROWS).map(usize::from) else { return };
+        if row >= self.visible_rows(self.size.height) {
+            return;
+        }
+        let index = self.first_visible(self.size.height) + row;
+        match self.rows.get(index) {
+            Some(ListRow::Entry(_)) if index != self.chosen => self.chosen = index,
+            Some(ListRow::Entry(_) | ListRow::Folder(_)) => {
+                self.chosen = index;
+                self.enter();
             }
             _ => {}
         }

@@ -25,6 +25,10 @@ const WORK: Duration = Duration::from_micros(10_000);
 const EVENTS_PER_BATCH: u64 = 500;
 /// Input poll timeout when nothing on the screen is animating.
 const IDLE: Duration = Duration::from_millis(500);
+/// A slow frame advances playback by at most this much.
+const MAX_TICK: Duration = Duration::from_millis(100);
+/// The code that a shell reports for a process killed by SIGHUP.
+const HANGUP_EXIT_CODE: i32 = 129;
 
 /// Runs the player until the user quits. Always restores the terminal.
 ///
@@ -80,6 +84,59 @@ pub fn show(session: &mut Session) -> io::Result<()> {
     result.unwrap_or_else(|halt| halt.raise())
 }
 
+fn event_loop(
+    session: &mut Session,
+    terminal: &mut ratatui::DefaultTerminal,
+    background: Background,
+) -> io::Result<()> {
+    let size = terminal.size()?;
+    session.update(Msg::Term(Event::Resize(size.width, size.height)));
+    let mut last = Instant::now();
+    while !session.has_quit() && !quit_flag().load(Ordering::Relaxed) {
+        let start = Instant::now();
+        let passed = start - last;
+        last = start;
+        session.update(Msg::Tick(Dur::us(passed.min(MAX_TICK).as_micros() as u64)));
+        while session.is_working() && start.elapsed() < WORK {
+            session.update(Msg::Work(EVENTS_PER_BATCH));
+        }
+        session.update(Msg::Present);
+        terminal.draw(|frame| {
+            session.draw(frame);
+            background.adapt(session.theme(), frame.buffer_mut());
+        })?;
+        // Keep the frame rate up while there is background work, even if nothing is animating.
+        let moving = session.is_moving() || session.is_working();
+        let wait = if moving { FRAME.saturating_sub(start.elapsed()) } else { IDLE };
+        handle_input(session, wait)?;
+        if !moving {
+            // Time spent idle waiting for a key doesn't count as playback time.
+            last = Instant::now();
+        }
+    }
+    session.close();
+    Ok(())
+}
+
+/// Waits up to `wait` for input, and handles all that has arrived.
+fn handle_input(session: &mut Session, mut wait: Duration) -> io::Result<()> {
+    while !session.has_quit() && poll(wait)? {
+        let event = read_event()?;
+        let is_interrupt = is_ctrl_c(&event);
+        let received = Instant::now();
+        session.update(Msg::Term(event));
+        // In raw mode, Ctrl-C arrives as a key rather than a signal. Unless it cancels a
+        // command, it quits the whole program, not just the current screen.
+        quit_flag().fetch_or(is_interrupt && session.has_quit(), Ordering::Relaxed);
+        wait = Duration::ZERO;
+        if received.elapsed() > WORK {
+            // Redraw before handling the next key.
+            break;
+        }
+    }
+    Ok(())
+}
+
 /// Waits up to `wait` for terminal input. Returns false if interrupted by a signal.
 fn poll(wait: Duration) -> io::Result<bool> {
     match event::poll(wait) {
@@ -108,53 +165,6 @@ fn quit_flag() -> &'static AtomicBool {
 /// would keep reading forever.
 fn exit_on_hangup() {
     if wait_for_hangup() {
-        std::process::exit(129);
+        std::process::exit(HANGUP_EXIT_CODE);
     }
-}
-
-fn event_loop(
-    session: &mut Session,
-    terminal: &mut ratatui::DefaultTerminal,
-    background: Background,
-) -> io::Result<()> {
-    let size = terminal.size()?;
-    session.update(Msg::Term(Event::Resize(size.width, size.height)));
-    let mut last = Instant::now();
-    while !session.has_quit() && !quit_flag().load(Ordering::Relaxed) {
-        let start = Instant::now();
-        let passed = start - last;
-        last = start;
-        session.update(Msg::Tick(Dur::us(passed.as_micros().min(100_000) as u64)));
-        while session.is_working() && start.elapsed() < WORK {
-            session.update(Msg::Work(EVENTS_PER_BATCH));
-        }
-        session.update(Msg::Present);
-        terminal.draw(|frame| {
-            session.draw(frame);
-            background.adapt(session.theme(), frame.buffer_mut());
-        })?;
-        // Keep the frame rate up while there is background work, even if nothing is animating.
-        let moving = session.is_moving() || session.is_working();
-        let mut wait = if moving { FRAME.saturating_sub(start.elapsed()) } else { IDLE };
-        while !session.has_quit() && poll(wait)? {
-            let event = read_event()?;
-            let is_interrupt = is_ctrl_c(&event);
-            let received = Instant::now();
-            session.update(Msg::Term(event));
-            // In raw mode, Ctrl-C arrives as a key rather than a signal. Unless it cancels a
-            // command, it quits the whole program, not just the current screen.
-            quit_flag().fetch_or(is_interrupt && session.has_quit(), Ordering::Relaxed);
-            wait = Duration::ZERO;
-            if received.elapsed() > WORK {
-                // Redraw before handling the next key.
-                break;
-            }
-        }
-        if !moving {
-            // Time spent idle waiting for a key doesn't count as playback time.
-            last = Instant::now();
-        }
-    }
-    session.close();
-    Ok(())
 }

@@ -38,27 +38,9 @@ pub(super) fn key_hints(player: &LessonPlayer) -> Vec<KeyHint> {
             _ => {}
         }
     }
-    if card.has_console {
-        keys.insert(1, hint(":", localized("type a command", "输入命令")));
-    }
-    if matches!(player.current_stage(), Stage::Watch | Stage::Known(_)) {
-        keys.push(hint(":", localized("command", "命令")));
-    }
-    if player.model.playing {
-        keys.insert(1, hint("space", localized("pause", "暂停")));
-    } else if card.has_console || player.path.clock().is_playing() {
-        keys.insert(1, hint("space", localized("play", "播放")));
-    }
-    if !card.cue.is_blind {
-        keys.push(hint("tab", localized("details", "详情")));
-    }
-    keys.push(hint("?", localized("help", "帮助")));
-    keys.push(hint("q", localized("leave", "离开")));
+    add_player_keys(player, &mut keys);
     let (columns, _) = player.size;
-    // The first and the last key always stay.
-    while row_width(&keys) > usize::from(columns) && keys.len() > 2 {
-        keys.remove(keys.len() - 2);
-    }
+    fit(&mut keys, usize::from(columns));
     keys
 }
 
@@ -78,6 +60,35 @@ fn button_hints(player: &LessonPlayer) -> Vec<KeyHint> {
         keys[0].label = localized("more", "下一页").get(player.lang).into();
     }
     keys
+}
+
+/// Adds the keys that do not belong to the card. The urgent ones come right after Enter.
+fn add_player_keys(player: &LessonPlayer, keys: &mut Vec<KeyHint>) {
+    let hint = |key, label: Localized| KeyHint { key, label: label.get(player.lang).into() };
+    let card = &player.card;
+    if card.has_console {
+        keys.insert(1, hint(":", localized("type a command", "输入命令")));
+    }
+    if matches!(player.current_stage(), Stage::Watch | Stage::Known(_)) {
+        keys.push(hint(":", localized("command", "命令")));
+    }
+    if player.model.playing {
+        keys.insert(1, hint("space", localized("pause", "暂停")));
+    } else if card.has_console || player.path.clock().is_playing() {
+        keys.insert(1, hint("space", localized("play", "播放")));
+    }
+    if !card.cue.is_blind {
+        keys.push(hint("tab", localized("details", "详情")));
+    }
+    keys.push(hint("?", localized("help", "帮助")));
+    keys.push(hint("q", localized("leave", "离开")));
+}
+
+/// Drops keys from the end until the row fits. The first and the last one always stay.
+fn fit(keys: &mut Vec<KeyHint>, columns: usize) {
+    while row_width(keys) > columns && keys.len() > 2 {
+        keys.remove(keys.len() - 2);
+    }
 }
 
 fn row_width(keys: &[KeyHint]) -> usize {

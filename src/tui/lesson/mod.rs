@@ -66,6 +66,8 @@ const SMALLEST: (u16, u16) = (80, 24);
 /// How long Enter is ignored after the run has reached a stop, because it was probably meant to
 /// skip the way there.
 const LOCK_TIME: Dur = Dur::ms(400);
+/// The width of the progress bar above the list of lessons.
+const BANNER_CELLS: usize = 16;
 
 /// A callback that saves progress for the named lesson. Errors are user-facing messages.
 pub type Keeper = Box<dyn Fn(&str, Mark) -> Result<(), String> + Send + Sync>;
@@ -123,23 +125,6 @@ enum Motion {
     Seeking,
     Playing,
     Done,
-}
-
-fn lesson_model(plan: Arc<Plan>, end: Dur, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
-    let mut model = Model::new(plan, seed, Some(end), theme, size).with_stage();
-    model.muted = true;
-    model
-}
-
-/// Creates `STEM.json` or, if that exists, `STEM-2.json` and so on. Returns its name.
-fn create_numbered(stem: &str, text: &str) -> Result<String, Error> {
-    let mut file = format!("{stem}.json");
-    let mut number = 1;
-    while !create_if_absent(Path::new(&file), text.as_bytes())? {
-        number += 1;
-        file = format!("{stem}-{number}.json");
-    }
-    Ok(file)
 }
 
 impl LessonPlayer {
@@ -328,6 +313,10 @@ impl LessonPlayer {
             }
         }
         self.refresh();
+        self.open_or_close_console();
+    }
+
+    fn open_or_close_console(&mut self) {
         if self.card.has_console && self.model.overlay == Overlay::None {
             self.model.overlay = Overlay::Asking(Ask::Console, String::new());
             self.model.playing = false;
@@ -476,8 +465,8 @@ impl LessonPlayer {
 
 /// Returns the heading of the list of lessons, with a progress bar.
 pub fn banner(done: usize, of: usize, lang: Lang) -> String {
-    let filled = (done * 16).checked_div(of).unwrap_or(0);
-    let bar: String = (0..16).map(|i| if i < filled { '█' } else { '░' }).collect();
+    let filled = (done * BANNER_CELLS).checked_div(of).unwrap_or(0);
+    let bar: String = (0..BANNER_CELLS).map(|i| if i < filled { '█' } else { '░' }).collect();
     tr!(
         lang,
         " {bar} {done}/{of} lessons completed   pick a lesson or scenario",
@@ -522,4 +511,21 @@ impl Screen for LessonPlayer {
     fn take_request(&mut self) -> Option<ScreenRequest> {
         self.model.navigation.request.take()
     }
+}
+
+fn lesson_model(plan: Arc<Plan>, end: Dur, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
+    let mut model = Model::new(plan, seed, Some(end), theme, size).with_stage();
+    model.muted = true;
+    model
+}
+
+/// Creates `STEM.json` or, if that exists, `STEM-2.json` and so on. Returns its name.
+fn create_numbered(stem: &str, text: &str) -> Result<String, Error> {
+    let mut file = format!("{stem}.json");
+    let mut number = 1;
+    while !create_if_absent(Path::new(&file), text.as_bytes())? {
+        number += 1;
+        file = format!("{stem}-{number}.json");
+    }
+    Ok(file)
 }

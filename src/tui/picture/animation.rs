@@ -1,7 +1,6 @@
 //! An SVG file that shows the player's screens one after another, in an endless loop.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use ratatui::layout::Rect;
 
@@ -15,7 +14,14 @@ const MAX_FRAMES: u32 = 2000;
 const LAST_FRAME_SHOWN: Dur = Dur::secs(4);
 
 /// The frames in which an element is visible.
-type Appearances = Vec<(u32, u32)>;
+type Appearances = Vec<FrameSpan>;
+
+/// Like a `Range`, but ordered, so that it can be part of a key.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct FrameSpan {
+    start: u32,
+    end: u32,
+}
 
 pub(crate) struct Animation {
     frame: Dur,
@@ -52,22 +58,24 @@ impl Animation {
             }
             model.playing = true;
             settle(model);
-            self.add(model, self.frames..self.frames + 1);
+            self.add(model, 1);
             update(model, Msg::Tick(self.frame));
             settle(model);
         }
         Ok(())
     }
 
-    fn add(&mut self, model: &Model, frames: Range<u32>) {
+    /// Appends `count` frames that show the model's screen.
+    fn add(&mut self, model: &Model, count: u32) {
+        let frames = FrameSpan { start: self.frames, end: self.frames + count };
         let buffer = screen(model);
         let SvgElements { behind, in_front } = SvgElements::of(&buffer);
         for (known, elements) in [(&mut self.behind, behind), (&mut self.in_front, in_front)] {
             for element in elements {
                 let appearances = known.entry(element).or_default();
                 match appearances.last_mut() {
-                    Some((_, end)) if *end == frames.start => *end = frames.end,
-                    _ => appearances.push((frames.start, frames.end)),
+                    Some(last) if last.end == frames.start => last.end = frames.end,
+                    _ => appearances.push(frames),
                 }
             }
         }
@@ -77,7 +85,7 @@ impl Animation {
 
     /// Adds the model's screen as the last frame, and returns the file.
     pub fn finish(mut self, model: &Model) -> String {
-        self.add(model, self.frames..self.frames + (LAST_FRAME_SHOWN.0 / self.frame.0) as u32);
+        self.add(model, (LAST_FRAME_SHOWN.0 / self.frame.0) as u32);
         let mut body = String::new();
         for layer in [&self.behind, &self.in_front] {
             let mut groups: BTreeMap<&Appearances, String> = BTreeMap::new();
@@ -93,13 +101,13 @@ impl Animation {
 
     /// Makes elements visible in some frames. A viewer without animations shows the first frame.
     fn group(&self, appearances: &Appearances, elements: &str) -> String {
-        if appearances[..] == [(0, self.frames)] {
+        if appearances[..] == [FrameSpan { start: 0, end: self.frames }] {
             return elements.into();
         }
-        let first = if appearances[0].0 == 0 { "inline" } else { "none" };
+        let first = if appearances[0].start == 0 { "inline" } else { "none" };
         let mut values = first.to_string();
         let mut times = "0".to_string();
-        for &(start, end) in appearances {
+        for &FrameSpan { start, end } in appearances {
             for (frame, value) in [(start, "inline"), (end, "none")] {
                 if (1..self.frames).contains(&frame) {
                     values += &format!(";{value}");

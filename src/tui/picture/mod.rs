@@ -16,6 +16,8 @@ use super::{Model, view};
 // Size of a cell in pixels.
 const CELL_WIDTH: u32 = 9;
 const CELL_HEIGHT: u32 = 20;
+/// The distance from the top of a cell to the baseline of its text.
+const BASELINE: u32 = 15;
 const BACKGROUND: &str = "#16191d";
 const FOREGROUND: &str = "#d8dce2";
 
@@ -25,7 +27,8 @@ pub fn picture(model: &Model) -> String {
 }
 
 fn screen(model: &Model) -> Buffer {
-    let backend = TestBackend::new(model.size.0, model.size.1);
+    let (columns, rows) = model.size;
+    let backend = TestBackend::new(columns, rows);
     let mut terminal = Terminal::new(backend).expect("no terminal needed");
     terminal.draw(|frame| view(model, frame)).expect("no terminal needed");
     terminal.backend().buffer().clone()
@@ -168,7 +171,7 @@ fn text(run: &[Glyph<'_>], left: u32, top: u32) -> Option<String> {
     let line = if style.underlined { " text-decoration=\"underline\"" } else { "" };
     Some(format!(
         "<text x=\"{x}\" y=\"{}\" textLength=\"{length}\" fill=\"{}\"{weight}{line}{}>{escaped}</text>\n",
-        top + 15,
+        top + BASELINE,
         style.fg,
         style.opacity(),
     ))

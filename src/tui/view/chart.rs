@@ -1,32 +1,30 @@
 //! Draws the chart: time axis, a lane for each node with its marks, the playhead, and the phases of
 //! failovers.
 
-use std::ops::Range;
-
 use ratatui::style::{Modifier, Style};
-use ratatui::{Frame, layout::Rect, text::Span};
+use ratatui::{Frame, layout::Rect};
 
-use super::put;
-use crate::base::{Dur, SimTime, tr};
-use crate::player::failovers::{self, drawn_phases, first_write, outage_of};
-use crate::player::text::length_text;
-use crate::service::{self, Account};
-use crate::trace::phase::PhaseTime;
-use crate::tui::text::{about, seconds};
+use super::{phases, put};
+use crate::base::{Dur, SimTime};
+use crate::tui::text::seconds;
 use crate::tui::words::{Localized, localized};
 use crate::tui::{layout::Areas, model::Model, theme::Ink};
-use crate::world::probe::lanes::{FailoverPhases, LaneState, MarkKind};
+use crate::world::probe::lanes::{LaneState, MarkKind};
 use crate::world::probe::view::{Process, Role};
 
+const MIN_WIDTH: u16 = 8;
+/// The least distance between two ticks of the axis.
+const TICK_COLUMNS: u64 = 11;
+
 /// Maps simulation time to screen columns.
-struct ChartScale {
-    from: SimTime,
-    to: SimTime,
+pub(super) struct ChartScale {
+    pub from: SimTime,
+    pub to: SimTime,
     width: u16,
 }
 
 impl ChartScale {
-    fn column(&self, t: SimTime) -> Option<u16> {
+    pub fn column(&self, t: SimTime) -> Option<u16> {
         if t < self.from || t > self.to {
             return None;
         }
@@ -35,7 +33,7 @@ impl ChartScale {
     }
 
     /// Returns the column for time `t`, clamped to the chart's edges.
-    fn clamped(&self, t: SimTime) -> u16 {
+    pub fn clamped(&self, t: SimTime) -> u16 {
         self.column(t.clamp(self.from, self.to)).unwrap_or(0)
     }
 
@@ -46,7 +44,7 @@ impl ChartScale {
 }
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
-    if areas.chart.width < 8 {
+    if areas.chart.width < MIN_WIDTH {
         return;
     }
     let (from, to) = m.window();
@@ -60,13 +58,13 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
         }
     }
     playhead(m, frame, areas, &scale, rows);
-    failovers(m, frame, areas, &scale);
+    phases::draw(m, frame, areas, &scale);
 }
 
 /// Returns the tick spacing in microseconds: 1, 2 or 5 times a power of ten, wide enough to fit the
 /// labels.
 fn tick(span: u64, width: u16) -> u64 {
-    let least = span * 11 / u64::from(width.max(1));
+    let least = span * TICK_COLUMNS / u64::from(width.max(1));
     let mut steps = (3..).flat_map(|power| [1, 2, 5].map(|k| k * 10u64.pow(power)));
     steps.find(|step| *step >= least).expect("the steps have no end")
 }
@@ -152,7 +150,7 @@ fn lane(m: &Model, frame: &mut Frame<'_>, chart: Rect, row: u16, node: usize, sc
         if start > known {
             break;
         }
-        while first + 1 < states.len() && states[first + 1].0 <= start {
+        while states.get(first + 1).is_some_and(|(at, _)| *at <= start) {
             first += 1;
         }
         let inside = states[first..].iter().take_while(|(at, _)| *at < end || *at <= start);
@@ -215,127 +213,5 @@ fn playhead(m: &Model, frame: &mut Frame<'_>, areas: &Areas, scale: &ChartScale,
         }
         cell.modifier.insert(Modifier::REVERSED);
         cell.modifier.remove(Modifier::DIM);
-    }
-}
-
-/// Draws a row for each failover: nodes and duration on the left, phases below the lanes.
-fn failovers(m: &Model, frame: &mut Frame<'_>, areas: &Areas, scale: &ChartScale) {
-    let all: Vec<&FailoverPhases> = m.lanes.shown_failovers().collect();
-    let rows = usize::from(areas.phases.height);
-    // Show the most recently started failovers, and upcoming ones if there is room.
-    let begun = all
-        .iter()
-        .filter(|failover| failover.extent().is_some_and(|(from, _)| from <= m.now()))
-        .count();
-    let first = begun.saturating_sub(rows).min(all.len().saturating_sub(rows));
-    let (_, account) = m.accounts.service(m.timeline());
-    for (row, failover) in all[first..].iter().copied().take(rows).enumerate() {
-        let outage = outage_so_far(m, &account, failover);
-        let area = Rect { y: areas.phases.y + row as u16, height: 1, ..areas.phases };
-        let left = Rect { x: area.x + 1, width: areas.chart.x.saturating_sub(2), ..area };
-        put(frame, left, 0, &summary(m, failover, outage), m.theme.style(Ink::Text));
-        let bar = Rect { x: areas.chart.x, width: areas.chart.width, ..area };
-        bars(m, frame, bar, failover, outage, scale);
-    }
-}
-
-/// Returns the outage of a failover. The account ends at the present, so a failover whose promotion
-/// is still to come has none.
-fn outage_so_far(m: &Model, account: &Account, failover: &FailoverPhases) -> Option<service::Span> {
-    if failover.won? > m.now() {
-        return None;
-    }
-    Some(outage_of(account, failover.victim, &m.lanes.milestones(failover))?.span)
-}
-
-fn summary(m: &Model, failover: &FailoverPhases, outage: Option<service::Span>) -> String {
-    let victim = m.host_name(failover.victim);
-    let Some(winner) = failover.winner else { return format!("{victim} → ?") };
-    let pair = format!("{victim} → {}", m.host_name(winner));
-    let times = m.lanes.milestones(failover);
-    if let Some(outage) = outage {
-        let length = length_text(outage.length(), outage.is_over);
-        return tr!(m.lang, "{pair}  outage {length}", "{pair}  不可用 {length}");
-    }
-    let Some((from, to)) = times.outage_start().zip(times.promoted) else { return pair };
-    let time = about(to.since(from));
-    tr!(m.lang, "{pair}  took {time}", "{pair}  用时 {time}")
-}
-
-fn bars(
-    m: &Model,
-    frame: &mut Frame<'_>,
-    area: Rect,
-    failover: &FailoverPhases,
-    outage: Option<service::Span>,
-    scale: &ChartScale,
-) {
-    let milestones = m.lanes.milestones(failover);
-    let mut phases = drawn_phases(&milestones);
-    if failover.won <= Some(m.now()) {
-        phases.extend(first_write(&milestones, outage));
-    }
-    let by_sentinels = m.timeline().world().plan.has_sentinels();
-    let mut beside = Vec::new();
-    for &PhaseTime { phase, from, to } in &phases {
-        if to < scale.from || from > scale.to || from == to {
-            continue;
-        }
-        let style = m.theme.style(failovers::ink(phase));
-        let left = scale.clamped(from);
-        let right = scale.clamped(to);
-        let width = usize::from(right - left);
-        let label =
-            format!("{} {}", m.say(failovers::label(phase, by_sentinels)), about(to.since(from)));
-        let label_width = Span::raw(label.as_str()).width() + 2;
-        let inner = if label_width < width {
-            let pad = (width - 1 - label_width) / 2;
-            format!("{} {label} {}", "╌".repeat(pad), "╌".repeat(width - 1 - label_width - pad))
-        } else {
-            beside.push((label, style));
-            "╌".repeat(width.saturating_sub(1))
-        };
-        put(
-            frame,
-            Rect { x: area.x + left, width: area.width - left, ..area },
-            0,
-            &format!("┣{inner}"),
-            style,
-        );
-    }
-    let (Some(first), Some(last)) = (phases.first(), phases.last()) else { return };
-    if failover.won.is_some()
-        && let Some(x) = scale.column(last.to)
-    {
-        put(frame, Rect { x: area.x + x, width: 1, ..area }, 0, "┫", m.theme.style(Ink::Good));
-    }
-    outside_labels(frame, area, beside, scale.clamped(first.from)..scale.clamped(last.to));
-}
-
-/// Draws labels next to a bar that is too short to hold them: on the right, unless they only fit on
-/// the left.
-fn outside_labels(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    labels: Vec<(String, Style)>,
-    bar: Range<u16>,
-) {
-    let needed: u16 = labels.iter().map(|(l, _)| Span::raw(l.as_str()).width() as u16 + 2).sum();
-    let right = area.width.saturating_sub(bar.end + 1);
-    let only_fits_left = right < needed && bar.start >= needed;
-    let mut x = if only_fits_left { bar.start - needed } else { bar.end + 2 };
-    for (label, style) in labels {
-        let label_width = Span::raw(label.as_str()).width() as u16 + 2;
-        if x + label_width > area.width + 2 {
-            break;
-        }
-        put(
-            frame,
-            Rect { x: area.x + x, width: area.width - x.min(area.width), ..area },
-            0,
-            &label,
-            style,
-        );
-        x += label_width;
     }
 }

@@ -17,27 +17,6 @@ const ABOUT: Localized = localized(
      backspace 回到你上一次操作之前。",
 );
 
-/// Returns example commands for the deployment, each with a description.
-fn examples(m: &Model) -> Vec<(String, Localized)> {
-    let Some(node) = m.timeline().world().plan.nodes.first() else { return Vec::new() };
-    let name = &node.name;
-    let port = node.conf.port;
-    let selected = localized("send a command to the selected node", "发给选中节点的命令");
-    let named = localized("send a command to a node, by name or port", "按名字或端口发给某个节点");
-    let redis_cli = localized("run redis-cli", "运行 redis-cli");
-    let mut all = vec![("INFO replication".into(), selected), (format!("{name}> ROLE"), named)];
-    if m.is_cluster() {
-        all.push((format!("redis-cli -c -p {port} GET cart"), redis_cli));
-        let check = localized("check the cluster", "检查集群");
-        all.push((format!("redis-cli --cluster check {name}"), check));
-    } else {
-        all.push((format!("redis-cli -p {port} GET cart"), redis_cli));
-    }
-    all.push((format!("kill {name}   cut {name}   heal"), localized("inject faults", "注入故障")));
-    all.push(("help".into(), localized("list all commands", "列出全部命令")));
-    all
-}
-
 const MORE: Localized = localized("PgDn shows more", "按 PgDn 查看更多");
 
 /// Width of the timestamp column.
@@ -103,6 +82,27 @@ fn introduction(m: &Model, room: usize) -> Vec<String> {
         lines.extend(fold(&format!("   {form:<width$}  {}", m.say(what)), room));
     }
     lines
+}
+
+/// Returns example commands for the deployment, each with a description.
+fn examples(m: &Model) -> Vec<(String, Localized)> {
+    let Some(node) = m.timeline().world().plan.nodes.first() else { return Vec::new() };
+    let name = &node.name;
+    let port = node.conf.port;
+    let selected = localized("send a command to the selected node", "发给选中节点的命令");
+    let named = localized("send a command to a node, by name or port", "按名字或端口发给某个节点");
+    let redis_cli = localized("run redis-cli", "运行 redis-cli");
+    let mut all = vec![("INFO replication".into(), selected), (format!("{name}> ROLE"), named)];
+    if m.is_cluster() {
+        all.push((format!("redis-cli -c -p {port} GET cart"), redis_cli));
+        let check = localized("check the cluster", "检查集群");
+        all.push((format!("redis-cli --cluster check {name}"), check));
+    } else {
+        all.push((format!("redis-cli -p {port} GET cart"), redis_cli));
+    }
+    all.push((format!("kill {name}   cut {name}   heal"), localized("inject faults", "注入故障")));
+    all.push(("help".into(), localized("list all commands", "列出全部命令")));
+    all
 }
 
 /// Returns a line listing the possible completions of the current input.

@@ -47,12 +47,14 @@ pub fn list(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
     let rows = usize::from(areas.log_rows.height);
     for (row, &i) in m.listed.iter().skip(areas.first_event).take(rows).enumerate() {
         let area = Rect { y: areas.log_rows.y + row as u16, height: 1, ..areas.log_rows };
-        event(m, frame, area, i, current == Some(i));
+        event(m, frame, area, &m.record()[i]);
+        if current == Some(i) {
+            highlight(m, frame, area);
+        }
     }
 }
 
-fn event(m: &Model, frame: &mut Frame<'_>, area: Rect, i: usize, selected: bool) {
-    let event = &m.record()[i];
+fn event(m: &Model, frame: &mut Frame<'_>, area: Rect, event: &Event) {
     let is_future = event.at > m.now();
     let mut line = Line::from(spans(m, event, usize::from(area.width)));
     if is_future {
@@ -61,11 +63,12 @@ fn event(m: &Model, frame: &mut Frame<'_>, area: Rect, i: usize, selected: bool)
         }
     }
     put_line(frame, area, 0, line);
-    if selected {
-        super::put(frame, area, 0, "▌", m.theme.style(Ink::Accent));
-        for x in area.x + 1..area.right() {
-            frame.buffer_mut()[(x, area.y)].modifier.insert(Modifier::BOLD);
-        }
+}
+
+fn highlight(m: &Model, frame: &mut Frame<'_>, area: Rect) {
+    super::put(frame, area, 0, "▌", m.theme.style(Ink::Accent));
+    for x in area.x + 1..area.right() {
+        frame.buffer_mut()[(x, area.y)].modifier.insert(Modifier::BOLD);
     }
 }
 

@@ -16,6 +16,67 @@ const MAX_ONE_COLUMN_WIDTH: u16 = 78;
 /// The columns for a key or a symbol, with its margin.
 const KEY_WIDTH: usize = 17;
 
+const FIRST_KEYS: [Action; 13] = [
+    Action::Proceed,
+    Action::PlayPause,
+    Action::NodeDown,
+    Action::KillOrStart,
+    Action::ObserveNode,
+    Action::Acts,
+    Action::Console,
+    Action::Undo,
+    Action::Picture,
+    Action::Lessons,
+    Action::LessonWords,
+    Action::Back,
+    Action::Quit,
+];
+
+#[rustfmt::skip]
+const MASTER_SIGNS: [(&str, Localized); 2] = [
+    ("✓", localized("if it died now, a replica would take over", "现在宕机的话，会有从节点接替")),
+    ("!", localized("its death would lose writes, or stop them", "现在宕机的话，写入会丢失或一直中断")),
+];
+#[rustfmt::skip]
+const LANE_SIGNS: [(&str, Localized); 4] = [
+    ("━ ─", localized("master, replica", "正常的主节点、从节点")),
+    ("·", localized("not running", "没有运行")),
+    ("∘ ↓", localized("loading its data; full sync from its master", "启动并加载数据；接收主节点的全部数据")),
+    ("╌ ≈", localized("paused; busy with a slow command", "被暂停；被一条慢命令占用")),
+];
+#[rustfmt::skip]
+const CLUSTER_SIGNS: [(&str, Localized); 4] = [
+    ("▁ ▆", localized("PFAIL: suspected by few or many nodes", "疑似下线（PFAIL）：被少数、多数节点怀疑")),
+    ("▄", localized("in a node's view: PFAIL in its own opinion", "某个节点的视角：它自己认为疑似下线（PFAIL）")),
+    ("█", localized("FAIL: a majority of masters agreed", "已下线（FAIL）：多数主节点已认定")),
+    ("×", localized("reports cluster_state:fail", "它报告 cluster_state:fail")),
+];
+#[rustfmt::skip]
+const SENTINEL_SIGNS: [(&str, Localized); 4] = [
+    ("┄", localized("sentinel", "哨兵")),
+    ("▁ ▆", localized("SDOWN for few or many sentinels", "主观下线（SDOWN）：少数、多数哨兵这样认为")),
+    ("▄", localized("in a sentinel's view: SDOWN in its own opinion", "某个哨兵的视角：它自己认为主观下线（SDOWN）")),
+    ("█", localized("ODOWN: a quorum of sentinels agreed", "客观下线（ODOWN）：认定的哨兵数达到 quorum")),
+];
+const SLOT_SIGNS: [(&str, Localized); 4] = [
+    (
+        "■ ▤ ▦",
+        localized(
+            "served, by owner; dim without keys, bold with many",
+            "正常服务，按负责节点；暗：没有键，粗：键多",
+        ),
+    ),
+    ("?", localized("the owner is suspected (PFAIL)", "负责节点疑似下线（PFAIL）")),
+    (
+        "×",
+        localized(
+            "the owner is down: FAIL in a node's view, or not responding in the actual state",
+            "负责节点已下线（FAIL）；在实际情况里：它没有回应",
+        ),
+    ),
+    ("·", localized("no owner: not assigned to any node", "没有负责节点：尚未分配")),
+];
+
 /// All keys and symbols, laid out for a screen.
 struct HelpPage {
     /// The size of the popup, including its borders.
@@ -148,67 +209,6 @@ fn sign_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
     }
     lines
 }
-
-const FIRST_KEYS: [Action; 13] = [
-    Action::Proceed,
-    Action::PlayPause,
-    Action::NodeDown,
-    Action::KillOrStart,
-    Action::ObserveNode,
-    Action::Acts,
-    Action::Console,
-    Action::Undo,
-    Action::Picture,
-    Action::Lessons,
-    Action::LessonWords,
-    Action::Back,
-    Action::Quit,
-];
-
-#[rustfmt::skip]
-const MASTER_SIGNS: [(&str, Localized); 2] = [
-    ("✓", localized("if it died now, a replica would take over", "现在宕机的话，会有从节点接替")),
-    ("!", localized("its death would lose writes, or stop them", "现在宕机的话，写入会丢失或一直中断")),
-];
-#[rustfmt::skip]
-const LANE_SIGNS: [(&str, Localized); 4] = [
-    ("━ ─", localized("master, replica", "正常的主节点、从节点")),
-    ("·", localized("not running", "没有运行")),
-    ("∘ ↓", localized("loading its data; full sync from its master", "启动并加载数据；接收主节点的全部数据")),
-    ("╌ ≈", localized("paused; busy with a slow command", "被暂停；被一条慢命令占用")),
-];
-#[rustfmt::skip]
-const CLUSTER_SIGNS: [(&str, Localized); 4] = [
-    ("▁ ▆", localized("PFAIL: suspected by few or many nodes", "疑似下线（PFAIL）：被少数、多数节点怀疑")),
-    ("▄", localized("in a node's view: PFAIL in its own opinion", "某个节点的视角：它自己认为疑似下线（PFAIL）")),
-    ("█", localized("FAIL: a majority of masters agreed", "已下线（FAIL）：多数主节点已认定")),
-    ("×", localized("reports cluster_state:fail", "它报告 cluster_state:fail")),
-];
-#[rustfmt::skip]
-const SENTINEL_SIGNS: [(&str, Localized); 4] = [
-    ("┄", localized("sentinel", "哨兵")),
-    ("▁ ▆", localized("SDOWN for few or many sentinels", "主观下线（SDOWN）：少数、多数哨兵这样认为")),
-    ("▄", localized("in a sentinel's view: SDOWN in its own opinion", "某个哨兵的视角：它自己认为主观下线（SDOWN）")),
-    ("█", localized("ODOWN: a quorum of sentinels agreed", "客观下线（ODOWN）：认定的哨兵数达到 quorum")),
-];
-const SLOT_SIGNS: [(&str, Localized); 4] = [
-    (
-        "■ ▤ ▦",
-        localized(
-            "served, by owner; dim without keys, bold with many",
-            "正常服务，按负责节点；暗：没有键，粗：键多",
-        ),
-    ),
-    ("?", localized("the owner is suspected (PFAIL)", "负责节点疑似下线（PFAIL）")),
-    (
-        "×",
-        localized(
-            "the owner is down: FAIL in a node's view, or not responding in the actual state",
-            "负责节点已下线（FAIL）；在实际情况里：它没有回应",
-        ),
-    ),
-    ("·", localized("no owner: not assigned to any node", "没有负责节点：尚未分配")),
-];
 
 /// Formats a key or symbol next to its meaning, wrapped to `width`.
 fn key_entry(m: &Model, key: &str, means: &str, width: usize) -> Vec<Line<'static>> {

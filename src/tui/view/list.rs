@@ -3,7 +3,7 @@
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
-use super::{padded, popup, put, put_line, sanitize, shorten};
+use super::{padded, popup, put, put_line, sanitize, shorten, widgets::from_column};
 use crate::base::tr;
 use crate::scenario::lesson::course::{self, CORE_SIGN};
 use crate::tui::lesson::banner;
@@ -14,6 +14,13 @@ use crate::tui::words::{self, Localized, localized};
 
 /// Minimum screen width for showing the description beside the list.
 pub(in crate::tui) const WIDE: u16 = 110;
+
+/// The header, and an empty row below it.
+pub(in crate::tui) const HEADER_ROWS: u16 = 2;
+/// The columns for the name of a key in the help.
+const KEY_WIDTH: usize = 9;
+/// The borders of the help, and the blanks inside them.
+const HELP_MARGINS: usize = 5;
 
 /// The keys and symbols listed on the help screen, with their descriptions.
 const KEYS: [(&str, Localized); 9] = [
@@ -28,6 +35,20 @@ const KEYS: [(&str, Localized); 9] = [
     ("2/3", localized("right predictions", "预测正确的次数")),
 ];
 
+const SEARCHING: [(&str, Localized); 3] = [
+    ("↑ ↓", words::PICK_CHOOSE),
+    ("enter", words::PICK_PLAY),
+    ("esc", localized(" back to the list", " 回到列表")),
+];
+const CHOOSING: [(&str, Localized); 6] = [
+    ("↑ ↓", words::PICK_CHOOSE),
+    ("enter", words::PICK_PLAY),
+    ("/", localized(" search  ", " 搜索  ")),
+    ("?", localized(" help  ", " 帮助  ")),
+    ("esc", localized(" back  ", " 返回  ")),
+    ("q", words::PICK_QUIT),
+];
+
 pub fn draw(list: &List, frame: &mut Frame<'_>) {
     let theme = list.theme;
     let all = frame.area();
@@ -36,14 +57,10 @@ pub fn draw(list: &List, frame: &mut Frame<'_>) {
     let left = if beside { all.width * 3 / 5 } else { all.width };
     let room = list.visible_rows(all.height);
     let first = list.first_visible(all.height);
-    let rows = Rect { y: all.y + 2, width: left, height: room as u16, ..all }.intersection(all);
-    for (row, (i, line)) in list.rows.iter().enumerate().skip(first).take(room).enumerate() {
-        put_line(
-            frame,
-            rows,
-            row as u16,
-            Line::from(spans(list, *line, i == list.chosen, usize::from(left))),
-        );
+    let rows =
+        Rect { y: all.y + HEADER_ROWS, width: left, height: room as u16, ..all }.intersection(all);
+    for (row, index) in (0..).zip(first..list.rows.len()).take(room) {
+        put_line(frame, rows, row, spans(list, index, usize::from(left)));
     }
     if let Some(entry) = list.entry() {
         if beside {
@@ -58,12 +75,8 @@ pub fn draw(list: &List, frame: &mut Frame<'_>) {
             localized("   No name or title contains this.", "   没有名称或标题包含这段文字。");
         put(frame, rows, 0, none.get(list.lang), theme.style(Ink::Text));
     }
-    put_line(
-        frame,
-        all,
-        all.height.saturating_sub(1),
-        footer(list, list.rows.len().saturating_sub(first + room)),
-    );
+    let below = list.rows.len().saturating_sub(first + room);
+    put_line(frame, all, all.height.saturating_sub(1), footer(list, below));
     if list.shows_help {
         help(list, frame);
     }
@@ -91,15 +104,11 @@ fn header(list: &List, frame: &mut Frame<'_>, all: Rect) {
     let name = " Slotscope ";
     put(frame, all, 0, name, theme.style(Ink::Accent));
     let used = name.len() as u16;
-    put_line(
-        frame,
-        Rect { x: all.x + used, width: all.width.saturating_sub(used), ..all },
-        0,
-        head,
-    );
+    put_line(frame, from_column(all, all.x + used), 0, head);
 }
 
-fn spans(list: &List, row: ListRow, chosen: bool, room: usize) -> Vec<Span<'static>> {
+fn spans(list: &List, index: usize, room: usize) -> Vec<Span<'static>> {
+    let chosen = index == list.chosen;
     let theme = list.theme;
     let sign = theme.span(if chosen { " ▶ " } else { "   " }, Ink::Accent);
     let ink = if chosen { Ink::Strong } else { Ink::Text };
@@ -107,7 +116,7 @@ fn spans(list: &List, row: ListRow, chosen: bool, room: usize) -> Vec<Span<'stat
         let folder = list.entries[first].folder();
         group(folder).map_or(folder.to_string(), |s| s.get(list.lang).to_string())
     };
-    match row {
+    match list.rows[index] {
         ListRow::Head(first) => {
             let mut spans = vec![theme.span(format!(" {}", name_of(first)), Ink::Accent)];
             if list.entries[first].number_in_course().is_some() {
@@ -199,20 +208,6 @@ fn about_beside(list: &List, entry: &Entry, frame: &mut Frame<'_>, area: Rect) {
     }
 }
 
-const SEARCHING: [(&str, Localized); 3] = [
-    ("↑ ↓", words::PICK_CHOOSE),
-    ("enter", words::PICK_PLAY),
-    ("esc", localized(" back to the list", " 回到列表")),
-];
-const CHOOSING: [(&str, Localized); 6] = [
-    ("↑ ↓", words::PICK_CHOOSE),
-    ("enter", words::PICK_PLAY),
-    ("/", localized(" search  ", " 搜索  ")),
-    ("?", localized(" help  ", " 帮助  ")),
-    ("esc", localized(" back  ", " 返回  ")),
-    ("q", words::PICK_QUIT),
-];
-
 fn footer(list: &List, below: usize) -> Line<'static> {
     let theme = list.theme;
     let all = if list.query.is_some() { &SEARCHING[..] } else { &CHOOSING[..] };
@@ -222,12 +217,8 @@ fn footer(list: &List, below: usize) -> Line<'static> {
         spans.push(theme.span(what.get(list.lang), Ink::Text));
     }
     if below > 0 {
-        spans.push(
-            theme.span(
-                tr!(list.lang, "   {below} more below", "   下面还有 {below} 个"),
-                Ink::Accent,
-            ),
-        );
+        let more = tr!(list.lang, "   {below} more below", "   下面还有 {below} 个");
+        spans.push(theme.span(more, Ink::Accent));
     }
     Line::from(spans)
 }
@@ -237,11 +228,12 @@ fn help(list: &List, frame: &mut Frame<'_>) {
     let theme = list.theme;
     let all = frame.area();
     let keys = KEYS.map(|(key, what)| (key, what.get(list.lang)));
-    let wide = keys.iter().map(|(_, what)| width(what)).max().unwrap_or(0) as u16 + 14;
+    let longest = keys.iter().map(|(_, what)| width(what)).max().unwrap_or(0);
+    let wide = (KEY_WIDTH + longest + HELP_MARGINS) as u16;
     let inside = popup(theme, frame, all, (wide, keys.len() as u16 + 2), name);
     for (row, (key, what)) in keys.into_iter().enumerate() {
         let line = vec![
-            theme.span(format!(" {}", padded(key, 9)), Ink::Accent),
+            theme.span(format!(" {}", padded(key, KEY_WIDTH)), Ink::Accent),
             theme.span(what, Ink::Text),
         ];
         put_line(frame, inside, row as u16, line);

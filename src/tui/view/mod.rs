@@ -16,6 +16,7 @@ mod nodes;
 mod overlay;
 mod packets;
 pub(super) mod palette;
+mod phases;
 mod prompt;
 mod sentinels;
 mod slot;
@@ -39,6 +40,9 @@ use crate::base::tr;
 use crate::files::acts;
 use crate::report::wrap::{padded, wrap_words};
 use crate::world::probe::{lanes::MarkKind, view::Observer};
+
+/// A narrower panel stays empty.
+const MIN_PANEL_WIDTH: u16 = 8;
 
 /// Draws the whole screen.
 pub fn view(m: &Model, frame: &mut Frame<'_>) {
@@ -93,9 +97,13 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
     if !m.shows_stage() || !m.has_card_below() || has_prompt || m.note.is_some() {
         footer::draw(m, frame, last_row);
     }
+    popups(m, frame, all, &areas);
+}
+
+fn popups(m: &Model, frame: &mut Frame<'_>, all: Rect, areas: &Areas) {
     match &m.overlay {
         Overlay::Help(skip) => help::draw(m, frame, all, *skip),
-        Overlay::Why => overlay::why(m, frame, &areas),
+        Overlay::Why => overlay::why(m, frame, areas),
         Overlay::Panels => overlay::panels(m, frame, all),
         Overlay::Acts => overlay::acts(m, frame, all),
         Overlay::Steps => overlay::steps(m, frame, all),
@@ -135,20 +143,15 @@ fn draw_lower_half(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
         title(m, frame, areas.log_title, name, &filter, vec![events::count(m)]);
         events::list(m, frame, areas);
         tabs(m, frame, areas, title_row, observer_label(m));
-        for y in panel.y..panel.bottom() {
-            put(
-                frame,
-                Rect { x: panel.x - 1, y, width: 1, height: 1 },
-                0,
-                "│",
-                m.theme.style(Ink::Faint),
-            );
+        let rule = Rect { x: panel.x - 1, width: 1, ..panel };
+        for row in 0..rule.height {
+            put(frame, rule, row, "│", m.theme.style(Ink::Faint));
         }
     } else {
         tabs(m, frame, areas, areas.log_title, observer_label(m));
     }
     events::inspector(m, frame, areas.inspector, m.current());
-    if panel.width < 8 {
+    if panel.width < MIN_PANEL_WIDTH {
         return;
     }
     match m.panel {

@@ -11,30 +11,34 @@ use crate::tui::{model::Model, text::about, theme::Ink};
 use crate::world::probe::view::{NodeView, Observer, Opinion, Process, Role};
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
-    let hidden = m.shot.nodes.len().saturating_sub(usize::from(areas.node_rows.height));
-    let mut right = Vec::new();
-    if !m.shot.observer_runs {
-        right.push(m.theme.span(m.say(words::NOT_RUNNING), Ink::Warn));
-    } else if let Observer::Node(h) = m.observer
-        && m.timeline().world().process(h) == Process::Paused
-    {
-        right.push(m.theme.span(m.say(words::IS_PAUSED), Ink::Paused));
-    } else if hidden > 0 {
-        right.push(
-            m.theme.span(tr!(m.lang, "{hidden} more: ↑ ↓", "还有 {hidden} 个：↑ ↓"), Ink::Faint),
-        );
-    }
+    let right = Vec::from_iter(title_note(m, areas));
     title(m, frame, areas.nodes_title, m.say(words::NODES), &m.observer_text(), right);
     let faint = m.theme.style(Ink::Faint);
     let mut x = areas.table_head.x + 1;
     for &(column, width) in &areas.columns {
-        cell(frame, areas.table_head, x, width, m.say(column.title()), column.is_number(), faint);
+        cell(frame, Rect { x, width, ..areas.table_head }, column, m.say(column.title()), faint);
         x += width + 1;
     }
     let rows = usize::from(areas.node_rows.height);
     for (row, i) in (areas.first_node..m.shot.nodes.len()).take(rows).enumerate() {
         let area = Rect { y: areas.node_rows.y + row as u16, height: 1, ..areas.node_rows };
         node(m, frame, areas, area, i);
+    }
+}
+
+/// Says why the table may be outdated or incomplete.
+fn title_note(m: &Model, areas: &Areas) -> Option<Span<'static>> {
+    let hidden = m.shot.nodes.len().saturating_sub(usize::from(areas.node_rows.height));
+    if !m.shot.observer_runs {
+        Some(m.theme.span(m.say(words::NOT_RUNNING), Ink::Warn))
+    } else if let Observer::Node(host) = m.observer
+        && m.timeline().world().process(host) == Process::Paused
+    {
+        Some(m.theme.span(m.say(words::IS_PAUSED), Ink::Paused))
+    } else if hidden > 0 {
+        Some(m.theme.span(tr!(m.lang, "{hidden} more: ↑ ↓", "还有 {hidden} 个：↑ ↓"), Ink::Faint))
+    } else {
+        None
     }
 }
 
@@ -51,25 +55,17 @@ fn node(m: &Model, frame: &mut Frame<'_>, areas: &Areas, area: Rect, i: usize) {
         if selected && column == Column::Name {
             style = style.add_modifier(Modifier::BOLD | Modifier::UNDERLINED);
         }
-        cell(frame, area, x, width, &text, column.is_number(), style);
+        cell(frame, Rect { x, width, ..area }, column, &text, style);
         x += width + 1;
     }
 }
 
-fn cell(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    x: u16,
-    width: u16,
-    text: &str,
-    right: bool,
-    style: Style,
-) {
-    let text = shorten(text, usize::from(width));
-    let pad =
-        if right { usize::from(width).saturating_sub(Span::raw(text.as_str()).width()) } else { 0 };
-    let at = Rect { x: x + pad as u16, width: width.saturating_sub(pad as u16), ..area };
-    put(frame, at, 0, &text, style);
+/// Writes a cell. Numbers are aligned to the right.
+fn cell(frame: &mut Frame<'_>, area: Rect, column: Column, text: &str, style: Style) {
+    let text = shorten(text, usize::from(area.width));
+    let spare = area.width.saturating_sub(Span::raw(text.as_str()).width() as u16);
+    let indent = if column.is_number() { spare } else { 0 };
+    put(frame, Rect { x: area.x + indent, width: area.width - indent, ..area }, 0, &text, style);
 }
 
 /// Returns the deployment's words for a node that one peer suspects, and one that is agreed to be
@@ -87,7 +83,8 @@ fn content(m: &Model, node: &NodeView, column: Column, i: usize) -> (String, Ink
             let eye = if node.is_observer { "◉" } else { "" };
             (format!("{}{eye}", node.name), if node.slots > 0 { Ink::Node(i) } else { Ink::Text })
         }
-        Column::Says => status(m, node),
+        Column::Says if m.observer == Observer::Truth => actual_status(m, node),
+        Column::Says => believed_status(m, node),
         _ if !known => (String::new(), Ink::Faint),
         Column::Role => match (node.role, &node.master) {
             (Role::Master, _) => (m.say(words::MASTER).to_string(), Ink::Text),
@@ -124,24 +121,24 @@ fn content(m: &Model, node: &NodeView, column: Column, i: usize) -> (String, Ink
     }
 }
 
-/// Returns a node's status as the observer sees it, or its actual status when the true state is
-/// shown.
-fn status(m: &Model, node: &NodeView) -> (String, Ink) {
+fn actual_status(m: &Model, node: &NodeView) -> (String, Ink) {
+    let ink = match node.process {
+        Process::Up if node.state_ok == Some(false) => {
+            return (m.say(words::UP_FAIL).to_string(), Ink::Bad);
+        }
+        Process::Up => Ink::Good,
+        Process::Busy | Process::Starting => Ink::Warn,
+        Process::Paused => Ink::Paused,
+        Process::Stopped | Process::Off => Ink::Bad,
+    };
+    (m.say(words::process(node.process)).to_string(), ink)
+}
+
+/// Returns a node's status as the observer sees it.
+fn believed_status(m: &Model, node: &NodeView) -> (String, Ink) {
     let by = |word: &str| {
         if node.doubts > 0 { format!("{word} {}", node.doubts) } else { word.to_string() }
     };
-    if m.observer == Observer::Truth {
-        let ink = match node.process {
-            Process::Up if node.state_ok == Some(false) => {
-                return (m.say(words::UP_FAIL).to_string(), Ink::Bad);
-            }
-            Process::Up => Ink::Good,
-            Process::Busy | Process::Starting => Ink::Warn,
-            Process::Paused => Ink::Paused,
-            Process::Stopped | Process::Off => Ink::Bad,
-        };
-        return (m.say(words::process(node.process)).to_string(), ink);
-    }
     let (suspected, failed) = verdicts(m);
     match node.opinion {
         Opinion::Failed => (by(failed), Ink::Bad),

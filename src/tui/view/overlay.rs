@@ -12,10 +12,11 @@ use crate::tui::text::{about, seconds};
 use crate::tui::words::{self, localized};
 use crate::tui::{console, layout::Areas, model::Model, panel::Panel, theme::Ink};
 
-/// Returns the width of the glossary's text.
-fn glossary_width(m: &Model) -> usize {
-    usize::from(m.area().width.saturating_sub(6).min(90))
-}
+const MAX_GLOSSARY_WIDTH: u16 = 90;
+const MAX_STEPS_WIDTH: u16 = 100;
+const MAX_CAUSES_WIDTH: u16 = 110;
+const PANELS_WIDTH: u16 = 72;
+const PANEL_NAME_WIDTH: usize = 11;
 
 /// Returns the height of the full glossary, including borders.
 pub fn glossary_height(m: &Model) -> u16 {
@@ -55,15 +56,21 @@ fn glossary_lines(m: &Model) -> Vec<Line<'static>> {
     lines
 }
 
+/// Returns the width of the glossary's text.
+fn glossary_width(m: &Model) -> usize {
+    usize::from(m.area().width.saturating_sub(6).min(MAX_GLOSSARY_WIDTH))
+}
+
 /// Draws the menu of panels: letter, name and description.
 pub fn panels(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let list = Panel::of(m);
-    let inside = popup(m.theme, frame, all, (72, list.len() as u16 + 2), m.say(words::PANELS));
+    let inside =
+        popup(m.theme, frame, all, (PANELS_WIDTH, list.len() as u16 + 2), m.say(words::PANELS));
     for (row, panel) in list.iter().enumerate() {
         let here = if *panel == m.panel { "▶" } else { " " };
         let line = Line::from(vec![
             m.theme.span(format!("{here}{} ", panel.letter()), Ink::Accent),
-            m.theme.span(padded(m.say(panel.title()), 11), Ink::Strong),
+            m.theme.span(padded(m.say(panel.title()), PANEL_NAME_WIDTH), Ink::Strong),
             m.theme.span(m.say(panel.what()), Ink::Text),
         ]);
         put_line(frame, inside, row as u16, line);
@@ -109,7 +116,7 @@ pub fn steps(m: &Model, frame: &mut Frame<'_>, all: Rect) {
         "你在“{branch}”里的操作，写成场景步骤"
     );
     let height = (lines.len().max(1) as u16 + 2).min(all.height);
-    let inside = popup(m.theme, frame, all, (all.width.min(100), height), &name);
+    let inside = popup(m.theme, frame, all, (all.width.min(MAX_STEPS_WIDTH), height), &name);
     if lines.is_empty() {
         let none = m.theme.line(m.say(words::NO_STEPS), Ink::Faint);
         put_line(frame, inside, 0, none);
@@ -125,7 +132,7 @@ pub fn why(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
     let Some(i) = m.current() else { return };
     let top = areas.voice.bottom();
     let area = Rect { y: top, height: areas.inspector.y.saturating_sub(top), ..areas.header };
-    let width = area.width.saturating_sub(4).min(110);
+    let width = area.width.saturating_sub(4).min(MAX_CAUSES_WIDTH);
     let room = usize::from(width).saturating_sub(4);
     let lines = chain_lines(m, i, room);
     let area = Rect { height: area.height.min(lines.len() as u16 + 2), ..area };

@@ -4,7 +4,7 @@
 use ratatui::style::{Modifier, Style};
 use ratatui::{Frame, layout::Rect, text::Span};
 
-use super::put;
+use super::widgets::{from_column, put};
 use crate::base::Id;
 use crate::redis::bus::packet::Kind;
 use crate::trace::{HostId, text::packet_kind};
@@ -112,11 +112,6 @@ fn shown_nodes(m: &Model, all: &[Flight], most: usize) -> Vec<HostId> {
     }
     out.sort();
     out
-}
-
-/// Returns the part of a row from column `x` on.
-fn from_column(row: Rect, x: u16) -> Rect {
-    Rect { x, width: row.right().saturating_sub(x), ..row }
 }
 
 fn draw_names(m: &Model, frame: &mut Frame<'_>, row: Rect, lifelines: &Lifelines) {

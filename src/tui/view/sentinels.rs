@@ -12,9 +12,15 @@ use crate::world::probe::view::Process;
 
 /// Minimum width of a sentinel's box, if there is more than one column of boxes.
 const BOX_WIDTH: u16 = 53;
+const MAX_COLUMNS: u16 = 5;
+/// The columns of a timer's name, and of all its texts. Its bar gets the rest, within limits.
+const TIMER_NAME_WIDTH: usize = 17;
+const TIMER_TEXT_WIDTH: u16 = 40;
+const MIN_BAR: u16 = 6;
+const MAX_BAR: u16 = 24;
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let columns = (area.width / BOX_WIDTH).clamp(1, 5);
+    let columns = (area.width / BOX_WIDTH).clamp(1, MAX_COLUMNS);
     let width = area.width / columns;
     let mut parts: Vec<Vec<Line<'_>>> = vec![Vec::new(); usize::from(columns)];
     for (i, sentinel) in m.details.sentinels.iter().enumerate() {
@@ -107,10 +113,11 @@ fn push_votes(m: &Model, own_name: &str, group: &GroupView, out: &mut Vec<Line<'
 fn push_timers(m: &Model, group: &GroupView, width: u16, out: &mut Vec<Line<'static>>) {
     let theme = m.theme;
     for wait in &group.waits {
-        let cells = width.saturating_sub(40).clamp(6, 24);
+        let cells = width.saturating_sub(TIMER_TEXT_WIDTH).clamp(MIN_BAR, MAX_BAR);
         let ink = if wait.passed >= wait.whole { Ink::Bad } else { Ink::Node(0) };
         let name = m.say(words::sentinel_timer(wait.name));
-        let mut spans = vec![theme.span(format!("  {}", padded(name, 17)), Ink::Faint)];
+        let mut spans =
+            vec![theme.span(format!("  {}", padded(name, TIMER_NAME_WIDTH)), Ink::Faint)];
         spans.extend(bar(m, wait.passed.0, wait.whole.0, cells, ink));
         let part = format!(" {} / {}", about(wait.passed), about(wait.whole));
         spans.push(theme.span(part, Ink::Text));

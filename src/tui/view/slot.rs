@@ -10,20 +10,14 @@ use crate::tui::words::{self, localized};
 use crate::tui::{model::Model, theme::Ink};
 use crate::world::probe::beliefs::SlotBelief;
 
+/// The columns for the slot numbers at both ends of the zoomed row.
+const ZOOM_MARGINS: u16 = 18;
+/// An odd number, so that the selected slot is in the middle.
+const MAX_ZOOM_SLOTS: u16 = 101;
+
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let theme = m.theme;
-    let mut out = Vec::new();
-    let run = m.shot.slots.iter().find(|r| (r.first..=r.last).contains(&m.slot));
-    let owner = run.and_then(|r| r.owner).map_or(m.say(words::NOBODY), |i| &m.shot.nodes[i].name);
-    let range = run
-        .map_or(String::new(), |r| tr!(m.lang, ", part of {}-{}", "，属于 {}-{}", r.first, r.last));
-    out.push(Line::from(vec![
-        theme.span(tr!(m.lang, " Slot {} ", " 槽 {} ", m.slot), Ink::Accent),
-        theme.span(format!(" {}: {owner}{range}", m.observer_text()), Ink::Strong),
-        theme
-            .span(m.say(localized("   s: select a slot or key", "   s：换一个槽或键")), Ink::Faint),
-    ]));
-    out.push(zoom(m, area.width));
+    let mut out = vec![heading(m), zoom(m, area.width)];
     let columns = localized(
         "owner in this node's view, config epoch, number of keys, migration",
         "它认为由谁负责、配置纪元、键的数量、迁移",
@@ -38,6 +32,20 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         }
     }
     lines(m, frame, area, out);
+}
+
+fn heading(m: &Model) -> Line<'static> {
+    let theme = m.theme;
+    let run = m.shot.slots.iter().find(|r| (r.first..=r.last).contains(&m.slot));
+    let owner = run.and_then(|r| r.owner).map_or(m.say(words::NOBODY), |i| &m.shot.nodes[i].name);
+    let range = run
+        .map_or(String::new(), |r| tr!(m.lang, ", part of {}-{}", "，属于 {}-{}", r.first, r.last));
+    Line::from(vec![
+        theme.span(tr!(m.lang, " Slot {} ", " 槽 {} ", m.slot), Ink::Accent),
+        theme.span(format!(" {}: {owner}{range}", m.observer_text()), Ink::Strong),
+        theme
+            .span(m.say(localized("   s: select a slot or key", "   s：换一个槽或键")), Ink::Faint),
+    ])
 }
 
 fn belief_line(m: &Model, belief: &SlotBelief) -> Line<'static> {
@@ -68,7 +76,7 @@ fn belief_line(m: &Model, belief: &SlotBelief) -> Line<'static> {
 
 /// Returns a line with one cell for each slot around the selected one.
 fn zoom(m: &Model, width: u16) -> Line<'static> {
-    let cells = width.saturating_sub(18).min(101);
+    let cells = width.saturating_sub(ZOOM_MARGINS).min(MAX_ZOOM_SLOTS);
     let first = m.slot.saturating_sub(cells / 2).min(SLOTS - cells);
     let mut spans = vec![m.theme.span(format!(" {first:>5} "), Ink::Faint)];
     for slot in first..first + cells {

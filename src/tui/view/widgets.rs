@@ -54,6 +54,11 @@ pub fn bar(m: &Model, part: u64, whole: u64, cells: u16, ink: Ink) -> Vec<Span<'
     ]
 }
 
+/// Returns the part of a row from column `x` on.
+pub fn from_column(row: Rect, x: u16) -> Rect {
+    Rect { x, width: row.right().saturating_sub(x), ..row }
+}
+
 /// Writes text to one row of `area`, truncating it at the edge.
 pub fn put(frame: &mut Frame<'_>, area: Rect, row: u16, text: &str, style: Style) {
     if row < area.height {
