@@ -12,7 +12,7 @@ const SCREENS: &[&str] = &["src/player", "src/tui", "src/web"];
 /// The files whose descriptions of a run appear on the screens.
 const DESCRIPTIONS: &[&str] = &[
     "src/check/expect.rs",
-    "src/check/judge.rs",
+    "src/check/observation.rs",
     "src/explain/sentinel/steps.rs",
     "src/explain/steps.rs",
     "src/trace/phase.rs",
