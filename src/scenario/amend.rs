@@ -2,15 +2,19 @@
 //! fault in the player. Expectations that no longer hold are replaced, and the changes are marked
 //! in the file.
 
-use std::{ops::Range, path::Path};
+mod edit;
+mod step;
+
+use std::path::Path;
 
 use toml::de::{DeTable, DeValue};
 
+use self::edit::{TextEdit, whole_lines};
+use self::step::{amend_step, amendments};
 use super::read::Value;
-use super::{Diagnostics, Directives, diagnostics::line_of, parse_staged, write::expectation};
+use super::{Diagnostics, Directives, diagnostics::line_of, parse_staged};
 use crate::base::{Dur, Lang, Localized};
-use crate::check::invariant::Finding;
-use crate::check::{self, Expect, Expectation};
+use crate::check::{self, invariant::Finding};
 
 /// Stands for the caption in [`Remarks::other_run`].
 const CAPTION: &str = "{0}";
@@ -82,30 +86,7 @@ pub(crate) fn amended_with_mark(
     if findings.iter().any(|finding| !finding.is_ok()) {
         edits.push(amend_breaks(text, tree, &findings, remarks.broken.get(remarks.lang)));
     }
-    let mut out = text.to_string();
-    edits.sort_by_key(|edit| edit.place.start);
-    for TextEdit { place, new } in edits.into_iter().rev() {
-        out.replace_range(place, &new);
-    }
-    Ok(out)
-}
-
-/// Replaces a part of the file.
-struct TextEdit {
-    place: Range<usize>,
-    new: String,
-}
-
-impl TextEdit {
-    /// Turns whole lines of `text` into a comment below a remark.
-    fn comment_out(text: &str, place: Range<usize>, remark: &str) -> TextEdit {
-        let mut new = format!("# {remark}\n");
-        for line in text[place.clone()].lines() {
-            let mark = if line.is_empty() { "#" } else { "# " };
-            new += &format!("{mark}{line}\n");
-        }
-        TextEdit { place, new }
-    }
+    Ok(edit::apply(text, edits))
 }
 
 fn items<'a, 'b>(list: Option<&'a Value<'b>>) -> impl Iterator<Item = &'a Value<'b>> {
@@ -153,171 +134,6 @@ fn mark_text(caption: &Value<'_>, lang: Lang, mark: CaptionMark<'_>, edits: &mut
         }
         _ => {}
     }
-}
-
-/// What becomes of an expectation.
-struct Amendment {
-    key: &'static str,
-    has_failed: bool,
-    /// The original if it passed, or else a passing replacement of the same kind, if one exists.
-    to_write: Option<Expect>,
-}
-
-/// Returns an amendment for each expectation of one line. `untrue` is from [`check::untrue`].
-fn amendments(
-    all: &[Expectation],
-    untrue: &[(usize, Option<Expect>)],
-    line: u32,
-) -> Vec<Amendment> {
-    let mut amendments = Vec::new();
-    for (i, Expectation { expect, .. }) in all.iter().enumerate().filter(|(_, it)| it.line == line)
-    {
-        let (key, _) = expectation(expect);
-        amendments.push(match untrue.iter().find(|(failed, _)| *failed == i) {
-            Some((_, instead)) => Amendment { key, has_failed: true, to_write: instead.clone() },
-            None => Amendment { key, has_failed: false, to_write: Some(expect.clone()) },
-        });
-    }
-    amendments
-}
-
-/// How the `expect` of a step is written.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Syntax {
-    /// `expect.role = ...`
-    DottedKeys,
-    /// `[step.expect]`, with the keys below it.
-    Header,
-    /// `expect = { ... }`, on lines of its own.
-    Braces,
-    /// The same, in a step that is itself in braces.
-    NestedBraces,
-}
-
-impl Syntax {
-    fn of(text: &str, expect: &Value<'_>) -> Syntax {
-        let (before, value) = text.split_at(expect.span().start);
-        let line_start = before.rsplit('\n').next().unwrap_or_default();
-        match value.chars().next() {
-            Some('{') if line_start.trim_start().starts_with("expect") => Syntax::Braces,
-            Some('{') => Syntax::NestedBraces,
-            Some('[') => Syntax::Header,
-            _ => Syntax::DottedKeys,
-        }
-    }
-}
-
-fn amend_step(
-    text: &str,
-    step: &Value<'_>,
-    expect: &Value<'_>,
-    amendments: &[Amendment],
-    remark: &str,
-    edits: &mut Vec<TextEdit>,
-) {
-    let Some(table) = expect.get_ref().as_table() else { return };
-    let syntax = Syntax::of(text, expect);
-    let is_replaced = |key: &str| {
-        syntax == Syntax::Braces || amendments.iter().any(|a| a.key == key && a.has_failed)
-    };
-    let old = match syntax {
-        Syntax::NestedBraces => {
-            // A part of a line cannot be kept as a comment.
-            edits.push(TextEdit { place: expect.span(), new: "{}".into() });
-            return;
-        }
-        Syntax::Braces => vec![whole_lines(text, &expect.span())],
-        Syntax::DottedKeys | Syntax::Header => {
-            let gone = table.iter().filter(|(key, _)| is_replaced(key.get_ref()));
-            merged(gone.flat_map(|(key, value)| lines_of_entry(text, key.span(), value)).collect())
-        }
-    };
-    let new = replacement_lines(table, amendments, is_replaced, syntax);
-    let is_emptied = new.is_empty() && table.iter().all(|(key, _)| is_replaced(key.get_ref()));
-    if is_emptied && has_only_expectations(step) {
-        edits.push(TextEdit::comment_out(text, lines_of_step(text, step, &old), remark));
-        return;
-    }
-    edits.extend(old.into_iter().map(|place| TextEdit::comment_out(text, place, remark)));
-    if let Some(last) = edits.last_mut() {
-        last.new += &new;
-    }
-}
-
-/// Returns the lines that follow the replaced keys of an `expect` table.
-fn replacement_lines(
-    table: &DeTable<'_>,
-    amendments: &[Amendment],
-    is_replaced: impl Fn(&str) -> bool,
-    syntax: Syntax,
-) -> String {
-    let mut entries = Vec::new();
-    for amendment in amendments.iter().filter(|amendment| is_replaced(amendment.key)) {
-        let Some(instead) = &amendment.to_write else { continue };
-        let (key, value) = expectation(instead);
-        if is_replaced(key) || !table.contains_key(key) {
-            add_expectation(&mut entries, key, value);
-        }
-    }
-    let prefix = if syntax == Syntax::Header { "" } else { "expect." };
-    entries.iter().map(|(key, value)| format!("{prefix}{key} = {value}\n")).collect()
-}
-
-fn has_only_expectations(step: &Value<'_>) -> bool {
-    let mut entries = step.get_ref().as_table().into_iter().flatten();
-    entries.all(|(key, _)| matches!(&**key.get_ref(), "at" | "expect"))
-}
-
-/// Returns the lines of a step that consists of its time and these lines of expectations.
-fn lines_of_step(text: &str, step: &Value<'_>, expectations: &[Range<usize>]) -> Range<usize> {
-    let time = step.get_ref().get("at").map(|at| whole_lines(text, &at.span()));
-    let end = expectations.iter().chain(&time).map(|lines| lines.end).max();
-    whole_lines(text, &step.span()).start..end.unwrap_or(0)
-}
-
-/// Merges adjacent lines, so that they are commented out together under one remark.
-fn merged(mut places: Vec<Range<usize>>) -> Vec<Range<usize>> {
-    places.sort_by_key(|place| place.start);
-    let mut merged: Vec<Range<usize>> = Vec::new();
-    for place in places {
-        match merged.last_mut() {
-            Some(last) if place.start <= last.end => last.end = last.end.max(place.end),
-            _ => merged.push(place),
-        }
-    }
-    merged
-}
-
-/// Adds an expectation. If `key` already holds a table of nodes, the new node is merged into it.
-/// Any other existing value wins.
-fn add_expectation(all: &mut Vec<(&'static str, String)>, key: &'static str, value: String) {
-    let Some((_, before)) = all.iter_mut().find(|(k, _)| *k == key) else {
-        all.push((key, value));
-        return;
-    };
-    let inside = |table: &str| Some(table.strip_prefix("{ ")?.strip_suffix(" }")?.to_string());
-    if let (Some(a), Some(b)) = (inside(before), inside(&value))
-        && let Some((name, _)) = b.split_once(" = ")
-        && !format!(", {a}").contains(&format!(", {name} = "))
-    {
-        *before = format!("{{ {a}, {b} }}");
-    }
-}
-
-/// Returns the lines that a key and its value occupy. With dotted keys, a table's lines need not be
-/// contiguous.
-fn lines_of_entry(text: &str, key: Range<usize>, value: &Value<'_>) -> Vec<Range<usize>> {
-    match value.get_ref().as_table() {
-        Some(table) if !text[value.span().start..].starts_with('{') => {
-            table.iter().flat_map(|(key, value)| lines_of_entry(text, key.span(), value)).collect()
-        }
-        _ => vec![whole_lines(text, &(key.start..value.span().end))],
-    }
-}
-
-fn whole_lines(text: &str, place: &Range<usize>) -> Range<usize> {
-    let begin = text[..place.start].rfind('\n').map_or(0, |i| i + 1);
-    begin..text[place.end..].find('\n').map_or(text.len(), |i| place.end + i + 1)
 }
 
 #[cfg(test)]
