@@ -45,6 +45,7 @@ mod deprecated;
 mod earlier_rules;
 pub mod experiment;
 mod formed;
+mod grid;
 pub(crate) mod journal;
 mod lock;
 #[doc(hidden)]

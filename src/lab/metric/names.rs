@@ -46,7 +46,10 @@ impl Metric {
 ///
 /// # Errors
 /// If none can. The message suggests a name, or lists the valid ones.
-pub(crate) fn check(metric: &Metric, scenarios: &[Scenario]) -> Result<(), Error> {
+pub(crate) fn check<'a>(
+    metric: &Metric,
+    scenarios: impl IntoIterator<Item = &'a Scenario>,
+) -> Result<(), Error> {
     if metric.allowed_downtime().is_some() {
         return Ok(());
     }

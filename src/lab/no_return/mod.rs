@@ -11,7 +11,7 @@ mod ending;
 mod events;
 mod search;
 
-use std::{collections::BTreeMap, slice};
+use std::collections::BTreeMap;
 
 use serde::Serialize;
 
@@ -187,7 +187,7 @@ pub(crate) fn examine_runs_of_length(
     go: &(dyn Fn(u64) -> bool + Sync),
 ) -> Result<Option<Examined>, Error> {
     if let Ending::Metric { name, .. } | Ending::Never { name } = &question.ending {
-        metric::check(&Metric::parse(name), slice::from_ref(question.scenario))?;
+        metric::check(&Metric::parse(name), [question.scenario])?;
     }
     let script = &question.scenario.script;
     let formed = Run::new(&question.scenario.plan, question.seed, question.scenario.explained_at());
