@@ -3,6 +3,7 @@
 //! The contents of redis.conf files are written as `config`.
 
 mod clients;
+mod compare;
 mod deploy;
 mod expect;
 mod steps;
@@ -14,10 +15,10 @@ pub(super) use expect::expectation;
 pub(crate) use steps::step_text;
 pub use steps::{action_text, command_line};
 
+use self::compare::first_difference;
 use super::{Directives, Scenario, lower::EPOCH_US, parse_staged};
 use crate::base::{Dur, Lang, tr};
-use crate::check::Script;
-use crate::world::plan::{NodeSpec, Plan};
+use crate::world::plan::Plan;
 
 /// Serialises a scenario to TOML. For a lesson, only the title and explanations are written, not
 /// its other text.
@@ -27,21 +28,7 @@ use crate::world::plan::{NodeSpec, Plan};
 /// recorded session.
 pub fn write(scenario: &Scenario) -> Result<String, String> {
     let mut out = String::new();
-    put(&mut out, "title", translatable(&scenario.plan, &scenario.title));
-    put_if(&mut out, !scenario.teaches.is_empty(), "teaches", list(&scenario.teaches));
-    put(&mut out, "seed", scenario.seed);
-    put_some(&mut out, "model", scenario.model);
-    put(&mut out, "end", time(scenario.script.end));
-    let breaks: Vec<String> = scenario.script.breaks.iter().map(|i| i.name.to_string()).collect();
-    put_if(&mut out, !breaks.is_empty(), "breaks", list(&breaks));
-    put_if(
-        &mut out,
-        scenario.plan.epoch_us != EPOCH_US,
-        "unix-time",
-        scenario.plan.epoch_us / 1_000_000,
-    );
-    put_if(&mut out, !scenario.plan.host.machine.shortcuts, "shortcuts", false);
-    put_if(&mut out, scenario.plan.forms_like_real_programs(), "begin-like-real", true);
+    write_top_level_keys(&mut out, scenario);
     deploy::write(&mut out, &scenario.plan)?;
     for client in &scenario.plan.clients {
         clients::write(&mut out, &scenario.plan, client)?;
@@ -70,87 +57,18 @@ pub(crate) fn have_same_plan(a: &Scenario, b: &Scenario) -> bool {
     first_difference(a, &Scenario { plan: b.plan.clone(), ..a.clone() }).is_none()
 }
 
-/// Describes the first difference between two scenarios. The patterns are exhaustive, so a new
-/// field causes a compile error until it is compared here.
-fn first_difference(a: &Scenario, b: &Scenario) -> Option<String> {
-    let Scenario {
-        name: _,
-        title,
-        teaches,
-        seed,
-        model,
-        plan,
-        script: Script { expectations: _, end, breaks },
-        questions,
-        notes: _,
-        oracle,
-        lesson: _, // the texts of a lesson are not written
-    } = a;
-    let Plan {
-        title: _,
-        translations: _,
-        nodes,
-        clients,
-        formation,
-        formations,
-        network,
-        host,
-        steps: _,
-        epoch_us,
-    } = &**plan;
-    let other = &b.plan;
-    let differing = nodes.iter().zip(&other.nodes).find_map(|(x, y)| first_node_difference(x, y));
-    let shown = |x: &dyn std::fmt::Debug| format!("{x:?}");
-    let steps = |p: &Plan| {
-        p.decoded_steps().map(|it| shown(&(it.step, it.trigger, it.routine))).collect::<Vec<_>>()
-    };
-    let parts = [
-        ("the number of nodes", nodes.len() == other.nodes.len()),
-        ("a client", shown(clients) == shown(&other.clients)),
-        ("the formation", *formation == other.formation && *formations == other.formations),
-        ("the network", shown(network) == shown(&other.network)),
-        ("the machine", shown(host) == shown(&other.host)),
-        ("a step", steps(plan) == steps(other)),
-        ("the wall clock", epoch_us / 1_000_000 == other.epoch_us / 1_000_000),
-        ("the title", *title == b.title),
-        ("the text of `teaches`", *teaches == b.teaches),
-        ("the seed", *seed == b.seed),
-        ("the model", *model == b.model),
-        ("the end", *end == b.script.end),
-        ("an invariant", shown(breaks) == shown(&b.script.breaks)),
-        ("a question", *questions == b.questions),
-        ("an expectation", expect::expectations(a) == expect::expectations(b)),
-        ("the recording", *oracle == b.oracle),
-    ];
-    differing.or_else(|| parts.iter().find(|(_, same)| !same).map(|(part, _)| part.to_string()))
-}
-
-/// Describes the first difference between two nodes, such as `the address of n1`.
-fn first_node_difference(a: &NodeSpec, b: &NodeSpec) -> Option<String> {
-    let NodeSpec {
-        name,
-        ip,
-        conf: _,
-        sentinel,
-        place,
-        start,
-        disk: _,
-        clock,
-        access: _,
-        names: _,
-        rules,
-    } = a;
-    let parts = [
-        ("name", *name == b.name),
-        ("address", *ip == b.ip),
-        ("place", *place == b.place),
-        ("start", *start == b.start),
-        ("clock", *clock == b.clock),
-        ("sentinel.conf", *sentinel == b.sentinel),
-        ("redis.conf", deploy::same_conf(a, b)),
-        ("version", *rules == b.rules),
-    ];
-    parts.iter().find(|(_, same)| !same).map(|(part, _)| format!("the {part} of {name}"))
+fn write_top_level_keys(out: &mut String, scenario: &Scenario) {
+    let plan = &scenario.plan;
+    put(out, "title", translatable(plan, &scenario.title));
+    put_if(out, !scenario.teaches.is_empty(), "teaches", list(&scenario.teaches));
+    put(out, "seed", scenario.seed);
+    put_some(out, "model", scenario.model);
+    put(out, "end", time(scenario.script.end));
+    let breaks: Vec<String> = scenario.script.breaks.iter().map(|i| i.name.to_string()).collect();
+    put_if(out, !breaks.is_empty(), "breaks", list(&breaks));
+    put_if(out, plan.epoch_us != EPOCH_US, "unix-time", plan.epoch_us / 1_000_000);
+    put_if(out, !plan.host.machine.shortcuts, "shortcuts", false);
+    put_if(out, plan.forms_like_real_programs(), "begin-like-real", true);
 }
 
 // ---- TOML formatting ----
