@@ -1,9 +1,9 @@
 //! Reports of an experiment as text, HTML, JSON and CSV. All numbers come from
 //! [`stats`](super::stats).
 //!
-//! For people, `study` names the variants and metrics, and `scorecard` judges them. `takeaway`
-//! chooses what to say, and `conclusion` puts that into words. `sheets` and `plots` make the tables
-//! and charts that `terminal` and `html` put together.
+//! For people, `study` groups the trials by variant, `labels` names the variants and metrics, and
+//! `scorecard` judges them. `takeaway` chooses what to say, and `conclusion` puts that into words.
+//! `sheets` and `plots` make the tables and charts that `terminal` and `html` put together.
 
 mod availability;
 pub(crate) mod chart;
@@ -18,6 +18,7 @@ mod format;
 #[doc(hidden)]
 pub mod html;
 pub(crate) mod json;
+mod labels;
 mod numeric;
 pub(crate) mod odds;
 mod phrases;
