@@ -28,6 +28,7 @@ mod sentinel;
 mod size;
 mod staging;
 mod steps;
+mod texts;
 mod unsupported;
 
 use std::ops::Range;

@@ -59,19 +59,7 @@ impl Lower {
         self.check_count(place.clone(), "fix", table.fix.len(), 2..=4);
         let mut before = self.code(&table.code, &place, "code")?;
         let wrong = self.code(&table.wrong, &place, "wrong")?;
-        let found = occurrences(&wrong, &before);
-        let [first] = found[..] else {
-            let message = tr!(
-                "these lines occur {} times in `code`",
-                "这几行在 `code` 中出现了 {} 次",
-                found.len()
-            );
-            let help = tr!(
-                "copy whole lines that occur once in `code`",
-                "请完整地抄写在 `code` 中只出现一次的行"
-            );
-            return self.reject(super::span(&table.wrong)?, message, help);
-        };
+        let first = self.only_occurrence(&wrong, &before, super::span(&table.wrong)?)?;
         let after = before.split_off(first + wrong.len());
         let wrong = before.split_off(first);
         let mut variants = vec![self.variant(wrong.clone(), &table.does, &setup, place)];
@@ -83,6 +71,29 @@ impl Lower {
         }
         let ScriptSetup { at, end, .. } = setup;
         Some(Bug { section, text, because, pointers, at, end, goals, before, after, variants })
+    }
+
+    /// Returns the index at which `code` has these lines, which must occur exactly once.
+    fn only_occurrence(
+        &mut self,
+        lines: &[String],
+        code: &[String],
+        place: Range<usize>,
+    ) -> Option<usize> {
+        let found = occurrences(lines, code);
+        let [first] = found[..] else {
+            let message = tr!(
+                "these lines occur {} times in `code`",
+                "这几行在 `code` 中出现了 {} 次",
+                found.len()
+            );
+            let help = tr!(
+                "copy whole lines that occur once in `code`",
+                "请完整地抄写在 `code` 中只出现一次的行"
+            );
+            return self.reject(place, message, help);
+        };
+        Some(first)
     }
 
     /// Splits code into lines, of which there is at least one.

@@ -156,6 +156,8 @@ impl Lower {
         Form::NodesConf
     }
 
+    /// Creates the nodes `n1`, `n2` and so on. `confs` has the files of `conf-files`, with `None`
+    /// for each one that has errors.
     pub(super) fn make_nodes(
         &mut self,
         cluster: &schema::Cluster,
@@ -170,17 +172,14 @@ impl Lower {
         let together = matches!(cluster.start, Some(StartWord::Together));
         for i in 0..total {
             let name = format!("n{}", i + 1);
-            let mut config = NodeConfig::default();
-            match &confs {
-                Some(files) => match in_turn(files, i).flatten() {
-                    Some(read) => config = read,
-                    None => self.gaps.unreadable_nodes.push(name.clone()),
-                },
-                None => config.conf.cluster_enabled = !self.is_standalone,
-            }
+            let mut config = match &confs {
+                Some(files) => self.config_from_file(&name, in_turn(files, i).flatten()),
+                None => self.config_without_file(),
+            };
             if let Some(base) = base_port {
-                config.conf.port = (base + i as i64).clamp(0, 65_535) as u16;
+                config.conf.port = (base + i as i64).clamp(0, u16::MAX.into()) as u16;
             }
+            // All nodes share these settings, so their errors are reported only once.
             if i == 0 {
                 self.apply_settings(&mut config, &cluster.config);
             } else {
@@ -188,17 +187,27 @@ impl Lower {
             }
             self.nodes.push(NodeSpec {
                 ip: ips.get(i).copied().unwrap_or(Address::LOCALHOST).into(),
-                place: Place {
-                    host: in_turn(&cluster.hosts, i),
-                    rack: in_turn(&cluster.racks, i),
-                    zone: in_turn(&cluster.zones, i),
-                },
+                place: place_of_node(cluster, i),
                 start: if together { Start::At(Dur::ZERO) } else { Start::Random(START_WINDOW) },
                 access: config.access,
                 rules: rules.clone(),
                 ..NodeSpec::new(name, config.conf)
             });
         }
+    }
+
+    /// A node whose file has errors gets the defaults, and is left out of later checks.
+    fn config_from_file(&mut self, node: &str, file: Option<NodeConfig>) -> NodeConfig {
+        if file.is_none() {
+            self.gaps.unreadable_nodes.push(node.into());
+        }
+        file.unwrap_or_default()
+    }
+
+    fn config_without_file(&self) -> NodeConfig {
+        let mut config = NodeConfig::default();
+        config.conf.cluster_enabled = !self.is_standalone;
+        config
     }
 
     /// Returns the first of `total` ports in a row, or `None` if the nodes' files set the ports.
@@ -230,20 +239,7 @@ impl Lower {
         let Some(ips) = ips else { return vec![Address::LOCALHOST; total] };
         let Words(list) = ips.get_ref();
         if let [one] = list.as_slice() {
-            let text = one.get_ref();
-            if let Some(prefix) = text.strip_suffix('N').filter(|p| p.ends_with(['.', ':'])) {
-                let start = format!("{prefix}0");
-                let Some(first) = self.ip(&Spanned::new(one.span(), start)) else {
-                    return Vec::new();
-                };
-                // Use only hosts .1 to .250 in each /24, to avoid .0 and .255. IPv6 addresses are
-                // assigned consecutively.
-                let nth = |i: usize| {
-                    if text.contains(':') { i + 1 } else { 256 * (i / 250) + i % 250 + 1 }
-                };
-                return (0..total).map(|i| first.after(nth(i) as u32)).collect();
-            }
-            return self.ip(one).map_or(Vec::new(), |ip| vec![ip; total]);
+            return self.expand_ip(one, total).unwrap_or_default();
         }
         if list.len() != total {
             let message = tr!(
@@ -263,6 +259,24 @@ impl Lower {
             );
         }
         list.iter().filter_map(|ip| self.ip(ip)).collect()
+    }
+
+    /// Expands a pattern to `total` addresses, or repeats a single address.
+    fn expand_ip(&mut self, word: &Spanned<String>, total: usize) -> Option<Vec<Address>> {
+        /// IPv4 patterns use only .1 to .250 of each /24, which avoids .0 and .255.
+        const HOSTS_PER_SUBNET: usize = 250;
+        const SUBNET_SIZE: usize = 256;
+
+        let text = word.get_ref();
+        let Some(prefix) = text.strip_suffix('N').filter(|p| p.ends_with(['.', ':'])) else {
+            return Some(vec![self.ip(word)?; total]);
+        };
+        let base = self.ip(&Spanned::new(word.span(), format!("{prefix}0")))?;
+        let is_ipv6 = text.contains(':');
+        let offset = |i: usize| {
+            if is_ipv6 { i } else { SUBNET_SIZE * (i / HOSTS_PER_SUBNET) + i % HOSTS_PER_SUBNET }
+        };
+        Some((0..total).map(|i| base.after(offset(i) as u32 + 1)).collect())
     }
 
     pub(super) fn ip(&mut self, text: &Spanned<String>) -> Option<Address> {
@@ -370,6 +384,14 @@ fn place_of_masters(cluster: &schema::Cluster) -> Range<usize> {
 /// Returns the entry for the node with this index, when nodes take the entries in turn.
 pub(super) fn in_turn<T: Clone>(list: &[T], index: usize) -> Option<T> {
     list.get(index % list.len().max(1)).cloned()
+}
+
+fn place_of_node(cluster: &schema::Cluster, index: usize) -> Place {
+    Place {
+        host: in_turn(&cluster.hosts, index),
+        rack: in_turn(&cluster.racks, index),
+        zone: in_turn(&cluster.zones, index),
+    }
 }
 
 /// A port on which a node listens.

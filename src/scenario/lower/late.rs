@@ -31,7 +31,7 @@ impl Lower {
                 continue;
             }
             let index = self.extra_node(name);
-            self.copy_kind(index, is_sentinel(table));
+            self.copy_kind(index, table);
             self.change_node(index, node);
             self.check_late_node(index, table);
         }
@@ -42,9 +42,9 @@ impl Lower {
 
     /// Makes a new node a sentinel like the first one, or a server without a master. It gets the
     /// port after those of its kind.
-    fn copy_kind(&mut self, index: usize, is_sentinel: bool) {
+    fn copy_kind(&mut self, index: usize, table: &Spanned<schema::Node>) {
         let (others, new) = self.nodes.split_at_mut(index);
-        let is_sentinel = is_sentinel && others.iter().any(|other| other.sentinel.is_some());
+        let is_sentinel = is_sentinel(table) && others.iter().any(|other| other.sentinel.is_some());
         let peers = || others.iter().filter(|other| other.sentinel.is_some() == is_sentinel);
         let (Some(first), [new]) = (peers().next(), new) else { return };
         let NodeSpec { conf, sentinel, access, rules, .. } = first.clone();

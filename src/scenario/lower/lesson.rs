@@ -7,7 +7,7 @@ use serde_spanned::Spanned;
 use super::super::lesson::staging::{QuestionPointers, implied_pointers};
 use super::super::lesson::{
     Answer, Choice, Exercise, Lesson, Measure, Note, Picture, Prediction, Say, Shown, Text,
-    TimeUnit, panel::Panel, shown, text::unfold,
+    TimeUnit, panel::Panel, shown,
 };
 use super::super::schema;
 use super::Lower;
@@ -150,7 +150,12 @@ impl Lower {
         let answered =
             if table.shows.0.is_empty() { asked.clone() } else { self.pointers(&table.shows) };
         self.staging.questions.push(QuestionPointers { asked, answered });
-        let answer = match (&table.number, table.choices.len()) {
+        let answer = self.answer(table, place)?;
+        Some(Prediction { at, until, question, answer, because })
+    }
+
+    fn answer(&mut self, table: &schema::Predict, place: Range<usize>) -> Option<Answer> {
+        Some(match (&table.number, table.choices.len()) {
             (Some(measure), 0) => {
                 let near = self.number(&table.near, 0..=1_000_000, "near");
                 Answer::Number { measure: self.measure(measure)?, near: near.unwrap_or(0) as u64 }
@@ -168,8 +173,7 @@ impl Lower {
                 );
                 return None;
             }
-        };
-        Some(Prediction { at, until, question, answer, because })
+        })
     }
 
     fn choice(&mut self, spanned: &Spanned<schema::Choice>) -> Choice {
@@ -296,74 +300,5 @@ impl Lower {
     ) -> Dur {
         let time = self.require(time, place.clone(), &format!("{key} = \"10s\""));
         time.map_or(Dur::ZERO, |time| time.get_ref().0)
-    }
-
-    /// Converts a user-visible string. If it is given in several languages, returns the English
-    /// text and stores the translation.
-    pub(super) fn translatable(
-        &mut self,
-        given: &Spanned<schema::Translatable>,
-        what: &str,
-    ) -> String {
-        match given.get_ref() {
-            schema::Translatable::Each(each) => {
-                let text = self.text(Some(each), &given.span(), what);
-                self.with_translation(&text)
-            }
-            schema::Translatable::One(one) => {
-                if one.trim().is_empty() {
-                    self.report(given.span(), tr!("`{what}` is empty", "`{what}` 是空的"), "");
-                }
-                one.trim().to_string()
-            }
-        }
-    }
-
-    /// Returns the English text for the plan, and stores its translation.
-    pub(super) fn with_translation(&mut self, text: &Text) -> String {
-        self.translations.push([text.en.clone(), text.zh.clone()]);
-        text.en.clone()
-    }
-
-    pub(super) fn optional_text(
-        &mut self,
-        text: &Option<Spanned<schema::Text>>,
-        what: &str,
-    ) -> Option<Text> {
-        text.as_ref().map(|text| self.text(Some(text), &text.span(), what))
-    }
-
-    /// Converts a string that must exist in every language.
-    pub(super) fn text(
-        &mut self,
-        text: Option<&Spanned<schema::Text>>,
-        place: &Range<usize>,
-        what: &str,
-    ) -> Text {
-        let Some(table) = text else {
-            self.report_missing_key(
-                place.clone(),
-                &format!("{what} = {{ en = \"...\", zh = \"...\" }}"),
-            );
-            return Text::default();
-        };
-        let mut in_language = |text: &Option<String>, lang: &str| {
-            let text = text.as_deref().map(unfold).unwrap_or_default();
-            if text.is_empty() {
-                self.report_missing(
-                    table.span(),
-                    tr!("`{what}` has no `{lang}`", "`{what}` 缺少 `{lang}`"),
-                    tr!(
-                        "write the text in both languages, `en` and `zh`",
-                        "每段文字都要有 `en` 和 `zh` 两种语言"
-                    ),
-                );
-            }
-            text
-        };
-        Text {
-            en: in_language(&table.get_ref().en, "en"),
-            zh: in_language(&table.get_ref().zh, "zh"),
-        }
     }
 }

@@ -16,6 +16,8 @@ use crate::redis::access::Access;
 use crate::scenario::schema;
 use crate::world::plan::{NodeSpec, Place};
 
+const MAX_DRIFT_PPM: i64 = 100_000;
+
 impl Lower {
     pub(super) fn apply_overrides(&mut self, overrides: &[Spanned<schema::Node>]) {
         let mut seen: Vec<String> = Vec::new();
@@ -25,32 +27,28 @@ impl Lower {
                 continue;
             };
             self.check_unique_table(name, &mut seen);
-            let index = match self.nodes.iter().position(|n| n.name == *name.get_ref()) {
-                Some(_) if node.extra => {
-                    let message = tr!(
-                        "there already is a node `{}`",
-                        "已经有名为 `{}` 的节点",
-                        name.get_ref()
-                    );
-                    self.report(
-                        name.span(),
-                        message,
-                        tr!(
-                            "give the extra node a new name, or remove `extra`",
-                            "请给额外的节点另起名字，或删除 `extra`"
-                        ),
-                    );
-                    continue;
+            match self.nodes.iter().position(|n| n.name == *name.get_ref()) {
+                Some(_) if node.extra => self.report_taken_extra_name(name),
+                Some(index) => self.change_node(index, node),
+                None if node.extra => {
+                    let index = self.extra_node(name);
+                    self.change_node(index, node);
                 }
-                Some(i) => i,
-                None if node.extra => self.extra_node(name),
-                None => {
-                    self.report_unknown_table(name);
-                    continue;
-                }
-            };
-            self.change_node(index, node);
+                None => self.report_unknown_table(name),
+            }
         }
+    }
+
+    fn report_taken_extra_name(&mut self, name: &Spanned<String>) {
+        let message = tr!("there already is a node `{}`", "已经有名为 `{}` 的节点", name.get_ref());
+        self.report(
+            name.span(),
+            message,
+            tr!(
+                "give the extra node a new name, or remove `extra`",
+                "请给额外的节点另起名字，或删除 `extra`"
+            ),
+        );
     }
 
     fn report_unknown_table(&mut self, name: &Spanned<String>) {
@@ -135,6 +133,19 @@ impl Lower {
     }
 
     pub(super) fn change_node(&mut self, index: usize, node: &schema::Node) {
+        self.check_role_key(node);
+        self.change_config(index, node);
+        if let Some(ip) = node.ip.as_ref().and_then(|ip| self.ip(ip)) {
+            self.nodes[index].ip = ip.into();
+        }
+        let inherited = self.nodes[index].rules.clone();
+        self.nodes[index].rules = self.server_rules(&inherited, node.version.as_ref(), &node.rules);
+        self.change_clock(index, node);
+        change_place(&mut self.nodes[index].place, node);
+    }
+
+    /// Reports `slots` and `replica-of` outside a cluster.
+    fn check_role_key(&mut self, node: &schema::Node) {
         if let Some((key, place)) = role_key(node)
             && self.is_standalone
         {
@@ -144,6 +155,9 @@ impl Lower {
             );
             self.report(place, tr!("`{key}` needs [cluster]", "`{key}` 只能用于 [cluster]"), help);
         }
+    }
+
+    fn change_config(&mut self, index: usize, node: &schema::Node) {
         for line in &node.conf_lines {
             self.apply_sentinel_line(index, line);
         }
@@ -154,30 +168,25 @@ impl Lower {
             &node.config,
             node.name.as_ref().map(|name| name.get_ref().as_str()),
         );
-        let ip = node.ip.as_ref().and_then(|ip| self.ip(ip));
-        let rules = self.nodes[index].rules.clone();
-        let rules = self.server_rules(&rules, node.version.as_ref(), &node.rules);
-
-        let drift = node
-            .clock
-            .as_ref()
-            .and_then(|c| self.number(&c.drift_ppm, -100_000..=100_000, "drift-ppm"));
         let spec = &mut self.nodes[index];
         spec.conf = Arc::new(config.conf);
-        spec.rules = rules;
         spec.access = config.access;
-        if let Some(ip) = ip {
-            spec.ip = ip.into();
-        }
-        let Place { host, rack, zone } = &mut spec.place;
-        for (mine, given) in [(host, &node.host), (rack, &node.rack), (zone, &node.zone)] {
-            if given.is_some() {
-                mine.clone_from(given);
-            }
-        }
-        if let Some(clock) = &node.clock {
-            spec.clock.offset_us = clock.offset.map_or(0, |o| o.0);
-            spec.clock.drift_ppm = drift.unwrap_or(0) as i32;
+    }
+
+    fn change_clock(&mut self, index: usize, node: &schema::Node) {
+        let Some(given) = &node.clock else { return };
+        let drift = self.number(&given.drift_ppm, -MAX_DRIFT_PPM..=MAX_DRIFT_PPM, "drift-ppm");
+        let clock = &mut self.nodes[index].clock;
+        clock.offset_us = given.offset.map_or(0, |offset| offset.0);
+        clock.drift_ppm = drift.unwrap_or(0) as i32;
+    }
+}
+
+fn change_place(place: &mut Place, node: &schema::Node) {
+    let Place { host, rack, zone } = place;
+    for (current, given) in [(host, &node.host), (rack, &node.rack), (zone, &node.zone)] {
+        if given.is_some() {
+            current.clone_from(given);
         }
     }
 }

@@ -25,15 +25,30 @@ impl Lower {
         if let (Some(_), Some(port)) = (&confs, &table.base_port) {
             self.report_conflict(port.span(), "base-port", "conf-files");
         }
+        let total = self.server_count(table, confs.as_ref().map(Vec::len));
+        let by_files = confs.is_some();
+        self.make_nodes(&nodes, confs, total.min(MAX_NODES));
+        let follow = table.form != Some(Follow::None);
+        if follow && !by_files {
+            self.assign_masters(table);
+        }
+        self.apply_overrides(overrides);
+        self.resolve_masters(overrides);
+        self.check_nodes(&nodes);
+        if follow { Formation::Replicas } else { Formation::None }
+    }
+
+    /// Returns the number of servers, and checks it against the number of `conf-files`.
+    fn server_count(&mut self, table: &schema::Replication, file_count: Option<usize>) -> usize {
         let replicas = self.number(&table.replicas, 0..=MAX_NODES as i64 - 1, "replicas");
-        let total = match (&confs, replicas) {
-            (Some(files), None) => files.len(),
+        let total = match (file_count, replicas) {
+            (Some(files), None) => files,
             (_, replicas) => replicas.unwrap_or(1) as usize + 1,
         };
-        if let (Some(files), Some(list)) = (&confs, &table.conf_files)
-            && files.len() != total
+        if let (Some(files), Some(list)) = (file_count, &table.conf_files)
+            && files != total
         {
-            let message = file_count_mismatch(files.len(), total);
+            let message = file_count_mismatch(files, total);
             self.report(
                 list.span(),
                 message,
@@ -43,21 +58,16 @@ impl Lower {
                 ),
             );
         }
-        let by_files = confs.is_some();
-        self.make_nodes(&nodes, confs, total.min(MAX_NODES));
-        let deployed = self.nodes.len();
-        let follow = table.form != Some(Follow::None);
-        if follow && !by_files {
-            for i in 1..deployed {
-                let master = &self.nodes[if table.chain { i - 1 } else { 0 }];
-                let of = ReplicaOf { host: master.address().to_string(), port: master.conf.port };
-                Arc::make_mut(&mut self.nodes[i].conf).replicaof = Some(of);
-            }
+        total
+    }
+
+    /// Makes each replica follow the first node or, in a chain, the node before it.
+    fn assign_masters(&mut self, table: &schema::Replication) {
+        for i in 1..self.nodes.len() {
+            let master = &self.nodes[if table.chain { i - 1 } else { 0 }];
+            let of = ReplicaOf { host: master.address().to_string(), port: master.conf.port };
+            Arc::make_mut(&mut self.nodes[i].conf).replicaof = Some(of);
         }
-        self.apply_overrides(overrides);
-        self.resolve_masters(overrides);
-        self.check_nodes(&nodes);
-        if follow { Formation::Replicas } else { Formation::None }
     }
 
     /// Replaces node names in `replicaof` with addresses. Host names are left for the servers to

@@ -16,6 +16,18 @@ use crate::world::steps::StepKind;
 /// Maximum number of workers of all clients together.
 pub(crate) const MAX_WORKERS: u64 = 1_000_000;
 
+/// How many servers a selector chooses, and among how many.
+struct SelectionSize {
+    at_once: usize,
+    among: usize,
+}
+
+impl SelectionSize {
+    fn all(count: usize) -> SelectionSize {
+        SelectionSize { at_once: count, among: count }
+    }
+}
+
 impl Lower {
     /// Checks the totals of a run that lasts until `end`. Errors point at `place`.
     pub(super) fn check_size(&mut self, end: Dur, place: Range<usize>) {
@@ -84,14 +96,15 @@ impl Lower {
         };
         let mut reached = 0;
         for word in template.node().unwrap_or_default().split(SEPARATOR) {
-            let (at_once, among) = Selector::parse(word).map_or((1, 1), |it| self.choice_of(&it));
+            let SelectionSize { at_once, among } =
+                Selector::parse(word).map_or(SelectionSize::all(1), |it| self.choice_of(&it));
             reached += among.min(at_once.saturating_mul(schedule.times as usize));
         }
         reached
     }
 
-    /// Returns how many servers a selector chooses at the start of a run, and among how many.
-    fn choice_of(&self, selector: &Selector) -> (usize, usize) {
+    /// Returns the size of a selector's choice at the start of a run.
+    fn choice_of(&self, selector: &Selector) -> SelectionSize {
         let servers = self.nodes.iter().filter(|node| node.sentinel.is_none()).count();
         let masters = self.layout.iter().filter(|node| node.master.is_none()).count().max(1);
         let replicas = servers.saturating_sub(masters);
@@ -102,14 +115,15 @@ impl Lower {
             _ => servers,
         };
         match *selector {
-            Selector::MasterOf(_) => (1, 1),
-            Selector::ReplicaOf(_) => (1, in_shard),
-            Selector::ReplicasOf(_) => (in_shard, in_shard),
-            Selector::All(group) => (size_of(group), size_of(group)),
+            Selector::MasterOf(_) => SelectionSize::all(1),
+            Selector::ReplicaOf(_) => SelectionSize { at_once: 1, among: in_shard },
+            Selector::ReplicasOf(_) => SelectionSize::all(in_shard),
+            Selector::All(group) => SelectionSize::all(size_of(group)),
             Selector::Any(count, group) if group.is_place() => {
-                (count.saturating_mul(servers.div_ceil(self.count_places(group).max(1))), servers)
+                let per_place = servers.div_ceil(self.count_places(group).max(1));
+                SelectionSize { at_once: count.saturating_mul(per_place), among: servers }
             }
-            Selector::Any(count, group) => (count, size_of(group)),
+            Selector::Any(count, group) => SelectionSize { at_once: count, among: size_of(group) },
         }
     }
 

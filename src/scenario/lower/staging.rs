@@ -87,14 +87,6 @@ impl Lower {
         })
     }
 
-    /// Converts a text that is the same in all languages, or one text per language.
-    pub(super) fn texts(&mut self, given: &schema::Translatable, what: &str) -> Text {
-        match given {
-            schema::Translatable::One(text) => Text::same(text),
-            schema::Translatable::Each(each) => self.text(Some(each), &each.span(), what),
-        }
-    }
-
     fn label(&mut self, label: &Option<Spanned<schema::Translatable>>, default: &str) -> Text {
         label.as_ref().map_or(Text::same(default), |label| self.texts(label.get_ref(), "label"))
     }
@@ -145,19 +137,7 @@ impl Lower {
                 "",
             );
         }
-        for prints in exercise.check.iter().filter_map(|check| check.get_ref().own.prints.as_ref())
-        {
-            let help =
-                tr!("use `sent`, `reply` or `redis-cli`", "请改用 `sent`、`reply` 或 `redis-cli`");
-            self.report(
-                prints.span(),
-                tr!(
-                    "`prints` checks a script, and an exercise has none",
-                    "`prints` 用于检查脚本的输出，而练习没有脚本"
-                ),
-                help,
-            );
-        }
+        self.reject_prints(&exercise.check);
         let mistakes = exercise.mistake.iter().map(|m| self.mistake(m, end)).collect();
         self.reject_steps_before(pause, &exercise.solution);
         for mistake in &exercise.mistake {
@@ -170,6 +150,21 @@ impl Lower {
             blind: exercise.blind,
             goals: self.goals(&exercise.check),
             mistakes,
+        }
+    }
+
+    fn reject_prints(&mut self, checks: &[Spanned<schema::Check>]) {
+        for prints in checks.iter().filter_map(|check| check.get_ref().own.prints.as_ref()) {
+            let help =
+                tr!("use `sent`, `reply` or `redis-cli`", "请改用 `sent`、`reply` 或 `redis-cli`");
+            self.report(
+                prints.span(),
+                tr!(
+                    "`prints` checks a script, and an exercise has none",
+                    "`prints` 用于检查脚本的输出，而练习没有脚本"
+                ),
+                help,
+            );
         }
     }
 

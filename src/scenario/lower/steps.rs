@@ -94,13 +94,28 @@ impl Lower {
     /// Converts a step's `after` key to a trigger.
     fn trigger(&mut self, table: &schema::Step) -> Option<Trigger> {
         let (place, after) = table.after.as_ref().map(|after| (after.span(), after.get_ref()))?;
+        self.check_can_wait(table, place.clone());
+        let event = self.pattern(&after.what, &after.on, &after.about, place)?;
+        self.check_takes_about(happening(event.name())?, &after.about);
+        if let Some(by) = &after.by
+            && after.delay.is_some()
+        {
+            let message = tr!("`by` is another name for `delay`", "`by` 是 `delay` 的另一个名字");
+            self.report(by.span(), message, tr!("remove `by`", "请删除 `by`"));
+        }
+        let delay = after.delay.or(after.by.as_ref().map(|by| *by.get_ref()));
+        Some(Trigger { event, by: delay.map_or(Dur::ZERO, |delay| delay.0) })
+    }
+
+    /// Reports a step that has an `after` key at `place`, although it needs a fixed time.
+    fn check_can_wait(&mut self, table: &schema::Step, place: Range<usize>) {
         if self.is_lesson {
             let help = tr!(
                 "a lesson's texts and pictures have fixed times, so use `at` alone",
                 "课程的文字和插图都有固定的时间，请只用 `at`"
             );
             self.report(
-                place.clone(),
+                place,
                 tr!("a step of a lesson cannot wait for an event", "课程中的步骤不能等待事件"),
                 help,
             );
@@ -118,16 +133,6 @@ impl Lower {
                 help,
             );
         }
-        let event = self.pattern(&after.what, &after.on, &after.about, place)?;
-        self.check_takes_about(happening(event.name())?, &after.about);
-        if let Some(by) = &after.by
-            && after.delay.is_some()
-        {
-            let message = tr!("`by` is another name for `delay`", "`by` 是 `delay` 的另一个名字");
-            self.report(by.span(), message, tr!("remove `by`", "请删除 `by`"));
-        }
-        let delay = after.delay.or(after.by.as_ref().map(|by| *by.get_ref()));
-        Some(Trigger { event, by: delay.map_or(Dur::ZERO, |delay| delay.0) })
     }
 
     /// Returns the caption and the actions of a step, and records its expectations and question.
