@@ -7,7 +7,7 @@
 //!
 //! Start with [`figures`], then [`causes`].
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::bounds::{NOTICEABLE, PairedDifferences, Sample, Value};
@@ -35,15 +35,15 @@ pub struct Figures {
     /// The longest outage of each run in ms, sorted in ascending order. Omits runs that end during
     /// an outage.
     pub outage: Vec<f64>,
-    /// The outage of each run in the order of the seeds.
-    by_seed: BySeed,
+    /// Unlike `outage`, this includes lower bounds for the runs that did not recover.
+    outages_by_seed: BySeed,
     /// The phases of the first failover.
     phases: BTreeMap<Phase, BySeed>,
     /// The number of runs that recovered without a failover.
     pub(crate) without_failover: usize,
     /// Whether any run had a failover, or an outage that ended without one.
     pub(crate) has_result: bool,
-    /// The lost writes of each run.
+    /// The lost writes of each run. Unlike `lost`, this tells lower bounds from exact counts.
     pub(crate) losses: Sample,
     pub(crate) not_recovered: usize,
     length: RunLength,
@@ -58,9 +58,30 @@ pub struct Figures {
 }
 
 impl Figures {
+    fn of_runs(runs: &[RunFigures], length: RunLength) -> Figures {
+        let outages_by_seed: BySeed = runs.iter().map(|run| run.outage).collect();
+        let replaced: usize = runs.iter().map(|run| run.replaced).sum();
+        let elections: usize = runs.iter().map(|run| run.elections).sum();
+        let messages: f64 = runs.iter().map(|run| run.messages).sum();
+        Figures {
+            outage: sample(&outages_by_seed).exact().to_vec(),
+            outages_by_seed,
+            phases: phases_by_seed(runs),
+            without_failover: runs.iter().filter(|run| run.recovered_without_failover()).count(),
+            has_result: runs.iter().any(|run| run.has_result),
+            losses: runs.iter().filter_map(|run| run.lost).collect(),
+            not_recovered: runs.iter().filter(|run| !run.has_recovered).count(),
+            length,
+            unserved: runs.iter().filter(|run| run.is_unserved()).count(),
+            lost: runs.iter().filter_map(|run| run.lost).map(Value::low).collect(),
+            elections: elections as f64 / replaced.max(1) as f64,
+            messages: messages / runs.len().max(1) as f64,
+        }
+    }
+
     /// Returns the outages of all runs, with lower bounds for those that did not recover.
     pub(crate) fn outages(&self) -> Sample {
-        self.by_seed.iter().copied().flatten().collect()
+        sample(&self.outages_by_seed)
     }
 
     /// Returns whether all runs were still down at the time limit.
@@ -78,7 +99,7 @@ impl Figures {
     /// between runs with the same seed. Returns `None` if runs that did not recover could change
     /// it, or unless at least three quarters of the pairs agree on the sign.
     pub fn longer_than(&self, other: &Figures) -> Option<f64> {
-        let pairs = differences(&self.by_seed, &other.by_seed);
+        let pairs = differences(&self.outages_by_seed, &other.outages_by_seed);
         let median = pairs.median()?;
         let agree = pairs.exact().into_iter().filter(|d| d * median > 0.0).count();
         (agree * 4 >= pairs.len() * 3).then_some(median)
@@ -87,7 +108,7 @@ impl Figures {
     /// Returns how much longer the median outage is than in `other`, in ms, if that is significant.
     /// `tests` is the number of such comparisons that are made.
     pub(crate) fn change_since(&self, other: &Figures, tests: usize) -> Option<f64> {
-        significant_change(&self.by_seed, &other.by_seed, tests)
+        significant_change(&self.outages_by_seed, &other.outages_by_seed, tests)
     }
 
     /// Returns the smallest change of the outage that is worth an explanation, in ms.
@@ -117,6 +138,17 @@ impl Figures {
     }
 }
 
+fn phases_by_seed(runs: &[RunFigures]) -> BTreeMap<Phase, BySeed> {
+    let mut phases = BTreeMap::new();
+    for phase in Phase::ALL {
+        let times: BySeed = runs.iter().map(|run| run.phases.get(&phase).copied()).collect();
+        if times.iter().any(Option::is_some) {
+            phases.insert(phase, times);
+        }
+    }
+    phases
+}
+
 fn differences(mine: &BySeed, theirs: &BySeed) -> PairedDifferences {
     let mut pairs = PairedDifferences::default();
     for pair in mine.iter().zip(theirs) {
@@ -130,10 +162,17 @@ fn differences(mine: &BySeed, theirs: &BySeed) -> PairedDifferences {
 /// Returns the difference of the medians, if a sign test of the runs with the same seed confirms
 /// it. The more `tests` there are, the stricter each one is.
 fn significant_change(mine: &BySeed, theirs: &BySeed, tests: usize) -> Option<f64> {
-    let median = |all: &BySeed| all.iter().copied().flatten().collect::<Sample>().quantile(0.5);
-    let change = median(mine)?.exact()? - median(theirs)?.exact()?;
+    let change = exact_median(mine)? - exact_median(theirs)?;
     let pairs = if change > 0.0 { differences(mine, theirs) } else { differences(theirs, mine) };
     (change != 0.0 && pairs.sign_test() < SIGNIFICANCE / tests as f64).then_some(change)
+}
+
+fn exact_median(times: &BySeed) -> Option<f64> {
+    sample(times).quantile(0.5)?.exact()
+}
+
+fn sample(times: &BySeed) -> Sample {
+    times.iter().copied().flatten().collect()
 }
 
 /// A rule that explains the difference between two versions.
@@ -160,24 +199,6 @@ pub fn killing(scenario: &Scenario, most: usize) -> Option<Scenario> {
         !is_kill || killed <= most
     });
     (killed >= most).then_some(scenario)
-}
-
-/// Measurements of one run.
-struct RunFigures {
-    outage: Option<Value>,
-    phases: BTreeMap<Phase, Value>,
-    lost: Option<Value>,
-    has_recovered: bool,
-    has_result: bool,
-    elections: usize,
-    replaced: usize,
-    messages: f64,
-}
-
-impl RunFigures {
-    fn is_unserved(&self) -> bool {
-        self.replaced == 0 || self.outage.and_then(Value::exact).is_none()
-    }
 }
 
 /// Measures the scenario under these rules. `tick` is called after each run; if it returns false,
@@ -207,65 +228,72 @@ pub(crate) fn figures_of_length(
     }
     scenario.script.expectations.clear();
     let formed = ClusterCache::default();
-    let run = |k: usize| {
-        let run = run_figures(&formed, &scenario, trials.first_seed.wrapping_add(k as u64), length);
+    let run = |trial: usize| {
+        let seed = trials.first_seed.wrapping_add(trial as u64);
+        let run = RunFigures::measure(&formed, &scenario, seed, length);
         tick().then_some(run)
     };
-    let all = par_map_while(trials.count as usize, run);
-    if all.len() < trials.count as usize {
-        return None;
-    }
-    let by_seed: BySeed = all.iter().map(|run| run.outage).collect();
-    let outages: Sample = by_seed.iter().copied().flatten().collect();
-    let by_seed_of = |phase| all.iter().map(|run| run.phases.get(&phase).copied()).collect();
-    let phases = all.iter().flat_map(|run| run.phases.keys().copied());
-    let phases: BTreeSet<Phase> = phases.collect();
-    let replaced: usize = all.iter().map(|run| run.replaced).sum();
-    Some(Figures {
-        unserved: all.iter().filter(|run| run.is_unserved()).count(),
-        without_failover: all.iter().filter(|run| run.has_recovered && run.replaced == 0).count(),
-        has_result: all.iter().any(|run| run.has_result),
-        outage: outages.exact().to_vec(),
-        by_seed,
-        phases: phases.into_iter().map(|phase| (phase, by_seed_of(phase))).collect(),
-        length,
-        losses: all.iter().filter_map(|run| run.lost).collect(),
-        not_recovered: all.iter().filter(|run| !run.has_recovered).count(),
-        lost: all.iter().filter_map(|run| Some(run.lost?.low())).collect(),
-        elections: all.iter().map(|run| run.elections).sum::<usize>() as f64
-            / replaced.max(1) as f64,
-        messages: all.iter().map(|run| run.messages).sum::<f64>() / all.len().max(1) as f64,
-    })
+    let count = trials.count as usize;
+    let runs = par_map_while(count, run);
+    (runs.len() >= count).then(|| Figures::of_runs(&runs, length))
 }
 
-fn run_figures(
-    formed: &ClusterCache,
-    scenario: &Scenario,
-    seed: u64,
-    length: RunLength,
-) -> RunFigures {
-    let outcome = formed.run(scenario, seed, Level::Notice, length);
-    let w = &outcome.world;
-    let metrics = measure(&outcome);
-    let replaced = Metric::Failovers.get(&metrics).unwrap_or_default() as usize;
-    let elections =
-        w.trace.events.iter().filter(|e| matches!(e.fact, Fact::ElectionStarted { .. })).count();
-    let mut phases = BTreeMap::new();
-    // Later phases are not part of the outage.
-    for phase in Phase::ALL.into_iter().filter(|&phase| phase <= Phase::Promotion) {
-        if let Some(length) = Metric::of_phase(phase, w.plan.has_sentinels()).value(&metrics) {
-            phases.insert(phase, length);
+/// Measurements of one run.
+struct RunFigures {
+    outage: Option<Value>,
+    phases: BTreeMap<Phase, Value>,
+    lost: Option<Value>,
+    has_recovered: bool,
+    has_result: bool,
+    elections: usize,
+    replaced: usize,
+    messages: f64,
+}
+
+impl RunFigures {
+    fn measure(
+        formed: &ClusterCache,
+        scenario: &Scenario,
+        seed: u64,
+        length: RunLength,
+    ) -> RunFigures {
+        let outcome = formed.run(scenario, seed, Level::Notice, length);
+        let world = &outcome.world;
+        let metrics = measure(&outcome);
+        let replaced = Metric::Failovers.get(&metrics).unwrap_or_default() as usize;
+        let elections = world
+            .trace
+            .events
+            .iter()
+            .filter(|e| matches!(e.fact, Fact::ElectionStarted { .. }))
+            .count();
+        let mut phases = BTreeMap::new();
+        // Later phases are not part of the outage.
+        for phase in Phase::ALL.into_iter().filter(|&phase| phase <= Phase::Promotion) {
+            if let Some(length) =
+                Metric::of_phase(phase, world.plan.has_sentinels()).value(&metrics)
+            {
+                phases.insert(phase, length);
+            }
+        }
+        RunFigures {
+            outage: Metric::Outage.value(&metrics),
+            has_result: metric::has_failover_or_ended_outage(&metrics),
+            phases,
+            lost: Metric::Lost.value(&metrics),
+            has_recovered: metric::has_recovered(&metrics),
+            elections: if world.plan.has_sentinels() { replaced } else { elections },
+            replaced,
+            messages: Metric::BusMessages.get(&metrics).unwrap_or_default(),
         }
     }
-    RunFigures {
-        outage: Metric::Outage.value(&metrics),
-        has_result: metric::has_failover_or_ended_outage(&metrics),
-        phases,
-        lost: Metric::Lost.value(&metrics),
-        has_recovered: metric::has_recovered(&metrics),
-        elections: if w.plan.has_sentinels() { replaced } else { elections },
-        replaced,
-        messages: Metric::BusMessages.get(&metrics).unwrap_or_default(),
+
+    fn recovered_without_failover(&self) -> bool {
+        self.has_recovered && self.replaced == 0
+    }
+
+    fn is_unserved(&self) -> bool {
+        self.replaced == 0 || self.outage.and_then(Value::exact).is_none()
     }
 }
 
@@ -329,7 +357,7 @@ impl Upgrade<'_> {
     /// Returns those of the rules that change the outage of one of the first seeds at all.
     fn rules_with_effect(&self, rules: &[&'static Rule]) -> Option<Vec<&'static Rule>> {
         let probe = self.measure_without(rules, self.trials.count.min(PROBES))?;
-        if self.baseline.by_seed.starts_with(&probe.by_seed) {
+        if self.baseline.outages_by_seed.starts_with(&probe.outages_by_seed) {
             return Some(Vec::new());
         }
         if rules.len() <= 1 {
