@@ -77,38 +77,30 @@ impl Assignment {
         } else if all_met(&results) {
             let solution = self.run(&self.exercise.solution, now);
             let harm = needless_harm(&run, &solution, || self.run(&[], now));
-            let text = Text::of(|lang| match &harm {
-                Some(harm) => harm.sentence(&run.world, lang),
-                None => tr!(lang, "Nothing else was harmed", "没有造成其他损害"),
-            });
-            let ok = harm.is_none();
-            results.push(GoalResult { ok, at, text, is_about_harm: true, ..GoalResult::default() });
+            let text = harm.map(|harm| Text::of(|lang| harm.sentence(&run.world, lang)));
+            results.push(GoalResult::of_harm(at, text));
+        }
+        results
+    }
+
+    fn own_results(&self, run: &EndedRun) -> Vec<GoalResult> {
+        let mut results = check_all(&self.task.goals, &run.world, &run.book, &[]);
+        if !self.faults.is_empty() {
+            results.push(self.repair_result(run));
         }
         results
     }
 
     /// The faults share one goal, whose line does not give them away.
-    fn own_results(&self, run: &EndedRun) -> Vec<GoalResult> {
-        let check = |goals| check_all(goals, &run.world, &run.book, &[]);
-        let mut results = check(&self.task.goals);
-        let all = self.faults.len();
-        if all > 0 {
-            let repaired =
-                Vec::from_iter((0..all).filter(|&i| all_met(&check(&self.faults[i].goals))));
-            let count = repaired.len();
-            let text = Text::of(|lang| {
-                tr!(lang, "{count} of {all} faults repaired", "{all} 处故障，已修复 {count} 处")
-            });
-            let at = run.world.now().since(run.world.formed_at.unwrap_or_default());
-            results.push(GoalResult {
-                ok: count == all,
-                at,
-                text,
-                repaired,
-                ..GoalResult::default()
-            });
+    fn repair_result(&self, run: &EndedRun) -> GoalResult {
+        let mut repaired = Vec::new();
+        for (i, fault) in self.faults.iter().enumerate() {
+            if all_met(&check_all(&fault.goals, &run.world, &run.book, &[])) {
+                repaired.push(i);
+            }
         }
-        results
+        let at = run.world.now().since(run.world.formed_at.unwrap_or_default());
+        GoalResult::of_repairs(at, repaired, self.faults.len())
     }
 
     fn run(&self, answer: &[Step], now: Dur) -> EndedRun {

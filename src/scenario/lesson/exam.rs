@@ -13,6 +13,9 @@ use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Action, Plan, Step};
 
+/// A reply that is quoted as evidence is cut to this length.
+const MAX_REPLY_CHARS: usize = 200;
+
 /// The correct answer to a prediction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Truth {
@@ -232,31 +235,36 @@ impl Exercise {
 /// Returns the differences between two runs of an exercise. For each expectation, reports the
 /// measurements that changed or, if none did, any change in the verdict.
 pub fn changes(before: &[Found], after: &[Found], lang: Lang) -> Vec<Change> {
-    let mut out = Vec::new();
-    for (a, b) in before.iter().zip(after) {
-        let known = out.len();
-        for (what, after) in &b.numbers {
-            if let Some((_, before)) = a.numbers.iter().find(|(m, n)| m == what && n != after) {
-                out.push(Change::Number { what: what.clone(), before: *before, after: *after });
+    before.iter().zip(after).flat_map(|(before, after)| after.changes_from(before, lang)).collect()
+}
+
+impl Found {
+    fn changes_from(&self, earlier: &Found, lang: Lang) -> Vec<Change> {
+        let mut changes = Vec::new();
+        for (what, after) in &self.numbers {
+            if let Some((_, before)) = earlier.numbers.iter().find(|(m, n)| m == what && n != after)
+            {
+                changes.push(Change::Number { what: what.clone(), before: *before, after: *after });
             }
         }
-        if out.len() == known && a.verdict.ok != b.verdict.ok {
-            // Show "no" or "yes" unless a failover or a reply gives more detail.
-            let shown = |f: &Found| {
-                if f.evidence == f.verdict.text {
-                    yes_or_no(f.verdict.ok, lang)
-                } else {
-                    f.evidence.clone()
-                }
-            };
-            out.push(Change::Verdict {
-                what: b.verdict.text.clone(),
-                before: shown(a),
-                after: shown(b),
+        if changes.is_empty() && earlier.verdict.ok != self.verdict.ok {
+            changes.push(Change::Verdict {
+                what: self.verdict.text.clone(),
+                before: earlier.summary(lang),
+                after: self.summary(lang),
             });
         }
+        changes
     }
-    out
+
+    /// Returns "yes" or "no", unless a failover or a reply gives more detail.
+    fn summary(&self, lang: Lang) -> String {
+        if self.evidence == self.verdict.text {
+            yes_or_no(self.verdict.ok, lang)
+        } else {
+            self.evidence.clone()
+        }
+    }
 }
 
 pub(super) fn yes_or_no(ok: bool, lang: Lang) -> String {
@@ -269,7 +277,8 @@ fn check_with_evidence(w: &World, book: &Book, at: Dur, expect: &Expect, lang: L
     let evidence = match expect {
         Expect::Failover { .. } => verdict.seen.clone(),
         Expect::Reply { node, .. } if verdict.ok => {
-            let reply = last_reply(w, node).unwrap_or_default().chars().take(200).collect();
+            let reply =
+                last_reply(w, node).unwrap_or_default().chars().take(MAX_REPLY_CHARS).collect();
             Expect::Reply { node: node.clone(), want: ReplyWanted::Is(reply) }.text(lang)
         }
         _ => verdict.text.clone(),

@@ -2,7 +2,7 @@
 
 use super::exam::{Change, holds, yes_or_no};
 use super::{Measure, Text};
-use crate::base::{Dur, Lang};
+use crate::base::{Dur, Lang, tr};
 use crate::check::{Book, Count, Expect, Verdict};
 use crate::redis::request::request;
 use crate::redis::server::command;
@@ -81,6 +81,24 @@ pub(crate) fn repaired_faults(results: &[GoalResult]) -> Vec<usize> {
 }
 
 impl GoalResult {
+    /// Returns the result of the goal to repair `all` faults of an incident.
+    pub(super) fn of_repairs(at: Dur, repaired: Vec<usize>, all: usize) -> GoalResult {
+        let count = repaired.len();
+        let text = Text::of(|lang| {
+            tr!(lang, "{count} of {all} faults repaired", "{all} 处故障，已修复 {count} 处")
+        });
+        GoalResult { ok: count == all, at, text, repaired, ..GoalResult::default() }
+    }
+
+    /// Returns the result of the check for needless harm, given the harm that was found.
+    pub(super) fn of_harm(at: Dur, harm: Option<Text>) -> GoalResult {
+        let ok = harm.is_none();
+        let text = harm.unwrap_or_else(|| {
+            Text::of(|lang| tr!(lang, "Nothing else was harmed", "没有造成其他损害"))
+        });
+        GoalResult { ok, at, text, is_about_harm: true, ..GoalResult::default() }
+    }
+
     pub fn verdict(&self, lang: Lang) -> Verdict {
         let text = self.text.get(lang).into();
         Verdict { at: self.at, line: 0, text, ok: self.ok, seen: self.seen.get(lang).into() }
@@ -114,16 +132,15 @@ impl Goal {
             && self.sent.as_ref().is_none_or(|sent| sent.was_sent(w))
             && self.asks.as_ref().is_none_or(|asks| asks.holds(w))
             && self.prints.as_ref().is_none_or(was_printed);
-        let mut met = GoalResult { ok, at, number, ..GoalResult::default() };
-        if let Some(text) = &self.text {
-            met.text = text.clone();
-        } else if let Some(expect) = self.expect.first() {
-            let en = holds(w, book, at, expect, Lang::En);
-            let zh = holds(w, book, at, expect, Lang::Zh);
-            met.text = Text { en: en.text, zh: zh.text };
-            met.seen = Text { en: en.seen, zh: zh.seen };
-        }
-        met
+        let (text, seen) = match (&self.text, self.expect.first()) {
+            (None, Some(expect)) => {
+                let en = holds(w, book, at, expect, Lang::En);
+                let zh = holds(w, book, at, expect, Lang::Zh);
+                (Text { en: en.text, zh: zh.text }, Text { en: en.seen, zh: zh.seen })
+            }
+            (own, _) => (own.clone().unwrap_or_default(), Text::default()),
+        };
+        GoalResult { ok, at, text, seen, number, ..GoalResult::default() }
     }
 
     /// Returns the number to show: the author's choice, or the only count of writes or slots.
