@@ -7,6 +7,12 @@ use serde::de;
 use super::MAX_BYTES;
 use crate::base::{Error, Localized, tr};
 
+/// How much of a line is shown on each side of an error.
+const CHARS_BEFORE: usize = 36;
+const CHARS_AFTER: usize = 24;
+const MAX_QUOTED_CHARS: usize = 200;
+const MIB: u64 = 1024 * 1024;
+
 /// Why a file can't be used as a recording.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct RecordingError {
@@ -47,23 +53,33 @@ impl RecordingError {
     pub(super) fn json(file: &str, text: &str, e: &serde_json::Error) -> RecordingError {
         let line = e.line();
         let column = e.column();
-        let message = e.to_string();
-        let message = message.rsplit_once(" at line ").map_or(message.as_str(), |(m, _)| m);
-        let place = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
+        let line_text = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
         // The column points to the last byte that serde_json read.
-        let before = place.get(..column.saturating_sub(1)).unwrap_or(place);
-        let rest = place.get(before.len()..).unwrap_or_default();
-        let help = json_help(e, place, before.len());
-        let tail = before.chars().skip(before.chars().count().saturating_sub(36));
-        let near: String = tail.chain(rest.chars().take(24)).filter(|c| !c.is_control()).collect();
+        let (before, after) =
+            line_text.split_at_checked(column.saturating_sub(1)).unwrap_or((line_text, ""));
         RecordingError {
             file: file.to_owned(),
             at: Some((line, column)),
-            what: escape(&message.replace("expected f64", "expected a number")),
-            help,
-            near: (!near.is_empty()).then_some(near),
+            what: json_problem(e),
+            help: json_help(e, line_text, before.len()),
+            near: excerpt(before, after),
         }
     }
+}
+
+/// Returns the parser's message without its position. The parser has no accessor for that.
+fn json_problem(e: &serde_json::Error) -> String {
+    let message = e.to_string();
+    let problem = message.rsplit_once(" at line ").map_or(message.as_str(), |(start, _)| start);
+    escape(&problem.replace("expected f64", "expected a number"))
+}
+
+/// Returns the printable text on both sides of an error, if there is any.
+fn excerpt(before: &str, after: &str) -> Option<String> {
+    let skipped = before.chars().count().saturating_sub(CHARS_BEFORE);
+    let around = before.chars().skip(skipped).chain(after.chars().take(CHARS_AFTER));
+    let printable: String = around.filter(|c| !c.is_control()).collect();
+    (!printable.is_empty()).then_some(printable)
 }
 
 /// Returns the help for an error at this byte `offset` of a line.
@@ -120,7 +136,7 @@ impl Unusable {
         match self {
             Unusable::Unreadable(e) => tr!("cannot be read: {e}", "无法读取：{e}"),
             Unusable::Directory => tr!("is a directory", "这是目录"),
-            Unusable::TooBig { bytes } => too_big(format!("{} MiB", bytes >> 20)),
+            Unusable::TooBig { bytes } => too_big(format!("{} MiB", bytes / MIB)),
             Unusable::Endless => too_big(tr!("endless or growing", "没有尽头或仍在增长")),
             Unusable::NotText { offset } => {
                 tr!("is not text: byte {} is not UTF-8", "不是文本：第 {} 字节不是 UTF-8", offset)
@@ -149,7 +165,7 @@ impl Unusable {
                 tr!("expected the path of a recording", "应当是录制文件的路径")
             }
             Unusable::TooBig { .. } | Unusable::Endless => {
-                let limit = MAX_BYTES >> 20;
+                let limit = MAX_BYTES / MIB;
                 tr!("the limit is {limit} MiB", "上限为 {limit} MiB")
             }
             Unusable::NotText { .. } => {
@@ -188,8 +204,8 @@ pub(super) fn reject<E: de::Error>(problem: &str, help: Localized) -> E {
     E::custom(problem)
 }
 
-/// Makes text from a file safe to print, and truncates it to 200 characters.
+/// Makes text from a file safe to print, and truncates it to [`MAX_QUOTED_CHARS`].
 pub(super) fn escape(text: &str) -> String {
-    let shown: String = text.chars().filter(|c| !c.is_control()).take(200).collect();
-    if text.chars().count() > 200 { shown + "…" } else { shown }
+    let shown: String = text.chars().filter(|c| !c.is_control()).take(MAX_QUOTED_CHARS).collect();
+    if text.chars().count() > MAX_QUOTED_CHARS { shown + "…" } else { shown }
 }
