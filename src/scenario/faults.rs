@@ -13,7 +13,7 @@ pub(crate) const FAULT: &str = "fault";
 /// The value that leaves a scenario as it is.
 pub(crate) const NO_FAULT: &str = "none";
 /// Lost writes and gaps are only measured for a client, so a deployment without one gets this.
-const CLIENT: &str = "kind = 'app'\nname = 'app'\nrate = 50";
+const DEFAULT_CLIENT: &str = "kind = 'app'\nname = 'app'\nrate = 50";
 
 #[derive(Debug)]
 pub(crate) struct StandardFault {
@@ -21,7 +21,7 @@ pub(crate) struct StandardFault {
     /// A clause, such as "a master is killed".
     pub text: Localized,
     /// The keys of its step. `CLIENT` is the name of the first client.
-    step: &'static str,
+    step: Option<&'static str>,
     suits: fn(&Plan) -> bool,
 }
 
@@ -29,73 +29,73 @@ const ALL: &[StandardFault] = &[
     StandardFault {
         name: NO_FAULT,
         text: localized("nothing fails", "没有故障"),
-        step: "",
+        step: None,
         suits: |_| true,
     },
     StandardFault {
         name: "kill",
         text: localized("a master is killed", "主节点被杀死"),
-        step: "do.kill = 'master of n1'",
+        step: Some("do.kill = 'master of n1'"),
         suits: |_| true,
     },
     StandardFault {
         name: "restart",
         text: localized("a master restarts", "主节点立即重启"),
-        step: "do.restart.node = 'master of n1'",
+        step: Some("do.restart.node = 'master of n1'"),
         suits: |_| true,
     },
     StandardFault {
         name: "shutdown",
         text: localized("a master is shut down", "主节点正常关闭"),
-        step: "do.stop = 'master of n1'\nfor = '60s'",
+        step: Some("do.stop = 'master of n1'\nfor = '60s'"),
         suits: |_| true,
     },
     StandardFault {
         name: "power-loss",
         text: localized("a master loses power", "主节点断电"),
-        step: "do.crash = 'master of n1'\nfor = '60s'",
+        step: Some("do.crash = 'master of n1'\nfor = '60s'"),
         suits: |_| true,
     },
     StandardFault {
         name: "pause",
         text: localized("a master freezes", "主节点卡顿"),
-        step: "do.pause = 'master of n1'\nfor = '5s'",
+        step: Some("do.pause = 'master of n1'\nfor = '5s'"),
         suits: |_| true,
     },
     StandardFault {
         name: "partition",
         text: localized("a master is cut off", "主节点被隔离"),
-        step: "do.cut.from = ['master of n1', CLIENT]\nfor = '60s'",
+        step: Some("do.cut.from = ['master of n1', CLIENT]\nfor = '60s'"),
         suits: |_| true,
     },
     StandardFault {
         name: "replica-partition",
         text: localized("a replica is cut off", "从节点被隔离"),
-        step: "do.cut.from = 'replica of n1'\nfor = '30s'",
+        step: Some("do.cut.from = 'replica of n1'\nfor = '30s'"),
         suits: has_replicas,
     },
     StandardFault {
         name: "two-nodes",
         text: localized("two nodes are killed", "两个节点被杀死"),
-        step: "do.kill = 'any 2 nodes'\nfor = '60s'",
+        step: Some("do.kill = 'any 2 nodes'\nfor = '60s'"),
         suits: |plan| data_nodes(plan).count() > 2,
     },
     StandardFault {
         name: "with-sentinel",
         text: localized("master and sentinel die", "主节点和哨兵同时宕机"),
-        step: "do.kill = ['master of n1', 'any sentinel']",
+        step: Some("do.kill = ['master of n1', 'any sentinel']"),
         suits: Plan::has_sentinels,
     },
     StandardFault {
         name: "host",
         text: localized("a host fails", "一台主机宕机"),
-        step: "do.crash = 'any host'",
+        step: Some("do.crash = 'any host'"),
         suits: |plan| has_several(plan, |node| &node.place.host),
     },
     StandardFault {
         name: "zone",
         text: localized("a zone fails", "一个可用区宕机"),
-        step: "do.crash = 'any zone'",
+        step: Some("do.crash = 'any zone'"),
         suits: |plan| has_several(plan, |node| &node.place.zone),
     },
 ];
@@ -139,13 +139,11 @@ impl StandardFault {
 
     /// Makes the fault the only step of a scenario file, which then runs until it has recovered.
     pub(super) fn apply(&self, file: &mut Table) {
-        if self.name == NO_FAULT {
-            return;
-        }
+        let Some(step) = self.step else { return };
         let list_of = |keys: &str| Value::from(vec![keys.parse::<Table>().expect("valid TOML")]);
-        let clients = file.entry("client").or_insert_with(|| list_of(CLIENT));
+        let clients = file.entry("client").or_insert_with(|| list_of(DEFAULT_CLIENT));
         let client = Value::from(first_client(clients)).to_string();
-        let step = format!("at = '5s'\n{}", self.step.replace("CLIENT", &client));
+        let step = format!("at = '5s'\n{}", step.replace("CLIENT", &client));
         file.insert("step".into(), list_of(&step));
         file.remove("end");
         file.remove("breaks");
