@@ -13,7 +13,7 @@ use crate::world::plan::Action;
 impl Recorder<'_> {
     /// S1 and S2.
     pub(super) fn master_dies(&mut self, variant: &str) {
-        self.settle(true);
+        self.settle();
         let lags = variant == "lag" && self.replicas.len() > 1;
         if lags {
             let i = (self.turn / self.masters.len() as u64) as usize % self.replicas.len();
@@ -51,7 +51,7 @@ impl Recorder<'_> {
 
     /// S3.
     pub(super) fn pause(&mut self) {
-        self.settle(true);
+        self.settle();
         let live = self.live_without(&[self.victim]);
         let hold = self.setup.hold.unwrap_or(2 * self.setup.node_timeout + 3000) as f64;
         self.t0 = self.now();
@@ -81,7 +81,7 @@ impl Recorder<'_> {
 
     /// S4.
     pub(super) fn manual(&mut self, variant: &str) {
-        self.settle(true);
+        self.settle();
         let replica = self.replicas[0];
         let live = self.live_without(&[self.victim]);
         let killed = (variant != "manual").then(|| self.now());

@@ -11,7 +11,8 @@ impl Recorder<'_> {
     // ---- S5 -------------------------------------------------------------------------------------
 
     pub(super) fn no_majority(&mut self) {
-        self.settle(false);
+        self.start_probers();
+        self.wait_before_fault();
         let n = self.masters.len();
         let start = self.masters.iter().position(|&m| m == self.victim).unwrap_or(0);
         let need = n - n / 2;
@@ -57,8 +58,7 @@ impl Recorder<'_> {
         let state_fails = Vec::from_iter(live.iter().filter_map(|&h| self.first_state_fail(h)));
         self.put_range("state_fail_*", &state_fails, t0);
         if let Some(s) = survivor.filter(|s| self.probers.contains_key(s)) {
-            let stop =
-                self.prober_changes(s).into_iter().find(|(t, ok)| *t >= t0 && !ok).map(|(t, _)| t);
+            let stop = self.first_write_failure(s, t0);
             self.put_relative("survivor_stops_writes", stop, t0);
         }
     }
@@ -107,7 +107,7 @@ impl Recorder<'_> {
     // ---- S6 -------------------------------------------------------------------------------------
 
     pub(super) fn partition(&mut self) {
-        self.settle(true);
+        self.settle();
         let rest = self.live_without(&[self.victim]);
         let hold = self.setup.hold.unwrap_or(4 * self.setup.node_timeout) as f64;
         self.cut_between(&[self.victim], &rest);
@@ -156,7 +156,7 @@ impl Recorder<'_> {
         self.cut_between(&[replica], &[self.victim]);
         let cut = self.now();
         self.sleep((hold - 3000.0).max(100.0));
-        self.settle(true);
+        self.settle();
         let live = self.live_without(&[self.victim]);
         self.t0 = self.now();
         let t0 = self.t0;

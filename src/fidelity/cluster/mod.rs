@@ -6,6 +6,7 @@
 //! second after the failover. So a trial here runs the same script, step by step, on a simulated
 //! world.
 
+mod clients;
 mod creation;
 mod failover;
 mod log;
@@ -17,17 +18,14 @@ mod start;
 mod upkeep;
 mod words;
 
-use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::script::{Script as _, script};
 use crate::base::{Dur, Quantiles, Rng};
 use crate::lab::measure::round1;
-use crate::redis::tools::cli::Admin;
-use crate::redis::tools::clients::{Answer, Client, ClientSpec, Outcome, Write};
-use crate::slot::key_slot;
 use crate::trace::{Fact, HostId, Level, NodeId};
-use crate::world::plan::{Action, Start};
-use crate::world::{World, host::Program, probe};
+use crate::world::plan::{Plan, Start};
+use crate::world::{World, probe};
 
 pub use super::script::Trial;
 pub use crate::lab::measure::Metrics;
@@ -118,26 +116,12 @@ impl<'a> Recorder<'a> {
         // seconds, for example during the five-second delay before a diskless synchronisation.
         plan.epoch_us += u64::from(Rng::named(seed, "second").below(1_000_000));
         let mut rng = Rng::named(seed, "recorder");
-        let forming = plan.nodes.iter_mut().filter(|n| n.start.is_by_itself());
-        let mut executed = Dur::ZERO;
-        if setup.scenario == "S11" {
-            // These servers start only once, and the `start` module already simulates their entire
-            // start-up, so set the host's boot time to zero.
-            plan.host.boot = Quantiles::new(0, 0, 0, 0, 0);
-            let mut forming: Vec<_> = forming.collect();
-            let started = start::servers(forming.len(), &mut rng);
-            executed = started.done;
-            for (n, up) in forming.iter_mut().zip(started.up) {
-                n.start = Start::At(up);
-            }
+        let launch_time = if setup.scenario == "S11" {
+            schedule_measured_starts(&mut plan, &mut rng)
         } else {
-            // The script launches the processes back to back, without waiting for them.
-            let mut at = Dur::ZERO;
-            for n in forming {
-                at += Dur::us(1000 + u64::from(rng.below(2000)));
-                n.start = Start::At(at);
-            }
-        }
+            schedule_quick_starts(&mut plan, &mut rng);
+            Dur::ZERO
+        };
         let w = World::new(Arc::new(plan), seed, Level::Headline);
         let nodes = w.node_hosts().collect();
         Recorder {
@@ -159,7 +143,7 @@ impl<'a> Recorder<'a> {
             next_log_read: None,
             shares_processor: None,
             read_until: 0,
-            launch_time: executed,
+            launch_time,
         }
     }
 
@@ -195,8 +179,6 @@ impl<'a> Recorder<'a> {
         }
         true
     }
-
-    // ---- time -----------------------------------------------------------------------------------
 
     /// Sleeps for `ms`, plus the script's wake-up latency.
     fn sleep(&mut self, ms: f64) {
@@ -253,76 +235,6 @@ impl<'a> Recorder<'a> {
         sees
     }
 
-    // ---- clients --------------------------------------------------------------------------------
-
-    fn add_client(&mut self, name: &str, spec: ClientSpec) -> HostId {
-        let mut c = Client::new(&spec, &*self.w.plan);
-        c.starts_at_boot = true;
-        c.wake_latency =
-            Some((LATE_BESIDE_CLIENTS, Rng::named(u64::from(self.rng.below(1 << 30)), name)));
-        self.w.add_client(name, Ipv4Addr::LOCALHOST, Program::Client(Box::new(c)))
-    }
-
-    /// Runs `redis-cli --cluster create` with all nodes.
-    fn create_cluster(&mut self) -> HostId {
-        let addrs = self.nodes.iter().map(|&h| self.addr(h)).collect();
-        let admin = Program::Admin(Box::new(Admin::create(addrs, self.setup.replicas)));
-        self.w.add_client("redis-cli", Ipv4Addr::LOCALHOST, admin)
-    }
-
-    /// Returns whether the redis-cli process on host `cli` has finished.
-    fn is_done(&self, cli: HostId) -> bool {
-        matches!(&self.w.hosts[cli].program, Some(Program::Admin(a)) if a.is_done())
-    }
-
-    fn send(&mut self, node: HostId, words: &[&str]) {
-        let words = words.iter().map(|w| w.to_string()).collect();
-        self.act(Action::Command { node: self.name(node), words });
-    }
-
-    fn writes(&self) -> &[Write] {
-        self.writer.and_then(|h| self.w.client(h)).map_or(&[], |c| &c.writes)
-    }
-
-    /// Returns the times in ms at which the writer's commands ended with this outcome.
-    fn write_times(&self, outcome: Outcome) -> Vec<f64> {
-        let ended = self.writes().iter().filter_map(|w| w.done).filter(|done| done.1 == outcome);
-        ended.map(|(t, _)| t.0 as f64 / 1000.0).collect()
-    }
-
-    fn prober_changes(&self, node: HostId) -> Vec<(f64, bool)> {
-        let Some(c) = self.probers.get(&node).and_then(|&p| self.w.client(p)) else {
-            return Vec::new();
-        };
-        c.changes.iter().map(|(t, a)| (t.0 as f64 / 1000.0, *a == Answer::Ok)).collect()
-    }
-
-    /// Returns the first time at or after `after` at which the node accepted writes, in ms.
-    fn first_ok(&self, node: HostId, after: f64) -> Option<f64> {
-        let changes = self.prober_changes(node);
-        let lasts = |i: usize| changes.get(i + 1).is_none_or(|next| next.0 > after);
-        let found =
-            changes.iter().enumerate().find(|&(i, &(t, ok))| ok && (t >= after || lasts(i)));
-        found.map(|(_, (t, _))| t.max(after))
-    }
-
-    /// Returns the total time in ms since `after` during which the node rejected writes, excluding
-    /// any ongoing outage.
-    fn down_ms(&self, node: HostId, after: f64) -> f64 {
-        let mut total = 0.0;
-        let mut bad = None::<f64>;
-        for (t, ok) in self.prober_changes(node) {
-            if !ok {
-                bad.get_or_insert(t);
-            } else if let Some(since) = bad.take() {
-                total += (t - since.max(after)).max(0.0);
-            }
-        }
-        round1(total)
-    }
-
-    // ---- common parts of the script -------------------------------------------------------------
-
     /// Forms the cluster before the first trial, waits until it is stable and chooses the shard for
     /// the trial. Returns false if the cluster doesn't become stable.
     fn begin(&mut self, first: bool) -> bool {
@@ -356,7 +268,7 @@ impl<'a> Recorder<'a> {
             })
             .collect();
         masters.sort();
-        self.masters = masters.into_iter().map(|m| m.1).collect();
+        self.masters = masters.into_iter().map(|(_, host)| host).collect();
         self.victim = self.masters[(self.turn % self.masters.len() as u64) as usize];
         self.replicas = self.replicas_of(self.victim);
     }
@@ -368,46 +280,6 @@ impl<'a> Recorder<'a> {
             bus.nodes.replicas_of(m).filter_map(|r| self.w.names.owner(bus.row(r).id)).collect();
         v.sort();
         v
-    }
-
-    /// Returns a short hash tag that maps to one of the node's slots.
-    fn tag(&self, h: HostId) -> String {
-        let bus = self.w.bus(h).expect("a master runs");
-        let is_owned = |tag: &String| bus.owners.get(key_slot(tag.as_bytes())) == Some(bus.me().id);
-        (0u32..).map(|i| format!("t{i}")).find(is_owned).expect("every range of slots has tags")
-    }
-
-    fn settle(&mut self, writer: bool) {
-        let tag = self.tag(self.victim);
-        self.writer_key = format!("w{}:{{{tag}}}", self.turn % self.setup.numbers);
-        for r in self.replicas.clone() {
-            self.probe(r, &tag, 10, self.turn);
-        }
-        for m in self.masters.clone() {
-            if m != self.victim {
-                self.probe(m, &self.tag(m), 20, self.turn);
-            }
-        }
-        if writer && self.setup.rate > 0.0 {
-            let spec = ClientSpec::Writer {
-                node: self.addr(self.victim),
-                key: self.writer_key.clone(),
-                interval: Dur::us((1_000_000.0 / self.setup.rate) as u64),
-                reconnects: false,
-            };
-            self.writer = Some(self.add_client(&format!("writer {}", self.turn), spec));
-        }
-        let extra = f64::from(self.rng.below(1_500_000)) / 1000.0;
-        self.sleep(self.setup.settle as f64 + extra);
-    }
-
-    /// Adds a client that tests every `period_ms` whether the node accepts writes.
-    fn probe(&mut self, node: HostId, tag: &str, period_ms: u64, number: u64) {
-        let key = format!("p:{{{tag}}}");
-        let period = Dur::ms(period_ms);
-        let spec = ClientSpec::Prober { node: self.addr(node), key, period };
-        let client = self.add_client(&format!("prober {} {number}", self.name(node)), spec);
-        self.probers.insert(node, client);
     }
 
     fn node_id(&self, h: HostId) -> NodeId {
@@ -537,6 +409,27 @@ impl<'a> Recorder<'a> {
             self.sleep(100.0);
         }
         false
+    }
+}
+
+/// Starts the servers as the `start` module models it. Returns the time it takes to launch all.
+fn schedule_measured_starts(plan: &mut Plan, rng: &mut Rng) -> Dur {
+    // These servers start only once, and the model covers their entire start-up.
+    plan.host.boot = Quantiles::new(0, 0, 0, 0, 0);
+    let nodes: Vec<_> = plan.nodes.iter_mut().filter(|node| node.start.is_by_itself()).collect();
+    let started = start::servers(nodes.len(), rng);
+    for (node, up) in nodes.into_iter().zip(started.up) {
+        node.start = Start::At(up);
+    }
+    started.done
+}
+
+/// Launches the servers back to back, without waiting for them.
+fn schedule_quick_starts(plan: &mut Plan, rng: &mut Rng) {
+    let mut at = Dur::ZERO;
+    for node in plan.nodes.iter_mut().filter(|node| node.start.is_by_itself()) {
+        at += Dur::us(1000 + u64::from(rng.below(2000)));
+        node.start = Start::At(at);
     }
 }
 

@@ -58,7 +58,7 @@ impl Recorder<'_> {
         let poor = single[(self.turn % single.len() as u64) as usize];
         self.victim = poor;
         self.replicas = self.replicas_of(poor);
-        self.settle(true);
+        self.settle();
         let rep = self.replicas[0];
         self.victim = if variant == "replica" { rep } else { poor };
         let live = self.live_without(&[self.victim]);
