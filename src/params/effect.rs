@@ -126,7 +126,8 @@ pub(crate) fn ignored_in_command(
     let texts = || arguments.iter().map(|word| String::from_utf8_lossy(word.as_ref()));
     if command.as_ref().eq_ignore_ascii_case(b"config") {
         let words: Vec<_> = texts().collect();
-        let found = words.chunks_exact(2).filter_map(|pair| ignored_setting(&pair[0], &pair[1]));
+        let (pairs, _) = words.as_chunks();
+        let found = pairs.iter().filter_map(|[name, value]| ignored_setting(name, value));
         return Some(("CONFIG SET", found.collect()));
     }
     if command.as_ref().eq_ignore_ascii_case(b"sentinel") {

@@ -4,6 +4,9 @@ use strsim::osa_distance;
 
 use crate::base::{Error, Localized, text, tr};
 
+/// Maximum word length. Longer words are not compared, to bound the running time.
+const MAX_LEN: usize = 64;
+
 /// Returns the candidate with the smallest edit distance to `word`, ignoring case, or `None` if
 /// none is close enough. Ties go to the first candidate.
 pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
@@ -53,9 +56,6 @@ pub(crate) fn unknown(what: Localized, word: &str, known: &[&str]) -> Error {
     let near = nearest(word, known.iter().copied()).filter(|near| stem(near) != stem(word));
     Error::new(message).with_help(near.map_or_else(|| choices(known), did_you_mean))
 }
-
-/// Maximum word length. Longer words are not compared, to bound the running time.
-const MAX_LEN: usize = 64;
 
 #[cfg(test)]
 mod tests {

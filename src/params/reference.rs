@@ -12,18 +12,20 @@ pub fn reference_markdown() -> String {
          works in a `redis.conf`, in `config` of a\nscenario and with `CONFIG GET`; those marked \
          *runtime* also with `CONFIG SET`.\n\n## Modelled\n\n",
     );
-    write_table(&mut out, true);
+    write_table(&mut out, Directive::is_modelled);
     out.push_str(
         "\n## Known, without effect\n\nThese are checked and kept as Redis does, and change \
          nothing in the simulator. Wherever one is given, a note says so.\n\n",
     );
-    write_table(&mut out, false);
-    write_other_versions(&mut out);
+    write_table(&mut out, |directive| !directive.is_modelled());
+    write_later_directives(&mut out);
+    write_later_names(&mut out);
+    write_later_values(&mut out);
+    write_includes(&mut out);
     out
 }
 
-/// Adds the sections about other versions and about files.
-fn write_other_versions(out: &mut String) {
+fn write_later_directives(out: &mut String) {
     let acting = MODELLED.map(|name| format!("`{name}`")).join(", ");
     let _ = write!(
         out,
@@ -37,6 +39,9 @@ fn write_other_versions(out: &mut String) {
         let Directive { name, kind, doc, .. } = &**later;
         let _ = writeln!(out, "| `{name}` | {} | {} | {doc} |", later.since, kind.describe());
     }
+}
+
+fn write_later_names(out: &mut String) {
     out.push_str(
         "\nOther names for directives of the tables above:\n\n| name | since | the same as |\n| \
          --- | --- | --- |\n",
@@ -44,6 +49,9 @@ fn write_other_versions(out: &mut String) {
     for NewName { name, old, since } in NEW_NAMES {
         let _ = writeln!(out, "| `{name}` | {since} | `{old}` |");
     }
+}
+
+fn write_later_values(out: &mut String) {
     out.push_str(
         "\nValues that other versions added:\n\n| directive | value | since | here |\n| --- | --- \
          | --- | --- |\n",
@@ -62,6 +70,9 @@ fn write_other_versions(out: &mut String) {
             "| `notify-keyspace-events` | letters of {letters} | {since} | ignored |"
         );
     }
+}
+
+fn write_includes(out: &mut String) {
     out.push_str(
         "\n## Files\n\n`include` works, and its file name may contain the wildcards `*`, `?` and \
          `[`. Relative paths start in the folder of\nthe including file. If an absolute path does \
@@ -75,11 +86,11 @@ fn write_other_versions(out: &mut String) {
     );
 }
 
-fn write_table(out: &mut String, modelled: bool) {
+fn write_table(out: &mut String, is_listed: fn(&Directive) -> bool) {
     out.push_str(
         "| name | default | value | runtime | meaning |\n| --- | --- | --- | --- | --- |\n",
     );
-    for directive in DIRECTIVES.iter().filter(|d| d.is_modelled() == modelled) {
+    for directive in DIRECTIVES.iter().filter(|directive| is_listed(directive)) {
         out.push_str(&row(directive));
     }
 }

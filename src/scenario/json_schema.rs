@@ -108,19 +108,21 @@ fn known_values(table: &Table, key: &Key) -> Option<Value> {
         }
         ("[network]", "preset") => json!({ "enum": NetModel::PRESETS.map(|model| model.preset) }),
         ("[[client]]", "kind") => json!({ "enum": CLIENT_KINDS }),
-        ("[[client]]", "library") => {
-            let mut all = Vec::from_iter(
-                LibraryRules::by_name().into_iter().map(|(name, rules)| (name, rules.doc)),
-            );
-            for (name, preset) in Preset::ASKING {
-                if !all.iter().any(|(known, _)| *known == name) {
-                    all.push((name, preset.doc().1));
-                }
-            }
-            described_enum(all.into_iter())
-        }
+        ("[[client]]", "library") => libraries(),
         _ => return None,
     })
+}
+
+fn libraries() -> Value {
+    let mut all =
+        Vec::from_iter(LibraryRules::by_name().into_iter().map(|(name, rules)| (name, rules.doc)));
+    for (name, preset) in Preset::ASKING {
+        if !all.iter().any(|(known, _)| *known == name) {
+            let (_source, doc) = preset.doc();
+            all.push((name, doc));
+        }
+    }
+    described_enum(all.into_iter())
 }
 
 /// Allows these words. Taplo shows their descriptions.
