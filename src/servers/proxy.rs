@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use super::files::Home;
 use crate::base::{Error, error};
-use crate::world::plan::{Action, Plan};
+use crate::world::plan::{Action, NodeSpec, Plan};
 
 /// Maximum number of nodes. Each connection between two of them needs two threads and two file
 /// descriptors.
@@ -97,16 +97,7 @@ impl Proxy {
                     "链路延迟和中断需要回环地址 {ip}（Linux 默认就有）：{e}"
                 )
             })?;
-            *conf += &format!(
-                "bind {ip}\ncluster-announce-ip 127.0.0.1\nreplica-announce-ip 127.0.0.1\n"
-            );
-            // Redis 6.2 connects from its first `bind` address.
-            if node.rules.version.release().number[0] >= 7 {
-                *conf += &format!("bind-source-addr {ip}\n");
-            }
-            if node.sentinel.is_some() {
-                *conf += "sentinel announce-ip 127.0.0.1\n";
-            }
+            *conf += &binding_directives(node, ip);
             for port in [node.conf.port, node.cport()] {
                 let names = names.clone();
                 let to = node.name.clone();
@@ -169,6 +160,21 @@ impl Proxy {
             _ => {}
         }
     }
+}
+
+/// Returns the lines that make a node use `ip`, but announce the address of the proxy.
+fn binding_directives(node: &NodeSpec, ip: Ipv4Addr) -> String {
+    let mut lines =
+        format!("bind {ip}\ncluster-announce-ip 127.0.0.1\nreplica-announce-ip 127.0.0.1\n");
+    // Redis 6.2 connects from its first `bind` address.
+    let [major, ..] = node.rules.version.release().number;
+    if major >= 7 {
+        lines += &format!("bind-source-addr {ip}\n");
+    }
+    if node.sentinel.is_some() {
+        lines += "sentinel announce-ip 127.0.0.1\n";
+    }
+    lines
 }
 
 impl Drop for Proxy {

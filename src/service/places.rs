@@ -28,27 +28,8 @@ pub(super) struct ClientPlace {
 
 impl ClientPlaces {
     pub fn new(w: &World) -> ClientPlaces {
-        // For each client, the nodes that it has lost in each state of the network.
-        let clients = w.plan.clients.iter().filter_map(|client| w.host(&client.name));
-        let mut losses: BTreeMap<HostId, BTreeSet<(usize, HostId)>> =
-            clients.map(|client| (client, BTreeSet::new())).collect();
-        let client_set: BTreeSet<HostId> = losses.keys().copied().collect();
-        for (number, (_, change)) in w.stances.changes.iter().enumerate() {
-            let Change::Cuts(cuts) = change else { continue };
-            for (end, other) in cuts.iter().flat_map(|&(a, b)| [(a, b), (b, a)]) {
-                if let Some(lost) = losses.get_mut(&end)
-                    && !client_set.contains(&other)
-                {
-                    lost.insert((number, other));
-                }
-            }
-        }
-        let mut groups: BTreeMap<_, Vec<HostId>> = BTreeMap::new();
-        for (client, lost) in losses {
-            groups.entry(lost).or_default().push(client);
-        }
         let mut all = Vec::new();
-        for clients in groups.into_values() {
+        for clients in group_clients(w) {
             all.push(ClientPlace { viewpoint: Some(clients[0]), clients });
         }
         if all.is_empty() {
@@ -98,4 +79,28 @@ impl ClientPlaces {
             Role::Replica { .. } | Role::Down => false,
         }
     }
+}
+
+/// Groups the clients that every cut of the run treats alike.
+fn group_clients(w: &World) -> Vec<Vec<HostId>> {
+    // For each client, the nodes that it has lost in each state of the network.
+    let clients = w.plan.clients.iter().filter_map(|client| w.host(&client.name));
+    let mut losses: BTreeMap<HostId, BTreeSet<(usize, HostId)>> =
+        clients.map(|client| (client, BTreeSet::new())).collect();
+    let client_set: BTreeSet<HostId> = losses.keys().copied().collect();
+    for (number, (_, change)) in w.stances.changes.iter().enumerate() {
+        let Change::Cuts(cuts) = change else { continue };
+        for (end, other) in cuts.iter().flat_map(|&(a, b)| [(a, b), (b, a)]) {
+            if let Some(lost) = losses.get_mut(&end)
+                && !client_set.contains(&other)
+            {
+                lost.insert((number, other));
+            }
+        }
+    }
+    let mut groups: BTreeMap<_, Vec<HostId>> = BTreeMap::new();
+    for (client, lost) in losses {
+        groups.entry(lost).or_default().push(client);
+    }
+    groups.into_values().collect()
 }

@@ -167,14 +167,7 @@ impl StanceReplay {
             }
         };
         for &rival in &service.rivals {
-            let is_latest = match &self.deployment {
-                ReplayedDeployment::Cluster(cluster) => {
-                    cluster.is_latest(rival, &service.contested)
-                }
-                ReplayedDeployment::Replication(replication) => {
-                    replication.is_latest(&self.nodes, rival)
-                }
-            };
+            let is_latest = self.is_latest(rival, &service.contested);
             let mut places = self.places.all.iter();
             if !is_latest && !places.any(|place| self.places.can_reach(place, rival)) {
                 service.cut_off_rivals.insert(rival);
@@ -185,6 +178,15 @@ impl StanceReplay {
         };
         service.is_stalled = !service.causes.is_empty() && service.causes.iter().all(is_fork);
         service
+    }
+
+    fn is_latest(&self, master: HostId, contested: &SlotSet) -> bool {
+        match &self.deployment {
+            ReplayedDeployment::Cluster(cluster) => cluster.is_latest(master, contested),
+            ReplayedDeployment::Replication(replication) => {
+                replication.is_latest(&self.nodes, master)
+            }
+        }
     }
 
     /// Removes the slots that cannot have an outage, because they have never been in service.
