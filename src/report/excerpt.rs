@@ -2,10 +2,10 @@
 
 use unicode_width::UnicodeWidthChar as _;
 
-use super::DEFAULT_WIDTH;
+use super::{DEFAULT_WIDTH, Screen, Tone};
 use crate::files::acts;
 
-pub(super) const MARGIN: &str = "  | ";
+const MARGIN: &str = "  | ";
 const ELLIPSIS: &str = "...";
 /// The columns for the line itself, if neither of its ends is cut.
 const LINE_WIDTH: usize = DEFAULT_WIDTH - MARGIN.len();
@@ -35,6 +35,14 @@ pub(crate) fn excerpt(line: &str, start: usize, length: usize) -> String {
     let gap = " ".repeat(head.len() + columns(&chars[from..start.min(to)]));
     let carets = "^".repeat(columns(&chars[start.min(to)..end.min(to)]).max(1));
     format!("{MARGIN}{head}{text}{tail}\n{MARGIN}{gap}{carets}")
+}
+
+/// Colours a line of an excerpt. Returns `None` for any other line.
+pub(super) fn paint_line(line: &str, screen: Screen) -> Option<String> {
+    let content = line.strip_prefix(MARGIN)?;
+    let is_carets = content.trim_start().chars().all(|c| c == '^');
+    let tone = if is_carets { Tone::Bad } else { Tone::Plain };
+    Some(screen.paint(Tone::Dim, MARGIN) + &screen.paint(tone, content))
 }
 
 fn columns(chars: &[char]) -> usize {

@@ -4,6 +4,7 @@
 //! next command. This layer does the rest. It fits the text to the terminal, colours it, escapes
 //! what users wrote, and leaves out everything but the answer for `-q`.
 
+mod errors;
 mod excerpt;
 mod notice;
 mod number;
@@ -12,10 +13,11 @@ pub(crate) mod wrap;
 
 use anstyle::{AnsiColor, Style};
 
-use crate::base::Error;
+use crate::base::{Error, tr};
 use crate::files::printable;
+pub(crate) use errors::{first_few, reported_by};
 pub(crate) use excerpt::excerpt;
-pub(crate) use notice::{Severity, first_few, notice, reported_by};
+pub(crate) use notice::{Severity, notice};
 pub(crate) use number::{ascii, bar, bytes, counted, fine_percent, grouped, percent};
 pub(crate) use table::{Cell, Column, Table};
 
@@ -197,7 +199,7 @@ impl Report {
         }
         if is_cut {
             let more = notes.len() - shown;
-            self.aside(crate::base::tr!("{more} more notes: -v", "另有 {more} 条注意事项：-v"));
+            self.aside(tr!("{more} more notes: -v", "另有 {more} 条注意事项：-v"));
         }
     }
 

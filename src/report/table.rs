@@ -158,14 +158,11 @@ impl Table {
         align: Align,
         screen: Screen,
     ) -> Vec<String> {
-        let wrapped = |column: &ColumnWidth| -> Vec<String> {
-            row[column.index]
-                .text
-                .split('\n')
-                .flat_map(|line| wrap::wrap_cell(line, column.room))
-                .collect()
-        };
-        let mut cells: Vec<Vec<String>> = group.iter().map(wrapped).collect();
+        let mut cells: Vec<Vec<String>> = Vec::new();
+        for column in group {
+            let lines = row[column.index].text.split('\n');
+            cells.push(lines.flat_map(|line| wrap::wrap_cell(line, column.room)).collect());
+        }
         let height = cells.iter().map(Vec::len).max().unwrap_or(0);
         for cell in &mut cells {
             let missing = height - cell.len();
