@@ -9,6 +9,10 @@ use encoding_rs::{Encoding, GB18030, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
 use crate::base::{Bilingual, Error, error, tr};
 
+const DELETE: u8 = 0x7f;
+/// The number of code units from which UTF-16 is detected.
+const SAMPLED_UNITS: usize = 32;
+
 /// Decoded text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Text {
@@ -64,9 +68,7 @@ pub(crate) fn decode_text(bytes: Vec<u8>) -> Result<Text, Error> {
     if let Some(encoding) = detect_utf16(&bytes) {
         return decode_strictly(encoding, &bytes);
     }
-    let binary =
-        |&b: &u8| b < 0x20 && !matches!(b, b'\t' | b'\n' | b'\r' | 0x0c | 0x1b) || b == 0x7f;
-    if let Some(at) = bytes.iter().position(binary) {
+    if let Some(at) = bytes.iter().position(|&b| is_binary(b.into()) || b == DELETE) {
         return Err(error!(
             "not a text file: byte {at} is 0x{:02x}",
             "不是文本文件：第 {at} 个字节是 0x{:02x}", bytes[at]
@@ -107,17 +109,16 @@ fn legacy_encoding(bytes: &[u8]) -> &'static Encoding {
     if has_pair || bytes.windows(4).any(is_four_byte_form) { GB18030 } else { WINDOWS_1252 }
 }
 
-/// Detects UTF-16 without a byte order mark. Most of the first 32 code units must contain a zero
+/// Detects UTF-16 without a byte order mark. Most of the sampled code units must contain a zero
 /// byte, consistently in the same position.
 fn detect_utf16(bytes: &[u8]) -> Option<&'static Encoding> {
-    let begin = &bytes[..bytes.len().min(64) & !1];
-    let zeros = |first: usize| begin.iter().skip(first).step_by(2).filter(|&&b| b == 0).count();
-    let even = zeros(0);
-    let odd = zeros(1);
-    let most = |n: usize| n * 4 > begin.len() && !begin.is_empty();
-    if most(odd) && even == 0 {
+    let (units, _) = bytes.as_chunks::<2>();
+    let sample = &units[..units.len().min(SAMPLED_UNITS)];
+    let zero_first = sample.iter().filter(|unit| matches!(unit, [0, _])).count();
+    let zero_last = sample.iter().filter(|unit| matches!(unit, [_, 0])).count();
+    if zero_last > sample.len() / 2 && zero_first == 0 {
         Some(UTF_16LE)
-    } else if most(even) && odd == 0 {
+    } else if zero_first > sample.len() / 2 && zero_last == 0 {
         Some(UTF_16BE)
     } else {
         None
@@ -133,9 +134,7 @@ fn decode_strictly(encoding: &'static Encoding, bytes: &[u8]) -> Result<Text, Er
             "不是文本文件：开头像 {name} 编码，但后面的内容无效"
         )
     })?;
-    if let Some(c) =
-        text.chars().find(|&c| c < ' ' && !matches!(c, '\t' | '\n' | '\r' | '\x0c' | '\x1b'))
-    {
+    if let Some(c) = text.chars().find(|&c| is_binary(c)) {
         return Err(error!(
             "not a text file: read as {name}, it contains U+{:04X}",
             "不是文本文件：按 {name} 解码后含有字符 U+{:04X}",
@@ -143,6 +142,11 @@ fn decode_strictly(encoding: &'static Encoding, bytes: &[u8]) -> Result<Text, Er
         ));
     }
     Ok(Text { text: text.into_owned(), encoding: Some(name) })
+}
+
+/// Returns whether this is a control character other than white space or the escape of a colour.
+fn is_binary(c: char) -> bool {
+    c < ' ' && !matches!(c, '\t' | '\n' | '\r' | '\x0c' | '\x1b')
 }
 
 /// Formats a number of bytes in whole KiB, MiB or GiB, rounded down.

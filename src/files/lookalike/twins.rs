@@ -51,15 +51,16 @@ impl<'a> Twins<'a> {
 
 impl fmt::Display for Twins<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Twins { unusual: odd, other, differing_chars: culprit } = self;
-        f.write_str(&match culprit.map(|(one, another)| [describe(one), describe(another)]) {
+        let Twins { unusual, other, differing_chars } = self;
+        f.write_str(&match differing_chars.map(|(one, another)| [describe(one), describe(another)])
+        {
             Some([one, another]) => tr!(
-                "`{odd}` and `{other}` look the same, but have {one} and {another}",
-                "`{odd}` 和 `{other}` 看起来一样，但分别含有 {one} 和 {another}"
+                "`{unusual}` and `{other}` look the same, but have {one} and {another}",
+                "`{unusual}` 和 `{other}` 看起来一样，但分别含有 {one} 和 {another}"
             ),
             None => tr!(
-                "`{odd}` and `{other}` look the same, but differ in their spaces",
-                "`{odd}` 和 `{other}` 看起来一样，但其中的空格不同"
+                "`{unusual}` and `{other}` look the same, but differ in their spaces",
+                "`{unusual}` 和 `{other}` 看起来一样，但其中的空格不同"
             ),
         })
     }
