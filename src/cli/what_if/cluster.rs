@@ -4,11 +4,12 @@ use std::{cmp::Reverse, collections::BTreeSet, process::ExitCode};
 
 use serde::{Serialize, Serializer};
 
+use super::conclusion::{SurveyResult, conclude};
 use super::json::{OutagesJson, UnitJson, version_name};
-use super::present::{CurrentState, PresentJson, SurveyResult};
+use super::present::{CurrentState, PresentJson};
 use super::report::{Doubles, FatalCounts, Interruption, Proof, Repair, SurveySummary};
 use super::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
-use super::{MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, conclude, partial};
+use super::{MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, partial, trouble};
 use crate::base::{Dur, Error, tr};
 use crate::cli::input::join_errors;
 use crate::cli::options::Format;
@@ -72,7 +73,7 @@ pub(super) fn run(
     }
     present.lacks_master = is_master_down(&layout);
     if !present.needs_survey(args) {
-        return present.conclude(args, SurveyResult::skipped(&job));
+        return conclude(&present, args, SurveyResult::skipped(&job));
     }
     let members = layout.members.iter();
     let surveyed = members.map(|m| Surveyed { address: &m.addr, id: &m.id, is_down: m.failing });
@@ -94,10 +95,10 @@ pub(super) fn run(
     let findings = ClusterFindings { args, survey, is_version_known, present, advice, stopped };
     let summary = findings.summary();
     match args.format {
-        Format::Text => summary.present.show_next(&summary.report(args))?,
+        Format::Text => trouble::show_next(summary.present, &summary.report(args))?,
         Format::Json => lang.scope(|| output::json(&findings.json()))?,
     }
-    conclude(args, &summary)
+    conclude(summary.present, args, SurveyResult::of(args, &summary))
 }
 
 fn first_objection<'s>(survey: &'s Survey<'_>) -> Option<&'s Objection> {

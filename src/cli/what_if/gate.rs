@@ -21,6 +21,13 @@ enum GateLimit {
     Outage { quantile: f64, limit_ms: f64 },
 }
 
+/// The reason why a condition does not hold.
+enum GateBreach<'a> {
+    Fatal(&'a FailureRow<'a>),
+    SeveralFatal { first: &'a FailureRow<'a>, count: usize },
+    LongOutage(&'a FailureRow<'a>, Downtime),
+}
+
 impl std::str::FromStr for GateOption {
     type Err = Error;
 
@@ -53,30 +60,39 @@ impl GateLimit {
             _ => None,
         }
     }
+
+    fn breach<'a>(self, singles: &'a [FailureRow<'a>]) -> Option<GateBreach<'a>> {
+        let fatal: Vec<_> = singles.iter().filter(|row| row.class == Class::Fatal).collect();
+        match (self, fatal.first().copied()) {
+            (GateLimit::Fatal(most), Some(first)) if fatal.len() > most => match fatal.len() {
+                1 => Some(GateBreach::Fatal(first)),
+                count => Some(GateBreach::SeveralFatal { first, count }),
+            },
+            (GateLimit::Fatal(_), _) => None,
+            (GateLimit::Outage { .. }, Some(first)) => Some(GateBreach::Fatal(first)),
+            (GateLimit::Outage { quantile, limit_ms }, None) => singles.iter().find_map(|row| {
+                let downtime = outage(row, quantile)?;
+                (downtime >= Downtime::Ms(limit_ms))
+                    .then_some(GateBreach::LongOutage(row, downtime))
+            }),
+        }
+    }
 }
 
 impl GateOption {
     /// Returns why the single failures violate the condition, or `None` if it holds.
     pub(super) fn failure(&self, singles: &[FailureRow<'_>]) -> Option<String> {
-        let fatal: Vec<&FailureRow<'_>> =
-            singles.iter().filter(|row| row.class == Class::Fatal).collect();
-        let why = match (self.limit, &fatal[..]) {
-            (GateLimit::Fatal(most), _) if fatal.len() <= most => return None,
-            (GateLimit::Fatal(_), [first, _, ..]) => tr!(
+        let why = match self.limit.breach(singles)? {
+            GateBreach::Fatal(row) => {
+                tr!("the failure of {} is fatal", "{} 的故障是致命的", row.title())
+            }
+            GateBreach::SeveralFatal { first, count } => tr!(
                 "{} are fatal, such as that of {}",
                 "有 {}是致命的，例如{}",
-                counted(fatal.len(), "single failure", "种单个故障"),
+                counted(count, "single failure", "种单个故障"),
                 first.title()
             ),
-            (GateLimit::Fatal(_), _) | (GateLimit::Outage { .. }, [_, ..]) => {
-                tr!("the failure of {} is fatal", "{} 的故障是致命的", fatal[0].title())
-            }
-            (GateLimit::Outage { quantile, limit_ms }, []) => {
-                let mut outages =
-                    singles.iter().filter_map(|row| Some((row, outage(row, quantile)?)));
-                let (row, downtime) = outages.find(|(_, time)| *time >= Downtime::Ms(limit_ms))?;
-                outage_too_long_message(row, downtime)
-            }
+            GateBreach::LongOutage(row, downtime) => outage_too_long_message(row, downtime),
         };
         Some(self.failure_message(&why))
     }

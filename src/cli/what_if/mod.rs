@@ -21,11 +21,11 @@ use crate::what_if::evidence::{Address, Evidence, Reading};
 use crate::what_if::{host_map, sentinels::is_sentinel, survey::Observer};
 use crate::world::World;
 use gate::GateOption;
-use present::{CurrentState, SurveyResult};
-use report::SurveySummary;
+use present::CurrentState;
 use scenario::{Input, ScenarioDeployment};
 
 mod cluster;
+mod conclusion;
 mod gate;
 mod json;
 mod partial;
@@ -34,6 +34,16 @@ mod report;
 mod rows;
 mod scenario;
 mod sentinels;
+mod trouble;
+
+/// The default of `cluster-node-timeout`.
+const NODE_TIMEOUT_MS: u64 = 15_000;
+/// The values of `cluster-node-timeout` that can be simulated.
+const NODE_TIMEOUTS_MS: RangeInclusive<u64> = 100..=600_000;
+
+/// Maximum number of suggested moves or, with Sentinel, changes. A change may take several
+/// commands.
+const MAX_MOVES: usize = 200;
 
 #[derive(clap::Args, Clone, Debug)]
 #[command(
@@ -163,15 +173,6 @@ impl WhatIfArgs {
     }
 }
 
-/// The default of `cluster-node-timeout`.
-const NODE_TIMEOUT_MS: u64 = 15_000;
-/// The values of `cluster-node-timeout` that can be simulated.
-const NODE_TIMEOUTS_MS: RangeInclusive<u64> = 100..=600_000;
-
-/// Maximum number of suggested moves or, with Sentinel, changes. A change may take several
-/// commands.
-const MAX_MOVES: usize = 200;
-
 fn parse_node_timeout(text: &str) -> Result<u64, Error> {
     let ms = parse_milliseconds(text)?;
     if !NODE_TIMEOUTS_MS.contains(&ms) {
@@ -220,33 +221,6 @@ impl NamedText {
             _ => error,
         })
     }
-}
-
-/// Returns the nodes' `cluster-node-timeout` in ms. If they differ, it warns and returns the
-/// longest.
-fn node_timeout(evidence: &Evidence) -> Option<u64> {
-    const SETTING: &str = "cluster-node-timeout";
-    let mut timeouts = BTreeSet::new();
-    for witness in &evidence.witnesses {
-        timeouts.extend(witness.fields.get(SETTING).and_then(|ms| ms.parse::<u64>().ok()));
-    }
-    let shortest = *timeouts.first()?;
-    let longest = *timeouts.last()?;
-    let simulated = longest.clamp(*NODE_TIMEOUTS_MS.start(), *NODE_TIMEOUTS_MS.end());
-    if shortest != longest {
-        output::warn(tr!(
-            "the nodes' {SETTING} ranges from {shortest} to {longest}, but {simulated} is \
-             simulated for all",
-            "各节点的 {SETTING} 从 {shortest} 到 {longest} 不等，模拟时统一使用 {simulated}"
-        ));
-    } else if simulated != longest {
-        output::warn(tr!(
-            "the nodes' {SETTING} is {longest}, but {simulated} is simulated, which is the \
-             limit",
-            "节点的 {SETTING} 是 {longest}，超出了可模拟的范围，模拟时使用 {simulated}"
-        ));
-    }
-    Some(simulated)
 }
 
 pub fn run(args: &WhatIfArgs) -> ExitCode {
@@ -306,9 +280,9 @@ fn examine(
         None => CurrentState::of_replies(args, &paste.text, &reading.evidence),
     };
     // Rehearsals take time, so the facts are printed before them.
-    present.show_facts(args)?;
+    trouble::show_facts(&present, args)?;
     present.rehearse(args, &reading.evidence);
-    present.show_outlook(args)?;
+    trouble::show_outlook(&present, args)?;
     if is_sentinel(&paste.text) {
         sentinels::run(args, &reading, hosts, present, job)
     } else {
@@ -322,15 +296,31 @@ fn print_script(args: &WhatIfArgs) -> Result<ExitCode, Error> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Ends a report that has a survey, and returns the exit code.
-fn conclude(args: &WhatIfArgs, summary: &SurveySummary<'_>) -> Result<ExitCode, Error> {
-    let failures = args.gate.iter().filter_map(|gate| gate.failure(&summary.singles));
-    let survey = SurveyResult {
-        gate_failures: failures.collect(),
-        plan: summary.repair.plan,
-        is_stopped: summary.stopped.is_some(),
-    };
-    summary.present.conclude(args, survey)
+/// Returns the nodes' `cluster-node-timeout` in ms. If they differ, it warns and returns the
+/// longest.
+fn node_timeout(evidence: &Evidence) -> Option<u64> {
+    const SETTING: &str = "cluster-node-timeout";
+    let mut timeouts = BTreeSet::new();
+    for witness in &evidence.witnesses {
+        timeouts.extend(witness.fields.get(SETTING).and_then(|ms| ms.parse::<u64>().ok()));
+    }
+    let shortest = *timeouts.first()?;
+    let longest = *timeouts.last()?;
+    let simulated = longest.clamp(*NODE_TIMEOUTS_MS.start(), *NODE_TIMEOUTS_MS.end());
+    if shortest != longest {
+        output::warn(tr!(
+            "the nodes' {SETTING} ranges from {shortest} to {longest}, but {simulated} is \
+             simulated for all",
+            "各节点的 {SETTING} 从 {shortest} 到 {longest} 不等，模拟时统一使用 {simulated}"
+        ));
+    } else if simulated != longest {
+        output::warn(tr!(
+            "the nodes' {SETTING} is {longest}, but {simulated} is simulated, which is the \
+             limit",
+            "节点的 {SETTING} 是 {longest}，超出了可模拟的范围，模拟时使用 {simulated}"
+        ));
+    }
+    Some(simulated)
 }
 
 /// Returns the sentence about what the input does not show. Empty if nothing is assumed.

@@ -5,8 +5,9 @@ use std::process::ExitCode;
 use serde::Serialize;
 
 use super::WhatIfArgs;
+use super::conclusion::{SurveyResult, conclude};
 use super::json::version_name;
-use super::present::{CurrentState, PresentJson, SurveyResult, names_several_masters};
+use super::present::{CurrentState, PresentJson, names_several_masters};
 use crate::base::{Error, error, text, tr};
 use crate::cli::options::Format;
 use crate::cli::output;
@@ -108,5 +109,5 @@ pub(super) fn report_without_layout(
             "文本没有给出完整的部署：\n{why}"
         ));
     }
-    present.conclude(args, SurveyResult::default())
+    conclude(&present, args, SurveyResult::default())
 }

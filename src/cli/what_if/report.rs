@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::WhatIfArgs;
-use super::present::{CurrentState, add_script_hint};
+use super::present::CurrentState;
 use super::rows::{ClassCounts, FailureRow, detailed_table, grouped_singles_table};
 use crate::advice::clauses::sentence;
 use crate::base::tr;
@@ -134,24 +134,18 @@ impl SurveySummary<'_> {
             return report;
         } else {
             report.aside(&self.deployment);
-            report.blank();
-            report.table(grouped_singles_table(
-                &self.singles,
-                self.hosts,
-                show.unwrap_or(DEFAULT_ROWS),
-            ));
-            report.blank();
-            if let Some(doubles) = doubles_sentence(self.doubles.counts) {
-                report.text(doubles);
-            }
+            self.add_grouped_failures(&mut report, show.unwrap_or(DEFAULT_ROWS));
         }
-        report.notes(&[present.doubts(report.is_verbose()), self.notes.clone()].concat());
+        let doubts = if report.is_verbose() { present.doubts() } else { present.brief_doubts() };
+        report.notes(&[doubts, self.notes.clone()].concat());
         report.blank();
         if present.is_healthy() {
             self.add_repair(&mut report, args);
         }
         report.blank();
-        present.add_question(&mut report);
+        if let Some(question) = present.open_question() {
+            question.add_briefly(&mut report);
+        }
         if !report.is_verbose() {
             report.aside(tr!(
                 "Each failure: -v. Other assumptions: {}",
@@ -218,6 +212,15 @@ impl SurveySummary<'_> {
             ),
         };
         report.answer(tone, verdict);
+    }
+
+    fn add_grouped_failures(&self, report: &mut Report, most: usize) {
+        report.blank();
+        report.table(grouped_singles_table(&self.singles, self.hosts, most));
+        report.blank();
+        if let Some(doubles) = doubles_sentence(self.doubles.counts) {
+            report.text(doubles);
+        }
     }
 
     fn add_all_failures(&self, report: &mut Report, most: usize) {
@@ -336,6 +339,15 @@ impl Repair<'_> {
                 counted(left, "single point", "个单点")
             ),
         }
+    }
+}
+
+pub(super) fn add_script_hint(report: &mut Report, args: &WhatIfArgs) {
+    if args.script.is_none() {
+        report.aside(tr!(
+            "For a script that takes these steps and checks each one: --script FILE",
+            "生成逐步执行并检查的脚本：--script FILE"
+        ));
     }
 }
 

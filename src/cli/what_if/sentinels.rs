@@ -4,17 +4,19 @@ use std::{collections::BTreeSet, process::ExitCode};
 
 use serde::Serialize;
 
+use super::conclusion::{SurveyResult, conclude};
 use super::json::{OutagesJson, UnitJson, version_name};
-use super::present::{CurrentState, PresentJson, SurveyResult};
+use super::present::{CurrentState, PresentJson};
 use super::report::{Doubles, FatalCounts, Interruption, Proof, Repair, SurveySummary};
 use super::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
-use super::{MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, conclude, partial};
+use super::{MAX_MOVES, NamedText, WhatIfArgs, already_down_note, assumptions, partial, trouble};
 use crate::base::{Dur, Error, Lang, tr};
 use crate::cli::input::join_errors;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::progress::Job;
 use crate::lab::parallel::par_map;
+use crate::redis::rules::Version;
 use crate::report::counted;
 use crate::what_if::Class;
 use crate::what_if::evidence::{Address, Evidence, Reading};
@@ -77,15 +79,15 @@ pub(super) fn run(
     }
     present.lacks_master = watch.is_master_down();
     if !present.needs_survey(args) {
-        return present.conclude(args, SurveyResult::skipped(&job));
+        return conclude(&present, args, SurveyResult::skipped(&job));
     }
     let findings = survey(args, &watch, asked.as_ref(), &reading.evidence, present, &job);
-    let summary = findings.summary(args.show, args.known_version(reading.text).is_some());
+    let summary = findings.summary(args.show, args.known_version(reading.text));
     match args.format {
-        Format::Text => summary.present.show_next(&summary.report(args))?,
+        Format::Text => trouble::show_next(summary.present, &summary.report(args))?,
         Format::Json => output::sorted_json(&lang.scope(|| findings.json()))?,
     }
-    conclude(args, &summary)
+    conclude(summary.present, args, SurveyResult::of(args, &summary))
 }
 
 /// Judges and simulates the failures, and looks for changes that help.
@@ -252,16 +254,34 @@ struct SentinelFindings<'a> {
 }
 
 impl SentinelFindings<'_> {
-    fn summary(&self, show: Option<usize>, is_version_known: bool) -> SurveySummary<'_> {
+    fn summary(&self, show: Option<usize>, known_version: Option<Version>) -> SurveySummary<'_> {
+        let watch = self.watch;
+        let placed = watch.processes.iter().filter(|p| p.maybe.is_empty());
+        SurveySummary {
+            subject: tr!("deployment", "这套部署"),
+            deployment: self.describe_deployment(known_version),
+            options: "--hosts, --version",
+            hosts: placed.map(|p| &p.host).collect::<BTreeSet<_>>().len(),
+            present: &self.present,
+            notes: self.notes(),
+            singles: self.rows(&self.singles, usize::MAX),
+            doubles: Doubles {
+                counts: ClassCounts::of(self.doubles.iter().map(|case| case.judged.class)),
+                worst: self.rows(&self.doubles, Doubles::max_rows(show)),
+            },
+            repair: self.repair(),
+            stopped: self.stopped,
+        }
+    }
+
+    fn describe_deployment(&self, known_version: Option<Version>) -> String {
         let watch = self.watch;
         let count = |part| watch.processes.iter().filter(|p| p.part == part).count();
-        let version = watch.version.to_string();
-        let ending = if is_version_known {
-            tr!(", {version}.", "，{version}。")
-        } else {
-            tr!(".", "。") + &assumptions(&[version])
+        let ending = match known_version {
+            Some(version) => tr!(", {version}.", "，{version}。"),
+            None => tr!(".", "。") + &assumptions(&[watch.version.to_string()]),
         };
-        let deployment = tr!(
+        tr!(
             "{}: {}, {}, quorum {}, down after {}{ending}",
             "{}：{}，{}，quorum {}，{} 无响应即判下线{ending}",
             watch.name,
@@ -269,7 +289,11 @@ impl SentinelFindings<'_> {
             counted(count(Part::Sentinel), "sentinel", "个哨兵"),
             watch.quorum,
             Dur::ms(watch.down_after_ms.max(0) as u64).rounded()
-        );
+        )
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let watch = self.watch;
         let mut notes = Vec::from_iter(already_down_note(&failing_addresses(watch)));
         if !watch.unplaced().is_empty() {
             notes.push(tr!(
@@ -280,22 +304,7 @@ impl SentinelFindings<'_> {
             ));
         }
         notes.extend(watch.notes.iter().cloned());
-        let placed = watch.processes.iter().filter(|p| p.maybe.is_empty());
-        SurveySummary {
-            subject: tr!("deployment", "这套部署"),
-            deployment,
-            options: "--hosts, --version",
-            hosts: placed.map(|p| &p.host).collect::<BTreeSet<_>>().len(),
-            present: &self.present,
-            notes,
-            singles: self.rows(&self.singles, usize::MAX),
-            doubles: Doubles {
-                counts: ClassCounts::of(self.doubles.iter().map(|case| case.judged.class)),
-                worst: self.rows(&self.doubles, Doubles::max_rows(show)),
-            },
-            repair: self.repair(),
-            stopped: self.stopped,
-        }
+        notes
     }
 
     /// Returns up to `most` rows of each class.
