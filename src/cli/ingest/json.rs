@@ -3,7 +3,7 @@
 
 use serde::Serialize;
 
-use super::report::format_timestamp;
+use super::layout::format_timestamp;
 use super::verdict::{log_names, problem_text};
 use crate::cli::json::ms;
 use crate::ingest::incident::{FailoverOption, Incident};

@@ -14,9 +14,14 @@ use crate::files::{Output, path_error, replace_with};
 use crate::ingest::{self, ALWAYS, Blow, Fault, Known, LogFile};
 use crate::trace::read::clock;
 
+mod incidents;
 mod json;
+mod layout;
 mod report;
+mod timeline;
 mod verdict;
+
+const EXAMPLE: &str = "23 Nov 2026 09:48:33.119";
 
 #[derive(clap::Args, Debug)]
 #[command(
@@ -83,8 +88,6 @@ pub struct IngestArgs {
     format: Format,
 }
 
-const EXAMPLE: &str = "23 Nov 2026 09:48:33.119";
-
 fn parse_fault(text: &str) -> Result<Fault, Error> {
     let wrong = || {
         error!(
@@ -116,6 +119,53 @@ pub fn run(args: &IngestArgs) -> ExitCode {
     finish(try_run(args).map(|()| ExitCode::SUCCESS))
 }
 
+fn try_run(args: &IngestArgs) -> Result<(), Error> {
+    let logs = open_logs(args)?;
+    let known = Known {
+        ids: args.node.clone(),
+        faults: args.fault.clone(),
+        node_timeout: args.node_timeout,
+        ..Known::default()
+    };
+    let within = args.from.unwrap_or(*ALWAYS.start())..=args.to.unwrap_or(*ALWAYS.end());
+    let merged = ingest::merge(&logs, &known, &within).map_err(join_errors)?;
+    let analysis = args.format.lang().scope(|| merged.analyse(&known));
+    if let Some(path) = &args.trace {
+        let all = &analysis.all;
+        replace_with(path, |out: &mut Output| {
+            Lang::En.scope(|| crate::trace::ndjson::write(&all.trace, &all.names, out))
+        })?;
+    }
+    match args.format {
+        Format::Text => report::show(args, &analysis),
+        Format::Json => output::json(&Lang::En.scope(|| json::of(&analysis))),
+    }
+}
+
+/// Opens the logs and checks the output. The error lists everything that is wrong with them.
+fn open_logs(args: &IngestArgs) -> Result<Vec<LogFile>, Error> {
+    let mut errors = Vec::new();
+    let mut paths = Vec::new();
+    for path in &args.logs {
+        match find_log_files(path) {
+            Ok(found) => paths.extend(found),
+            Err(error) => errors.push(error),
+        }
+    }
+    let mut logs = Vec::new();
+    match LogFile::try_open_all(&paths) {
+        Ok(opened) => logs = opened,
+        Err(more) => errors.extend(more),
+    }
+    if let Err(error) = Destinations::default().file("--trace", args.trace.as_deref()).check() {
+        errors.push(error);
+    }
+    if !errors.is_empty() {
+        return Err(join_errors(errors));
+    }
+    Ok(logs)
+}
+
 /// Returns the file, or the logs in the folder, sorted by name. If the folder has no logs, its
 /// subfolders are searched.
 fn find_log_files(path: &Path) -> Result<Vec<PathBuf>, Error> {
@@ -145,51 +195,4 @@ fn sorted_entries(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut entries: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
     entries.sort();
     Ok(entries)
-}
-
-/// Opens the logs and checks the output. The error lists everything that is wrong with them.
-fn open_logs(args: &IngestArgs) -> Result<Vec<LogFile>, Error> {
-    let mut errors = Vec::new();
-    let mut paths = Vec::new();
-    for path in &args.logs {
-        match find_log_files(path) {
-            Ok(found) => paths.extend(found),
-            Err(error) => errors.push(error),
-        }
-    }
-    let mut logs = Vec::new();
-    match LogFile::try_open_all(&paths) {
-        Ok(opened) => logs = opened,
-        Err(more) => errors.extend(more),
-    }
-    if let Err(error) = Destinations::default().file("--trace", args.trace.as_deref()).check() {
-        errors.push(error);
-    }
-    if !errors.is_empty() {
-        return Err(join_errors(errors));
-    }
-    Ok(logs)
-}
-
-fn try_run(args: &IngestArgs) -> Result<(), Error> {
-    let logs = open_logs(args)?;
-    let known = Known {
-        ids: args.node.clone(),
-        faults: args.fault.clone(),
-        node_timeout: args.node_timeout,
-        ..Known::default()
-    };
-    let within = args.from.unwrap_or(*ALWAYS.start())..=args.to.unwrap_or(*ALWAYS.end());
-    let merged = ingest::merge(&logs, &known, &within).map_err(join_errors)?;
-    let analysis = args.format.lang().scope(|| merged.analyse(&known));
-    if let Some(path) = &args.trace {
-        let all = &analysis.all;
-        replace_with(path, |out: &mut Output| {
-            Lang::En.scope(|| crate::trace::ndjson::write(&all.trace, &all.names, out))
-        })?;
-    }
-    match args.format {
-        Format::Text => report::show(args, &analysis),
-        Format::Json => output::json(&Lang::En.scope(|| json::of(&analysis))),
-    }
 }

@@ -1,6 +1,6 @@
 //! The parts of `ingest`'s report that say how the logs end, and what else went wrong in them.
 
-use super::report::{Room, format_timestamp};
+use super::layout::{Room, format_timestamp};
 use crate::base::{listed, tr};
 use crate::ingest::incident::unresolved;
 use crate::ingest::verdict::{Harm, LogProblem, LogVerdict, Quote};
@@ -12,63 +12,6 @@ use crate::trace::read::is_id;
 const MAX_PROBLEMS: usize = 2;
 const MAX_WARNINGS: usize = 4;
 const DAY_US: u64 = 86_400_000_000;
-
-/// Returns how many entries of a list to show, if there is normally room for `most`.
-fn max_shown(report: &Report, room: Room, most: usize) -> usize {
-    match room {
-        _ if report.is_verbose() => usize::MAX,
-        Room::Enough => most,
-        Room::Tight => most / 2,
-    }
-}
-
-/// One log is the view of one process, which may be the one that is cut off.
-fn writes_sentence(analysis: &Analysis) -> String {
-    let verdict = &analysis.verdict;
-    let is_outage = verdict.problems.iter().any(|problem| problem.harm == Harm::Outage);
-    match (verdict.writable(), is_outage) {
-        (Some(true), _) if analysis.logs == 1 => {
-            tr!(
-                "By this one log, clients can probably write.",
-                "仅从这一份日志看，客户端多半可以写入。"
-            )
-        }
-        (Some(true), _) => {
-            tr!("Clients can write when the logs end.", "日志结束时，客户端可以写入。")
-        }
-        (Some(false), false) => {
-            tr!("There is more than one master when the logs end.", "日志结束时，主节点不止一个。")
-        }
-        (Some(false), true) if analysis.logs == 1 => {
-            tr!("By this one log, writes probably fail.", "仅从这一份日志看，写入多半会失败。")
-        }
-        (Some(false), true) => tr!("Writes fail when the logs end.", "日志结束时，写入会失败。"),
-        (None, _) => tr!(
-            "The logs do not show whether clients can write in the end.",
-            "日志中看不出最终客户端能否写入。"
-        ),
-    }
-}
-
-fn replicas_sentence(verdict: &LogVerdict) -> String {
-    match verdict.replicas_follow() {
-        Some(true) => tr!("The replicas are in sync.", "从节点都保持同步。"),
-        Some(false) => tr!("Not all servers are in sync.", "并非所有服务器都保持同步。"),
-        None => tr!(
-            "The logs do not show whether the replicas are in sync.",
-            "日志中看不出从节点是否保持同步。"
-        ),
-    }
-}
-
-fn other_answers(verdict: &LogVerdict) -> String {
-    let agreement = match verdict.all_agree() {
-        Some(true) => tr!("All agree on the roles.", "各方对角色的看法一致。"),
-        Some(false) => tr!("Not all agree on the roles.", "各方对角色的看法不一致。"),
-        None => return replicas_sentence(verdict),
-    };
-    tr!("{} {agreement}", "{}{agreement}", replicas_sentence(verdict))
-}
 
 /// Adds the problems, each with its evidence, and the three answers.
 pub(super) fn add_verdict(report: &mut Report, analysis: &Analysis, room: Room) {
@@ -137,6 +80,63 @@ fn add_problems(report: &mut Report, analysis: &Analysis, room: Room) {
     }
 }
 
+/// Returns how many entries of a list to show, if there is normally room for `most`.
+fn max_shown(report: &Report, room: Room, most: usize) -> usize {
+    match room {
+        _ if report.is_verbose() => usize::MAX,
+        Room::Enough => most,
+        Room::Tight => most / 2,
+    }
+}
+
+/// One log is the view of one process, which may be the one that is cut off.
+fn writes_sentence(analysis: &Analysis) -> String {
+    let verdict = &analysis.verdict;
+    let is_outage = verdict.problems.iter().any(|problem| problem.harm == Harm::Outage);
+    match (verdict.writable(), is_outage) {
+        (Some(true), _) if analysis.logs == 1 => {
+            tr!(
+                "By this one log, clients can probably write.",
+                "仅从这一份日志看，客户端多半可以写入。"
+            )
+        }
+        (Some(true), _) => {
+            tr!("Clients can write when the logs end.", "日志结束时，客户端可以写入。")
+        }
+        (Some(false), false) => {
+            tr!("There is more than one master when the logs end.", "日志结束时，主节点不止一个。")
+        }
+        (Some(false), true) if analysis.logs == 1 => {
+            tr!("By this one log, writes probably fail.", "仅从这一份日志看，写入多半会失败。")
+        }
+        (Some(false), true) => tr!("Writes fail when the logs end.", "日志结束时，写入会失败。"),
+        (None, _) => tr!(
+            "The logs do not show whether clients can write in the end.",
+            "日志中看不出最终客户端能否写入。"
+        ),
+    }
+}
+
+fn replicas_sentence(verdict: &LogVerdict) -> String {
+    match verdict.replicas_follow() {
+        Some(true) => tr!("The replicas are in sync.", "从节点都保持同步。"),
+        Some(false) => tr!("Not all servers are in sync.", "并非所有服务器都保持同步。"),
+        None => tr!(
+            "The logs do not show whether the replicas are in sync.",
+            "日志中看不出从节点是否保持同步。"
+        ),
+    }
+}
+
+fn other_answers(verdict: &LogVerdict) -> String {
+    let agreement = match verdict.all_agree() {
+        Some(true) => tr!("All agree on the roles.", "各方对角色的看法一致。"),
+        Some(false) => tr!("Not all agree on the roles.", "各方对角色的看法不一致。"),
+        None => return replicas_sentence(verdict),
+    };
+    tr!("{} {agreement}", "{}{agreement}", replicas_sentence(verdict))
+}
+
 /// Adds the command that shows the present state, unless the logs show the cause, and the warning.
 pub(super) fn add_advice(report: &mut Report, verdict: &LogVerdict) {
     if verdict.needs_servers()
@@ -190,19 +190,20 @@ pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis, room: Room)
     }
     let is_eventful = !analysis.verdict.problems.is_empty() || !analysis.incidents.is_empty();
     // Otherwise the headline has the first meaning.
-    let mut said = Vec::new();
+    let mut shown_meanings = Vec::new();
     if is_eventful {
         report.text(tr!("Other lines that report trouble:", "其他报告异常的日志："));
     } else {
         report.text(tr!("The lines that report trouble:", "报告异常的日志："));
-        said.extend(first_meaning(analysis));
+        shown_meanings.extend(first_meaning(analysis));
     }
     let shown = max_shown(report, room, MAX_WARNINGS);
     for warning in warnings.iter().take(shown) {
         report.item(format_warning(warning, analysis));
-        if let Some(meaning) = warning.meaning().filter(|meaning| !said.contains(meaning)) {
+        if let Some(meaning) = warning.meaning().filter(|meaning| !shown_meanings.contains(meaning))
+        {
             report.item(&meaning);
-            said.push(meaning);
+            shown_meanings.push(meaning);
         }
     }
     if let Some(rest) = warnings.get(shown..).filter(|rest| !rest.is_empty()) {

@@ -1,0 +1,224 @@
+//! The failovers and other outages in the report of `slotscope ingest`.
+
+use super::layout::{Room, format_span, format_timestamp};
+use crate::base::{Dur, tr};
+use crate::files::shell_quote;
+use crate::ingest::incident::{FailoverOption, Incident};
+use crate::ingest::outage::{Sign, time_of_day};
+use crate::report::{Cell, Column, Report, Table, Tone, counted};
+
+/// Without `-v`, the maximum number of incidents to list.
+const MAX_INCIDENTS: usize = 4;
+/// Without `-v`, the number of remarks to keep at each end of a long list.
+const REMARKS_PER_END: usize = 3;
+
+/// What the logs show about the replacement of a master. `new` is its successor.
+enum LoggedTakeover<'a> {
+    Undecided,
+    NotReplaced,
+    NotLogged,
+    Forced { new: &'a str, option: FailoverOption },
+    Untimed { new: &'a str },
+    Manual { new: &'a str, length: Dur },
+    AtMost { new: &'a str, length: Dur },
+    Timed { new: &'a str, length: Dur },
+}
+
+impl<'a> LoggedTakeover<'a> {
+    fn of(incident: &'a Incident) -> Self {
+        let new = match incident.recap.successor.as_deref() {
+            Some(new) => new,
+            None if incident.is_undecided => return Self::Undecided,
+            None if incident.is_over() && incident.is_master_known => return Self::NotReplaced,
+            None => return Self::NotLogged,
+        };
+        if let Some(option) = incident.option {
+            return Self::Forced { new, option };
+        }
+        match incident.length() {
+            None => Self::Untimed { new },
+            Some(length) if incident.recap.milestones.is_manual => Self::Manual { new, length },
+            Some(length) if incident.sign == Some(Sign::LastLine) => Self::AtMost { new, length },
+            Some(length) => Self::Timed { new, length },
+        }
+    }
+
+    fn describe(self, old: &str) -> String {
+        match self {
+            Self::Undecided => tr!(
+                "The logs do not show whether {old} was replaced.",
+                "日志中看不出 {old} 是否被接替。"
+            ),
+            Self::NotReplaced => tr!("{old} was not replaced.", "{old} 没有被接替。"),
+            Self::NotLogged => {
+                tr!("No log shows that {old} was replaced.", "没有日志表明 {old} 已被接替。")
+            }
+            Self::Forced { new, option } => tr!(
+                "{new} took over from {old} by CLUSTER FAILOVER {}.",
+                "{new} 通过 CLUSTER FAILOVER {} 接替了 {old}。",
+                option.word()
+            ),
+            Self::Untimed { new } => tr!("{new} replaced {old}.", "{new} 接替了 {old}。"),
+            Self::Manual { new, length } => tr!(
+                "{new} took over from {old} by command in {}.",
+                "{new} 按命令接替了 {old}，用时 {}。",
+                length.rounded()
+            ),
+            Self::AtMost { new, length } => tr!(
+                "{new} replaced {old} after at most {}.",
+                "{new} 接替了 {old}，最多用时 {}。",
+                length.rounded()
+            ),
+            Self::Timed { new, length } => tr!(
+                "{new} replaced {old} after {}.",
+                "{new} 接替了 {old}，用时 {}。",
+                length.rounded()
+            ),
+        }
+    }
+}
+
+/// Sums up all incidents. The last one that has not ended matters most.
+pub(super) fn summary(incidents: &[Incident], unresolved: &[&Incident]) -> String {
+    if let Some(last) = unresolved.last() {
+        return match unresolved.len() - 1 {
+            0 => incident_sentence(last),
+            more => tr!(
+                "{} The logs show no end to {} either.",
+                "{}另有 {}在日志中也没有恢复。",
+                incident_sentence(last),
+                counted(more, "other outage", "次不可用")
+            ),
+        };
+    }
+    let replaced: Vec<_> = incidents.iter().filter(|it| it.recap.successor.is_some()).collect();
+    let failovers = counted(replaced.len(), "failover", "次故障转移");
+    match (incidents, replaced.as_slice()) {
+        ([], _) => tr!("No failover in these logs.", "这些日志中没有故障转移。"),
+        ([only], _) => incident_sentence(only),
+        (_, [only]) => incident_sentence(only),
+        (_, []) => tr!(
+            "These logs show {}, but no completed failover.",
+            "这些日志中有 {}，但没有完成的故障转移。",
+            counted(incidents.len(), "incident", "次异常")
+        ),
+        _ => tr!("These logs show {failovers}.", "这些日志中有 {failovers}。"),
+    }
+}
+
+/// Says who replaced whom, and how long that took.
+fn incident_sentence(incident: &Incident) -> String {
+    match &incident.title {
+        Some(title) if incident.is_over() => tr!("{title}.", "{title}。"),
+        Some(title) => tr!("{title} when the logs end.", "日志结束时，{title}。"),
+        None => LoggedTakeover::of(incident).describe(&incident.recap.master),
+    }
+}
+
+pub(super) fn add_list(report: &mut Report, incidents: &[Incident]) {
+    let mut list = Table::new(["", ""].map(Column::left));
+    let earlier = incidents.len().saturating_sub(MAX_INCIDENTS);
+    if earlier > 0 {
+        list.row([Cell::new(Tone::Dim, tr!("{earlier} earlier", "更早还有 {earlier} 次"))]);
+    }
+    for incident in &incidents[earlier..] {
+        let (began, _) = incident.span();
+        list.row([format_timestamp(began), incident_sentence(incident)]);
+    }
+    report.blank();
+    report.table(list);
+}
+
+/// Lists the latest incidents, and describes those that matter most. `-v` describes all.
+pub(super) fn add_several(
+    report: &mut Report,
+    incidents: &[Incident],
+    unresolved: &[&Incident],
+    room: Room,
+) {
+    let mut described: Vec<&Incident> = incidents.iter().collect();
+    if !report.is_verbose() {
+        add_list(report, incidents);
+        let longest = incidents.iter().max_by_key(|incident| incident.length());
+        described = Vec::from_iter(unresolved.last().copied().or(longest));
+    }
+    for incident in described {
+        report.heading(incident_sentence(incident));
+        add_incident(report, incident, room);
+    }
+}
+
+pub(super) fn add_incident(report: &mut Report, incident: &Incident, room: Room) {
+    let recap = &incident.recap;
+    report.blank();
+    if room == Room::Enough || incident.is_over() {
+        recap.add_phases(report);
+    }
+    room.add_blank(report);
+    let (first, last) = incident.span();
+    report.text(if first == last {
+        tr!("{}.", "{}。", format_timestamp(first))
+    } else {
+        tr!("{} ({}).", "{}（{}）。", format_span((first, last)), Dur(last - first).readable())
+    });
+    if let Some(evidence) = start_evidence(incident)
+        && (room == Room::Enough || incident.length().is_some())
+    {
+        report.text(evidence);
+    }
+    if let Some(at) = recap.rejoined {
+        let at = time_of_day(at.0);
+        report.text(tr!("{} became a replica at {at}.", "{} 在 {at} 成为从节点。", recap.master));
+    }
+    add_remarks(report, incident, room);
+}
+
+fn add_remarks(report: &mut Report, incident: &Incident, room: Room) {
+    let mut remarks = incident.remarks.clone();
+    if report.is_verbose() {
+        remarks.splice(..0, incident.recap.reasons.values().cloned());
+    } else if remarks.len() > 2 * REMARKS_PER_END + 1 {
+        let end = remarks.len() - REMARKS_PER_END;
+        remarks.splice(
+            REMARKS_PER_END..end,
+            [tr!("{} more: -v", "另有 {} 条：-v", end - REMARKS_PER_END)],
+        );
+    }
+    room.add_blank(report);
+    for remark in remarks {
+        report.item(remark);
+    }
+}
+
+/// Says what the beginning of the outage is based on. `None` if it is certain.
+fn start_evidence(incident: &Incident) -> Option<String> {
+    let master = incident.recap.master.as_str();
+    // With sentinels, the name is that of the group, followed by the master's address.
+    let node = master.split_once('(').map_or(master, |(_, at)| at.trim_end_matches(')'));
+    let fault = format!("--fault {}=TIME", shell_quote(node));
+    Some(match incident.sign {
+        None if incident.is_undecided => return None,
+        None if !incident.is_master_known => tr!(
+            "The logs do not show which master failed, or when.",
+            "日志中看不出是哪个主节点故障，也看不出故障的时间。"
+        ),
+        None => tr!(
+            "The logs do not show when the master failed. Its log or SLOWLOG may say why.\n\
+             If you know when, add `{fault}`.",
+            "日志中看不出主节点故障的时间。原因可以查它自己的日志或 SLOWLOG。\n\
+             如果你知道时间，请加上 `{fault}`。"
+        ),
+        Some(Sign::LastLine) => tr!(
+            "Measured from the last line that {master} logged.\nIf it failed later, add `{fault}`.",
+            "从 {master} 的最后一行日志算起。\n如果故障发生得更晚，请加上 `{fault}`。"
+        ),
+        Some(Sign::Link) => tr!(
+            "Measured from the moment a replica lost its connection; --fault sets the start.",
+            "以从节点断开连接的时刻为起点；可以用 --fault 另行指定。"
+        ),
+        Some(Sign::Exit) => {
+            tr!("Measured from the shutdown of {master}.", "从 {master} 关闭的时刻算起。")
+        }
+        Some(Sign::Fault | Sign::Command) => return None,
+    })
+}
