@@ -17,7 +17,7 @@ use crate::scenario::library;
 use crate::trace::MODEL;
 use crate::tui::theme::Palette;
 use exit::Exit;
-use help::CommandGroup;
+use help::{CommandGroup, HelpLength};
 use options::{parse_lang, parse_palette, resolve_lang};
 
 #[doc(hidden)]
@@ -57,6 +57,7 @@ pub mod serve;
 mod servers;
 pub mod slot;
 mod typed;
+mod usage_error;
 pub mod verify;
 pub mod what_if;
 
@@ -267,10 +268,11 @@ fn exit_for_clap(message: &clap::Error, words: &[OsString]) -> ! {
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             let is_program = named.get_name() == program.get_name();
             let groups = if is_program { help_groups() } else { vec![CommandGroup::all(named)] };
-            let is_long = !words.iter().any(|word| word == "-h");
-            output::show(&help::help(named, &groups, is_long))
+            let is_short = words.iter().any(|word| word == "-h");
+            let length = if is_short { HelpLength::Short } else { HelpLength::Long };
+            output::show(&help::help(named, &groups, length))
         }
-        _ => reject(help::error(message, named)),
+        _ => reject(usage_error::describe(message, named)),
     };
     if let Err(error) = printed {
         reject(error);
