@@ -14,10 +14,17 @@ use crate::scenario::{self, Loaded, Source};
 use crate::servers::processes::Ports;
 use crate::world::plan::NodeSpec;
 
+/// The keys that name files with addresses in them.
+const FILES_WITH_PORTS: [&str; 2] = ["conf-files", "session"];
+/// The longest run of free ports that is searched for.
+const MAX_PORTS: usize = 1000;
+/// The number of extra candidates, because ports that are in use leave gaps among them.
+const SPARE_PORTS: usize = 100;
+
 /// Returns the first of `count` consecutive ports that are free on 127.0.0.1 and on all `ips`.
 pub(super) fn find_free(count: usize, ips: &[IpAddr]) -> Result<u16, Error> {
-    let count = count.clamp(1, 1000);
-    let ports = Ports::free(2 * count + 100)?;
+    let count = count.clamp(1, MAX_PORTS);
+    let ports = Ports::free(2 * count + SPARE_PORTS)?;
     for row in ports.0.windows(count) {
         let is_consecutive = usize::from(row[0]) + count - 1 == usize::from(row[count - 1]);
         if is_consecutive && !row.iter().any(|&port| is_in_use(port, ips)) {
@@ -92,9 +99,6 @@ fn set_base_port(name: &str, table: &mut Table, port: i64) -> Result<(), Error> 
     table.insert("base-port".into(), port.into());
     Ok(())
 }
-
-/// The keys that name files with addresses in them.
-const FILES_WITH_PORTS: [&str; 2] = ["conf-files", "session"];
 
 fn refuse_files(name: &str, table: &Table) -> Result<(), Error> {
     match FILES_WITH_PORTS.into_iter().find(|key| table.contains_key(*key)) {

@@ -36,6 +36,7 @@ const STDIN_VAR: &str = "SLOTSCOPE_PROGRAM_INPUT";
 const VERSION: &str = "SLOTSCOPE_VERSION";
 /// How long to retry joining, in case the previous deployment is still shutting down.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
+const JOIN_INTERVAL: Duration = Duration::from_millis(20);
 /// Default PID file with `daemonize`. redis: server.h CONFIG_DEFAULT_PID_FILE @7.0.15
 const PID_FILE: &str = "/var/run/redis.pid";
 
@@ -51,6 +52,15 @@ const PROCESS_DIRECTIVES: [&str; 9] = [
     "unixsocketperm",
     "user",
 ];
+
+const USAGE: &str = "Usage: redis-server [/path/to/redis.conf] [options] [-]
+       redis-server - (read config from stdin)
+       redis-server --port 7777 --replicaof 127.0.0.1 8888
+       redis-sentinel /path/to/sentinel.conf
+
+This is a node of a simulated deployment. See `slotscope serve --help`.
+SLOTSCOPE_VERSION=valkey-9.1 sets its version.
+";
 
 /// Returns the name of the Redis program that this process was invoked as, if any.
 pub fn invoked_as() -> Option<&'static str> {
@@ -71,7 +81,8 @@ pub fn run(name: &'static str) -> ExitCode {
     let done = match words.first().map(String::as_str) {
         Some("-v" | "--version") => print_version(),
         Some("-h" | "--help") => output::print(|out| out.write_all(USAGE.as_bytes())),
-        _ => start(name, &words, saved_args.is_some()),
+        _ if saved_args.is_some() => resume(name, &words),
+        _ => start(name, &words),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
@@ -101,15 +112,6 @@ fn print_version() -> Result<(), Error> {
 fn print_like_redis(message: &str) {
     let _ = writeln!(io::stderr(), "{}", printable(message));
 }
-
-const USAGE: &str = "Usage: redis-server [/path/to/redis.conf] [options] [-]
-       redis-server - (read config from stdin)
-       redis-server --port 7777 --replicaof 127.0.0.1 8888
-       redis-sentinel /path/to/sentinel.conf
-
-This is a node of a simulated deployment. See `slotscope serve --help`.
-SLOTSCOPE_VERSION=valkey-9.1 sets its version.
-";
 
 /// Returns the version that this process simulates.
 fn version() -> Result<Version, Error> {
@@ -222,17 +224,14 @@ impl ProcessSettings {
 
 /// Starts the node. The process first re-executes itself, because that is the only way it can set
 /// its title.
-fn start(name: &str, words: &[String], has_title: bool) -> Result<(), Error> {
+fn start(name: &str, words: &[String]) -> Result<(), Error> {
     let line = parse_command_line(name, words);
     let mut input = std::env::var(STDIN_VAR).unwrap_or_default();
-    if line.reads_stdin && !has_title {
+    if line.reads_stdin {
         let read = read_limited(io::stdin(), MAX_CONF_BYTES as u64).and_then(decode_text);
         input += &read.map_err(|e| format!("standard input: {e}"))?.text;
     }
     let settings = ProcessSettings::read(&line, &input)?;
-    if has_title {
-        return run_node(&settings);
-    }
     let program = std::env::args_os().next().unwrap_or_else(|| name.into());
     let mut command = Command::new(&program);
     let words: Vec<String> = words.iter().map(|word| quote(word.as_bytes())).collect();
@@ -249,6 +248,12 @@ fn start(name: &str, words: &[String], has_title: bool) -> Result<(), Error> {
     }
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     command.spawn().map(drop).map_err(|e| Error::new(e.to_string()).at(program.display()))
+}
+
+/// Continues after [`start`] has re-executed the process.
+fn resume(name: &str, words: &[String]) -> Result<(), Error> {
+    let input = std::env::var(STDIN_VAR).unwrap_or_default();
+    run_node(&ProcessSettings::read(&parse_command_line(name, words), &input)?)
 }
 
 /// Joins the deployment and exits when the node stops.
@@ -342,20 +347,23 @@ fn join(settings: &ProcessSettings) -> Result<TcpStream, Error> {
             &["join", &word, &pid, &text(&here), kind, &file, &settings.text, &version],
             &mut out,
         );
-        let asked = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).and_then(|mut stream| {
-            stream.write_all(&out)?;
-            let mut first = [0];
-            stream.peek(&mut first).map(|n| (n > 0).then_some(stream))
-        });
-        match asked {
+        match send_request(port, &out) {
             Ok(Some(stream)) => return Ok(stream),
             Err(e) if is_last_try => {
                 return Err(Error::new(format!("cannot join the deployment on port {port}: {e}")));
             }
             Ok(None) if is_last_try => return Err("the simulated deployment has ended".into()),
-            _ => std::thread::sleep(Duration::from_millis(20)),
+            _ => std::thread::sleep(JOIN_INTERVAL),
         }
     }
+}
+
+/// Returns the connection once a reply has begun, or `None` if it is closed without one.
+fn send_request(port: u16, request: &[u8]) -> io::Result<Option<TcpStream>> {
+    let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
+    stream.write_all(request)?;
+    let has_reply = stream.peek(&mut [0])? > 0;
+    Ok(has_reply.then_some(stream))
 }
 
 /// Starts a deployment as a separate process, which exits when no program has used it for a while.

@@ -1,0 +1,139 @@
+//! The line that `slotscope serve` prints for each fault, failover and outage, as it happens.
+
+use std::collections::BTreeSet;
+
+use crate::base::{Dur, SimTime, tr};
+use crate::cli::{operations, output};
+use crate::explain::{self, recap::KeyMoment, recap::Recap};
+use crate::report::{Cell, Column, Report, Table, Tone};
+use crate::service::{Account, Watch};
+use crate::trace::{Event, Fact, sentinel::Kind};
+use crate::world::World;
+
+/// How long a promotion waits to be printed together with the end of its outage.
+const SPREAD_TIME: Dur = Dur::secs(1);
+/// The times of all lines are aligned to this many columns.
+const TIME_WIDTH: usize = 7;
+
+/// Finds the faults, failovers and outages that have not been printed yet.
+#[derive(Default)]
+pub(super) struct EventFeed {
+    seen_events: usize,
+    seen_steps: usize,
+    seen_delays: usize,
+    recoveries: Option<RecoveryFeed>,
+}
+
+/// Finds the promotions, and the ends of outages, that have not been printed yet.
+#[derive(Default)]
+struct RecoveryFeed {
+    /// The promotions that have been printed, each with the master that was replaced.
+    printed_promotions: Vec<(Option<SimTime>, String)>,
+    /// The beginnings of the outages that have been printed.
+    printed_outages: BTreeSet<SimTime>,
+    service: Watch,
+    was_down: bool,
+    /// Whether a promotion has not been printed, because its outage is about to end.
+    is_waiting: bool,
+}
+
+impl EventFeed {
+    /// Returns a feed that reports failovers and outages too. The default one has only faults.
+    pub fn with_recoveries() -> EventFeed {
+        EventFeed { recoveries: Some(RecoveryFeed::default()), ..EventFeed::default() }
+    }
+
+    pub fn poll(&mut self, w: &World) -> Option<Report> {
+        let formed = w.formed_at?;
+        let mut moments = self.new_moments(w, formed);
+        if moments.is_empty() {
+            return None;
+        }
+        moments.sort_by_key(|moment| moment.at);
+        let mut table = Table::new([Column::right(""), Column::left("")]);
+        for KeyMoment { at, text } in moments {
+            let time = format!("{:>TIME_WIDTH$}", at.since(formed).readable());
+            table.row([Cell::new(Tone::Dim, time), text.into()]);
+        }
+        let mut report = output::report();
+        report.table(table);
+        Some(report)
+    }
+
+    fn new_moments(&mut self, w: &World, formed: SimTime) -> Vec<KeyMoment> {
+        let events = &w.trace.events[self.seen_events..];
+        let events = &events[events.partition_point(|e| e.at < formed)..];
+        self.seen_events = w.trace.events.len();
+        let mut moments = operations::faults(w, events);
+        if self.seen_steps != w.plan.steps.len() || !events.is_empty() {
+            self.seen_steps = w.plan.steps.len();
+            let delays = operations::delays(w);
+            moments.extend(delays.iter().skip(self.seen_delays).cloned());
+            self.seen_delays = delays.len();
+        }
+        if let Some(recoveries) = &mut self.recoveries {
+            moments.extend(recoveries.poll(w, events));
+        }
+        moments
+    }
+}
+
+impl RecoveryFeed {
+    fn poll(&mut self, w: &World, new_events: &[Event]) -> Vec<KeyMoment> {
+        let is_up = self.service.look(w, w.now()).is_up();
+        let is_back = self.was_down && is_up;
+        self.was_down = !is_up;
+        // The analysis reads the whole trace, so it runs only when an outage may have ended.
+        if !is_back && !self.is_waiting && !new_events.iter().any(|e| may_end_outage(&e.fact)) {
+            return Vec::new();
+        }
+        let summary = explain::summary::Summary::of(w);
+        // Failovers come first, because the line of one also covers its outage.
+        let mut moments = self.new_failovers(w, &summary.failovers);
+        moments.extend(self.new_outages(w, &summary.account));
+        moments
+    }
+
+    fn new_failovers(&mut self, w: &World, failovers: &[Recap]) -> Vec<KeyMoment> {
+        let mut moments = Vec::new();
+        self.is_waiting = false;
+        for recap in failovers {
+            let promotion = (recap.milestones.promoted, recap.master.clone());
+            let is_open = recap.outage.is_some_and(|outage| !outage.is_over);
+            if is_open && recap.milestones.promoted.is_some_and(|at| w.now() < at + SPREAD_TIME) {
+                self.is_waiting = true;
+            } else if !self.printed_promotions.contains(&promotion) {
+                self.printed_promotions.push(promotion);
+                let ended = recap.outage.filter(|outage| outage.is_over);
+                self.printed_outages.extend(ended.map(|outage| outage.from));
+                moments.extend(operations::takeover_moment(recap));
+            }
+        }
+        moments
+    }
+
+    /// Returns the ends of the outages that were not printed with a failover.
+    fn new_outages(&mut self, w: &World, account: &Account) -> Vec<KeyMoment> {
+        let mut moments = Vec::new();
+        for outage in &account.outages {
+            if outage.span.is_over && self.printed_outages.insert(outage.span.from) {
+                let length = outage.span.length().readable();
+                let story = explain::outage::story(w, outage, &[]);
+                let text = tr!(
+                    "writes are back (outage: {length}; {story})",
+                    "写入恢复（不可用时间 {length}；{story}）"
+                );
+                moments.push(KeyMoment { at: outage.span.to, text });
+            }
+        }
+        moments
+    }
+}
+
+fn may_end_outage(fact: &Fact) -> bool {
+    match fact {
+        Fact::Promoted { .. } | Fact::Ready { .. } | Fact::Resumed => true,
+        Fact::Sentinel(event) => event.event == Kind::Promoted,
+        _ => false,
+    }
+}
