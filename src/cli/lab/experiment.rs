@@ -1,30 +1,28 @@
 //! Experiments of `slotscope lab`: trials, sweeps, shards and reports.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod design;
+mod trials;
+
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::OnceLock;
 
 use super::LabArgs;
 use super::outputs::{Finished, MixedWarning, Outputs, remove_leftovers};
-use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Error, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::cli::overrides::Overrides;
 use crate::cli::progress::Job;
-use crate::cli::servers::{ServerOptions, write_logs};
-use crate::lab::experiment::{
-    Experiment, FORMAT, Grid, Identity, SCENARIO, SERVER, Shard, Sweep, VERSION_OPTION,
-};
+use crate::cli::servers::ServerOptions;
+use crate::lab::experiment::{Experiment, Shard, Sweep};
 use crate::lab::metric::Metric;
-use crate::lab::parallel::par_filter_map;
-use crate::lab::remaining::{Progress, Remaining, missing, try_share};
+use crate::lab::remaining::Progress;
 use crate::lab::report::course::{self, Course};
 use crate::lab::report::{rows::TrialRow, verdict};
 use crate::lab::store::{self, Store};
-use crate::scenario::{Loaded, Source, faults::FAULT, vary::Setting};
-use crate::world::World;
+use crate::scenario::Source;
+use design::prepare;
+use trials::{resume_help, run_trials};
 
 #[derive(clap::Args, Debug)]
 pub struct ExperimentArgs {
@@ -103,92 +101,6 @@ impl ExperimentArgs {
     }
 }
 
-/// Returns the sweep that compares several scenarios. It uses their names if those differ.
-fn scenario_sweep(sources: &[Source]) -> Result<Sweep, Error> {
-    let names = sources.iter().map(|source| source.name.clone()).collect();
-    let paths = sources.iter().map(|source| source.shown.clone()).collect();
-    let are_distinct = |all: &Vec<String>| all.iter().collect::<BTreeSet<_>>().len() == all.len();
-    let values = [names, paths].into_iter().find(are_distinct);
-    let values =
-        values.ok_or_else(|| error!("a scenario is named twice", "同一个场景出现了两次"))?;
-    Ok(Sweep { key: SCENARIO.into(), values })
-}
-
-/// Returns the experiment that the scenarios, settings, sweeps and programs make.
-fn design(args: &LabArgs, sources: Vec<Source>) -> Result<Experiment, Error> {
-    let options = &args.experiment;
-    let mut settings: Vec<String> = options.overrides.set.iter().map(Setting::to_string).collect();
-    settings.extend(options.overrides.version.map(|version| format!("{VERSION_OPTION}={version}")));
-    let mut sweeps = options.sweep.clone();
-    if sources.len() > 1 {
-        sweeps.insert(0, scenario_sweep(&sources)?);
-    }
-    let has_upgrade = |source: &Source| {
-        Loaded::read_with(source.clone(), &options.overrides.set, options.servers.directives())
-            .is_ok_and(|loaded| loaded.scenario.plan.has_upgrade())
-    };
-    let is_upgrade = options.servers.paths.len() > 1 && sources.iter().any(has_upgrade);
-    let programs = options.servers.programs_for(is_upgrade)?;
-    let values = Vec::from_iter(programs.iter().map(ToString::to_string));
-    match values.as_slice() {
-        [] => {}
-        [program] => settings.push(format!("{SERVER}={program}")),
-        _ => sweeps.push(Sweep { key: SERVER.into(), values }),
-    }
-    let mut identity = Identity {
-        format: FORMAT,
-        scenario: sources[0].name.clone(),
-        title: String::new(),
-        text: sources[0].text.clone(),
-        settings,
-        sweeps,
-        first_seed: args.seed,
-        trials: args.trials,
-        precision: None,
-    };
-    let experiment = Experiment::of(sources.clone(), identity.clone(), &programs)?;
-    // Scenarios without steps are compared under standard faults. Earlier releases ran them
-    // without any, and their folders can still be resumed.
-    let saved_sweeps = options.out.as_deref().and_then(store::sweeps_of);
-    let may_add_faults = saved_sweeps.is_none_or(|all| all.iter().any(|sweep| sweep.key == FAULT));
-    if may_add_faults && let Some(faults) = experiment.sweep_of_faults() {
-        identity.sweeps.push(faults);
-        return Experiment::of(sources, identity, &programs);
-    }
-    Ok(experiment)
-}
-
-/// Returns the experiment and the metrics to report, or the first error in the options.
-fn prepare(args: &LabArgs, sources: Vec<Source>) -> Result<(Experiment, Vec<Metric>), Error> {
-    let options = &args.experiment;
-    let mut experiment = design(args, sources)?;
-    options.outputs.check(&experiment.grid)?;
-    let names = &options.outputs.metric;
-    let metrics =
-        names.iter().map(|name| experiment.metric(name)).collect::<Result<Vec<_>, _>>()?;
-    if let Some(precision) = &options.precision {
-        try_share(precision)?;
-        let metric = precision_metric(&metrics, options.out.as_deref());
-        experiment.grid.identity.precision = Some((metric.name(), precision.clone()));
-    }
-    for note in experiment.notes() {
-        output::note(note);
-    }
-    Ok((experiment, metrics))
-}
-
-/// Returns the metric that `--precision` applies to. A stored experiment keeps its own measure of
-/// the outage.
-fn precision_metric(metrics: &[Metric], folder: Option<&Path>) -> Metric {
-    let metric = metrics.first().cloned().unwrap_or(Metric::Outage);
-    match metric {
-        Metric::Outage | Metric::FirstWrite => {
-            folder.and_then(store::earlier_precision_metric).unwrap_or(metric)
-        }
-        _ => metric,
-    }
-}
-
 pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, Error> {
     let options = &args.experiment;
     if let Some(dir) = &options.out
@@ -222,13 +134,7 @@ pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, 
     if let Some(dir) = &options.out
         && shard.of > 1
     {
-        let Shard { index, of } = shard;
-        output::note(tr!(
-            "shard {index}/{of} has {} in {}",
-            "第 {index}/{of} 份的 {}已保存到 {}",
-            verdict::trials(rows.len()),
-            dir.display()
-        ));
+        note_stored_shard(shard, rows.len(), dir);
     } else if !rows.is_empty() {
         let is_drawn = stopped.is_none() && options.outputs.shows_requests(&metrics);
         let courses = if is_drawn { courses(&experiment, &rows, &lengths) } else { Vec::new() };
@@ -244,6 +150,16 @@ pub(super) fn run(args: &LabArgs, mut sources: Vec<Source>) -> Result<ExitCode, 
         code = options.outputs.write(finished, folder)?;
     }
     Ok(if stopped.is_some() { Exit::Interrupted.into() } else { code })
+}
+
+fn note_stored_shard(shard: Shard, trials: usize, dir: &Path) {
+    let Shard { index, of } = shard;
+    output::note(tr!(
+        "shard {index}/{of} has {} in {}",
+        "第 {index}/{of} 份的 {}已保存到 {}",
+        verdict::trials(trials),
+        dir.display()
+    ));
 }
 
 /// The folder of `--out`, if any, and the trials that it already has.
@@ -306,109 +222,4 @@ fn check_outputs(
         );
     }
     Ok(())
-}
-
-/// Names the folder with a trial's logs: `seed-7`, inside one for its variant if there are several.
-fn log_folder(grid: &Grid, row: &TrialRow) -> PathBuf {
-    let seed = format!("seed-{}", row.seed);
-    if grid.points.len() == 1 {
-        return seed.into();
-    }
-    Path::new(&row.variant.replace(['/', '\\', ' '], "_")).join(seed)
-}
-
-fn resume_help() -> String {
-    tr!(
-        "finished trials are kept; continue with --resume",
-        "已完成的试验都已保存，可用 --resume 继续"
-    )
-}
-
-/// What is needed of a trial once its world is dropped.
-struct NewTrial {
-    point: usize,
-    number: u64,
-    seed: u64,
-    row: TrialRow,
-    /// `None` if the deployment did not form.
-    length: Option<Dur>,
-    mishap: Option<String>,
-}
-
-impl NewTrial {
-    fn of(point: usize, number: u64, row: TrialRow, world: &World) -> NewTrial {
-        let length = world.formed_at.map(|formed| world.now().since(formed));
-        NewTrial { point, number, seed: world.seed, row, length, mishap: world.first_mishap() }
-    }
-}
-
-/// Adds the remaining trials to `rows`. Stops early after Ctrl-C, or if a result cannot be stored.
-/// Returns, for each point, the lengths of the new trials that can be drawn.
-fn run_trials(
-    experiment: &Experiment,
-    shard: Shard,
-    rows: &mut Vec<TrialRow>,
-    store: Option<&Store>,
-    logs: Option<&Path>,
-) -> Result<Vec<Vec<Dur>>, Error> {
-    let job =
-        Job::new(missing(&experiment.grid, &[], shard).len() as u64, &tr!("trials", "次试验"));
-    job.advance(rows.len() as u64);
-    let points = experiment.grid.points.len();
-    let mut lengths = vec![Vec::new(); points];
-    let store_error = OnceLock::new();
-    let mut mishaps = BTreeMap::new();
-    let should_stop = || job.is_stopped() || store_error.get().is_some();
-    let run = |(point, trial): (usize, u64)| {
-        if should_stop() {
-            return None;
-        }
-        let (row, outcome) = experiment.watched_trial(point, trial, job.onlooker())?;
-        if let Err(error) = keep_trial(&experiment.grid, &row, &outcome.world, store, logs) {
-            store_error.get_or_init(|| error);
-            return None;
-        }
-        job.advance(1);
-        Some(NewTrial::of(point, trial, row, &outcome.world))
-    };
-    let mut remaining = Remaining::new(&experiment.grid, shard)?;
-    while !should_stop() {
-        let todo = remaining.next(rows);
-        if todo.is_empty() {
-            break;
-        }
-        let finished = par_filter_map(todo.len(), |i| unless_interrupted(|| run(todo[i]))?);
-        for NewTrial { point, number, seed, row, length, mishap } in finished {
-            rows.push(row);
-            if points <= course::MAX_VARIANTS && number < course::MAX_TRIALS {
-                lengths[point].extend(length);
-            }
-            if let Some(text) = mishap {
-                let note = tr!("with seed {seed}, {text}", "种子为 {seed} 时，{text}");
-                mishaps.insert((point, number), note);
-            }
-        }
-    }
-    job.bar.finish_and_clear();
-    if let Some(first) = mishaps.into_values().next() {
-        output::note(first);
-    }
-    match store_error.into_inner() {
-        Some(error) => Err(error.with_help(resume_help())),
-        None => Ok(lengths),
-    }
-}
-
-/// Stores a trial and the logs of its servers, as far as the user has asked for that.
-fn keep_trial(
-    grid: &Grid,
-    row: &TrialRow,
-    world: &World,
-    store: Option<&Store>,
-    logs: Option<&Path>,
-) -> Result<(), Error> {
-    if let Some(dir) = logs {
-        write_logs(&dir.join(log_folder(grid, row)), world)?;
-    }
-    store.map_or(Ok(()), |store| store.try_add(row))
 }

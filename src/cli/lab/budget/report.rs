@@ -38,7 +38,7 @@ impl BudgetReport<'_> {
             ));
         }
         report.blank();
-        self.write_table(report, not_recovered > 0);
+        self.write_table(report);
         if report.is_verbose() {
             for measured in self.sorted() {
                 self.write_details(report, measured);
@@ -91,7 +91,8 @@ impl BudgetReport<'_> {
         )
     }
 
-    fn write_table(&self, report: &mut Report, has_open_trials: bool) {
+    fn write_table(&self, report: &mut Report) {
+        let has_open_trials = self.measured.iter().any(|m| m.cost.unserved > 0);
         let open_title =
             if has_open_trials { tr!("not\nrecovered", "未恢复") } else { String::new() };
         let has_p99 = self.measured.iter().any(|m| m.outage.supports(0.99));
@@ -106,13 +107,10 @@ impl BudgetReport<'_> {
             Column::right(tr!("unnecessary\nfailovers a week", "每周不必要的\n故障转移")),
             Column::right(tr!("at most\n(95%)", "至多\n（95%）")),
         ]);
-        let sorted = self.sorted();
         let choice = self.recommendation().map(|measured| measured.cost.timeout);
-        let count = if report.is_verbose() { sorted.len() } else { sorted.len().min(MAX_LISTED) };
-        let middle =
-            sorted.iter().position(|measured| Some(measured.cost.timeout) == choice).unwrap_or(0);
-        let first = middle.saturating_sub(count / 2).min(sorted.len() - count);
-        for measured in &sorted[first..first + count] {
+        let listed = if report.is_verbose() { self.sorted() } else { self.around(choice) };
+        let omitted = self.measured.len() - listed.len();
+        for measured in listed {
             let is_choice = Some(measured.cost.timeout) == choice;
             let cells = [
                 if is_choice { ">".into() } else { String::new() },
@@ -129,9 +127,18 @@ impl BudgetReport<'_> {
             table.row(cells.map(|text| Cell::new(tone, text)));
         }
         report.table(table);
-        if count < sorted.len() {
-            report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", sorted.len() - count));
+        if omitted > 0 {
+            report.item(tr!("and {omitted} more (-v)", "还有 {omitted} 个（-v）"));
         }
+    }
+
+    /// Returns up to [`MAX_LISTED`] neighbouring timeouts, with the chosen one in the middle.
+    fn around(&self, choice: Option<u64>) -> Vec<&MeasuredCost> {
+        let sorted = self.sorted();
+        let count = sorted.len().min(MAX_LISTED);
+        let middle = sorted.iter().position(|m| Some(m.cost.timeout) == choice).unwrap_or(0);
+        let first = middle.saturating_sub(count / 2).min(sorted.len() - count);
+        sorted[first..first + count].to_vec()
     }
 
     /// Writes the rate of unnecessary failovers. That none was seen says nothing if the pauses were
@@ -181,16 +188,20 @@ impl BudgetReport<'_> {
                 "{trials}中有 {count} 次没有发生故障转移。"
             ));
         }
-        let least = Dur::ms(measured.cost.timeout / 2).rounded();
-        let pauses = counted(measured.cost.paused, "pause", "次暂停");
-        let failovers = grouped(measured.cost.failovers);
-        report.item(if measured.cost.paused == 0 {
-            tr!("No pause reaches half of this timeout.", "没有哪次暂停能达到这个超时时间的一半。")
-        } else {
-            tr!(
-                "{failovers} of {pauses} of at least {least} caused a failover.",
-                "不短于 {least} 的 {pauses}中，有 {failovers} 次引发了故障转移。"
-            )
-        });
+        report.item(describe_pauses(measured));
+    }
+}
+
+fn describe_pauses(measured: &MeasuredCost) -> String {
+    let least = Dur::ms(measured.cost.timeout / 2).rounded();
+    let pauses = counted(measured.cost.paused, "pause", "次暂停");
+    let failovers = grouped(measured.cost.failovers);
+    if measured.cost.paused == 0 {
+        tr!("No pause reaches half of this timeout.", "没有哪次暂停能达到这个超时时间的一半。")
+    } else {
+        tr!(
+            "{failovers} of {pauses} of at least {least} caused a failover.",
+            "不短于 {least} 的 {pauses}中，有 {failovers} 次引发了故障转移。"
+        )
     }
 }

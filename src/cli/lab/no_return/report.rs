@@ -140,6 +140,7 @@ impl Odds<'_> {
         }
         report.blank();
         if report.is_verbose() {
+            self.write_outcome(report);
             self.write_all_points(report);
             self.write_leaps(report);
         } else {
@@ -193,8 +194,8 @@ impl Odds<'_> {
         report.table(table);
     }
 
-    fn write_all_points(&self, report: &mut Report) {
-        let Answer { moments, seen, .. } = &self.answer;
+    fn write_outcome(&self, report: &mut Report) {
+        let seen = &self.answer.seen;
         match &self.question.ending {
             Ending::Metric { name, .. } => {
                 report.text(tr!(
@@ -209,6 +210,10 @@ impl Odds<'_> {
             }
             Ending::Never { .. } => {}
         }
+    }
+
+    fn write_all_points(&self, report: &mut Report) {
+        let moments = &self.answer.moments;
         let mut table = Table::new([
             Column::right(tr!("from", "时刻")),
             Column::right(tr!("chance", "概率")),
@@ -221,19 +226,12 @@ impl Odds<'_> {
             |i: usize| i > 0 && shares[i - 1] == shares[i] && shares.get(i + 1) == Some(&shares[i]);
         for (i, moment) in moments.iter().enumerate() {
             if !is_inner(i) {
-                let (low, high) = moment.interval();
-                let high = if self.has_undecided_branches(moment) {
-                    "?".into()
-                } else {
-                    Scale::Share.exact(high)
-                };
-                let interval = tr!("{} to {high}", "{} 到 {high}", Scale::Share.exact(low));
                 let [share, bar] = self.share_cells(moment);
                 table.row([
                     format_precise_time(moment.at_us as i64).into(),
                     share,
                     bar,
-                    interval.into(),
+                    self.interval(moment).into(),
                 ]);
             } else if !is_inner(i - 1) {
                 table.row(["..."]);
@@ -241,6 +239,13 @@ impl Odds<'_> {
         }
         report.blank();
         report.table(table);
+    }
+
+    fn interval(&self, moment: &Moment) -> String {
+        let (low, high) = moment.interval();
+        let high =
+            if self.has_undecided_branches(moment) { "?".into() } else { Scale::Share.exact(high) };
+        tr!("{} to {high}", "{} 到 {high}", Scale::Share.exact(low))
     }
 
     fn write_leaps(&self, report: &mut Report) {

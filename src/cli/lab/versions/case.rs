@@ -8,6 +8,7 @@ use crate::lab::report::Scale;
 use crate::lab::versions::{Cause, Figures, RuleEffect};
 use crate::redis::rules::{Version, rule};
 use crate::report::{Column, Report, Table, counted, grouped};
+use crate::trace::phase::Phase;
 
 /// The number of versions and of rules that are listed without `-v`.
 const LISTED_VERSIONS: usize = 10;
@@ -72,16 +73,7 @@ impl KilledCase {
     pub(super) fn write(&self, report: &mut Report, trials: u64) {
         self.write_table(report);
         report.blank();
-        let pairs = self.rows.iter().zip(self.rows.iter().skip(1));
-        let mut pairs: Vec<_> = pairs.filter(|(_, row)| row.effects.is_some()).collect();
-        if !report.is_verbose() {
-            let size = |row: &VersionRow| row.change.unwrap_or_default().abs();
-            pairs.sort_by(|(_, a), (_, b)| size(b).total_cmp(&size(a)));
-            pairs.truncate(1);
-        }
-        for (before, row) in pairs {
-            row.write_reason(report, before);
-        }
+        self.write_reasons(report);
         self.write_causes(report);
         let remarks = self.no_failover_remarks(trials);
         if report.is_verbose() || remarks.len() == 1 {
@@ -95,7 +87,38 @@ impl KilledCase {
         }
     }
 
+    /// Explains the largest change between two versions or, with `-v`, each one.
+    fn write_reasons(&self, report: &mut Report) {
+        let pairs = self.rows.iter().zip(self.rows.iter().skip(1));
+        let mut pairs: Vec<_> = pairs.filter(|(_, row)| row.effects.is_some()).collect();
+        if !report.is_verbose() {
+            let size = |row: &VersionRow| row.change.unwrap_or_default().abs();
+            pairs.sort_by(|(_, a), (_, b)| size(b).total_cmp(&size(a)));
+            pairs.truncate(1);
+        }
+        for (before, row) in pairs {
+            row.write_reason(report, before);
+        }
+    }
+
     fn write_table(&self, report: &mut Report) {
+        let columns = self.columns(report);
+        let titles = columns.iter().map(|(title, _)| Column::right(title));
+        let mut table =
+            Table::new([Column::left(tr!("version", "版本"))].into_iter().chain(titles));
+        let count = if report.is_verbose() { self.rows.len() } else { LISTED_VERSIONS };
+        for row in self.rows.iter().take(count) {
+            let cells = columns.iter().map(|(_, cell)| cell(row));
+            table.row([row.version.name()].into_iter().chain(cells));
+        }
+        report.table(table);
+        if self.rows.len() > count {
+            report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", self.rows.len() - count));
+        }
+    }
+
+    /// Returns the title and the cells of each column that has something to show.
+    fn columns(&self, report: &Report) -> Vec<(String, CellFn)> {
         let mut columns: Vec<(String, CellFn)> =
             vec![(tr!("median outage", "不可用时间中位数"), |row| {
                 Scale::Time.cell(row.outage(0.5))
@@ -123,18 +146,7 @@ impl KilledCase {
                 Scale::Number.exact(row.figures.messages)
             }));
         }
-        let titles = columns.iter().map(|(title, _)| Column::right(title));
-        let mut table =
-            Table::new([Column::left(tr!("version", "版本"))].into_iter().chain(titles));
-        let count = if report.is_verbose() { self.rows.len() } else { LISTED_VERSIONS };
-        for row in self.rows.iter().take(count) {
-            let cells = columns.iter().map(|(_, cell)| cell(row));
-            table.row([row.version.name()].into_iter().chain(cells));
-        }
-        report.table(table);
-        if self.rows.len() > count {
-            report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", self.rows.len() - count));
-        }
+        columns
     }
 
     fn write_causes(&self, report: &mut Report) {
@@ -154,15 +166,13 @@ impl KilledCase {
         }
         causes.sort_by(|(_, a), (_, b)| b.cause.worth.abs().total_cmp(&a.cause.worth.abs()));
         let count = if report.is_verbose() { causes.len() } else { LISTED_RULES };
-        for (row, RuleEffect { cause, without, .. }) in causes.iter().take(count) {
-            let mut phases = row.figures.changed_phases(without);
-            phases.retain(|(_, ms)| -cause.worth * ms > 0.0);
-            let largest = phases.into_iter().max_by(|(_, a), (_, b)| a.abs().total_cmp(&b.abs()));
+        for (row, effect) in causes.iter().take(count) {
+            let cause = &effect.cause;
             table.row([
                 if self.rows.len() > 2 { row.version.name() } else { String::new() },
                 format!("{}={}", cause.key, cause.to),
                 format_signed_time(-cause.worth),
-                largest.map(|(phase, _)| phase.name().to_string()).unwrap_or_default(),
+                row.main_phase(effect).map(|phase| phase.name().to_string()).unwrap_or_default(),
             ]);
         }
         report.blank();
@@ -224,6 +234,15 @@ fn pair_verdict(older: Version, row: &VersionRow) -> String {
 }
 
 impl VersionRow {
+    /// Returns the phase that a rule changes most, in the direction of its whole effect.
+    fn main_phase(&self, effect: &RuleEffect) -> Option<Phase> {
+        let RuleEffect { cause, without, .. } = effect;
+        let mut phases = self.figures.changed_phases(without);
+        phases.retain(|(_, ms)| -cause.worth * ms > 0.0);
+        let largest = phases.into_iter().max_by(|(_, a), (_, b)| a.abs().total_cmp(&b.abs()));
+        largest.map(|(phase, _)| phase)
+    }
+
     /// Says which phases differ from `before`, and whether a rule is responsible.
     fn write_reason(&self, report: &mut Report, before: &VersionRow) {
         let version = self.version;

@@ -58,28 +58,6 @@ impl VersionRow {
     }
 }
 
-/// Returns each value of `--killed` with its scenario, or else the unmodified scenario.
-fn subjects(
-    args: &VersionsArgs,
-    scenario: &Scenario,
-) -> Result<Vec<(Option<usize>, Scenario)>, Error> {
-    let mut subjects = Vec::new();
-    for &n in &args.killed {
-        let subject = if n > 0 { killing(scenario, n) } else { None };
-        let Some(subject) = subject else {
-            return Err(error!(
-                "--killed {n}: must be from 1 to the number of nodes that the scenario kills",
-                "--killed {n}：必须在 1 到场景杀死的节点数之间"
-            ));
-        };
-        subjects.push((Some(n), subject));
-    }
-    if subjects.is_empty() {
-        subjects.push((None, scenario.clone()));
-    }
-    Ok(subjects)
-}
-
 /// Runs the trials of each version, for each value of `--killed`.
 pub(super) fn measure<'a>(
     args: &'a VersionsArgs,
@@ -110,6 +88,28 @@ pub(super) fn measure<'a>(
     job.bar.finish_and_clear();
     let title = scenario.title_in(Lang::current());
     Ok(VersionComparison { args, title, cases, is_stopped: job.is_stopped() })
+}
+
+/// Returns each value of `--killed` with its scenario, or else the unmodified scenario.
+fn subjects(
+    args: &VersionsArgs,
+    scenario: &Scenario,
+) -> Result<Vec<(Option<usize>, Scenario)>, Error> {
+    let mut subjects = Vec::new();
+    for &n in &args.killed {
+        let subject = if n > 0 { killing(scenario, n) } else { None };
+        let Some(subject) = subject else {
+            return Err(error!(
+                "--killed {n}: must be from 1 to the number of nodes that the scenario kills",
+                "--killed {n}：必须在 1 到场景杀死的节点数之间"
+            ));
+        };
+        subjects.push((Some(n), subject));
+    }
+    if subjects.is_empty() {
+        subjects.push((None, scenario.clone()));
+    }
+    Ok(subjects)
 }
 
 /// Compares each version with the one before it.

@@ -1,0 +1,104 @@
+//! Turns the options of `slotscope lab` into an experiment.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use crate::base::{Error, error};
+use crate::cli::lab::LabArgs;
+use crate::cli::output;
+use crate::lab::experiment::{
+    Experiment, FORMAT, Identity, SCENARIO, SERVER, Sweep, VERSION_OPTION,
+};
+use crate::lab::metric::Metric;
+use crate::lab::remaining::try_share;
+use crate::lab::store;
+use crate::scenario::{Loaded, Source, faults::FAULT, vary::Setting};
+
+/// Returns the experiment and the metrics to report, or the first error in the options.
+pub(super) fn prepare(
+    args: &LabArgs,
+    sources: Vec<Source>,
+) -> Result<(Experiment, Vec<Metric>), Error> {
+    let options = &args.experiment;
+    let mut experiment = design(args, sources)?;
+    options.outputs.check(&experiment.grid)?;
+    let names = &options.outputs.metric;
+    let metrics =
+        names.iter().map(|name| experiment.metric(name)).collect::<Result<Vec<_>, _>>()?;
+    if let Some(precision) = &options.precision {
+        try_share(precision)?;
+        let metric = precision_metric(&metrics, options.out.as_deref());
+        experiment.grid.identity.precision = Some((metric.name(), precision.clone()));
+    }
+    for note in experiment.notes() {
+        output::note(note);
+    }
+    Ok((experiment, metrics))
+}
+
+/// Returns the experiment that the scenarios, settings, sweeps and programs make.
+fn design(args: &LabArgs, sources: Vec<Source>) -> Result<Experiment, Error> {
+    let options = &args.experiment;
+    let mut settings: Vec<String> = options.overrides.set.iter().map(Setting::to_string).collect();
+    settings.extend(options.overrides.version.map(|version| format!("{VERSION_OPTION}={version}")));
+    let mut sweeps = options.sweep.clone();
+    if sources.len() > 1 {
+        sweeps.insert(0, scenario_sweep(&sources)?);
+    }
+    let has_upgrade = |source: &Source| {
+        Loaded::read_with(source.clone(), &options.overrides.set, options.servers.directives())
+            .is_ok_and(|loaded| loaded.scenario.plan.has_upgrade())
+    };
+    let is_upgrade = options.servers.paths.len() > 1 && sources.iter().any(has_upgrade);
+    let programs = options.servers.programs_for(is_upgrade)?;
+    let values = Vec::from_iter(programs.iter().map(ToString::to_string));
+    match values.as_slice() {
+        [] => {}
+        [program] => settings.push(format!("{SERVER}={program}")),
+        _ => sweeps.push(Sweep { key: SERVER.into(), values }),
+    }
+    let mut identity = Identity {
+        format: FORMAT,
+        scenario: sources[0].name.clone(),
+        title: String::new(),
+        text: sources[0].text.clone(),
+        settings,
+        sweeps,
+        first_seed: args.seed,
+        trials: args.trials,
+        precision: None,
+    };
+    let experiment = Experiment::of(sources.clone(), identity.clone(), &programs)?;
+    // Scenarios without steps are compared under standard faults. Earlier releases ran them
+    // without any, and their folders can still be resumed.
+    let saved_sweeps = options.out.as_deref().and_then(store::sweeps_of);
+    let may_add_faults = saved_sweeps.is_none_or(|all| all.iter().any(|sweep| sweep.key == FAULT));
+    if may_add_faults && let Some(faults) = experiment.sweep_of_faults() {
+        identity.sweeps.push(faults);
+        return Experiment::of(sources, identity, &programs);
+    }
+    Ok(experiment)
+}
+
+/// Returns the metric that `--precision` applies to. A stored experiment keeps its own measure of
+/// the outage.
+fn precision_metric(metrics: &[Metric], folder: Option<&Path>) -> Metric {
+    let metric = metrics.first().cloned().unwrap_or(Metric::Outage);
+    match metric {
+        Metric::Outage | Metric::FirstWrite => {
+            folder.and_then(store::earlier_precision_metric).unwrap_or(metric)
+        }
+        _ => metric,
+    }
+}
+
+/// Returns the sweep that compares several scenarios. It uses their names if those differ.
+fn scenario_sweep(sources: &[Source]) -> Result<Sweep, Error> {
+    let names = sources.iter().map(|source| source.name.clone()).collect();
+    let paths = sources.iter().map(|source| source.shown.clone()).collect();
+    let are_distinct = |all: &Vec<String>| all.iter().collect::<BTreeSet<_>>().len() == all.len();
+    let values = [names, paths].into_iter().find(are_distinct);
+    let values =
+        values.ok_or_else(|| error!("a scenario is named twice", "同一个场景出现了两次"))?;
+    Ok(Sweep { key: SCENARIO.into(), values })
+}
