@@ -105,19 +105,12 @@ fn answer(report: &mut Report, groups: &Groups<impl Read>) {
     let count = groups.crossing_count;
     let crossing = grouped(count);
     let groups = counted(groups.count, "group", "组键");
-    match count {
-        0 => report.answer(
-            Tone::Good,
-            tr!("No group crosses slots ({groups} checked).", "{groups}都没有跨槽。"),
-        ),
-        1 => {
-            report.answer(Tone::Bad, tr!("1 of {groups} crosses slots.", "{groups}中有 1 组跨槽。"))
-        }
-        _ => report.answer(
-            Tone::Bad,
-            tr!("{crossing} of {groups} cross slots.", "{groups}中有 {crossing} 组跨槽。"),
-        ),
-    }
+    let text = match count {
+        0 => tr!("No group crosses slots ({groups} checked).", "{groups}都没有跨槽。"),
+        1 => tr!("1 of {groups} crosses slots.", "{groups}中有 1 组跨槽。"),
+        _ => tr!("{crossing} of {groups} cross slots.", "{groups}中有 {crossing} 组跨槽。"),
+    };
+    report.answer(if count == 0 { Tone::Good } else { Tone::Bad }, text);
 }
 
 pub fn print_json(groups: &mut Groups<impl Read>, layout: &SlotOwners) -> Result<(), Error> {

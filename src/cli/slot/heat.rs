@@ -8,6 +8,8 @@ use crate::slot::{Measure, Tally};
 
 /// Shading characters, from lowest to highest load.
 const SHADES: [char; 10] = [' ', '.', ':', '-', '=', '+', '*', '#', '%', '@'];
+/// The step from one shade to the next, as a share of the average load.
+const LOAD_PER_SHADE: f64 = 0.2;
 const COLUMNS: usize = 64;
 const SLOTS_PER_CELL: usize = 16;
 
@@ -37,7 +39,11 @@ pub fn legend() -> String {
 
 /// Returns the index in [`SHADES`]: 0 for no load, about 5 for the mean.
 fn shade(cell_mean: f64, mean: f64) -> usize {
-    if cell_mean <= 0.0 { 0 } else { ((cell_mean / mean / 0.2) as usize).clamp(1, 9) }
+    if cell_mean <= 0.0 {
+        0
+    } else {
+        ((cell_mean / mean / LOAD_PER_SHADE) as usize).clamp(1, SHADES.len() - 1)
+    }
 }
 
 /// Returns an SVG with all 16,384 slots, 128 per line.

@@ -63,10 +63,6 @@ fn answer(report: &mut Report, rows: &[Measured], kernels: &[String]) {
     report.answer(Tone::Strong, text);
 }
 
-fn format_ratio(row: &Measured) -> String {
-    format!("{:.1}x", row.ratio)
-}
-
 /// Adds a row for each workload. `rows` has the functions of [`IN_USE`] for each in turn.
 fn summarise(report: &mut Report, rows: &[Measured]) {
     let mut table = Table::new([
@@ -77,11 +73,8 @@ fn summarise(report: &mut Report, rows: &[Measured]) {
         Column::right(tr!("batch", "批量")),
         Column::right(""),
     ]);
-    let time = |row: &Measured| {
-        let decimals = usize::from(row.ns_per_key < 100.0) + usize::from(row.ns_per_key < 10.0);
-        format!("{:.decimals$} ns", row.ns_per_key)
-    };
-    for [baseline, single, batch] in rows.as_chunks().0 {
+    let (by_workload, _) = rows.as_chunks();
+    for [baseline, single, batch] in by_workload {
         let keys = match baseline.workload.as_str() {
             "tagged" => tr!("tagged", "带标签"),
             "mixed 1M" => tr!("mixed", "混合"),
@@ -89,10 +82,10 @@ fn summarise(report: &mut Report, rows: &[Measured]) {
         };
         table.row([
             keys,
-            time(baseline),
-            time(single),
+            format_time(baseline),
+            format_time(single),
             format_ratio(single),
-            time(batch),
+            format_time(batch),
             format_ratio(batch),
         ]);
     }
@@ -103,4 +96,17 @@ fn summarise(report: &mut Report, rows: &[Measured]) {
         "Times are per key, with the kernel in use. All kernels: -v",
         "以上为当前所用内核处理每个键的耗时。全部内核：-v"
     ));
+}
+
+/// Writes the time per key with at least three digits.
+fn format_time(row: &Measured) -> String {
+    match row.ns_per_key {
+        ns if ns < 10.0 => format!("{ns:.2} ns"),
+        ns if ns < 100.0 => format!("{ns:.1} ns"),
+        ns => format!("{ns:.0} ns"),
+    }
+}
+
+fn format_ratio(row: &Measured) -> String {
+    format!("{:.1}x", row.ratio)
 }

@@ -1,30 +1,34 @@
 //! The report on a list of keys, for people.
 
+mod moves;
+
 use super::heat;
 use crate::base::tr;
-use crate::keys::distribution::{Distribution, MasterRow, MovesReport};
+use crate::keys::distribution::{Distribution, MasterRow};
 use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
 use crate::slot::Measure;
 
-/// The number of masters, hash tags and commands that the default report lists.
+/// The number of masters and hash tags that the default report lists.
 const MAX_MASTERS: usize = 8;
 const MAX_TAGS: usize = 3;
-const MAX_COMMANDS: usize = 3;
 /// A deviation within this many percentage points of the threshold is rounded to it.
 const ROUNDING_MARGIN: f64 = 0.05;
 const BAR_WIDTH: usize = 16;
+/// Below this p-value, the slots count as less even than with random keys.
+const SIGNIFICANCE: f64 = 0.001;
 
 /// Describes a list whose load was calculated by `measure`.
 pub fn describe(list: &Distribution, measure: Measure, report: &mut Report) {
     KeyListSummary { list, measure }.describe(report);
 }
 
-/// How even the load is after the moves of a plan.
-enum Evenness {
-    WithinPercent(f64),
-    /// The loads miss the threshold, but differ by at most one.
-    BestPossible,
-    Uneven,
+/// How even the load is now.
+enum LoadVerdict<'a> {
+    TooFewKeys,
+    Even,
+    /// The master that is furthest from the average, and by how many per cent.
+    Above(&'a str, f64),
+    Below(&'a str, f64),
 }
 
 struct KeyListSummary<'a> {
@@ -82,13 +86,6 @@ impl KeyListSummary<'_> {
         }
     }
 
-    fn format_load(&self, load: u64) -> String {
-        match self.measure {
-            Measure::Keys => counted(load, "key", "个键"),
-            Measure::Bytes => counted(load, "byte", "字节"),
-        }
-    }
-
     /// Returns how far a master's load is above the average, in per cent.
     fn percent_above_average(&self, master: &MasterRow) -> f64 {
         let total: u64 = self.list.masters.iter().map(|master| self.load(master)).sum();
@@ -111,6 +108,20 @@ impl KeyListSummary<'_> {
         masters
     }
 
+    fn verdict(&self) -> LoadVerdict<'_> {
+        let furthest = self.by_deviation()[0];
+        let excess = self.percent_above_average(furthest);
+        if self.is_balanced() {
+            // The plan rounds its bounds to whole keys, which matters in a short list.
+            let limit = self.list.balance.threshold_percent + ROUNDING_MARGIN;
+            if excess.abs() >= limit { LoadVerdict::TooFewKeys } else { LoadVerdict::Even }
+        } else if excess > 0.0 {
+            LoadVerdict::Above(&furthest.name, excess)
+        } else {
+            LoadVerdict::Below(&furthest.name, excess.abs())
+        }
+    }
+
     fn answer(&self, report: &mut Report) {
         let keys = counted(self.list.keys, "key", "个键");
         let list = tr!("{keys}, {}", "{keys}，共 {}", counted(self.list.bytes, "byte", "字节"));
@@ -119,36 +130,33 @@ impl KeyListSummary<'_> {
             report.answer(Tone::Strong, tr!("The list has no keys.", "列表中没有键。"));
             return;
         }
-        let furthest = self.by_deviation()[0];
-        let name = &furthest.name;
-        let excess = self.percent_above_average(furthest);
-        let off = format!("{:.*}%", usize::from(excess.abs() < 10.0), excess.abs());
-        // The plan rounds its bounds to whole keys, which matters in a short list.
-        if self.is_balanced() && excess.abs() >= threshold + ROUNDING_MARGIN {
-            let text = tr!(
+        let verdict = self.verdict();
+        let tone = match verdict {
+            LoadVerdict::TooFewKeys => Tone::Strong,
+            LoadVerdict::Even => Tone::Good,
+            LoadVerdict::Above(..) | LoadVerdict::Below(..) => Tone::Warning,
+        };
+        let text = match verdict {
+            LoadVerdict::TooFewKeys => tr!(
                 "There are too few keys to judge the load to within {threshold}%.",
                 "键太少，无法按 {threshold}% 的精度判断负载是否均衡。"
-            );
-            report.answer(Tone::Strong, text);
-        } else if self.is_balanced() {
-            let text = tr!(
+            ),
+            LoadVerdict::Even => tr!(
                 "The load is even: all masters are within {threshold}% of the average.",
                 "负载均衡：所有主节点与平均值相差不超过 {threshold}%。"
-            );
-            report.answer(Tone::Good, text);
-        } else if excess > 0.0 {
-            let text = tr!(
-                "The load is uneven: {name} has {off} more than the average.",
-                "负载不均：{name} 比平均值多 {off}。"
-            );
-            report.answer(Tone::Warning, text);
-        } else {
-            let text = tr!(
-                "The load is uneven: {name} has {off} less than the average.",
-                "负载不均：{name} 比平均值少 {off}。"
-            );
-            report.answer(Tone::Warning, text);
-        }
+            ),
+            LoadVerdict::Above(name, percent) => tr!(
+                "The load is uneven: {name} has {} more than the average.",
+                "负载不均：{name} 比平均值多 {}。",
+                format_deviation(percent)
+            ),
+            LoadVerdict::Below(name, percent) => tr!(
+                "The load is uneven: {name} has {} less than the average.",
+                "负载不均：{name} 比平均值少 {}。",
+                format_deviation(percent)
+            ),
+        };
+        report.answer(tone, text);
         report.aside(list);
     }
 
@@ -245,7 +253,7 @@ impl KeyListSummary<'_> {
             slots.expected_max_keys
         ));
         if let (Some(chi_square), Some(p)) = (slots.chi_square, slots.p_value) {
-            let verdict = if p < 0.001 {
+            let verdict = if p < SIGNIFICANCE {
                 tr!("The slots are less even than with random keys", "各槽的键数比随机分布更不均匀")
             } else if slots.mean_keys < 5.0 {
                 tr!(
@@ -282,148 +290,10 @@ impl KeyListSummary<'_> {
         }
         report.table(table);
     }
+}
 
-    fn list_moves(&self, report: &mut Report) {
-        if self.is_balanced() {
-            return;
-        }
-        let balance = &self.list.balance;
-        report.blank();
-        if !balance.plan.reached
-            && let Some(reason) = self.describe_overloaded_slot()
-        {
-            report.text(reason);
-            return;
-        }
-        if report.is_verbose() || !balance.redis_cli.reached {
-            report.text(self.describe_plan(&balance.plan));
-        }
-        if report.is_verbose() {
-            self.list_cheapest_moves(report);
-        }
-        if !balance.redis_cli.reached {
-            if balance.plan.reached {
-                report.text(tr!(
-                    "redis-cli cannot do that, because it only moves a master's lowest slots.",
-                    "redis-cli 做不到这一点，因为它只会迁移主节点编号最小的槽。"
-                ));
-            }
-            return;
-        }
-        if report.is_verbose() {
-            report.text(tr!(
-                "redis-cli only moves a master's lowest slots, so it needs another plan.",
-                "redis-cli 只会迁移主节点编号最小的槽，因此需要另一套方案。"
-            ));
-        }
-        report.text(self.describe_plan(&balance.redis_cli));
-        if report.is_verbose() || balance.commands.len() <= MAX_COMMANDS {
-            for command in &balance.commands {
-                report.command(command);
-            }
-        }
-    }
-
-    fn loads_after(&self, plan: &MovesReport) -> Vec<u64> {
-        let mut loads = Vec::new();
-        for master in &self.list.masters {
-            let gains = plan.moves.iter().filter(|row| row.to == master.name);
-            let losses = plan.moves.iter().filter(|row| row.from == master.name);
-            let gained: u64 = gains.map(|row| row.load).sum();
-            let lost: u64 = losses.map(|row| row.load).sum();
-            loads.push((self.load(master) + gained).saturating_sub(lost));
-        }
-        loads
-    }
-
-    fn evenness_after(&self, plan: &MovesReport) -> Evenness {
-        if !plan.reached {
-            return Evenness::Uneven;
-        }
-        let threshold = self.list.balance.threshold_percent;
-        let loads = self.loads_after(plan);
-        let least = loads.iter().copied().min().unwrap_or(0);
-        let most = loads.iter().copied().max().unwrap_or(0);
-        let average = loads.iter().sum::<u64>() as f64 / loads.len() as f64;
-        let furthest = 100.0 * (most as f64 - average).max(average - least as f64) / average;
-        // The plan rounds its bounds to whole keys, which matters in a short list.
-        let misses_threshold = furthest >= threshold + ROUNDING_MARGIN;
-        if !misses_threshold {
-            Evenness::WithinPercent(threshold)
-        } else if most - least <= 1 {
-            Evenness::BestPossible
-        } else {
-            Evenness::WithinPercent((furthest * 10.0).ceil() / 10.0)
-        }
-    }
-
-    fn describe_plan(&self, plan: &MovesReport) -> String {
-        let slots = counted(plan.slots, "slot", "个槽");
-        let load = self.format_load(plan.moved);
-        let threshold = self.list.balance.threshold_percent;
-        match self.evenness_after(plan) {
-            Evenness::BestPossible => tr!(
-                "Moving {slots} ({load}) makes the load as even as these keys allow.",
-                "迁移 {slots}（{load}）后，负载就达到了这些键所能达到的最均衡状态。"
-            ),
-            Evenness::WithinPercent(within) => tr!(
-                "Moving {slots} ({load}) brings all masters within {within}% of the average.",
-                "迁移 {slots}（{load}）后，所有主节点与平均值相差不超过 {within}%。"
-            ),
-            Evenness::Uneven => tr!(
-                "No moves were found that bring all masters within {threshold}% of the average, \
-                 because single slots hold too much.",
-                "单个槽的负载太大，没有找到能让所有主节点与平均值相差不超过 {threshold}% 的迁移方案。"
-            ),
-        }
-    }
-
-    fn list_cheapest_moves(&self, report: &mut Report) {
-        let plan = &self.list.balance.plan;
-        let mut table = Table::new([
-            Column::left(tr!("from", "源")),
-            Column::left(tr!("to", "目标")),
-            Column::right(tr!("load", "负载")),
-            Column::right(tr!("count", "槽数")),
-            Column::left(tr!("slots", "槽")),
-        ]);
-        for row in &plan.moves {
-            let load = grouped(row.load);
-            let count = grouped(row.count);
-            table.row([&row.from, &row.to, &load, &count, &row.slots]);
-        }
-        report.table(table);
-        let least = self.format_load(plan.at_least);
-        report.aside(tr!("Any plan moves at least {least}.", "任何方案都至少要迁移 {least}。"));
-        report.blank();
-    }
-
-    /// Describes the fullest slot if its load alone is more than one master is allowed to carry.
-    fn describe_overloaded_slot(&self) -> Option<String> {
-        let loads = self.load_per_slot();
-        let (slot, &load) = (0_u16..).zip(loads).max_by_key(|(_, load)| **load)?;
-        let total: u64 = loads.iter().sum();
-        let most =
-            (1.0 + self.list.balance.threshold_percent / 100.0) / self.list.masters.len() as f64;
-        if load as f64 <= most * total as f64 {
-            return None;
-        }
-        let cure = match self.list.tags.top.iter().find(|tag| tag.slot == slot) {
-            Some(row) => {
-                tr!(
-                    " Use several hash tags instead of {{{}}}.",
-                    "请把 {{{}}} 拆成多个哈希标签。",
-                    row.tag
-                )
-            }
-            None => String::new(),
-        };
-        let share = percent(load, total);
-        Some(tr!(
-            "Moving slots cannot help: slot {slot} alone holds {share} of the load.{cure}",
-            "迁移槽解决不了问题：仅槽 {slot} 就占了 {share} 的负载。{cure}"
-        ))
-    }
+fn format_deviation(percent: f64) -> String {
+    if percent < 10.0 { format!("{percent:.1}%") } else { format!("{percent:.0}%") }
 }
 
 fn format_p_value(p: f64) -> String {
