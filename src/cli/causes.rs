@@ -18,19 +18,23 @@ const MAX_VERBOSE_LOSSES: usize = 20;
 pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
     let losses = summary.losses.as_deref().unwrap_or_default();
     let most = if report.is_verbose() { MAX_VERBOSE_LOSSES } else { 1 };
-    let mut sentences = Vec::from_iter(losses.iter().take(most).map(|lost| lost.describe(w)));
-    let rest: u64 = losses.iter().skip(most).map(|lost| lost.count).sum();
-    if rest > 0
-        && let Some(last) = sentences.last_mut()
-    {
-        let rest = counted(rest, "more lost write", "次丢失的写入");
-        let place = if report.is_verbose() { "--format json" } else { "-v" };
-        *last += &tr!(" ({rest}: {place})", "（另有 {rest}：{place}）");
-    }
-    for sentence in sentences {
-        report.text(sentence);
+    let (shown, omitted) = losses.split_at(most.min(losses.len()));
+    if let Some((last, others)) = shown.split_last() {
+        for lost in others {
+            report.text(lost.describe(w));
+        }
+        let hint = omission_hint(report, omitted).unwrap_or_default();
+        report.text(last.describe(w) + &hint);
     }
     report.blank();
+}
+
+/// Says where to find the losses that the report leaves out, if there are any.
+fn omission_hint(report: &Report, omitted: &[LostWrites]) -> Option<String> {
+    let count: u64 = omitted.iter().map(|lost| lost.count).sum();
+    let writes = counted(count, "more lost write", "次丢失的写入");
+    let option = if report.is_verbose() { "--format json" } else { "-v" };
+    (count > 0).then(|| tr!(" ({writes}: {option})", "（另有 {writes}：{option}）"))
 }
 
 /// A fault or a command that is behind a harm.

@@ -28,6 +28,15 @@ pub(super) struct Ending<'a> {
     pub directory: Directory,
 }
 
+/// What the last sentence of a verdict is about.
+enum FinalState {
+    /// The servers have recovered, but a client has not.
+    ClientStuck,
+    /// There are two masters, but clients reach only the new one.
+    Fenced,
+    Diagnosed,
+}
+
 impl<'a> Ending<'a> {
     pub fn of(world: &'a World) -> Ending<'a> {
         let diagnosis = world.formed_at.map(|_| Diagnosis::of(world));
@@ -118,15 +127,23 @@ impl<'a> Ending<'a> {
         report.blank();
     }
 
-    fn final_verdict(&self, diagnosis: &Diagnosis) -> String {
+    fn final_state(&self, diagnosis: &Diagnosis) -> FinalState {
         let stuck = Account::of(self.world).stuck_clients(self.world);
         if !self.is_alarming() && stuck.iter().any(|client| !client.span.is_over) {
-            return tr!("At the end, the servers accept writes.", "结束时，服务器可以接受写入。");
+            FinalState::ClientStuck
+        } else if is_fenced(diagnosis) {
+            FinalState::Fenced
+        } else {
+            FinalState::Diagnosed
         }
-        if is_fenced(diagnosis) {
-            return tr!("At the end, clients can write.", "结束时，客户端可以写入。");
-        }
-        let verdict = diagnosis.verdict().to_lowercase();
+    }
+
+    fn final_verdict(&self, diagnosis: &Diagnosis) -> String {
+        let verdict = match self.final_state(diagnosis) {
+            FinalState::ClientStuck => tr!("the servers accept writes.", "服务器可以接受写入。"),
+            FinalState::Fenced => tr!("clients can write.", "客户端可以写入。"),
+            FinalState::Diagnosed => diagnosis.verdict().to_lowercase(),
+        };
         tr!("At the end, {verdict}", "结束时，{verdict}")
     }
 

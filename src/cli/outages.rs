@@ -19,6 +19,8 @@ use crate::world::World;
 const MAX_ROWS: usize = 3;
 /// The maximum number of rows with `-v`.
 const MAX_VERBOSE_ROWS: usize = 50;
+/// The number of slots that are down counts as steady if its mean is this share of its maximum.
+const STEADY_PERCENT: u64 = 90;
 
 struct OutageRow {
     span: Span,
@@ -84,7 +86,8 @@ fn longest_rows(w: &World, summary: &Summary, most: usize) -> Vec<OutageRow> {
 fn extent(outage: &Outage) -> String {
     let most = u64::from(outage.most_slots);
     let mean = outage.slot_time / outage.span.length().0.max(1);
-    if mean * 10 < most * 9 {
+    let has_varied = mean * 100 < most * STEADY_PERCENT;
+    if has_varied {
         format!("≤{}", grouped(most))
     } else if outage.most_slots == SLOTS {
         tr!("all", "全部")

@@ -1,7 +1,8 @@
 //! The default report: the outage and its largest share, the phases, and the causes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use super::phases::{phase_spread_table, share_sentence};
 use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, SimTime, tr};
 use crate::cli::{causes, ending::Ending, outages};
@@ -9,7 +10,7 @@ use crate::explain::blame::just_before;
 use crate::explain::experience::Experience;
 use crate::explain::recap::Recap;
 use crate::explain::summary::{Lost, Restart, Summary, abbreviated_names};
-use crate::report::{Column, Report, Table, Tone, percent};
+use crate::report::{Column, Report, Table, Tone};
 use crate::service::MIN_OUTAGE;
 use crate::trace::Fact;
 use crate::trace::phase::Phase;
@@ -20,17 +21,8 @@ use crate::world::unsimulated;
 const MAX_ROWS: usize = 5;
 /// The number of moments that tell the story of a run without a failover.
 const MAX_MOMENTS: usize = 5;
-
-/// A part of an outage that has one cause.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Share {
-    Command,
-    Detection,
-    Retry,
-    Election,
-    HandOver,
-    Promotion,
-}
+/// The number of remarks on a failover without `-v`.
+const MAX_REMARKS: usize = 2;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum PhaseTable {
@@ -99,42 +91,6 @@ fn needs_table_of_outages(summary: &Summary) -> bool {
     }
 }
 
-/// Says what took the longest in the outage of a failover.
-fn share_sentence(recap: &Recap) -> Option<String> {
-    let (share, length) = largest_share(recap)?;
-    let what = match share {
-        Share::Command => tr!("Waiting for the command", "等待命令"),
-        Share::Detection => tr!("Detecting the failure", "发现故障"),
-        Share::Retry => tr!("Waiting for another election", "等待再次选举"),
-        Share::Election => tr!("The election", "选举"),
-        Share::HandOver => tr!("Handing over", "交接"),
-        Share::Promotion => tr!("Selecting and promoting a replica", "选择并提升从节点"),
-    };
-    let outage = recap.outage?.length();
-    let percent = percent(length.min(outage).0, outage.0);
-    Some(tr!("{what} took {percent} of that.", "其中 {percent} 的时间用于{what}。"))
-}
-
-fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
-    let mut shares: BTreeMap<Share, Dur> = BTreeMap::new();
-    for time in recap.shown_phases() {
-        let share = match time.phase {
-            Phase::Silence | Phase::Agreement | Phase::Detection => Share::Detection,
-            Phase::Wait => Share::Command,
-            Phase::FailedAttempt => Share::Retry,
-            Phase::ElectionDelay if recap.is_retry => Share::Retry,
-            Phase::ElectionDelay | Phase::Votes => Share::Election,
-            Phase::Request | Phase::Offset | Phase::CatchUp | Phase::Start => Share::HandOver,
-            Phase::Selection | Phase::Instruction | Phase::Promotion => Share::Promotion,
-            Phase::FirstWrite | Phase::Unknown | Phase::Reconfiguration | Phase::Propagation => {
-                continue;
-            }
-        };
-        *shares.entry(share).or_default() += time.length();
-    }
-    shares.into_iter().max_by_key(|(_, length)| *length)
-}
-
 fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Recap) {
     if summary.failovers.len() > MAX_ROWS {
         report.table(phase_spread_table(&summary.failovers));
@@ -162,33 +118,6 @@ fn add_failovers(report: &mut Report, w: &World, summary: &Summary, slowest: &Re
     slowest.add_phases(report);
 }
 
-/// Returns the shortest, median and longest time of many failovers, and of each phase.
-fn phase_spread_table(failovers: &[Recap]) -> Table {
-    let mut phases: BTreeMap<Phase, Vec<Dur>> = BTreeMap::new();
-    for time in failovers.iter().flat_map(Recap::shown_phases) {
-        phases.entry(time.phase).or_default().push(time.length());
-    }
-    let whole =
-        (tr!("failover", "故障转移"), failovers.iter().filter_map(Recap::duration).collect());
-    let phases =
-        phases.into_iter().map(|(phase, lengths)| (format!("  {}", phase.name()), lengths));
-    let mut table = Table::new([
-        Column::left(""),
-        Column::right(tr!("shortest", "最短")),
-        Column::right(tr!("median", "中位数")),
-        Column::right(tr!("longest", "最长")),
-        Column::right(tr!("failovers", "次数")),
-    ]);
-    for (name, mut lengths) in [whole].into_iter().chain(phases) {
-        lengths.sort();
-        let Some(last) = lengths.len().checked_sub(1) else { continue };
-        let median = Dur((lengths[last / 2] + lengths[lengths.len() / 2]).0 / 2);
-        let [shortest, median, longest] = [lengths[0], median, lengths[last]].map(Dur::rounded);
-        table.row([name, shortest, median, longest, lengths.len().to_string()]);
-    }
-    table
-}
-
 /// Adds what made the failovers worse than usual.
 fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
     report.blank();
@@ -197,7 +126,10 @@ fn add_causes(report: &mut Report, summary: &Summary, slowest: &Recap) {
     match unusual {
         // The details have them all.
         Some(_) if report.is_verbose() => {}
-        Some(recap) => report.text(recap.remarks[..recap.remarks.len().min(2)].join(&tr!(" ", ""))),
+        Some(recap) => {
+            let shown = recap.remarks.len().min(MAX_REMARKS);
+            report.text(recap.remarks[..shown].join(&tr!(" ", "")));
+        }
         None if slowest.is_cluster_down && has_delay => report.text(tr!(
             "During the election delay, the other masters refused all writes.",
             "在选举前等待期间，其他主节点拒绝一切写入。"
@@ -258,7 +190,8 @@ fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
     // The obstacles explain the masters that are still lost, and the details have all remarks.
     if summary.lost.is_empty() && !report.is_verbose() {
         report.blank();
-        for remark in summary.attempts.iter().flat_map(|attempt| &attempt.remarks).take(2) {
+        for remark in summary.attempts.iter().flat_map(|attempt| &attempt.remarks).take(MAX_REMARKS)
+        {
             report.text(remark);
         }
     }
@@ -266,15 +199,8 @@ fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
 
 /// Names the masters that came back without data. With clients, the lost writes say more.
 fn add_empty_restarts(report: &mut Report, w: &World, summary: &Summary) {
-    let is_empty = |restart: &&Restart| {
-        let later = &w.trace.events[w.trace.events.partition_point(|e| e.at < restart.to)..];
-        let own = later.iter().filter(|e| w.names.host_name(e.host) == restart.master);
-        let mut facts = own.map(|e| &e.fact);
-        let first = facts.find(|fact| matches!(fact, Fact::Loaded { .. } | Fact::Ready { .. }));
-        matches!(first, Some(Fact::Ready { .. }))
-    };
-    let masters =
-        BTreeSet::from_iter(summary.restarts.iter().filter(is_empty).map(|it| &it.master));
+    let empty = summary.restarts.iter().filter(|restart| loaded_no_file(w, restart));
+    let masters = BTreeSet::from_iter(empty.map(|restart| &restart.master));
     if summary.losses.is_none() && !masters.is_empty() {
         report.text(tr!(
             "{} had no file to load, and came back without data.",
@@ -282,6 +208,14 @@ fn add_empty_restarts(report: &mut Report, w: &World, summary: &Summary) {
             abbreviated_names(&Vec::from_iter(masters))
         ));
     }
+}
+
+fn loaded_no_file(w: &World, restart: &Restart) -> bool {
+    let later = &w.trace.events[w.trace.events.partition_point(|e| e.at < restart.to)..];
+    let own = later.iter().filter(|e| w.names.host_name(e.host) == restart.master);
+    let mut facts = own.map(|e| &e.fact);
+    let first = facts.find(|fact| matches!(fact, Fact::Loaded { .. } | Fact::Ready { .. }));
+    matches!(first, Some(Fact::Ready { .. }))
 }
 
 /// Returns the time since the deployment formed.

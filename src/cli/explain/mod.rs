@@ -9,6 +9,7 @@ mod bug_report;
 mod cluster;
 mod details;
 mod json;
+mod phases;
 mod plan;
 mod report;
 mod reruns;

@@ -67,21 +67,7 @@ impl Reruns {
             let price = price_text(harm, help);
             report.detail(tr!("{gain}. Price: {price}.", "{gain}。代价：{price}。"));
         }
-        if untried.is_empty() {
-            return;
-        }
-        let changes = counted(untried.len(), "change", "项改动");
-        if report.is_verbose() {
-            report.text(tr!("Not tried, for lack of --budget:", "--budget 不够，没有试："));
-            for change in untried {
-                report.command(options(change));
-            }
-        } else {
-            report.aside(tr!(
-                "Not tried, for lack of --budget: {changes}. -v lists them.",
-                "--budget 不够，还有 {changes}没有试。-v 会列出它们。"
-            ));
-        }
+        add_untried(report, untried);
     }
 
     /// Adds a table with `-v`, and otherwise the worst that one more failure would do.
@@ -89,12 +75,8 @@ impl Reruns {
         if report.is_verbose() {
             return self.add_table_of_readiness(report, w);
         }
-        // A host or zone may be a weak point by design, and is left to the table.
-        let mut masters = self.readiness.clone();
-        masters.retain(|(victim, _)| matches!(victim, Victim::Master(_)));
-        let Some(worst) = masters.iter().filter_map(|(_, answer)| *answer).max() else { return };
-        masters.retain(|(_, it)| it.is_some_and(|it| discriminant(&it) == discriminant(&worst)));
-        let names = Vec::from_iter(masters.iter().map(|(victim, _)| victim_name(w, victim)));
+        let Some((worst, masters)) = self.weakest_masters() else { return };
+        let names = Vec::from_iter(masters.iter().map(|victim| victim_name(w, victim)));
         let mut who = abbreviated_names(&names);
         if names.len() > 1 {
             who = tr!("one of {who}", "{who} 之一");
@@ -110,6 +92,20 @@ impl Reruns {
                 "如果 {who} 现在宕机，写入将无法恢复。"
             )),
         }
+    }
+
+    /// Returns the worst outcome of a master's death, and the masters with that kind of outcome. A
+    /// host or zone may be a weak point by design, and is left to the table.
+    fn weakest_masters(&self) -> Option<(Readiness, Vec<&Victim>)> {
+        let mut masters = Vec::new();
+        for (victim, answer) in &self.readiness {
+            if let (Victim::Master(_), Some(answer)) = (victim, answer) {
+                masters.push((victim, *answer));
+            }
+        }
+        let worst = masters.iter().map(|(_, answer)| *answer).max()?;
+        masters.retain(|(_, answer)| discriminant(answer) == discriminant(&worst));
+        Some((worst, masters.into_iter().map(|(victim, _)| victim).collect()))
     }
 
     fn add_table_of_readiness(&self, report: &mut Report, w: &World) {
@@ -131,6 +127,24 @@ impl Reruns {
         report.blank();
         report.table(table);
         report.blank();
+    }
+}
+
+fn add_untried(report: &mut Report, untried: &[Change]) {
+    if untried.is_empty() {
+        return;
+    }
+    let changes = counted(untried.len(), "change", "项改动");
+    if report.is_verbose() {
+        report.text(tr!("Not tried, for lack of --budget:", "--budget 不够，没有试："));
+        for change in untried {
+            report.command(options(change));
+        }
+    } else {
+        report.aside(tr!(
+            "Not tried, for lack of --budget: {changes}. -v lists them.",
+            "--budget 不够，还有 {changes}没有试。-v 会列出它们。"
+        ));
     }
 }
 

@@ -1,9 +1,10 @@
 //! The results of expectations and invariants in the report of a run.
 
+use std::collections::BTreeMap;
+
 use crate::base::tr;
 use crate::check::{CheckedRun, InvariantResult, InvariantStatus, Outcome, SkipReason, Verdict};
-use crate::cli::output;
-use crate::cli::output::result_cell;
+use crate::cli::output::{self, result_cell};
 use crate::report::{Column, Report, Table, Tone, counted};
 use crate::world::World;
 
@@ -27,40 +28,58 @@ pub(super) fn failure(outcome: &Outcome) -> Option<String> {
     if let Some(mishap) = outcome.world.mishaps.first() {
         return Some(tr!("FAILED: {}.", "失败：{}。", mishap.describe(&outcome.world)));
     }
-    let unmet = || outcome.verdicts.iter().filter(|verdict| !verdict.ok);
-    if outcome.world.formed_at.is_none() && unmet().next().is_some() {
+    if outcome.world.formed_at.is_none() && outcome.verdicts.iter().any(|verdict| !verdict.ok) {
         return Some(tr!("FAILED: the deployment was not formed.", "失败：部署没有组建完成。"));
     }
-    let expectations = unmet().filter(|verdict| is_expectation(verdict)).count();
-    let steps = unmet().count() - expectations;
-    let wrong = || outcome.findings.iter().filter(|finding| !finding.is_ok());
-    let violated = wrong().filter(|finding| finding.is_broken()).count();
-    let not_violated = wrong().count() - violated;
-
-    let mut reasons = Vec::new();
-    if steps > 0 {
-        let steps = counted(steps, "step", "个步骤");
-        reasons.push(tr!("{steps} could not be completed", "{steps}没能完成"));
-    }
-    if expectations > 0 {
-        let expectations = counted(expectations, "expectation", "项预期");
-        reasons.push(tr!("{expectations} not met", "{expectations}没有满足"));
-    }
-    if violated > 0 {
-        let invariants = counted(violated, "invariant", "个不变量");
-        reasons.push(tr!("{invariants} violated", "违反了 {invariants}"));
-    }
-    if not_violated > 0 {
-        let invariants = counted(not_violated, "invariant", "个不变量");
-        reasons.push(tr!(
-            "{invariants} in `breaks` not violated",
-            "`breaks` 中有 {invariants}未被违反"
-        ));
-    }
-    if reasons.is_empty() {
+    let counts = count_failures(outcome);
+    if counts.is_empty() {
         return None;
     }
+    let reasons: Vec<String> = counts.into_iter().map(|(kind, n)| kind.describe(n)).collect();
     Some(tr!("FAILED: {}.", "失败：{}。", reasons.join(&tr!(", ", "，"))))
+}
+
+/// The kinds of failed checks, in the order of the report.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum FailedCheck {
+    Step,
+    Expectation,
+    Violated,
+    /// The scenario says that the invariant breaks, but it held.
+    NotViolated,
+}
+
+impl FailedCheck {
+    fn describe(self, count: usize) -> String {
+        let checks = match self {
+            Self::Step => counted(count, "step", "个步骤"),
+            Self::Expectation => counted(count, "expectation", "项预期"),
+            Self::Violated | Self::NotViolated => counted(count, "invariant", "个不变量"),
+        };
+        match self {
+            Self::Step => tr!("{checks} could not be completed", "{checks}没能完成"),
+            Self::Expectation => tr!("{checks} not met", "{checks}没有满足"),
+            Self::Violated => tr!("{checks} violated", "违反了 {checks}"),
+            Self::NotViolated => {
+                tr!("{checks} in `breaks` not violated", "`breaks` 中有 {checks}未被违反")
+            }
+        }
+    }
+}
+
+fn count_failures(outcome: &Outcome) -> BTreeMap<FailedCheck, usize> {
+    let mut counts = BTreeMap::new();
+    for verdict in outcome.verdicts.iter().filter(|verdict| !verdict.ok) {
+        let kind =
+            if is_expectation(verdict) { FailedCheck::Expectation } else { FailedCheck::Step };
+        *counts.entry(kind).or_default() += 1;
+    }
+    for finding in outcome.findings.iter().filter(|finding| !finding.is_ok()) {
+        let kind =
+            if finding.is_broken() { FailedCheck::Violated } else { FailedCheck::NotViolated };
+        *counts.entry(kind).or_default() += 1;
+    }
+    counts
 }
 
 /// The other verdicts, such as that on a rolling restart, have no line in the scenario.
@@ -115,7 +134,7 @@ fn add_success(report: &mut Report, run: &CheckedRun) {
             counted(n, "expectation", "项预期")
         ),
     };
-    let unchecked = unchecked(run, report.is_verbose()).join(&tr!(", ", "、"));
+    let unchecked = unchecked(report, run).join(&tr!(", ", "、"));
     if unchecked.is_empty() {
         report.paragraph(Tone::Good, text);
     } else {
@@ -135,36 +154,39 @@ fn with_time(result: &InvariantResult, w: &World) -> String {
     tr!("{result} (at {time})", "{result}（{time} 时）")
 }
 
-/// Names the checks that apply to the run, but could not be made. "Lasting recovery" stands for
-/// all those that need a calm time after the last fault. Most runs end before that, so
-/// only `-v` mentions it.
-fn unchecked(run: &CheckedRun, is_verbose: bool) -> Vec<String> {
+/// Names the checks that apply to the run, but could not be made. "Lasting recovery" represents
+/// all those that need a calm time after the last fault. Most runs end before that, so only `-v`
+/// mentions it.
+fn unchecked(report: &Report, run: &CheckedRun) -> Vec<String> {
     let is_cluster = run.outcome.world.plan.nodes.iter().any(|node| node.conf.cluster_enabled);
     let mut names = Vec::new();
     for result in &run.invariants {
         let InvariantStatus::Skipped(why) = result.status else { continue };
-        let name = match why {
-            SkipReason::NotLogged if is_cluster => result.invariant.name.to_string(),
-            SkipReason::NeverFormed
-            | SkipReason::LinksCut
-            | SkipReason::LinksSlow
-            | SkipReason::TooSoon => {
-                if !is_verbose {
-                    continue;
-                }
-                tr!("lasting recovery", "长期恢复情况")
-            }
-            // These invariants promise nothing about such a run.
-            SkipReason::NotLogged
-            | SkipReason::NoSentinels
-            | SkipReason::FewMasters
-            | SkipReason::NodeDown => continue,
+        let name = if why == SkipReason::NotLogged && is_cluster {
+            result.invariant.name.to_string()
+        } else if lacks_calm_time(why) && report.is_verbose() {
+            tr!("lasting recovery", "长期恢复情况")
+        } else {
+            continue;
         };
         if !names.contains(&name) {
             names.push(name);
         }
     }
     names
+}
+
+fn lacks_calm_time(why: SkipReason) -> bool {
+    match why {
+        SkipReason::NeverFormed
+        | SkipReason::LinksCut
+        | SkipReason::LinksSlow
+        | SkipReason::TooSoon => true,
+        SkipReason::NotLogged
+        | SkipReason::NoSentinels
+        | SkipReason::FewMasters
+        | SkipReason::NodeDown => false,
+    }
 }
 
 /// Adds every expectation and invariant with its result.

@@ -124,11 +124,6 @@ pub(super) struct ChoiceJson<'a> {
     hosts: Vec<&'a str>,
 }
 
-fn quantiles(times: &Histogram) -> Option<QuantilesJson> {
-    let at = |percent| times.percentile(percent).map(ms);
-    Some(QuantilesJson { median: at(50)?, p99: at(99)?, max: ms(times.max()?) })
-}
-
 pub(super) fn requests_json(experience: &Experience) -> Option<RequestsJson> {
     let readings = experience.readings.as_ref()?;
     let mut periods = Vec::new();
@@ -172,4 +167,9 @@ pub(super) fn choices_json(w: &World) -> Vec<ChoiceJson<'_>> {
         hosts: choice.hosts.iter().map(|&host| w.names.host_name(host)).collect(),
     };
     w.routines.choices.iter().map(json).collect()
+}
+
+fn quantiles(times: &Histogram) -> Option<QuantilesJson> {
+    let at = |percent| times.percentile(percent).map(ms);
+    Some(QuantilesJson { median: at(50)?, p99: at(99)?, max: ms(times.max()?) })
 }

@@ -10,6 +10,51 @@ use crate::trace::log::{LogLine, Logger};
 use crate::trace::{self, Fact};
 use crate::world::World;
 
+/// Writes one log file per node. Files from an earlier run are replaced only once all the new ones
+/// are written.
+pub(super) fn write(dir: &Path, w: &World) -> Result<(), Error> {
+    let fail = |e: io::Error| tr!("{}: cannot be written: {e}", "{}：无法写入：{e}", dir.display());
+    let logs = node_logs(w);
+    let part =
+        tempfile::Builder::new().prefix(".logs.").suffix(".part").tempdir_in(dir).map_err(fail)?;
+    for log in &logs {
+        fs::write(part.path().join(&log.file_name), &log.text).map_err(fail)?;
+    }
+    for NodeLog { file_name, .. } in &logs {
+        fs::rename(part.path().join(file_name), dir.join(file_name)).map_err(fail)?;
+    }
+    Ok(())
+}
+
+struct NodeLog {
+    file_name: String,
+    threshold: Threshold,
+    text: String,
+}
+
+fn node_logs(w: &World) -> Vec<NodeLog> {
+    let mut logs = Vec::new();
+    for (host, node) in w.node_hosts().zip(&w.plan.nodes) {
+        logs.push(NodeLog {
+            file_name: log_name(w.names.host_name(host)),
+            threshold: Threshold::new(&node.conf),
+            text: String::new(),
+        });
+    }
+    let mut logger = Logger::default();
+    let mut lines: Vec<LogLine> = Vec::new();
+    for (i, event) in w.trace.events.iter().enumerate() {
+        lines.clear();
+        logger.lines(&w.trace.events, i, &w.names, &mut lines);
+        let Some(log) = logs.get_mut(event.host.index()) else { continue };
+        log.threshold.update(&event.fact);
+        for line in lines.iter().filter(|line| log.threshold.allows(line.level)) {
+            let _ = writeln!(log.text, "{line}");
+        }
+    }
+    logs
+}
+
 /// The log level of a node. `None` lets every line through, including debug lines.
 #[derive(Clone, Copy)]
 struct Threshold {
@@ -34,46 +79,21 @@ impl Threshold {
             Fact::Started { .. } => self.current = self.file,
             Fact::ConfigRewritten => self.file = self.current,
             Fact::Command { text, reply } if &**reply == "OK" => {
-                let words: Vec<&str> = text.split_whitespace().collect();
-                let [config, set, pairs @ ..] = words.as_slice() else { return };
-                if !config.eq_ignore_ascii_case("config") || !set.eq_ignore_ascii_case("set") {
-                    return;
-                }
-                let level =
-                    pairs.chunks_exact(2).find(|pair| pair[0].eq_ignore_ascii_case("loglevel"));
-                self.current = level.and_then(|pair| LogLevel::named(pair[1])).or(self.current);
+                self.current = level_set_by(text).or(self.current);
             }
             _ => {}
         }
     }
 }
 
-/// Writes one log file per node. Files from an earlier run are replaced only once all the new ones
-/// are written.
-pub(super) fn write(dir: &Path, w: &World) -> Result<(), Error> {
-    let fail = |e: io::Error| tr!("{}: cannot be written: {e}", "{}：无法写入：{e}", dir.display());
-    let mut logger = Logger::default();
-    let mut nodes: Vec<(Threshold, String)> =
-        w.plan.nodes.iter().map(|n| (Threshold::new(&n.conf), String::new())).collect();
-    let mut lines: Vec<LogLine> = Vec::new();
-    for (i, event) in w.trace.events.iter().enumerate() {
-        logger.lines(&w.trace.events, i, &w.names, &mut lines);
-        if let Some((threshold, text)) = nodes.get_mut(event.host.index()) {
-            threshold.update(&event.fact);
-            for line in lines.iter().filter(|line| threshold.allows(line.level)) {
-                let _ = writeln!(text, "{line}");
-            }
-        }
-        lines.clear();
+/// Returns the level in a `CONFIG SET loglevel` command.
+fn level_set_by(command: &str) -> Option<LogLevel> {
+    let words: Vec<&str> = command.split_whitespace().collect();
+    let [config, set, settings @ ..] = words.as_slice() else { return None };
+    if !config.eq_ignore_ascii_case("config") || !set.eq_ignore_ascii_case("set") {
+        return None;
     }
-    let part =
-        tempfile::Builder::new().prefix(".logs.").suffix(".part").tempdir_in(dir).map_err(fail)?;
-    let names: Vec<String> = w.node_hosts().map(|host| log_name(w.names.host_name(host))).collect();
-    for ((_, text), name) in nodes.iter().zip(&names) {
-        fs::write(part.path().join(name), text).map_err(fail)?;
-    }
-    for name in &names {
-        fs::rename(part.path().join(name), dir.join(name)).map_err(fail)?;
-    }
-    Ok(())
+    let (pairs, _) = settings.as_chunks::<2>();
+    let [_, level] = pairs.iter().find(|[name, _]| name.eq_ignore_ascii_case("loglevel"))?;
+    LogLevel::named(level)
 }

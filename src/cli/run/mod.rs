@@ -80,15 +80,7 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
     let Loaded { mut scenario, source, .. } =
         args.overrides.load(&args.file, args.servers.directives())?;
     args.servers.install(&mut scenario)?;
-    let log_names = scenario.plan.nodes.iter().map(|node| log_name(&node.name));
-    Destinations::default()
-        .file("--trace", args.trace.as_deref())
-        .file("--svg", args.svg.as_deref())
-        .folder_with("--log", args.log.as_deref(), log_names)
-        .check()?;
-    if args.svg.is_some() {
-        experience::check_chart(&scenario.plan)?;
-    }
+    check_outputs(args, &scenario)?;
     let seed = args.seed.unwrap_or(scenario.seed);
     let has_files = args.trace.is_some() || args.log.is_some();
     let level = if has_files { Level::Debug } else { scenario.explained_at() };
@@ -106,12 +98,7 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
         write_files(args, &outcome.world).and_then(|()| write_chart(args, &scenario, outcome));
     match args.format {
         Format::Text => {
-            let mut arguments = args.overrides.command_words(&args.file);
-            arguments += &args.servers.command_words();
-            if let Some(seed) = args.seed {
-                arguments += &format!(" --seed {seed}");
-            }
-            output::show(&report::describe(&scenario, &checked, &arguments))?;
+            output::show(&report::describe(&scenario, &checked, &command_words(args)))?;
         }
         Format::Json => {
             output::sorted_json(&Lang::En.scope(|| json::RunJson::of(&scenario, &checked)))?
@@ -122,6 +109,29 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
         return Ok(Exit::Interrupted.into());
     }
     Ok(Exit::Failed.when(!outcome.ok()))
+}
+
+fn check_outputs(args: &RunArgs, scenario: &Scenario) -> Result<(), Error> {
+    let log_names = scenario.plan.nodes.iter().map(|node| log_name(&node.name));
+    Destinations::default()
+        .file("--trace", args.trace.as_deref())
+        .file("--svg", args.svg.as_deref())
+        .folder_with("--log", args.log.as_deref(), log_names)
+        .check()?;
+    if args.svg.is_some() {
+        experience::check_chart(&scenario.plan)?;
+    }
+    Ok(())
+}
+
+/// Returns the arguments with which another command repeats the run.
+fn command_words(args: &RunArgs) -> String {
+    let mut arguments = args.overrides.command_words(&args.file);
+    arguments += &args.servers.command_words();
+    if let Some(seed) = args.seed {
+        arguments += &format!(" --seed {seed}");
+    }
+    arguments
 }
 
 /// Writes the trace and the logs, if requested.

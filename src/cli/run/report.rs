@@ -61,7 +61,7 @@ pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &st
     if output::report().is_verbose() {
         return run.full_report();
     }
-    let story = RunStory::of(&outcome.world, &run.summary, scenario.lesson.is_some());
+    let story = RunStory::of(&outcome.world, &run.summary, scenario);
     // Shorten the story somewhat before dropping the chart of requests.
     for (chart, fewest) in
         [(RequestChart::Shown, MOMENTS_BESIDE_CHART), (RequestChart::Omitted, MIN_MOMENTS)]

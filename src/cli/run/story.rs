@@ -6,6 +6,7 @@ use crate::cli::operations::{Operation, operations, takeover_moment};
 use crate::explain::recap::{KeyMoment, Recap};
 use crate::explain::summary::Summary;
 use crate::report::{Cell, Column, Table, Tone, counted};
+use crate::scenario::Scenario;
 use crate::trace::{Event, Fact};
 use crate::world::World;
 
@@ -61,7 +62,7 @@ impl StoryLine {
 
 impl RunStory {
     /// A lesson's narration is left out, because it describes the player's screen.
-    pub fn of(w: &World, summary: &Summary, is_lesson: bool) -> RunStory {
+    pub fn of(w: &World, summary: &Summary, scenario: &Scenario) -> RunStory {
         let Some(formed) = w.formed_at else { return RunStory::default() };
         let events = &w.trace.events[w.trace.events.partition_point(|e| e.at < formed)..];
         let main = summary.slowest().or(summary.attempts.first());
@@ -71,7 +72,7 @@ impl RunStory {
         let mut lines =
             Vec::from_iter(operations.iter().map(|it| StoryLine::of_operation(it, main)));
         lines.extend_from_slice(&failovers);
-        if main.is_none() && !is_lesson {
+        if main.is_none() && scenario.lesson.is_none() {
             lines.extend(narration(w, events));
         }
         lines.sort_by_key(|line| line.at);

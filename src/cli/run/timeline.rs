@@ -14,6 +14,10 @@ use crate::world::World;
 const MERGE_WINDOW: Dur = Dur::secs(1);
 /// A timeline with more lines than this is printed in short form.
 const MAX_LINES: usize = 5_000;
+/// The number of entries in each line of the legend.
+const MARKS_PER_LINE: usize = 4;
+/// The number of moves that one node must see before they share a line.
+const MIN_SERIES: u32 = 3;
 
 pub(super) fn add(report: &mut Report, w: &World) {
     // Events from before the deployment was formed appear only in the --trace and --log output.
@@ -40,7 +44,7 @@ pub(super) fn add(report: &mut Report, w: &World) {
     report.table(table);
     report.blank();
     let marks = Topic::ALL.map(|topic| format!("{} {}", topic.mark(), words::topic(topic)));
-    for line in marks.chunks(4) {
+    for line in marks.chunks(MARKS_PER_LINE) {
         report.aside(line.join("  "));
     }
 }
@@ -179,7 +183,7 @@ fn find_migrations(events: &[&Event]) -> Vec<SlotSeries> {
         seen.events += 1;
     }
     all.extend(open.into_values());
-    all.retain(|series| series.seen.values().any(|seen| seen.events > 2));
+    all.retain(|series| series.seen.values().any(|seen| seen.events >= MIN_SERIES));
     all
 }
 

@@ -1,0 +1,84 @@
+//! Where the time of failovers went: the largest share of one, and the spread of many.
+
+use std::collections::BTreeMap;
+
+use crate::base::{Dur, tr};
+use crate::explain::recap::Recap;
+use crate::report::{Column, Table, percent};
+use crate::trace::phase::Phase;
+
+/// A part of an outage that has one cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Share {
+    Command,
+    Detection,
+    Retry,
+    Election,
+    HandOver,
+    Promotion,
+}
+
+/// Says what took the longest in the outage of a failover.
+pub(super) fn share_sentence(recap: &Recap) -> Option<String> {
+    let (share, length) = largest_share(recap)?;
+    let what = match share {
+        Share::Command => tr!("Waiting for the command", "等待命令"),
+        Share::Detection => tr!("Detecting the failure", "发现故障"),
+        Share::Retry => tr!("Waiting for another election", "等待再次选举"),
+        Share::Election => tr!("The election", "选举"),
+        Share::HandOver => tr!("Handing over", "交接"),
+        Share::Promotion => tr!("Selecting and promoting a replica", "选择并提升从节点"),
+    };
+    let outage = recap.outage?.length();
+    let percent = percent(length.min(outage).0, outage.0);
+    Some(tr!("{what} took {percent} of that.", "其中 {percent} 的时间用于{what}。"))
+}
+
+fn largest_share(recap: &Recap) -> Option<(Share, Dur)> {
+    let mut shares: BTreeMap<Share, Dur> = BTreeMap::new();
+    for time in recap.shown_phases() {
+        let share = match time.phase {
+            Phase::Silence | Phase::Agreement | Phase::Detection => Share::Detection,
+            Phase::Wait => Share::Command,
+            Phase::FailedAttempt => Share::Retry,
+            Phase::ElectionDelay if recap.is_retry => Share::Retry,
+            Phase::ElectionDelay | Phase::Votes => Share::Election,
+            Phase::Request | Phase::Offset | Phase::CatchUp | Phase::Start => Share::HandOver,
+            Phase::Selection | Phase::Instruction | Phase::Promotion => Share::Promotion,
+            Phase::FirstWrite | Phase::Unknown | Phase::Reconfiguration | Phase::Propagation => {
+                continue;
+            }
+        };
+        *shares.entry(share).or_default() += time.length();
+    }
+    shares.into_iter().max_by_key(|(_, length)| *length)
+}
+
+/// Returns the shortest, median and longest time of many failovers, and of each phase.
+pub(super) fn phase_spread_table(failovers: &[Recap]) -> Table {
+    let mut phases: BTreeMap<Phase, Vec<Dur>> = BTreeMap::new();
+    for time in failovers.iter().flat_map(Recap::shown_phases) {
+        phases.entry(time.phase).or_default().push(time.length());
+    }
+    let mut table = Table::new([
+        Column::left(""),
+        Column::right(tr!("shortest", "最短")),
+        Column::right(tr!("median", "中位数")),
+        Column::right(tr!("longest", "最长")),
+        Column::right(tr!("failovers", "次数")),
+    ]);
+    let durations = failovers.iter().filter_map(Recap::duration).collect();
+    add_spread(&mut table, tr!("failover", "故障转移"), durations);
+    for (phase, lengths) in phases {
+        add_spread(&mut table, format!("  {}", phase.name()), lengths);
+    }
+    table
+}
+
+fn add_spread(table: &mut Table, name: String, mut lengths: Vec<Dur>) {
+    lengths.sort();
+    let Some(last) = lengths.len().checked_sub(1) else { return };
+    let median = Dur((lengths[last / 2] + lengths[lengths.len() / 2]).0 / 2);
+    let [shortest, median, longest] = [lengths[0], median, lengths[last]].map(Dur::rounded);
+    table.row([name, shortest, median, longest, lengths.len().to_string()]);
+}
