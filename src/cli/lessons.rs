@@ -1,5 +1,6 @@
 //! `slotscope lessons`: lists, prints and verifies the lessons.
 
+mod check;
 mod replay;
 
 use std::io::{self, Write};
@@ -9,14 +10,13 @@ use std::{path::PathBuf, process::ExitCode};
 use clap::Args;
 
 use super::destinations::Destinations;
-use super::exit::{Exit, finish};
+use super::exit::finish;
 use super::options::resolve_lang;
-use super::output::{self, result_cell};
+use super::output;
 use super::receipt::{Receipt, write_output};
 use super::screenshot::parse_size;
 use crate::base::{Error, error, text, tr};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
-use crate::scenario::lesson::check::{Checks, verify, verify_completeness};
 use crate::scenario::lesson::course::{self, CORE_SIGN};
 use crate::scenario::lesson::with_section;
 use crate::scenario::lesson::{Answer, Lang, Lesson, Prediction, page::NOTES, scripts};
@@ -26,8 +26,6 @@ use crate::tui::picture::svg;
 use crate::tui::theme::{Depth, Theme};
 
 const MIN_SIZE: (u16, u16) = (80, 24);
-/// The sizes in which `--check` looks at every screen.
-const CHECKED_SIZES: [(u16, u16); 2] = [MIN_SIZE, (120, 36)];
 
 #[derive(Args, Debug)]
 #[command(about = tr!(
@@ -129,9 +127,7 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, Error> {
     }
     let lessons = files.into_iter().map(LoadedLesson::load).collect::<Result<Vec<_>, _>>()?;
     if args.check {
-        let checks: Vec<Checks> = lessons.iter().map(|l| check(l, args.strict, lang)).collect();
-        output::show(&check_report(&lessons, &checks))?;
-        return Ok(Exit::Failed.when(!checks.iter().all(Checks::is_ok)));
+        return check::run(args, &lessons, lang);
     }
     if args.names.is_empty() && !args.scripts {
         output::show(&list(&lessons))?;
@@ -216,8 +212,7 @@ fn list(lessons: &[LoadedLesson]) -> Report {
     report
 }
 
-/// Adds the text of a lesson, without its answers. Each question comes before the story that
-/// answers it.
+/// Adds the text of a lesson, without its answers.
 fn describe(report: &mut Report, loaded: &LoadedLesson) {
     let lang = Lang::current();
     let lesson = &loaded.lesson;
@@ -225,22 +220,7 @@ fn describe(report: &mut Report, loaded: &LoadedLesson) {
     report.answer(Tone::Strong, format!("{} {}", lesson.order, title(lesson)));
     report.text(lesson.goal.get(lang));
     report.blank();
-    let mut rows = Vec::new();
-    for say in &lesson.says {
-        rows.push((say.at, vec![Cell::from(say.text.get(lang))]));
-    }
-    for prediction in &lesson.predictions {
-        rows.push((prediction.at, question_cells(prediction, loaded.content.scenario.seed)));
-    }
-    rows.sort_by_key(|(at, _)| *at);
-    let mut story = Table::new([Column::right(""), Column::left("")]);
-    for (at, cells) in rows {
-        for (i, cell) in cells.into_iter().enumerate() {
-            let time = if i == 0 { at.rounded() } else { String::new() };
-            story.row([Cell::new(Tone::Dim, time), cell]);
-        }
-    }
-    report.table(story);
+    report.table(story_table(lesson, loaded.content.scenario.seed));
     report.heading(tr!("Exercise", "练习"));
     report.text(lesson.exercise.task.get(lang));
     report.heading(tr!("Summary", "小结"));
@@ -261,6 +241,26 @@ fn describe(report: &mut Report, loaded: &LoadedLesson) {
     report.command(format!("slotscope play {}", crate::files::shell_quote(&file)));
 }
 
+/// Returns the narration and the questions by time. A question comes before its answer.
+fn story_table(lesson: &Lesson, seed: u64) -> Table {
+    let mut rows = Vec::new();
+    for say in &lesson.says {
+        rows.push((say.at, vec![Cell::from(say.text.get(Lang::current()))]));
+    }
+    for prediction in &lesson.predictions {
+        rows.push((prediction.at, question_cells(prediction, seed)));
+    }
+    rows.sort_by_key(|(at, _)| *at);
+    let mut story = Table::new([Column::right(""), Column::left("")]);
+    for (at, cells) in rows {
+        for (i, cell) in cells.into_iter().enumerate() {
+            let time = if i == 0 { at.rounded() } else { String::new() };
+            story.row([Cell::new(Tone::Dim, time), cell]);
+        }
+    }
+    story
+}
+
 /// Returns the lines of a question and of its choices.
 fn question_cells(prediction: &Prediction, seed: u64) -> Vec<Cell> {
     let lang = Lang::current();
@@ -277,75 +277,6 @@ fn question_cells(prediction: &Prediction, seed: u64) -> Vec<Cell> {
         }
     }
     lines
-}
-
-fn check(loaded: &LoadedLesson, is_strict: bool, lang: Lang) -> Checks {
-    let staging = &loaded.content.staging;
-    let mut checks = verify(&loaded.content, &loaded.lesson, lang);
-    if is_strict {
-        verify_completeness(&mut checks, &loaded.lesson, staging);
-    }
-    // A lesson without pointers makes no promise about its screens, and long cards are paged.
-    let has_pointers = staging.texts_with_pointers > 0;
-    let walk = loaded.tour(&Lang::ALL, &CHECKED_SIZES).walk();
-    for (i, shot) in walk.shots.iter().enumerate() {
-        for flaw in &shot.flaws {
-            checks.add(
-                !has_pointers,
-                tr!("screen {}, {}: {flaw}", "画面 {}（{}）：{flaw}", i + 1, shot.name),
-            );
-        }
-    }
-    for obstacle in &walk.obstacles {
-        checks.add(!has_pointers, tr!("walk: {obstacle}", "逐屏浏览：{obstacle}"));
-    }
-    if walk.obstacles.is_empty() {
-        checks.add(
-            true,
-            tr!(
-                "walk: Enter leads through {} screens",
-                "逐屏浏览：按 Enter 可以走完 {} 个画面",
-                walk.shots.len()
-            ),
-        );
-    }
-    checks
-}
-
-/// Describes the failed checks or, with `-v`, all of them.
-fn check_report(lessons: &[LoadedLesson], checks: &[Checks]) -> Report {
-    let mut report = output::report();
-    let lines = || checks.iter().flat_map(|checks| &checks.lines);
-    let all = counted(lines().count(), "check", "项检查");
-    let of = counted(lessons.len(), "lesson", "节课");
-    match lines().filter(|(ok, _)| !ok).count() {
-        0 => {
-            report.answer(Tone::Good, tr!("ok: {of} passed {all}.", "通过：{of}的 {all}全部通过。"))
-        }
-        failed => report.answer(
-            Tone::Bad,
-            tr!("FAILED: {failed} of {all} of {of}.", "未通过：{of}的 {all}中有 {failed} 项失败。"),
-        ),
-    }
-    for (loaded, checks) in lessons.iter().zip(checks) {
-        if checks.is_ok() && !report.is_verbose() {
-            continue;
-        }
-        let title = loaded.lesson.title.get(Lang::current());
-        report.heading(tr!("{}: {title}", "{}：{title}", loaded.content.scenario.name));
-        let mut table = Table::new([Column::left(""), Column::left("")]);
-        for (ok, text) in &checks.lines {
-            if !ok || report.is_verbose() {
-                table.row([result_cell(*ok), text.into()]);
-            }
-        }
-        report.table(table);
-    }
-    if !report.is_verbose() {
-        report.blank();
-        report.aside(tr!("Each check: -v", "每项检查：-v"));
-    }
-    report
 }
 
 fn print_screens(out: &mut impl Write, tour: Tour<'_>) -> io::Result<()> {

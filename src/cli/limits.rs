@@ -23,6 +23,24 @@ type Limit = (&'static str, String, &'static str);
 
 const REJECTED: &str = "rejected";
 
+/// Renders the book's Limits page.
+pub fn reference_markdown() -> String {
+    let mut out = String::from(
+        "# Limits\n\nInput beyond these limits is rejected immediately, with an error that says \
+         where and what is allowed. Below the\nlimits, time and memory grow linearly with the input, \
+         except with many nodes, or with thousands of faults at once: see\n\
+         [performance](../internals/performance.md#input-size). Missing features are listed \
+         under\n[What is not simulated](../not-simulated.md).\n",
+    );
+    for (title, limits) in [("Input", input_limits()), ("Output", output_limits())] {
+        let _ = write!(out, "\n## {title}\n\n| what | maximum | above it |\n| --- | --- | --- |\n");
+        for (what, most, beyond) in limits {
+            let _ = writeln!(out, "| {what} | {most} | {beyond} |");
+        }
+    }
+    out
+}
+
 fn input_limits() -> Vec<Limit> {
     vec![
         ("scenario file", size(scenario::MAX_BYTES), REJECTED),
@@ -156,22 +174,4 @@ fn output_limits() -> Vec<Limit> {
         ),
         ("processes of `verify`", grouped(loopback::MAX_PROCESSES), REJECTED),
     ]
-}
-
-/// Renders the book's Limits page.
-pub fn reference_markdown() -> String {
-    let mut out = String::from(
-        "# Limits\n\nInput beyond these limits is rejected immediately, with an error that says \
-         where and what is allowed. Below the\nlimits, time and memory grow linearly with the input, \
-         except with many nodes, or with thousands of faults at once: see\n\
-         [performance](../internals/performance.md#input-size). Missing features are listed \
-         under\n[What is not simulated](../not-simulated.md).\n",
-    );
-    for (title, limits) in [("Input", input_limits()), ("Output", output_limits())] {
-        let _ = write!(out, "\n## {title}\n\n| what | maximum | above it |\n| --- | --- | --- |\n");
-        for (what, most, beyond) in limits {
-            let _ = writeln!(out, "| {what} | {most} | {beyond} |");
-        }
-    }
-    out
 }

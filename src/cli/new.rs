@@ -134,6 +134,14 @@ pub(super) fn run(args: &NewArgs) -> ExitCode {
 }
 
 fn write(args: &NewArgs) -> Result<(), Error> {
+    let draft = draft(args)?;
+    match args.out.as_deref() {
+        Some(path) if path != Path::new("-") => save(args, &draft, path),
+        _ => print(&draft),
+    }
+}
+
+fn draft(args: &NewArgs) -> Result<Draft, Error> {
     let mut draft = match &args.from {
         Some(source) => from_file(args, source)?,
         None => from_options(args)?,
@@ -151,14 +159,19 @@ fn write(args: &NewArgs) -> Result<(), Error> {
             "只有 {replicas}的主节点永远无法确认 --wait {wait}"
         ));
     }
-    let Some(path) = args.out.as_deref().filter(|path| *path != Path::new("-")) else {
-        let text = draft.text("new")?;
-        output::print(|out| out.write_all(text.as_bytes()))?;
-        for warning in warnings(&draft) {
-            output::warn(warning);
-        }
-        return Ok(());
-    };
+    Ok(draft)
+}
+
+fn print(draft: &Draft) -> Result<(), Error> {
+    let text = draft.text("new")?;
+    output::print(|out| out.write_all(text.as_bytes()))?;
+    for warning in warnings(draft) {
+        output::warn(warning);
+    }
+    Ok(())
+}
+
+fn save(args: &NewArgs, draft: &Draft, path: &Path) -> Result<(), Error> {
     let name = path.display().to_string();
     let text = draft.text(&name)?;
     Destinations::default().file("FILE", Some(path)).check()?;
@@ -170,7 +183,7 @@ fn write(args: &NewArgs) -> Result<(), Error> {
             "换一个文件名，或用 --force 覆盖"
         )));
     }
-    output::show(&report(&draft, &name))
+    output::show(&report(draft, &name))
 }
 
 fn from_options(args: &NewArgs) -> Result<Draft, Error> {
@@ -193,7 +206,6 @@ fn from_options(args: &NewArgs) -> Result<Draft, Error> {
 
 /// Translates a compose file or the replies of a deployment, whichever the file is.
 fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, Error> {
-    const COLLECT: &str = "slotscope what-if --collect HOST:PORT | sh > replies.txt";
     let text = read_paste(source)?;
     let name = source.display().to_string();
     let kubernetes = KubernetesFile::of(&text);
@@ -217,24 +229,29 @@ fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, Error> {
         });
     }
     if !replies::are_replies(&text) {
-        return Err(error!(
-            "{name} is neither a compose file nor the output of CLUSTER NODES or \
-             SENTINEL MASTERS",
-            "{name} 既不是 compose 文件，也不是 CLUSTER NODES 或 SENTINEL MASTERS 的输出"
-        )
-        .with_help(text!(
-            "ask the running servers: `{COLLECT}`, then `slotscope new --from replies.txt`",
-            "请查询运行中的服务器：`{COLLECT}`，然后运行 `slotscope new --from replies.txt`"
-        ))
-        .with_help(text!(
-            "without --from, describe the deployment with options such as --sentinel",
-            "也可以不用 --from，改用 --sentinel 等选项描述部署"
-        )));
+        return Err(unknown_source_error(&name));
     }
     if args.service.is_some() {
         return Err(error!("--service needs a compose file", "--service 只能用于 compose 文件"));
     }
     replies::read(&name, &text, args.version, args.timeout.is_some()).map_err(join_errors)
+}
+
+fn unknown_source_error(name: &str) -> Error {
+    const COLLECT: &str = "slotscope what-if --collect HOST:PORT | sh > replies.txt";
+    error!(
+        "{name} is neither a compose file nor the output of CLUSTER NODES or \
+         SENTINEL MASTERS",
+        "{name} 既不是 compose 文件，也不是 CLUSTER NODES 或 SENTINEL MASTERS 的输出"
+    )
+    .with_help(text!(
+        "ask the running servers: `{COLLECT}`, then `slotscope new --from replies.txt`",
+        "请查询运行中的服务器：`{COLLECT}`，然后运行 `slotscope new --from replies.txt`"
+    ))
+    .with_help(text!(
+        "without --from, describe the deployment with options such as --sentinel",
+        "也可以不用 --from，改用 --sentinel 等选项描述部署"
+    ))
 }
 
 fn warnings(draft: &Draft) -> Vec<String> {

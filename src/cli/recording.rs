@@ -51,16 +51,8 @@ impl Replay<'_> {
         let recording = self.recording.map(Recording::read).transpose().map_err(|e| e.message())?;
         Destinations::default().file("--report", self.report).check()?;
         let mut scenario = scenario.clone();
-        let release = recording.as_ref().and_then(|r| r.release);
-        if let Some((release, version)) = release.and_then(|r| Some((r, r.version()?)))
-            && version != Version::default()
-            && scenario.plan.real_program().is_none()
-        {
-            output::note(tr!(
-                "the recording is of {release}, so the simulator follows the rules of {version}",
-                "录制的是 {release}，因此模拟器采用 {version} 的规则"
-            ));
-            Arc::make_mut(&mut scenario.plan).set_version(version);
+        if let Some(recording) = &recording {
+            adopt_version(&mut scenario, recording);
         }
         let job = Job::new(self.trials, &tr!("trials", "次试验"));
         let rows = self.run_trials(&scenario, &oracle.scenario, recording.as_ref(), &job);
@@ -74,7 +66,7 @@ impl Replay<'_> {
             ));
             return Ok(Exit::Interrupted.into());
         }
-        self.print(&rows, recording.as_ref(), scenario.plan.real_program())
+        self.conclude(&rows, recording.as_ref(), scenario.plan.real_program())
     }
 
     /// Runs the trials of the recorder's scenario `name`.
@@ -210,30 +202,16 @@ impl Replay<'_> {
         })
     }
 
-    fn print(
+    /// Prints the result, writes the report, and returns the exit code.
+    fn conclude(
         &self,
         rows: &[TrialRow],
         recording: Option<&Recording>,
         program: Option<&Executable>,
     ) -> Result<ExitCode, Error> {
         let samples = &samples(rows);
-        let summary = rows::summarise(samples, Bootstrap::default());
         let comparison = recording.map(|recording| self.compare(samples, recording, program));
-        let printed = match (self.format, &comparison) {
-            (LabFormat::Text, Some(comparison)) => show_comparison(comparison, program),
-            (LabFormat::Text, None) => {
-                let mut report = output::report();
-                rows::describe_summary(&mut report, samples, &summary);
-                output::show(&report)
-            }
-            (LabFormat::Json, Some(comparison)) => output::json(comparison),
-            (LabFormat::Json, None) => output::stream_json(|out| {
-                rows::write_json(out, rows, &summary)?;
-                writeln!(out)
-            }),
-            (LabFormat::Jsonl, _) => output::stream_json(|out| rows::write_json_lines(out, rows)),
-            (LabFormat::Csv, _) => output::print(|out| rows::write_csv(out, rows)),
-        };
+        let printed = self.print(rows, samples, comparison.as_ref(), program);
         if let (Some(path), Some(comparison), Some(recording)) =
             (self.report, &comparison, recording)
         {
@@ -249,6 +227,46 @@ impl Replay<'_> {
             None if rows.iter().any(|row| !row.ok) => Exit::Failed.into(),
             _ => ExitCode::SUCCESS,
         })
+    }
+
+    fn print(
+        &self,
+        rows: &[TrialRow],
+        samples: &Samples,
+        comparison: Option<&Comparison>,
+        program: Option<&Executable>,
+    ) -> Result<(), Error> {
+        let summary = rows::summarise(samples, Bootstrap::default());
+        match (self.format, comparison) {
+            (LabFormat::Text, Some(comparison)) => show_comparison(comparison, program),
+            (LabFormat::Text, None) => {
+                let mut report = output::report();
+                rows::describe_summary(&mut report, samples, &summary);
+                output::show(&report)
+            }
+            (LabFormat::Json, Some(comparison)) => output::json(comparison),
+            (LabFormat::Json, None) => output::stream_json(|out| {
+                rows::write_json(out, rows, &summary)?;
+                writeln!(out)
+            }),
+            (LabFormat::Jsonl, _) => output::stream_json(|out| rows::write_json_lines(out, rows)),
+            (LabFormat::Csv, _) => output::print(|out| rows::write_csv(out, rows)),
+        }
+    }
+}
+
+/// Makes the model follow the rules of the release that was recorded.
+fn adopt_version(scenario: &mut Scenario, recording: &Recording) {
+    if let Some(release) = recording.release
+        && let Some(version) = release.version()
+        && version != Version::default()
+        && scenario.plan.real_program().is_none()
+    {
+        output::note(tr!(
+            "the recording is of {release}, so the simulator follows the rules of {version}",
+            "录制的是 {release}，因此模拟器采用 {version} 的规则"
+        ));
+        Arc::make_mut(&mut scenario.plan).set_version(version);
     }
 }
 

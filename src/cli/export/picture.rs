@@ -183,17 +183,7 @@ impl PictureArgs {
             return Ok(());
         }
         let size = parse_size(&self.size)?;
-        if !(self.speed.is_finite() && (0.001..=100_000.0).contains(&self.speed)) {
-            return Err(error!(
-                "--speed {}: must be from 0.001 to 100000",
-                "--speed {}：必须在 0.001 到 100000 之间", self.speed
-            ));
-        }
-        length::check(
-            &scenario.plan,
-            self.run_length(scenario)?,
-            &tr!("choose an earlier moment", "选一个更早的时刻"),
-        )?;
+        self.check_limits(scenario)?;
         let theme = Theme::new(Depth::True).with(self.palette.unwrap_or_default());
         let player = || {
             let mut m = new_model(scenario, seed, theme, size).with_coach(source);
@@ -223,6 +213,20 @@ impl PictureArgs {
             );
         }
         Ok(())
+    }
+
+    fn check_limits(&self, scenario: &Scenario) -> Result<(), Error> {
+        if !(0.001..=100_000.0).contains(&self.speed) {
+            return Err(error!(
+                "--speed {}: must be from 0.001 to 100000",
+                "--speed {}：必须在 0.001 到 100000 之间", self.speed
+            ));
+        }
+        length::check(
+            &scenario.plan,
+            self.run_length(scenario)?,
+            &tr!("choose an earlier moment", "选一个更早的时刻"),
+        )
     }
 
     /// Returns how long the run must last, counted from the formation of the deployment.

@@ -23,7 +23,7 @@ use crate::redis::rules::{Version, rule};
 use crate::scenario::{self, Directives, Loaded, Scenario, library, real::obstacles, vary::OFF};
 
 /// Larger deployments are left out.
-const MOST_NODES: usize = 50;
+const MAX_NODES: usize = 50;
 const RANDOM_SCENARIOS: u64 = 100;
 
 enum Subject {
@@ -59,30 +59,9 @@ pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
         .check()?;
     let subjects = subjects(args)?;
     let job = Job::new((subjects.len() * programs.len()) as u64, &tr!("comparisons", "次比较"));
-    let mut judges = judges(args, programs)?;
     // The table is a page of the book.
     let lang = if args.table.is_some() { Lang::En } else { args.format.lang() };
-    let mut agreement = Agreement::new(programs, args.trials, args.simulated);
-    'survey: for subject in &subjects {
-        let mut results = Vec::new();
-        for (program, judge) in programs.iter().zip(&mut judges) {
-            let compared =
-                lang.scope(|| unless_interrupted(|| compare(args, subject, program, judge, &job)));
-            let Some(judgement) = compared.transpose()? else { break 'survey };
-            if !job.advance(1) {
-                break 'survey;
-            }
-            // The whole survey takes hours, so differences are shown at once.
-            if let Judgement::Differs(harms) = &judgement
-                && output::report().is_verbose()
-            {
-                let line = format!("{} ({}): {}", subject.name(), program.title(), harms.join(" "));
-                job.bar.suspend(|| output::note(line));
-            }
-            results.push(judgement);
-        }
-        agreement.scenarios.push(Judged { name: subject.name(), results });
-    }
+    let agreement = survey(args, &subjects, programs, lang, &job)?;
     job.bar.finish_and_clear();
     if job.is_stopped() {
         let done = format_progress(agreement.scenarios.len() as u64, subjects.len() as u64);
@@ -102,6 +81,39 @@ pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
         replace_file(path, lang.scope(|| agreement.markdown()).as_bytes())?;
     }
     Ok(Exit::Found.when(agreement.has_differences()))
+}
+
+/// Compares each subject on each program. After Ctrl-C, returns the subjects that are complete.
+fn survey(
+    args: &VerifyArgs,
+    subjects: &[Subject],
+    programs: &[Arc<Executable>],
+    lang: Lang,
+    job: &Job,
+) -> Result<Agreement, Error> {
+    let mut judges = judges(args, programs)?;
+    let mut agreement = Agreement::new(programs, args.trials, args.simulated);
+    for subject in subjects {
+        let mut results = Vec::new();
+        for (program, judge) in programs.iter().zip(&mut judges) {
+            let compared =
+                lang.scope(|| unless_interrupted(|| compare(args, subject, program, judge, job)));
+            let Some(judgement) = compared.transpose()? else { return Ok(agreement) };
+            if !job.advance(1) {
+                return Ok(agreement);
+            }
+            // The whole survey takes hours, so differences are shown at once.
+            if let Judgement::Differs(harms) = &judgement
+                && output::report().is_verbose()
+            {
+                let line = format!("{} ({}): {}", subject.name(), program.title(), harms.join(" "));
+                job.bar.suspend(|| output::note(line));
+            }
+            results.push(judgement);
+        }
+        agreement.scenarios.push(Judged { name: subject.name(), results });
+    }
+    Ok(agreement)
 }
 
 /// Returns a judge for each program. With `--out`, they keep their runs there.
@@ -154,10 +166,10 @@ fn compare(
     let scenario = subject.scenario(args, own_version)?;
     let mut plain = real_side(args, &scenario);
     let mut obstacles = obstacles(&plain, program);
-    if scenario.plan.nodes.len() > MOST_NODES {
+    if scenario.plan.nodes.len() > MAX_NODES {
         obstacles.push(tr!(
-            "more than {MOST_NODES} servers take minutes for each trial, so only `--virtual` runs them",
-            "超过 {MOST_NODES} 个服务器时每次试验要几分钟，所以只有 `--virtual` 会运行它们"
+            "more than {MAX_NODES} servers take minutes for each trial, so only `--virtual` runs them",
+            "超过 {MAX_NODES} 个服务器时每次试验要几分钟，所以只有 `--virtual` 会运行它们"
         ));
     }
     if !obstacles.is_empty() {
