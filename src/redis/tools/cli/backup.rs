@@ -33,7 +33,7 @@ impl Backup {
         if let Some(i) = self.current_master {
             return self.receive_dump(tool, cx, i, event);
         }
-        self.errors = if tool.ok { 0 } else { tool.errors.len() };
+        self.errors = if tool.has_failed_check { tool.errors.len() } else { 0 };
         self.request_next_dump(tool, cx, 0)
     }
 

@@ -4,7 +4,7 @@ use super::fix::FixOpen;
 use super::load::Consistent;
 use super::repair::{FixCoverage, FixOwners};
 use super::single::SoftFloat;
-use super::step::{Event, Flow};
+use super::step::{Event, Flow, StepResult};
 use super::tool::Tool;
 use crate::redis::Cx;
 use crate::slot::{SLOTS, SlotSet};
@@ -58,7 +58,7 @@ impl ShowInfo {
 /// Checks that all nodes agree on the slot configuration, that no slot is open, and that every slot
 /// has an owner. `fix` also repairs any problems found.
 ///
-/// The result is stored in [`Tool::ok`].
+/// The result is stored in [`Tool::has_failed_check`].
 ///
 /// redis: redis-cli.c clusterManagerCommandCheck, clusterManagerCommandFix,
 /// clusterManagerCheckCluster @7.0.15
@@ -126,7 +126,7 @@ impl Check {
                 Flow::Call(vec![Consistent::default().into()])
             }
             CheckStage::Agree => {
-                if tool.ok {
+                if matches!(event, Event::Returned(StepResult::Consistent(true))) {
                     tool.println(cx, "[OK] All nodes agree about slots configuration.");
                 } else {
                     tool.on_error(cx, "[ERR] Nodes don't agree about configuration!".into());
@@ -145,7 +145,7 @@ impl Check {
                 }
             }
             CheckStage::Coverage => {
-                self.result |= tool.ok && !failed;
+                self.result |= !failed;
                 self.check_owners(tool, cx)
             }
             CheckStage::Owners => {
@@ -161,7 +161,7 @@ impl Check {
                 self.next_owner(tool, cx)
             }
             CheckStage::FixOwners => {
-                self.result = !failed && tool.ok;
+                self.result = !failed;
                 if !self.result {
                     say!(tool, cx, "Failed to fix multiple owners for slot {}", self.slot);
                     return self.finish_owner_check(tool, cx);
@@ -288,7 +288,7 @@ impl Check {
     }
 
     fn finish(&self, tool: &mut Tool) -> Flow {
-        tool.ok = self.result;
+        tool.has_failed_check = !self.result;
         if self.sets_exit_code && !self.result { Flow::Fail } else { Flow::Done }
     }
 }

@@ -142,7 +142,9 @@ impl Issue {
             }
             Event::Lost if self.call.is_command("shutdown") => Flow::Done,
             Event::Lost => tool.fail(cx, "Error: Server closed the connection"),
-            Event::Bulk(_) | Event::TimerFired | Event::Failed => Flow::Listen(self.node),
+            Event::Bulk(_) | Event::TimerFired | Event::Failed | Event::Returned(_) => {
+                Flow::Listen(self.node)
+            }
         }
     }
 

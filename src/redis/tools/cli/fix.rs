@@ -86,7 +86,7 @@ impl FixOpen {
             FixStage::Owners => self.receive_owner_count(tool, cx, event),
             FixStage::States => self.receive_state_count(tool, cx, event),
             FixStage::Importing => self.receive_importing_count(tool, cx, event),
-            FixStage::Choose => self.assign_chosen_owner(tool, cx),
+            FixStage::Choose => self.assign_chosen_owner(tool, cx, event.node_with_most_keys()),
             FixStage::Chosen => {
                 let owner = self.chosen_owner();
                 tool.nodes[owner].slots.insert(self.slot);
@@ -214,8 +214,13 @@ impl FixOpen {
     /// slot, as in the scenario `fix-deletes-keys`.
     ///
     /// redis: redis-cli.c clusterManagerFixOpenSlot, clusterManagerSetSlotOwner @7.0.15
-    fn assign_chosen_owner(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        self.owner = tool.found;
+    fn assign_chosen_owner(
+        &mut self,
+        tool: &mut Tool,
+        cx: &mut Cx<'_>,
+        chosen: Option<usize>,
+    ) -> Flow {
+        self.owner = chosen;
         let Some(owner) = self.owner else {
             return tool.fail(cx, "[ERR] Can't select a slot owner. Impossible to fix.");
         };

@@ -1,7 +1,7 @@
 //! Loads a cluster's nodes and checks whether they agree on slot ownership.
 
 use super::node::{Node, signature};
-use super::step::{Event, Flow, Step};
+use super::step::{Event, Flow, Step, StepResult};
 use super::tool::Tool;
 use crate::base::Dur;
 use crate::redis::{Addr, Cx};
@@ -252,7 +252,7 @@ impl Inspect {
     }
 }
 
-/// Checks whether all nodes agree on slot ownership, and stores the result in [`Tool::ok`].
+/// Checks whether all nodes agree on slot ownership. Returns [`StepResult::Consistent`].
 ///
 /// redis: redis-cli.c clusterManagerIsConfigConsistent @7.0.15
 #[derive(Clone, Debug, Default)]
@@ -263,24 +263,22 @@ pub(super) struct Consistent {
 
 impl Consistent {
     pub fn run(&mut self, tool: &mut Tool, _: &mut Cx<'_>, event: Event) -> Flow {
-        tool.ok = true;
         if tool.cluster_nodes.len() <= 1 {
-            return Flow::Done;
+            return Flow::Return(StepResult::Consistent(true));
         }
-        match event {
+        let found = match event {
             Event::Go => return Flow::ask(tool.cluster_nodes[0], "CLUSTER NODES"),
-            Event::Reply(value) if !value.is_error() => {
-                let found = signature(text_of(&value));
-                tool.ok = found.is_some()
-                    && self.first_signature.as_ref().is_none_or(|f| Some(f) == found.as_ref());
-                self.first_signature = self.first_signature.take().or(found);
-            }
-            _ => tool.ok = false,
+            Event::Reply(value) if !value.is_error() => signature(text_of(&value)),
+            _ => None,
+        };
+        if self.first_signature.is_none() {
+            self.first_signature.clone_from(&found);
         }
+        let agrees = found.is_some() && found == self.first_signature;
         self.asked += 1;
         match tool.cluster_nodes.get(self.asked) {
-            Some(&node) if tool.ok => Flow::ask(node, "CLUSTER NODES"),
-            _ => Flow::Done,
+            Some(&node) if agrees => Flow::ask(node, "CLUSTER NODES"),
+            _ => Flow::Return(StepResult::Consistent(agrees)),
         }
     }
 }
@@ -325,7 +323,7 @@ impl Join {
                 tool.println(cx, "Waiting for the cluster to join");
                 self.check_consistency()
             }
-            JoinStage::Asked if tool.ok => {
+            JoinStage::Asked if matches!(event, Event::Returned(StepResult::Consistent(true))) => {
                 tool.print(cx, "\n");
                 Flow::Done
             }

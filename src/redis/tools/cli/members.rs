@@ -57,7 +57,7 @@ impl AddNode {
         }
         match self.stage {
             AddStage::Begin => {
-                if !tool.ok || !self.choose_master(tool, cx) {
+                if tool.has_failed_check || !self.choose_master(tool, cx) {
                     return Flow::Fail;
                 }
                 self.node = tool.add_node(new);

@@ -241,7 +241,7 @@ impl Admin {
     fn run_steps(&mut self, cx: &mut Cx<'_>, mut step: Step, mut event: Event) {
         let wait = loop {
             let flow = step.run(&mut self.tool, cx, event);
-            let failed = matches!(flow, Flow::Fail);
+            event = Event::Go;
             let is_traced = matches!(flow, Flow::Issue(..));
             match flow {
                 Flow::Ask(node, words) | Flow::Issue(node, words) => {
@@ -272,9 +272,11 @@ impl Admin {
                 }
                 Flow::ReplaceWith(steps) => self.stack.extend(steps.into_iter().rev()),
                 Flow::Done => {}
+                Flow::Return(answer) => event = Event::Returned(answer),
                 Flow::Fail => {
                     let handler = self.stack.iter().rposition(Step::handles_failure);
                     self.stack.truncate(handler.map_or(0, |at| at + 1));
+                    event = Event::Failed;
                 }
                 Flow::Exit(code) => {
                     self.end(cx, code);
@@ -282,11 +284,10 @@ impl Admin {
                 }
             }
             let Some(next) = self.stack.pop() else {
-                self.end(cx, u8::from(failed));
+                self.end(cx, u8::from(matches!(event, Event::Failed)));
                 return;
             };
             step = next;
-            event = if failed { Event::Failed } else { Event::Go };
         };
         self.waiting = Some((step, wait));
     }

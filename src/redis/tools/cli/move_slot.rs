@@ -1,7 +1,7 @@
 //! Moving a slot with its keys from one node to another, and the smaller steps that `fix` also
 //! uses.
 
-use super::step::{Event, Flow, Step};
+use super::step::{Event, Flow, Step, StepResult};
 use super::tool::Tool;
 use crate::base::{Bytes, Dur, NodeTime};
 use crate::params::CLUSTER_DATABASES;
@@ -88,28 +88,25 @@ impl SetSlot {
     }
 }
 
-/// Asks a node who owns a slot, and stores the owner, if any, in [`Tool::found`]. On an error
-/// reply, prints the error and sets [`Tool::ok`] to false.
+/// Asks a node whether a slot has no known owner, and returns [`StepResult::Unassigned`]. A
+/// missing reply counts as yes. An error reply is printed, and counts as no.
 ///
 /// redis: redis-cli.c clusterManagerGetSlotOwner @7.0.15
 #[derive(Clone, Debug)]
-pub(super) struct OwnerOf {
+pub(super) struct IsUnassigned {
     pub node: usize,
     pub slot: u16,
 }
 
-impl OwnerOf {
+impl IsUnassigned {
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         if matches!(event, Event::Go) {
             return Flow::ask(self.node, "CLUSTER SLOTS");
         }
-        tool.found = None;
         let no_reply = matches!(event, Event::Lost);
         let Some(reply) = tool.check_reply(cx, self.node, event) else {
-            tool.ok = no_reply;
-            return Flow::Done;
+            return Flow::Return(StepResult::Unassigned(no_reply));
         };
-        tool.ok = true;
         let holds = |row: &&Value| {
             let bound = |i: usize| row.as_array()?.get(i)?.as_int();
             let slot = i64::from(self.slot);
@@ -117,8 +114,8 @@ impl OwnerOf {
         };
         let row = reply.as_array().unwrap_or_default().iter().find(holds);
         let id = row.and_then(|row| row.as_array()?.get(2)?.as_array()?.get(2)?.as_str());
-        tool.found = id.and_then(|id| tool.by_id(id));
-        Flow::Done
+        let owner = id.and_then(|id| tool.by_id(id));
+        Flow::Return(StepResult::Unassigned(owner.is_none()))
     }
 }
 
@@ -143,14 +140,16 @@ impl DelSlot {
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match event {
-            Event::Go if self.error.is_none() => {
+            Event::Go => {
                 return Flow::ask(self.node, format!("CLUSTER DELSLOTS {}", self.slot));
             }
-            Event::Go if tool.found.is_none() && tool.ok => return Flow::Done,
-            Event::Go => tool.print_error(cx, self.node, &self.error.take().unwrap_or_default()),
+            Event::Returned(StepResult::Unassigned(true)) => return Flow::Done,
+            Event::Returned(_) => {
+                tool.print_error(cx, self.node, &self.error.take().unwrap_or_default())
+            }
             Event::Reply(Value::Error(error)) => {
                 self.error = Some(error);
-                return Flow::Call(vec![OwnerOf { node: self.node, slot: self.slot }.into()]);
+                return Flow::Call(vec![IsUnassigned { node: self.node, slot: self.slot }.into()]);
             }
             Event::Reply(_) => return Flow::Done,
             _ => {}
@@ -206,8 +205,8 @@ impl SetOwner {
     }
 }
 
-/// Finds the master with the most keys in a slot, or the first master if none has any. Stores the
-/// result in [`Tool::found`].
+/// Finds the master with the most keys in a slot, or the first master if none has any. Returns
+/// [`StepResult::MostKeys`].
 ///
 /// redis: redis-cli.c clusterManagerGetNodeWithMostKeysInSlot @7.0.15
 #[derive(Clone, Debug)]
@@ -215,34 +214,32 @@ pub(super) struct MostKeys {
     candidates: Vec<usize>,
     slot: u16,
     asked: usize,
+    best: Option<usize>,
     max_keys: i64,
 }
 
 impl MostKeys {
     pub fn new(tool: &Tool, among: &[usize], slot: u16) -> MostKeys {
         let among = among.iter().copied().filter(|&n| tool.nodes[n].is_master()).collect();
-        MostKeys { candidates: among, slot, asked: 0, max_keys: 0 }
+        MostKeys { candidates: among, slot, asked: 0, best: None, max_keys: 0 }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        match event {
-            Event::Go => tool.found = None,
-            event => {
-                let node = self.candidates[self.asked];
-                let Some(keys) = tool.check_reply(cx, node, event).and_then(|v| v.as_int()) else {
-                    tool.found = None;
-                    return Flow::Done;
-                };
-                if keys > self.max_keys || tool.found.is_none() {
-                    self.max_keys = keys;
-                    tool.found = Some(node);
-                }
-                self.asked += 1;
+        if !matches!(event, Event::Go) {
+            let node = self.candidates[self.asked];
+            let Some(keys) = tool.check_reply(cx, node, event).and_then(|v| v.as_int()) else {
+                return Flow::Return(StepResult::MostKeys(None));
+            };
+            if keys > self.max_keys || self.best.is_none() {
+                self.max_keys = keys;
+                self.best = Some(node);
             }
+            self.asked += 1;
         }
-        self.candidates
-            .get(self.asked)
-            .map_or(Flow::Done, |&node| Flow::count_keys(node, self.slot))
+        match self.candidates.get(self.asked) {
+            Some(&node) => Flow::count_keys(node, self.slot),
+            None => Flow::Return(StepResult::MostKeys(self.best)),
+        }
     }
 }
 
@@ -409,7 +406,7 @@ impl MigrateKeys {
             // the same reason.
             (MigrateStage::Migrate, Event::Lost) => self.ask_keys(tool, cx),
             (MigrateStage::Migrate, _) => self.finish_batch(tool, cx),
-            (MigrateStage::Owner, _) if tool.found.is_none() && tool.ok => {
+            (MigrateStage::Owner, Event::Returned(StepResult::Unassigned(true))) => {
                 self.retry_unowned_slot(tool, cx)
             }
             (MigrateStage::Owner, _) => {
@@ -461,7 +458,7 @@ impl MigrateKeys {
         self.migrate_error = error;
         if !busy {
             self.stage = MigrateStage::Owner;
-            return Flow::Call(vec![OwnerOf { node: self.source, slot: self.slot }.into()]);
+            return Flow::Call(vec![IsUnassigned { node: self.source, slot: self.slot }.into()]);
         }
         tool.println(cx, "\n*** Target key exists");
         if tool.options.replace {

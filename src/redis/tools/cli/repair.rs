@@ -10,8 +10,8 @@ use super::step::{Event, Flow, Step};
 use super::tool::Tool;
 use crate::redis::Cx;
 
-/// Assigns each uncovered slot to a node that has keys in it, or to a random one. Sets [`Tool::ok`]
-/// if any slot was assigned.
+/// Assigns each uncovered slot to a node that has keys in it, or to a random one. Fails if the user
+/// declines every repair.
 ///
 /// redis: redis-cli.c clusterManagerFixSlotsCoverage, clusterManagerNodeMasterRandom @7.0.15
 ///
@@ -102,7 +102,7 @@ impl FixCoverage {
                 }
             }
             CoverageStage::MostKeys => {
-                let Some(owner) = tool.found else { return Flow::Fail };
+                let Some(owner) = event.node_with_most_keys() else { return Flow::Fail };
                 let addr = tool.addr(owner);
                 let slot = self.uncovered[0].slot;
                 say!(tool, cx, ">>> Covering slot {slot} moving keys to {addr}");
@@ -142,8 +142,7 @@ impl FixCoverage {
             }
             self.uncovered.retain(|slot| slot.spread() != spread);
         }
-        tool.ok = self.accepted.is_some();
-        Flow::Done
+        if self.accepted.is_some() { Flow::Done } else { Flow::Fail }
     }
 
     fn confirm(&self, tool: &mut Tool, cx: &mut Cx<'_>, spread: KeySpread) -> bool {
@@ -229,20 +228,15 @@ impl FixOwners {
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
-        tool.ok = true;
         let slot = self.slot;
-        match (self.stage, event) {
-            (_, Event::Failed) => {
-                tool.ok = false;
-                Flow::Done
-            }
-            (OwnersStage::Begin, _) => {
+        match self.stage {
+            OwnersStage::Begin => {
                 say!(tool, cx, ">>> Fixing multiple owners for slot {slot}...");
                 self.stage = OwnersStage::MostKeys;
                 Flow::Call(vec![MostKeys::new(tool, &self.owners, slot).into()])
             }
-            (OwnersStage::MostKeys, _) => {
-                self.owner = tool.found.unwrap_or(self.owners[0]);
+            OwnersStage::MostKeys => {
+                self.owner = event.node_with_most_keys().unwrap_or(self.owners[0]);
                 say!(
                     tool,
                     cx,
@@ -254,13 +248,12 @@ impl FixOwners {
                 self.stage = OwnersStage::Owned;
                 Flow::Call(vec![SetOwner::new(self.owner, slot, false).into()])
             }
-            (OwnersStage::Owned, _) => self.count_keys(0),
-            (OwnersStage::Moved(i), _) => self.count_keys(i + 1),
-            (OwnersStage::Count(i), event) => {
+            OwnersStage::Owned => self.count_keys(0),
+            OwnersStage::Moved(i) => self.count_keys(i + 1),
+            OwnersStage::Count(i) => {
                 let node = self.others[i];
                 let Some(keys) = tool.check_reply(cx, node, event).and_then(|v| v.as_int()) else {
-                    tool.ok = false;
-                    return Flow::Done;
+                    return Flow::Fail;
                 };
                 let mut steps: Vec<Step> = vec![
                     DelSlot::new(node, slot).ignore_errors().into(),

@@ -28,6 +28,26 @@ pub(super) enum Event {
     TimerFired,
     /// One of the steps that [`Flow::Call`] started has failed.
     Failed,
+    /// The step that [`Flow::Call`] started has ended with [`Flow::Return`].
+    Returned(StepResult),
+}
+
+/// The result of a step that finds something out for its caller.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum StepResult {
+    Consistent(bool),
+    Unassigned(bool),
+    MostKeys(Option<usize>),
+}
+
+impl Event {
+    /// Returns the node that [`move_slot::MostKeys`] has found.
+    pub fn node_with_most_keys(&self) -> Option<usize> {
+        match self {
+            Event::Returned(StepResult::MostKeys(node)) => *node,
+            _ => None,
+        }
+    }
 }
 
 /// A step's next action after it has handled an event.
@@ -46,6 +66,8 @@ pub(super) enum Flow {
     /// Replace the current step with the given steps.
     ReplaceWith(Vec<Step>),
     Done,
+    /// End this step, and pass a result to its caller.
+    Return(StepResult),
     Fail,
     Exit(u8),
 }
@@ -94,7 +116,7 @@ steps! {
     SetSlot(move_slot::SetSlot),
     DelSlot(move_slot::DelSlot),
     SetOwner(move_slot::SetOwner),
-    OwnerOf(move_slot::OwnerOf),
+    IsUnassigned(move_slot::IsUnassigned),
     MostKeys(move_slot::MostKeys),
     MigrateKeys(move_slot::MigrateKeys),
     MoveSlot(move_slot::MoveSlot),
@@ -116,7 +138,7 @@ steps! {
 impl Step {
     /// Returns whether the step handles [`Event::Failed`].
     pub fn handles_failure(&self) -> bool {
-        use Step::{AddNode, Check, FixOwners, Rebalance, Reshard};
-        matches!(self, Check(_) | FixOwners(_) | Reshard(_) | Rebalance(_) | AddNode(_))
+        use Step::{AddNode, Check, Rebalance, Reshard};
+        matches!(self, Check(_) | Reshard(_) | Rebalance(_) | AddNode(_))
     }
 }

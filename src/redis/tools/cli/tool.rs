@@ -26,10 +26,8 @@ pub(super) struct Tool {
     /// Errors found by checks. Some subcommands refuse to run if there are any.
     pub errors: Vec<String>,
     pub fixing: bool,
-    /// The boolean result of the most recent step that produces one.
-    pub ok: bool,
-    /// Index of the node that the last search step found.
-    pub found: Option<usize>,
+    /// Whether the cluster check has ended with a problem that was not fixed.
+    pub has_failed_check: bool,
     /// The most recent error message, kept for the step that handles the failure.
     pub error: Option<String>,
     /// The current, unterminated line of output.
@@ -48,7 +46,7 @@ pub(super) struct Tool {
 
 impl Tool {
     pub fn new(options: Options, answers: Vec<String>) -> Tool {
-        Tool { options, stdin_lines: answers.into(), ok: true, ..Tool::default() }
+        Tool { options, stdin_lines: answers.into(), ..Tool::default() }
     }
 
     pub fn steps(&mut self, cx: &mut Cx<'_>, operation: Operation) -> Vec<Step> {
@@ -128,7 +126,7 @@ impl Tool {
         self.cluster_nodes.iter().copied().find(|&n| self.nodes[n].id.starts_with(&id))
     }
 
-    /// Returns the nodes in `list` that have never been replicas.
+    /// Returns the cluster's nodes that have never been replicas.
     pub fn masters(&self) -> Vec<usize> {
         self.cluster_nodes.iter().copied().filter(|&n| !self.nodes[n].slave).collect()
     }
