@@ -21,6 +21,8 @@ const MIN_HITS: usize = 3;
 pub(super) const FRESH_HITS: usize = 15;
 /// Maximum number of fresh seeds to try.
 const MAX_FRESH_SEEDS: u64 = 400;
+/// The pauses that are tried before each step to make a defect more frequent.
+const PAUSES: [Dur; 2] = [Dur::ms(500), Dur::secs(2)];
 
 /// The impact of a run on its clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -125,7 +127,8 @@ impl<'a> Defect<'a> {
         None
     }
 
-    /// Returns how often each version shows the defect. `usual` is that of the scenario's own.
+    /// Returns how often each version shows the defect. `usual` is the frequency in the
+    /// scenario's version.
     pub(super) fn frequencies(&self, usual: Frequency) -> Vec<(Version, Frequency)> {
         let own =
             self.scenario.plan.nodes.first().map_or_else(Version::default, |n| n.rules.version);
@@ -141,7 +144,8 @@ impl<'a> Defect<'a> {
         table
     }
 
-    /// Returns how often another version shows the defect. `usual` is that of the scenario's own.
+    /// Returns how often another version shows the defect. `usual` is the frequency in the
+    /// scenario's version.
     fn frequency_in(&self, version: Version, usual: Frequency) -> Frequency {
         let in_version = |rules: &mut Rules| *rules = rules.in_version(version);
         let first_runs = FIRST_RUNS.min(usual.runs);
@@ -156,14 +160,19 @@ impl<'a> Defect<'a> {
     /// Returns the values of rules that only versions without the defect have.
     pub(super) fn possible_changes(&self, table: &[(Version, Frequency)]) -> Vec<RuleChange> {
         let Some(node) = self.scenario.plan.nodes.first() else { return Vec::new() };
-        let table = Vec::from_iter(table.iter().map(|&(v, seen)| (Rules::of(v), seen.shown > 0)));
+        let all_versions = Vec::from_iter(table.iter().map(|&(version, _)| Rules::of(version)));
+        let affected = table.iter().filter(|(_, frequency)| frequency.shown > 0);
+        let affected = Vec::from_iter(affected.map(|&(version, _)| Rules::of(version)));
         let mut changes = Vec::new();
         for rule in all() {
-            let mut values = BTreeSet::from_iter(table.iter().map(|(rules, _)| rules.value(rule)));
+            let mut values =
+                BTreeSet::from_iter(all_versions.iter().map(|rules| rules.value(rule)));
             values.remove(&node.rules.value(rule));
             let is_overridden = node.rules.overrides().iter().any(|(key, _)| *key == rule.key);
-            for (rules, _) in table.iter().filter(|(_, has_defect)| *has_defect && !is_overridden) {
-                values.remove(&rules.value(rule));
+            if !is_overridden {
+                for rules in &affected {
+                    values.remove(&rules.value(rule));
+                }
             }
             changes.extend(values.into_iter().map(|value| RuleChange { rule, value }));
         }
@@ -269,15 +278,11 @@ pub(crate) fn make_reproducible(
     let mut best = original.clone();
     let mut shown = seeds(original, 0..runs);
     for k in 0..original.plan.steps.len() {
-        for pause in [500, 2000].map(Dur::ms) {
+        for pause in PAUSES {
             if (Frequency { shown: shown.len() as u64, runs }).is_nearly_always() {
                 break;
             }
-            let mut slower = best.clone();
-            for step in &mut Arc::make_mut(&mut slower.plan).steps[k..] {
-                step.at += pause;
-            }
-            slower.script.end += pause;
+            let slower = with_pause_before(&best, k, pause);
             let mut now = seeds(&slower, 0..first_runs);
             // Most pauses do not help, and their first runs say so.
             if now.len() as u64 * runs <= shown.len() as u64 * first_runs {
@@ -293,4 +298,13 @@ pub(crate) fn make_reproducible(
     let worst = shown.into_iter().rev().max_by_key(|run| run.lost_writes);
     best.seed = worst.map_or(original.seed, |run| run.seed);
     best
+}
+
+fn with_pause_before(scenario: &Scenario, index: usize, pause: Dur) -> Scenario {
+    let mut slower = scenario.clone();
+    for step in &mut Arc::make_mut(&mut slower.plan).steps[index..] {
+        step.at += pause;
+    }
+    slower.script.end += pause;
+    slower
 }

@@ -14,6 +14,17 @@ const DELAY_MS: Range<u32> = 20..2000;
 const BUSY_MS: Range<u32> = 100..10_000;
 const CLOCK_JUMP_MS: Range<u32> = 100..60_000;
 
+// Upper limits on the time between two steps of one fault.
+const NEIGHBOUR_DELAY_MS: u32 = 5000;
+const BEFORE_FAILOVER_MS: u32 = 3000;
+const HANDOVER_MS: u32 = 100;
+const LATE_HANDOVER_MS: u32 = 8000;
+const BEFORE_RESTART_MS: u32 = 1000;
+const BEFORE_CLIENT_KILL_MS: u32 = 5000;
+const BEFORE_MEET_MS: u32 = 2000;
+const BEFORE_REPLICATE_MS: u32 = 5000;
+const BETWEEN_SETSLOTS_MS: u32 = 3000;
+
 pub(super) struct FaultGenerator<'a> {
     pub plan: &'a Plan,
     pub rng: Rng,
@@ -182,8 +193,8 @@ impl<'a> FaultGenerator<'a> {
         let extra = self.random_ms(DELAY_MS);
         let (slowed, mut others) = self.split_off(replica.name.clone());
         others.retain(|name| *name != neighbour.name);
-        self.slow(at, slowed, others, extra, 5000);
-        let then = self.time_after(at, 3000);
+        self.slow(at, slowed, others, extra, NEIGHBOUR_DELAY_MS);
+        let then = self.time_after(at, BEFORE_FAILOVER_MS);
         let second = self.pick_replica();
         let failing = if self.one_in(2) { master } else { second.master };
         let faults =
@@ -275,7 +286,7 @@ impl<'a> FaultGenerator<'a> {
             let extra = self.random_ms(DELAY_MS);
             self.slow(at, target, others, extra, MAX_FAULT_MS);
         }
-        let then = self.time_after(at, if is_late { 8000 } else { 100 });
+        let then = self.time_after(at, if is_late { LATE_HANDOVER_MS } else { HANDOVER_MS });
         let failing = if self.one_in(2) { moved.source } else { moved.target };
         let successor = plan.nodes.get(failing + masters).filter(|n| n.start.is_by_itself());
         if let Some(replica) = successor
@@ -300,9 +311,9 @@ impl<'a> FaultGenerator<'a> {
             let line = format!("CONFIG SET bind-source-addr 127.0.0.6 replica-announce-ip {own}");
             self.command(at, &server.name, &line);
         }
-        let restart = self.time_after(at, 1000);
+        let restart = self.time_after(at, BEFORE_RESTART_MS);
         self.inject_at_node(Kind::Restart, restart, node.clone());
-        let then = self.time_after(restart, 5000);
+        let then = self.time_after(restart, BEFORE_CLIENT_KILL_MS);
         let id = 1 + self.rng.below(2 * self.plan.nodes.len() as u32);
         self.command(then, &node, &format!("CLIENT KILL ID {id}"));
     }
@@ -312,13 +323,13 @@ impl<'a> FaultGenerator<'a> {
         let ReplicaPair { replica: node, master } = self.pick_replica();
         let how = if self.one_in(2) { "HARD" } else { "SOFT" };
         self.command(at, &node.name, &format!("CLUSTER RESET {how}"));
-        let met = self.time_after(at, 2000);
+        let met = self.time_after(at, BEFORE_MEET_MS);
         self.command(
             met,
             &node.name,
             &format!("CLUSTER MEET {} {}", master.address(), master.conf.port),
         );
-        let then = self.time_after(met, 5000);
+        let then = self.time_after(met, BEFORE_REPLICATE_MS);
         self.command(then, &node.name, &format!("CLUSTER REPLICATE {{{}.id}}", master.name));
     }
 
@@ -385,7 +396,7 @@ impl<'a> FaultGenerator<'a> {
             let k = self.rng.below(all.len() as u32) as usize;
             let (node, what) = all.remove(k);
             self.command(at, node, &format!("CLUSTER SETSLOT {slot} {what}"));
-            at = self.time_after(at, 3000);
+            at = self.time_after(at, BETWEEN_SETSLOTS_MS);
         }
     }
 }

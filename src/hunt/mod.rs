@@ -12,6 +12,7 @@
 mod defect;
 pub(crate) mod duel;
 mod generator;
+mod healing;
 mod known;
 mod orders;
 pub(crate) mod planted;
@@ -19,6 +20,7 @@ pub(crate) mod replay;
 pub(crate) mod report;
 pub(crate) mod results;
 pub(crate) mod search;
+mod seed;
 pub mod shrink;
 mod store;
 mod stories;
@@ -40,7 +42,7 @@ use crate::world::World;
 
 pub(crate) use known::Known;
 use known::{earliest, signature, signatures};
-use results::Damage;
+use seed::Damage;
 use swarm::Fault;
 
 /// A scenario and the fault kinds to inject into it.
@@ -133,8 +135,7 @@ impl Hunt {
     }
 
     /// Enables the search over message [`orders`]: for each seed, orders are tried until one
-    /// violates `targets` in a way that is not already `known`. Random faults are added only if
-    /// `with_faults` is set.
+    /// violates `targets` in a way that is not already `known`.
     ///
     /// # Errors
     /// If the deployment is not a cluster.
@@ -142,16 +143,12 @@ impl Hunt {
         &mut self,
         targets: &[&'static Invariant],
         known: &Known,
-        with_faults: bool,
     ) -> Result<(), Error> {
         if !self.base.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
             return Err(error!(
                 "--orders varies messages of the cluster bus, and this deployment is not a cluster",
                 "--orders 改变的是集群总线上的消息，而这个部署不是集群"
             ));
-        }
-        if !with_faults {
-            self.faults.clear();
         }
         self.order_goal =
             Some(Arc::new(OrderGoal { targets: targets.to_vec(), known: known.clone() }));
@@ -200,7 +197,8 @@ impl Hunt {
         }
         let mut scenario = found.scenario.clone();
         let steps = &mut Arc::make_mut(&mut scenario.plan).steps;
-        steps.extract_if(own.., |step| swarm::is_stray(step)).count();
+        let drawn = steps.split_off(own);
+        steps.extend(drawn.into_iter().filter(|step| !swarm::is_stray(step)));
         let (without_stray, _) = Searched::run(scenario, seed);
         if known.is_hit(&without_stray.verdict, targets) {
             Searched { orders: found.orders, ..without_stray }
@@ -212,13 +210,13 @@ impl Hunt {
     /// Runs one seed. If an order of messages triggers a target violation, returns that order.
     fn search(&self, seed: u64) -> Searched {
         let (mut plain, world) = Searched::run(self.with_faults(seed), seed);
-        if let Some(aim) = &self.order_goal
-            && !aim.known.is_hit(&plain.verdict, &aim.targets)
+        if let Some(goal) = &self.order_goal
+            && !goal.known.is_hit(&plain.verdict, &goal.targets)
         {
             for order in orders::orders(&plain.scenario.clone(), &world) {
                 let (ordered, _) = Searched::run(order, seed);
                 plain.orders += 1;
-                if aim.known.is_hit(&ordered.verdict, &aim.targets) {
+                if goal.known.is_hit(&ordered.verdict, &goal.targets) {
                     return Searched { orders: plain.orders, ..ordered };
                 }
             }
@@ -305,7 +303,8 @@ pub fn reference_markdown() -> String {
          verifies the checks below. Each seed gives\ndifferent faults. All other commands verify \
          the checks of the kinds `always` and `eventually` too, except for `no-crashes`, \
          `commands-succeed` and `no-lost-time`. A scenario\nwith `breaks = [...]` \
-         demonstrates a known bug, and may name these three, too. Checks of the kind `sometimes` never fail. They show which \
+         demonstrates a known bug, and may name these three, too. \
+         Checks of the kind `sometimes` never fail. They show which \
          rare\nsituations the seeds have reached.\n\n## Checks\n\n| check | must hold | meaning \
          |\n| --- | --- | --- |\n",
     );

@@ -31,22 +31,6 @@ enum ReplayResult {
     NotTried(Error),
 }
 
-fn try_seeds(defect: &Defect, real: Scenario) -> ReplayResult {
-    for first in (0..MAX_SEEDS).step_by(ROUND as usize) {
-        let shown = par_filter_map(ROUND as usize, |i| {
-            let seed = real.seed.wrapping_add(first + i as u64);
-            let outcome = run(&Scenario { seed, ..real.clone() });
-            defect.lost_writes_in(&outcome).map(|_| (seed, outcome.ok()))
-        });
-        let best = shown.iter().find(|(_, meets_expectations)| *meets_expectations);
-        if let Some(&(seed, _)) = best.or(shown.first()) {
-            let example = Box::new(Scenario { seed, ..real });
-            return ReplayResult::Confirmed { example, shown: shown.len(), tried: first + ROUND };
-        }
-    }
-    ReplayResult::NotConfirmed
-}
-
 impl RealReplay {
     pub(super) fn of(
         defect: &Defect,
@@ -68,7 +52,7 @@ impl RealReplay {
         }
     }
 
-    /// Says what came of it, with the command that repeats it.
+    /// Describes the result, with the command that repeats it.
     pub(super) fn markdown(&self) -> String {
         let RealReplay { program, result } = self;
         let title = program.title();
@@ -88,4 +72,20 @@ impl RealReplay {
             }
         }
     }
+}
+
+fn try_seeds(defect: &Defect, real: Scenario) -> ReplayResult {
+    for first in (0..MAX_SEEDS).step_by(ROUND as usize) {
+        let shown = par_filter_map(ROUND as usize, |i| {
+            let seed = real.seed.wrapping_add(first + i as u64);
+            let outcome = run(&Scenario { seed, ..real.clone() });
+            defect.lost_writes_in(&outcome).map(|_| (seed, outcome.ok()))
+        });
+        let best = shown.iter().find(|(_, meets_expectations)| *meets_expectations);
+        if let Some(&(seed, _)) = best.or(shown.first()) {
+            let example = Box::new(Scenario { seed, ..real });
+            return ReplayResult::Confirmed { example, shown: shown.len(), tried: first + ROUND };
+        }
+    }
+    ReplayResult::NotConfirmed
 }

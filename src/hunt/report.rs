@@ -4,7 +4,9 @@
 use std::fmt::Write as _;
 use std::{path::Path, sync::Arc};
 
-use super::defect::{Defect, FRESH_HITS, Frequency, Reproduction, RuleSearch, same_rules};
+use super::defect::{
+    Defect, FRESH_HITS, Frequency, Reproduction, RuleChange, RuleSearch, same_rules,
+};
 use super::{replay::RealReplay, run, run_checked, timeline::timeline};
 use crate::base::{Dur, Lang};
 use crate::check::{
@@ -26,46 +28,6 @@ pub(crate) use super::defect::{ClientImpact, RUNS, make_reproducible};
 pub(crate) fn remove_leftovers(folder: &Path) {
     for name in ["scenario.toml", "reproduce.sh", "report.md"] {
         files::remove_leftovers(&folder.join(name));
-    }
-}
-
-impl RuleSearch {
-    /// Describes the cause of the defect in a scenario.
-    fn markdown(&self, scenario: &Scenario) -> String {
-        let (changes, fresh_seeds) = match self {
-            RuleSearch::TooRare => {
-                return "The defect depends on exact timing, so too few runs show it to find the \
-                        rule behind it."
-                    .into();
-            }
-            RuleSearch::NotInModel => {
-                return "The model does not show this defect, so it cannot name a rule.".into();
-            }
-            RuleSearch::NoRule => {
-                return "No single rule of another version prevents the defect.".into();
-            }
-            RuleSearch::Rules { changes, fresh_seeds } => (changes, fresh_seeds),
-        };
-        let own = &scenario.plan.nodes[0].rules;
-        let mut out = format!(
-            "With {fresh_seeds} fresh seeds, this scenario shows the defect {FRESH_HITS} times, \
-             and never after one of these changes:\n"
-        );
-        for group in changes.chunk_by(|a, b| a.rule.key == b.rule.key) {
-            let rule = group[0].rule;
-            let values: Vec<&str> = group.iter().map(|change| change.value.as_str()).collect();
-            let _ = write!(
-                out,
-                "\n- `{}` from `{}`, as in {}, to `{}`. {} Source: {}.",
-                rule.key,
-                own.value(rule),
-                own.version,
-                values.join("` or `"),
-                rule.doc,
-                format_sources(rule.source)
-            );
-        }
-        out
     }
 }
 
@@ -118,6 +80,50 @@ fn version_table(frequencies: &[(Version, Frequency)]) -> String {
     out
 }
 
+impl RuleSearch {
+    /// Describes the cause of the defect in a scenario.
+    fn markdown(&self, scenario: &Scenario) -> String {
+        match self {
+            RuleSearch::TooRare => {
+                "The defect depends on exact timing, so too few runs show it to find the \
+                 rule behind it."
+                    .into()
+            }
+            RuleSearch::NotInModel => {
+                "The model does not show this defect, so it cannot name a rule.".into()
+            }
+            RuleSearch::NoRule => "No single rule of another version prevents the defect.".into(),
+            RuleSearch::Rules { changes, fresh_seeds } => {
+                list_changes(scenario, changes, *fresh_seeds)
+            }
+        }
+    }
+}
+
+/// Lists the changes that prevent the defect, with one item for each rule.
+fn list_changes(scenario: &Scenario, changes: &[RuleChange], fresh_seeds: usize) -> String {
+    let own = &scenario.plan.nodes[0].rules;
+    let mut out = format!(
+        "With {fresh_seeds} fresh seeds, this scenario shows the defect {FRESH_HITS} times, \
+         and never after one of these changes:\n"
+    );
+    for group in changes.chunk_by(|a, b| a.rule.key == b.rule.key) {
+        let rule = group[0].rule;
+        let values: Vec<&str> = group.iter().map(|change| change.value.as_str()).collect();
+        let _ = write!(
+            out,
+            "\n- `{}` from `{}`, as in {}, to `{}`. {} Source: {}.",
+            rule.key,
+            own.value(rule),
+            own.version,
+            values.join("` or `"),
+            rule.doc,
+            format_sources(rule.source)
+        );
+    }
+    out
+}
+
 fn timeline_legend(plan: &Plan) -> String {
     let ids = if plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
         " `<n1>` is the id of n1."
@@ -155,12 +161,24 @@ fn summary(
     let seen = Vec::from_iter(violations.iter().map(|v| escape_markdown(&v.to_string())));
     let seen = seen.join("; ");
     let rules: Vec<&str> = invariants.iter().map(|i| i.doc).collect();
+    let mut out = introduction(defect, example, violations.first().copied());
+    // If the scenario expects a cost, that is the defect. A violation only leads to it.
+    if !seen.is_empty() && defect.min_cost == ClientImpact::default() {
+        let _ = write!(out, "**Expected:** {}\n\n**Observed:** {seen}.\n\n", rules.join(" "));
+    }
+    out + &cost(scenario, outcome) + &evidence(replays, shown, runs)
+}
+
+/// Returns the heading and the numbered steps.
+fn introduction(defect: &Defect, example: &Scenario, first: Option<&Violation>) -> String {
+    let Defect { scenario, invariants, .. } = defect;
     // A generated scenario's description just restates its invariants, whereas a hand-written one
     // has a real title and explanation.
-    let story = scenario.teaches.iter().filter(|text| !rules.contains(&text.as_str()));
+    let story =
+        scenario.teaches.iter().filter(|text| invariants.iter().all(|i| i.doc != text.as_str()));
     let story: Vec<String> =
         story.zip(1..).map(|(text, n)| format!("{n}. {}\n", escape_markdown(text))).collect();
-    let heading = match violations.first() {
+    let heading = match first {
         Some(violation) if story.is_empty() => &violation.title(),
         _ => &scenario.title,
     };
@@ -170,11 +188,7 @@ fn summary(
         out += &numbered_steps(&scenario.plan);
     }
     let _ = writeln!(out, "{}", story.concat());
-    // If the scenario expects a cost, that is the defect. A violation only leads to it.
-    if !seen.is_empty() && defect.min_cost == ClientImpact::default() {
-        let _ = write!(out, "**Expected:** {}\n\n**Observed:** {seen}.\n\n", rules.join(" "));
-    }
-    out + &cost(scenario, outcome) + &evidence(replays, shown, runs)
+    out
 }
 
 fn cost(scenario: &Scenario, outcome: &Outcome) -> String {
@@ -301,7 +315,7 @@ pub(crate) fn escape_markdown(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::hunt::{defect::RuleChange, wanted};
+    use crate::hunt::wanted;
     use crate::redis::rules::{Rules, all};
     use crate::scenario::load;
 

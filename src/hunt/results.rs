@@ -1,158 +1,17 @@
-//! The result of one seed, and the sum of the results of consecutive seeds. Both are saved in the
-//! folder of a search.
+//! The sum of the results of consecutive seeds, as the folder of a search keeps it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::slice::from_ref;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Known, Searched, Tally, catch_panic, earliest, run, run_for_search};
+use super::seed::{SeedFindings, SeedOutcome, SeedRow, Symptom};
+use super::{Tally, catch_panic, run, run_for_search};
 use super::{signature, signatures, tally, wanted};
 use crate::check::invariant::{INVARIANTS, Kind};
-use crate::check::{Downtime, Finding, Invariant, InvariantStatus, Outcome, Violation, ledger};
+use crate::check::{Invariant, Violation};
 use crate::scenario::Scenario;
 
-/// The result of one seed.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct SeedRow {
-    pub seed: u64,
-    /// Number of message orders tried.
-    pub orders: u64,
-    pub outcome: SeedOutcome,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(super) enum SeedOutcome {
-    /// The simulator panicked.
-    Panicked,
-    /// The run shows violations, and the user already knows all of them.
-    Known,
-    Checked(SeedFindings),
-}
-
-/// The findings of a run, without its known violations.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct SeedFindings {
-    /// The invariants that could be checked. Those that count as a hit in their [`Tally`] have its
-    /// violation, which is empty for a rare event.
-    judged: BTreeMap<String, Option<Violation>>,
-    /// Descriptions of all violations, with the numbers removed.
-    pub violations: Vec<String>,
-    /// The invariants to report the run for. Empty if it is not what the search looks for.
-    pub to_report: Vec<String>,
-    /// Whether the violations need a command that no operator would send.
-    #[serde(default)]
-    pub is_stray: bool,
-    /// Whether the run also shows a known violation.
-    #[serde(default)]
-    has_known: bool,
-    /// The earliest violation, with the numbers removed.
-    #[serde(default)]
-    earliest: Option<String>,
-    #[serde(default)]
-    damage: Damage,
-}
-
-/// What a run has cost beyond the price of its faults. Writes weigh more than time.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Damage {
-    pub lost_writes: u64,
-    pub lost_ms: u64,
-}
-
-impl Damage {
-    pub(super) fn of(outcome: &Outcome, downtime: Downtime) -> Damage {
-        let mut lost = ledger(&outcome.world, &outcome.book, None).lost_by_cause;
-        lost.retain(|cause, _| !cause.is_price_of_a_fault());
-        Damage { lost_writes: lost.values().sum(), lost_ms: downtime.needless.as_ms() }
-    }
-}
-
-/// What one report has to show.
-pub(super) struct Symptom {
-    pub invariants: Vec<&'static Invariant>,
-    /// Descriptions of their new violations, with the numbers removed.
-    violations: Vec<String>,
-    pub is_stray: bool,
-}
-
-impl SeedFindings {
-    /// Returns the earlier violation that is the likely cause of this one.
-    fn cause_of(&self, invariant: &str, violation: &Violation) -> Option<String> {
-        let own = signature(invariant, &violation.stored());
-        let may_follow = wanted(invariant).is_ok_and(Invariant::is_often_a_consequence);
-        self.earliest.clone().filter(|earliest| may_follow && *earliest != own)
-    }
-
-    /// Returns what needs a report: the `targets` together, or without targets each violation that
-    /// does not follow from another.
-    pub fn symptoms(&self, targets: &[&'static Invariant]) -> Vec<Symptom> {
-        let mut groups = vec![targets.to_vec()];
-        if targets.is_empty() {
-            groups = INVARIANTS.iter().map(|invariant| vec![invariant]).collect();
-        }
-        let mut symptoms = Vec::new();
-        for invariants in groups {
-            let mut violations = Vec::new();
-            for invariant in invariants.iter().filter(|i| i.kind != Kind::Sometimes) {
-                if let Some(Some(violation)) = self.judged.get(invariant.name)
-                    && (!targets.is_empty() || self.cause_of(invariant.name, violation).is_none())
-                {
-                    violations.push(signature(invariant.name, &violation.stored()));
-                }
-            }
-            if !violations.is_empty() {
-                symptoms.push(Symptom { invariants, violations, is_stray: self.is_stray });
-            }
-        }
-        symptoms
-    }
-}
-
-impl SeedOutcome {
-    /// Classifies a run for a search that looks for violations of `targets`.
-    pub fn of(searched: &Searched, targets: &[&'static Invariant], known: &Known) -> SeedOutcome {
-        let verdict = &searched.verdict;
-        let mut new = verdict.findings.clone();
-        new.retain(|finding| !known.has(finding));
-        let has_known = new.len() < verdict.findings.len();
-        if has_known && !new.iter().any(Finding::is_broken) {
-            return SeedOutcome::Known;
-        }
-        let mut judged = BTreeMap::new();
-        for result in &searched.invariants {
-            let hit = match result.status {
-                InvariantStatus::Skipped(_) => continue,
-                _ if known.has(&Finding::from(result)) => continue,
-                InvariantStatus::Passed if result.is_rare_event() => {
-                    Some(Violation::Verbatim(String::new()))
-                }
-                _ => result.violation().map(|(_, violation)| violation.clone()),
-            };
-            judged.insert(result.invariant.name.into(), hit);
-        }
-        SeedOutcome::Checked(SeedFindings {
-            judged,
-            violations: signatures(&new, &[]),
-            to_report: names(&known.reportable(verdict, targets)),
-            is_stray: searched.is_stray,
-            has_known,
-            earliest: earliest(new.iter()).and_then(|f| signatures(from_ref(f), &[]).pop()),
-            damage: searched.damage,
-        })
-    }
-}
-
-impl SeedRow {
-    /// Returns the findings if the run is what the search looks for.
-    pub fn hit(&self) -> Option<&SeedFindings> {
-        match &self.outcome {
-            SeedOutcome::Checked(checked) if !checked.to_report.is_empty() => Some(checked),
-            _ => None,
-        }
-    }
-}
+pub(crate) use super::seed::Damage;
 
 /// The results of consecutive seeds, beginning with the first seed of the search.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -201,7 +60,7 @@ pub(crate) struct Way {
     /// The earlier violation in that seed, with the numbers removed.
     #[serde(default)]
     cause: Option<String>,
-    /// That of its worst seed.
+    /// The damage in the worst of these seeds.
     #[serde(default)]
     pub damage: Damage,
 }
@@ -246,7 +105,10 @@ impl SavedTally {
         self.first.get_or_insert_with(|| hit.first.clone());
         let key = hit.signature(invariant);
         let is_same = |way: &&mut Way| way.signature(invariant) == key;
-        let Some(way) = self.ways.iter_mut().find(is_same) else { return self.ways.push(hit) };
+        let Some(way) = self.ways.iter_mut().find(is_same) else {
+            self.ways.push(hit);
+            return;
+        };
         let seeds = way.seeds + 1;
         let damage = way.damage.max(hit.damage);
         if hit.is_better_example_than(way) {
@@ -436,9 +298,10 @@ impl ReportedDefect {
     /// Returns whether a scenario violates the same invariants as this defect, in the same way.
     pub(super) fn is_reproduced_by(&self, scenario: &Scenario) -> bool {
         let checks = invariants(&self.checks);
-        let found =
-            catch_panic(|| signatures(&run_for_search(scenario).0.outcome.findings, &checks));
-        let found = found.unwrap_or_default();
+        let Some((run, _)) = catch_panic(|| run_for_search(scenario)) else {
+            return self.checks.is_empty();
+        };
+        let found = signatures(&run.outcome.findings, &checks);
         found.len() == self.checks.len() && found.iter().all(|v| self.violations.contains(v))
     }
 }

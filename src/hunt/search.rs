@@ -9,9 +9,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::results::{
-    ReportedDefect, SearchResults, SeedFindings, SeedOutcome, SeedRow, Symptom, Written, invariants,
-};
+use super::results::{ReportedDefect, SearchResults, Written, invariants};
+use super::seed::{SeedFindings, SeedOutcome, SeedRow, Symptom};
 use super::store::{self, SearchStore};
 use super::{Hunt, Known, catch_panic, report, run_checked, shrink::keep_repeatable_steps};
 use crate::base::halt::unless_interrupted;
@@ -83,8 +82,11 @@ impl Search {
     pub(crate) fn new(base: &Scenario, options: SearchOptions) -> Result<Search, Error> {
         let mut hunt = Hunt::try_new(base, &options.faults)?;
         if options.orders {
-            let with_faults = base.plan.steps.is_empty() || !options.faults.is_empty();
-            hunt.try_orders(&options.targets, &options.known, with_faults)?;
+            hunt.try_orders(&options.targets, &options.known)?;
+            // A scenario with its own steps gets random faults only on request.
+            if !base.plan.steps.is_empty() && options.faults.is_empty() {
+                hunt.faults.clear();
+            }
         }
         Ok(Search {
             hunt,
@@ -253,17 +255,16 @@ impl Search {
     /// a report, its seed stays pending, so that the next search writes the report again.
     fn add_pending(&mut self, driver: &dyn Driver, stop: &AtomicBool) -> Result<(), Error> {
         while let Some(row) = self.next_row(&self.results).cloned() {
-            let mut has_report = false;
-            if let Some(hit) = row.hit() {
-                match self.report(row.seed, hit, driver, stop)? {
-                    ReportStatus::Stopped => break,
-                    ReportStatus::Written => has_report = true,
-                    ReportStatus::NotNeeded => {}
-                }
+            let status = match row.hit() {
+                Some(hit) => self.report(row.seed, hit, driver, stop)?,
+                None => ReportStatus::NotNeeded,
+            };
+            if status == ReportStatus::Stopped {
+                break;
             }
             self.results.add(&row);
             self.pending.remove(&row.seed);
-            if has_report {
+            if status == ReportStatus::Written {
                 self.save()?;
             }
         }
@@ -370,6 +371,7 @@ impl Search {
     }
 }
 
+#[derive(PartialEq)]
 enum ReportStatus {
     Written,
     NotNeeded,

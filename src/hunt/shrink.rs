@@ -25,6 +25,11 @@ const MAX_REAL_RUNS: u64 = 60;
 /// The units to which times are rounded.
 const SECOND: Dur = Dur::secs(1);
 const TENTH: Dur = Dur::ms(100);
+/// The gaps that are tried between two steps: first whole seconds, then fractions.
+const GAPS_SECS: [u64; 6] = [0, 1, 2, 5, 10, 15];
+const GAPS_MS: [u64; 3] = [100, 200, 500];
+/// The times that are tried between the last step and the end of the run.
+const TAILS_SECS: [u64; 6] = [5, 10, 20, 30, 45, 60];
 
 struct Shrinker<'a> {
     /// Returns whether a candidate still shows what has to be preserved.
@@ -64,11 +69,7 @@ pub(super) fn shrink_while(
 ) -> (Scenario, u64) {
     let best = scenario.clone();
     let mut shrinker = Shrinker { is_kept, best, runs: 0, on_progress: go_on, stopped: false };
-    shrinker.try_change(|scenario| {
-        let steps = scenario.plan.steps.len();
-        *scenario = keep_repeatable_steps(scenario);
-        scenario.plan.steps.len() < steps
-    });
+    shrinker.remove_unrepeatable_steps();
     shrinker.remove_captions();
     // Every later run is cheaper for it.
     shrinker.shorten_run();
@@ -138,6 +139,14 @@ impl Shrinker<'_> {
 
     fn try_on_plan(&mut self, change: impl FnOnce(&mut Plan) -> bool) -> bool {
         self.try_change(|scenario| change(Arc::make_mut(&mut scenario.plan)))
+    }
+
+    fn remove_unrepeatable_steps(&mut self) {
+        self.try_change(|scenario| {
+            let steps = scenario.plan.steps.len();
+            *scenario = keep_repeatable_steps(scenario);
+            scenario.plan.steps.len() < steps
+        });
     }
 
     /// Drops steps that only show a caption.
@@ -215,8 +224,8 @@ impl Shrinker<'_> {
     fn move_earlier(&mut self, k: usize) -> bool {
         let now = self.best.plan.steps[k].at;
         let before = k.checked_sub(1).map_or(Dur::ZERO, |j| self.best.plan.steps[j].at);
-        let after = [0, 1, 2, 5, 10, 15].map(|secs| round_up(before, SECOND) + Dur::secs(secs));
-        let near = [100, 200, 500].map(|ms| round_up(before, TENTH) + Dur::ms(ms));
+        let after = GAPS_SECS.map(|secs| round_up(before, SECOND) + Dur::secs(secs));
+        let near = GAPS_MS.map(|ms| round_up(before, TENTH) + Dur::ms(ms));
         for at in after.into_iter().chain(near) {
             // Shift the later steps by the same amount.
             if (before..now).contains(&at)
@@ -244,7 +253,7 @@ impl Shrinker<'_> {
 
     fn shorten_run(&mut self) {
         let last = self.best.plan.steps.iter().map(|step| step.at).max().unwrap_or_default();
-        for tail in [5, 10, 20, 30, 45, 60] {
+        for tail in TAILS_SECS {
             let end = round_up(last, SECOND) + Dur::secs(tail);
             if end >= self.best.script.end {
                 return;
@@ -278,13 +287,12 @@ struct ScenarioSize {
 fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
     let undos: Vec<Option<usize>> = (0..steps.len()).map(|i| undoing_step(steps, i)).collect();
     let stays = |i: usize| !dropped.contains(&i) && undos[i].is_none_or(|j| !dropped.contains(&j));
-    let has_work = |j: usize| {
+    let is_needed = |j: usize| {
         let mut faults = (0..j).filter(|&i| undos[i] == Some(j)).peekable();
         faults.peek().is_none() || faults.any(stays)
     };
-    let kept: Vec<bool> = (0..steps.len()).map(|i| stays(i) && has_work(i)).collect();
-    let mut kept = kept.into_iter();
-    steps.retain(|_| kept.next().unwrap_or(true));
+    let kept = (0..steps.len()).filter(|&i| stays(i) && is_needed(i));
+    *steps = kept.map(|i| steps[i].clone()).collect();
 }
 
 /// Returns the index of the first later step that undoes a step.

@@ -2,8 +2,7 @@
 //! uses only about half of the applicable fault kinds, so that different seeds explore different
 //! behaviour (swarm testing). Even seeds have one or two stories instead.
 
-use std::collections::BTreeSet;
-
+use super::healing::{ClusterCommand, add_healing};
 use super::{WINDOW, generator::FaultGenerator};
 use crate::base::release::{REDIS_8_4, VALKEY_9_0};
 use crate::base::{Dur, Error, Lang, Rng, error, localized, text};
@@ -98,9 +97,10 @@ pub const FAULTS: &[Fault] = ROWS;
 
 /// Maximum number of faults per seed.
 const MAX_FAULTS: u32 = 12;
-/// Time after CLUSTER FORGET until a node can be added again, with a second to spare.
-/// redis: cluster.c CLUSTER_BLACKLIST_TTL @7.0.15
-const BLACKLIST_TIME: Dur = Dur::secs(61);
+/// The longest time that the lookup of a lost host name takes to fail.
+const MAX_LOOKUP_MS: u64 = 5000;
+/// Timeouts between a story and its healing: enough for an election to be lost and repeated.
+const TIMEOUTS_AFTER_STORY: u64 = 6;
 
 impl Fault {
     /// Returns the description in the current language.
@@ -127,7 +127,6 @@ impl Fault {
             }
             Kind::ReplaceNode => has_cluster_replicas,
             Kind::Reshard => has_cluster_replicas && master_count(plan) >= 2,
-            Kind::Upgrade if plan.real_program().is_some() => false,
             Kind::RestartEmpty => !clustered,
             Kind::Failover | Kind::Force | Kind::BumpEpoch => clustered,
             Kind::OneNeighbour | Kind::Reset | Kind::Forget => {
@@ -142,7 +141,7 @@ impl Fault {
             Kind::LostName => {
                 plan.nodes.iter().filter_map(|n| n.sentinel.as_ref()).any(|s| s.resolve_hostnames)
             }
-            Kind::Upgrade => previous_version(plan).is_some(),
+            Kind::Upgrade => plan.real_program().is_none() && previous_version(plan).is_some(),
             Kind::Cut | Kind::Slow | Kind::PowerOff => plan.nodes.len() > 1,
             _ => true,
         }
@@ -185,8 +184,8 @@ pub(super) fn add_faults(plan: &mut Plan, faults: &[&'static Fault], seed: u64, 
     let (stories, others): (Vec<&Fault>, Vec<&Fault>) = faults.iter().partition(|f| f.is_story());
     if others.is_empty() || !stories.is_empty() && seed.is_multiple_of(2) {
         let drawn = draw_stories(plan, &stories, seed, begin);
-        // Long enough for an election to be lost and repeated.
-        let end = drawn.last().map_or(begin, |step| step.at) + Dur(6 * plan.detection_time().0);
+        let wait = Dur(TIMEOUTS_AFTER_STORY * plan.detection_time().0);
+        let end = drawn.last().map_or(begin, |step| step.at) + wait;
         plan.steps.extend_from_slice(&drawn);
         // A story's commands leave nothing to undo.
         let faults =
@@ -196,34 +195,6 @@ pub(super) fn add_faults(plan: &mut Plan, faults: &[&'static Fault], seed: u64, 
         let drawn = draw_storm(plan, &others, seed, begin);
         plan.steps.extend_from_slice(&drawn);
         add_healing(plan, &drawn, begin + WINDOW)
-    }
-}
-
-/// Adds the steps that heal these faults, from `at` on. Returns when all are healed.
-fn add_healing(plan: &mut Plan, faults: &[Step], at: Dur) -> Dur {
-    let healing = healing_steps(plan, faults, at);
-    let end = healing.last().map_or(at, |step| step.at);
-    plan.steps.extend(healing);
-    end
-}
-
-/// The commands of a storm that need care afterwards.
-enum ClusterCommand<'a> {
-    SetSlot(u16),
-    /// With a placeholder such as `{n4.id}`.
-    Forget(&'a str),
-    Reset,
-}
-
-impl<'a> ClusterCommand<'a> {
-    fn of(action: &'a Action) -> Option<Self> {
-        let Action::Command { words, .. } = action else { return None };
-        match Vec::from_iter(words.iter().map(String::as_str))[..] {
-            ["CLUSTER", "SETSLOT", slot, ..] => slot.parse().ok().map(ClusterCommand::SetSlot),
-            ["CLUSTER", "FORGET", id] => Some(ClusterCommand::Forget(id)),
-            ["CLUSTER", "RESET", ..] => Some(ClusterCommand::Reset),
-            _ => None,
-        }
     }
 }
 
@@ -237,9 +208,9 @@ fn draw_stories(plan: &Plan, stories: &[&Fault], seed: u64, begin: Dur) -> Vec<S
     let rng = Rng::named(seed, "stories");
     let mut generator = FaultGenerator { plan, rng, begin, end: Dur::MAX, steps: Vec::new() };
     let count = if generator.one_in(4) { 2 } else { 1 };
-    for told in 0..count {
+    for index in 0..count {
         let kind = generator.pick(stories).kind;
-        let latest = (1 + 4 * told) * plan.detection_time().as_ms();
+        let latest = (1 + 4 * index) * plan.detection_time().as_ms();
         let at = begin + Dur::ms(generator.rng.below64(latest.max(1)));
         generator.inject(kind, at);
     }
@@ -276,10 +247,16 @@ fn draw_storm(plan: &mut Plan, faults: &[&'static Fault], seed: u64, begin: Dur)
         plan.set_version(version);
     }
     if kinds.contains(&Kind::LostName) {
-        plan.network.lost_names.get_or_insert(Dur::ms(rng.below64(5000)));
+        plan.network.lost_names.get_or_insert(Dur::ms(rng.below64(MAX_LOOKUP_MS)));
     }
-    // Don't combine FORGET or RESET with power failures. A node cannot MEET a machine that stays
-    // off, so it would never relearn that machine's slots.
+    drop_conflicting_power_failures(&mut steps);
+    steps.sort_by_key(|step| step.at);
+    steps
+}
+
+/// Drops the power failures if there is a FORGET or RESET. A node cannot MEET a machine that stays
+/// off, so it would never relearn that machine's slots.
+fn drop_conflicting_power_failures(steps: &mut Vec<Step>) {
     let forgets = |step: &Step| {
         matches!(
             ClusterCommand::of(&step.action),
@@ -289,8 +266,6 @@ fn draw_storm(plan: &mut Plan, faults: &[&'static Fault], seed: u64, begin: Dur)
     if steps.iter().any(forgets) {
         steps.retain(|step| !matches!(step.action, Action::Crash { .. }));
     }
-    steps.sort_by_key(|step| step.at);
-    steps
 }
 
 /// Returns the kinds of faults that a storm uses.
@@ -312,97 +287,6 @@ fn draw_kinds(generator: &mut FaultGenerator, faults: &[&Fault], seed: u64) -> V
         kinds.retain(|&kind| kind != dropped);
     }
     kinds
-}
-
-/// What the faults of a seed leave to be healed.
-#[derive(Default)]
-struct Unhealed<'a> {
-    down: BTreeSet<&'a String>,
-    paused: BTreeSet<&'a String>,
-    has_cuts: bool,
-    has_delays: bool,
-    /// Each slot for which CLUSTER SETSLOT was sent, with the node that received the command.
-    moved: BTreeSet<(u16, &'a String)>,
-    /// The arguments of CLUSTER FORGET, such as `{n4.id}`.
-    forgotten: BTreeSet<&'a str>,
-}
-
-impl<'a> Unhealed<'a> {
-    fn add(&mut self, action: &'a Action) {
-        match action {
-            Action::Kill { node } => {
-                self.down.insert(node);
-            }
-            Action::Start { node, .. } => {
-                self.down.remove(node);
-            }
-            Action::Pause { node } => {
-                self.paused.insert(node);
-            }
-            Action::Resume { node } => {
-                self.paused.remove(node);
-            }
-            Action::Cut { .. } => self.has_cuts = true,
-            Action::Slow { .. } => self.has_delays = true,
-            Action::Command { node, .. } => match ClusterCommand::of(action) {
-                Some(ClusterCommand::Forget(id)) => {
-                    self.forgotten.insert(id);
-                }
-                Some(ClusterCommand::SetSlot(slot)) => {
-                    self.moved.insert((slot, node));
-                }
-                Some(ClusterCommand::Reset) | None => {}
-            },
-            _ => {}
-        }
-    }
-
-    /// Returns the repairs that need not wait.
-    fn repairs(&self, plan: &Plan) -> Vec<Action> {
-        let mut repairs = Vec::new();
-        if self.has_cuts {
-            repairs.push(Action::Heal { from: Vec::new(), to: Vec::new() });
-        }
-        if self.has_delays {
-            let all = Vec::from_iter(all_hosts(plan));
-            repairs.push(Action::Slow { from: all.clone(), to: all, extra: Dur::ZERO });
-        }
-        for &node in &self.paused {
-            repairs.push(Action::Resume { node: node.clone() });
-        }
-        for &node in &self.down {
-            repairs.push(Action::Start { node: node.clone(), wipe: false });
-        }
-        for &(slot, node) in &self.moved {
-            let owner = &plan.nodes[initial_owner(slot, master_count(plan))].name;
-            repairs.push(command(node, &format!("CLUSTER SETSLOT {slot} STABLE")));
-            repairs.push(command(node, &format!("CLUSTER SETSLOT {slot} NODE {{{owner}.id}}")));
-        }
-        repairs
-    }
-}
-
-/// Returns steps at time `at` that undo most faults: they restart killed nodes, resume paused ones,
-/// heal partitions, remove delays and undo CLUSTER SETSLOT. CLUSTER FORGET is undone with CLUSTER
-/// MEET after [`BLACKLIST_TIME`]. Powered-off machines stay off, and clock errors remain.
-fn healing_steps(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
-    let mut unhealed = Unhealed::default();
-    for step in steps {
-        unhealed.add(&step.action);
-    }
-    let repairs = unhealed.repairs(plan);
-    let mut healing = Vec::from_iter(repairs.into_iter().map(|action| Step { at, action }));
-    for lost in &plan.nodes {
-        if !unhealed.forgotten.contains(format!("{{{}.id}}", lost.name).as_str()) {
-            continue;
-        }
-        // Since Redis 7.2, CLUSTER FORGET propagates to all nodes, so every node needs a MEET.
-        let meet = format!("CLUSTER MEET {} {}", lost.address(), lost.conf.port);
-        for node in plan.nodes.iter().filter(|n| n.name != lost.name && n.start.is_by_itself()) {
-            healing.push(Step { at: at + BLACKLIST_TIME, action: command(&node.name, &meet) });
-        }
-    }
-    healing
 }
 
 /// Returns the initial number of masters in a cluster.

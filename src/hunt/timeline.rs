@@ -4,20 +4,17 @@ use std::collections::BTreeSet;
 
 use super::report::in_words;
 use crate::base::{Dur, SimTime};
-use crate::check::{InvariantResult, run_checked};
+use crate::check::{CheckedRun, InvariantResult, run_checked};
 use crate::files::printable;
 use crate::redis::registry::NodeName;
 use crate::scenario::Scenario;
 use crate::trace::{Fact, Level, LogLevel, Names as _, log::Logger, read};
 use crate::world::World;
 
-/// Returns whether a log line about this fact belongs in a timeline.
-fn is_told(fact: &Fact) -> bool {
-    fact.level() == Level::Headline && !matches!(fact, Fact::Started { .. } | Fact::Ready { .. })
-}
-
 /// Stands in the column of nodes for steps and violations.
 const NO_NODE: &str = "==>";
+/// Nodes that log the same line within this time share a row.
+const MERGE_WINDOW: Dur = Dur::ms(20);
 
 /// A step, a violation, or a line in the logs of one or more nodes.
 struct TimelineRow<'a> {
@@ -27,42 +24,6 @@ struct TimelineRow<'a> {
     text: String,
 }
 
-fn simulated_lines(w: &World) -> Vec<TimelineRow<'_>> {
-    let mut all = Vec::new();
-    let mut logger = Logger::default();
-    let mut lines = Vec::new();
-    for (i, e) in w.trace.events.iter().enumerate() {
-        logger.lines(&w.trace.events, i, &w.names, &mut lines);
-        for line in
-            lines.drain(..).filter(|line| is_told(&e.fact) && line.level >= LogLevel::Notice)
-        {
-            let nodes = vec![w.names.host_name(e.host)];
-            all.push(TimelineRow { at: e.at, nodes, text: line.text });
-        }
-    }
-    all
-}
-
-/// Returns lines as real servers have written them, at the times of their own clocks.
-fn real_lines(w: &World) -> Vec<TimelineRow<'_>> {
-    let mut all = Vec::new();
-    let mut names = w.names.clone();
-    let mut node = |hex: &str| NodeName::from_hex(hex).map(|name| names.node(name));
-    for host in w.node_hosts() {
-        let log = w.real_log(host).unwrap_or_default();
-        for line in String::from_utf8_lossy(&log).lines().filter_map(read::line) {
-            let is_crash = line.text.contains("==> ") || line.text.contains(" crashed by signal");
-            let fact = read::fact(line.text, &mut node);
-            if is_crash || line.is_notice() && fact.is_some_and(|fact| is_told(&fact)) {
-                let at = SimTime(line.clock.saturating_sub(w.plan.epoch_us));
-                let nodes = vec![w.names.host_name(host)];
-                all.push(TimelineRow { at, nodes, text: line.text.to_string() });
-            }
-        }
-    }
-    all
-}
-
 /// Lists the steps, the violations and the most important log lines as an indented block. If a node
 /// repeats a line, it is only listed once per step. Nodes that log the same line at almost the same
 /// time share a row.
@@ -70,6 +31,19 @@ pub(super) fn timeline(scenario: &Scenario) -> String {
     // Trace at debug level, because some log lines depend on details that are not recorded
     // otherwise.
     let run = run_checked(&scenario.plan, &scenario.script, scenario.seed, Level::Debug);
+    let formed = run.outcome.world.formed_at.unwrap_or_default();
+    let mut out = String::new();
+    for TimelineRow { at, nodes, text } in merged(sorted_rows(scenario, &run)) {
+        let seconds = at.since(formed).0 as f64 / 1e6;
+        let nodes = if nodes.is_empty() { NO_NODE.into() } else { nodes.join(" ") };
+        let line = format!("{seconds:>8.3}  {nodes:<8}  {text}");
+        out += &format!("    {}\n", printable(&line).replace('\n', " "));
+    }
+    out
+}
+
+/// Returns all rows from the first step on, in the order of their times.
+fn sorted_rows<'a>(scenario: &Scenario, run: &'a CheckedRun) -> Vec<TimelineRow<'a>> {
     let w = &run.outcome.world;
     let formed = w.formed_at.unwrap_or_default();
     let mut rows = Vec::new();
@@ -86,14 +60,7 @@ pub(super) fn timeline(scenario: &Scenario) -> String {
     let millisecond = |at: SimTime| if w.is_real() { at.0 / 1000 * 1000 } else { at.0 };
     rows.retain(|row| row.at.0 >= millisecond(begin));
     rows.sort_by_key(|row| millisecond(row.at));
-    let mut out = String::new();
-    for TimelineRow { at, nodes, text } in merged(rows) {
-        let seconds = at.since(formed).0 as f64 / 1e6;
-        let nodes = if nodes.is_empty() { NO_NODE.into() } else { nodes.join(" ") };
-        let line = format!("{seconds:>8.3}  {nodes:<8}  {text}");
-        out += &format!("    {}\n", printable(&line).replace('\n', " "));
-    }
-    out
+    rows
 }
 
 /// Returns the log lines of all nodes, with names instead of node ids.
@@ -117,22 +84,63 @@ fn log_rows(w: &World) -> Vec<TimelineRow<'_>> {
     rows
 }
 
+fn simulated_lines(w: &World) -> Vec<TimelineRow<'_>> {
+    let mut all = Vec::new();
+    let mut logger = Logger::default();
+    let mut lines = Vec::new();
+    for (i, e) in w.trace.events.iter().enumerate() {
+        logger.lines(&w.trace.events, i, &w.names, &mut lines);
+        for line in
+            lines.drain(..).filter(|line| is_important(&e.fact) && line.level >= LogLevel::Notice)
+        {
+            let nodes = vec![w.names.host_name(e.host)];
+            all.push(TimelineRow { at: e.at, nodes, text: line.text });
+        }
+    }
+    all
+}
+
+/// Returns lines as real servers have written them, at the times of their own clocks.
+fn real_lines(w: &World) -> Vec<TimelineRow<'_>> {
+    let mut all = Vec::new();
+    let mut names = w.names.clone();
+    let mut node = |hex: &str| NodeName::from_hex(hex).map(|name| names.node(name));
+    for host in w.node_hosts() {
+        let log = w.real_log(host).unwrap_or_default();
+        for line in String::from_utf8_lossy(&log).lines().filter_map(read::line) {
+            let is_crash = line.text.contains("==> ") || line.text.contains(" crashed by signal");
+            let fact = read::fact(line.text, &mut node);
+            if is_crash || line.is_notice() && fact.is_some_and(|fact| is_important(&fact)) {
+                let at = SimTime(line.clock.saturating_sub(w.plan.epoch_us));
+                let nodes = vec![w.names.host_name(host)];
+                all.push(TimelineRow { at, nodes, text: line.text.to_string() });
+            }
+        }
+    }
+    all
+}
+
+/// Returns whether a log line about this fact belongs in a timeline.
+fn is_important(fact: &Fact) -> bool {
+    fact.level() == Level::Headline && !matches!(fact, Fact::Started { .. } | Fact::Ready { .. })
+}
+
 /// Drops repeated lines, and joins the rows of nodes that log a line at almost the same time.
 fn merged(rows: Vec<TimelineRow<'_>>) -> Vec<TimelineRow<'_>> {
     let mut merged: Vec<TimelineRow<'_>> = Vec::new();
-    let mut told = BTreeSet::new();
+    let mut listed = BTreeSet::new();
     for row in rows {
         let node = row.nodes.first().copied().unwrap_or(NO_NODE);
         if row.nodes.is_empty() {
-            told.clear();
+            listed.clear();
         }
-        if !told.insert((node, row.text.clone())) {
+        if !listed.insert((node, row.text.clone())) {
             continue;
         }
         // Don't merge into a row that precedes a step or another line from this node, because that
         // would reorder events.
         let mut near = merged.iter_mut().rev().take_while(|earlier| {
-            row.at.since(earlier.at) < Dur::ms(20)
+            row.at.since(earlier.at) < MERGE_WINDOW
                 && !earlier.nodes.is_empty()
                 && !earlier.nodes.contains(&node)
         });

@@ -31,53 +31,6 @@ pub(crate) struct Effort {
     pub simulated: Option<u64>,
 }
 
-struct UntilDifferent<'a> {
-    first_runs: Option<Both<Vec<RunScore>>>,
-    is_over: &'a (dyn Fn() -> bool + Sync),
-}
-
-impl Referee for UntilDifferent<'_> {
-    fn is_over(&self) -> bool {
-        (self.is_over)()
-    }
-
-    fn has_enough(&self, differences: &[Difference]) -> bool {
-        !differences.is_empty()
-    }
-
-    fn is_worth_testing(&self, worse: Which, harm: &Harm) -> bool {
-        self.first_runs.as_ref().is_none_or(|runs| stands_out(runs, worse, harm))
-    }
-
-    fn most_harms(&self) -> usize {
-        1
-    }
-}
-
-/// Pairs each run with every run of the other side, and asks as much as fresh seeds would.
-fn stands_out(runs: &Both<Vec<RunScore>>, worse: Which, harm: &Harm) -> bool {
-    let mut points = 0;
-    for run in &runs[worse] {
-        for other in &runs[worse.other()] {
-            if run.find(other, harm).is_some() {
-                points += 1;
-            } else if other.find(run, harm).is_some() {
-                points -= REVERSE_POINTS;
-            }
-        }
-    }
-    points * SEEDS_PER_POINT >= (runs.old.len() * runs.new.len()) as i64
-}
-
-/// Returns whether a harm of the first pairs stands out.
-fn has_suspect(runs: &Both<Vec<RunScore>>, pairs: usize) -> bool {
-    Which::BOTH.into_iter().any(|worse| {
-        let pairs = runs[worse].iter().zip(&runs[worse.other()]).take(pairs);
-        let mut harms = pairs.flat_map(|(run, other)| run.harms(other));
-        harms.any(|harm| stands_out(runs, worse, &harm))
-    })
-}
-
 impl Judge {
     pub fn new(side: Side) -> Judge {
         Judge { duel: Duel::between(Both { old: side.clone(), new: side }) }
@@ -140,4 +93,52 @@ impl Judge {
         let description = Description { sides: &self.duel.runs.sides, names };
         difference.evidence.iter().map(|it| description.harm(difference, it)).collect()
     }
+}
+
+struct UntilDifferent<'a> {
+    first_runs: Option<Both<Vec<RunScore>>>,
+    is_over: &'a (dyn Fn() -> bool + Sync),
+}
+
+impl Referee for UntilDifferent<'_> {
+    fn is_over(&self) -> bool {
+        (self.is_over)()
+    }
+
+    fn has_enough(&self, differences: &[Difference]) -> bool {
+        !differences.is_empty()
+    }
+
+    fn is_worth_testing(&self, worse: Which, harm: &Harm) -> bool {
+        self.first_runs.as_ref().is_none_or(|runs| stands_out(runs, worse, harm))
+    }
+
+    fn most_harms(&self) -> usize {
+        1
+    }
+}
+
+/// Pairs each run with every run of the other side, and requires the same rate of points as
+/// the confirmation with fresh seeds.
+fn stands_out(runs: &Both<Vec<RunScore>>, worse: Which, harm: &Harm) -> bool {
+    let mut points = 0;
+    for run in &runs[worse] {
+        for other in &runs[worse.other()] {
+            if run.find(other, harm).is_some() {
+                points += 1;
+            } else if other.find(run, harm).is_some() {
+                points -= REVERSE_POINTS;
+            }
+        }
+    }
+    points * SEEDS_PER_POINT >= (runs.old.len() * runs.new.len()) as i64
+}
+
+/// Returns whether a harm of the first pairs stands out.
+fn has_suspect(runs: &Both<Vec<RunScore>>, pairs: usize) -> bool {
+    Which::BOTH.into_iter().any(|worse| {
+        let pairs = runs[worse].iter().zip(&runs[worse.other()]).take(pairs);
+        let mut harms = pairs.flat_map(|(run, other)| run.harms(other));
+        harms.any(|harm| stands_out(runs, worse, &harm))
+    })
 }

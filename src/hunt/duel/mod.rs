@@ -13,18 +13,14 @@ mod describe;
 mod judge;
 mod runs;
 mod score;
+mod side;
 
 use std::collections::BTreeSet;
-use std::ops::Index;
 use std::path::Path;
-use std::sync::Arc;
 
-use super::planted::Mistake;
 use super::shrink::shrink_while;
 use super::{Hunt, swarm::Fault};
 use crate::base::Error;
-use crate::real_server::Executable;
-use crate::redis::rules::Version;
 use crate::scenario::Scenario;
 use runs::{Pair, Runs};
 
@@ -33,6 +29,7 @@ pub(crate) use describe::Description;
 pub(crate) use judge::{Effort, Judge, Ruling};
 pub(crate) use runs::{Case, Origin};
 pub(crate) use score::{Harm, RunScore};
+pub(crate) use side::{Both, Side, Which};
 
 /// A fresh seed that shows a harm scores a point, and one that shows the reverse costs this many.
 const REVERSE_POINTS: i64 = 3;
@@ -47,7 +44,7 @@ const FRESH_BATCH: u64 = 2;
 const CASE_BATCH: usize = 8;
 /// The number of seeds with which each aimed scenario runs.
 pub(crate) const ROUNDS: u64 = 2;
-/// In the model, the same for a scenario in which the two sides have had other events.
+/// The number of seeds in the model for a scenario whose traces differ between the sides.
 const MODEL_ROUNDS: u64 = 8;
 /// The model chooses seeds from this many at a time, and takes a tenth of them.
 const CANDIDATES: u64 = 200;
@@ -56,84 +53,6 @@ const CANDIDATES_PER_SEED: u64 = 10;
 const MAX_HARMS: usize = 3;
 /// The distance from the seeds that have guided a reduction to those that confirm its result.
 const UNUSED_SEEDS: u64 = 1000;
-
-/// One side of a comparison: the implementation that runs the nodes.
-#[derive(Clone, Debug)]
-pub(crate) enum Side {
-    Model(Version),
-    /// All have the same version, and there is at least one.
-    Mistaken(Vec<Mistake>),
-    Real(Arc<Executable>),
-}
-
-impl Side {
-    fn is_real(&self) -> bool {
-        matches!(self, Side::Real(_))
-    }
-
-    pub fn name(&self) -> String {
-        match self {
-            Side::Model(version) => version.name(),
-            Side::Mistaken(mistakes) => {
-                let changes = Vec::from_iter(mistakes.iter().map(Mistake::to_string));
-                format!("{} with {}", mistakes[0].version, changes.join(" "))
-            }
-            Side::Real(program) => program.to_string(),
-        }
-    }
-
-    /// # Errors
-    /// If a real program cannot run the scenario.
-    pub fn apply(&self, scenario: &Scenario) -> Result<Scenario, Error> {
-        let mut scenario = scenario.clone();
-        match self {
-            Side::Model(version) => Arc::make_mut(&mut scenario.plan).set_version(*version),
-            Side::Mistaken(mistakes) => {
-                for mistake in mistakes {
-                    mistake.plant(&mut scenario);
-                }
-            }
-            Side::Real(program) => scenario.install(program)?,
-        }
-        Ok(scenario)
-    }
-}
-
-/// One of the two sides, in the order in which they were given.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Which {
-    Old,
-    New,
-}
-
-impl Which {
-    const BOTH: [Which; 2] = [Which::Old, Which::New];
-
-    pub fn other(self) -> Which {
-        match self {
-            Which::Old => Which::New,
-            Which::New => Which::Old,
-        }
-    }
-}
-
-/// A value for each side.
-#[derive(Clone)]
-pub(crate) struct Both<T> {
-    pub old: T,
-    pub new: T,
-}
-
-impl<T> Index<Which> for Both<T> {
-    type Output = T;
-
-    fn index(&self, which: Which) -> &T {
-        match which {
-            Which::Old => &self.old,
-            Which::New => &self.new,
-        }
-    }
-}
 
 /// A harm that fresh seeds have confirmed.
 pub(crate) struct Evidence {
@@ -212,6 +131,11 @@ impl Coverage {
     pub fn tried(self) -> u64 {
         self.compared + self.skipped
     }
+
+    fn merge(&mut self, other: Coverage) {
+        self.compared += other.compared;
+        self.skipped += other.skipped;
+    }
 }
 
 pub(crate) struct Duel {
@@ -223,7 +147,7 @@ pub(crate) struct Duel {
     pub unconfirmed: Vec<Suspicion>,
     pub aimed: Coverage,
     pub seeds: Coverage,
-    /// The cases in which the two sides had other events.
+    /// The cases in which the two sides had different traces.
     differing: BTreeSet<Origin>,
     /// Whether the referee has ended it early.
     pub is_cut_off: bool,
@@ -279,9 +203,9 @@ impl Duel {
 
     /// Runs all cases with one seed, then all with the next, until the new side is worse.
     pub fn run_aimed(&mut self, cases: &[Case], referee: &dyn Referee) {
-        let is_real = self.runs.sides.new.is_real();
+        let rounds = if self.runs.sides.new.is_real() { ROUNDS } else { MODEL_ROUNDS };
         let mut cases = Vec::from_iter(cases);
-        for round in 0..if is_real { ROUNDS } else { MODEL_ROUNDS } {
+        for round in 0..rounds {
             if round == ROUNDS {
                 cases.retain(|case| self.differing.contains(&case.origin));
             }
@@ -289,8 +213,7 @@ impl Duel {
                 let wanted = batch.iter().map(|&case| (case, case.scenario.seed + round));
                 let coverage = self.compare(&Vec::from_iter(wanted), referee);
                 if round == 0 {
-                    self.aimed.compared += coverage.compared;
-                    self.aimed.skipped += coverage.skipped;
+                    self.aimed.merge(coverage);
                 }
             }
             if self.ways(Which::New) > 0 {
@@ -299,7 +222,7 @@ impl Duel {
         }
     }
 
-    /// Returns whether the two sides had other events in any pair of runs.
+    /// Returns whether the two sides had different traces in any pair of runs.
     pub fn have_runs_differed(&self) -> bool {
         !self.differing.is_empty()
     }
@@ -348,8 +271,7 @@ impl Duel {
         }
         let wanted = Vec::from_iter(cases.iter().map(|case| (case, case.scenario.seed)));
         let coverage = self.compare(&wanted, referee);
-        self.seeds.compared += coverage.compared;
-        self.seeds.skipped += coverage.skipped;
+        self.seeds.merge(coverage);
     }
 
     /// Runs each case with its seed, and follows up what differs.
@@ -398,14 +320,7 @@ impl Duel {
         if same_case.any(|found| found.worse == worse || found.worse == Which::New) {
             return;
         }
-        let known = Vec::from_iter(self.differences.iter().filter(|found| found.worse == worse));
-        let mut harms = scores[worse].harms(&scores[worse.other()]);
-        for evidence in known.iter().flat_map(|found| &found.evidence) {
-            // The index of an expectation means nothing in another case.
-            if !matches!(evidence.harm, Harm::Expectation(_)) {
-                harms.retain(|harm| !evidence.harm.matches(harm));
-            }
-        }
+        let mut harms = self.new_harms(scores, worse);
         harms.retain(|harm| referee.is_worth_testing(worse, harm));
         let Some(first) = harms.first().cloned() else { return };
         if let Some(difference) = self.confirm_any(case, worse, &harms, seed, referee) {
@@ -416,6 +331,19 @@ impl Duel {
             self.unconfirmed.push(Suspicion { worse, harm: first, origin: case.origin.clone() });
         }
         self.is_cut_off |= referee.is_over();
+    }
+
+    /// Returns the harms of one side that no confirmed difference covers.
+    fn new_harms(&self, scores: &Both<RunScore>, worse: Which) -> Vec<Harm> {
+        let known = self.differences.iter().filter(|found| found.worse == worse);
+        let mut harms = scores[worse].harms(&scores[worse.other()]);
+        for evidence in known.flat_map(|found| &found.evidence) {
+            // The index of an expectation means nothing in another case.
+            if !matches!(evidence.harm, Harm::Expectation(_)) {
+                harms.retain(|harm| !evidence.harm.matches(harm));
+            }
+        }
+        harms
     }
 
     /// Tests harms with the seeds after `seed`. Returns `None` if none of them is confirmed.
@@ -479,13 +407,15 @@ impl Duel {
             return None;
         }
         let Evidence { harm, shown_by, .. } = &evidence[0];
+        let &[first, second, third] = shown_by.first_chunk()?;
         let is_kept = |candidate: &Scenario| {
             let candidate = Case::new(candidate.clone(), case.origin.clone());
             let shows = |seed: u64| match &self.pairs(&[(&candidate, seed)], referee)[..] {
                 [Some(scores)] => scores[*worse].find(&scores[worse.other()], harm).is_some(),
                 _ => false,
             };
-            shows(shown_by[0]) && (shows(shown_by[1]) || shows(shown_by[2]))
+            // The first seed is the example. One more guards against chance.
+            shows(first) && (shows(second) || shows(third))
         };
         let (small, _) = shrink_while(&case.scenario, &is_kept, &|_, _| !referee.is_over());
         let small = Case::new(small, case.origin.clone());
@@ -499,6 +429,7 @@ mod tests {
     use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
     use super::*;
+    use crate::redis::rules::Version;
 
     /// Has time for a number of runs, or until a difference is confirmed.
     struct Impatient {

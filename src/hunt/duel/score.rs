@@ -1,4 +1,4 @@
-//! What a run has cost, and in what it is worse than another one.
+//! What a run has cost, and how it is worse than another one.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +44,7 @@ impl Cost {
     }
 }
 
-/// In what a run is worse than another one.
+/// A way in which a run is worse than another one.
 #[derive(Clone, Debug)]
 pub(crate) enum Harm {
     /// Only this run violates the invariant in this way.
@@ -122,7 +122,7 @@ impl RunScore {
         self.costs.get(&cost).copied().unwrap_or(0)
     }
 
-    /// Returns in what this run is worse than the other, the most telling first.
+    /// Returns the ways in which this run is worse than the other, the most telling first.
     pub fn harms(&self, other: &RunScore) -> Vec<Harm> {
         let mut harms = self.own_failures(other);
         // A fix has its price: the failover that the other run lacks loses writes and needs a sync.

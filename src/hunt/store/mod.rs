@@ -11,7 +11,8 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::results::{SearchResults, SeedRow, names};
+use super::results::{SearchResults, names};
+use super::seed::SeedRow;
 use super::{Hunt, report, search::SearchOptions};
 use crate::base::{Error, text, tr};
 use crate::files;
@@ -81,6 +82,26 @@ struct SearchProvenance {
 }
 
 impl SearchProvenance {
+    fn new(
+        hunt: &Hunt,
+        options: &SearchOptions,
+        source: &Source,
+        servers: Vec<String>,
+    ) -> Result<SearchProvenance, Error> {
+        Ok(SearchProvenance {
+            model: MODEL,
+            first_seed: options.first_seed,
+            faults: hunt.faults().iter().map(|f| f.name.into()).collect(),
+            tries_orders: options.orders,
+            checks: names(&options.targets),
+            known: options.known.signatures(),
+            servers,
+            program: hunt.base.plan.real_program().map(|program| program.to_string()),
+            scenario: source.text.clone(),
+            files: settings_of(&scenario::named(source)?),
+        })
+    }
+
     /// Compares the provenance of a folder with that of the search that is about to start.
     fn differences(&self, now: &SearchProvenance, hunt: &Hunt) -> Differences<'static> {
         let orders = |p: &SearchProvenance| {
@@ -115,18 +136,7 @@ impl SearchStore {
         source: &Source,
         servers: Vec<String>,
     ) -> Result<OpenedSearch, Error> {
-        let provenance = SearchProvenance {
-            model: MODEL,
-            first_seed: options.first_seed,
-            faults: hunt.faults().iter().map(|f| f.name.into()).collect(),
-            tries_orders: options.orders,
-            checks: names(&options.targets),
-            known: options.known.signatures(),
-            servers,
-            program: hunt.base.plan.real_program().map(|program| program.to_string()),
-            scenario: source.text.clone(),
-            files: settings_of(&scenario::named(source)?),
-        };
+        let provenance = SearchProvenance::new(hunt, options, source, servers)?;
         let read = || read_results(dir, &provenance, hunt, options);
         fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
         // Don't create a journal in a folder that is then refused.
@@ -203,22 +213,29 @@ pub(super) fn is_from_before_stories(dir: &Path) -> bool {
 /// Returns the folder's scenario, if it differs from `source` only in what a search ignores, such
 /// as the expectations.
 pub(super) fn equivalent_scenario(dir: &Path, source: &Source) -> Option<String> {
-    let saved = read_saved::<Saved>(&dir.join(SAVED), FORMAT).ok()?.provenance.scenario;
+    let saved = saved_scenario(dir)?;
     let parse =
         |text| scenario::parse_staged(&source.name, text, &source.dir, Directives::Any).ok();
-    scenario::have_same_plan(&parse(&saved)?.0, &parse(&source.text)?.0).then_some(saved)
+    let (then, ..) = parse(&saved)?;
+    let (now, ..) = parse(&source.text)?;
+    scenario::have_same_plan(&then, &now).then_some(saved)
 }
 
 /// Returns the folder's scenario, if it is `hunt/sentinel` from a release in which that had no
 /// writer, and `source` differs from it in nothing else.
 pub(super) fn scenario_without_writer(dir: &Path, source: &Source) -> Option<String> {
-    let saved = read_saved::<Saved>(&dir.join(SAVED), FORMAT).ok()?.provenance.scenario;
+    let saved = saved_scenario(dir)?;
     let built_in = scenario::source(Path::new("@/hunt/sentinel.toml")).ok()?;
     let built_in: toml::Table = built_in.text.parse().ok()?;
     let mut now: toml::Table = source.text.parse().ok()?;
     let is_built_in = ["title", "client"].iter().all(|&key| now.get(key) == built_in.get(key));
     now.remove("client");
     (is_built_in && saved.parse() == Ok(now)).then_some(saved)
+}
+
+fn saved_scenario(dir: &Path) -> Option<String> {
+    let saved: Saved = read_saved(&dir.join(SAVED), FORMAT).ok()?;
+    Some(saved.provenance.scenario)
 }
 
 /// Returns the results in the folder and warnings about them, or `None` if the folder is new.
