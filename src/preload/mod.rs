@@ -21,6 +21,8 @@ use crate::base::{Error, error, text};
 use crate::files::path_error;
 use crate::real_server::Executable;
 use crate::servers::processes::Program;
+#[cfg(has_preload)]
+use process::machine_for;
 
 /// The number of bytes of its SHA-256 that name a program.
 const HASH_BYTES: usize = 4;
@@ -64,9 +66,6 @@ fn short_hash(file: &[u8]) -> String {
     let hash = hmac_sha256::Hash::hash(file);
     hash[..HASH_BYTES].iter().map(|byte| format!("{byte:02x}")).collect()
 }
-
-#[cfg(has_preload)]
-use process::machine_for;
 
 #[cfg(not(has_preload))]
 fn machine_for(_: &Path) -> Result<crate::real_server::NewMachine, Error> {

@@ -34,22 +34,6 @@ static LIBRARY: LazyLock<io::Result<File>> = LazyLock::new(|| {
     Ok(file)
 });
 
-/// Returns a path at which other processes can open the library.
-fn library_path() -> Result<String, Error> {
-    let library = LIBRARY.as_ref().map_err(|e| Error::new(e.to_string()).at("memfd_create"))?;
-    Ok(format!("/proc/{}/fd/{}", std::process::id(), library.as_raw_fd()))
-}
-
-/// Returns a command that runs a program with the library. Of this process's environment, it gets
-/// only the path to its own libraries.
-fn preloaded_command(program: &Path, library: &str) -> Command {
-    let mut command = Command::new(program);
-    // Some builds are also other tools, and choose by their name.
-    command.arg0("redis-server").env_clear().env("TZ", "UTC").env("LD_PRELOAD", library);
-    command.envs(std::env::vars_os().filter(|(name, _)| name == "LD_LIBRARY_PATH"));
-    command
-}
-
 /// Checks that the loader preloads the library into a program. Without it, the program would open
 /// real ports.
 pub(super) fn machine_for(program: &Path) -> Result<NewMachine, Error> {
@@ -72,6 +56,22 @@ pub(super) fn machine_for(program: &Path) -> Result<NewMachine, Error> {
     )))
 }
 
+/// Returns a path at which other processes can open the library.
+fn library_path() -> Result<String, Error> {
+    let library = LIBRARY.as_ref().map_err(|e| Error::new(e.to_string()).at("memfd_create"))?;
+    Ok(format!("/proc/{}/fd/{}", std::process::id(), library.as_raw_fd()))
+}
+
+/// Returns a command that runs a program with the library. Of this process's environment, it gets
+/// only the path to its own libraries.
+fn preloaded_command(program: &Path, library: &str) -> Command {
+    let mut command = Command::new(program);
+    // Some builds are also other tools, and choose by their name.
+    command.arg0("redis-server").env_clear().env("TZ", "UTC").env("LD_PRELOAD", library);
+    command.envs(std::env::vars_os().filter(|(name, _)| name == "LD_LIBRARY_PATH"));
+    command
+}
+
 #[derive(Debug)]
 struct ProcessMachine {
     // The fields are dropped in this order.
@@ -82,44 +82,6 @@ struct ProcessMachine {
     home: TempDir,
     _folder: Arc<Folder>,
     _processor: Option<Arc<Processor>>,
-}
-
-#[derive(Debug)]
-struct Process {
-    child: Child,
-    channel: BufReader<Channel>,
-}
-
-impl Process {
-    /// Returns how the process has ended, given the error of reading from it.
-    fn end_after(&mut self, error: &io::Error) -> End {
-        let spinning = End::Spinning(MAX_TURN.as_secs());
-        if matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut) {
-            return spinning;
-        }
-        let Ok(status) = self.child.wait() else { return spinning };
-        match status.signal() {
-            Some(signal) => End::Signalled(signal),
-            None => End::Exited(status.code().unwrap_or(1)),
-        }
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        // Both fail only if it has ended already. Its own child ends with it.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
-/// Gives a process [`OPEN_FILES`], or as many as the system allows.
-fn limit_open_files(child: &Child) {
-    let allowed = getrlimit(Resource::Nofile).maximum.unwrap_or(OPEN_FILES);
-    let limit = Some(allowed.min(OPEN_FILES));
-    let limits = Rlimit { current: limit, maximum: limit };
-    // If the process has already ended, its first turn shows how.
-    let _ = prlimit(Some(Pid::from_child(child)), Resource::Nofile, limits);
 }
 
 fn new_machine() -> Result<Box<dyn Machine>, Error> {
@@ -170,41 +132,6 @@ impl ProcessMachine {
         limit_open_files(&process.child);
         Ok(process)
     }
-}
-
-fn follow_syncs(synced: &mut BTreeMap<u64, u64>, notes: &[Note]) {
-    for note in notes {
-        match *note {
-            Note::Appending { inode, length } => {
-                // A new file may have the inode of a longer one.
-                let known = synced.entry(inode).or_insert(length);
-                *known = length.min(*known);
-            }
-            Note::Synced { inode, length } => {
-                synced.entry(inode).and_modify(|known| *known = length);
-            }
-            _ => {}
-        }
-    }
-}
-
-/// Shortens the files below a folder to their synced lengths. Returns the number of lost bytes.
-fn truncate_files(folder: &Path, synced: &BTreeMap<u64, u64>) -> io::Result<u64> {
-    let mut lost = 0;
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        let file = entry.metadata()?;
-        if file.is_dir() {
-            lost += truncate_files(&entry.path(), synced)?;
-        } else if let Some(&length) = synced.get(&file.ino())
-            && length < file.len()
-            && entry.file_name().to_string_lossy().ends_with(".incr.aof")
-        {
-            File::options().write(true).open(entry.path())?.set_len(length)?;
-            lost += file.len() - length;
-        }
-    }
-    Ok(lost)
 }
 
 impl Machine for ProcessMachine {
@@ -275,4 +202,77 @@ impl Machine for ProcessMachine {
         let copy = self.working_folder().join(&*COPY_FOLDER.to_string_lossy());
         fs::create_dir_all(&copy).map_err(|e| path_error(&copy, &e))
     }
+}
+
+fn follow_syncs(synced: &mut BTreeMap<u64, u64>, notes: &[Note]) {
+    for note in notes {
+        match *note {
+            Note::Appending { inode, length } => {
+                // A new file may have the inode of a longer one.
+                let known = synced.entry(inode).or_insert(length);
+                *known = length.min(*known);
+            }
+            Note::Synced { inode, length } => {
+                synced.entry(inode).and_modify(|known| *known = length);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Shortens the files below a folder to their synced lengths. Returns the number of lost bytes.
+fn truncate_files(folder: &Path, synced: &BTreeMap<u64, u64>) -> io::Result<u64> {
+    let mut lost = 0;
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        let file = entry.metadata()?;
+        if file.is_dir() {
+            lost += truncate_files(&entry.path(), synced)?;
+        } else if let Some(&length) = synced.get(&file.ino())
+            && length < file.len()
+            && entry.file_name().to_string_lossy().ends_with(".incr.aof")
+        {
+            File::options().write(true).open(entry.path())?.set_len(length)?;
+            lost += file.len() - length;
+        }
+    }
+    Ok(lost)
+}
+
+#[derive(Debug)]
+struct Process {
+    child: Child,
+    channel: BufReader<Channel>,
+}
+
+impl Process {
+    /// Returns how the process has ended, given the error of reading from it.
+    fn end_after(&mut self, error: &io::Error) -> End {
+        let spinning = End::Spinning(MAX_TURN.as_secs());
+        if matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut) {
+            return spinning;
+        }
+        let Ok(status) = self.child.wait() else { return spinning };
+        match status.signal() {
+            Some(signal) => End::Signalled(signal),
+            None => End::Exited(status.code().unwrap_or(1)),
+        }
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        // Both fail only if it has ended already. Its own child ends with it.
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+/// Gives a process [`OPEN_FILES`], or as many as the system allows.
+fn limit_open_files(child: &Child) {
+    let allowed = getrlimit(Resource::Nofile).maximum.unwrap_or(OPEN_FILES);
+    let limit = Some(allowed.min(OPEN_FILES));
+    let limits = Rlimit { current: limit, maximum: limit };
+    // If the process has already ended, its first turn shows how.
+    let _ = prlimit(Some(Pid::from_child(child)), Resource::Nofile, limits);
 }
