@@ -82,16 +82,20 @@ impl Copies {
         for (node, entry) in directory.nodes() {
             let Some(holding) = &entry.holding else { continue };
             if touches_all || holding.is_troubled || named.contains(&holding.shard) {
-                copies.scope.insert(node);
-                if holding.is_troubled || holding.source == CopySource::Files {
-                    copies.files.push(node);
-                }
-                if holding.source == CopySource::Memory {
-                    copies.memories.push(node);
-                }
+                copies.add(node, holding);
             }
         }
         copies
+    }
+
+    fn add(&mut self, node: HostId, holding: &Holding) {
+        self.scope.insert(node);
+        if holding.is_troubled || holding.source == CopySource::Files {
+            self.files.push(node);
+        }
+        if holding.source == CopySource::Memory {
+            self.memories.push(node);
+        }
     }
 
     /// Says what is copied. `None` if nothing is.
@@ -111,13 +115,7 @@ impl Copies {
 
     /// Says what the copies of the running servers cost, if their size is known.
     pub fn cost(&self, directory: &Directory) -> Option<String> {
-        let mut keys = 0;
-        let mut bytes = 0;
-        for &node in &self.memories {
-            let holding = directory.entry(node).holding.as_ref()?;
-            keys = holding.keys?.saturating_add(keys);
-            bytes = holding.bytes?.saturating_add(bytes);
-        }
+        let DataSize { keys, bytes } = self.size_in_memory(directory)?;
         let count = counted(keys, "key", "个键");
         let bytes = size(bytes);
         (keys > 0).then(|| {
@@ -127,6 +125,23 @@ impl Copies {
             )
         })
     }
+
+    /// Returns `None` if the size of any copied server is unknown.
+    fn size_in_memory(&self, directory: &Directory) -> Option<DataSize> {
+        let mut keys = 0;
+        let mut bytes = 0;
+        for &node in &self.memories {
+            let holding = directory.entry(node).holding.as_ref()?;
+            keys = holding.keys?.saturating_add(keys);
+            bytes = holding.bytes?.saturating_add(bytes);
+        }
+        Some(DataSize { keys, bytes })
+    }
+}
+
+struct DataSize {
+    keys: u64,
+    bytes: u64,
 }
 
 pub(super) fn is_harmless(step: &RemedyStep) -> bool {

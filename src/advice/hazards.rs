@@ -83,20 +83,6 @@ struct Overwrite {
     victim: HostId,
 }
 
-/// Returns the harm if the running ones among `servers` write their dumps.
-fn overwrites_by<'a>(
-    servers: impl IntoIterator<Item = &'a HostId>,
-    stopped: &BTreeSet<HostId>,
-    directory: &Directory,
-) -> Vec<Overwrite> {
-    let mut overwrites = Vec::new();
-    for &writer in servers.into_iter().filter(|server| !stopped.contains(server)) {
-        let victims = stopped.iter().filter(|&&it| may_share_files(writer, it, directory));
-        overwrites.extend(victims.map(|&victim| Overwrite { writer, victim }));
-    }
-    overwrites
-}
-
 fn possible_overwrites(remedy: &Remedy, directory: &Directory) -> Vec<Overwrite> {
     let copies = Copies::of(remedy, directory);
     // A server that does not reply may be stopped, or may have to start from its files later.
@@ -120,6 +106,20 @@ fn possible_overwrites(remedy: &Remedy, directory: &Directory) -> Vec<Overwrite>
             // and SHUTDOWN are among them.
             overwrites.extend(overwrites_by(&affected, &stopped, directory));
         }
+    }
+    overwrites
+}
+
+/// Returns the harm if the running ones among `servers` write their dumps.
+fn overwrites_by<'a>(
+    servers: impl IntoIterator<Item = &'a HostId>,
+    stopped: &BTreeSet<HostId>,
+    directory: &Directory,
+) -> Vec<Overwrite> {
+    let mut overwrites = Vec::new();
+    for &writer in servers.into_iter().filter(|server| !stopped.contains(server)) {
+        let victims = stopped.iter().filter(|&&it| may_share_files(writer, it, directory));
+        overwrites.extend(victims.map(|&victim| Overwrite { writer, victim }));
     }
     overwrites
 }

@@ -248,12 +248,7 @@ impl RepairPlan {
 
     /// Says what the rehearsals have shown: the time to recover, and the cost.
     pub fn effect(&self, directory: &Directory) -> String {
-        // No reply shows the settings and the files with which a silent server would come back.
-        let is_silent = |entry: &Contact| {
-            entry.holding.as_ref().is_some_and(|holding| holding.source == CopySource::Files)
-        };
-        let shows_health = !directory.entries.iter().any(is_silent);
-        let mut sentences = vec![describe_recovery(&self.outcome, shows_health)];
+        let mut sentences = vec![describe_recovery(&self.outcome, directory)];
         if let Some(problem) = self.remaining_problem() {
             let left = problem.describe(directory);
             sentences.push(space_latin_words(&tr!("Still, {left}.", "但{left}。")));
@@ -286,7 +281,12 @@ fn space_latin_words(text: &str) -> String {
     spaced
 }
 
-fn describe_recovery(outcome: &RehearsalOutcome, shows_health: bool) -> String {
+fn describe_recovery(outcome: &RehearsalOutcome, directory: &Directory) -> String {
+    // No reply shows the settings and the files with which a silent server would come back.
+    let is_silent = |entry: &Contact| {
+        entry.holding.as_ref().is_some_and(|holding| holding.source == CopySource::Files)
+    };
+    let shows_health = !directory.entries.iter().any(is_silent);
     let healthy_after = if shows_health { outcome.healthy_after } else { None };
     let is_outage = outcome.writable_after > Some(Dur::ZERO);
     match (outcome.writable_after.map(whole_seconds), healthy_after.map(whole_seconds)) {

@@ -21,19 +21,16 @@ pub(in crate::advice) const CHECKS: &[ProblemCheck] =
 fn find_members(w: &World, diagnosis: &mut Diagnosis) {
     let nodes: Vec<HostId> = w.node_hosts().filter(|&node| has_run(w, node)).collect();
     let has_cluster = nodes.iter().any(|&node| has_slots(w, node));
-    let counts_loners = diagnosis.scope.counts_loners;
-    diagnosis.members = nodes
-        .iter()
-        .copied()
-        .filter(|&node| !has_cluster || is_member(w, node, &nodes, counts_loners))
-        .collect();
+    let is_member = |&node: &HostId| {
+        let is_counted_anyway = diagnosis.scope.counts_loners && w.bus(node).is_some();
+        !has_cluster || is_counted_anyway || has_joined(w, node, &nodes)
+    };
+    diagnosis.members = nodes.iter().copied().filter(is_member).collect();
 }
 
-fn is_member(w: &World, node: HostId, nodes: &[HostId], counts_loners: bool) -> bool {
+fn has_joined(w: &World, node: HostId, nodes: &[HostId]) -> bool {
     match w.bus(node) {
-        Some(bus) => {
-            counts_loners || bus.nodes.len() > 1 || bus.me().may_vote() || is_listed(w, node, nodes)
-        }
+        Some(bus) => bus.nodes.len() > 1 || bus.me().may_vote() || is_listed(w, node, nodes),
         None => is_listed(w, node, nodes) || claims_free_slots(w, node, nodes),
     }
 }
