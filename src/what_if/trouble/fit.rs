@@ -2,14 +2,14 @@
 //!
 //! Every difference counts, unless this file lists it as harmless.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use super::lookup::{NodeLookup, ReplyOrigin, master_address};
 use super::node::{PicturedNode, Presence};
 use super::picture::{OWN_SETTINGS, Picture};
 use super::statements::{ReplyDifference, Statements, TopicNode};
 use super::symptom::Symptom;
 use crate::base::{Dur, Id as _};
-use crate::redis::Addr;
 use crate::redis_output::{NodeFlags, NodeLine, parse_info};
 use crate::trace::HostId;
 use crate::what_if::evidence::{Address, Asked, Evidence, Fields, HELLO, Witness};
@@ -65,8 +65,8 @@ const HARMLESS_FIELDS: [&str; 13] = [
     "failover-state",
 ];
 
-/// The flags of a sentinel's record that come and go during such attempts.
-const PASSING_FLAGS: [&str; 3] = ["failover_in_progress", "master_down", "force_failover"];
+/// The flags of a sentinel's record that come and go during failover attempts.
+const TRANSIENT_FLAGS: [&str; 3] = ["failover_in_progress", "master_down", "force_failover"];
 
 /// For how long a question waits for a simulated process that is busy.
 const MAX_BUSY_TIME: Dur = Dur::ms(500);
@@ -108,16 +108,11 @@ fn ask(w: &mut World, picture: &Picture, node: usize) -> (Witness, BTreeSet<Stri
     let mut transcript = String::new();
     let mut harmless = BTreeSet::new();
     for question in questions {
-        let end = w.now() + MAX_BUSY_TIME;
-        while !w.hosts[host].is_reading(w.now()) && w.now() < end {
-            w.run_for(Dur::ms(1));
-        }
+        wait_until_reading(w, host);
         let Some(reply) = w.ask(host, &question) else { break };
         let reply = String::from_utf8_lossy(&reply.to_raw()).replace('\r', "");
         if question == ["info"] {
-            let sections = parse_info(&reply).unwrap_or_default().into_iter();
-            let sections = sections.filter(|s| HARMLESS_SECTIONS.contains(&s.title.as_str()));
-            harmless.extend(sections.flat_map(|section| section.fields).map(|(name, _)| name));
+            harmless.extend(fields_of_harmless_sections(&reply));
         }
         transcript += &format!("node:1> {}\n{reply}\n", question.join(" "));
     }
@@ -126,52 +121,21 @@ fn ask(w: &mut World, picture: &Picture, node: usize) -> (Witness, BTreeSet<Stri
     (witnesses.into_iter().next().unwrap_or_default(), harmless)
 }
 
-/// The nodes that ids and addresses stand for.
-#[derive(Default)]
-struct NodeLookup {
-    is_real: bool,
-    ids: BTreeMap<String, TopicNode>,
-    addresses: BTreeMap<Address, usize>,
-}
-
-impl NodeLookup {
-    fn real(picture: &Picture, evidence: &Evidence) -> NodeLookup {
-        let mut names = NodeLookup { is_real: true, ..NodeLookup::default() };
-        // A text may have words in place of ids.
-        let id_of = |shown: &String| {
-            let alias = evidence.words.iter().find(|(_, word)| *word == shown);
-            alias.map_or(shown.clone(), |(id, _)| id.to_string())
-        };
-        for (node, PicturedNode { entry, .. }) in picture.nodes.iter().enumerate() {
-            for (id, is_former) in [(&entry.id, false), (&entry.former_id, true)] {
-                names.ids.extend(id.as_ref().map(|id| (id_of(id), TopicNode { node, is_former })));
-            }
-            let address = entry.address.clone().map(|(host, port)| Address { host, port });
-            names.addresses.extend(address.map(|address| (address, node)));
-        }
-        names
-    }
-
-    /// Returns the names in the replies of one simulated process.
-    fn simulated(w: &World, speaker: usize, witness: &Witness) -> NodeLookup {
-        let mut names = NodeLookup::default();
-        for row in w.bus(HostId::new(speaker)).into_iter().flat_map(|bus| bus.in_order()) {
-            let Some(host) = w.names.owner(row.id) else { continue };
-            let subject =
-                TopicNode { node: host.index(), is_former: w.node_id(host) != Some(row.id) };
-            names.ids.insert(w.names.node_name(row.id).to_string(), subject);
-        }
-        let records = witness.records.iter().filter_map(Address::of_record);
-        for address in records.chain(followed(&witness.fields)) {
-            let at = Addr { ip: crate::base::Address::parse(&address.host), port: address.port };
-            names.addresses.extend(w.host_at(at).map(|host| (address, host.index())));
-        }
-        names
+fn wait_until_reading(w: &mut World, host: HostId) {
+    let end = w.now() + MAX_BUSY_TIME;
+    while !w.hosts[host].is_reading(w.now()) && w.now() < end {
+        w.run_for(Dur::ms(1));
     }
 }
 
-fn followed(fields: &Fields) -> Option<Address> {
-    Address::parse(&format!("{}:{}", fields.get("master_host")?, fields.get("master_port")?))
+fn fields_of_harmless_sections(info: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    for section in parse_info(info).unwrap_or_default() {
+        if HARMLESS_SECTIONS.contains(&section.title.as_str()) {
+            names.extend(section.fields.into_iter().map(|(name, _)| name));
+        }
+    }
+    names
 }
 
 /// Returns what a process says, without what is harmless.
@@ -205,15 +169,6 @@ fn statements(
     all
 }
 
-fn is_harmless(name: &str, value: &str) -> bool {
-    let has = |parts: &[&str]| parts.iter().any(|part| name.contains(part));
-    let is_number = value.parse::<f64>().is_ok();
-    // The lines `slave0` and `master0` repeat what the processes in them say themselves.
-    let is_repeated = value.contains('=');
-    let is_status = name.ends_with("_status");
-    !is_status && (is_number && has(&HARMLESS_NUMBERS) || has(&HARMLESS_FIELDS) || is_repeated)
-}
-
 fn own_fields(picture: &Picture, speaker: usize, fields: &Fields, names: &NodeLookup) -> Fields {
     let node = &picture.nodes[speaker];
     let mut kept = fields.clone();
@@ -223,7 +178,7 @@ fn own_fields(picture: &Picture, speaker: usize, fields: &Fields, names: &NodeLo
         // The simulated replica is set not to take over, which spares simulating its age.
         kept.retain(|name, _| !name.ends_with("no-failover") && name != "slave_priority");
     }
-    if let Some(address) = followed(fields) {
+    if let Some(address) = master_address(fields) {
         let master = names.addresses.get(&address).copied();
         // It takes a replica up to a minute to notice a silent master.
         if master.is_some_and(|master| !picture.nodes[master].is_running()) {
@@ -237,7 +192,7 @@ fn own_fields(picture: &Picture, speaker: usize, fields: &Fields, names: &NodeLo
         let name = count_field(slot);
         let has_keys = kept.remove(&name).is_some_and(|count| count != "0");
         // A real node may hide keys, so a simulated one may have some where it shows none.
-        if has_keys || !names.is_real && node.is_master() {
+        if has_keys || names.origin == ReplyOrigin::Simulated && node.is_master() {
             kept.insert(name, if has_keys { "1+" } else { "0" }.into());
         }
     }
@@ -275,7 +230,7 @@ fn record_fields(subject: &PicturedNode, record: &Fields) -> Fields {
     kept.retain(|name, value| !is_harmless(name, value) && name != "ip" && name != "port");
     let flags = kept.remove("flags").unwrap_or_default();
     let mut flags = Vec::from_iter(flags.split(','));
-    flags.retain(|flag| !PASSING_FLAGS.contains(flag));
+    flags.retain(|flag| !TRANSIENT_FLAGS.contains(flag));
     if !subject.is_running() {
         // Only the verdict on a silent master decides anything.
         let is_master = flags.contains(&"master");
@@ -283,4 +238,13 @@ fn record_fields(subject: &PicturedNode, record: &Fields) -> Fields {
     }
     kept.insert("flags".into(), flags.join(","));
     kept
+}
+
+fn is_harmless(name: &str, value: &str) -> bool {
+    let has = |parts: &[&str]| parts.iter().any(|part| name.contains(part));
+    let is_number = value.parse::<f64>().is_ok();
+    // The lines `slave0` and `master0` repeat what the processes in them say themselves.
+    let is_repeated = value.contains('=');
+    let is_status = name.ends_with("_status");
+    !is_status && (is_number && has(&HARMLESS_NUMBERS) || has(&HARMLESS_FIELDS) || is_repeated)
 }

@@ -4,19 +4,17 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use super::symptom::{can_evict, share_over_limit};
 use crate::advice::directory::Contact;
 use crate::base::Dur;
 use crate::params::{Config, Source};
 use crate::redis::rules::{Rules, Version};
 use crate::slot::SlotSet;
-use crate::what_if::evidence::{Address, Evidence, Fields, Silence, Witness, count_field};
+use crate::what_if::evidence::{Address, Evidence, Fields, Silence, Witness};
 use crate::world::plan::{NodeSpec, Start};
 
 pub(super) const PORT: u16 = 6379;
+const NODES_PER_SUBNET: usize = 250;
 
-/// The replicas of a full cache are always a little over their limit.
-const MAX_EVICTED_PERCENT: u64 = 5;
 /// A master pings its replicas every 10 s.
 pub(super) const LONG_SILENCE: Dur = Dur::secs(12);
 
@@ -70,14 +68,6 @@ impl ServedKeys {
             ServedKeys::Nothing | ServedKeys::Disputed => "",
         }
     }
-}
-
-/// A server's program and version, without the patch level.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Release {
-    pub program: &'static str,
-    major: u32,
-    minor: u32,
 }
 
 /// What the other processes say about a process.
@@ -207,13 +197,8 @@ impl PicturedNode {
     /// Takes over what the node has replied, or how it has failed to.
     pub fn apply_replies(&mut self, witness: &Witness, evidence: &Evidence) {
         self.presence = Presence::of(witness).unwrap_or(self.presence);
-        let has_view = witness.table.is_some() && !witness.is_check || !witness.records.is_empty();
-        let has_info = witness.fields.contains_key("role") && witness.fields.contains_key("db0");
         self.faults.lacks_the_master = witness.lacks_the_master();
-        self.was_asked = witness.silence.is_some()
-            || self.faults.lacks_the_master
-            || !witness.records.is_empty()
-            || has_info && (has_view || !self.spec.conf.cluster_enabled);
+        self.was_asked = self.is_fully_asked(witness);
         if let Some(Silence::Error(error)) = &witness.silence {
             self.error = Some(error.clone());
         }
@@ -226,6 +211,16 @@ impl PicturedNode {
             }
             self.fields.extend(witness.fields.clone());
         }
+    }
+
+    /// Returns whether more questions would add nothing to these replies.
+    fn is_fully_asked(&self, witness: &Witness) -> bool {
+        let has_view = witness.table.is_some() && !witness.is_check || !witness.records.is_empty();
+        let has_info = witness.fields.contains_key("role") && witness.fields.contains_key("db0");
+        witness.silence.is_some()
+            || witness.lacks_the_master()
+            || !witness.records.is_empty()
+            || has_info && (has_view || !self.spec.conf.cluster_enabled)
     }
 
     pub fn conf(&mut self) -> &mut Config {
@@ -259,131 +254,14 @@ impl PicturedNode {
     pub fn is_sentinel(&self) -> bool {
         self.spec.sentinel.is_some()
     }
-
-    pub fn field(&self, name: &str) -> Option<&str> {
-        self.fields.get(name).map(String::as_str)
-    }
-
-    pub fn number(&self, name: &str) -> Option<i64> {
-        self.field(name)?.parse().ok()
-    }
-
-    /// Returns the number of keys, if the node was asked for it.
-    pub fn keys(&self) -> Option<u64> {
-        let databases = self.fields.range("db".to_string().."dc".to_string());
-        let count = |text: &str| text.strip_prefix("keys=")?.split(',').next()?.parse::<u64>().ok();
-        let counts: Vec<u64> = databases.filter_map(|(_, text)| count(text)).collect();
-        // The full reply to INFO has no line for an empty database.
-        let is_known = !counts.is_empty() || self.fields.contains_key("uptime_in_seconds");
-        is_known.then(|| counts.iter().sum())
-    }
-
-    pub fn offset(&self) -> Option<i64> {
-        self.number("slave_repl_offset").or(self.number("master_repl_offset"))
-    }
-
-    /// Returns whether a replica has not had a link to its master since it started.
-    pub fn has_restarted(&self) -> bool {
-        self.number("master_link_down_since_seconds").is_some_and(|seconds| seconds < 0)
-    }
-
-    /// Returns whether a node of a cluster has shown an epoch above that of its shard.
-    pub fn knows_higher_epoch(&self) -> bool {
-        let epochs = self.number("cluster_current_epoch").zip(self.number("cluster_my_epoch"));
-        epochs.is_some_and(|(current, own)| current > own)
-    }
-
-    pub fn is_link_down(&self) -> bool {
-        self.field("master_link_status") == Some("down")
-    }
-
-    pub fn has_disk_error(&self) -> bool {
-        let statuses = ["aof_last_write_status", "rdb_last_bgsave_status"];
-        statuses.iter().any(|status| self.field(status) == Some("err"))
-    }
-
-    pub fn seconds(&self, name: &str) -> Option<Dur> {
-        Some(Dur::secs(u32::try_from(self.number(name)?).ok()?.into()))
-    }
-
-    pub fn is_master(&self) -> bool {
-        self.field("role") == Some("master")
-    }
-
-    pub fn is_loading(&self) -> bool {
-        self.field("loading") == Some("1")
-    }
-
-    pub fn is_syncing(&self) -> bool {
-        self.field("master_sync_in_progress") == Some("1")
-    }
-
-    /// Returns for how long a replica has not heard from its master.
-    pub fn time_apart(&self) -> Option<Dur> {
-        if self.has_restarted() {
-            self.seconds("uptime_in_seconds")
-        } else if self.is_link_down() {
-            self.seconds("master_link_down_since_seconds")
-        } else {
-            self.seconds("master_last_io_seconds_ago")
-        }
-    }
-
-    /// Returns whether a replica has been without its master for longer than a reconnection or a
-    /// heartbeat takes.
-    pub fn has_lost_touch(&self) -> bool {
-        self.time_apart() > Some(LONG_SILENCE) && !self.is_syncing()
-    }
-
-    /// Returns how many keys of a slot the node has, if that is known.
-    pub fn keys_in(&self, slot: u16) -> Option<u64> {
-        if self.keys() == Some(0) {
-            return Some(0);
-        }
-        self.field(&count_field(slot))?.parse().ok()
-    }
-
-    /// Returns the percentage of its memory that a replica would free once it is a master.
-    pub fn share_to_evict(&self) -> Option<u64> {
-        let evicts = self.field("role") == Some("slave") && can_evict(&self.fields);
-        if evicts { share_over_limit(&self.fields) } else { None }
-    }
-
-    pub fn evicts_when_full(&self) -> bool {
-        self.number("maxmemory") > Some(0) && can_evict(&self.fields)
-    }
-
-    pub fn would_evict_much(&self) -> bool {
-        self.share_to_evict() > Some(MAX_EVICTED_PERCENT)
-    }
-
-    /// Returns whether clients get no usable address of a node of a cluster.
-    pub fn lacks_hostname(&self) -> bool {
-        self.field("cluster-preferred-endpoint-type") == Some("hostname")
-            && self.field("cluster-announce-hostname") == Some("")
-    }
-
-    /// Returns `None` for a sentinel.
-    pub fn release(&self) -> Option<Release> {
-        let (program, version) = self.program()?;
-        let mut numbers = version.split('.').map(|number| number.parse().ok());
-        let release = Release { program, major: numbers.next()??, minor: numbers.next()?? };
-        (!self.is_sentinel()).then_some(release)
-    }
-
-    pub fn version_text(&self) -> String {
-        self.program().map(|(program, version)| format!("{program} {version}")).unwrap_or_default()
-    }
-
-    fn program(&self) -> Option<(&'static str, &str)> {
-        match self.field("valkey_version") {
-            Some(version) => Some(("Valkey", version)),
-            None => Some(("Redis", self.field("redis_version")?)),
-        }
-    }
 }
 
 /// Returns an address for the simulated node with this position.
 pub(super) fn ip(network: u8, number: usize) -> Ipv4Addr {
-    Ipv4Addr::new(10, network, (number / 250) as u8, (number % 250 + 1) as u8)
+    Ipv4Addr::new(
+        10,
+        network,
+        (number / NODES_PER_SUBNET) as u8,
+        (number % NODES_PER_SUBNET + 1) as u8,
+    )
 }

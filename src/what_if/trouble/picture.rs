@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::node::{LONG_SILENCE, PicturedNode, Presence};
+use super::node::PicturedNode;
 use crate::advice::SMALLEST_CLUSTER;
 use crate::advice::directory::Directory;
-use crate::base::{Dur, Id as _, tr};
+use crate::base::{Dur, Id as _};
 use crate::params::Source;
 use crate::slot::SlotSet;
 use crate::trace::HostId;
@@ -58,8 +58,14 @@ pub(super) struct Picture {
     pub caveats: Vec<String>,
     /// The signs of processes whose addresses are not known, in the same form.
     pub signs_of_others: Vec<String>,
-    /// A line of the evidence about the first lost master, and the node that wrote it.
-    pub citation: Option<(usize, String)>,
+    pub citation: Option<Citation>,
+}
+
+/// A line of the evidence about the first lost master.
+pub(super) struct Citation {
+    /// The node that wrote it.
+    pub witness: usize,
+    pub line: String,
 }
 
 /// What a simulation has to do, besides the faults, to reach the real state.
@@ -73,17 +79,6 @@ pub(super) struct Replay {
     pub consequences: Vec<Action>,
     /// Actions shortly before the evidence is taken.
     pub last_actions: Vec<Action>,
-}
-
-/// Why a replica is not connected to its running master.
-enum BrokenLink {
-    FullSync,
-    /// It has only been down for this time, and may come back by itself.
-    Recent(Dur),
-    Cut,
-    Lasting {
-        is_locked_out: bool,
-    },
 }
 
 impl Picture {
@@ -168,9 +163,10 @@ impl Picture {
 
     /// Returns whether some sentinel sends its clients to a server that runs as a replica.
     pub fn has_misled_clients(&self) -> bool {
-        let is_false =
+        let is_named_replica =
             |node: &PicturedNode| !node.claims.is_empty() && node.field("role") == Some("slave");
-        !self.is_cluster() && self.nodes.iter().any(|node| node.is_running() && is_false(node))
+        !self.is_cluster()
+            && self.nodes.iter().any(|node| node.is_running() && is_named_replica(node))
     }
 
     /// Returns the node that a replica names as its master.
@@ -293,145 +289,6 @@ impl Picture {
         if !nodes.is_empty() {
             self.facts.push(text(&self.names(&nodes)));
         }
-    }
-
-    /// Describes the silent processes. The causes say what has become of the masters.
-    pub fn absences(&self) -> Vec<String> {
-        let mut facts = Vec::new();
-        let mut add = |presences: &[Presence], text: fn(&str) -> String| {
-            let nodes = self.indices_where(|node| {
-                let is_listed = node.entry.address.is_some() && !node.heads_shard();
-                is_listed && presences.contains(&node.presence)
-            });
-            if !nodes.is_empty() {
-                facts.push(text(&self.names(&nodes)));
-            }
-        };
-        add(&[Presence::Stopped], |names| {
-            tr!("nothing listens at {names}", "{names} 上没有进程在监听")
-        });
-        add(&[Presence::Frozen], |names| {
-            tr!("connections to {names} get no reply", "{names} 能连上，但没有回复")
-        });
-        add(&[Presence::Silent, Presence::Unreachable], |names| {
-            tr!("no reply from {names}", "{names} 没有回复")
-        });
-        facts
-    }
-
-    /// Adds the facts about links, which do not depend on the kind of deployment.
-    pub fn add_broken_links(&mut self) {
-        self.add_broken_replication();
-        if let Some(&(from, to)) = self.cuts.first() {
-            let from = self.names(&[from]);
-            let to = self.names(&[to]);
-            let links: BTreeSet<_> = self.cuts.iter().map(|&(a, b)| (a.min(b), a.max(b))).collect();
-            self.facts.push(match links.len() {
-                1 => tr!(
-                    "{from} gets no reply from {to}, which runs",
-                    "{to} 仍在运行，但 {from} 收不到它的回复"
-                ),
-                links => tr!(
-                    "{links} pairs of running processes are out of touch, such as {from} and {to}",
-                    "有 {links} 对运行中的进程互相联系不上，例如 {from} 和 {to}"
-                ),
-            });
-        }
-    }
-
-    /// A replica that its master turns away also reports a full sync, for a moment each time.
-    fn correct_sync(&mut self, replica: usize, master: usize) {
-        let is_linked =
-            |&other: &usize| self.is_in_sync(other) && self.followed(other) == Some(master);
-        if self.nodes[replica].is_syncing() {
-            let linked = (0..self.nodes.len()).filter(is_linked).count() as i64;
-            if self.nodes[master].number("connected_slaves") == Some(linked) {
-                self.nodes[replica].fields.remove("master_sync_in_progress");
-            }
-        }
-    }
-
-    /// Returns `None` if the link works, or if the state of the master explains why it does not.
-    fn broken_link(&self, replica: usize, master: usize) -> Option<BrokenLink> {
-        let node = &self.nodes[replica];
-        let head = &self.nodes[master];
-        let is_down = node.is_link_down() || node.has_lost_touch();
-        let is_explained = !head.is_running()
-            || head.error.is_some()
-            || head.is_loading()
-            || head.field("role") == Some("slave") && !self.is_in_sync(master)
-            || head.faults.has_moved
-            || head.faults.is_emptied;
-        if !is_down || is_explained {
-            return None;
-        }
-        Some(if node.is_syncing() {
-            BrokenLink::FullSync
-        } else if let Some(time) = node.time_apart()
-            && !node.has_lost_touch()
-        {
-            BrokenLink::Recent(time)
-        } else if self.is_cut(replica) || self.is_cut(master) {
-            BrokenLink::Cut
-        } else {
-            let errors = ["errorstat_WRONGPASS", "errorstat_NOAUTH"];
-            let is_locked_out = errors.iter().any(|name| head.field(name).is_some());
-            BrokenLink::Lasting { is_locked_out }
-        })
-    }
-
-    /// Describes the replicas that are not connected to their master, although it runs.
-    fn add_broken_replication(&mut self) {
-        let mut syncing = Vec::new();
-        let mut apart = Vec::new();
-        for replica in self.indices_where(|node| node.is_running() && !node.is_sentinel()) {
-            let Some(master) = self.followed(replica).or(self.nodes[replica].master) else {
-                continue;
-            };
-            self.correct_sync(replica, master);
-            match self.broken_link(replica, master) {
-                None => {}
-                Some(BrokenLink::FullSync) => {
-                    syncing.push(replica);
-                    self.wait_for(LONG_SILENCE);
-                }
-                Some(BrokenLink::Recent(time)) => {
-                    apart.push(replica);
-                    self.wait_for(LONG_SILENCE + Dur::secs(1) - time);
-                }
-                Some(BrokenLink::Cut) => {
-                    self.cuts.insert((replica, master));
-                }
-                Some(BrokenLink::Lasting { is_locked_out }) => {
-                    apart.push(replica);
-                    self.nodes[replica].faults.is_locked_out = is_locked_out;
-                }
-            }
-        }
-        if !syncing.is_empty() {
-            let names = self.names(&syncing);
-            self.facts.push(tr!("a full sync is running on {names}", "{names} 正在全量同步"));
-        }
-        apart.retain(|&replica| !self.lags_in_version(replica));
-        if apart.is_empty() {
-            return;
-        }
-        let names = self.names(&apart);
-        self.facts.push(if apart.iter().any(|&replica| self.nodes[replica].faults.is_locked_out) {
-            tr!(
-                "replication is down on {names}, and the master has refused logins, so `masterauth` \
-                 is probably wrong. The replica's log has the reason",
-                "{names} 的复制已中断，而主节点拒绝过登录，所以多半是 `masterauth` 不对。\
-                 从节点的日志里有具体原因"
-            )
-        } else {
-            tr!(
-                "replication is down on {names}, although the master runs. The replica's log has \
-                 the reason, such as a wrong `masterauth`",
-                "{names} 的复制已中断，而主节点仍在运行。从节点的日志里有具体原因，\
-                 比如 `masterauth` 不对"
-            )
-        });
     }
 }
 

@@ -330,9 +330,9 @@ impl Trouble {
             ask_again_ms: self.picture.ask_again.map(Dur::as_ms),
             cause: &self.facts.all[0],
             differences: self.differences(),
-            evidence: self.picture.citation.as_ref().map(|(witness, line)| CitationJson {
-                from: self.picture.nodes[*witness].entry.name.clone(),
-                line: line.clone(),
+            evidence: self.picture.citation.as_ref().map(|citation| CitationJson {
+                from: self.picture.nodes[citation.witness].entry.name.clone(),
+                line: citation.line.clone(),
             }),
             facts: &self.facts.all,
             gate: self.facts.gate.map(|gate| gate.name()),

@@ -12,7 +12,7 @@ mod views;
 use super::Assumptions;
 use super::causes::is_stuck;
 use super::node::{PicturedNode, Presence};
-use super::picture::Picture;
+use super::picture::{Citation, Picture};
 use crate::base::{Dur, tr};
 use crate::redis::bus::failover::is_too_old;
 use crate::redis_output::{NodeFlags, NodeLine};
@@ -261,7 +261,8 @@ fn add_age(picture: &mut Picture, roster: &ClusterRoster, timeout: Dur) {
         };
         let Some(witness) = roster.writer(view) else { continue };
         let address = format!("{}:{}@{}", line.ip, line.port, line.cport);
-        picture.citation.get_or_insert((witness, format!("{address} {}", line.flags)));
+        let citation = Citation { witness, line: format!("{address} {}", line.flags) };
+        picture.citation.get_or_insert(citation);
     }
 }
 

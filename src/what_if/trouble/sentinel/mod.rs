@@ -13,7 +13,7 @@ use std::sync::Arc;
 use super::Assumptions;
 use super::causes::is_stuck;
 use super::node::{LONG_SILENCE, PicturedNode};
-use super::picture::Picture;
+use super::picture::{Citation, Picture};
 use super::symptom::Symptom;
 use crate::base::Dur;
 use crate::what_if::evidence::{Evidence, Fields};
@@ -168,7 +168,8 @@ fn add_age(picture: &mut Picture, roster: &SentinelRoster<'_>) {
         return;
     };
     if has_flag(record, "s_down") || !picture.nodes[MASTER].is_running() {
-        picture.citation = record.get("flags").map(|flags| (witness, format!("flags {flags}")));
+        picture.citation =
+            record.get("flags").map(|flags| Citation { witness, line: format!("flags {flags}") });
     }
     let down = time(record, "s-down-time");
     // After ten times down-after-milliseconds, replicas may count as too old.
