@@ -61,7 +61,7 @@ struct Process {
     /// The first of the processes that share their data with this one.
     shard: usize,
     /// The first of the processes that have the same role, settings and state.
-    likeness: usize,
+    representative: usize,
 }
 
 /// Losses of one kind have the same effect. This has the members of each shard concerned.
@@ -69,7 +69,7 @@ type LossKind = Vec<Vec<MemberKind>>;
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct MemberKind {
-    likeness: usize,
+    representative: usize,
     is_lost: bool,
 }
 
@@ -86,14 +86,15 @@ impl Examiner {
             write_to_each_master(picture, world);
         }
         for (index, node) in picture.nodes.iter().enumerate() {
-            let twin = examiner.world.as_ref().and_then(|w| first_twin(picture, w, index));
+            let equivalent =
+                examiner.world.as_ref().and_then(|w| first_equivalent(picture, w, index));
             examiner.processes.push(Process {
                 name: node.entry.name.clone(),
                 address: node.entry.address.clone().map(|(host, port)| Address { host, port }),
                 id: node.entry.id.clone(),
                 is_sentinel: node.is_sentinel(),
                 shard: node.master.unwrap_or(index),
-                likeness: twin.unwrap_or(index),
+                representative: equivalent.unwrap_or(index),
             });
         }
         examiner
@@ -111,7 +112,7 @@ impl Examiner {
                     .map(|id| world.names.node_name(id).to_string()),
                 is_sentinel: node.sentinel.is_some(),
                 shard: index,
-                likeness: index,
+                representative: index,
             });
         }
         Examiner { processes, world: Some(world), ..Examiner::default() }
@@ -204,7 +205,7 @@ impl Examiner {
             for (index, process) in self.processes.iter().enumerate() {
                 if process.shard == shard {
                     members.push(MemberKind {
-                        likeness: process.likeness,
+                        representative: process.representative,
                         is_lost: lost.contains(&index),
                     });
                 }
@@ -219,7 +220,7 @@ impl Examiner {
 
 /// Returns the first running server with the role and the settings of this one. `None` if the
 /// process is no such server, or if it may differ in its links, its table or its open slots.
-fn first_twin(picture: &Picture, w: &World, process: usize) -> Option<usize> {
+fn first_equivalent(picture: &Picture, w: &World, process: usize) -> Option<usize> {
     if !picture.replay.preparations.is_empty() || !picture.replay.last_actions.is_empty() {
         return None;
     }

@@ -25,12 +25,14 @@ const SEED: u64 = 1;
 /// The network of the nodes that have come back at another address.
 const NEW_NETWORK: u8 = 9;
 /// Enough time for a write to be replicated, and for a replica to reconnect.
-const MOMENT: Dur = Dur::ms(1500);
+const REPLICATION_TIME: Dur = Dur::ms(1500);
 /// Enough time for a process to start, or for a command to take effect.
-const INSTANT: Dur = Dur::ms(100);
+const REACTION_TIME: Dur = Dur::ms(100);
 
 /// The time in which a state would pass if the rebuilt deployment could not hold it.
-const LASTING: Dur = Dur::secs(3);
+const SETTLING_TIME: Dur = Dur::secs(3);
+/// Steps at different times have a definite order, and are too close for a reconnection.
+const STEP_INTERVAL: Dur = Dur(10);
 
 pub(super) struct HealthyDeployment<'a> {
     picture: &'a Picture,
@@ -69,9 +71,9 @@ impl<'a> HealthyDeployment<'a> {
             let tag = picture.nodes[master].served.tag();
             world.act(&picture.command(replica, "CONFIG SET masterauth wrong"));
             world.act(&picture.command(replica, "CLIENT KILL TYPE master"));
-            world.run_for(INSTANT);
+            world.run_for(REACTION_TIME);
             world.act(&picture.command(master, &format!("SET {{{tag}}}missed 1")));
-            world.run_for(MOMENT);
+            world.run_for(REPLICATION_TIME);
         }
         world
     }
@@ -160,7 +162,7 @@ impl HistoryWriter<'_> {
         self.hold_back_replicas(&masters);
         self.write_unreplicated_keys(&masters);
         self.inject_faults();
-        self.wait(INSTANT);
+        self.wait(REACTION_TIME);
         for action in &picture.replay.consequences {
             self.act(action.clone());
         }
@@ -170,7 +172,7 @@ impl HistoryWriter<'_> {
             self.act(action.clone());
         }
         self.exhaust_memory();
-        self.wait(LASTING);
+        self.wait(SETTLING_TIME);
     }
 
     fn prepare(&mut self) {
@@ -234,7 +236,7 @@ impl HistoryWriter<'_> {
                 self.set(master, "old-2");
             }
         }
-        self.wait(MOMENT);
+        self.wait(REPLICATION_TIME);
     }
 
     /// Returns whether a silent master has replicas, which all show that they have no keys.
@@ -259,7 +261,7 @@ impl HistoryWriter<'_> {
             }
         }
         if !held.is_empty() {
-            self.wait(MOMENT);
+            self.wait(REPLICATION_TIME);
             self.act(Action::Heal { from: Vec::new(), to: Vec::new() });
         }
     }
@@ -300,6 +302,7 @@ impl HistoryWriter<'_> {
         }
         for node in picture.indices_where(PicturedNode::is_running) {
             self.reproduce_symptoms(node);
+            self.reproduce_rejection(node);
         }
         if !later.is_empty() {
             self.wait(picture.replay.age);
@@ -340,7 +343,7 @@ impl HistoryWriter<'_> {
         self.cut(&apart, &others);
     }
 
-    /// Does to a running node what it shows the marks of.
+    /// Injects the faults that explain the symptoms of a running node.
     fn reproduce_symptoms(&mut self, i: usize) {
         let picture = self.picture;
         let node = &picture.nodes[i];
@@ -371,6 +374,12 @@ impl HistoryWriter<'_> {
             self.act(Action::DiskFull { node: name, full: true });
             self.command(i, "BGSAVE");
         }
+    }
+
+    /// Makes the passwords of sentinels and servers disagree, if a node shows that they do.
+    fn reproduce_rejection(&mut self, i: usize) {
+        let picture = self.picture;
+        let node = &picture.nodes[i];
         if let Some(group) = &picture.group
             && node.faults.is_rejecting
         {
@@ -424,8 +433,7 @@ impl HistoryWriter<'_> {
     }
 
     fn act(&mut self, action: Action) {
-        // Steps at different times have a definite order, and are too close for a reconnection.
-        self.now += Dur(10);
+        self.now += STEP_INTERVAL;
         self.steps.push(Step { at: self.now, action });
     }
 
@@ -442,5 +450,5 @@ pub(super) fn write_to_each_master(picture: &Picture, world: &mut World) {
             world.act(&picture.command(master, &format!("SET {{{tag}}}next 1")));
         }
     }
-    world.run_for(MOMENT);
+    world.run_for(REPLICATION_TIME);
 }

@@ -43,16 +43,7 @@ impl KnownTrouble {
         if !circle.is_empty() {
             all.push(KnownTrouble::Loop(circle.clone()));
         }
-        for &server in &running {
-            match Symptom::of(&picture.nodes[server].fields) {
-                Some(Symptom::Paused) => all.push(KnownTrouble::Pause(server)),
-                Some(Symptom::PendingFailover) => all.push(KnownTrouble::PendingFailover(server)),
-                _ if picture.nodes[server].faults.may_be_paused => {
-                    all.push(KnownTrouble::PresumedPause(server));
-                }
-                _ => {}
-            }
-        }
+        all.extend(running.iter().filter_map(|&server| KnownTrouble::held_writes(picture, server)));
         let migrating = picture.indices_where(is_migrating_atomically);
         if !migrating.is_empty() {
             all.push(KnownTrouble::AtomicMigration(migrating));
@@ -70,6 +61,16 @@ impl KnownTrouble {
             }
         }
         all
+    }
+
+    /// Returns why a server holds back writes, if it does.
+    fn held_writes(picture: &Picture, server: usize) -> Option<KnownTrouble> {
+        let node = &picture.nodes[server];
+        match Symptom::of(&node.fields) {
+            Some(Symptom::Paused) => Some(KnownTrouble::Pause(server)),
+            Some(Symptom::PendingFailover) => Some(KnownTrouble::PendingFailover(server)),
+            _ => node.faults.may_be_paused.then_some(KnownTrouble::PresumedPause(server)),
+        }
     }
 
     /// Returns a sentence without a full stop.
@@ -92,10 +93,8 @@ impl KnownTrouble {
                 }
             }
             KnownTrouble::Pause(server) => {
-                let node = &picture.nodes[*server];
-                let ms = node.number("paused_timeout_milliseconds").filter(|&ms| ms > 0);
                 let name = name(server);
-                match ms.map(|ms| roughly(Dur::ms(ms.min(u32::MAX.into()) as u64))) {
+                match remaining_pause(&picture.nodes[*server]).map(roughly) {
                     Some(left) => tr!(
                         "{name} has paused writes for another {left}",
                         "{name} 暂停了写入，还要持续 {left}"
@@ -206,6 +205,11 @@ impl KnownTrouble {
             }
         }
     }
+}
+
+fn remaining_pause(node: &PicturedNode) -> Option<Dur> {
+    let ms = node.number("paused_timeout_milliseconds").filter(|&ms| ms > 0)?;
+    Some(Dur::ms(ms.min(u32::MAX.into()) as u64))
 }
 
 /// Redis counts its migrations. Valkey only shows the memory of their connections.

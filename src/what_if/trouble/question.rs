@@ -11,7 +11,7 @@ use crate::what_if::evidence::{Address, Asked, questions};
 const ASK: &str = r#"ask() { echo "$n> $*"; timeout 5 redis-cli -u "redis://$n" "$@" 2>&1; }"#;
 const ANY_ADDRESS: &str = "HOST:PORT";
 /// With more nodes, a script that discovers them is shorter.
-const MOST_NODES: usize = 12;
+const MAX_NODES: usize = 12;
 /// The same goes for more slots whose keys have to be counted.
 const MAX_SLOTS: u16 = 8;
 /// The length of a line that fits into a report.
@@ -106,7 +106,7 @@ fn entry_point(picture: &Picture) -> Option<String> {
 }
 
 fn script(picture: &Picture) -> Vec<String> {
-    let is_long = picture.nodes.len() > MOST_NODES || picture.slots_in_doubt.len() > MAX_SLOTS;
+    let is_long = picture.nodes.len() > MAX_NODES || picture.slots_in_doubt.len() > MAX_SLOTS;
     if is_long || picture.nodes.iter().any(|node| node.entry.is_tls) {
         return Vec::new();
     }
@@ -135,20 +135,20 @@ fn shell_loop(picture: &Picture, asked: Asked<'_>) -> Vec<String> {
     for slot in picture.slots_in_doubt.iter() {
         asks.push(format!("ask cluster countkeysinslot {slot};"));
     }
-    let head = wrapped("for n in", &addresses, " ").join(" \\\n") + "; do";
+    let head = wrapped("for n in", &addresses).join(" \\\n") + "; do";
     let mut lines = Vec::from_iter(head.lines().map(String::from));
-    lines.extend(wrapped(" ", &asks, " "));
+    lines.extend(wrapped(" ", &asks));
     lines.push("done".into());
     lines
 }
 
-/// Appends words to `start`, and continues on lines that begin with `indent`.
-fn wrapped(start: &str, words: &[String], indent: &str) -> Vec<String> {
+/// Appends words to `start`, and continues on indented lines.
+fn wrapped(start: &str, words: &[String]) -> Vec<String> {
     let mut lines = Vec::new();
     let mut line = start.to_string();
     for word in words {
         if line.len() + word.len() + "; do".len() > WIDTH {
-            lines.push(std::mem::replace(&mut line, indent.into()));
+            lines.push(std::mem::replace(&mut line, " ".into()));
         }
         line = format!("{line} {word}");
     }

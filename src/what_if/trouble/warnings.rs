@@ -13,9 +13,11 @@ use crate::report::counted;
 pub(super) fn all(picture: &Picture) -> Vec<String> {
     let mut warnings = Vec::from_iter(wiping_start(picture));
     for master in picture.masters() {
-        warnings.extend(wiping_failover(picture, master));
+        if let Some(replica) = risky_successor(picture, master) {
+            warnings.push(describe_wiping_failover(picture, replica));
+        }
         warnings.extend(last_copies(picture, master));
-        warnings.extend(doomed_replicas(picture, master));
+        warnings.extend(replicas_that_cannot_save(picture, master));
     }
     warnings.extend(other_groups(picture));
     warnings
@@ -76,8 +78,9 @@ fn describe_wiping_start(picture: &Picture, masters: &[usize], victims: &[usize]
     )
 }
 
+/// Returns the replica that a failover would promote, if it may lack data.
 /// Sentinels choose by priority before they look at the data.
-fn wiping_failover(picture: &Picture, master: usize) -> Option<String> {
+fn risky_successor(picture: &Picture, master: usize) -> Option<usize> {
     if picture.is_cluster() || picture.nodes[master].is_running() {
         return None;
     }
@@ -93,15 +96,17 @@ fn wiping_failover(picture: &Picture, master: usize) -> Option<String> {
         picture.nodes[other].keys() > Some(0) && !picture.has_all_writes_of(first, other)
     };
     let is_empty = node.keys() == Some(0) && node.has_restarted();
-    let is_poor = is_empty || node.keys().is_some() && heirs.iter().any(has_more);
-    let name = picture.names(&[first]);
-    is_poor.then(|| {
-        tr!(
-            "Do not bring about a failover before you have copied all data. It may promote {name}, \
-             which may lack data that another server has.",
-            "备份全部数据之前，不要促成故障转移。它可能提升 {name}，而这个节点可能缺少其他服务器上的数据。"
-        )
-    })
+    let may_lack_data = is_empty || node.keys().is_some() && heirs.iter().any(has_more);
+    may_lack_data.then_some(first)
+}
+
+fn describe_wiping_failover(picture: &Picture, replica: usize) -> String {
+    let name = picture.names(&[replica]);
+    tr!(
+        "Do not bring about a failover before you have copied all data. It may promote {name}, \
+         which may lack data that another server has.",
+        "备份全部数据之前，不要促成故障转移。它可能提升 {name}，而这个节点可能缺少其他服务器上的数据。"
+    )
 }
 
 fn last_copies(picture: &Picture, master: usize) -> Option<String> {
@@ -119,7 +124,7 @@ fn last_copies(picture: &Picture, master: usize) -> Option<String> {
     ))
 }
 
-fn doomed_replicas(picture: &Picture, master: usize) -> Option<String> {
+fn replicas_that_cannot_save(picture: &Picture, master: usize) -> Option<String> {
     let mut replicas = picture.replicas(master);
     replicas.retain(|&replica| picture.nodes[replica].has_disk_error());
     if replicas.is_empty() || !picture.nodes[master].is_running() {

@@ -43,7 +43,9 @@ pub(super) fn all(picture: &Picture, known: &[KnownTrouble]) -> Vec<String> {
 
 /// Returns the name of a master under sentinels which none of them names.
 fn unnamed_master(picture: &Picture) -> Option<String> {
-    picture.group.as_ref()?;
+    if picture.is_cluster() {
+        return None;
+    }
     let servers = picture
         .indices_where(|node| node.is_running() && node.is_master() && node.claims.is_empty());
     let is_head_lost = !picture.nodes[0].is_running();
@@ -76,7 +78,7 @@ fn cure_of_lost_master(picture: &Picture, master: usize) -> Option<String> {
     let blocker = TakeoverBlocker::of(picture, master);
     let has_voters = !matches!(blocker, TakeoverBlocker::NoMajority(..));
     if stage == Some(Stage::LongSuspected) && has_voters {
-        return Some(cure_of_stage(Stage::LongSuspected, is_cluster));
+        return Some(cure_of_stage(picture, Stage::LongSuspected));
     }
     Some(match blocker {
         TakeoverBlocker::NoReplica => tr!(
@@ -116,11 +118,12 @@ fn cure_of_lost_master(picture: &Picture, master: usize) -> Option<String> {
              要么手动提升一个从节点，再让每个哨兵改为监控它。"
         ),
         TakeoverBlocker::ConfigMissing => return None,
-        TakeoverBlocker::Unknown => cure_of_stage(stage?, is_cluster),
+        TakeoverBlocker::Unknown => cure_of_stage(picture, stage?),
     })
 }
 
-fn cure_of_stage(stage: Stage, is_cluster: bool) -> String {
+fn cure_of_stage(picture: &Picture, stage: Stage) -> String {
+    let is_cluster = picture.is_cluster();
     match stage {
         Stage::JustSuspected => tr!(
             "If the others miss it too, a failover begins within seconds.",

@@ -18,8 +18,24 @@ use crate::world::plan::Action;
 /// The most slots of one node that are reassigned or opened one by one.
 const MAX_SLOTS: usize = 16;
 const TAKEOVER: &str = "CLUSTER FAILOVER TAKEOVER";
+const TAKEOVER_TIME: Dur = Dur::secs(3);
 
 pub(super) fn add(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
+    add_promotions(picture, shards);
+    add_slot_views(picture, roster, shards);
+    add_keys(picture, shards);
+    let sources = replaced_sources(picture, roster);
+    for &Replacement { old, new } in &sources {
+        picture.replay.preparations.push((picture.command(old, TAKEOVER), TAKEOVER_TIME));
+        picture.replay.consequences.push(picture.command(new, TAKEOVER));
+    }
+    add_open_slots(picture, roster, shards, &sources);
+    add_strangers(picture, roster);
+    add_unknown_masters(picture, roster);
+    add_idle_masters(picture);
+}
+
+fn add_promotions(picture: &mut Picture, shards: &ShardLayout) {
     for &promoted in &shards.claims.promoted {
         picture.replay.consequences.push(picture.command(promoted, TAKEOVER));
         let new = picture.names(&[promoted]);
@@ -29,25 +45,14 @@ pub(super) fn add(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &Sh
             "{old} 声称拥有的槽，{new} 也以更高的纪元持有"
         ));
     }
-    add_slot_views(picture, roster, shards);
-    add_keys(picture, shards);
-    let sources = replaced_sources(picture, roster);
-    for &Replacement { old, new } in &sources {
-        picture.replay.preparations.push((picture.command(old, TAKEOVER), Dur::secs(3)));
-        picture.replay.consequences.push(picture.command(new, TAKEOVER));
-    }
-    add_open_slots(picture, roster, shards, &sources);
-    add_strangers(picture, roster);
-    add_unknown_masters(picture, roster);
-    add_idle_masters(picture);
 }
 
 fn add_idle_masters(picture: &mut Picture) {
     let idle = picture
         .indices_where(|node| node.is_witness && !node.heads_shard() && node.master.is_none());
-    let is_bare: Vec<bool> =
-        picture.masters().iter().map(|&m| picture.replicas(m).is_empty()).collect();
-    if is_bare.contains(&true) && is_bare.contains(&false) {
+    let masters = picture.masters();
+    let lacks_replicas = |&master: &usize| picture.replicas(master).is_empty();
+    if masters.iter().any(lacks_replicas) && !masters.iter().all(lacks_replicas) {
         add_problem(picture, ProblemKind::Idle, &idle, SlotSet::default());
     }
 }
