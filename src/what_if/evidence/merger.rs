@@ -116,9 +116,9 @@ impl WitnessMerger {
         }
         witness.fields.extend(fields);
         if run_id.is_some()
-            && let Some(twin) = self.find_twin(at, |entry| own(entry) == run_id)
+            && let Some(duplicate) = self.find_duplicate(at, |entry| own(entry) == run_id)
         {
-            self.merge(at, twin);
+            self.merge(at, duplicate);
         }
     }
 
@@ -140,12 +140,12 @@ impl WitnessMerger {
         let own = ReplySource { address: if is_placed { None } else { own_address }, route: None };
         let is_remote = own.address.as_ref().is_some_and(|address| !address.is_loopback());
         self.entries[at].sources.push(own.clone());
-        let twin = self.find_twin(at, |entry| match entry.id() {
+        let duplicate = self.find_duplicate(at, |entry| match entry.id() {
             Some(other) => Some(other) == id,
             None => is_remote && entry.matches_source(&own),
         });
-        if let Some(twin) = twin {
-            self.merge(at, twin);
+        if let Some(duplicate) = duplicate {
+            self.merge(at, duplicate);
         }
     }
 
@@ -186,7 +186,7 @@ impl WitnessMerger {
         while at < self.entries.len() {
             match self.identify(at) {
                 // The merged entry, or the next one, is at this position afterwards.
-                Some(twin) => self.merge(at, twin),
+                Some(duplicate) => self.merge(at, duplicate),
                 None => at += 1,
             }
         }
@@ -201,14 +201,14 @@ impl WitnessMerger {
         let own_peers = peers(&entry.witness);
         let is_known_by_peers = entry.addresses().next().is_none() && own_peers.len() > 1;
         let listed = self.listed_address(&entry.witness).filter(|address| !entry.is_at(address));
-        let twin = self.find_twin(at, |other| {
+        let duplicate = self.find_duplicate(at, |other| {
             listed.as_ref().is_some_and(|address| other.is_at(address))
                 || is_known_by_peers && peers(&other.witness) == own_peers
         });
         if listed.is_some() {
             self.entries[at].sources.push(ReplySource { address: listed, route: None });
         }
-        twin
+        duplicate
     }
 
     fn listed_address(&self, witness: &Witness) -> Option<Address> {
@@ -257,7 +257,7 @@ impl WitnessMerger {
         &mut entry.witness
     }
 
-    fn find_twin(&self, at: usize, is_same: impl Fn(&MergedWitness) -> bool) -> Option<usize> {
+    fn find_duplicate(&self, at: usize, is_same: impl Fn(&MergedWitness) -> bool) -> Option<usize> {
         (0..self.entries.len()).find(|&other| other != at && is_same(&self.entries[other]))
     }
 

@@ -80,7 +80,7 @@ pub(super) fn settings(lines: &[(usize, &str)]) -> Result<Fields, RecordError> {
     // No name of a setting has a space.
     let (_, first) = lines[0];
     let is_spaced = first.trim().contains(' ');
-    let parser = RecordParser { records: vec![NumberedRecord::default()], is_spaced };
+    let parser = RecordParser { records: vec![NumberedRecord::default()], is_spaced, open: None };
     let (_, fields) = parse(&lines, parser)?.swap_remove(0);
     Ok(fields)
 }
@@ -108,77 +108,12 @@ fn parse(
         parser.json(&text, lines)?;
         return Ok(parser.records);
     }
-    let mut open: Option<OpenKey> = None;
     for &(number, line) in lines {
-        for token in tokenize(line, open.is_none(), &mut parser.is_spaced) {
-            match (token, open.take()) {
-                (CliToken::EmptyLine, None) => {}
-                (CliToken::EmptyLine, Some(key)) if key.shown => open = Some(key),
-                (CliToken::EmptyLine, Some(OpenKey { at, key, .. })) => {
-                    parser.field(at, key, String::new())?
-                }
-                (CliToken::Field(key, value), None) => parser.field(number, key, value)?,
-                // The number of a record may stand on a line of its own.
-                (CliToken::Word { text, .. }, None) if text.is_empty() => {}
-                (CliToken::Word { text, shown }, None) => {
-                    open = Some(OpenKey { at: number, key: text, shown })
-                }
-                // If blank lines were stripped from the paste, an empty `runid` is directly
-                // followed by the key `flags`.
-                (CliToken::Word { text, shown }, Some(OpenKey { at, key, .. }))
-                    if key == "runid" && text == "flags" =>
-                {
-                    parser.field(at, key, String::new())?;
-                    open = Some(OpenKey { at: number, key: text, shown });
-                }
-                (CliToken::Word { text, .. }, Some(OpenKey { at, key, .. })) => {
-                    parser.field(at, key, text)?
-                }
-                (CliToken::Field(..), Some(OpenKey { at, key, .. })) => {
-                    return Err(RecordError::cut_off(at, &key));
-                }
-            }
+        for token in parser.tokenize(line) {
+            parser.token(number, token)?;
         }
     }
-    match open {
-        // At the end of the text, the empty line after `runid` may be missing.
-        Some(OpenKey { at, key, shown: false }) if key == "runid" => {
-            parser.field(at, key, String::new())?
-        }
-        Some(OpenKey { at, key, .. }) => return Err(RecordError::cut_off(at, &key)),
-        None => {}
-    }
-    Ok(parser.records)
-}
-
-/// Parses the keys and values in a line. `at_key` is true if a key comes next. Sets `is_spaced` if
-/// the line shows that keys and values are separated by spaces.
-fn tokenize(line: &str, at_key: bool, is_spaced: &mut bool) -> Vec<CliToken> {
-    let line = line.trim();
-    let rest = without_numbers(line);
-    if line.is_empty() {
-        return vec![CliToken::EmptyLine];
-    }
-    if rest.starts_with("(empty") || rest == "(nil)" {
-        return Vec::new();
-    }
-    let word = |text: String| CliToken::Word { text, shown: true };
-    if rest.starts_with('"') && rest.ends_with('"') && rest.contains(CSV) {
-        let cells = rest[1..rest.len() - 1].split(CSV).map(|cell| unquoted(&format!("\"{cell}\"")));
-        return cells.map(word).collect();
-    }
-    if let Some((key, value)) = rest.split_once(" => ") {
-        return vec![CliToken::Field(unquoted(key), unquoted(value))];
-    }
-    if rest.starts_with('"') || rest != line {
-        return vec![word(unquoted(rest))];
-    }
-    let (key, value) = line.split_once(' ').unwrap_or((line, ""));
-    *is_spaced |= at_key && key == FIRST && !value.is_empty();
-    if *is_spaced {
-        return vec![CliToken::Field(key.into(), value.into())];
-    }
-    vec![CliToken::Word { text: line.into(), shown: false }]
+    parser.finish()
 }
 
 /// Removes redis-cli's item numbers from the start of a line, such as `1) 2)` in `1) 2) "ip"`, or
@@ -212,9 +147,83 @@ struct RecordParser {
     /// Whether lines are known to have the form `key value`, in which case a key on its own has an
     /// empty value.
     is_spaced: bool,
+    open: Option<OpenKey>,
 }
 
 impl RecordParser {
+    /// Splits a line into keys and values, and notes if spaces separate them.
+    fn tokenize(&mut self, line: &str) -> Vec<CliToken> {
+        let line = line.trim();
+        let rest = without_numbers(line);
+        if line.is_empty() {
+            return vec![CliToken::EmptyLine];
+        }
+        if rest.starts_with("(empty") || rest == "(nil)" {
+            return Vec::new();
+        }
+        let word = |text: String| CliToken::Word { text, shown: true };
+        if rest.starts_with('"') && rest.ends_with('"') && rest.contains(CSV) {
+            let cells =
+                rest[1..rest.len() - 1].split(CSV).map(|cell| unquoted(&format!("\"{cell}\"")));
+            return cells.map(word).collect();
+        }
+        if let Some((key, value)) = rest.split_once(" => ") {
+            return vec![CliToken::Field(unquoted(key), unquoted(value))];
+        }
+        if rest.starts_with('"') || rest != line {
+            return vec![word(unquoted(rest))];
+        }
+        let (key, value) = line.split_once(' ').unwrap_or((line, ""));
+        self.is_spaced |= self.open.is_none() && key == FIRST && !value.is_empty();
+        if self.is_spaced {
+            return vec![CliToken::Field(key.into(), value.into())];
+        }
+        vec![CliToken::Word { text: line.into(), shown: false }]
+    }
+
+    fn token(&mut self, number: usize, token: CliToken) -> Result<(), RecordError> {
+        match (token, self.open.take()) {
+            (CliToken::EmptyLine, None) => {}
+            (CliToken::EmptyLine, Some(key)) if key.shown => self.open = Some(key),
+            (CliToken::EmptyLine, Some(OpenKey { at, key, .. })) => {
+                self.field(at, key, String::new())?
+            }
+            (CliToken::Field(key, value), None) => self.field(number, key, value)?,
+            // The number of a record may stand on a line of its own.
+            (CliToken::Word { text, .. }, None) if text.is_empty() => {}
+            (CliToken::Word { text, shown }, None) => {
+                self.open = Some(OpenKey { at: number, key: text, shown })
+            }
+            // If blank lines were stripped from the paste, an empty `runid` is directly
+            // followed by the key `flags`.
+            (CliToken::Word { text, shown }, Some(OpenKey { at, key, .. }))
+                if key == "runid" && text == "flags" =>
+            {
+                self.field(at, key, String::new())?;
+                self.open = Some(OpenKey { at: number, key: text, shown });
+            }
+            (CliToken::Word { text, .. }, Some(OpenKey { at, key, .. })) => {
+                self.field(at, key, text)?
+            }
+            (CliToken::Field(..), Some(OpenKey { at, key, .. })) => {
+                return Err(RecordError::cut_off(at, &key));
+            }
+        }
+        Ok(())
+    }
+
+    fn finish(mut self) -> Result<Vec<NumberedRecord>, RecordError> {
+        match self.open.take() {
+            // At the end of the text, the empty line after `runid` may be missing.
+            Some(OpenKey { at, key, shown: false }) if key == "runid" => {
+                self.field(at, key, String::new())?
+            }
+            Some(OpenKey { at, key, .. }) => return Err(RecordError::cut_off(at, &key)),
+            None => {}
+        }
+        Ok(self.records)
+    }
+
     fn field(&mut self, line: usize, key: String, value: String) -> Result<(), RecordError> {
         // Quotes and escapes hide lookalikes, and the spaces that they became, from `clean`.
         let key = plain(&key).trim().to_string();

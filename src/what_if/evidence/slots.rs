@@ -39,24 +39,30 @@ impl SlotClaims {
         for table in tables {
             let author = table.myself().map(|line| line.name);
             for line in &table.nodes {
-                claims.add(line, author == Some(line.name), authors.contains(&line.name));
+                for open in &line.open {
+                    claims.open.insert(open.slot());
+                }
+                if author == Some(line.name) {
+                    claims.add_own_line(line);
+                } else if !authors.contains(&line.name) {
+                    claims.add_silent_node(line);
+                }
             }
         }
         claims
     }
 
-    fn add(&mut self, line: &NodeLine, is_own: bool, has_replied: bool) {
-        self.has_silent_node |= !has_replied;
-        for open in &line.open {
-            self.open.insert(open.slot());
-        }
+    fn add_own_line(&mut self, line: &NodeLine) {
         for &(first, last) in &line.slots {
-            if is_own || !has_replied {
-                self.claimed.insert_range(first..=last);
-            }
-            if !has_replied {
-                self.silent.entry(line.name).or_default().insert_range(first..=last);
-            }
+            self.claimed.insert_range(first..=last);
+        }
+    }
+
+    fn add_silent_node(&mut self, line: &NodeLine) {
+        self.has_silent_node = true;
+        for &(first, last) in &line.slots {
+            self.claimed.insert_range(first..=last);
+            self.silent.entry(line.name).or_default().insert_range(first..=last);
         }
     }
 

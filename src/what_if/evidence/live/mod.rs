@@ -7,15 +7,17 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::Mutex;
 
-use super::{Address, Asked, Evidence, Fields, HUNG, Silence, SlotClaims, Witness, questions};
+use super::{Address, Asked, Evidence, Fields, Silence, SlotClaims, Witness, questions};
 use crate::base::{Bilingual, Error, Lang, error, listed, text};
 use crate::files::{printable, shell_quote};
 use crate::platform::variable;
 use crate::redis_output::{MAX_TEXT_BYTES, NodeFlags, NodesText, subfields};
+pub(crate) use shell::script;
 pub(crate) use target::LiveTarget;
 use target::is_valid_address;
 use visit::{Login, query_process};
 
+mod shell;
 mod target;
 mod visit;
 
@@ -29,50 +31,6 @@ const MAX_PARALLEL: usize = 100;
 const MAX_COUNTS: usize = 100_000;
 /// The room that one count takes in a transcript, with a long address.
 const BYTES_PER_COUNT: usize = 90;
-
-/// Returns a shell script that writes the same transcript as [`collect`].
-pub(crate) fn script(targets: &[LiveTarget], group: Option<&str>) -> String {
-    let addresses = Vec::from_iter(targets.iter().map(|target| target.address.to_string()));
-    let address = addresses.first().map_or("127.0.0.1:6379", String::as_str);
-    let others = addresses.get(1..).unwrap_or_default().join(" ");
-    let user = targets.iter().find_map(|target| target.user.as_deref());
-    let options = if targets.iter().any(|target| target.uses_tls) { "--tls" } else { "" };
-    let settings = [
-        ("first", address),
-        ("others", &others),
-        ("group", group.unwrap_or_default()),
-        ("server_user", user.unwrap_or_default()),
-        ("options", options),
-        ("patience", &TIMEOUT_S.to_string()),
-        ("most", &MAX_PROCESSES.to_string()),
-        ("most_counts", &MAX_COUNTS.to_string()),
-        ("hung", HUNG),
-    ]
-    .map(|(name, value)| format!("{name}={}", shell_quote(value)));
-    include_str!("collect.sh")
-        .replace(": questions for a node", &shell_questions(Asked::ClusterNode))
-        .replace(": questions for a sentinel", &shell_questions(Asked::Sentinel(GROUP_VARIABLE)))
-        .replace(": questions for a server", &shell_questions(Asked::Server))
-        .replace(
-            "first='' others='' group='' server_user='' options='' patience='' most='' most_counts='' hung=''",
-            &settings.join("\n"),
-        )
-}
-
-/// The script's variable with the sentinels' name for the master. The shell must expand it.
-const GROUP_VARIABLE: &str = "\"$group\"";
-
-/// Returns the script's commands that ask a process its questions.
-fn shell_questions(asked: Asked<'_>) -> String {
-    let quoted =
-        |word| if word == GROUP_VARIABLE { GROUP_VARIABLE.into() } else { shell_quote(word) };
-    let mut commands = Vec::new();
-    for question in questions(asked) {
-        let words: Vec<_> = question.into_iter().map(quoted).collect();
-        commands.push(format!("ask {}", words.join(" ")));
-    }
-    commands.join(" &&\n        ")
-}
 
 /// Asks the processes at these addresses, and all others of their deployment. `group` selects one
 /// of the masters that a sentinel monitors. `warn` is told about what makes the result
@@ -94,10 +52,7 @@ pub(crate) fn collect(
     let leader = first_node_or_sentinel(&probes)?;
     let address = &leader.address.clone();
     let name = if leader.is_sentinel() {
-        // A sentinel that monitors nothing is part of the trouble, if another one does.
-        let mut sentinels = probes.iter().filter(|probe| probe.is_sentinel());
-        let watcher = sentinels.find(|probe| probe.witness.fields.contains_key("master0"));
-        let watcher = watcher.unwrap_or(leader);
+        let watcher = monitoring_sentinel(&probes).unwrap_or(leader);
         Some(group_name(&watcher.address, &watcher.witness.fields, group)?)
     } else {
         None
@@ -149,6 +104,11 @@ fn first_node_or_sentinel(probes: &[Visit]) -> Result<&Visit, Error> {
         "if sentinels monitor it, add the address of one of them, usually with port 26379",
         "如果有哨兵监控它，请再加上其中一个哨兵的地址，端口通常是 26379"
     )))
+}
+
+/// Returns a sentinel that monitors a master. One that monitors nothing is part of the trouble.
+fn monitoring_sentinel(probes: &[Visit]) -> Option<&Visit> {
+    probes.iter().find(|probe| probe.is_sentinel() && probe.witness.fields.contains_key("master0"))
 }
 
 /// Puts all questions to the probed processes that reply, and to all that they name.
@@ -221,7 +181,8 @@ fn group_name(sentinel: &Address, info: &Fields, wanted: Option<&str>) -> Result
     let mut states = Vec::new();
     for value in info.iter().filter(|(key, _)| key.starts_with("master")).map(|(_, value)| value) {
         let fields = subfields(value);
-        let field = |name: &str| fields.iter().find(|(key, _)| *key == name).map(|field| field.1);
+        let field =
+            |name: &str| fields.iter().find(|(key, _)| *key == name).map(|&(_, value)| value);
         if let Some(name) = field("name") {
             names.push(name);
             states.push(format!("{name} ({})", field("status").unwrap_or("?")));
