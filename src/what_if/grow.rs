@@ -1,6 +1,7 @@
 //! Grows a cluster to three masters with slots. With only one or two, no master can fail over,
 //! because the survivors are not a majority.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::layout::{Layout, Member};
@@ -105,14 +106,14 @@ fn apply_move(layout: &mut Layout, tasks: &mut Vec<ClusterChange>, change: Move)
 /// master has more than one.
 fn spare_replica(layout: &Layout) -> Option<usize> {
     let alive = |m: usize| layout.replicas(m).filter(|&r| !layout.members[r].failing);
-    let richest = layout
+    let donor = layout
         .voters()
         .filter(|&m| alive(m).count() > 1)
-        .max_by_key(|&m| (alive(m).count(), usize::MAX - m))?;
+        .max_by_key(|&m| (alive(m).count(), Reverse(m)))?;
     // Prefer the replica whose host has the fewest nodes.
-    let company =
+    let nodes_on_host =
         |r: usize| layout.members.iter().filter(|m| m.host == layout.members[r].host).count();
-    alive(richest).min_by_key(|&r| (company(r), r))
+    alive(donor).min_by_key(|&r| (nodes_on_host(r), r))
 }
 
 /// Returns the host with the fewest nodes, excluding the one that `master` runs on.

@@ -26,6 +26,7 @@ mod places;
 pub(crate) mod procedure;
 pub(crate) mod read;
 pub mod rearrange;
+mod search;
 pub mod sentinels;
 pub(crate) mod shards;
 pub(crate) mod survey;

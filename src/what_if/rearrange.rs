@@ -8,8 +8,8 @@
 
 use std::collections::BTreeSet;
 
-use super::moves::{CandidateVisitor, SearchCost, SearchProblem, greedy};
 use super::procedure::sentinel::procedure;
+use super::search::{CandidateVisitor, SearchCost, SearchProblem, greedy};
 use super::sentinels::{ASKED, Part, Process, Watch};
 use super::{Class, layout::Place};
 use crate::base::tr;
