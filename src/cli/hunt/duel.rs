@@ -192,12 +192,13 @@ impl DuelSummary<'_> {
         Ok(Some(path))
     }
 
+    /// Writes a report for each difference, until the rerun for one of them is halted.
     fn write_reports(&self) -> Result<Vec<PathBuf>, Error> {
         let Some(dir) = &self.args.report else { return Ok(Vec::new()) };
         self.duel
             .differences
             .iter()
-            .map(|found| self.description.write_report(found, dir))
+            .map_while(|found| unless_interrupted(|| self.description.write_report(found, dir)))
             .collect()
     }
 

@@ -31,6 +31,7 @@ use crate::hunt::{
     Known,
     duel::{Both, Side},
     results::Written,
+    run_checked,
 };
 use crate::lab::parallel::set_threads;
 use crate::redis::rules::Version;
@@ -444,8 +445,9 @@ fn conclude(
     let mut reduced = None;
     if let Some((seed, broken)) = unreported.clone()
         && args.report.is_none()
+        && let Some(original) = unless_interrupted(|| search.scenario_of(seed))
     {
-        reduced = Some(reduce(search.scenario_of(seed), broken, stop));
+        reduced = Some(reduce(original, broken, stop));
     }
     // The finding is printed even if it cannot be saved, and saved even if it cannot be printed.
     let saved = args.save.as_deref().zip(reduced.as_ref()).map(|(path, run)| save(path, run));
@@ -471,7 +473,9 @@ fn conclude(
 fn reduce(original: Scenario, broken: Vec<&'static Invariant>, stop: &AtomicBool) -> Reduced {
     let shrunk = unless_interrupted(|| shrink_with_progress(&original, &broken, stop));
     let (reduced_scenario, runs) = shrunk.unwrap_or_else(|| (original.clone(), 0));
-    Reduced { original, reduced_scenario, broken, runs }
+    let findings =
+        unless_interrupted(|| run_checked(&reduced_scenario).invariants).unwrap_or_default();
+    Reduced { original, reduced_scenario, broken, runs, findings }
 }
 
 fn save(path: &Path, reduced: &Reduced) -> Result<(), Error> {

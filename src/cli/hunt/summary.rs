@@ -3,14 +3,15 @@
 use std::{cmp::Reverse, collections::BTreeSet, path::Path};
 
 use super::HuntArgs;
+use crate::base::halt::unless_interrupted;
 use crate::base::{Lang, listed, tr};
 use crate::check::invariant::Kind;
 use crate::check::{Invariant, InvariantResult};
 use crate::files::shell_quote;
+use crate::hunt::WINDOW;
 use crate::hunt::results::{RootCause, SearchResults, Way};
 use crate::hunt::search::{Hit, Search};
 use crate::hunt::upstream::Precedent;
-use crate::hunt::{self, WINDOW};
 use crate::lab::steps::step_in_words;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::scenario::Scenario;
@@ -64,6 +65,8 @@ pub(super) struct Reduced {
     pub broken: Vec<&'static Invariant>,
     /// The number of runs that the reduction took.
     pub runs: u64,
+    /// The results of the reduced run, unless it was halted.
+    pub findings: Vec<InvariantResult>,
 }
 
 impl SearchSummary<'_> {
@@ -114,11 +117,13 @@ impl SearchSummary<'_> {
         rows
     }
 
+    /// Returns the known defect that a way is like, unless its rerun refutes that or is halted.
     fn precedent(&self, way: &Way) -> Option<Precedent> {
         let (seed, violation) = &way.first;
         let precedent = Precedent::of(violation, &self.base.plan.nodes.first()?.rules)?;
-        let scenario = self.search.hunt.scenario(*seed);
-        (!precedent.is_refuted_by(&scenario, violation)).then_some(precedent)
+        let rerun = || precedent.is_refuted_by(&self.search.hunt.scenario(*seed), violation);
+        let is_refuted = unless_interrupted(rerun)?;
+        (!is_refuted).then_some(precedent)
     }
 
     fn is_expected(&self, invariant: &str) -> bool {
@@ -423,6 +428,14 @@ impl SearchSummary<'_> {
                 "Save it with --save found.toml, or write bug reports with --report DIR.",
                 "用 --save found.toml 保存它，或用 --report DIR 写出缺陷报告。"
             ));
+        } else if let Some((seed, broken)) = &self.unreported
+            && self.args.report.is_none()
+        {
+            report.text(tr!(
+                "Seed {seed} violates {}. To reduce or save it, use --seeds {seed}..{seed}.",
+                "种子 {seed} 违反了 {}。要精简或保存它，请使用 --seeds {seed}..{seed}。",
+                names(broken)
+            ));
         } else if !self.has_found() {
             report.aside(tr!(
                 "Search further with --seeds or --for 10m. What was checked: -v",
@@ -459,7 +472,7 @@ impl Reduced {
             )
         });
         steps_table(report, plan);
-        let mut findings = hunt::run_checked(&self.reduced_scenario).invariants;
+        let mut findings = Vec::from_iter(&self.findings);
         if !report.is_verbose() {
             findings.retain(|f| self.broken.iter().any(|i| i.name == f.invariant.name));
             findings.retain(|f| !examples.iter().any(|row| is_example(&row.cause.way, f)));

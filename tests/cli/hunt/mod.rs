@@ -312,6 +312,22 @@ fn a_seed_always_draws_the_same_faults() {
     }
 }
 
+/// The summary reruns the seeds with violations, which takes longer than Ctrl-C allows.
+#[test]
+fn an_interrupted_search_reports_what_it_has_found() {
+    let mut command = program(["hunt", "hunt/cluster", "--seeds", "1..1000000"]);
+    let mut child =
+        command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
+    // Some seeds finish meanwhile. The outcome does not depend on how many.
+    std::thread::sleep(std::time::Duration::from_secs(8));
+    interrupt(&mut child);
+    let output = child.wait_with_output().expect("it ends");
+    let warning = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(130), "{warning}");
+    assert!(warning.contains(" of 1,000,000 seeds"), "{warning}");
+    assert!(!output.stdout.is_empty());
+}
+
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn an_interrupted_search_says_how_far_it_got() {
