@@ -1,12 +1,10 @@
 //! The verdict on a world: can clients write to exactly one master for each slot, do the replicas
 //! follow it, and do all agree?
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use super::directory::Directory;
 use super::{cluster, replication};
-use crate::base::{Dur, Id as _, tr};
+use crate::base::tr;
 use crate::explain::gate::Gate;
 use crate::report::counted;
 use crate::service::{Reason, Service};
@@ -45,7 +43,10 @@ impl Standing {
 /// The kinds of problems, most severe first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ProblemKind {
+    // A split.
     TwoMasters,
+
+    // Outages.
     /// The nodes are masters that do not serve, and that nobody has replaced.
     LostMaster,
     /// No master claims the slots.
@@ -60,6 +61,8 @@ pub(crate) enum ProblemKind {
     BrokenMigration,
     /// The nodes are masters that some clients cannot reach or find.
     OutOfReach,
+
+    // Problems with which clients can still write.
     Stopped,
     Frozen,
     CutOff,
@@ -80,7 +83,6 @@ pub(crate) enum ProblemKind {
     /// The nodes, or the sentinels, have an outdated view.
     Outdated,
     OpenSlots,
-
     /// The nodes are sentinels in TILT mode.
     Tilt,
     /// The sentinels cannot use these running processes, which reply with this error if any.
@@ -244,12 +246,30 @@ impl ProblemKind {
     }
 
     fn standing(self) -> Standing {
-        if self == ProblemKind::TwoMasters {
-            Standing::Split
-        } else if self <= ProblemKind::OutOfReach {
-            Standing::Outage
-        } else {
-            Standing::Degraded
+        match self {
+            ProblemKind::TwoMasters => Standing::Split,
+            ProblemKind::LostMaster
+            | ProblemKind::Unassigned
+            | ProblemKind::NoMaster
+            | ProblemKind::Refusing(_)
+            | ProblemKind::Paused
+            | ProblemKind::BrokenMigration
+            | ProblemKind::OutOfReach => Standing::Outage,
+            ProblemKind::Stopped
+            | ProblemKind::Frozen
+            | ProblemKind::CutOff
+            | ProblemKind::DiskFull
+            | ProblemKind::Moved
+            | ProblemKind::Ghosts
+            | ProblemKind::Stray
+            | ProblemKind::Denying(_)
+            | ProblemKind::OutOfSync
+            | ProblemKind::Idle
+            | ProblemKind::Strangers
+            | ProblemKind::Outdated
+            | ProblemKind::OpenSlots
+            | ProblemKind::Tilt
+            | ProblemKind::Unwatched(_) => Standing::Degraded,
         }
     }
 
@@ -265,188 +285,6 @@ impl ProblemKind {
     }
 }
 
-impl Problem {
-    /// Describes the problem in a sentence without a full stop.
-    pub fn describe(&self, directory: &Directory) -> String {
-        let is_one = self.nodes.len() == 1;
-        let nodes = directory.names(&self.nodes);
-        let slots = first_ranges(&self.slots);
-        match self.kind {
-            ProblemKind::TwoMasters => {
-                tr!("{nodes} are masters at the same time", "{nodes} 同时是主节点")
-            }
-            ProblemKind::LostMaster if is_one => tr!(
-                "the master {nodes} does not serve, and has not been replaced",
-                "主节点 {nodes} 不提供服务，也没有被接替"
-            ),
-            ProblemKind::LostMaster => tr!(
-                "the masters {nodes} do not serve, and have not been replaced",
-                "主节点 {nodes} 不提供服务，也没有被接替"
-            ),
-            ProblemKind::Unassigned => unassigned(&self.slots),
-            ProblemKind::NoMaster if is_one => {
-                tr!("there is no master: {nodes} is a replica", "没有主节点：{nodes} 都是从节点")
-            }
-            ProblemKind::NoMaster => {
-                tr!("there is no master: {nodes} are replicas", "没有主节点：{nodes} 都是从节点")
-            }
-            ProblemKind::Refusing(error) => {
-                let code = first_word(error);
-                if is_one {
-                    tr!("{nodes} rejects writes with {code}", "{nodes} 以 {code} 拒绝写入")
-                } else {
-                    tr!("{nodes} reject writes with {code}", "{nodes} 以 {code} 拒绝写入")
-                }
-            }
-            ProblemKind::Paused if is_one => tr!("{nodes} has paused writes", "{nodes} 暂停了写入"),
-            ProblemKind::Paused => tr!("{nodes} have paused writes", "{nodes} 暂停了写入"),
-            ProblemKind::BrokenMigration if is_one => tr!(
-                "{nodes} sends new keys of an open slot to a node that does not take them",
-                "{nodes} 把迁移中的槽的新键转给了不接收它们的节点"
-            ),
-            ProblemKind::BrokenMigration => tr!(
-                "{nodes} send new keys of open slots to nodes that do not take them",
-                "{nodes} 把迁移中的槽的新键转给了不接收它们的节点"
-            ),
-            ProblemKind::OutOfReach if is_one => {
-                tr!("clients cannot reach the master {nodes}", "客户端连不上主节点 {nodes}")
-            }
-            ProblemKind::OutOfReach => {
-                tr!("clients cannot reach the masters {nodes}", "客户端连不上主节点 {nodes}")
-            }
-            ProblemKind::Stopped if is_one => tr!("{nodes} is down", "{nodes} 没有运行"),
-            ProblemKind::Stopped => tr!("{nodes} are down", "{nodes} 没有运行"),
-            ProblemKind::Frozen if is_one => tr!("{nodes} is frozen", "{nodes} 卡住了"),
-            ProblemKind::Frozen => tr!("{nodes} are frozen", "{nodes} 卡住了"),
-            ProblemKind::CutOff => tr!("links of {nodes} are down", "{nodes} 有链路不通"),
-            ProblemKind::DiskFull if is_one => {
-                tr!("the disk of {nodes} is full", "{nodes} 的磁盘已满")
-            }
-            ProblemKind::DiskFull => tr!("the disks of {nodes} are full", "{nodes} 的磁盘已满"),
-            ProblemKind::Moved if is_one => {
-                tr!("{nodes} runs at a new address", "{nodes} 在新的地址上运行")
-            }
-            ProblemKind::Moved => tr!("{nodes} run at new addresses", "{nodes} 在新的地址上运行"),
-            ProblemKind::Stray if is_one => tr!(
-                "{nodes} is a second master, which no sentinel names",
-                "{nodes} 也是主节点，但没有哨兵指向它"
-            ),
-            ProblemKind::Stray => tr!(
-                "{nodes} are masters too, but no sentinel names them",
-                "{nodes} 也是主节点，但没有哨兵指向它"
-            ),
-            ProblemKind::Denying(what) => {
-                let what = first_word(what);
-                if is_one {
-                    tr!(
-                        "{nodes} does not allow the sentinels to use {what}",
-                        "{nodes} 不允许哨兵使用 {what}"
-                    )
-                } else {
-                    tr!(
-                        "{nodes} do not allow the sentinels to use {what}",
-                        "{nodes} 不允许哨兵使用 {what}"
-                    )
-                }
-            }
-            ProblemKind::OutOfSync if is_one => {
-                tr!("{nodes} is not in sync with the master", "{nodes} 没有与主节点保持同步")
-            }
-            ProblemKind::OutOfSync => {
-                tr!("{nodes} are not in sync with a master", "{nodes} 没有与主节点保持同步")
-            }
-            ProblemKind::Idle if is_one => tr!(
-                "{nodes} is a master without slots, while a shard has no replica",
-                "{nodes} 是没有槽的主节点，而有的分片没有从节点"
-            ),
-            ProblemKind::Idle => tr!(
-                "{nodes} are masters without slots, while a shard has no replica",
-                "{nodes} 是没有槽的主节点，而有的分片没有从节点"
-            ),
-            ProblemKind::Strangers if is_one => tr!(
-                "not all nodes know {nodes}, or its address",
-                "有的节点不认识 {nodes}，或不知道其地址"
-            ),
-            ProblemKind::Strangers => tr!(
-                "not all nodes know {nodes}, or their addresses",
-                "有的节点不认识 {nodes}，或不知道其地址"
-            ),
-            ProblemKind::Outdated if is_one => {
-                tr!("{nodes} has an outdated view", "{nodes} 的视图已经过时")
-            }
-            ProblemKind::Outdated => tr!("{nodes} have an outdated view", "{nodes} 的视图已经过时"),
-            ProblemKind::OpenSlots if is_one => {
-                tr!(
-                    "{nodes} has an open migration of slot {slots}",
-                    "{nodes} 上槽 {slots} 的迁移还没有结束"
-                )
-            }
-            ProblemKind::OpenSlots => {
-                tr!(
-                    "{nodes} have open migrations of slot {slots}",
-                    "{nodes} 上槽 {slots} 的迁移还没有结束"
-                )
-            }
-            ProblemKind::Ghosts if is_one => tr!(
-                "{nodes} has a new id, and its old one is still listed",
-                "{nodes} 换了新的 ID，而旧的 ID 还在节点表中"
-            ),
-            ProblemKind::Ghosts => tr!(
-                "{nodes} have new ids, and their old ones are still listed",
-                "{nodes} 换了新的 ID，而旧的 ID 还在节点表中"
-            ),
-            ProblemKind::Tilt if is_one => tr!("{nodes} is in TILT", "{nodes} 处于 TILT 模式"),
-            ProblemKind::Tilt => tr!("{nodes} are in TILT", "{nodes} 处于 TILT 模式"),
-            ProblemKind::Unwatched(Some(error)) => {
-                let code = first_word(error);
-                if is_one {
-                    tr!(
-                        "{nodes} runs, but replies {code} to the sentinels",
-                        "{nodes} 在运行，但对哨兵回复 {code}"
-                    )
-                } else {
-                    tr!(
-                        "{nodes} run, but reply {code} to the sentinels",
-                        "{nodes} 在运行，但对哨兵回复 {code}"
-                    )
-                }
-            }
-            ProblemKind::Unwatched(None) if is_one => tr!(
-                "{nodes} runs, but not all sentinels are connected to it",
-                "{nodes} 在运行，但有的哨兵没有连上"
-            ),
-            ProblemKind::Unwatched(None) => tr!(
-                "{nodes} run, but not all sentinels are connected to them",
-                "{nodes} 在运行，但有的哨兵没有连上"
-            ),
-        }
-    }
-}
-
-fn unassigned(slots: &SlotSet) -> String {
-    let ranges = first_ranges(slots);
-    match slots.len() {
-        SLOTS => tr!("no slot has been assigned", "还没有分配任何槽"),
-        1 => tr!("slot {ranges} has no owner", "槽 {ranges} 不属于任何节点"),
-        _ => tr!("slots {ranges} have no owner", "槽 {ranges} 不属于任何节点"),
-    }
-}
-
-fn first_ranges(slots: &SlotSet) -> String {
-    const MOST: usize = 3;
-    let all = slots.ranges();
-    let shown = all.iter().take(MOST).map(|range| SlotSet::from_range(range.clone()).to_string());
-    let mut ranges = Vec::from_iter(shown);
-    if all.len() > MOST {
-        ranges.push("...".into());
-    }
-    ranges.join(", ")
-}
-
-fn first_word(text: &str) -> &str {
-    text.split(' ').next().unwrap_or(text)
-}
-
 fn first_sentence(error: &str) -> &str {
     error.split_once(". ").map_or(error, |(first, _)| first)
 }
@@ -454,67 +292,4 @@ fn first_sentence(error: &str) -> &str {
 /// Returns the error with which a running master would reject a write, if any.
 pub(crate) fn write_error(w: &World, master: HostId) -> Option<&'static str> {
     w.server(master)?.write_error(&w.hosts[master].rules.texts)
-}
-
-/// Returns whether a process would reply within a second.
-pub(super) fn is_responsive(w: &World, host: HostId) -> bool {
-    w.hosts[host].is_running(w.now() + Dur::secs(1))
-}
-
-/// Returns whether a node has been part of the run so far.
-pub(super) fn has_run(w: &World, host: HostId) -> bool {
-    w.hosts[host].boots > 0
-}
-
-/// Adds the problems of machines and of the network.
-pub(super) fn check_machines(w: &World, diagnosis: &mut Diagnosis) {
-    let members = diagnosis.members.clone();
-    let with = |test: fn(&crate::world::host::Host) -> bool| {
-        members.iter().copied().filter(move |&member| test(&w.hosts[member]))
-    };
-    diagnosis.add(ProblemKind::Stopped, with(|host| !host.is_up()));
-    diagnosis.add(ProblemKind::Frozen, with(|host| host.paused));
-    diagnosis.add(ProblemKind::CutOff, cut_off_nodes(w));
-    diagnosis.add(ProblemKind::DiskFull, with(|host| host.disk_full));
-}
-
-/// Returns the links that are cut, or so slow that a round trip takes half of the timeout.
-pub(super) fn broken_links(w: &World) -> Vec<(HostId, HostId)> {
-    let timeout = w.plan.detection_time();
-    let slow = w.net.slow.iter().filter(|(_, extra)| timeout > Dur::ZERO && **extra * 4 >= timeout);
-    w.net.cuts.keys().chain(slow.map(|(link, _)| link)).copied().collect()
-}
-
-/// Returns the nodes among few hosts such that every broken link has one of them at an end. If
-/// those are only clients, it returns the nodes that they cannot reach.
-fn cut_off_nodes(w: &World) -> Vec<HostId> {
-    let is_node = |host: HostId| host.index() < w.plan.nodes.len();
-    let mut links = broken_links(w);
-    links.retain(|&(from, to)| is_node(from) || is_node(to));
-    let ends: BTreeSet<HostId> = links.iter().flat_map(|&(from, to)| [from, to]).collect();
-    // Between only two hosts, neither is more to blame.
-    let mut nodes = if ends.len() > 2 { greedy_cover(links) } else { Vec::new() };
-    nodes.retain(|&host| is_node(host));
-    if nodes.is_empty() {
-        nodes.extend(ends.into_iter().filter(|&end| is_node(end)));
-    }
-    nodes
-}
-
-/// Picks the host with the most links and removes these links, until none is left.
-fn greedy_cover(mut links: Vec<(HostId, HostId)>) -> Vec<HostId> {
-    let mut hosts = Vec::new();
-    while let Some(host) = most_frequent_end(&links) {
-        links.retain(|&(from, to)| from != host && to != host);
-        hosts.push(host);
-    }
-    hosts
-}
-
-fn most_frequent_end(links: &[(HostId, HostId)]) -> Option<HostId> {
-    let mut counts: BTreeMap<HostId, usize> = BTreeMap::new();
-    for end in links.iter().flat_map(|&(from, to)| [from, to]) {
-        *counts.entry(end).or_default() += 1;
-    }
-    counts.into_iter().min_by_key(|&(_, count)| Reverse(count)).map(|(host, _)| host)
 }

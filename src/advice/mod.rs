@@ -8,9 +8,10 @@
 //! 2. A `rehearsal` follows each remedy blindly in every case, and measures the outcome.
 //! 3. `choice` ranks the remedies by their outcomes, and by nothing else.
 //!
-//! `diagnosis` says what is wrong with a world. `cluster` and `replication` have the diagnosis and
-//! the approaches for each kind of deployment. `clauses` and `report` word the advice, `script`
-//! turns it into shell commands, and `saved` writes it as a scenario.
+//! `diagnosis` says what is wrong with a world, and `problem_text` words it. `cluster` and
+//! `replication` have the diagnosis and the approaches for each kind of deployment, and share the
+//! checks in `machines`. `clauses` and `report` word the advice, `script` turns it into shell
+//! commands, and `saved` writes it as a scenario.
 //!
 //! A real deployment can differ from all its cases. So `copies` puts a copy before every step that
 //! could overwrite data, whatever the rehearsals have shown. `hazards` withholds the plans that
@@ -25,7 +26,9 @@ pub(crate) mod directory;
 pub(crate) mod hazards;
 pub(crate) mod json;
 mod loss;
+mod machines;
 mod operator;
+mod problem_text;
 pub(crate) mod rehearsal;
 pub(crate) mod remedy;
 mod replication;

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Case;
-use super::diagnosis::{Diagnosis, Problem, ProblemKind, Scope, Standing, is_responsive};
+use super::diagnosis::{Diagnosis, Problem, ProblemKind, Scope, Standing};
 use super::loss::{self, Discard};
+use super::machines::is_responsive;
 use super::remedy::{Condition, Remedy, RemedyStep};
 use crate::base::{Dur, SimTime};
 use crate::explain::gate::Gate;

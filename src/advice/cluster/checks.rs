@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{has_slots, master_of, node_with_id, views};
-use crate::advice::diagnosis::{Diagnosis, ProblemCheck, ProblemKind, check_machines, has_run};
+use crate::advice::diagnosis::{Diagnosis, ProblemCheck, ProblemKind};
+use crate::advice::machines::{check_machines, has_run};
 use crate::explain::last_owners;
 use crate::redis::Addr;
 use crate::redis::bus::Bus;

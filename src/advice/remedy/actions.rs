@@ -1,7 +1,7 @@
 //! Turns the steps of a remedy into actions on a simulated world.
 
 use super::{RemedyStep, StepArgument};
-use crate::advice::diagnosis::broken_links;
+use crate::advice::machines::broken_links;
 use crate::base::{Dur, Id as _};
 use crate::redis::users::DEFAULT;
 use crate::slot::key_slot;

@@ -1,7 +1,7 @@
 //! The conditions that a remedy waits for, and how a simulated world is checked for them.
 
 use crate::advice::cluster;
-use crate::advice::diagnosis::is_responsive;
+use crate::advice::machines::is_responsive;
 use crate::redis::bus::{Bus, node::Row};
 use crate::redis::repl::LinkState;
 use crate::redis::sentinel::Sentinel;

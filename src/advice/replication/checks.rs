@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::set::{ReplicationSet, active_nodes, master_of, node_at};
-use crate::advice::diagnosis::{
-    Diagnosis, ProblemCheck, ProblemKind, check_machines, has_run, is_responsive,
-};
+use crate::advice::diagnosis::{Diagnosis, ProblemCheck, ProblemKind};
+use crate::advice::machines::{check_machines, has_run, is_responsive};
 use crate::advice::remedy::password;
 use crate::redis::Addr;
 use crate::redis::access::NOAUTH;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::advice::diagnosis::has_run;
+use crate::advice::machines::has_run;
 use crate::base::{Address, Id as _};
 use crate::params::{Config, MonitorConf};
 use crate::redis::Addr;
