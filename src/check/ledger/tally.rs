@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use super::owners::Process;
 use super::values::{copies, has_key, has_member, is_member};
 use super::write_set::WriteRange;
 use super::{Book, Cause, Ledger, Loss, LossCourse, WriteSet, clients};
-use crate::base::SimTime;
+use crate::base::{NodeTime, SimTime};
+use crate::redis::Addr;
 use crate::redis::tools::clients::{Client, ClientSpec, Outcome, sentinel::SentinelClient};
 use crate::slot::key_slot;
 use crate::trace::HostId;
@@ -17,6 +19,40 @@ pub(super) enum WriteFate {
     Kept,
     Unserved,
     Lost(Loss),
+}
+
+/// The acknowledgement of a write, for a client that lists each write.
+struct WriteReceipt {
+    client: HostId,
+    /// The position of the write in the client's list.
+    index: usize,
+    slot: u16,
+    acked_at: NodeTime,
+    acked_by: Addr,
+}
+
+/// What the writes of one [`Loss`] share, whenever each of them was acknowledged.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct LossIdentity {
+    cause: Cause,
+    course: LossCourse,
+    at: SimTime,
+    acked_by: Option<HostId>,
+    copy_on: Option<HostId>,
+}
+
+impl LossIdentity {
+    fn of(loss: Loss) -> LossIdentity {
+        let Loss { cause, course, at, last_ack: _, acked_by, copy_on } = loss;
+        LossIdentity { cause, course, at, acked_by, copy_on }
+    }
+}
+
+/// The lost writes with one [`LossIdentity`].
+struct MergedLoss {
+    /// The loss of the write that was acknowledged last.
+    latest: Loss,
+    writes: u64,
 }
 
 impl Book {
@@ -50,27 +86,21 @@ impl Book {
         else {
             return WriteFate::Kept;
         };
-        let has_copy = || copies(w, key.as_bytes()).any(|set| is_member(set, i));
-        match self.owners.owner_of(write.slot).filter(|&o| self.owners.is_running(w, o)) {
-            None => match self.erasure(w, write.slot) {
-                Some(loss) if !has_copy() => {
-                    WriteFate::Lost(Loss { acked_by: w.last_host_at(*node), ..loss })
-                }
-                _ => WriteFate::Unserved,
-            },
-            Some(o) if has_member(w, o, key, i) => WriteFate::Kept,
-            Some(_) => {
-                let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
-                let by = w.last_host_at(*node);
-                WriteFate::Lost(self.loss_of_write(
-                    w,
-                    by,
-                    write.slot,
-                    at,
-                    self.changes_survived(host, i),
-                ))
-            }
+        let receipt = WriteReceipt {
+            client: host,
+            index: i,
+            slot: write.slot,
+            acked_at: at,
+            acked_by: *node,
+        };
+        let fate = self.fate_at_owner(w, &receipt, |owner| has_member(w, owner, key, i));
+        if matches!(fate, WriteFate::Unserved)
+            && let Some(loss) = self.erasure(w, write.slot)
+            && !copies(w, key.as_bytes()).any(|set| is_member(set, i))
+        {
+            return WriteFate::Lost(Loss { acked_by: w.last_host_at(*node), ..loss });
         }
+        fate
     }
 
     /// Adds a Sentinel client's write counts to `out`.
@@ -99,17 +129,25 @@ impl Book {
         client: &SentinelClient,
         i: usize,
     ) -> WriteFate {
-        let (n, at, addr) = client.acks[i];
+        let (n, acked_at, addr) = client.acks[i];
         let key = format!("{}:{n}", client.spec.prefix);
         let slot = key_slot(key.as_bytes());
-        match self.owners.owner_of(slot).filter(|&o| self.owners.is_running(w, o)) {
+        let acked_by = client.addrs[addr];
+        let receipt = WriteReceipt { client: host, index: i, slot, acked_at, acked_by };
+        self.fate_at_owner(w, &receipt, |owner| has_key(w, owner, &key))
+    }
+
+    /// Judges a write by whether the owner of its slot runs and has it.
+    fn fate_at_owner(
+        &self,
+        w: &World,
+        receipt: &WriteReceipt,
+        has_write: impl Fn(Process) -> bool,
+    ) -> WriteFate {
+        match self.owners.owner_of(receipt.slot).filter(|&owner| self.owners.is_running(w, owner)) {
             None => WriteFate::Unserved,
-            Some(o) if has_key(w, o, &key) => WriteFate::Kept,
-            Some(_) => {
-                let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
-                let by = w.last_host_at(client.addrs[addr]);
-                WriteFate::Lost(self.loss_of_write(w, by, slot, at, self.changes_survived(host, i)))
-            }
+            Some(owner) if has_write(owner) => WriteFate::Kept,
+            Some(_) => WriteFate::Lost(self.loss_of_write(w, receipt)),
         }
     }
 
@@ -137,14 +175,18 @@ impl Book {
             *losses.entry(loss.as_of_now(w)).or_default() += count;
         }
         // Like those of an application, the writes of one loss share the time of the last one.
-        let mut merged: BTreeMap<Loss, (SimTime, u64)> = BTreeMap::new();
+        let mut by_identity = BTreeMap::new();
         self.visit_single_losses(w, |_, _, loss| {
-            let (last, count) = merged.entry(Loss { last_ack: loss.at, ..loss }).or_default();
-            *last = loss.last_ack.max(*last);
-            *count += 1;
+            let identity = LossIdentity::of(loss);
+            let merged =
+                by_identity.entry(identity).or_insert(MergedLoss { latest: loss, writes: 0 });
+            if loss.last_ack > merged.latest.last_ack {
+                merged.latest = loss;
+            }
+            merged.writes += 1;
         });
-        for (loss, (last_ack, count)) in merged {
-            *losses.entry(Loss { last_ack, ..loss }).or_default() += count;
+        for MergedLoss { latest, writes } in by_identity.into_values() {
+            *losses.entry(latest).or_default() += writes;
         }
         losses
     }
@@ -168,20 +210,17 @@ impl Book {
         }
     }
 
+    /// Returns how many of the first `owner_changes` a write is known to have survived.
     fn changes_survived(&self, client: HostId, write: usize) -> usize {
         self.survived.get(&client).and_then(|all| all.get(write)).copied().unwrap_or(0)
     }
 
-    /// Returns how a write was lost that a node acknowledged at a given time. The write is known to
-    /// have survived the first `survived` entries of `owner_changes`.
-    fn loss_of_write(
-        &self,
-        w: &World,
-        acked_by: Option<HostId>,
-        slot: u16,
-        acked_at: SimTime,
-        survived: usize,
-    ) -> Loss {
+    /// Returns how an acknowledged write was lost.
+    fn loss_of_write(&self, w: &World, receipt: &WriteReceipt) -> Loss {
+        let slot = receipt.slot;
+        let acked_at = SimTime(receipt.acked_at.0.saturating_sub(w.plan.epoch_us));
+        let acked_by = w.last_host_at(receipt.acked_by);
+        let survived = self.changes_survived(receipt.client, receipt.index);
         let (by, at) = match self.owner_changes[..survived].iter().rfind(|it| it.moves(slot)) {
             // The write survived this ownership change, so the new owner had it.
             Some(change) => (Some(change.to.host), SimTime(change.at.0 + 1)),
