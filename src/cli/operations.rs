@@ -32,21 +32,10 @@ pub(super) struct Operation {
 /// Operations of the same kind can form a series.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum OperationKind {
-    Kill,
-    Shutdown,
-    Start,
-    Crash,
-    Pause,
-    Resume,
+    Process(ProcessOperation),
     Move,
     Upgrade {
         release: String,
-    },
-    /// A SIGTERM after which the process does not exit at once.
-    Terminate,
-    Command {
-        command: String,
-        reply: Option<String>,
     },
     Fact(Discriminant<Fact>),
     Delay,
@@ -57,42 +46,88 @@ pub(super) enum OperationKind {
 
 impl OperationKind {
     pub fn is_command(&self) -> bool {
-        matches!(self, OperationKind::Command { .. } | OperationKind::Tool(_))
+        matches!(
+            self,
+            OperationKind::Process(ProcessOperation::Command { .. }) | OperationKind::Tool(_)
+        )
     }
 
-    /// Says what happens to the hosts, in the plural: "lose power".
-    pub fn predicate(&self) -> Option<String> {
-        Some(match self {
-            OperationKind::Kill => tr!("are killed", "被杀死"),
-            OperationKind::Shutdown => tr!("shut down", "关闭"),
-            OperationKind::Start => tr!("start", "启动"),
-            OperationKind::Crash => tr!("lose power", "断电"),
-            OperationKind::Pause => tr!("are paused", "被暂停"),
-            OperationKind::Resume => tr!("resume", "继续运行"),
-            OperationKind::Move => tr!("get new addresses", "更换地址"),
-            OperationKind::Upgrade { release } => tr!("switch to {release}", "换成 {release} 版本"),
-            OperationKind::Terminate => tr!("are sent SIGTERM", "收到 SIGTERM"),
-            OperationKind::Command { command, reply: Some(reply) } => {
+    /// Says what happens to the hosts of a series: "lose power". `None` if no phrase fits them all.
+    pub fn series_predicate(&self) -> Option<String> {
+        match self {
+            OperationKind::Process(operation) => Some(operation.predicate(VerbNumber::Plural)),
+            OperationKind::Move => Some(tr!("get new addresses", "更换地址")),
+            OperationKind::Upgrade { release } => {
+                Some(tr!("switch to {release}", "换成 {release} 版本"))
+            }
+            OperationKind::Fact(_)
+            | OperationKind::Delay
+            | OperationKind::EndOfDelay
+            | OperationKind::Tool(_) => None,
+        }
+    }
+}
+
+/// An operation whose line consists of the names of processes and a predicate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum ProcessOperation {
+    Kill,
+    Shutdown,
+    Start,
+    Crash,
+    Pause,
+    Resume,
+    /// A SIGTERM after which the process does not exit at once.
+    Terminate,
+    Command {
+        command: String,
+        reply: Option<String>,
+    },
+}
+
+#[derive(Clone, Copy)]
+enum VerbNumber {
+    Singular,
+    Plural,
+}
+
+impl ProcessOperation {
+    fn sentence_about(&self, name: &str) -> String {
+        let predicate = self.predicate(VerbNumber::Singular);
+        // Unlike `format!`, this drops the space between two Chinese characters.
+        tr!("{name} {predicate}", "{name} {predicate}")
+    }
+
+    fn predicate(&self, number: VerbNumber) -> String {
+        use VerbNumber::{Plural, Singular};
+        match (self, number) {
+            (Self::Kill, Singular) => tr!("is killed", "被杀死"),
+            (Self::Kill, Plural) => tr!("are killed", "被杀死"),
+            (Self::Shutdown, Singular) => tr!("shuts down", "关闭"),
+            (Self::Shutdown, Plural) => tr!("shut down", "关闭"),
+            (Self::Start, Singular) => tr!("starts", "启动"),
+            (Self::Start, Plural) => tr!("start", "启动"),
+            (Self::Crash, Singular) => tr!("loses power", "断电"),
+            (Self::Crash, Plural) => tr!("lose power", "断电"),
+            (Self::Pause, Singular) => tr!("is paused", "被暂停"),
+            (Self::Pause, Plural) => tr!("are paused", "被暂停"),
+            (Self::Resume, Singular) => tr!("resumes", "继续运行"),
+            (Self::Resume, Plural) => tr!("resume", "继续运行"),
+            (Self::Terminate, Singular) => tr!("is sent SIGTERM", "收到 SIGTERM"),
+            (Self::Terminate, Plural) => tr!("are sent SIGTERM", "收到 SIGTERM"),
+            (Self::Command { command, reply: Some(reply) }, Singular) => {
+                tr!("answers `{command}` with `{reply}`", "收到 `{command}`，返回 `{reply}`")
+            }
+            (Self::Command { command, reply: Some(reply) }, Plural) => {
                 tr!("answer `{command}` with `{reply}`", "收到 `{command}`，返回 `{reply}`")
             }
-            OperationKind::Command { command, reply: None } => {
+            (Self::Command { command, reply: None }, Singular) => {
+                tr!("receives `{command}`", "收到 `{command}`")
+            }
+            (Self::Command { command, reply: None }, Plural) => {
                 tr!("receive `{command}`", "收到 `{command}`")
             }
-            _ => return None,
-        })
-    }
-
-    /// Like [`OperationKind::predicate`], for one host. Only changes of a process have this form.
-    fn singular_predicate(&self) -> Option<String> {
-        Some(match self {
-            OperationKind::Kill => tr!("is killed", "被杀死"),
-            OperationKind::Shutdown => tr!("shuts down", "关闭"),
-            OperationKind::Start => tr!("starts", "启动"),
-            OperationKind::Crash => tr!("loses power", "断电"),
-            OperationKind::Pause => tr!("is paused", "被暂停"),
-            OperationKind::Resume => tr!("resumes", "继续运行"),
-            _ => return None,
-        })
+        }
     }
 }
 
@@ -148,9 +183,10 @@ fn describe_fault(w: &World, group: &[&Event]) -> Operation {
     let first = group[0];
     let hosts = Vec::from_iter(group.iter().map(|e| e.host));
     let kind = kind_of_fault(group);
-    let text = if let Some((singular, plural)) = kind.singular_predicate().zip(kind.predicate()) {
+    let text = if let OperationKind::Process(operation) = &kind {
         let names = target_names(w, first.at, &hosts);
-        format!("{names} {}", if hosts.len() == 1 { singular } else { plural })
+        let number = if hosts.len() == 1 { VerbNumber::Singular } else { VerbNumber::Plural };
+        format!("{names} {}", operation.predicate(number))
     } else if matches!(first.fact, Fact::LinkCut { .. } | Fact::LinkHealed { .. }) {
         describe_links(w, group)
     } else if hosts.len() == 1 {
@@ -165,14 +201,14 @@ fn describe_fault(w: &World, group: &[&Event]) -> Operation {
 
 fn kind_of_fault(group: &[&Event]) -> OperationKind {
     match &group[0].fact {
-        Fact::Killed => OperationKind::Kill,
-        Fact::Started { .. } => OperationKind::Start,
+        Fact::Killed => OperationKind::Process(ProcessOperation::Kill),
+        Fact::Started { .. } => OperationKind::Process(ProcessOperation::Start),
         Fact::Exited { .. } if group.iter().all(|e| matches!(e.fact, Fact::Exited { code: 0 })) => {
-            OperationKind::Shutdown
+            OperationKind::Process(ProcessOperation::Shutdown)
         }
-        Fact::Crashed => OperationKind::Crash,
-        Fact::Paused => OperationKind::Pause,
-        Fact::Resumed => OperationKind::Resume,
+        Fact::Crashed => OperationKind::Process(ProcessOperation::Crash),
+        Fact::Paused => OperationKind::Process(ProcessOperation::Pause),
+        Fact::Resumed => OperationKind::Process(ProcessOperation::Resume),
         Fact::Moved { .. } => OperationKind::Move,
         Fact::Upgraded { release } => OperationKind::Upgrade { release: release.to_string() },
         fact => OperationKind::Fact(discriminant(fact)),
@@ -194,8 +230,8 @@ fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<Operation> {
             continue;
         }
         let name = target_names(w, at, &[host]);
-        let text = tr!("{name} is sent SIGTERM", "{name} 收到 SIGTERM");
-        let kind = OperationKind::Terminate;
+        let text = ProcessOperation::Terminate.sentence_about(&name);
+        let kind = OperationKind::Process(ProcessOperation::Terminate);
         operations.push(Operation { at, text, hosts: vec![host], kind });
     }
     operations
@@ -317,15 +353,10 @@ fn commands(w: &World, events: &[Event]) -> Vec<Operation> {
 fn describe_command(w: &World, event: &Event, command: &str, reply: &str) -> Operation {
     let name = w.names.host_name(event.host);
     let command = shorten_command(w, command);
-    let reply = short_reply(reply);
-    let text = match reply {
-        Some(reply) => tr!(
-            "{name} answers `{command}` with `{reply}`",
-            "{name} 收到 `{command}`，返回 `{reply}`"
-        ),
-        None => tr!("{name} receives `{command}`", "{name} 收到 `{command}`"),
-    };
-    let kind = OperationKind::Command { command, reply: reply.map(String::from) };
+    let reply = short_reply(reply).map(String::from);
+    let operation = ProcessOperation::Command { command, reply };
+    let text = operation.sentence_about(name);
+    let kind = OperationKind::Process(operation);
     Operation { at: event.at, text, hosts: vec![event.host], kind }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::{Dur, SimTime, listed, tr};
-use crate::cli::operations::{Operation, OperationKind, host_names, with_places};
+use crate::cli::operations::{Operation, OperationKind, ProcessOperation, host_names, with_places};
 use crate::report::grouped;
 use crate::world::World;
 use crate::world::journal::Entry;
@@ -14,6 +14,7 @@ const MIN_LENGTH: usize = 3;
 /// The shortest series that is condensed, if its line only describes the first member.
 const MIN_LENGTH_OF_SIMILAR: usize = 5;
 const MAX_NAMES: usize = 9;
+const START: OperationKind = OperationKind::Process(ProcessOperation::Start);
 
 /// Operations that share a line.
 pub(super) struct Series<'a> {
@@ -77,7 +78,9 @@ fn rolling_restart_of(w: &World, operation: &Operation) -> Option<Dur> {
     let entries = &w.journal.entries;
     let earlier = &entries[..entries.partition_point(|entry| entry.from <= operation.at)];
     let is_origin = |entry: &&Entry| match operation.kind {
-        OperationKind::Start | OperationKind::Shutdown => entry.kind.stops_process(),
+        OperationKind::Process(ProcessOperation::Start | ProcessOperation::Shutdown) => {
+            entry.kind.stops_process()
+        }
         _ => entry.from == operation.at,
     };
     let step =
@@ -88,12 +91,13 @@ fn rolling_restart_of(w: &World, operation: &Operation) -> Option<Dur> {
 fn condense_groups<'a>(w: &World, mut groups: Vec<SameKind<'a>>) -> Vec<Series<'a>> {
     let mut all = Vec::new();
     for (stop, predicate) in [
-        (OperationKind::Shutdown, tr!("are restarted", "重启")),
-        (OperationKind::Kill, tr!("are killed and restarted", "被杀死并重启")),
+        (ProcessOperation::Shutdown, tr!("are restarted", "重启")),
+        (ProcessOperation::Kill, tr!("are killed and restarted", "被杀死并重启")),
     ] {
+        let stop = OperationKind::Process(stop);
         if let Some(series) = restarts(w, &groups, &stop, &predicate) {
             all.push(series);
-            groups.retain(|group| *group.kind != stop && *group.kind != OperationKind::Start);
+            groups.retain(|group| *group.kind != stop && *group.kind != START);
         }
     }
     for SameKind { members, .. } in groups {
@@ -116,7 +120,7 @@ fn restarts<'a>(
     predicate: &str,
 ) -> Option<Series<'a>> {
     let stops = &groups.iter().find(|group| group.kind == stop_kind)?.members;
-    let starts = &groups.iter().find(|group| *group.kind == OperationKind::Start)?.members;
+    let starts = &groups.iter().find(|group| *group.kind == START)?.members;
     if stops.len() != starts.len() || stops.len() < MIN_LENGTH {
         return None;
     }
@@ -144,7 +148,7 @@ fn describe(w: &World, group: &[&Operation]) -> Option<String> {
     if group.iter().all(|operation| operation.text == *first) {
         return Some(with_count(w, first, group.len(), end));
     }
-    if let Some(predicate) = group[0].kind.predicate()
+    if let Some(predicate) = group[0].kind.series_predicate()
         && let Some(text) = describe_turns(w, group, &predicate, end)
     {
         return Some(text);
