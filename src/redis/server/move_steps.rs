@@ -21,20 +21,55 @@ use crate::trace::Names as _;
 const BUS: u16 = 10_000;
 /// Latency of all connections.
 const LATENCY: Dur = Dur::us(200);
+/// How long a test waits for a line of output, in simulated time.
+const MAX_WAIT_MS: u32 = 60_000;
 
-/// An input in flight: its arrival time, the receiving server, and the input itself.
-type Due = (Dur, usize, Input);
+/// An input on its way to the server on `host`.
+struct DueInput {
+    at: Dur,
+    host: usize,
+    input: Input,
+}
+
+/// A server's end of a connection, with the tag that the server assigned to it.
+struct ScriptedEnd {
+    host: usize,
+    tag: u32,
+}
+
+struct ScriptedConn {
+    /// `None` if the script opened the connection to send a request.
+    opener: Option<ScriptedEnd>,
+    acceptor: ScriptedEnd,
+}
+
+impl ScriptedConn {
+    fn ends(&self) -> impl Iterator<Item = &ScriptedEnd> {
+        self.opener.iter().chain([&self.acceptor])
+    }
+
+    fn end_mut(&mut self, host: usize) -> Option<&mut ScriptedEnd> {
+        if self.acceptor.host == host { Some(&mut self.acceptor) } else { self.opener.as_mut() }
+    }
+
+    /// Returns the host at the other end, or `None` if the script is at that end.
+    fn peer_of(&self, host: usize) -> Option<usize> {
+        let opener = self.opener.as_ref()?;
+        Some(if opener.host == host { self.acceptor.host } else { opener.host })
+    }
+
+    fn is_migration(&self) -> bool {
+        self.ends().any(|end| end.tag == SLOTS_TAG)
+    }
+}
 
 struct Steps {
     rig: Rig,
     servers: Vec<Option<Server>>,
-    /// For each connection, the hosts at its two ends and the tag that each host assigned to it.
-    conns: BTreeMap<ConnId, ([usize; 2], [u32; 2])>,
-    in_flight: Vec<Due>,
+    conns: BTreeMap<ConnId, ScriptedConn>,
+    in_flight: Vec<DueInput>,
     output: Vec<String>,
 }
-
-const OPERATOR: usize = usize::MAX;
 
 impl Steps {
     /// Creates a cluster in which n1 has the first half of the slots and n2 the second half. n3 is
@@ -101,18 +136,13 @@ impl Steps {
         } else if let Some(time) = input.strip_prefix("pass ") {
             self.pass(Dur::parse(time).expect("a time"));
         } else if input == "cut" {
-            let cut =
-                |(_, (_, tags)): &(&ConnId, &([usize; 2], [u32; 2]))| tags.contains(&SLOTS_TAG);
-            let conns: Vec<ConnId> = self.conns.iter().filter(cut).map(|(conn, _)| *conn).collect();
-            for conn in conns {
+            for conn in self.conns_where(ScriptedConn::is_migration) {
                 self.close(conn, None);
             }
         } else if let Some(host) = input.strip_prefix("kill n") {
             let host = host.parse::<usize>().expect("a number") - 1;
             self.servers[host] = None;
-            let its = |(_, (ends, _)): &(&ConnId, &([usize; 2], [u32; 2]))| ends.contains(&host);
-            let conns: Vec<ConnId> = self.conns.iter().filter(its).map(|(conn, _)| *conn).collect();
-            for conn in conns {
+            for conn in self.conns_where(|link| link.ends().any(|end| end.host == host)) {
                 self.close(conn, Some(host));
             }
         } else {
@@ -121,7 +151,8 @@ impl Steps {
             let words: Command =
                 split_args(words).expect("words").into_iter().map(Bytes::from).collect();
             let conn = self.rig.cx().conns.take();
-            self.conns.insert(conn, ([OPERATOR, host], [0, CLIENT_TAG]));
+            let acceptor = ScriptedEnd { host, tag: CLIENT_TAG };
+            self.conns.insert(conn, ScriptedConn { opener: None, acceptor });
             let peer = Addr { ip: address(9), port: 40_000 };
             self.turn(host, Input::Accepted { conn, bus: false, peer, trusted: true });
             self.turn(
@@ -132,29 +163,42 @@ impl Steps {
         std::mem::take(&mut self.output)
     }
 
+    fn conns_where(&self, wanted: impl Fn(&ScriptedConn) -> bool) -> Vec<ConnId> {
+        self.conns.iter().filter(|(_, link)| wanted(link)).map(|(conn, _)| *conn).collect()
+    }
+
+    /// Advances time in steps of 1 ms until a line contains `text`. Returns that step's output.
+    fn pass_until(&mut self, text: &str) -> Vec<String> {
+        for _ in 0..MAX_WAIT_MS {
+            let said = self.step("pass 1ms");
+            if said.iter().any(|line| line.contains(text)) {
+                return said;
+            }
+        }
+        panic!("no line contains {text:?} after {MAX_WAIT_MS} ms");
+    }
+
     fn pass(&mut self, time: Dur) {
         let end = self.rig.now + time;
-        loop {
-            let next = self
-                .in_flight
-                .iter()
-                .enumerate()
-                .min_by_key(|(i, (at, ..))| (*at, *i))
-                .map(|(i, _)| i);
-            let Some(i) = next.filter(|&i| self.in_flight[i].0 <= end) else { break };
-            let (at, host, input) = self.in_flight.remove(i);
+        while let Some(DueInput { at, host, input }) = self.take_due(end) {
             self.rig.now = self.rig.now.max(at);
             self.turn(host, input);
         }
         self.rig.now = end;
     }
 
+    /// Removes the earliest input that arrives by `end`. Ties go to the one that was queued first.
+    fn take_due(&mut self, end: Dur) -> Option<DueInput> {
+        let (i, next) = self.in_flight.iter().enumerate().min_by_key(|(_, due)| due.at)?;
+        (next.at <= end).then(|| self.in_flight.remove(i))
+    }
+
     fn turn(&mut self, host: usize, mut input: Input) {
         // The tag may have changed since the message was sent.
         if let Input::Message { conn, tag, .. } | Input::Closed { conn, tag } = &mut input
-            && let Some((ends, tags)) = self.conns.get(conn)
+            && let Some(end) = self.conns.get_mut(conn).and_then(|link| link.end_mut(host))
         {
-            *tag = tags[usize::from(ends[1] == host)];
+            *tag = end.tag;
         }
         self.rig.host = host;
         let Some(server) = &mut self.servers[host] else { return };
@@ -176,7 +220,6 @@ impl Steps {
 
     /// Carries out the effects that a server requested, such as sending a message.
     fn apply_effects(&mut self, host: usize) {
-        let now = self.rig.now;
         for effect in std::mem::take(&mut self.rig.out) {
             match effect {
                 Effect::Send(conn, message, _) | Effect::Write(conn, message, _) => {
@@ -187,33 +230,31 @@ impl Steps {
                     let bus = addr.port > BUS;
                     if self.servers.get(to).is_none_or(Option::is_none) {
                         let error = "Connection refused";
-                        self.in_flight.push((
-                            now + LATENCY,
-                            host,
-                            Input::ConnectFailed { conn, tag, error },
-                        ));
+                        self.deliver(host, Input::ConnectFailed { conn, tag, error });
                         continue;
                     }
-                    self.conns.insert(conn, ([host, to], [tag, 0]));
+                    let opener = Some(ScriptedEnd { host, tag });
+                    let acceptor = ScriptedEnd { host: to, tag: 0 };
+                    self.conns.insert(conn, ScriptedConn { opener, acceptor });
                     let peer = Addr { ip: address(host), port: 40_000 };
-                    self.in_flight.push((
-                        now + LATENCY,
-                        to,
-                        Input::Accepted { conn, bus, peer, trusted: false },
-                    ));
-                    self.in_flight.push((now + LATENCY, host, Input::Connected { conn, tag }));
+                    self.deliver(to, Input::Accepted { conn, bus, peer, trusted: false });
+                    self.deliver(host, Input::Connected { conn, tag });
                 }
                 Effect::Close(conn) => self.close(conn, Some(host)),
                 Effect::Tag(conn, tag) => {
-                    if let Some((ends, tags)) = self.conns.get_mut(&conn) {
-                        tags[usize::from(ends[1] == host)] = tag;
+                    if let Some(link) = self.conns.get_mut(&conn)
+                        && let Some(end) = link.end_mut(host)
+                    {
+                        end.tag = tag;
                     }
                 }
                 Effect::Arm(timer, after) | Effect::ArmWhenSent(timer, after, _) => {
-                    let same =
-                        |due: &Due| due.1 == host && matches!(due.2, Input::Timer(t) if t == timer);
+                    let same = |due: &DueInput| {
+                        due.host == host && matches!(due.input, Input::Timer(t) if t == timer)
+                    };
                     self.in_flight.retain(|due| !same(due));
-                    self.in_flight.push((now + after.max(Dur::us(1)), host, Input::Timer(timer)));
+                    let at = self.rig.now + after.max(Dur::us(1));
+                    self.in_flight.push(DueInput { at, host, input: Input::Timer(timer) });
                 }
                 _ => {}
             }
@@ -221,16 +262,15 @@ impl Steps {
     }
 
     fn send(&mut self, host: usize, conn: ConnId, message: Message) {
-        let Some((ends, tags)) = self.conns.get(&conn) else { return };
-        let to = ends[usize::from(ends[0] == host)];
-        if to == OPERATOR {
+        let Some(link) = self.conns.get(&conn) else { return };
+        let Some(to) = link.peer_of(host) else {
             if let Message::Reply(value) = message {
                 let text = value.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
                 self.output.push(format!("n{}: {}", host + 1, self.with_placeholders(&text)));
             }
             return;
-        }
-        if tags.contains(&SLOTS_TAG) {
+        };
+        if link.is_migration() {
             let words = |command: &Command| -> String {
                 let word = |w: &Bytes| String::from_utf8_lossy(&w[..w.len().min(50)]).into_owned();
                 command.iter().map(word).collect::<Vec<_>>().join(" ")
@@ -248,16 +288,22 @@ impl Steps {
                 self.output.push(format!("    n{} to n{}: {text}", host + 1, to + 1));
             }
         }
-        let input = Input::Message { conn, tag: 0, message };
-        self.in_flight.push((self.rig.now + LATENCY, to, input));
+        self.deliver(to, Input::Message { conn, tag: 0, message });
     }
 
     /// Closes a connection and notifies both ends, except for the host `by` that closed it.
     fn close(&mut self, conn: ConnId, by: Option<usize>) {
-        let Some((ends, _)) = self.conns.get(&conn).copied() else { return };
-        for host in ends.into_iter().filter(|&host| host != OPERATOR && Some(host) != by) {
-            self.in_flight.push((self.rig.now + LATENCY, host, Input::Closed { conn, tag: 0 }));
+        let Some(link) = self.conns.get(&conn) else { return };
+        let hosts: Vec<usize> =
+            link.ends().map(|end| end.host).filter(|&host| Some(host) != by).collect();
+        for host in hosts {
+            self.deliver(host, Input::Closed { conn, tag: 0 });
         }
+    }
+
+    /// Queues an input that reaches `host` after `LATENCY`.
+    fn deliver(&mut self, host: usize, input: Input) {
+        self.in_flight.push(DueInput { at: self.rig.now + LATENCY, host, input });
     }
 
     /// Replaces IDs and times with placeholders, because they differ between runs.
@@ -295,13 +341,10 @@ fn pauses_writes_when_few_are_left_to_send() {
         steps.step("n1> CONFIG SET rdb-key-save-delay 20000");
         steps.step("n1> SET {06S}b x");
         steps.step("n1> CLUSTER MIGRATESLOTS SLOTSRANGE 0 0 NODE {n2}");
-        let mut said = Vec::new();
-        while !said.iter().any(|line: &String| line.contains("copies")) {
-            said = steps.step("pass 1ms");
-        }
+        let mut said = steps.pass_until("copies");
         steps.step(&format!("n1> SET {{06S}}a {}", "a".repeat(100_000)));
-        while !said.iter().any(|line| line.contains("REQUEST-PAUSE")) {
-            said = steps.step("pass 1ms");
+        if !said.iter().any(|line| line.contains("REQUEST-PAUSE")) {
+            said = steps.pass_until("REQUEST-PAUSE");
         }
         said.extend(steps.step("pass 1ms"));
         assert_eq!(
