@@ -1,6 +1,6 @@
 //! CLIENT TRACKING: invalidation messages for clients that cache keys.
 
-use super::super::super::command::CommandFlags;
+use super::super::super::command::{CommandFlags, NoResult};
 use super::super::{
     Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, arg_text, error, int,
     refuse,
@@ -77,9 +77,11 @@ impl Tracking {
     pub fn is_idle(&self) -> bool {
         self.clients.is_empty()
     }
+
     pub fn tracker(&self, conn: ConnId) -> Option<&Tracker> {
         self.clients.get(&conn)
     }
+
     /// Disables tracking for a client.
     pub fn disable(&mut self, conn: ConnId) {
         self.clients.remove(&conn);
@@ -87,6 +89,7 @@ impl Tracking {
             *self = Tracking::default();
         }
     }
+
     /// Records that a key has changed. `None` means that all keys were flushed.
     ///
     /// redis: trackingInvalidateKey, trackingInvalidateKeysOnFlush @7.0.15
@@ -113,6 +116,13 @@ impl Tracking {
                     self.readers.insert(key.clone(), vec![conn]);
                 }
             }
+        }
+    }
+
+    /// Clears the CLIENT CACHING flag after a command or transaction. redis: resetClient @7.0.15
+    pub fn end_command(&mut self, conn: ConnId, in_multi: bool, name: &[u8]) {
+        if let Some(tracker) = self.clients.get_mut(&conn) {
+            tracker.caching &= in_multi || name.eq_ignore_ascii_case(b"client");
         }
     }
 }
@@ -217,85 +227,117 @@ impl Server {
 ///
 /// redis: clientCommand, enableTracking @7.0.15
 pub fn tracking(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let mut new = Tracker::default();
-    let mut prefixes = Vec::new();
-    let mut broadcast = false;
-    let mut opt_in = false;
-    let mut opt_out = false;
-    let mut rest = &args[3..];
-    while let Some(option) = rest.split_off_first() {
-        match (option.to_ascii_lowercase().as_slice(), rest.split_first()) {
-            (b"redirect", Some((id, more))) => {
-                rest = more;
-                if new.redirect.is_some() {
-                    return refuse("A client can only redirect to a single other client");
-                }
-                let id = int(id)? as u64;
-                new.redirect = Some(id);
-                if server.client_with_id(id).is_none() {
-                    return refuse("The client ID you want redirect to does not exist");
-                }
-            }
-            (b"prefix", Some((prefix, more))) => {
-                rest = more;
-                prefixes.push(prefix.clone());
-            }
-            (b"bcast", _) => broadcast = true,
-            (b"optin", _) => opt_in = true,
-            (b"optout", _) => opt_out = true,
-            (b"noloop", _) => new.no_loop = true,
-            _ => return refuse(SYNTAX),
-        }
-    }
+    let options = TrackingOptions::parse(server, &args[3..])?;
+    let tracking = &mut server.sessions.tracking;
     if !on_or_off(&args[2]).ok_or_else(|| error(SYNTAX))? {
-        server.sessions.tracking.disable(caller.conn);
+        tracking.disable(caller.conn);
         return Ok(Value::ok());
     }
-    let old = server.sessions.tracking.tracker(caller.conn);
-    new.mode = if opt_in {
-        TrackingMode::OptIn
-    } else if opt_out {
-        TrackingMode::OptOut
-    } else {
-        TrackingMode::All
-    };
-    let other_mode =
-        "before disabling tracking for this client, and then re-enabling it with a different mode.";
-    if !broadcast && !prefixes.is_empty() {
-        return refuse("PREFIX option requires BCAST mode to be enabled");
-    }
-    if old.is_some_and(|tracker| tracker.is_broadcast() != broadcast) {
-        return refuse(format!("You can't switch BCAST mode on/off {other_mode}"));
-    }
-    if broadcast && (opt_in || opt_out) {
-        return refuse("OPTIN and OPTOUT are not compatible with BCAST");
-    }
-    if opt_in && opt_out {
-        return refuse("You can't specify both OPTIN mode and OPTOUT mode");
-    }
-    if old.is_some_and(|tracker| {
-        (opt_in && tracker.mode == TrackingMode::OptOut)
-            || (opt_out && tracker.mode == TrackingMode::OptIn)
-    }) {
-        return refuse(format!("You can't switch OPTIN/OPTOUT mode {other_mode}"));
-    }
-    if broadcast {
-        let own = old.map_or(&[][..], |tracker| &tracker.prefixes);
-        if let Some(refusal) = prefix_collision(own, &prefixes) {
-            return refuse(refusal);
-        }
-        if prefixes.is_empty() {
-            prefixes.push(Bytes::EMPTY);
-        }
-        new.prefixes = own.to_vec();
-        for prefix in prefixes {
-            if let Err(at) = new.prefixes.binary_search(&prefix) {
-                new.prefixes.insert(at, prefix);
+    let old = tracking.tracker(caller.conn);
+    options.validate(old)?;
+    let new = options.into_tracker(old);
+    tracking.clients.insert(caller.conn, new);
+    Ok(Value::ok())
+}
+
+/// The options of CLIENT TRACKING as the client gave them. They may contradict each other.
+#[derive(Default)]
+struct TrackingOptions {
+    redirect: Option<u64>,
+    prefixes: Vec<Bytes>,
+    broadcast: bool,
+    opt_in: bool,
+    opt_out: bool,
+    no_loop: bool,
+}
+
+impl TrackingOptions {
+    fn parse(server: &Server, mut rest: &[Bytes]) -> Result<TrackingOptions, NoResult> {
+        let mut options = TrackingOptions::default();
+        while let Some(option) = rest.split_off_first() {
+            match (option.to_ascii_lowercase().as_slice(), rest.split_first()) {
+                (b"redirect", Some((id, more))) => {
+                    rest = more;
+                    if options.redirect.is_some() {
+                        return refuse("A client can only redirect to a single other client");
+                    }
+                    let id = int(id)? as u64;
+                    options.redirect = Some(id);
+                    if server.client_with_id(id).is_none() {
+                        return refuse("The client ID you want redirect to does not exist");
+                    }
+                }
+                (b"prefix", Some((prefix, more))) => {
+                    rest = more;
+                    options.prefixes.push(prefix.clone());
+                }
+                (b"bcast", _) => options.broadcast = true,
+                (b"optin", _) => options.opt_in = true,
+                (b"optout", _) => options.opt_out = true,
+                (b"noloop", _) => options.no_loop = true,
+                _ => return refuse(SYNTAX),
             }
         }
+        Ok(options)
     }
-    server.sessions.tracking.clients.insert(caller.conn, new);
-    Ok(Value::ok())
+
+    /// Refuses options that conflict with each other or with the client's `old` options.
+    fn validate(&self, old: Option<&Tracker>) -> Result<(), NoResult> {
+        let TrackingOptions { broadcast, opt_in, opt_out, .. } = *self;
+        let other_mode = "before disabling tracking for this client, and then re-enabling it with \
+                          a different mode.";
+        if !broadcast && !self.prefixes.is_empty() {
+            return refuse("PREFIX option requires BCAST mode to be enabled");
+        }
+        if old.is_some_and(|tracker| tracker.is_broadcast() != broadcast) {
+            return refuse(format!("You can't switch BCAST mode on/off {other_mode}"));
+        }
+        if broadcast && (opt_in || opt_out) {
+            return refuse("OPTIN and OPTOUT are not compatible with BCAST");
+        }
+        if opt_in && opt_out {
+            return refuse("You can't specify both OPTIN mode and OPTOUT mode");
+        }
+        if old.is_some_and(|tracker| {
+            (opt_in && tracker.mode == TrackingMode::OptOut)
+                || (opt_out && tracker.mode == TrackingMode::OptIn)
+        }) {
+            return refuse(format!("You can't switch OPTIN/OPTOUT mode {other_mode}"));
+        }
+        let own = old.map_or(&[][..], |tracker| &tracker.prefixes);
+        if let Some(refusal) = prefix_collision(own, &self.prefixes) {
+            return refuse(refusal);
+        }
+        Ok(())
+    }
+
+    /// Builds a tracker from validated options. It keeps the prefixes of the `old` one.
+    fn into_tracker(mut self, old: Option<&Tracker>) -> Tracker {
+        let mode = if self.opt_in {
+            TrackingMode::OptIn
+        } else if self.opt_out {
+            TrackingMode::OptOut
+        } else {
+            TrackingMode::All
+        };
+        if self.broadcast && self.prefixes.is_empty() {
+            // The empty prefix matches every key.
+            self.prefixes.push(Bytes::EMPTY);
+        }
+        let mut prefixes = old.map(|tracker| tracker.prefixes.clone()).unwrap_or_default();
+        for prefix in self.prefixes {
+            if let Err(at) = prefixes.binary_search(&prefix) {
+                prefixes.insert(at, prefix);
+            }
+        }
+        Tracker {
+            redirect: self.redirect,
+            prefixes,
+            mode,
+            no_loop: self.no_loop,
+            ..Tracker::default()
+        }
+    }
 }
 
 /// Returns an error message if new prefixes overlap each other or existing ones.
@@ -339,15 +381,6 @@ pub fn caching(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Comma
     }
     tracker.caching = true;
     Ok(Value::ok())
-}
-
-impl Tracking {
-    /// Clears the CLIENT CACHING flag after a command or transaction. redis: resetClient @7.0.15
-    pub fn end_command(&mut self, conn: ConnId, in_multi: bool, name: &[u8]) {
-        if let Some(tracker) = self.clients.get_mut(&conn) {
-            tracker.caching &= in_multi || name.eq_ignore_ascii_case(b"client");
-        }
-    }
 }
 
 pub fn getredir(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
