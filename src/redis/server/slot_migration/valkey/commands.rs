@@ -1,7 +1,7 @@
 //! CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS and CANCELSLOTMIGRATIONS, and the internal SYNCSLOTS
 //! command.
 
-use super::{Bytes, Command, Cx, Job, JobState, NodeId, Ranges, SLOTS_TAG, Server, Value};
+use super::{Bytes, Command, Cx, Job, JobRole, JobState, NodeId, Ranges, SLOTS_TAG, Server, Value};
 use crate::base::Hex;
 use crate::redis::server::command::{Caller, NoReply, Reply};
 use crate::redis::server::commands::cluster::{BAD_SLOT, parse_slot};
@@ -119,7 +119,7 @@ pub fn migrateslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: 
         }
         let target = server.bus.as_ref().ok_or(NoReply)?.row(row).id;
         let name = random_replid(&mut server.random);
-        new.push(Job::new(cx, name, true, ranges, (me, target)));
+        new.push(Job::new(cx, name, ranges, JobRole::Export { source: me, target }));
         at = next + 2;
     }
     let by = describe_client(server, cx, caller);
@@ -240,7 +240,7 @@ fn establish(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     if source != owner {
         return refuse("Target node does not agree about current slot ownership");
     }
-    let mut job = Job::new(cx, name, false, ranges, (source, me));
+    let mut job = Job::new(cx, name, ranges, JobRole::Import { source, target: me });
     job.conn = caller.conn;
     cx.tag(caller.conn, SLOTS_TAG);
     server.add_import(cx, job);

@@ -95,17 +95,31 @@ pub(super) struct Job {
     description: Arc<str>,
 }
 
+/// The part that this node plays in a new job.
+#[derive(Clone, Copy)]
+enum JobRole {
+    Export {
+        source: NodeId,
+        target: NodeId,
+    },
+    Import {
+        source: NodeId,
+        target: NodeId,
+    },
+    /// This node only tracks an import, and knows neither its source nor its target.
+    TrackImport,
+}
+
 impl Job {
     /// valkey: createSlotExportJob, createSlotImportJob, generateSlotMigrationJobDescription @9.1
-    fn new(
-        cx: &Cx<'_>,
-        name: ReplId,
-        exports: bool,
-        ranges: Ranges,
-        ends: (NodeId, NodeId),
-    ) -> Job {
-        let (source, target) = ends;
-        let (what, role, other) = if exports {
+    fn new(cx: &Cx<'_>, name: ReplId, ranges: Ranges, role: JobRole) -> Job {
+        let (source, target, state) = match role {
+            JobRole::Export { source, target } => (source, target, JobState::Connecting),
+            JobRole::Import { source, target } => (source, target, JobState::WaitAck),
+            JobRole::TrackImport => (NodeId::NONE, NodeId::NONE, JobState::OnMaster),
+        };
+        let is_export = matches!(role, JobRole::Export { .. });
+        let (what, field, other) = if is_export {
             ("export", "target_node", target)
         } else {
             ("import", "source_node", source)
@@ -115,19 +129,20 @@ impl Job {
         let hex = Hex(&name);
         let slots = &ranges.text;
         let about =
-            format!("{{name: {hex}, operation: {what}, {role}_id: {other}, slots: {slots}}}");
+            format!("{{name: {hex}, operation: {what}, {field}_id: {other}, slots: {slots}}}");
         let now = cx.now.unix();
         Job {
             name,
-            is_export: exports,
+            is_export,
             ranges,
             source,
             target,
+            tracks_master: matches!(role, JobRole::TrackImport),
             created: now,
             changed: now,
             acked: now,
             last_io: now,
-            state: if exports { JobState::Connecting } else { JobState::WaitAck },
+            state,
             state_after_cleanup: JobState::Failed,
             conn: ConnId::NONE,
             description: about.into(),

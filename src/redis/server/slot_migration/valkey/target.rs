@@ -2,7 +2,7 @@
 //! slots when the source allows it. Its replicas track the import, so that they can clean up after
 //! a failover.
 
-use super::{Cx, Fact, Job, JobState, NodeId, Ranges, Server, owner_of, request};
+use super::{Cx, Fact, Job, JobRole, JobState, Ranges, Server, owner_of, request};
 use crate::base::Hex;
 use crate::redis::ReplId;
 
@@ -152,9 +152,7 @@ impl Server {
     /// Tracks an import that the master is running, or that was in progress when the loaded dataset
     /// was saved.
     pub(super) fn track_import(&mut self, cx: &mut Cx<'_>, name: ReplId, ranges: Ranges) {
-        let mut job = Job::new(cx, name, false, ranges, (NodeId::NONE, NodeId::NONE));
-        job.tracks_master = true;
-        job.state = JobState::OnMaster;
+        let job = Job::new(cx, name, ranges, JobRole::TrackImport);
         self.add_import(cx, job);
     }
 }
