@@ -7,7 +7,7 @@ use crate::player::connection::PromptConnection;
 use crate::player::{adviser, branches, checks, files, transcript::transcript};
 use crate::trace::HostId;
 use crate::tui::console::{self, Request};
-use crate::tui::{layout::areas, panel::Panel, steps, words::localized};
+use crate::tui::{layout::areas, panel::Panel, stage, steps, view, words::localized};
 use crate::world::{plan::Action, probe::view::Process};
 
 /// The run continues for at least this long after an action.
@@ -27,6 +27,7 @@ impl Model {
         }
     }
 
+    /// Runs a console line. Requests for advice, coaching or files are answered without the parser.
     pub(crate) fn try_run_line(&mut self, line: &str) -> Result<(), Error> {
         self.history.add(line);
         self.derived.invalidate();
@@ -35,26 +36,39 @@ impl Model {
         }
         if adviser::is_request(line) {
             self.ask_for_advice();
-            return Ok(());
-        }
-        if Coach::understands(line) {
-            return self.ask_coach(line);
-        }
-        if let Some(files) = files::list(line, self.timeline.world(), self.lang) {
+        } else if Coach::understands(line) {
+            self.ask_coach(line)?;
+        } else if let Some(files) = files::list(line, self.timeline.world(), self.lang) {
             self.print(line, files?);
-            return Ok(());
+        } else {
+            self.run_at_prompt(line)?;
         }
+        Ok(())
+    }
+
+    /// Runs a line that may name nodes. Those that it starts must exist before it can be parsed.
+    fn run_at_prompt(&mut self, line: &str) -> Result<(), Error> {
         if let Some(greeting) = self.add_nodes_of(line)? {
             self.note = Some(greeting);
         }
         let plan = &self.timeline.world().plan;
         if let Some(connection) = PromptConnection::opened_by(line, plan) {
-            self.note = Some(connection.greeting(plan, self.lang));
-            self.connection = connection;
-            self.select(connection.node);
+            self.connect_prompt(connection);
             return Ok(());
         }
-        match self.connection.parse(line, plan, self.node)? {
+        let request = self.connection.parse(line, plan, self.node)?;
+        self.run_request(request, line)
+    }
+
+    fn connect_prompt(&mut self, connection: PromptConnection) {
+        self.note = Some(connection.greeting(&self.timeline.world().plan, self.lang));
+        self.connection = connection;
+        self.select(connection.node);
+    }
+
+    /// Carries out the request that was parsed from `line`.
+    fn run_request(&mut self, request: Request, line: &str) -> Result<(), Error> {
+        match request {
             Request::Do(actions) => {
                 self.follow_command(&actions);
                 // The output of `--cluster` ends with its result.
@@ -94,13 +108,14 @@ impl Model {
     fn print(&mut self, command: &str, mut lines: Vec<String>) {
         lines.insert(0, command.trim().to_string());
         self.show_panel(Panel::Console);
-        self.scroll = crate::tui::view::console::overflow(&lines, areas(self).panel());
         let now = self.now();
         self.printed.retain(|(at, _)| *at != now);
-        self.printed.extend(lines.into_iter().map(|line| (now, line)));
-        if self.shows_stage() {
-            self.scroll = crate::tui::stage::overflow(self);
-        }
+        self.printed.extend(lines.iter().map(|line| (now, line.clone())));
+        self.scroll = if self.shows_stage() {
+            stage::overflow(self)
+        } else {
+            view::console::overflow(&lines, areas(self).panel())
+        };
     }
 
     /// Applies the actions of a console line, and says why if some of them would do nothing.
