@@ -448,7 +448,7 @@ impl LessonPlayer {
         self.model.cue = self.card.cue.clone();
         self.layout = CardLayout::of(self);
         self.model.only_looked_at = self.is_view_only();
-        self.model.reserved = (0, self.layout.height);
+        self.model.reserve_card_rows(self.layout.height);
         update(&mut self.model, Msg::resize(self.size));
     }
 

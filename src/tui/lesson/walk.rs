@@ -9,15 +9,19 @@ use super::{LessonPlayer, Stage};
 use crate::base::{Dur, Lang, tr};
 use crate::player::path::{CardBlock, LessonInput, Stop, solution_lines};
 use crate::scenario::Loaded;
-use crate::scenario::lesson::goal::all_met;
+use crate::scenario::lesson::{Picture, goal::all_met, pointer::Pointer};
 use crate::tui::library::Library;
 use crate::tui::session::{AnyScreen, Session};
 use crate::tui::theme::Theme;
-use crate::tui::{Model, Msg, cast::settle, press, stage, update, view};
+use crate::tui::{self, Model, Msg, cast::settle, press, stage, update};
 use crate::world::plan::Step;
 
 /// No lesson needs this many presses of Enter.
 const MAX_PRESSES: usize = 1000;
+
+/// The key moment is drawn above an empty card, which is then trimmed off. Showing the keys is
+/// the job of the card, so the picture has none.
+const EMPTY_CARD_ROWS: u16 = 1;
 
 /// A screen of the walk.
 pub(crate) struct Screenshot {
@@ -45,6 +49,13 @@ pub(crate) struct Tour<'a> {
     pub sizes: &'a [(u16, u16)],
 }
 
+/// A language and a size in which a screen is drawn.
+#[derive(Clone, Copy)]
+struct TourView {
+    lang: Lang,
+    size: (u16, u16),
+}
+
 struct Walker<'a> {
     tour: Tour<'a>,
     session: Session,
@@ -66,14 +77,22 @@ impl Tour<'_> {
         walker.walk
     }
 
-    /// Returns each language with each size. The first of both come last.
-    fn views(self) -> Vec<(Lang, (u16, u16))> {
-        let sizes = |&lang| self.sizes.iter().map(move |&size| (lang, size));
-        self.langs.iter().flat_map(sizes).rev().collect()
+    /// Returns the view in which the lesson is played and its screenshots are taken.
+    fn main_view(self) -> TourView {
+        TourView { lang: self.langs[0], size: self.sizes[0] }
+    }
+
+    /// Returns the views that are only checked, in the order in which their flaws are reported.
+    fn other_views(self) -> Vec<TourView> {
+        let mut views = Vec::new();
+        for &lang in self.langs {
+            views.extend(self.sizes.iter().map(|&size| TourView { lang, size }));
+        }
+        views.into_iter().skip(1).rev().collect()
     }
 
     fn library(self) -> Library {
-        Library::new(self.langs[0], self.theme, None)
+        Library::new(self.main_view().lang, self.theme, None)
     }
 
     /// Returns a session that saves no progress.
@@ -83,7 +102,7 @@ impl Tour<'_> {
             player.keeper = None;
         }
         let mut session = Session::new(screen, Box::new(self.library()));
-        session.update(Msg::resize(self.sizes[0]));
+        session.update(Msg::resize(self.main_view().size));
         session
     }
 
@@ -92,40 +111,59 @@ impl Tour<'_> {
         let mut session = self.session();
         let player = session.lesson()?;
         let picture = player.lesson.picture.clone()?;
-        let staging = player.path.staging();
-        let mut pointers = staging.picture.clone();
-        if pointers.is_empty()
-            && let Some(i) = player.lesson.saying(picture.at)
-        {
-            pointers.clone_from(&staging.says[i]);
-        }
-        settle(&mut player.model);
-        player.follow_clock();
-        let at = player.absolute_time(picture.at);
-        let model = &mut player.model;
-        model.cue.pointers = pointers;
-        // A reserved row keeps the player from drawing its own keys.
-        model.reserved = (0, 1);
-        model.seek(at);
-        settle(model);
-        for key in picture.keys.chars() {
-            press(model, key);
-            settle(model);
-        }
+        set_up_picture(player, &picture);
         let mut flaws = Vec::new();
-        let mut buffer = Buffer::default();
-        for (lang, size) in self.views() {
-            model.lang = lang;
-            update(model, Msg::resize(size));
-            settle(model);
-            buffer = render(size, |frame| view(model, frame));
-            flaws.extend(missing(model, &buffer).map(|flaw| with_location(&flaw, lang, size)));
+        for view in self.other_views() {
+            check_stage(&mut player.model, view, &mut flaws);
         }
-        let mut area = buffer.area;
-        area.height = lines(&buffer).iter().rposition(|line| !line.is_empty())? as u16 + 1;
-        buffer.resize(area);
+        let buffer = check_stage(&mut player.model, self.main_view(), &mut flaws);
+        let buffer = trim_bottom(buffer)?;
         Some(Screenshot { name: tr!("the key moment", "关键时刻"), buffer, flaws })
     }
+}
+
+/// Moves to the time of a picture, and presses its keys.
+fn set_up_picture(player: &mut LessonPlayer, picture: &Picture) {
+    let pointers = picture_pointers(player, picture);
+    settle(&mut player.model);
+    player.follow_clock();
+    let at = player.absolute_time(picture.at);
+    let model = &mut player.model;
+    model.cue.pointers = pointers;
+    model.reserve_card_rows(EMPTY_CARD_ROWS);
+    model.seek(at);
+    settle(model);
+    for key in picture.keys.chars() {
+        press(model, key);
+        settle(model);
+    }
+}
+
+/// Returns the picture's own pointers, or else those of the text at its time.
+fn picture_pointers(player: &LessonPlayer, picture: &Picture) -> Vec<Pointer> {
+    let staging = player.path.staging();
+    match player.lesson.saying(picture.at) {
+        Some(say) if staging.picture.is_empty() => staging.says[say].clone(),
+        _ => staging.picture.clone(),
+    }
+}
+
+/// Draws the stage in a view, and adds what it lacks to `flaws`.
+fn check_stage(model: &mut Model, view: TourView, flaws: &mut Vec<String>) -> Buffer {
+    model.lang = view.lang;
+    update(model, Msg::resize(view.size));
+    settle(model);
+    let buffer = render(view.size, |frame| tui::view(model, frame));
+    flaws.extend(missing(model, &buffer).map(|flaw| with_location(&flaw, view)));
+    buffer
+}
+
+/// Removes the empty rows at the bottom of a screen. Returns `None` if all rows are empty.
+fn trim_bottom(mut buffer: Buffer) -> Option<Buffer> {
+    let mut area = buffer.area;
+    area.height = lines(&buffer).iter().rposition(|line| !line.is_empty())? as u16 + 1;
+    buffer.resize(area);
+    Some(buffer)
 }
 
 fn missing(model: &Model, screen: &Buffer) -> impl Iterator<Item = String> {
@@ -134,8 +172,9 @@ fn missing(model: &Model, screen: &Buffer) -> impl Iterator<Item = String> {
         .map(|what| tr!("missing or cut off: {what}", "缺失或被截断：{what}"))
 }
 
-fn with_location(flaw: &str, lang: Lang, (w, h): (u16, u16)) -> String {
-    format!("{w}x{h} {}: {flaw}", lang.name())
+fn with_location(flaw: &str, view: TourView) -> String {
+    let (columns, rows) = view.size;
+    format!("{columns}x{rows} {}: {flaw}", view.lang.name())
 }
 
 fn render((columns, rows): (u16, u16), draw: impl FnOnce(&mut Frame<'_>)) -> Buffer {
@@ -308,25 +347,32 @@ impl Walker<'_> {
     /// Checks the screen in all languages and sizes, and records it.
     fn check_screen(&mut self, detail: &str) {
         let mut flaws = Vec::new();
-        let mut buffer = Buffer::default();
-        for (lang, size) in self.tour.views() {
-            self.player().lang = lang;
-            self.player().model.lang = lang;
-            self.session.update(Msg::resize(size));
-            self.settle();
-            buffer = render(size, |frame| self.session.draw(frame));
-            let player = self.player();
-            let mut found: Vec<String> = missing(&player.model, &buffer).collect();
-            if player.layout.pages.len() > 1 && player.current_stage() != Stage::Summary {
-                found.push(tr!("the card is too long for the panel", "卡片太长，面板放不下"));
-            }
-            if player.layout.has_folded_code {
-                found.push(tr!("a line of the script is too long", "脚本中有一行太长"));
-            }
-            flaws.extend(found.iter().map(|flaw| with_location(flaw, lang, size)));
+        for view in self.tour.other_views() {
+            self.check_view(view, &mut flaws);
         }
+        // The walk continues in the view that is checked last.
+        let buffer = self.check_view(self.tour.main_view(), &mut flaws);
         let name = stop_name(self.player());
         self.walk.shots.push(Screenshot { name: name + detail, buffer, flaws });
+    }
+
+    /// Switches to a view, draws the screen, and adds what is wrong with it to `flaws`.
+    fn check_view(&mut self, view: TourView, flaws: &mut Vec<String>) -> Buffer {
+        self.player().lang = view.lang;
+        self.player().model.lang = view.lang;
+        self.session.update(Msg::resize(view.size));
+        self.settle();
+        let buffer = render(view.size, |frame| self.session.draw(frame));
+        let player = self.player();
+        let mut found: Vec<String> = missing(&player.model, &buffer).collect();
+        if player.layout.pages.len() > 1 && player.current_stage() != Stage::Summary {
+            found.push(tr!("the card is too long for the panel", "卡片太长，面板放不下"));
+        }
+        if player.layout.has_folded_code {
+            found.push(tr!("a line of the script is too long", "脚本中有一行太长"));
+        }
+        flaws.extend(found.iter().map(|flaw| with_location(flaw, view)));
+        buffer
     }
 }
 

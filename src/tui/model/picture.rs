@@ -58,6 +58,11 @@ impl Model {
             && (self.cue.is_blind || picture.is_wanted && !needs_details)
     }
 
+    /// Leaves rows at the bottom to a lesson's card, which takes over showing the keys.
+    pub(crate) fn reserve_card_rows(&mut self, rows: u16) {
+        self.reserved = (0, rows);
+    }
+
     /// Switches to the stage or to the details.
     pub(crate) fn show_stage(&mut self, is_wanted: bool) {
         let Some(picture) = &mut self.picture else { return };
