@@ -11,6 +11,51 @@ use crate::player::path::{Card, ExerciseAttempt, LessonClock, LessonInput, Lesso
 use crate::scenario::lesson::{Picture, shown::SPEEDS};
 use crate::scenario::{Lesson, library};
 
+/// The place in a lesson that a link names.
+#[derive(Clone, Copy)]
+enum LinkedPlace {
+    Beginning,
+    Exercise,
+    KeyMoment(Dur),
+    Stop(usize),
+    Time(Dur),
+}
+
+impl LinkedPlace {
+    /// Reads the place from a request. If it names several, the first valid one below counts.
+    fn read(request: &Value, picture: Option<&Picture>) -> LinkedPlace {
+        if request["exercise"] == true {
+            return LinkedPlace::Exercise;
+        }
+        if request["picture"] == true
+            && let Some(picture) = picture
+        {
+            return LinkedPlace::KeyMoment(picture.at);
+        }
+        if let Some(number) = request["stop"].as_u64() {
+            return LinkedPlace::Stop(number as usize);
+        }
+        match request["t"].as_u64() {
+            None | Some(0) => LinkedPlace::Beginning,
+            Some(t) => LinkedPlace::Time(Dur(t)),
+        }
+    }
+
+    fn key_moment(self) -> Option<Dur> {
+        match self {
+            LinkedPlace::KeyMoment(at) => Some(at),
+            _ => None,
+        }
+    }
+}
+
+/// What changed when the session followed the path.
+#[derive(Clone, Copy)]
+struct PathChange {
+    has_moved: bool,
+    is_new_run: bool,
+}
+
 /// Returns the names of the built-in lessons, in order.
 pub(super) fn names() -> Vec<String> {
     let paths = library::paths().filter(|path| path.starts_with("@/lessons/"));
@@ -59,8 +104,7 @@ impl Session {
         matches!(self.run, LessonRun::Exercise(_))
     }
 
-    /// Starts the lesson at the place that a link names: the exercise, the key moment, a stop by
-    /// its number, or a time.
+    /// Starts the lesson at the place that a link names.
     pub(super) fn start_lesson(&mut self, request: &Value) -> Result<Value, Error> {
         let path = LessonPath::new(
             &self.scenario,
@@ -70,28 +114,23 @@ impl Session {
         );
         let mut path = path.ok_or_else(|| misuse("this scenario is not a lesson"))?;
         self.consultation = None;
-        let mut key_moment = None;
-        if request["exercise"] == true {
-            path.press(LessonInput::Exercise, ExerciseAttempt::default());
-        } else if let Some(picture) = self.picture()
-            && request["picture"] == true
-        {
-            path.go_to_text_at(picture.at);
-            key_moment = Some(picture.at);
-        } else if let Some(stop) = request["stop"].as_u64() {
-            path.go_to_number(stop as usize);
-        } else if let Some(t) = request["t"].as_u64()
-            && t > 0
-        {
-            path.go_to_text_at(Dur(t));
+        let place = LinkedPlace::read(request, self.picture());
+        match place {
+            LinkedPlace::Beginning => {}
+            LinkedPlace::Exercise => path.press(LessonInput::Exercise, ExerciseAttempt::default()),
+            LinkedPlace::KeyMoment(at) | LinkedPlace::Time(at) => path.go_to_text_at(at),
+            LinkedPlace::Stop(number) => path.go_to_number(number),
         }
+        finish_dial_work(&mut path);
         self.path = Some(path);
-        self.follow_path(None, key_moment)
+        self.is_key_moment = place.key_moment().is_some();
+        let change = self.follow_path(None)?;
+        self.path_reply(change, place.key_moment())
     }
 
     /// Passes an input to the path. Without one, the page has played to the next stop.
     pub(super) fn press(&mut self, input: &Value, t: SimTime) -> Result<Value, Error> {
-        let path = self.path.as_mut().ok_or_else(|| misuse("no lesson has been started"))?;
+        let path = self.path.as_mut().ok_or_else(not_started)?;
         let before = path.clock();
         if input.is_null() {
             path.arrive();
@@ -100,21 +139,15 @@ impl Session {
                 LessonInput::deserialize(input).map_err(|error| misuse(&error.to_string()))?;
             path.press(input, attempt(&self.branches[self.current], t));
         }
-        self.follow_path(Some(before), None)
+        finish_dial_work(path);
+        self.is_key_moment = false;
+        let change = self.follow_path(Some(before))?;
+        self.path_reply(change, None)
     }
 
-    /// Opens the run that the path shows, and tells the page where in it to be: where the
-    /// path's clock says, unless a key moment is given.
-    fn follow_path(
-        &mut self,
-        before: Option<LessonClock>,
-        key_moment: Option<Dur>,
-    ) -> Result<Value, Error> {
-        self.is_key_moment = key_moment.is_some();
-        while let Some(path) = self.path.as_mut().filter(|path| path.has_dial_work()) {
-            path.work_on_dial();
-        }
-        let path = self.path.as_ref().ok_or_else(|| misuse("no lesson has been started"))?;
+    /// Opens the run that the path shows. `before` is the path's previous clock, if it had one.
+    fn follow_path(&mut self, before: Option<LessonClock>) -> Result<PathChange, Error> {
+        let path = self.path.as_ref().ok_or_else(not_started)?;
         let clock = path.clock();
         let has_moved = before != Some(clock);
         let has_strayed = !self.is_exercise() && !self.branch().actions().is_empty();
@@ -126,11 +159,18 @@ impl Session {
             self.current = 0;
         }
         self.end = self.end.max(clock.to);
+        Ok(PathChange { has_moved, is_new_run })
+    }
+
+    /// Tells the page where in the run to be: at the key moment if given, or at the path's clock.
+    fn path_reply(&self, change: PathChange, key_moment: Option<Dur>) -> Result<Value, Error> {
+        let path = self.path.as_ref().ok_or_else(not_started)?;
+        let clock = path.clock();
         let next = path.next_lesson().and_then(|next| names().into_iter().nth(next as usize - 1));
         Ok(json!({
             "info": self.info(),
-            "isNewRun": is_new_run,
-            "hasMoved": has_moved,
+            "isNewRun": change.is_new_run,
+            "hasMoved": change.has_moved,
             "from": key_moment.unwrap_or(clock.from).0,
             "to": key_moment.unwrap_or(clock.to).0,
             "leastSpeed": clock.min_speed(),
@@ -140,4 +180,14 @@ impl Session {
             "next": next,
         }))
     }
+}
+
+fn finish_dial_work(path: &mut LessonPath) {
+    while path.has_dial_work() {
+        path.work_on_dial();
+    }
+}
+
+fn not_started() -> Error {
+    misuse("no lesson has been started")
 }
