@@ -34,6 +34,7 @@ fn migrates_keys_and_redirects_clients() {
     assert!(text(&cluster.ask(0, "DEL bar {bar}1")).starts_with("TRYAGAIN"));
     cluster.ask(1, "ASKING");
     assert_eq!(text(&cluster.ask(1, "GET bar")), "value-bar");
+    // With KEYS, the single key is empty: it stands between the two spaces.
     assert_eq!(
         cluster.ask_and_wait(0, "MIGRATE 127.0.0.1 7001  0 1000 KEYS {bar}1 {bar}2 {bar}3"),
         Value::ok()
@@ -96,15 +97,15 @@ fn blocks_the_source_until_a_silent_target_times_out() {
 #[test]
 fn reports_an_unreachable_target() {
     let mut cluster = open_slot(10);
-    let none = "IOERR error or timeout writing to target instance";
-    let nowhere = "IOERR error or timeout connecting to the client";
-    assert_eq!(text(&cluster.ask_and_wait(0, "MIGRATE nowhere 7001 bar 0 1000")), nowhere);
-    assert_eq!(text(&cluster.ask_and_wait(0, "MIGRATE 10.0.0.99 7001 bar 0 100")), nowhere);
-    assert_eq!(text(&cluster.ask_and_wait(0, "MIGRATE 127.0.0.1 1 bar 0 1000")), none);
+    let write_error = "IOERR error or timeout writing to target instance";
+    let connect_error = "IOERR error or timeout connecting to the client";
+    assert_eq!(text(&cluster.ask_and_wait(0, "MIGRATE nowhere 7001 bar 0 1000")), connect_error);
+    assert_eq!(text(&cluster.ask_and_wait(0, "MIGRATE 10.0.0.99 7001 bar 0 100")), connect_error);
+    assert_eq!(text(&cluster.ask_and_wait(0, "MIGRATE 127.0.0.1 1 bar 0 1000")), write_error);
     assert_eq!(cluster.ask_and_wait(0, "MIGRATE 127.0.0.1 7001 {bar}1 0 1000"), Value::ok());
     // The cached connection closes with its target, and a new one is refused.
     cluster.world.act(&Action::Kill { node: "n2".into() });
     cluster.run(Dur::ms(50));
-    assert_eq!(text(&cluster.ask_and_wait(0, "MIGRATE 127.0.0.1 7001 bar 0 1000")), none);
+    assert_eq!(text(&cluster.ask_and_wait(0, "MIGRATE 127.0.0.1 7001 bar 0 1000")), write_error);
     assert_eq!(text(&cluster.ask(0, "GET bar")), "value-bar");
 }
