@@ -131,7 +131,8 @@ impl Coach {
         if let Some(review) = self.review.take_if(|review| review.is_replaying()) {
             return Ok(self.review.insert(review));
         }
-        let Some(source) = source.filter(|_| self.is_free_play) else {
+        let source = if self.is_free_play { source } else { None };
+        let Some(source) = source else {
             return Err(error!(
                 "Only free play can be reviewed. Open a sandbox or another scenario.",
                 "只有自由试验才能复盘。请打开沙盒或其他场景。"
