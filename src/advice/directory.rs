@@ -7,6 +7,7 @@ use super::remedy::password;
 use crate::base::{Dur, Id as _};
 use crate::explain::summary::abbreviated_names;
 use crate::files::shell_quote;
+use crate::redis_output::Address;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -27,8 +28,8 @@ pub(crate) struct Directory {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Contact {
     pub name: String,
-    /// The host and the port. `None` if the evidence does not show them.
-    pub address: Option<(String, u16)>,
+    /// `None` if the evidence does not show it.
+    pub address: Option<Address>,
     pub is_tls: bool,
     /// The node's id in a cluster, if it is known.
     pub id: Option<String>,
@@ -69,13 +70,17 @@ impl Directory {
             if !own.is_empty() && !passwords.contains(&own) {
                 passwords.push(own);
             }
-            let number = passwords.iter().position(|known| *known == own).filter(|&i| i > 0);
+            let variable = match passwords.iter().position(|known| *known == own) {
+                // The first password is in the usual variable.
+                None | Some(0) => None,
+                Some(index) => Some(format!("PASSWORD_{}", index + 1)),
+            };
             let at = w.plan.nodes[node.index()].addr();
             entries.push(Contact {
                 name: w.names.host_name(node).into(),
-                address: Some((at.ip.to_string(), at.port)),
+                address: Some(Address { host: at.ip.to_string(), port: at.port }),
                 id: w.node_id(node).map(|id| w.names.node_name(id).to_string()),
-                password: number.map(|i| format!("PASSWORD_{}", i + 1)),
+                password: variable,
                 is_sentinel: w.plan.nodes[node.index()].sentinel.is_some(),
                 ..Contact::default()
             });
@@ -94,12 +99,13 @@ impl Directory {
     /// Returns the URL of each process whose address is known.
     pub fn urls(&self) -> Vec<String> {
         let user = self.user.as_ref().map(|user| format!("{user}@")).unwrap_or_default();
-        let mut urls = Vec::new();
-        for (host, port) in self.entries.iter().filter_map(|entry| entry.address.as_ref()) {
-            let host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
-            urls.push(shell_quote(&format!("redis://{user}{host}:{port}")).to_string());
-        }
-        urls
+        let url = |address| shell_quote(&format!("redis://{user}{address}")).to_string();
+        self.addresses().map(url).collect()
+    }
+
+    /// Returns the addresses that are known.
+    pub fn addresses(&self) -> impl Iterator<Item = &Address> {
+        self.entries.iter().filter_map(|entry| entry.address.as_ref())
     }
 
     /// Names the first few nodes, and counts the rest.
@@ -110,12 +116,8 @@ impl Directory {
     /// Returns a node's name, without the port if no other node is on its host.
     fn short_name(&self, node: HostId) -> &str {
         let entry = self.entry(node);
-        let Some((host, _)) = &entry.address else { return &entry.name };
-        let addresses = self.entries.iter().filter_map(|other| other.address.as_ref());
-        if entry.name.contains(':') && addresses.filter(|(at, _)| at == host).count() == 1 {
-            host
-        } else {
-            &entry.name
-        }
+        let Some(Address { host, .. }) = &entry.address else { return &entry.name };
+        let is_alone = self.addresses().filter(|other| other.host == *host).count() == 1;
+        if entry.name.contains(':') && is_alone { host } else { &entry.name }
     }
 }

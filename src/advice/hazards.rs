@@ -147,14 +147,13 @@ fn may_share_files(first: HostId, second: HostId, directory: &Directory) -> bool
 /// Returns whether some dumps are known, and the path of each has the port of its own server, but
 /// no other one.
 fn has_dumps_named_by_port(directory: &Directory) -> bool {
-    let addresses = directory.entries.iter().filter_map(|entry| entry.address.as_ref());
-    let ports = BTreeSet::from_iter(addresses.map(|(_, port)| *port));
+    let ports = BTreeSet::from_iter(directory.addresses().map(|address| address.port));
     let mut is_shown = false;
     for entry in &directory.entries {
-        let (Some(dump), Some((_, own))) = (&entry.dump, &entry.address) else { continue };
+        let (Some(dump), Some(address)) = (&entry.dump, &entry.address) else { continue };
         let words = dump.split(|letter: char| !letter.is_ascii_digit());
         let numbers = BTreeSet::from_iter(words.filter_map(|word| word.parse().ok()));
-        if !numbers.intersection(&ports).eq([own]) {
+        if !numbers.intersection(&ports).eq([&address.port]) {
             return false;
         }
         is_shown = true;

@@ -21,6 +21,7 @@
 //! assert_eq!(info[0].get("connected_slaves"), Some("1"));
 //! ```
 
+mod address;
 mod check;
 mod cli;
 mod deprecated;
@@ -30,6 +31,7 @@ mod nodes;
 pub mod paste;
 mod replies;
 
+pub(crate) use address::{Address, is_loopback};
 pub use check::{is_check, parse_check};
 pub use cli::parse_cli;
 pub use info::{ClusterInfo, InfoSection, parse_cluster_info, parse_info, subfields};

@@ -33,6 +33,6 @@ pub(crate) mod survey;
 pub mod trial;
 pub(crate) mod trouble;
 
+pub(crate) use crate::redis_output::is_loopback;
 pub use layout::{Layout, Member};
 pub use loss::{Class, Loss, Verdict};
-pub(crate) use places::is_loopback;

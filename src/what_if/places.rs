@@ -327,13 +327,6 @@ fn normalize_name(name: &str) -> String {
     lookalike::normalized(&without_colours(name)).trim_end_matches('.').to_lowercase()
 }
 
-/// Returns whether the address is loopback or unspecified (`0.0.0.0`), so it does not identify a
-/// host.
-pub(crate) fn is_loopback(ip: &str) -> bool {
-    let is_here = |ip: IpAddr| ip.is_loopback() || ip.is_unspecified();
-    ip.eq_ignore_ascii_case("localhost") || ip.parse().is_ok_and(is_here)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::replace;
 
 use super::layout::{Layout, Member};
-use super::places::is_loopback;
 use crate::base::{Error, error, listed, tr};
 use crate::redis::rules::Version;
-use crate::redis_output::{NodeFlags, NodeLine, NodeName, NodesText, OpenSlot};
+use crate::redis_output::{NodeFlags, NodeLine, NodeName, NodesText, OpenSlot, is_loopback};
 use crate::report::grouped;
 use crate::slot::SLOTS;
 

@@ -194,11 +194,11 @@ impl<'a> CommandWriter<'a> {
                 None => format!("\"$({} cluster myid)\"", self.cli(*node)),
             },
             StepArgument::Host(node) => match &directory.entry(*node).address {
-                Some((host, _)) => shell_quote(host).to_string(),
+                Some(address) => shell_quote(&address.host).to_string(),
                 None => required(&self.use_address(*node).host),
             },
             StepArgument::Port(node) => match &directory.entry(*node).address {
-                Some((_, port)) => port.to_string(),
+                Some(address) => address.port.to_string(),
                 None => required(&self.use_address(*node).port),
             },
             StepArgument::Address(node) => {

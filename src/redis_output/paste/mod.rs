@@ -46,9 +46,7 @@ pub use nodes::nodes;
 pub(crate) use nodes::{Views, has_nodes, join_lines, try_nodes};
 pub(crate) use numbering::{are_line_numbers, line_number};
 pub use shell::is_shell_noise;
-pub(crate) use transcript::{
-    CliLogin, Exchange, Question, Transcript, address_in_url, host_and_port,
-};
+pub(crate) use transcript::{CliLogin, Exchange, Question, Transcript};
 
 use crate::base::tr;
 use crate::files::{lookalike, printable};

@@ -2,9 +2,8 @@
 
 use super::shell::{is_cli, runs_cli, split_cli_prompt, strip_shell_prompt};
 use super::{Line, Pasted, cleaned_lines, join};
+use crate::redis_output::address::{Address, DEFAULT_PORT};
 use crate::resp::split_words;
-
-const DEFAULT_PORT: u16 = 6379;
 
 /// The options of redis-cli that take a value, other than the address.
 const OPTIONS_WITH_VALUE: &[&str] = &[
@@ -41,7 +40,7 @@ pub(crate) struct Exchange<'a> {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Question {
     /// The host and port, if the line names a host.
-    pub address: Option<(String, u16)>,
+    pub address: Option<Address>,
     /// Whatever else selects the process: the shell's host, `kubectl exec POD`, or a port alone.
     pub route: String,
     /// The Redis command in lower case. Empty if it is not known.
@@ -112,7 +111,7 @@ fn questions(lines: &[Line<'_>]) -> Vec<(usize, Question)> {
 fn parse_question(line: &str) -> Option<Question> {
     if let Some((place, command)) = split_cli_prompt(line) {
         return Some(Question {
-            address: host_and_port(place),
+            address: Address::parse(place),
             route: place.into(),
             command: command.split_ascii_whitespace().map(str::to_lowercase).collect(),
             ..Question::default()
@@ -176,9 +175,9 @@ fn parse_cli_arguments(arguments: &[String]) -> Question {
             "-u" if is_option => {
                 let url = words.next().unwrap_or_default();
                 question.login.uses_tls |= url.starts_with("rediss://");
-                if let Some((url_host, url_port)) = address_in_url(url) {
-                    host = url_host;
-                    port = url_port.to_string();
+                if let Some(address) = Address::in_url(url) {
+                    host = address.host;
+                    port = address.port.to_string();
                 }
             }
             _ if is_option && OPTIONS_WITH_VALUE.contains(&word) => {
@@ -193,27 +192,7 @@ fn parse_cli_arguments(arguments: &[String]) -> Question {
     }
     question.route = format!("{host}:{port}");
     if !host.contains(['$', '{', '`']) {
-        question.address = host_and_port(&question.route);
+        question.address = Address::parse(&question.route);
     }
     question
-}
-
-/// Returns the host and port of `redis://user:password@host:port/0`.
-pub(crate) fn address_in_url(url: &str) -> Option<(String, u16)> {
-    let (_, rest) = url.split_once("://")?;
-    let place = rest.rsplit('@').next()?.split('/').next()?;
-    if place.ends_with(']') || !place.contains(':') {
-        return host_and_port(&format!("{place}:{DEFAULT_PORT}"));
-    }
-    host_and_port(place)
-}
-
-/// Parses `host:port`. An IPv6 address may have brackets.
-pub(crate) fn host_and_port(text: &str) -> Option<(String, u16)> {
-    let (host, port) = text.rsplit_once(':')?;
-    let host = host.trim_matches(['[', ']']);
-    if host.is_empty() {
-        return None;
-    }
-    Some((host.into(), port.parse().ok()?))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::records::records;
 use super::trouble::{TroubleLine, trouble};
-use super::{Address, Fields, Silence, Witness};
+use super::{Fields, Silence, Witness};
 use crate::base::{Bilingual, Error, tr};
 use crate::params::{Config, Source, directive};
 use crate::redis_output::paste::Exchange;
@@ -188,8 +188,8 @@ fn at_end(
     if question.is_filtered || last_line(&last.output).is_some_and(|(_, text)| is_failure(text)) {
         return None;
     }
-    let address = question.address.clone().map(|(host, port)| Address { host, port });
-    let asked = witnesses.iter().find(|witness| address.is_some() && witness.address == address);
+    let address = &question.address;
+    let asked = witnesses.iter().find(|witness| address.is_some() && witness.address == *address);
     let Some((line, text)) = last_line(&last.output) else {
         return without_reply(last, earlier.last()?, asked, open_line);
     };

@@ -17,7 +17,7 @@ pub(super) struct ReplySource {
 
 impl ReplySource {
     pub fn of(question: &Question) -> ReplySource {
-        let address = question.address.clone().map(|(host, port)| Address { host, port });
+        let address = question.address.clone();
         ReplySource { address, route: Some(question.route.clone()) }
     }
 

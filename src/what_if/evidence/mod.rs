@@ -18,12 +18,11 @@ mod tests;
 mod trouble;
 
 use std::collections::BTreeMap;
-use std::fmt;
 
-use super::is_loopback;
 use crate::base::{Bilingual, Error, error, text, tr};
-use crate::redis_output::paste::{CliLogin, host_and_port};
-use crate::redis_output::{NodeLine, NodeName, NodesText, subfields};
+pub(crate) use crate::redis_output::Address;
+use crate::redis_output::paste::CliLogin;
+use crate::redis_output::{NodeName, NodesText, subfields};
 pub(crate) use connection::Connection;
 pub(crate) use gap::Gap;
 pub(crate) use read::{Reading, is_about_sentinels, missing_replies_error};
@@ -250,46 +249,4 @@ pub(crate) struct Complaint {
     /// Starts at 1.
     pub line: usize,
     pub text: String,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Address {
-    /// A name or an IP address, without brackets.
-    pub host: String,
-    pub port: u16,
-}
-
-impl Address {
-    /// Parses `host:port`.
-    pub fn parse(text: &str) -> Option<Address> {
-        host_and_port(text).map(|(host, port)| Address { host, port })
-    }
-
-    /// Returns the address in a line of CLUSTER NODES, if it has one.
-    pub fn of_node(node: &NodeLine) -> Option<Address> {
-        Address::parse(&format!("{}:{}", node.ip, node.client_port().0))
-    }
-
-    /// Returns the address in an entry of a sentinel's reply.
-    pub fn of_record(record: &Fields) -> Option<Address> {
-        Address::parse(&format!("{}:{}", record.get("ip")?, record.get("port")?))
-    }
-
-    /// Returns whether the host is an IP address by which other hosts can know the process.
-    pub fn is_remote_ip(&self) -> bool {
-        self.host.parse::<std::net::IpAddr>().is_ok() && !self.is_loopback()
-    }
-
-    pub fn is_loopback(&self) -> bool {
-        is_loopback(&self.host)
-    }
-}
-
-impl fmt::Display for Address {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.host.contains(':') {
-            return write!(f, "[{}]:{}", self.host, self.port);
-        }
-        write!(f, "{}:{}", self.host, self.port)
-    }
 }

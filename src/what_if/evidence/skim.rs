@@ -1,7 +1,7 @@
 //! Picks the fields out of a text whose replies may lack their beginning, their end or their line
 //! breaks. That is enough for clues, but never for a verdict.
 
-use super::{Address, Fields, Witness, records};
+use super::{Fields, Witness, records};
 use crate::files::printable;
 use crate::redis_output::paste::Transcript;
 
@@ -30,7 +30,7 @@ pub(crate) fn skim(text: &str) -> Vec<Witness> {
     let transcript = Transcript::new(text);
     let mut witnesses = Vec::new();
     for exchange in transcript.exchanges() {
-        let address = exchange.question.address.map(|(host, port)| Address { host, port });
+        let address = exchange.question.address;
         let records = records_in(&records::words(&exchange.output));
         witnesses.push(Witness { address: address.clone(), records, ..Witness::default() });
         let words = exchange.output.iter().flat_map(|(_, line)| line.split_ascii_whitespace());

@@ -1,6 +1,6 @@
 //! What the replies show of the things that no rehearsal has: other groups, hosts and files.
 
-use super::{Address, Evidence, Fields, Witness};
+use super::{Evidence, Fields, Witness};
 use crate::advice::directory::Directory;
 use crate::advice::hazards::OtherGroups;
 use crate::redis_output::subfields;
@@ -15,20 +15,14 @@ impl Evidence {
         if let Some(group) = group {
             directory.other_groups = self.other_groups(group);
         }
-        let addresses = Vec::from_iter(
-            directory
-                .entries
-                .iter()
-                .map(|entry| entry.address.clone().map(|(host, port)| Address { host, port })),
-        );
-        let has_remote = addresses.iter().flatten().any(|address| !address.is_loopback());
-        for (entry, address) in directory.entries.iter_mut().zip(addresses) {
-            let Some(address) = address else { continue };
-            let witness = self.witnesses.iter().find(|w| w.address.as_ref() == Some(&address));
+        let has_remote = directory.addresses().any(|address| !address.is_loopback());
+        for entry in &mut directory.entries {
+            let Some(address) = &entry.address else { continue };
+            let witness = self.witnesses.iter().find(|w| w.address.as_ref() == Some(address));
             entry.dump = witness.and_then(Witness::dump);
             // Among remote processes, a loopback address may be on any of their hosts.
             if !address.is_loopback() {
-                entry.machine.get_or_insert(address.host);
+                entry.machine.get_or_insert_with(|| address.host.clone());
             } else if !has_remote {
                 entry.machine = Some("localhost".into());
             }

@@ -355,11 +355,7 @@ impl IntendedState {
 /// nothing about where it runs.
 fn entry(address: &str, has_remote: bool) -> Contact {
     let known = Address::parse(address).filter(|at| !(has_remote && at.is_loopback()));
-    Contact {
-        name: address.into(),
-        address: known.map(|at| (at.host, at.port)),
-        ..Contact::default()
-    }
+    Contact { name: address.into(), address: known, ..Contact::default() }
 }
 
 /// Tells the script what to copy of an existing server, and how to check its role. `shard` is its

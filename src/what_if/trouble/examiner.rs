@@ -90,7 +90,7 @@ impl Examiner {
                 examiner.world.as_ref().and_then(|w| first_equivalent(picture, w, index));
             examiner.processes.push(Process {
                 name: node.entry.name.clone(),
-                address: node.entry.address.clone().map(|(host, port)| Address { host, port }),
+                address: node.entry.address.clone(),
                 id: node.entry.id.clone(),
                 is_sentinel: node.is_sentinel(),
                 shard: node.master.unwrap_or(index),

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use super::lookup::{NodeLookup, ReplyOrigin, master_address};
+use super::lookup::{NodeLookup, ReplyOrigin};
 use super::node::{PicturedNode, Presence};
 use super::picture::{OWN_SETTINGS, Picture};
 use super::statements::{ReplyDifference, Statements, TopicNode};
@@ -178,7 +178,7 @@ fn own_fields(picture: &Picture, speaker: usize, fields: &Fields, names: &NodeLo
         // The simulated replica is set not to take over, which spares simulating its age.
         kept.retain(|name, _| !name.ends_with("no-failover") && name != "slave_priority");
     }
-    if let Some(address) = master_address(fields) {
+    if let Some(address) = Address::of_master(fields) {
         let master = names.addresses.get(&address).copied();
         // It takes a replica up to a minute to notice a silent master.
         if master.is_some_and(|master| !picture.nodes[master].is_running()) {

@@ -8,7 +8,7 @@ use super::statements::TopicNode;
 use crate::base::Id as _;
 use crate::redis::Addr;
 use crate::trace::HostId;
-use crate::what_if::evidence::{Address, Evidence, Fields, Witness};
+use crate::what_if::evidence::{Address, Evidence, Witness};
 use crate::world::World;
 
 pub(super) struct NodeLookup {
@@ -36,8 +36,7 @@ impl NodeLookup {
             for (id, is_former) in [(&entry.id, false), (&entry.former_id, true)] {
                 names.ids.extend(id.as_ref().map(|id| (id_of(id), TopicNode { node, is_former })));
             }
-            let address = entry.address.clone().map(|(host, port)| Address { host, port });
-            names.addresses.extend(address.map(|address| (address, node)));
+            names.addresses.extend(entry.address.clone().map(|address| (address, node)));
         }
         names
     }
@@ -52,7 +51,7 @@ impl NodeLookup {
             names.ids.insert(w.names.node_name(row.id).to_string(), subject);
         }
         let records = witness.records.iter().filter_map(Address::of_record);
-        for address in records.chain(master_address(&witness.fields)) {
+        for address in records.chain(Address::of_master(&witness.fields)) {
             let at = Addr { ip: crate::base::Address::parse(&address.host), port: address.port };
             names.addresses.extend(w.host_at(at).map(|host| (address, host.index())));
         }
@@ -62,9 +61,4 @@ impl NodeLookup {
     fn empty(origin: ReplyOrigin) -> NodeLookup {
         NodeLookup { origin, ids: BTreeMap::new(), addresses: BTreeMap::new() }
     }
-}
-
-/// Returns the master that the INFO of a replica names.
-pub(super) fn master_address(fields: &Fields) -> Option<Address> {
-    Address::parse(&format!("{}:{}", fields.get("master_host")?, fields.get("master_port")?))
 }

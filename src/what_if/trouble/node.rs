@@ -170,7 +170,7 @@ impl PicturedNode {
         };
         let entry = Contact {
             name: address.map(Address::to_string).unwrap_or_default(),
-            address: address.map(|address| (address.host.clone(), address.port)),
+            address: address.cloned(),
             ..Contact::default()
         };
         PicturedNode {

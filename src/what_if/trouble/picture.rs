@@ -9,7 +9,7 @@ use crate::base::{Dur, Id as _};
 use crate::params::Source;
 use crate::slot::SlotSet;
 use crate::trace::HostId;
-use crate::what_if::evidence::Fields;
+use crate::what_if::evidence::{Address, Fields};
 use crate::world::plan::{Action, Formation};
 
 /// The beginnings of the settings that a rebuilt server does not take over, because they say where
@@ -172,7 +172,8 @@ impl Picture {
     /// Returns the node that a replica names as its master.
     pub fn followed(&self, replica: usize) -> Option<usize> {
         let node = &self.nodes[replica];
-        let address = (node.field("master_host")?.into(), node.field("master_port")?.parse().ok()?);
+        let host = node.field("master_host")?.into();
+        let address = Address { host, port: node.field("master_port")?.parse().ok()? };
         self.nodes.iter().position(|master| master.entry.address.as_ref() == Some(&address))
     }
 

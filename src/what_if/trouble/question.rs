@@ -5,7 +5,7 @@ use super::picture::Picture;
 use crate::base::tr;
 use crate::files::shell_quote;
 use crate::report::{Report, Tone};
-use crate::what_if::evidence::{Address, Asked, questions};
+use crate::what_if::evidence::{Asked, questions};
 
 /// Prints a prompt and the reply, as [`crate::what_if::evidence`] reads them.
 const ASK: &str = r#"ask() { echo "$n> $*"; timeout 5 redis-cli -u "redis://$n" "$@" 2>&1; }"#;
@@ -92,8 +92,8 @@ impl FollowUp {
 }
 
 fn address(node: &PicturedNode) -> Option<String> {
-    let (host, port) = node.entry.address.clone()?;
-    Some(shell_quote(&Address { host, port }.to_string()).to_string())
+    let address = node.entry.address.as_ref()?;
+    Some(shell_quote(&address.to_string()).to_string())
 }
 
 /// Returns the address of a running sentinel or cluster node, preferably one that has replied.

@@ -340,12 +340,9 @@ impl Visit {
             let master = table.myself().and_then(|me| table.node(me.master?));
             master.is_some_and(|master| master.flags.has(NodeFlags::NOADDR))
         };
-        if (!is_cluster || table.as_ref().is_some_and(lacks_address))
-            && let Some(host) = fields.get("master_host")
-            && let Some(port) = fields.get("master_port")
-        {
+        if !is_cluster || table.as_ref().is_some_and(lacks_address) {
             let asked = if is_cluster { first } else { Asked::Server };
-            add(Address::parse(&format!("{host}:{port}")), None, asked);
+            add(Address::of_master(fields), None, asked);
         }
         if !is_cluster {
             for replica in self.witness.connected_replicas() {

@@ -1,7 +1,6 @@
 //! The address of the first process to ask, from the command line.
 
 use crate::base::{Error, error, text};
-use crate::redis_output::paste::address_in_url;
 use crate::what_if::evidence::Address;
 
 pub(crate) struct LiveTarget {
@@ -33,9 +32,8 @@ impl LiveTarget {
             "rediss" | "valkeys" => true,
             _ => return Err(invalid_address_error()),
         };
-        let (host, port) =
-            address_in_url(&format!("redis://{rest}")).ok_or_else(invalid_address_error)?;
-        let address = Address { host, port };
+        let address =
+            Address::in_url(&format!("redis://{rest}")).ok_or_else(invalid_address_error)?;
         if !is_valid_address(&address) {
             return Err(invalid_address_error());
         }

@@ -133,11 +133,8 @@ fn address_known_to_replicas(
     let replicas = members
         .iter()
         .filter(|member| tables.own_line(member.id).is_some_and(|line| line.master == master));
-    replicas.flat_map(|replica| &replica.witnesses).find_map(|witness| {
-        let host = witness.fields.get("master_host")?;
-        let port = witness.fields.get("master_port")?;
-        Address::parse(&format!("{host}:{port}"))
-    })
+    let mut witnesses = replicas.flat_map(|replica| &replica.witnesses);
+    witnesses.find_map(|witness| Address::of_master(&witness.fields))
 }
 
 /// Treats a new node that has taken the place of a member as that member, without its files.

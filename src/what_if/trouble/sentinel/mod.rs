@@ -16,10 +16,10 @@ use super::node::{LONG_SILENCE, PicturedNode};
 use super::picture::{Citation, Picture};
 use super::symptom::Symptom;
 use crate::base::Dur;
-use crate::what_if::evidence::{Evidence, Fields};
+use crate::what_if::evidence::{Address, Evidence, Fields};
 use crate::world::plan::Formation;
 use facts::{GroupFact, add_fact};
-use record::{address, gets_replies, has_flag, is_rejected, is_replica, number, time};
+use record::{gets_replies, has_flag, is_rejected, is_replica, number, time};
 use roster::{MASTER, SentinelReplies, SentinelRoster};
 
 /// Stands for the real password, so that plans pass it on wherever it would be needed.
@@ -153,7 +153,7 @@ fn followed(picture: &Picture, roster: &SentinelRoster<'_>, replica: usize) -> O
     if node.field("role") != Some("slave") {
         return None;
     }
-    roster.find(address(&node.fields, "master_host", "master_port"))
+    roster.find(Address::of_master(&node.fields))
 }
 
 /// Finds out for how long the master has been down, from the sentinel that has got furthest.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::record::{
-    address, gets_replies, has_flag, info_in, is_rejected, is_too_old, number, shows_life, time,
+    gets_replies, has_flag, info_in, is_rejected, is_too_old, number, shows_life, time,
 };
 use super::roster::{MASTER, SentinelReplies, SentinelRoster};
 use super::{MAX_SETTING, PASSWORD};
@@ -77,7 +77,7 @@ fn add_role(node: &mut PicturedNode, process: usize, roster: &SentinelRoster<'_>
     node.peer_view.is_marked_down = records().any(|record| has_flag(record, "o_down"));
     node.peer_view.unheard = records().map(|record| time(record, "last-ping-reply")).min();
     node.peer_view.was_following = records().any(|record| {
-        address(record, "master-host", "master-port")
+        Address::in_fields(record, "master-host", "master-port")
             .is_some_and(|at| Some(at) == roster.addresses[MASTER])
     });
     if process == MASTER {

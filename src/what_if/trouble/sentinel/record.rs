@@ -18,10 +18,6 @@ pub(super) fn time(record: &Fields, name: &str) -> Dur {
     Dur::ms(number(record, name).unwrap_or(0).clamp(0, u32::MAX.into()) as u64)
 }
 
-pub(super) fn address(fields: &Fields, host: &str, port: &str) -> Option<Address> {
-    Address::parse(&format!("{}:{}", fields.get(host)?, fields.get(port)?))
-}
-
 /// Returns whether a sentinel gets replies from a process, even if they are errors.
 pub(super) fn gets_replies(record: &Fields) -> bool {
     let is_down = has_flag(record, "s_down") || has_flag(record, "disconnected");

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::record::{address, gets_replies, has_flag, is_rejected, is_replica, number};
+use super::record::{gets_replies, has_flag, is_rejected, is_replica, number};
 use crate::params::SENTINEL_PORT;
 use crate::what_if::evidence::{Address, Evidence, Fields, Witness};
 
@@ -129,7 +129,7 @@ fn listed_servers(
             add_address(&mut addresses, Some(replica));
         }
         if witness.fields.get("master_link_status").is_some_and(|status| status == "up") {
-            add_address(&mut addresses, address(&witness.fields, "master_host", "master_port"));
+            add_address(&mut addresses, Address::of_master(&witness.fields));
         }
     }
     Some(addresses)
