@@ -13,6 +13,9 @@ use crate::slot::SLOTS;
 /// redis: cluster.c clusterLoadConfig @7.0.15
 pub const CORRUPTED: &str = "Unrecoverable error: corrupted cluster config file.";
 
+/// The distance from the client port to the default port of the cluster bus.
+pub(super) const BUS_PORT_OFFSET: u16 = 10_000;
+
 /// A node id: 40 characters from `a-z0-9`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeName([u8; 40]);
@@ -55,6 +58,11 @@ impl NodeLine {
             (0, Some(port)) if port > 0 => (port, true),
             (port, _) => (port, false),
         }
+    }
+
+    /// Returns the bus port that the node has unless `cluster-port` is set.
+    pub(crate) fn usual_bus_port(&self) -> u16 {
+        self.port.saturating_add(BUS_PORT_OFFSET)
     }
 }
 
@@ -187,7 +195,8 @@ impl NodeFlags {
 /// redis: cluster.c representClusterNodeFlags @7.0.15
 impl fmt::Display for NodeFlags {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut words = (0..8).filter(|bit| self.0 >> bit & 1 == 1).map(|bit| Self::NAMES[bit]);
+        let set_bits = (0..Self::NAMES.len()).filter(|bit| self.has(NodeFlags(1 << bit)));
+        let mut words = set_bits.map(|bit| Self::NAMES[bit]);
         f.write_str(words.next().unwrap_or("noflags"))?;
         for word in words {
             write!(f, ",{word}")?;
@@ -354,21 +363,19 @@ fn parse_address(line: &Line<'_>, word: &str, node: &mut NodeLine) -> Result<(),
         ));
     };
     node.ip = ip.into();
-    let (port, cport) =
-        ports.split_once('@').map_or((ports, None), |(port, cport)| (port, Some(cport)));
-    node.port = parse_number(line, port, PORT)?;
-    node.cport = match cport {
-        Some(cport) => parse_number(line, cport, localized("a bus port", "总线端口"))?,
-        None => (node.port.checked_add(10_000)).ok_or_else(|| {
-            line.error_at(
-                port,
-                tr!(
-                    "a port above 55535 needs an explicit bus port",
-                    "端口大于 55535 时必须写明总线端口"
-                ),
-            )
-        })?,
-    };
+    if let Some((port, cport)) = ports.split_once('@') {
+        node.port = parse_number(line, port, PORT)?;
+        node.cport = parse_number(line, cport, localized("a bus port", "总线端口"))?;
+        return Ok(());
+    }
+    node.port = parse_number(line, ports, PORT)?;
+    node.cport = node.port.checked_add(BUS_PORT_OFFSET).ok_or_else(|| {
+        let message = tr!(
+            "a port above 55535 needs an explicit bus port",
+            "端口大于 55535 时必须写明总线端口"
+        );
+        line.error_at(ports, message)
+    })?;
     Ok(())
 }
 
@@ -426,12 +433,11 @@ pub(super) fn parse_slot_range(line: &Line<'_>, word: &str) -> Result<(u16, u16)
 
 fn parse_slot(line: &Line<'_>, word: &str) -> Result<u16, TextError> {
     let slot: u16 = parse_number(line, word, localized("a slot", "槽"))?;
-    if slot < SLOTS {
-        Ok(slot)
-    } else {
-        Err(line
-            .error_at(word, tr!("not a slot: 0 to 16383", "不是有效的槽，槽的范围是 0 到 16383")))
+    if slot >= SLOTS {
+        let message = tr!("not a slot: 0 to 16383", "不是有效的槽，槽的范围是 0 到 16383");
+        return Err(line.error_at(word, message));
     }
+    Ok(slot)
 }
 
 pub(super) fn parse_name(line: &Line<'_>, word: &str) -> Result<NodeName, TextError> {

@@ -42,6 +42,7 @@ pub(crate) struct Examiner {
     positions: Vec<Option<usize>>,
     /// Whether the survey has a running process that the world lacks.
     has_strangers: bool,
+    /// The result of each kind of loss that was tried. `None` if the budget did not suffice.
     drills: BTreeMap<LossKind, Option<Aftermath>>,
 }
 
@@ -74,11 +75,15 @@ struct MemberKind {
 }
 
 impl Examiner {
-    /// `rebuilds` says whether the replies are enough to rebuild the deployment.
-    pub(super) fn of(picture: &Picture, evidence: &Evidence, rebuilds: bool) -> Examiner {
+    /// Without a `healthy` deployment to simulate, only the flaws of replicas are examined.
+    pub(super) fn of(
+        picture: &Picture,
+        evidence: &Evidence,
+        healthy: Option<HealthyDeployment<'_>>,
+    ) -> Examiner {
         let mut examiner =
             Examiner { successions: Succession::all(picture), ..Examiner::default() };
-        let healthy = if rebuilds { HealthyDeployment::new(picture) } else { None };
+
         examiner.world = healthy.map(|healthy| healthy.present_state());
         if let Some(world) = &mut examiner.world {
             let differences = fit::differences(picture, evidence, world);
@@ -139,6 +144,7 @@ impl Examiner {
         })
     }
 
+    /// Converts positions in the survey to positions in `processes`.
     fn translate(&self, lost: &BTreeSet<usize>) -> Vec<usize> {
         lost.iter().filter_map(|&process| self.positions[process]).collect()
     }
@@ -164,10 +170,11 @@ impl Examiner {
     ) {
         let Some(world) = &self.world else { return };
         let mut untried = BTreeMap::new();
-        for lost in
-            losses.map(|lost| self.translate(&lost)).filter(|lost| self.weak_heir(lost).is_none())
-        {
-            untried.entry(self.kind(&lost)).or_insert_with(|| hosts(&lost));
+        for lost in losses {
+            let lost = self.translate(&lost);
+            if self.weak_heir(&lost).is_none() {
+                untried.entry(self.kind(&lost)).or_insert_with(|| hosts(&lost));
+            }
         }
         untried.retain(|kind, _| !self.drills.contains_key(kind));
         let (kinds, losses): (Vec<_>, Vec<_>) = untried.into_iter().unzip();

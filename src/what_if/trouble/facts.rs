@@ -2,6 +2,7 @@
 
 use super::known::KnownTrouble;
 use super::picture::Picture;
+use super::takeover::lacks_config;
 use super::verdict::WriteVerdict;
 use super::{ForecastObstacle, causes, meanings};
 use crate::base::tr;
@@ -37,7 +38,7 @@ impl TroubleFacts {
         let (mut all, gate) = causes::of_masters(picture);
         all.extend(errors);
         all.extend(known.iter().map(|trouble| trouble.fact(picture)));
-        all.extend(picture.signs_of_others.iter().chain(&picture.facts).cloned());
+        all.extend(picture.findings.signs_of_others.iter().chain(&picture.findings.facts).cloned());
         if knows_all_data {
             all.extend(picture.conflict_in_memory());
         }
@@ -46,7 +47,7 @@ impl TroubleFacts {
         all.extend(causes::evictions(picture));
         all.extend(causes::stray_keys(picture));
         all.extend(evidence.complaints.iter().map(quote));
-        all.extend(picture.caveats.iter().cloned());
+        all.extend(picture.findings.caveats.iter().cloned());
 
         // Refused questions, and a gap in the text that hides no node, are not trouble themselves.
         if all.is_empty() && !evidence.gap.as_ref().is_some_and(|gap| gap.hides_nodes()) {
@@ -67,7 +68,7 @@ impl TroubleFacts {
 
 fn errors(picture: &Picture) -> Vec<String> {
     let mut errors = causes::errors(picture);
-    if !picture.is_cluster() && picture.nodes.iter().any(causes::lacks_config) {
+    if !picture.is_cluster() && picture.nodes.iter().any(lacks_config) {
         errors.push(tr!(
             "CONFIG is disabled or renamed, so no promotion works unless sentinel.conf has \
              `rename-command` with its new name",

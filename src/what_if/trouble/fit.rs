@@ -99,7 +99,7 @@ fn ask(w: &mut World, picture: &Picture, node: usize) -> (Witness, BTreeSet<Stri
         Some(group) if process.is_sentinel() => Asked::Sentinel(group),
         Some(_) => Asked::Server,
     };
-    let slots = Vec::from_iter(picture.slots_in_doubt.iter().map(|slot| slot.to_string()));
+    let slots = Vec::from_iter(picture.doubts.slots.iter().map(|slot| slot.to_string()));
     let mut questions = questions(asked);
     if process.is_master() {
         questions.extend(slots.iter().map(|slot| vec!["cluster", "countkeysinslot", slot]));
@@ -188,7 +188,7 @@ fn own_fields(picture: &Picture, speaker: usize, fields: &Fields, names: &NodeLo
         kept.remove("master_sync_in_progress");
         kept.insert("master_host".into(), master.map_or("?".into(), |m| picture.names(&[m])));
     }
-    for slot in picture.slots_in_doubt.iter() {
+    for slot in picture.doubts.slots.iter() {
         let name = count_field(slot);
         let has_keys = kept.remove(&name).is_some_and(|count| count != "0");
         // A real node may hide keys, so a simulated one may have some where it shows none.

@@ -1,9 +1,9 @@
 //! The replicas that the replies show to be of no use in a failover.
 
-use super::causes::declines;
 use super::node::PicturedNode;
 use super::picture::Picture;
 use super::symptom::Symptom;
+use super::takeover::declines;
 use crate::base::{Dur, tr};
 
 /// Sentinels pass over a replica whose link has been down for this many `down-after-milliseconds`.

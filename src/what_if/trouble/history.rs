@@ -92,7 +92,7 @@ impl<'a> HealthyDeployment<'a> {
         let case = Case {
             is_real: true,
             kept: hosts(&guess.kept),
-            slots_in_doubt: picture.slots_in_doubt.clone(),
+            slots_in_doubt: picture.doubts.slots.clone(),
             silent: hosts(&picture.indices_where(|node| node.presence.is_unsure())),
             masters: hosts(
                 &picture.indices_where(|node| node.presence.is_unsure() && node.heads_shard()),
@@ -315,7 +315,7 @@ impl HistoryWriter<'_> {
         let picture = self.picture;
         let mut apart = Vec::new();
         for &i in nodes {
-            let node = picture.name(i);
+            let node = picture.simulated_name(i);
             match (self.node(i).presence, self.guess.fate) {
                 (Presence::Gone, _) => {
                     self.command(i, "CLUSTER RESET HARD");
@@ -347,7 +347,7 @@ impl HistoryWriter<'_> {
     fn reproduce_symptoms(&mut self, i: usize) {
         let picture = self.picture;
         let node = &picture.nodes[i];
-        let name = picture.name(i);
+        let name = picture.simulated_name(i);
         let is_orphan = node.master.is_some_and(|master| !picture.nodes[master].is_running());
         let has_data = |replica: usize| picture.nodes[replica].keys() > Some(0);
         if node.faults.is_emptied && picture.replicas(i).into_iter().any(has_data) {
@@ -394,7 +394,7 @@ impl HistoryWriter<'_> {
 
     fn remove_data(&mut self, node: usize) {
         for file in [AOF_DIR, DUMP] {
-            self.act(Action::remove_file(format!("{}:{file}", self.picture.name(node))));
+            self.act(Action::remove_file(format!("{}:{file}", self.picture.simulated_name(node))));
         }
     }
 
@@ -422,7 +422,8 @@ impl HistoryWriter<'_> {
     }
 
     fn cut(&mut self, from: &[usize], to: &[usize]) {
-        let names = |nodes: &[usize]| nodes.iter().map(|&node| self.picture.name(node)).collect();
+        let names =
+            |nodes: &[usize]| nodes.iter().map(|&node| self.picture.simulated_name(node)).collect();
         if !from.is_empty() && !to.is_empty() {
             self.act(Action::Cut { from: names(from), to: names(to), both: true });
         }

@@ -21,31 +21,30 @@ impl Picture {
     /// Describes the silent processes. The causes say what has become of the masters.
     pub fn absences(&self) -> Vec<String> {
         let mut facts = Vec::new();
-        let mut add = |presences: &[Presence], text: fn(&str) -> String| {
-            let nodes = self.indices_where(|node| {
-                let is_listed = node.entry.address.is_some() && !node.heads_shard();
-                is_listed && presences.contains(&node.presence)
-            });
-            if !nodes.is_empty() {
-                facts.push(text(&self.names(&nodes)));
-            }
-        };
-        add(&[Presence::Stopped], |names| {
-            tr!("nothing listens at {names}", "{names} 上没有进程在监听")
-        });
-        add(&[Presence::Frozen], |names| {
-            tr!("connections to {names} get no reply", "{names} 能连上，但没有回复")
-        });
-        add(&[Presence::Silent, Presence::Unreachable], |names| {
-            tr!("no reply from {names}", "{names} 没有回复")
-        });
+        if let Some(names) = self.absent_names(|presence| presence == Presence::Stopped) {
+            facts.push(tr!("nothing listens at {names}", "{names} 上没有进程在监听"));
+        }
+        if let Some(names) = self.absent_names(|presence| presence == Presence::Frozen) {
+            facts.push(tr!("connections to {names} get no reply", "{names} 能连上，但没有回复"));
+        }
+        if let Some(names) = self.absent_names(Presence::is_unsure) {
+            facts.push(tr!("no reply from {names}", "{names} 没有回复"));
+        }
         facts
+    }
+
+    /// Names the processes whose presence passes a test, except for masters. `None` if none does.
+    fn absent_names(&self, test: fn(Presence) -> bool) -> Option<String> {
+        let nodes = self.indices_where(|node| {
+            node.entry.address.is_some() && !node.heads_shard() && test(node.presence)
+        });
+        (!nodes.is_empty()).then(|| self.names(&nodes))
     }
 
     /// Adds the facts about links, which do not depend on the kind of deployment.
     pub fn add_broken_links(&mut self) {
         self.add_broken_replication();
-        self.facts.extend(self.describe_cuts());
+        self.findings.facts.extend(self.describe_cuts());
     }
 
     /// Describes the replicas that are not connected to their master, although it runs.
@@ -78,10 +77,10 @@ impl Picture {
         }
         disconnected.retain(|&replica| !self.lags_in_version(replica));
         if !syncing.is_empty() {
-            self.facts.push(self.describe_full_sync(&syncing));
+            self.findings.facts.push(self.describe_full_sync(&syncing));
         }
         if !disconnected.is_empty() {
-            self.facts.push(self.describe_disconnected(&disconnected));
+            self.findings.facts.push(self.describe_disconnected(&disconnected));
         }
     }
 

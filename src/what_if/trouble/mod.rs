@@ -12,6 +12,7 @@
 //! The survey of further failures asks the `examiner`, which knows the flaws of the `heirs`.
 
 mod causes;
+mod chains;
 mod clues;
 mod cluster;
 mod contacts;
@@ -32,11 +33,13 @@ mod picture;
 mod process;
 mod question;
 mod remarks;
+mod replay;
 mod report;
 mod sentinel;
 mod statements;
 mod symptom;
 mod table;
+mod takeover;
 mod verdict;
 mod warnings;
 mod way_out;
@@ -155,13 +158,14 @@ impl Calm {
 
     pub fn examiner(&self, evidence: &Evidence) -> Option<Examiner> {
         let picture = self.picture.as_ref()?;
-        Some(Examiner::of(picture, evidence, can_be_rebuilt(picture)))
+        Some(Examiner::of(picture, evidence, rebuild(picture)))
     }
 }
 
 impl Trouble {
     pub fn examiner(&self, evidence: &Evidence) -> Examiner {
-        Examiner::of(&self.picture, evidence, can_be_rebuilt(&self.picture) && !self.is_urgent())
+        let healthy = if self.is_urgent() { None } else { rebuild(&self.picture) };
+        Examiner::of(&self.picture, evidence, healthy)
     }
 
     /// Rebuilds the deployment, and rehearses the remedies if the result fits the evidence.
@@ -183,15 +187,19 @@ impl Trouble {
             let differences = fit::differences(picture, evidence, &world.case.world);
             (world, differences)
         })?;
-        let (fitting, misfits): (Vec<_>, Vec<_>) =
-            attempts.into_iter().partition(|(_, differences)| differences.is_empty());
-        if fitting.is_empty() {
-            let closest = misfits.into_iter().map(|(_, found)| found).min_by_key(Vec::len);
-            return Some(Outlook::Blocked(ForecastObstacle::Differences(
-                closest.unwrap_or_default(),
-            )));
+        let mut worlds = Vec::new();
+        let mut misfits = Vec::new();
+        for (world, differences) in attempts {
+            if differences.is_empty() {
+                worlds.push(world);
+            } else {
+                misfits.push(differences);
+            }
         }
-        let worlds = Vec::from_iter(fitting.into_iter().map(|(world, _)| world));
+        if worlds.is_empty() {
+            let closest = misfits.into_iter().min_by_key(Vec::len).unwrap_or_default();
+            return Some(Outlook::Blocked(ForecastObstacle::Differences(closest)));
+        }
         let cases = Vec::from_iter(worlds.iter().map(|world| world.case.clone()));
         let mut advice = advise(&cases, workers)?;
         let mut directory = picture.directory(recovery_limit(&cases[0].world));
@@ -235,8 +243,12 @@ fn has_refusals(picture: &Picture) -> bool {
     picture.nodes.iter().any(|node| node.error.is_some() || !node.refusals.is_empty())
 }
 
-fn can_be_rebuilt(picture: &Picture) -> bool {
-    picture.is_complete() && !has_refusals(picture) && picture.nodes.len() <= MAX_REBUILT
+/// Returns `None` if the replies are not enough for a simulation, or if it does not form.
+fn rebuild(picture: &Picture) -> Option<HealthyDeployment<'_>> {
+    if !picture.is_complete() || has_refusals(picture) || picture.nodes.len() > MAX_REBUILT {
+        return None;
+    }
+    HealthyDeployment::new(picture)
 }
 
 /// Returns what rules out a forecast before anything is simulated.
@@ -245,7 +257,7 @@ fn obstacle(picture: &Picture, known: &[KnownTrouble]) -> Option<ForecastObstacl
         Some(ForecastObstacle::Errors)
     } else if picture.is_divided {
         Some(ForecastObstacle::Known)
-    } else if !picture.signs_of_others.is_empty() {
+    } else if !picture.findings.signs_of_others.is_empty() {
         Some(ForecastObstacle::UnknownProcesses)
     } else if picture.is_too_small() {
         Some(ForecastObstacle::TooSmall)
@@ -257,7 +269,7 @@ fn obstacle(picture: &Picture, known: &[KnownTrouble]) -> Option<ForecastObstacl
         Some(ForecastObstacle::Changing(time))
     } else if picture.nodes.iter().any(PicturedNode::would_evict_much) {
         Some(ForecastObstacle::Eviction)
-    } else if picture.hides_keys {
+    } else if picture.doubts.hides_keys {
         Some(ForecastObstacle::HiddenKeys)
     } else {
         (picture.nodes.len() > MAX_REBUILT).then_some(ForecastObstacle::TooLarge)
@@ -281,15 +293,15 @@ fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Picture> {
         picture.is_cut_short |= gap.forbids_plans();
         if gap.hides_nodes() {
             // Slots without an owner and replicas without a master are effects of the gap.
-            picture.facts.clear();
-            picture.signs_of_others.clear();
+            picture.findings.facts.clear();
+            picture.findings.signs_of_others.clear();
             picture.add_broken_links();
         }
     }
     if picture.nodes.iter().any(PicturedNode::is_loading) {
         picture.wait_for(LONG_SILENCE);
     }
-    if picture.facts.is_empty() && picture.nodes.iter().all(PicturedNode::is_running) {
+    if picture.findings.facts.is_empty() && picture.nodes.iter().all(PicturedNode::is_running) {
         picture.replay.age = Dur::ZERO;
     }
     Some(picture)

@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use super::node::PicturedNode;
+use super::replay::Replay;
 use crate::advice::SMALLEST_CLUSTER;
 use crate::advice::directory::Directory;
 use crate::base::{Dur, Id as _};
 use crate::params::Source;
 use crate::slot::SlotSet;
 use crate::trace::HostId;
-use crate::what_if::evidence::{Address, Fields};
-use crate::world::plan::{Action, Formation};
+use crate::what_if::evidence::Fields;
+use crate::world::plan::Formation;
 
 /// The beginnings of the settings that a rebuilt server does not take over, because they say where
 /// it runs or can be given as options.
@@ -28,7 +29,7 @@ pub(super) struct Picture {
     /// The sentinels' name for the master. `None` for a cluster.
     pub group: Option<String>,
     /// The most sentinels that one of them knows, including itself.
-    pub acquainted: Option<usize>,
+    pub most_known_sentinels: Option<usize>,
     /// The user with whom the operator has logged in.
     pub user: Option<String>,
     /// The other groups of the sentinels that are not known to be healthy.
@@ -44,14 +45,26 @@ pub(super) struct Picture {
     pub ask_again: Option<Dur>,
     /// Whether the text may lack nodes that matter, so that no plan can be based on it.
     pub is_cut_short: bool,
+    pub doubts: SlotDoubts,
+    pub findings: Findings,
+}
+
+/// The slots whose keys may be on any node, and what is not known about these keys.
+#[derive(Default)]
+pub(super) struct SlotDoubts {
     /// The slots that are open or have no owner.
-    pub slots_in_doubt: SlotSet,
+    pub slots: SlotSet,
     /// Whether a master has not been asked for its keys in these slots.
     pub lacks_counts: bool,
     /// Whether nodes have keys whose slots are not known.
     pub hides_keys: bool,
     /// Whether two silent masters may have an open slot, and their replicas were not asked.
     pub may_hide_migration: bool,
+}
+
+/// What the report says about the deployment.
+#[derive(Default)]
+pub(super) struct Findings {
     /// The trouble that the evidence shows, as sentences without a full stop.
     pub facts: Vec<String>,
     /// What the evidence leaves open about that trouble, in the same form.
@@ -68,26 +81,13 @@ pub(super) struct Citation {
     pub line: String,
 }
 
-/// What a simulation has to do, besides the faults, to reach the real state.
-#[derive(Default)]
-pub(super) struct Replay {
-    /// For how long the trouble has to be simulated.
-    pub age: Dur,
-    /// Actions before the faults, each with the time that it needs.
-    pub preparations: Vec<(Action, Dur)>,
-    /// Actions right after the faults.
-    pub consequences: Vec<Action>,
-    /// Actions shortly before the evidence is taken.
-    pub last_actions: Vec<Action>,
-}
-
 impl Picture {
     pub fn new(nodes: Vec<PicturedNode>, formation: Formation) -> Picture {
         let mut picture = Picture {
             nodes,
             formation,
             group: None,
-            acquainted: None,
+            most_known_sentinels: None,
             user: None,
             doubtful_groups: BTreeSet::new(),
             is_divided: false,
@@ -96,14 +96,8 @@ impl Picture {
             replay: Replay::default(),
             ask_again: None,
             is_cut_short: false,
-            slots_in_doubt: SlotSet::default(),
-            lacks_counts: false,
-            hides_keys: false,
-            may_hide_migration: false,
-            facts: Vec::new(),
-            caveats: Vec::new(),
-            signs_of_others: Vec::new(),
-            citation: None,
+            doubts: SlotDoubts::default(),
+            findings: Findings::default(),
         };
         picture.copy_settings();
         picture
@@ -169,45 +163,6 @@ impl Picture {
             && self.nodes.iter().any(|node| node.is_running() && is_named_replica(node))
     }
 
-    /// Returns the node that a replica names as its master.
-    pub fn followed(&self, replica: usize) -> Option<usize> {
-        let node = &self.nodes[replica];
-        let host = node.field("master_host")?.into();
-        let address = Address { host, port: node.field("master_port")?.parse().ok()? };
-        self.nodes.iter().position(|master| master.entry.address.as_ref() == Some(&address))
-    }
-
-    /// Returns the node that a running replica replicates.
-    pub fn upstream(&self, replica: usize) -> Option<usize> {
-        let node = &self.nodes[replica];
-        if !node.is_running() || node.is_master() {
-            return None;
-        }
-        node.peer_view.listed_master.or_else(|| self.followed(replica))
-    }
-
-    /// Returns whether a replica replicates another running replica.
-    pub fn is_chained(&self, replica: usize) -> bool {
-        self.upstream(replica).is_some_and(|middle| self.upstream(middle).is_some())
-    }
-
-    pub fn is_in_a_loop(&self, replica: usize) -> bool {
-        let chain = std::iter::successors(self.upstream(replica), |&node| self.upstream(node));
-        chain.take(self.nodes.len()).any(|node| node == replica)
-    }
-
-    /// Returns whether a replica has no link to a master with a newer version, or another program.
-    pub fn lags_in_version(&self, replica: usize) -> bool {
-        let node = &self.nodes[replica];
-        let newest = self.upstream(replica).and_then(|master| self.nodes[master].release());
-        let Some((own, newest)) = node.release().zip(newest) else {
-            return false;
-        };
-        let is_unexplained =
-            node.is_link_down() && node.has_lost_touch() && !node.faults.is_locked_out;
-        is_unexplained && (own.program != newest.program || own < newest)
-    }
-
     /// Returns whether the only node of a cluster that was asked reaches none of several others.
     pub fn is_witness_alone(&self) -> bool {
         let witnesses = self.indices_where(|node| node.is_witness);
@@ -237,31 +192,10 @@ impl Picture {
         self.cuts.iter().any(|&(from, to)| from == node || to == node)
     }
 
-    pub fn name(&self, node: usize) -> String {
-        self.nodes[node].spec.name.clone()
-    }
-
-    /// Returns a command for a node, as a step of a scenario.
-    pub fn command(&self, node: usize, line: &str) -> Action {
-        Action::Command { node: self.name(node), words: line.split(' ').map(Into::into).collect() }
-    }
-
-    /// Sends a command to a node before the faults.
-    pub fn prepare(&mut self, node: usize, line: &str) {
-        // Valkey waits for its replicas before it changes a slot.
-        let time = if line.contains("SETSLOT") { Dur::ms(100) } else { Dur::ZERO };
-        self.replay.preparations.push((self.command(node, line), time));
-    }
-
-    /// Sends a command to a node shortly before the evidence is taken.
-    pub fn send_last(&mut self, node: usize, line: &str) {
-        self.replay.last_actions.push(self.command(node, line));
-    }
-
     /// Returns whether every known process has been asked everything.
     pub fn is_complete(&self) -> bool {
         let is_done = |node: &PicturedNode| node.was_asked || node.entry.address.is_none();
-        !self.is_cut_short && !self.lacks_counts && self.nodes.iter().all(is_done)
+        !self.is_cut_short && !self.doubts.lacks_counts && self.nodes.iter().all(is_done)
     }
 
     /// Says that the deployment needs this much time before its state means anything.
@@ -278,18 +212,6 @@ impl Picture {
     pub fn names(&self, nodes: &[usize]) -> String {
         let entries = self.nodes.iter().map(|node| node.entry.clone()).collect();
         Directory { entries, ..Directory::default() }.names(&hosts(nodes))
-    }
-
-    /// Adds a fact about the nodes that pass a test, if there are any.
-    pub fn add_fact(
-        &mut self,
-        test: impl Fn(&PicturedNode) -> bool,
-        text: impl Fn(&str) -> String,
-    ) {
-        let nodes = self.indices_where(test);
-        if !nodes.is_empty() {
-            self.facts.push(text(&self.names(&nodes)));
-        }
     }
 }
 

@@ -106,7 +106,7 @@ fn entry_point(picture: &Picture) -> Option<String> {
 }
 
 fn script(picture: &Picture) -> Vec<String> {
-    let is_long = picture.nodes.len() > MAX_NODES || picture.slots_in_doubt.len() > MAX_SLOTS;
+    let is_long = picture.nodes.len() > MAX_NODES || picture.doubts.slots.len() > MAX_SLOTS;
     if is_long || picture.nodes.iter().any(|node| node.entry.is_tls) {
         return Vec::new();
     }
@@ -132,7 +132,7 @@ fn shell_loop(picture: &Picture, asked: Asked<'_>) -> Vec<String> {
         let words = Vec::from_iter(question.into_iter().map(shell_quote));
         asks.push(format!("ask {};", words.join(" ")));
     }
-    for slot in picture.slots_in_doubt.iter() {
+    for slot in picture.doubts.slots.iter() {
         asks.push(format!("ask cluster countkeysinslot {slot};"));
     }
     let head = wrapped("for n in", &addresses).join(" \\\n") + "; do";

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::causes;
 use super::node::PicturedNode;
 use super::picture::Picture;
+use super::takeover::declines;
 use crate::advice::RepairPlan;
 use crate::advice::remedy::{RemedyStep, StepArgument};
 use crate::base::{Id as _, tr};
@@ -23,7 +23,7 @@ pub(super) fn all(picture: &Picture, plans: &[RepairPlan]) -> Vec<String> {
     if steps.iter().any(|step| step.is_promotion()) {
         remarks.extend(about_promotions(picture));
     }
-    let declining = picture.indices_where(|node| node.is_running() && causes::declines(node));
+    let declining = picture.indices_where(|node| node.is_running() && declines(node));
     if !declining.is_empty() && !steps.is_empty() {
         let names = picture.names(&declining);
         remarks.push(tr!(
@@ -86,7 +86,7 @@ fn about_promotions(picture: &Picture) -> Vec<String> {
             "各服务器的版本不同，旧版本可能无法从新版本同步"
         ));
     }
-    if picture.may_hide_migration {
+    if picture.doubts.may_hide_migration {
         remarks.push(tr!(
             "if a slot was being migrated between the silent masters, the keys that had moved \
              will be unreachable. Asking the deployment directly rules that out",

@@ -64,7 +64,7 @@ impl Trouble {
             || self.picture.masters().iter().any(|&m| self.picture.nodes[m].faults.may_be_paused)
             || self.picture.has_misled_clients()
             || self.picture.nodes.iter().any(PicturedNode::is_lost_master)
-            || !self.picture.signs_of_others.is_empty()
+            || !self.picture.findings.signs_of_others.is_empty()
     }
 
     pub fn verdict(&self) -> String {
@@ -85,7 +85,7 @@ impl Trouble {
         report.blank();
         let mut facts = self.facts.all[1..].to_vec();
         facts.retain(|fact| report.is_verbose() || !self.facts.details.contains(fact));
-        add_list(report, &facts, MAX_FACTS);
+        add_further_facts(report, &facts);
         for warning in warnings::all(&self.picture) {
             report.warning(warning);
         }
@@ -230,7 +230,9 @@ impl Trouble {
                 "There is no forecast, because no simulation gives these replies:",
                 "没有哪个模拟能得出同样的回复，所以不给出预测："
             ));
-            add_list(report, &self.differences(), usize::MAX);
+            for difference in self.differences() {
+                report.item(difference);
+            }
         } else {
             report.aside(tr!(
                 "There is no forecast, because no simulation gives these replies. Details: -v",
@@ -330,7 +332,7 @@ impl Trouble {
             ask_again_ms: self.picture.ask_again.map(Dur::as_ms),
             cause: &self.facts.all[0],
             differences: self.differences(),
-            evidence: self.picture.citation.as_ref().map(|citation| CitationJson {
+            evidence: self.picture.findings.citation.as_ref().map(|citation| CitationJson {
                 from: self.picture.nodes[citation.witness].entry.name.clone(),
                 line: citation.line.clone(),
             }),
@@ -379,8 +381,8 @@ fn copy_first() -> String {
     )
 }
 
-fn add_list(report: &mut Report, items: &[String], most: usize) {
-    let most = if report.is_verbose() { items.len() } else { most };
+fn add_further_facts(report: &mut Report, items: &[String]) {
+    let most = if report.is_verbose() { items.len() } else { MAX_FACTS };
     for item in items.iter().take(most) {
         report.item(item);
     }

@@ -2,9 +2,9 @@
 
 use std::cmp::Reverse;
 
-use super::causes::declines;
 use super::node::Presence;
 use super::picture::Picture;
+use super::takeover::declines;
 use crate::base::tr;
 use crate::explain::summary::abbreviated_names;
 use crate::report::counted;

@@ -1,9 +1,10 @@
 //! The way out in words, for trouble that has no rehearsed plan.
 
-use super::causes::{Stage, TakeoverBlocker};
 use super::known::KnownTrouble;
 use super::picture::Picture;
+use super::sentinel::MASTER;
 use super::symptom::Symptom;
+use super::takeover::{Stage, TakeoverBlocker};
 use crate::base::tr;
 
 /// Returns whole sentences. It is empty if the replies show no cause that has a cure.
@@ -48,7 +49,7 @@ fn unnamed_master(picture: &Picture) -> Option<String> {
     }
     let servers = picture
         .indices_where(|node| node.is_running() && node.is_master() && node.claims.is_empty());
-    let is_head_lost = !picture.nodes[0].is_running();
+    let is_head_lost = !picture.nodes[MASTER].is_running();
     (is_head_lost && !servers.is_empty()).then(|| picture.names(&servers))
 }
 

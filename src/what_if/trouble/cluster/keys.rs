@@ -1,11 +1,10 @@
 //! Finds the keys that are on another node than the owner of their slot.
 
+use super::facts::{ClusterFact, NodeFact};
 use super::roster::ClusterRoster;
 use super::shards::{ShardLayout, UnaccountedKeys};
 use super::tables::slots_of;
-use crate::base::tr;
 use crate::redis_output::{OpenSlot, subfields};
-use crate::report::counted;
 use crate::slot::{SLOTS, SlotSet};
 use crate::what_if::evidence::{Witness, count_field, counted_keys};
 use crate::what_if::trouble::node::PicturedNode;
@@ -14,9 +13,9 @@ use crate::what_if::trouble::picture::Picture;
 pub(super) fn add(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
     let lacks_counts = |node: &PicturedNode| {
         let may_have_keys = node.is_running() && node.is_master();
-        may_have_keys && picture.slots_in_doubt.iter().any(|slot| node.keys_in(slot).is_none())
+        may_have_keys && picture.doubts.slots.iter().any(|slot| node.keys_in(slot).is_none())
     };
-    picture.lacks_counts = picture.nodes.iter().any(lacks_counts);
+    picture.doubts.lacks_counts = picture.nodes.iter().any(lacks_counts);
     add_dead_ends(picture, roster);
     add_strays(picture);
     add_hidden_keys(picture, shards);
@@ -29,13 +28,9 @@ fn add_other_databases(picture: &mut Picture) {
         name.strip_prefix("db").and_then(|number| number.parse::<u32>().ok()) > Some(0)
     };
     let holders = picture.indices_where(|node| node.fields.keys().any(is_other));
-    if !holders.is_empty() && !picture.slots_in_doubt.is_empty() {
-        let names = picture.names(&holders);
-        picture.hides_keys = true;
-        picture.facts.push(tr!(
-            "the keys of {names} outside database 0 may be in these slots too",
-            "{names} 在 0 号以外的数据库里也有键，它们可能同样位于这些槽中"
-        ));
+    if !holders.is_empty() && !picture.doubts.slots.is_empty() {
+        picture.doubts.hides_keys = true;
+        NodeFact::KeysInOtherDatabases.add_to(picture, &holders);
     }
 }
 
@@ -57,15 +52,8 @@ fn add_dead_ends(picture: &mut Picture, roster: &ClusterRoster<'_>) {
             }
         }
     }
-    picture.add_fact(
-        |node| !node.faults.dead_ends.is_empty(),
-        |names| {
-            tr!(
-                "new keys of an open slot on {names} are sent to a node that does not take them",
-                "{names} 把迁移中的槽的新键转给了不接收它们的节点"
-            )
-        },
-    );
+    let sources = picture.indices_where(|node| !node.faults.dead_ends.is_empty());
+    NodeFact::BrokenMigration.add_to(picture, &sources);
 }
 
 /// Finds the migrations of which both ends are silent, by the keys on the target's replicas.
@@ -78,15 +66,11 @@ fn add_strays(picture: &mut Picture) {
         };
         let foreign = hidden.without(&picture.nodes[master].claims);
         let strays: SlotSet = foreign.iter().filter(|&slot| node.keys_in(slot) > Some(0)).collect();
-        picture.may_hide_migration |= foreign.iter().any(|slot| node.keys_in(slot).is_none());
-        if !strays.without(&picture.slots_in_doubt).is_empty() {
-            picture.slots_in_doubt.insert_all(&strays);
-            let name = picture.names(&[replica]);
-            let slots = counted(strays.len(), "slot", "个槽");
-            picture.facts.push(tr!(
-                "{name} has keys in {slots} of another shard, so a migration was interrupted",
-                "{name} 上有其他分片的 {slots}里的键，说明有迁移被中断了"
-            ));
+        picture.doubts.may_hide_migration |=
+            foreign.iter().any(|slot| node.keys_in(slot).is_none());
+        if !strays.without(&picture.doubts.slots).is_empty() {
+            picture.doubts.slots.insert_all(&strays);
+            ClusterFact::InterruptedMigration { replica, slots: strays.len() }.add_to(picture);
         }
     }
 }
@@ -97,18 +81,13 @@ fn add_hidden_keys(picture: &mut Picture, shards: &ShardLayout) {
     let has_unowned = shards.claims.slots.len() < SLOTS;
     let is_explained = has_unowned && shards.unaccounted_keys.len() == 1;
     for &UnaccountedKeys { node, count } in shards.unaccounted_keys.values() {
-        let name = picture.names(&[node]);
-        let keys = counted(count, "key", "个键");
         if !has_unowned && picture.nodes[node].is_master() {
             // All slots have owners, so no plan depends on these keys. They are only copied.
             picture.nodes[node].faults.stray_keys = count;
             continue;
         }
-        picture.facts.push(tr!(
-            "{name} has {keys} in slots that it does not serve",
-            "{name} 上有 {keys}位于它不负责的槽中"
-        ));
-        picture.hides_keys |= !is_explained;
+        ClusterFact::UnservedKeys { node, count }.add_to(picture);
+        picture.doubts.hides_keys |= !is_explained;
     }
 }
 

@@ -10,6 +10,9 @@ use crate::what_if::evidence::{Address, Evidence};
 use crate::what_if::trouble::Assumptions;
 use crate::what_if::trouble::node::{PeerView, PicturedNode, Presence};
 
+/// A node without an address is named by this many characters of its id.
+const SHORT_ID_LEN: usize = 8;
+
 pub(super) fn all(
     roster: &ClusterRoster<'_>,
     shards: &ShardLayout,
@@ -17,47 +20,47 @@ pub(super) fn all(
     assumed: &Assumptions,
 ) -> Vec<PicturedNode> {
     let mut nodes = Vec::new();
-    for i in 0..roster.members.len() {
-        let mut node = node(i, roster, evidence, assumed);
-        node.master = shards.layout[i].master;
-        node.served = shards.served_keys(i);
-        node.faults.is_contested = shards.claims.contested.contains(&i);
+    for index in 0..roster.members.len() {
+        let mut node = node(index, roster, evidence, assumed);
+        node.master = shards.layout[index].master;
+        node.served = shards.served_keys(index);
+        node.faults.is_contested = shards.claims.contested.contains(&index);
         nodes.push(node);
     }
     // A master that has neither an id nor an address is only known from its replicas.
-    for (i, member) in roster.members.iter().enumerate() {
+    for (index, member) in roster.members.iter().enumerate() {
         if member.id.is_none()
             && member.address.is_none()
-            && let Some(replica) = nodes.iter().find(|node| node.master == Some(i))
+            && let Some(replica) = nodes.iter().find(|node| node.master == Some(index))
         {
             let replica = replica.entry.name.clone();
-            nodes[i].entry.name = tr!("the master of {replica}", "{replica} 的主节点");
-            nodes[i].presence = Presence::Stopped;
+            nodes[index].entry.name = tr!("the master of {replica}", "{replica} 的主节点");
+            nodes[index].presence = Presence::Stopped;
         }
     }
     nodes
 }
 
 fn node(
-    i: usize,
+    index: usize,
     roster: &ClusterRoster<'_>,
     evidence: &Evidence,
     assumed: &Assumptions,
 ) -> PicturedNode {
-    let member = &roster.members[i];
-    let mut node = PicturedNode::new(i, member.address.as_ref(), assumed.version);
+    let member = &roster.members[index];
+    let mut node = PicturedNode::new(index, member.address.as_ref(), assumed.version);
     node.conf().cluster_enabled = true;
     node.conf().cluster_node_timeout = assumed.node_timeout_ms;
     let id = member.id.map(|id| evidence.shown_id(id));
     if member.address.is_none() {
-        node.entry.name = id.iter().flat_map(|id| id.chars().take(8)).collect();
+        node.entry.name = id.iter().flat_map(|id| id.chars().take(SHORT_ID_LEN)).collect();
     }
     if member.is_leftover() {
         node.presence = Presence::Gone;
         node.entry.former_id = id;
         return node;
     }
-    let lines = || roster.lines(i);
+    let lines = || roster.lines(index);
     if !lines().any(|(view, line)| view.gets_replies_from(line)) {
         node.presence = Presence::Silent;
     }
@@ -67,28 +70,31 @@ fn node(
             node.apply_replies(witness, evidence);
         }
     }
-    node.claims = roster.best_line(i).map(slots_of).unwrap_or_default();
-    node.peer_view = peer_view(roster, i);
-    node.faults.sees_cluster_down = sees_cluster_down(&node, roster, i);
+    node.claims = roster.best_line(index).map(slots_of).unwrap_or_default();
+    node.peer_view = peer_view(roster, index);
+    node.faults.sees_cluster_down = sees_cluster_down(&node, roster, index);
     node.faults.is_emptied = member.new_id().is_some();
     if member.is_replaced()
         && !node.was_asked
-        && lines().any(|(_, l)| l.flags.has(NodeFlags::NOADDR))
+        && lines().any(|(_, line)| line.flags.has(NodeFlags::NOADDR))
     {
         // Some node answers at its address, or the flag would not be set.
         node.faults.is_emptied = true;
         node.presence = Presence::Running;
     }
-    node.is_dispensable =
-        matches!(node.presence, Presence::Frozen | Presence::Silent) && is_failed_spare(roster, i);
-    node.entry.is_tls = lines().any(|(_, line)| line.client_port().1);
+    node.is_dispensable = matches!(node.presence, Presence::Frozen | Presence::Silent)
+        && is_failed_spare(roster, index);
+    node.entry.is_tls = lines().any(|(_, line)| {
+        let (_, uses_tls) = line.client_port();
+        uses_tls
+    });
     if node.faults.is_emptied {
         node.entry.former_id = id;
         node.entry.id = member.new_id().map(|id| evidence.shown_id(id));
     } else {
         node.entry.id = id;
     }
-    node.faults.has_moved = has_moved(roster, i);
+    node.faults.has_moved = has_moved(roster, index);
     node
 }
 

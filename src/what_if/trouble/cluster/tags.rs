@@ -11,8 +11,10 @@ static TAGS: LazyLock<Vec<u32>> = LazyLock::new(|| {
     let mut number = 0;
     while missing > 0 {
         let tag = &mut tags[usize::from(key_slot(format!("{number}").as_bytes()))];
-        missing -= usize::from(tag.is_none());
-        tag.get_or_insert(number);
+        if tag.is_none() {
+            *tag = Some(number);
+            missing -= 1;
+        }
         number += 1;
     }
     tags.into_iter().flatten().collect()

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
+use super::facts::{ClusterFact, NodeFact};
 use super::roster::ClusterRoster;
 use super::shards::ShardLayout;
 use super::tables::{TableView, slots_of};
@@ -38,12 +39,7 @@ pub(super) fn add(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &Sh
 fn add_promotions(picture: &mut Picture, shards: &ShardLayout) {
     for &promoted in &shards.claims.promoted {
         picture.replay.consequences.push(picture.command(promoted, TAKEOVER));
-        let new = picture.names(&[promoted]);
-        let old = picture.names(picture.nodes[promoted].master.as_slice());
-        picture.facts.push(tr!(
-            "{old} claims slots that {new} has with a higher epoch",
-            "{old} 声称拥有的槽，{new} 也以更高的纪元持有"
-        ));
+        ClusterFact::MissedFailover { promoted }.add_to(picture);
     }
 }
 
@@ -60,7 +56,7 @@ fn add_idle_masters(picture: &mut Picture) {
 fn add_problem(picture: &mut Picture, kind: ProblemKind, nodes: &[usize], slots: SlotSet) {
     if !nodes.is_empty() || !slots.is_empty() {
         let problem = Problem { kind, nodes: hosts(nodes), slots };
-        picture.facts.push(problem.describe(&picture.directory(Dur::ZERO)));
+        picture.findings.facts.push(problem.describe(&picture.directory(Dur::ZERO)));
     }
 }
 
@@ -74,7 +70,7 @@ fn table_of(roster: &ClusterRoster<'_>, node: usize) -> usize {
 struct TableDeviations {
     unowned: SlotSet,
     /// The members that it credits with slots which they do not have.
-    wrong: Vec<(usize, SlotSet)>,
+    wrong: BTreeMap<usize, SlotSet>,
 }
 
 impl TableDeviations {
@@ -85,7 +81,7 @@ impl TableDeviations {
         shards: &ShardLayout,
     ) -> Option<TableDeviations> {
         let mut unowned = SlotSet::from_range(0..=SLOTS - 1);
-        let mut wrong = Vec::new();
+        let mut wrong = BTreeMap::new();
         for (i, member) in roster.members.iter().enumerate() {
             let Some(line) = view.line(member.id) else {
                 unowned.remove_all(&shards.layout[i].slots);
@@ -95,7 +91,7 @@ impl TableDeviations {
             unowned.remove_all(&believed);
             let slots = believed.without(&shards.layout[i].slots);
             if !slots.is_empty() {
-                wrong.push((i, slots));
+                wrong.insert(i, slots);
             }
         }
         (view.table.nodes.len() > 1).then_some(TableDeviations { unowned, wrong })
@@ -117,12 +113,9 @@ fn add_slot_views(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &Sh
     }
     let free = SlotSet::from_range(0..=SLOTS - 1).without(&shards.claims.slots);
     if !free.is_empty() {
-        picture.facts.push(describe_unowned(picture, roster, free));
+        picture.findings.facts.push(describe_unowned(picture, roster, free));
     } else if has_disagreement {
-        picture.facts.push(tr!(
-            "the nodes disagree about the owners of slots",
-            "各节点对槽的归属看法不一致"
-        ));
+        ClusterFact::OwnersDisputed.add_to(picture);
     }
 }
 
@@ -135,12 +128,13 @@ fn reproduce_deviations(
 ) -> bool {
     let mut has_wrong_owner = false;
     let mut unowned = deviations.unowned.clone();
-    for &(owner, ref wrong) in &deviations.wrong {
+    for (&owner, wrong) in &deviations.wrong {
         let are_masters =
             picture.nodes[node].master.is_none() && picture.nodes[owner].heads_shard();
         if are_masters && usize::from(wrong.len()) <= MAX_SLOTS {
             for slot in wrong.iter() {
-                let line = format!("CLUSTER SETSLOT {slot} NODE {{{}.id}}", picture.name(owner));
+                let line =
+                    format!("CLUSTER SETSLOT {slot} NODE {{{}.id}}", picture.simulated_name(owner));
                 picture.send_last(node, &line);
                 has_wrong_owner = true;
             }
@@ -175,18 +169,17 @@ fn describe_unowned(picture: &Picture, roster: &ClusterRoster<'_>, slots: SlotSe
     fact
 }
 
-/// Returns the commands with which a master gets a key of a slot that `owner` has.
-fn import(picture: &Picture, slot: u16, owner: usize) -> [String; 3] {
-    [
-        format!("CLUSTER SETSLOT {slot} IMPORTING {{{}.id}}", picture.name(owner)),
-        "ASKING".into(),
-        format!("SET {{{}}}moved 1", tag_of(slot)),
-    ]
+/// Gives a master a key of a slot that `owner` has. The slot stays open.
+fn import_key(picture: &mut Picture, master: usize, slot: u16, owner: usize) {
+    let owner = picture.simulated_name(owner);
+    picture.prepare(master, &format!("CLUSTER SETSLOT {slot} IMPORTING {{{owner}.id}}"));
+    picture.prepare(master, "ASKING");
+    picture.prepare(master, &format!("SET {{{}}}moved 1", tag_of(slot)));
 }
 
 /// Gives a key to each master that has some, or may have, in a slot which is open or has no owner.
 fn add_keys(picture: &mut Picture, shards: &ShardLayout) {
-    for slot in picture.slots_in_doubt.clone().iter() {
+    for slot in picture.doubts.slots.clone().iter() {
         let owner = shards.layout.iter().position(|node| node.slots.contains(slot));
         let Some(owner) = owner else { continue };
         let holders = picture.indices_where(|node| node.keys_in(slot) > Some(0));
@@ -196,13 +189,11 @@ fn add_keys(picture: &mut Picture, shards: &ShardLayout) {
             masters.insert(owner);
         }
         for node in masters {
-            let mut lines = vec![format!("SET {{{}}}left 1", tag_of(slot))];
-            if node != owner {
-                lines = import(picture, slot, owner).into();
-                lines.push(format!("CLUSTER SETSLOT {slot} STABLE"));
-            }
-            for line in lines {
-                picture.prepare(node, &line);
+            if node == owner {
+                picture.prepare(node, &format!("SET {{{}}}left 1", tag_of(slot)));
+            } else {
+                import_key(picture, node, slot, owner);
+                picture.prepare(node, &format!("CLUSTER SETSLOT {slot} STABLE"));
             }
         }
     }
@@ -252,14 +243,12 @@ fn add_open_slots(
             let slot = open.slot();
             let owns = shards.layout[master].slots.contains(slot) && slots_of(line).contains(slot);
             let state = if owns { "MIGRATING" } else { "IMPORTING" };
-            let peer = picture.name(interim_master(sources, other));
+            let peer = picture.simulated_name(interim_master(sources, other));
             let command = format!("CLUSTER SETSLOT {slot} {state} {{{peer}.id}}");
             picture.prepare(interim_master(sources, master), &command);
             // Only the target's own line shows its half. If it is silent, it may have keys.
             if owns && roster.own_line(other).is_none() {
-                for command in import(picture, slot, master) {
-                    picture.prepare(other, &command);
-                }
+                import_key(picture, other, slot, master);
             }
         }
     }
@@ -289,12 +278,8 @@ fn add_unknown_masters(picture: &mut Picture, roster: &ClusterRoster<'_>) {
     let lacks_master = |line: &NodeLine| line.flags.has(NodeFlags::SLAVE) && line.master.is_none();
     let mut replicas = picture.indices_where(PicturedNode::is_running);
     replicas.retain(|&node| roster.lines(node).any(|(_, line)| lacks_master(line)));
-    if picture.facts.is_empty() && !replicas.is_empty() {
-        let names = picture.names(&replicas);
-        picture.facts.push(tr!(
-            "a table has no master for {names}, as after CLUSTER FORGET",
-            "有的节点表里没有 {names} 的主节点，执行 CLUSTER FORGET 之后就会这样"
-        ));
+    if picture.findings.facts.is_empty() {
+        NodeFact::ListedWithoutMaster.add_to(picture, &replicas);
     }
 }
 
@@ -325,7 +310,10 @@ fn reset(picture: &mut Picture, roster: &ClusterRoster<'_>, node: usize) {
     };
     // A reset leaves the files, and a node claims the slots of the keys that it loads.
     picture.replay.consequences.push(picture.command(node, "CLUSTER RESET"));
-    picture.replay.consequences.push(Action::Restart { node: picture.name(node), wipe: false });
+    picture
+        .replay
+        .consequences
+        .push(Action::Restart { node: picture.simulated_name(node), wipe: false });
     picture.replay.age = picture.replay.age.max(Dur::secs(1));
     let slots: Vec<String> = slots.iter().map(|slot| slot.to_string()).collect();
     picture.send_last(node, &format!("CLUSTER DELSLOTS {loaded}"));
@@ -360,14 +348,8 @@ fn add_strangers(picture: &mut Picture, roster: &ClusterRoster<'_>) {
         for &other in unknown {
             // Where CLUSTER FORGET spreads, a node that some still know has not been forgotten.
             let spreads = picture.nodes[node].spec.rules.cluster.forget_gossiped;
-            let is_still_known = spreads
-                && missing.iter().any(|(&peer, unknown)| {
-                    peer != other
-                        && picture.nodes[peer].master != Some(other)
-                        && !unknown.contains(&other)
-                });
-            if !is_still_known {
-                let line = format!("CLUSTER FORGET {{{}.id}}", picture.name(other));
+            if !spreads || !is_still_known(picture, &missing, other) {
+                let line = format!("CLUSTER FORGET {{{}.id}}", picture.simulated_name(other));
                 picture.send_last(node, &line);
             }
             if roster.members[other].id.is_some() {
@@ -376,4 +358,16 @@ fn add_strangers(picture: &mut Picture, roster: &ClusterRoster<'_>) {
         }
     }
     add_problem(picture, ProblemKind::Strangers, &Vec::from_iter(strangers), SlotSet::default());
+}
+
+/// Returns whether another node still lists `node`, apart from its replicas. `missing` has the
+/// members that each table lacks.
+fn is_still_known(
+    picture: &Picture,
+    missing: &BTreeMap<usize, BTreeSet<usize>>,
+    node: usize,
+) -> bool {
+    missing.iter().any(|(&peer, unknown)| {
+        peer != node && picture.nodes[peer].master != Some(node) && !unknown.contains(&node)
+    })
 }

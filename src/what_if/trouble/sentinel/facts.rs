@@ -13,17 +13,22 @@ pub(super) enum GroupFact {
     DenyingHello,
     MissingProcesses,
     Tilt,
+    NamedBySome,
+    SecondMaster,
+    MonitoredReplica,
+    /// The server replicates this one, which is not the master.
+    Follows(usize),
 }
 
 /// Adds a fact about these processes, if there are any.
 pub(super) fn add_fact(picture: &mut Picture, fact: GroupFact, processes: &[usize]) {
     if !processes.is_empty() {
-        picture.facts.push(fact.describe(&picture.names(processes)));
+        picture.findings.facts.push(fact.describe(picture, &picture.names(processes)));
     }
 }
 
 impl GroupFact {
-    fn describe(self, names: &str) -> String {
+    fn describe(self, picture: &Picture, names: &str) -> String {
         match self {
             GroupFact::FailoverUnderWay => {
                 tr!("a failover to {names} is under way", "正在向 {names} 进行故障转移")
@@ -55,6 +60,22 @@ impl GroupFact {
             ),
             GroupFact::MissingProcesses => {
                 tr!("not all processes are known to {names}", "{names} 不认识全部进程")
+            }
+            GroupFact::NamedBySome => tr!(
+                "the sentinels name different masters: {names}",
+                "各哨兵指向不同的主节点：{names}"
+            ),
+            GroupFact::SecondMaster => tr!(
+                "{names} runs as a master, but the sentinels name another one",
+                "{names} 以主节点身份运行，哨兵认定的却是另一个"
+            ),
+            GroupFact::MonitoredReplica => tr!(
+                "the monitored master {names} runs as a replica. Its INFO names its own master",
+                "被监控的主节点 {names} 实际是从节点，它的 INFO 里有真正的主节点"
+            ),
+            GroupFact::Follows(master) => {
+                let master = picture.names(&[master]);
+                tr!("{names} follows {master}", "{names} 跟随 {master}")
             }
             GroupFact::Tilt => tr!(
                 "TILT mode keeps {names} from acting",

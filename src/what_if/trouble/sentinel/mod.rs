@@ -11,21 +11,25 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::Assumptions;
-use super::causes::is_stuck;
 use super::node::{LONG_SILENCE, PicturedNode};
 use super::picture::{Citation, Picture};
 use super::symptom::Symptom;
+use super::takeover::is_stuck;
 use crate::base::Dur;
 use crate::what_if::evidence::{Address, Evidence, Fields};
 use crate::world::plan::Formation;
 use facts::{GroupFact, add_fact};
 use record::{gets_replies, has_flag, is_rejected, is_replica, number, time};
-use roster::{MASTER, SentinelReplies, SentinelRoster};
+pub(super) use roster::MASTER;
+use roster::{SentinelReplies, SentinelRoster};
 
 /// Stands for the real password, so that plans pass it on wherever it would be needed.
 const PASSWORD: &str = "password";
 /// The largest value of a sentinel's setting that is simulated.
 const MAX_SETTING: i64 = 3_600_000;
+const DEFAULT_DOWN_AFTER_MS: i64 = 30_000;
+/// A process is new until its uptime is this many seconds.
+const NEW_PROCESS_S: i64 = 2;
 /// After this time with the master down, a failover has either happened or failed.
 const SETTLED: Dur = Dur::secs(10);
 /// For how much longer than down-after-milliseconds a master may say that it is a replica.
@@ -35,12 +39,7 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Pict
     let roster = SentinelRoster::of(evidence)?;
     let nodes = (0..roster.addresses.len()).map(|i| node::node(i, &roster, assumed)).collect();
     let mut picture = Picture::new(nodes, Formation::Sentinel);
-    picture.acquainted = roster
-        .views
-        .iter()
-        .filter_map(|view| number(view.master, "num-other-sentinels"))
-        .max()
-        .map(|others| others.max(0) as usize + 1);
+    picture.most_known_sentinels = most_known_sentinels(&roster);
     add_shared_ids(&mut picture);
     picture.group = roster.oldest_view().master.get("name").cloned();
     add_running_failover(&mut picture, &roster);
@@ -55,6 +54,13 @@ pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Pict
     add_fact(&mut picture, GroupFact::Tilt, &tilted);
     unlisted::add(&mut picture, &roster);
     Some(picture)
+}
+
+/// Returns the most sentinels that one of them knows, including itself.
+fn most_known_sentinels(roster: &SentinelRoster<'_>) -> Option<usize> {
+    let counts = roster.views.iter().filter_map(|view| number(view.master, "num-other-sentinels"));
+    let others = counts.max()?;
+    Some(others.max(0) as usize + 1)
 }
 
 fn add_running_failover(picture: &mut Picture, roster: &SentinelRoster<'_>) {
@@ -124,7 +130,8 @@ fn add_links(picture: &mut Picture, roster: &SentinelRoster<'_>) {
     for process in picture.indices_where(|node| node.is_running() && !is_paused(node)) {
         for (sentinel, record) in roster.records(process) {
             // A process that has just started was not there when the sentinel last tried.
-            let is_new = picture.nodes[process].number("uptime_in_seconds").is_some_and(|s| s < 2);
+            let uptime = picture.nodes[process].number("uptime_in_seconds");
+            let is_new = uptime.is_some_and(|seconds| seconds < NEW_PROCESS_S);
             if !gets_replies(record) && !is_new {
                 picture.cuts.insert((sentinel, process));
             }
@@ -159,7 +166,7 @@ fn followed(picture: &Picture, roster: &SentinelRoster<'_>, replica: usize) -> O
 /// Finds out for how long the master has been down, from the sentinel that has got furthest.
 fn add_age(picture: &mut Picture, roster: &SentinelRoster<'_>) {
     let master = roster.oldest_view().master;
-    let down_after_ms = number(master, "down-after-milliseconds").unwrap_or(30_000);
+    let down_after_ms = number(master, "down-after-milliseconds").unwrap_or(DEFAULT_DOWN_AFTER_MS);
     let down_after = Dur::ms(down_after_ms.clamp(1, MAX_SETTING) as u64);
     let opinions = roster.records(MASTER).filter(|(_, record)| has_flag(record, "master"));
     let Some((witness, record)) =
@@ -168,7 +175,7 @@ fn add_age(picture: &mut Picture, roster: &SentinelRoster<'_>) {
         return;
     };
     if has_flag(record, "s_down") || !picture.nodes[MASTER].is_running() {
-        picture.citation =
+        picture.findings.citation =
             record.get("flags").map(|flags| Citation { witness, line: format!("flags {flags}") });
     }
     let down = time(record, "s-down-time");

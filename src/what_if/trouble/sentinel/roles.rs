@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use super::facts::{GroupFact, add_fact};
 use super::record::is_replica;
 use super::roster::{MASTER, SentinelReplies, SentinelRoster};
 use super::{PASSWORD, SETTLED, followed};
-use crate::base::tr;
 use crate::what_if::trouble::node::PORT;
 use crate::what_if::trouble::picture::Picture;
 use crate::world::plan::Action;
@@ -48,11 +48,7 @@ fn add_named_masters(picture: &mut Picture, roster: &SentinelRoster<'_>) -> usiz
         }
     }
     if masters.len() > 1 {
-        let masters = picture.names(&Vec::from_iter(masters));
-        picture.facts.push(tr!(
-            "the sentinels name different masters: {masters}",
-            "各哨兵指向不同的主节点：{masters}"
-        ));
+        add_fact(picture, GroupFact::NamedBySome, &Vec::from_iter(masters));
     }
     named
 }
@@ -93,7 +89,7 @@ fn group_command(picture: &Picture, sentinel: usize, command: &str, rest: &[&str
     let group = picture.group.as_deref().unwrap_or_default();
     let words = [&["SENTINEL", command, group], rest].concat();
     Action::Command {
-        node: picture.name(sentinel),
+        node: picture.simulated_name(sentinel),
         words: words.into_iter().map(Into::into).collect(),
     }
 }
@@ -111,7 +107,6 @@ fn mark_contested(picture: &mut Picture, roster: &SentinelRoster<'_>) {
 }
 
 fn add_second_master(picture: &mut Picture, roster: &SentinelRoster<'_>, server: usize) {
-    let name = picture.names(&[server]);
     let promotion = picture.command(server, "REPLICAOF NO ONE");
     // Sentinels soon demote a second master, unless they have forgotten it.
     if roster.records(server).next().is_some() {
@@ -119,24 +114,16 @@ fn add_second_master(picture: &mut Picture, roster: &SentinelRoster<'_>, server:
     } else {
         picture.replay.consequences.push(promotion);
     }
-    picture.facts.push(tr!(
-        "{name} runs as a master, but the sentinels name another one",
-        "{name} 以主节点身份运行，哨兵认定的却是另一个"
-    ));
+    add_fact(picture, GroupFact::SecondMaster, &[server]);
 }
 
 fn add_stray_replica(picture: &mut Picture, server: usize, upstream: Option<usize>) {
-    let name = picture.names(&[server]);
     let Some(upstream) = upstream else {
-        picture.facts.push(tr!(
-            "the monitored master {name} runs as a replica. Its INFO names its own master",
-            "被监控的主节点 {name} 实际是从节点，它的 INFO 里有真正的主节点"
-        ));
+        add_fact(picture, GroupFact::MonitoredReplica, &[server]);
         return;
     };
     if !picture.is_chained(server) {
-        let master = picture.names(&[upstream]);
-        picture.facts.push(tr!("{name} follows {master}", "{name} 跟随 {master}"));
+        add_fact(picture, GroupFact::Follows(upstream), &[server]);
     }
     let line = format!("REPLICAOF {} {PORT}", picture.nodes[upstream].spec.address());
     picture.send_last(server, &line);

@@ -7,7 +7,7 @@ use crate::params::SENTINEL_PORT;
 use crate::what_if::evidence::{Address, Evidence, Fields, Witness};
 
 /// The position of the server that was the master when all was well.
-pub(super) const MASTER: usize = 0;
+pub(in crate::what_if::trouble) const MASTER: usize = 0;
 
 /// The replies of one sentinel.
 pub(super) struct SentinelReplies<'a> {

@@ -25,8 +25,8 @@ enum UnlistedSign {
 pub(super) fn add(picture: &mut Picture, roster: &SentinelRoster<'_>) {
     for sign in signs(picture, roster) {
         match sign {
-            UnlistedSign::Unacquainted => picture.facts.push(sign.describe()),
-            _ => picture.signs_of_others.push(sign.describe()),
+            UnlistedSign::Unacquainted => picture.findings.facts.push(sign.describe()),
+            _ => picture.findings.signs_of_others.push(sign.describe()),
         }
     }
 }
@@ -53,7 +53,7 @@ fn signs(picture: &Picture, roster: &SentinelRoster<'_>) -> Vec<UnlistedSign> {
     } else if quorum > known as i64 && !picture.is_cut_short {
         signs.push(UnlistedSign::LargerQuorum { quorum, known });
     }
-    if picture.acquainted == Some(1)
+    if picture.most_known_sentinels == Some(1)
         && quorum.max(subscribers) > 1
         && sharing_an_id(picture).is_empty()
     {

@@ -46,8 +46,9 @@ fn assign_by_old_tables(layout: &mut [ShardPlace], roster: &ClusterRoster<'_>, f
     masters.sort_by_key(|&i| roster.own_line(i).is_none());
     for i in masters {
         for (_, line) in roster.lines(i) {
-            let believed = slots_of(line);
-            layout[i].slots.insert_all(&free.without(&free.without(&believed)));
+            let mut believed = slots_of(line);
+            believed.keep_all(free);
+            layout[i].slots.insert_all(&believed);
             free.remove_all(&believed);
         }
     }
