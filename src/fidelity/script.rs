@@ -2,14 +2,17 @@
 //! injects a fault and measures the effects. Here, the same script runs step by step on a simulated
 //! world.
 
-use crate::base::Rng;
-use crate::lab::measure::Metrics;
+use crate::base::{Dur, Quantiles, Rng};
+use crate::lab::{measure::Metrics, stats};
 use crate::redis::Addr;
 use crate::trace::HostId;
 use crate::world::{
     World,
     plan::{Action, Formation, NodeSpec, Plan},
 };
+
+/// Time to kill a process and wait for it to exit.
+pub(super) const KILL: Quantiles = Quantiles::new(800, 1100, 1500, 2500, 4000);
 
 /// A finished trial.
 #[derive(Clone, Debug, serde::Serialize)]
@@ -33,6 +36,20 @@ pub(super) fn empty_plan(base: &Plan, title: &str, nodes: Vec<NodeSpec>) -> Plan
     plan
 }
 
+/// Returns the median, or `None` if there are no values.
+pub(super) fn median(values: &[f64]) -> Option<f64> {
+    stats::quantile(&stats::sorted(values), 0.5)
+}
+
+/// Rounds to two decimals.
+pub(super) fn round2(value: f64) -> f64 {
+    (value * 100.0).round() / 100.0
+}
+
+pub(super) fn secs(seconds: f64) -> Dur {
+    Dur::us((seconds * 1_000_000.0) as u64)
+}
+
 /// A recorder's script that runs on a simulated deployment instead of real servers.
 pub(crate) trait Script {
     fn world(&self) -> &World;
@@ -48,31 +65,64 @@ pub(crate) trait Script {
         let w = self.world();
         (w.plan.epoch_us + w.now().0) as f64 / 1000.0
     }
-    fn since(&self) -> f64 {
+
+    /// Returns the ms since the start of the measurement.
+    fn elapsed_ms(&self) -> f64 {
         self.now() - self.t0()
     }
-    fn put(&mut self, name: impl Into<String>, v: impl Into<Option<f64>>) {
-        self.metrics().insert(name.into(), v.into());
+
+    /// Records a metric. `None` means that its event did not occur.
+    fn put(&mut self, name: impl Into<String>, value: impl Into<Option<f64>>) {
+        self.metrics().insert(name.into(), value.into());
     }
-    fn uniform(&mut self, lo: f64, hi: f64) -> f64 {
-        lo + (hi - lo) * f64::from(self.rng().below(1 << 30)) / f64::from(1 << 30)
+
+    /// Returns a metric that this trial has recorded.
+    fn recorded(&mut self, name: &str) -> Option<f64> {
+        self.metrics().get(name).copied().flatten()
     }
-    fn name(&self, h: HostId) -> String {
-        self.world().names.host_name(h).to_string()
+
+    /// Draws a number between `low` and `high`.
+    fn uniform(&mut self, low: f64, high: f64) -> f64 {
+        const STEPS: u32 = 1 << 30;
+        low + (high - low) * f64::from(self.rng().below(STEPS)) / f64::from(STEPS)
     }
-    fn addr(&self, h: HostId) -> Addr {
-        self.world().plan.nodes[h.0 as usize].addr()
+
+    /// Draws the time by which a script without an event loop oversleeps: 60 to 360 us.
+    fn wake_up_latency(&mut self) -> Dur {
+        Dur::us(60 + u64::from(self.rng().below(300)))
     }
+
+    fn name(&self, host: HostId) -> String {
+        self.world().names.host_name(host).to_string()
+    }
+
+    fn addr(&self, host: HostId) -> Addr {
+        self.world().plan.nodes[host.0 as usize].addr()
+    }
+
+    /// Returns whether a node is a replica that is connected to its master.
+    fn is_in_sync(&self, host: HostId) -> bool {
+        let server = self.world().server(host);
+        server.is_some_and(|server| server.repl.is_replica() && server.repl.is_connected())
+    }
+
     fn act(&mut self, action: Action) {
         self.world_mut().act(&action);
     }
+
     /// Starts a node without wiping its disk.
-    fn exec(&mut self, h: HostId) {
-        self.act(Action::Start { node: self.name(h), wipe: false });
+    fn exec(&mut self, host: HostId) {
+        self.act(Action::Start { node: self.name(host), wipe: false });
     }
-    fn kill(&mut self, h: HostId) {
-        self.act(Action::Kill { node: self.name(h) });
+
+    fn kill(&mut self, host: HostId) {
+        self.act(Action::Kill { node: self.name(host) });
     }
+
+    fn heal_network(&mut self) {
+        self.act(Action::Heal { from: Vec::new(), to: Vec::new() });
+    }
+
     /// Cuts the network between two groups of hosts, in both directions.
     fn cut_between(&mut self, from: &[HostId], to: &[HostId]) {
         let names = |hosts: &[HostId]| hosts.iter().map(|&host| self.name(host)).collect();
@@ -96,27 +146,3 @@ pub(crate) trait Script {
         Trial { number, seed, variant: variant.into(), victim, metrics, digest, events }
     }
 }
-
-/// Implements [`Script`] for a recorder with the fields `w`, `rng`, `t0` and `m`.
-macro_rules! script {
-    ($recorder:ty) => {
-        impl $crate::fidelity::script::Script for $recorder {
-            fn world(&self) -> &World {
-                &self.w
-            }
-            fn world_mut(&mut self) -> &mut World {
-                &mut self.w
-            }
-            fn rng(&mut self) -> &mut Rng {
-                &mut self.rng
-            }
-            fn t0(&self) -> f64 {
-                self.t0
-            }
-            fn metrics(&mut self) -> &mut Metrics {
-                &mut self.m
-            }
-        }
-    };
-}
-pub(crate) use script;

@@ -3,7 +3,8 @@
 
 use std::net::Ipv4Addr;
 
-use super::{LATE_BESIDE_CLIENTS, Recorder, round1};
+use super::timing::LATE_BESIDE_CLIENTS;
+use super::{Recorder, round1};
 use crate::base::{Dur, Rng};
 use crate::fidelity::script::Script as _;
 use crate::redis::tools::cli::Admin;
@@ -11,6 +12,10 @@ use crate::redis::tools::clients::{Answer, Client, ClientSpec, Outcome, Write};
 use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::world::{host::Program, plan::Action};
+
+/// How often the victim's replicas and the other masters are probed.
+pub(super) const FAST_PROBE: Dur = Dur::ms(10);
+const SLOW_PROBE: Dur = Dur::ms(20);
 
 /// A change in the answers that a prober gets.
 struct ProberChange {
@@ -20,45 +25,51 @@ struct ProberChange {
 
 impl Recorder<'_> {
     pub(super) fn add_client(&mut self, name: &str, spec: ClientSpec) -> HostId {
-        let mut c = Client::new(&spec, &*self.w.plan);
-        c.starts_at_boot = true;
-        c.wake_latency =
-            Some((LATE_BESIDE_CLIENTS, Rng::named(u64::from(self.rng.below(1 << 30)), name)));
-        self.w.add_client(name, Ipv4Addr::LOCALHOST, Program::Client(Box::new(c)))
+        let mut client = Client::new(&spec, &*self.w.plan);
+        let seed = u64::from(self.rng.below(1 << 30));
+        client.starts_at_boot = true;
+        client.wake_latency = Some((LATE_BESIDE_CLIENTS, Rng::named(seed, name)));
+        self.w.add_client(name, Ipv4Addr::LOCALHOST, Program::Client(Box::new(client)))
     }
 
     /// Runs `redis-cli --cluster create` with all nodes.
     pub(super) fn create_cluster(&mut self) -> HostId {
-        let addrs = self.nodes.iter().map(|&h| self.addr(h)).collect();
+        let addrs = self.nodes.iter().map(|&node| self.addr(node)).collect();
         let admin = Program::Admin(Box::new(Admin::create(addrs, self.setup.replicas)));
         self.w.add_client("redis-cli", Ipv4Addr::LOCALHOST, admin)
     }
 
     /// Returns whether the redis-cli process on host `cli` has finished.
     pub(super) fn is_done(&self, cli: HostId) -> bool {
-        matches!(&self.w.hosts[cli].program, Some(Program::Admin(a)) if a.is_done())
+        matches!(&self.w.hosts[cli].program, Some(Program::Admin(admin)) if admin.is_done())
     }
 
     pub(super) fn send(&mut self, node: HostId, words: &[&str]) {
-        let words = words.iter().map(|w| w.to_string()).collect();
+        let words = words.iter().map(|word| word.to_string()).collect();
         self.act(Action::Command { node: self.name(node), words });
     }
 
+    pub(super) fn writer_client(&self) -> Option<&Client> {
+        self.w.client(self.writer?)
+    }
+
     pub(super) fn writes(&self) -> &[Write] {
-        self.writer.and_then(|h| self.w.client(h)).map_or(&[], |c| &c.writes)
+        self.writer_client().map_or(&[], |writer| &writer.writes)
     }
 
     /// Returns the times in ms at which the writer's commands ended with this outcome.
     pub(super) fn write_times(&self, outcome: Outcome) -> Vec<f64> {
-        let ended = self.writes().iter().filter_map(|w| w.done).filter(|(_, end)| *end == outcome);
-        ended.map(|(t, _)| t.0 as f64 / 1000.0).collect()
+        let ended =
+            self.writes().iter().filter_map(|write| write.done).filter(|(_, end)| *end == outcome);
+        ended.map(|(at, _)| at.0 as f64 / 1000.0).collect()
     }
 
     fn prober_changes(&self, node: HostId) -> Vec<ProberChange> {
-        let Some(c) = self.probers.get(&node).and_then(|&p| self.w.client(p)) else {
+        let Some(prober) = self.probers.get(&node).and_then(|&host| self.w.client(host)) else {
             return Vec::new();
         };
-        c.changes
+        prober
+            .changes
             .iter()
             .map(|(at, answer)| ProberChange {
                 at: at.0 as f64 / 1000.0,
@@ -101,8 +112,8 @@ impl Recorder<'_> {
     }
 
     /// Returns a short hash tag that maps to one of the node's slots.
-    pub(super) fn tag(&self, h: HostId) -> String {
-        let bus = self.w.bus(h).expect("a master runs");
+    pub(super) fn tag(&self, master: HostId) -> String {
+        let bus = self.w.bus(master).expect("a master runs");
         let is_owned = |tag: &String| bus.owners.get(key_slot(tag.as_bytes())) == Some(bus.me().id);
         (0u32..).map(|i| format!("t{i}")).find(is_owned).expect("every range of slots has tags")
     }
@@ -117,12 +128,12 @@ impl Recorder<'_> {
     pub(super) fn start_probers(&mut self) {
         let tag = self.tag(self.victim);
         self.writer_key = format!("w{}:{{{tag}}}", self.turn % self.setup.numbers);
-        for r in self.replicas.clone() {
-            self.probe(r, &tag, 10, self.turn);
+        for replica in self.replicas.clone() {
+            self.probe(replica, &tag, FAST_PROBE, self.turn);
         }
-        for m in self.masters.clone() {
-            if m != self.victim {
-                self.probe(m, &self.tag(m), 20, self.turn);
+        for master in self.masters.clone() {
+            if master != self.victim {
+                self.probe(master, &self.tag(master), SLOW_PROBE, self.turn);
             }
         }
     }
@@ -139,15 +150,16 @@ impl Recorder<'_> {
         }
     }
 
+    /// Waits for the quiet period, plus a random time of up to 1.5 s.
     pub(super) fn wait_before_fault(&mut self) {
         let extra = f64::from(self.rng.below(1_500_000)) / 1000.0;
-        self.sleep(self.setup.settle as f64 + extra);
+        self.sleep_ms(self.setup.settle as f64 + extra);
     }
 
-    /// Adds a client that tests every `period_ms` whether the node accepts writes.
-    pub(super) fn probe(&mut self, node: HostId, tag: &str, period_ms: u64, number: u64) {
+    /// Adds a client that tests every `period` whether the node accepts writes. `number` makes its
+    /// name unique.
+    pub(super) fn probe(&mut self, node: HostId, tag: &str, period: Dur, number: u64) {
         let key = format!("p:{{{tag}}}");
-        let period = Dur::ms(period_ms);
         let spec = ClientSpec::Prober { node: self.addr(node), key, period };
         let client = self.add_client(&format!("prober {} {number}", self.name(node)), spec);
         self.probers.insert(node, client);

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::{REQUEST, Recorder, VIEW, max, min, round1, round3};
+use super::timing::{REQUEST, VIEW};
+use super::{Recorder, WAIT_LIMIT_MS, max, min, round1};
 use crate::base::{Dur, SimTime};
 use crate::fidelity::script::Script as _;
 use crate::redis::bus::{node::Flags, packet::Kind};
+use crate::slot::SLOTS;
 use crate::trace::HostId;
 
 /// The wall-clock times in ms at which the script first saw each step of the creation.
@@ -34,11 +36,12 @@ struct SentOnBus {
 }
 
 impl Recorder<'_> {
+    /// Creates the cluster with `redis-cli`, or in the variant `meet` command by command.
     pub(super) fn creation(&mut self, variant: &str) {
         self.w.run_until(SimTime::ZERO + self.launch_time);
         self.wait_up();
         let cli = if variant == "redis-cli" {
-            self.t0 = self.now();
+            self.start_clock();
             self.w.run_for(Dur::ms(4));
             Some(self.create_cluster())
         } else {
@@ -51,55 +54,59 @@ impl Recorder<'_> {
             self.put_relative("redis_cli_total", seen.cli_done.or(Some(self.now())), t0);
             self.put_relative("first_meet_seen", seen.first_meet, t0);
         }
-        let n = self.nodes.len();
-        for (name, by_node) in [
-            ("knows_all", &seen.knows_all),
-            ("slots_agree", &seen.slots_agree),
-            ("state_ok", &seen.state_ok),
-        ] {
-            let times: Vec<f64> = by_node.values().copied().collect();
-            let last = if times.len() == n { max(&times) } else { None };
-            self.put_relative(&format!("{name}_first"), min(&times), t0);
-            self.put_relative(&format!("{name}_last"), last, t0);
-        }
+        self.put_first_and_last("knows_all", &seen.knows_all);
+        self.put_first_and_last("slots_agree", &seen.slots_agree);
+        self.put_first_and_last("state_ok", &seen.state_ok);
         if variant == "meet" {
-            let masters = self.setup.masters as usize;
-            for i in masters..n {
-                let id = self.w.names.node_name(self.node_id(self.nodes[i % masters])).to_string();
-                self.command(i, &["CLUSTER", "REPLICATE", &id]);
-            }
+            self.assign_replicas();
         }
-        let stable = self.wait_stable(60000.0).then(|| self.now());
+        let stable = self.wait_stable(WAIT_LIMIT_MS).then(|| self.now());
         self.put_relative("stable", stable, t0);
         if self.setup.idle_s > 0 && self.turn == 0 {
             self.idle_traffic();
         }
     }
 
+    /// Records when the first node took a step and, if all did, when the last one did.
+    fn put_first_and_last(&mut self, step: &str, by_node: &BTreeMap<HostId, f64>) {
+        let times: Vec<f64> = by_node.values().copied().collect();
+        let last = if times.len() == self.nodes.len() { max(&times) } else { None };
+        self.put_relative(&format!("{step}_first"), min(&times), self.t0);
+        self.put_relative(&format!("{step}_last"), last, self.t0);
+    }
+
+    fn assign_replicas(&mut self) {
+        let masters = self.setup.masters as usize;
+        for i in masters..self.nodes.len() {
+            let id = self.hex_id(self.nodes[i % masters]);
+            self.command(i, &["CLUSTER", "REPLICATE", &id]);
+        }
+    }
+
     /// Assigns slots and epochs. The measurement starts with the first CLUSTER MEET.
     fn create_by_hand(&mut self) {
-        let n = self.nodes.len();
+        let nodes = self.nodes.len();
         let masters = self.setup.masters as usize;
-        let step = 16384.0 / masters as f64;
+        let slots_each = f64::from(SLOTS) / masters as f64;
         for i in 0..masters {
-            let lo = (i as f64 * step).round() as u32;
-            let hi = ((i + 1) as f64 * step).round() as u32 - 1;
-            self.command(i, &["CLUSTER", "ADDSLOTSRANGE", &lo.to_string(), &hi.to_string()]);
+            let first = (i as f64 * slots_each).round() as u32;
+            let last = ((i + 1) as f64 * slots_each).round() as u32 - 1;
+            self.command(i, &["CLUSTER", "ADDSLOTSRANGE", &first.to_string(), &last.to_string()]);
         }
-        for i in 0..n {
+        for i in 0..nodes {
             self.command(i, &["CLUSTER", "SET-CONFIG-EPOCH", &(i + 1).to_string()]);
         }
-        self.t0 = self.now();
-        for i in 1..n {
-            let a = self.addr(self.nodes[i]);
-            self.command(0, &["CLUSTER", "MEET", &a.ip.to_string(), &a.port.to_string()]);
+        self.start_clock();
+        for i in 1..nodes {
+            let peer = self.addr(self.nodes[i]);
+            self.command(0, &["CLUSTER", "MEET", &peer.ip.to_string(), &peer.port.to_string()]);
         }
     }
 
     /// Polls the nodes until all have joined, and `cli` has ended.
     fn watch_creation(&mut self, cli: Option<HostId>) -> CreationTimes {
         let mut seen = CreationTimes::default();
-        let end = self.now() + 90000.0;
+        let end = self.now() + 90_000.0;
         while self.now() < end {
             if seen.cli_done.is_none() && cli.is_some_and(|cli| self.is_done(cli)) {
                 seen.cli_done = Some(self.now());
@@ -113,7 +120,7 @@ impl Recorder<'_> {
             if !awaits_cli && self.nodes.iter().all(|&node| seen.has_joined(node)) {
                 break;
             }
-            self.sleep(if self.nodes.len() > 12 { 50.0 } else { 30.0 });
+            self.sleep_ms(if self.nodes.len() > 12 { 50.0 } else { 30.0 });
         }
         seen
     }
@@ -141,13 +148,14 @@ impl Recorder<'_> {
         }
     }
 
-    fn command(&mut self, i: usize, words: &[&str]) {
+    /// Sends a command to the node with this index.
+    fn command(&mut self, index: usize, words: &[&str]) {
         self.spend(REQUEST);
-        self.send(self.nodes[i], words);
+        self.send(self.nodes[index], words);
     }
 
     fn idle_traffic(&mut self) {
-        self.sleep(5000.0);
+        self.sleep_ms(5000.0);
         let before = self.bus_traffic();
         self.w.run_for(Dur::secs(self.setup.idle_s));
         let after = self.bus_traffic();
@@ -173,4 +181,9 @@ impl Recorder<'_> {
         }
         sent
     }
+}
+
+/// Rounds to three decimals.
+fn round3(value: f64) -> f64 {
+    (value * 1000.0).round() / 1000.0
 }

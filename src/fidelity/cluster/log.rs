@@ -1,6 +1,6 @@
 //! What the recorder finds in the servers' logs. All times are wall-clock times in ms.
 
-use super::Recorder;
+use super::{FactFilter, Recorder};
 use crate::trace::{Fact, HostId};
 
 #[derive(Clone, Copy)]
@@ -54,6 +54,16 @@ impl Recorder<'_> {
         self.find_logged(after, pick).first().map(|line| line.at)
     }
 
+    pub(super) fn first_logged_by(
+        &self,
+        node: HostId,
+        after: f64,
+        pick: FactFilter,
+    ) -> Option<f64> {
+        self.first_logged(after, |host, fact| host == node && pick(fact))
+    }
+
+    /// Returns the first node that has become a master since the fault.
     pub(super) fn promoted(&self) -> Option<HostId> {
         self.promoted_within(usize::MAX)
     }
@@ -96,8 +106,8 @@ impl Recorder<'_> {
     /// Returns the log time in ms at which `by` first suspected `node` after the fault.
     pub(super) fn first_suspicion(&self, by: HostId, node: HostId) -> Option<f64> {
         let id = self.node_id(node);
-        self.first_logged(self.t0, |h, f| {
-            h == by && matches!(f, Fact::Pfail { node } if *node == id)
+        self.first_logged(self.t0, |host, fact| {
+            host == by && matches!(fact, Fact::Pfail { node } if *node == id)
         })
     }
 
@@ -109,9 +119,13 @@ impl Recorder<'_> {
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => *node == id,
             _ => false,
         };
-        let first =
-            |h: &HostId| self.log().find(|it| it.at >= after && it.host == *h && fails(it.fact));
-        by.iter().filter_map(first).map(|line| line.at).collect()
+        let mut times = Vec::new();
+        for &node in by {
+            let first =
+                self.log().find(|line| line.at >= after && line.host == node && fails(line.fact));
+            times.extend(first.map(|line| line.at));
+        }
+        times
     }
 
     /// Returns when the node first logged "Ready to accept connections" after `base`, in wall-clock
@@ -120,6 +134,6 @@ impl Recorder<'_> {
         if self.setup.unread.ready {
             return None;
         }
-        self.first_logged(base, |h, f| h == node && matches!(f, Fact::Ready { .. }))
+        self.first_logged_by(node, base, |fact| matches!(fact, Fact::Ready { .. }))
     }
 }

@@ -6,8 +6,9 @@ use crate::redis::data::keyspace::Object;
 use crate::trace::{Fact, HostId};
 
 impl Recorder<'_> {
-    pub(super) fn put_relative(&mut self, name: &str, t: Option<f64>, base: f64) {
-        self.put(name, t.map(|t| round1(t - base)));
+    /// Stores a time as the ms since `base`.
+    pub(super) fn put_relative(&mut self, name: &str, time: Option<f64>, base: f64) {
+        self.put(name, time.map(|time| round1(time - base)));
     }
 
     /// Stores the earliest and the latest time, relative to `base`. In `name`, `*` is replaced by
@@ -20,9 +21,8 @@ impl Recorder<'_> {
     /// Computes the metrics of the victim's failover.
     pub(super) fn evaluate(&mut self, live: &[HostId]) {
         let t0 = self.t0;
-        let read = if self.setup.unread.suspicions { &[] } else { live };
-        let pfails: Vec<f64> =
-            read.iter().filter_map(|&h| self.first_suspicion(h, self.victim)).collect();
+        let witnesses = if self.setup.unread.suspicions { &[] } else { live };
+        let pfails = self.suspicion_times(self.victim, witnesses);
         let fails = self.fail_times(self.victim, live, t0);
         self.put_range("pfail_*", &pfails, t0);
         self.put("pfail_nodes", pfails.len() as f64);
@@ -31,59 +31,77 @@ impl Recorder<'_> {
         self.put_return_to_service(live);
     }
 
+    /// Returns when each of the `witnesses` that suspected a node first did so.
+    pub(super) fn suspicion_times(&self, suspect: HostId, witnesses: &[HostId]) -> Vec<f64> {
+        witnesses.iter().filter_map(|&witness| self.first_suspicion(witness, suspect)).collect()
+    }
+
     fn put_election(&mut self, first_fail: Option<f64>) {
         let t0 = self.t0;
-        let new = self.promoted();
+        let winner = self.promoted();
         let won = self
             .first_logged(t0, is_win)
-            .or_else(|| self.first_logged(t0, |_, f| *f == Fact::TakingOver));
-        let scheduled = self
-            .find_logged(t0, |h, f| Some(h) == new && matches!(f, Fact::ElectionScheduled { .. }));
-        if let Some(won) = won
-            && let Some(line) = scheduled.into_iter().rfind(|line| line.at <= won)
-            && let Fact::ElectionScheduled { delay_ms, rank, .. } = *line.fact
-        {
-            self.put_relative("scheduled", Some(line.at), t0);
-            self.put("announced_delay", Some(delay_ms as f64));
-            self.put("winner_rank", Some(f64::from(rank)));
-        }
-        let starts = self.find_logged(t0, |_, f| matches!(f, Fact::ElectionStarted { .. }));
-        let start = starts.iter().rfind(|line| Some(line.host) == new).map(|line| line.at);
-        let count = starts.len();
-        self.put("elections_started", count as f64);
+            .or_else(|| self.first_logged(t0, |_, fact| *fact == Fact::TakingOver));
+        self.put_relative("won", won, t0);
+
+        let starts = self.find_logged(t0, |_, fact| matches!(fact, Fact::ElectionStarted { .. }));
+        let start = starts.iter().rfind(|line| Some(line.host) == winner).map(|line| line.at);
+        let elections = starts.len();
+        self.put("elections_started", elections as f64);
         self.put_relative("election_start", start, t0);
-        let new_id = new.map(|n| self.node_id(n));
+
+        let winner_id = winner.map(|winner| self.node_id(winner));
         let votes = self.logged_times(
             t0,
-            |_, f| matches!(f, Fact::VoteGranted { to, .. } if Some(*to) == new_id),
+            |_, fact| matches!(fact, Fact::VoteGranted { to, .. } if Some(*to) == winner_id),
         );
         self.put_range("vote_*", &votes, t0);
-        self.put_relative("won", won, t0);
-        if let (Some(s), Some(w)) = (start, won) {
-            self.put("start_to_won", Some(round1(w - s)));
+
+        let Some(won) = won else { return };
+        self.put_schedule(winner, won);
+        if let Some(start) = start {
+            self.put("start_to_won", round1(won - start));
         }
-        if let (Some(f), Some(w)) = (first_fail, won) {
-            self.put("fail_to_won", Some(round1(w - f)));
+        if let Some(first_fail) = first_fail {
+            self.put("fail_to_won", round1(won - first_fail));
+        }
+    }
+
+    /// Records how the winner scheduled the election that it won at the time `won`.
+    fn put_schedule(&mut self, winner: Option<HostId>, won: f64) {
+        let scheduled = self.find_logged(self.t0, |host, fact| {
+            Some(host) == winner && matches!(fact, Fact::ElectionScheduled { .. })
+        });
+        if let Some(line) = scheduled.into_iter().rfind(|line| line.at <= won)
+            && let Fact::ElectionScheduled { delay_ms, rank, .. } = *line.fact
+        {
+            self.put_relative("scheduled", Some(line.at), self.t0);
+            self.put("announced_delay", delay_ms as f64);
+            self.put("winner_rank", f64::from(rank));
         }
     }
 
     fn put_return_to_service(&mut self, live: &[HostId]) {
         let t0 = self.t0;
-        if let Some(new) = self.promoted().filter(|n| self.probers.contains_key(n)) {
+        if let Some(new) = self.promoted().filter(|new| self.probers.contains_key(new)) {
             self.put_relative("slots_served", self.first_ok(new, t0), t0);
         }
         if let Some(last) = self.view_ok.values().copied().reduce(f64::max) {
             self.put_relative("views_converged", Some(last), t0);
         }
-        let first_downs = Vec::from_iter(live.iter().filter_map(|&h| self.first_state_fail(h)));
-        let last_oks = Vec::from_iter(live.iter().filter_map(|&h| self.final_state_ok(h, t0)));
+        let first_downs =
+            Vec::from_iter(live.iter().filter_map(|&node| self.first_state_fail(node)));
+        let last_oks =
+            Vec::from_iter(live.iter().filter_map(|&node| self.final_state_ok(node, t0)));
         self.put_range("state_fail_*", &first_downs, t0);
         self.put_relative("state_ok_first", min(&last_oks), t0);
         let last = if self.all_ok(live) { max(&last_oks) } else { None };
         self.put_relative("state_ok_last", last, t0);
-        let others =
-            self.masters.iter().filter(|m| **m != self.victim && self.probers.contains_key(m));
-        let downs: Vec<f64> = others.map(|&m| self.down_ms(m, t0)).collect();
+        let others = self
+            .masters
+            .iter()
+            .filter(|master| **master != self.victim && self.probers.contains_key(master));
+        let downs: Vec<f64> = others.map(|&master| self.down_ms(master, t0)).collect();
         if !downs.is_empty() {
             self.put("other_shards_down_max", max(&downs));
         }
@@ -94,23 +112,21 @@ impl Recorder<'_> {
         let Some(new) = self.promoted() else { return };
         let value = self.w.db(new).and_then(|db| db.get(self.writer_key.as_bytes()));
         let has = |member: &[u8]| matches!(value, Some(Object::Set(set)) if set.contains(member));
-        let client = self.writer.and_then(|h| self.w.client(h));
-        let acked = client.into_iter().flat_map(|c| c.acked());
-        let lost = acked.filter(|i| !has(i.to_string().as_bytes())).count();
+        let acked = self.writer_client().into_iter().flat_map(|writer| writer.acked());
+        let lost = acked.filter(|number| !has(number.to_string().as_bytes())).count();
         self.put("writes_lost", lost as f64);
     }
 
+    /// Records when the first and the last node cleared the victim's FAIL flag, if any did.
     pub(super) fn put_fail_cleared(&mut self, suffix: &str, base: f64) {
         let id = self.node_id(self.victim);
-        let times = self
-            .logged_times(base, |_, f| matches!(f, Fact::FailCleared { node, .. } if *node == id));
-        if !times.is_empty() {
-            self.put_relative(
-                &format!("fail_cleared_first_{suffix}"),
-                times.first().copied(),
-                base,
-            );
-            self.put_relative(&format!("fail_cleared_last_{suffix}"), times.last().copied(), base);
+        let times = self.logged_times(
+            base,
+            |_, fact| matches!(fact, Fact::FailCleared { node, .. } if *node == id),
+        );
+        if let (Some(&first), Some(&last)) = (times.first(), times.last()) {
+            self.put_relative(&format!("fail_cleared_first_{suffix}"), Some(first), base);
+            self.put_relative(&format!("fail_cleared_last_{suffix}"), Some(last), base);
         }
     }
 }

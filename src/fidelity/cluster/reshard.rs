@@ -2,13 +2,15 @@
 
 use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
 
-use super::{REQUEST, Recorder, round1};
+use super::timing::REQUEST;
+use super::{Recorder, round1};
 use crate::base::Dur;
-use crate::fidelity::script::Script as _;
+use crate::fidelity::script::{Script as _, round2};
 use crate::lab::stats;
+use crate::redis::Addr;
 use crate::redis::data::keyspace::Object;
 use crate::redis::tools::clients::setter::{Answers, Pick, Setter, Spec};
-use crate::slot::key_slot;
+use crate::slot::{SLOTS, key_slot};
 use crate::trace::{EpochCause, Fact, HostId};
 use crate::world::host::Program;
 
@@ -50,47 +52,56 @@ fn client_name(pick: Pick) -> &'static str {
 
 impl Recorder<'_> {
     pub(super) fn reshard(&mut self) {
-        let load = self.setup.load;
         self.victim = self.masters[0];
         let source = self.victim;
         let target = self.masters[1 + (self.turn % (self.masters.len() as u64 - 1)) as usize];
         let spec = self.spec(source);
         let filler = self.add_setter(Pick::All, &spec);
-        self.run_until(60_000.0, |r| r.setter_at(filler).is_done());
-        self.sleep(1000.0);
+        self.run_until(60_000.0, |recorder| recorder.setter_at(filler).is_done());
+        self.sleep_ms(1000.0);
         let writers = self.warm_up_writers(&spec);
-        self.t0 = self.now();
+
+        let t0 = self.start_clock();
         let cli = self.run_reshard(source, target);
-        let t0 = self.t0;
-        let t1 = self.now();
-        self.put_relative("reshard_ms", Some(t1), t0);
-        self.put("ms_per_slot", Some(((t1 - t0) / f64::from(load.slots) * 100.0).round() / 100.0));
+        let done_at = self.now();
+        self.put_relative("reshard_ms", Some(done_at), t0);
+        self.put("ms_per_slot", round2((done_at - t0) / f64::from(self.setup.load.slots)));
         let agreed = self.wait_for_agreement(target, &spec);
-        self.put_relative("views_agree_after_reshard", agreed, t1);
-        self.sleep(1000.0);
-        let lost = self.stop_and_count(&writers, target);
+        self.put_relative("views_agree_after_reshard", agreed, done_at);
+        self.sleep_ms(1000.0);
+
+        self.stop_writers(&writers);
+        self.put_moves(cli, target);
+        self.put("writes_lost", self.count_lost_keys(&writers, target) as f64);
+        for writer in &writers {
+            self.put_answers(writer);
+            self.put_latencies(writer);
+        }
+
+        self.wait_stable(30_000.0);
+        for master in self.masters.clone() {
+            self.send(master, &["FLUSHALL"]);
+        }
+        self.sleep_ms(1000.0);
+    }
+
+    /// Records what redis-cli has moved, and how often the target bumped its epoch for that.
+    fn put_moves(&mut self, cli: HostId, target: HostId) {
+        let load = self.setup.load;
         let moved = match &self.w.hosts[cli].program {
-            Some(Program::Admin(a)) => {
-                a.output().iter().filter(|l| l.starts_with("Moving slot")).count()
+            Some(Program::Admin(admin)) => {
+                admin.output().iter().filter(|line| line.starts_with("Moving slot")).count()
             }
             _ => 0,
         };
-        self.put("slots_moved", Some(moved as f64));
+        self.put("slots_moved", moved as f64);
         let keys = f64::from(load.slots * load.keys_per_slot);
-        self.put(if load.chaser { "keys_preloaded" } else { "keys_moved" }, Some(keys));
-        for writer in &writers {
-            self.put_counters(writer);
-        }
-        self.put("writes_lost", Some(lost as f64));
-        let bumps = self.logged_times(t0, |h, f| {
-            h == target && matches!(f, Fact::EpochSet { cause: EpochCause::Import { .. }, .. })
+        self.put(if load.chaser { "keys_preloaded" } else { "keys_moved" }, keys);
+        let bumps = self.logged_times(self.t0, |host, fact| {
+            host == target
+                && matches!(fact, Fact::EpochSet { cause: EpochCause::Import { .. }, .. })
         });
-        self.put("epoch_bumps_importing", Some(bumps.len() as f64));
-        self.wait_stable(30_000.0);
-        for m in self.masters.clone() {
-            self.send(m, &["FLUSHALL"]);
-        }
-        self.sleep(1000.0);
+        self.put("epoch_bumps_importing", bumps.len() as f64);
     }
 
     /// Starts the writers, and lets them run for a second.
@@ -99,7 +110,7 @@ impl Recorder<'_> {
         if self.setup.load.chaser {
             started.push((Pick::Chaser, self.add_setter(Pick::Chaser, spec)));
         }
-        self.sleep(1000.0);
+        self.sleep_ms(1000.0);
         let writers = started.into_iter().map(|(pick, host)| ReshardWriter {
             pick,
             host,
@@ -112,10 +123,9 @@ impl Recorder<'_> {
     /// Runs redis-cli to its end, and returns its host.
     fn run_reshard(&mut self, source: HostId, target: HostId) -> HostId {
         self.w.run_for(SPAWN);
-        let id = |h: HostId| self.w.names.node_name(self.node_id(h)).to_string();
         let at = self.addr(source);
-        let from = id(source);
-        let to = id(target);
+        let from = self.hex_id(source);
+        let to = self.hex_id(target);
         let slots = self.setup.load.slots;
         let line = format!(
             "--cluster reshard {at} --cluster-from {from} --cluster-to {to} --cluster-slots \
@@ -123,7 +133,7 @@ impl Recorder<'_> {
         );
         let words: Vec<String> = line.split(' ').map(String::from).collect();
         let cli = self.w.run_redis_cli(&words, &[]);
-        self.run_until(300_000.0, |r| r.is_done(cli));
+        self.run_until(300_000.0, |recorder| recorder.is_done(cli));
         cli
     }
 
@@ -132,7 +142,7 @@ impl Recorder<'_> {
         let load = self.setup.load;
         let bus = self.w.bus(source).expect("a master runs");
         let mine = bus.me().id;
-        let owned = (0..crate::slot::SLOTS).filter(|&s| bus.owners.get(s) == Some(mine));
+        let owned = (0..SLOTS).filter(|&slot| bus.owners.get(slot) == Some(mine));
         let slots: Vec<u16> = owned.take(load.slots as usize).collect();
         let mut tags: BTreeMap<u16, String> = BTreeMap::new();
         let mut candidates = (0u32..).map(|i| format!("t{i}"));
@@ -163,7 +173,7 @@ impl Recorder<'_> {
 
     fn setter_at(&self, client: HostId) -> &Setter {
         match &self.w.hosts[client].program {
-            Some(Program::Setter(s)) => s,
+            Some(Program::Setter(setter)) => setter,
             _ => panic!("not a client of this trial"),
         }
     }
@@ -184,74 +194,81 @@ impl Recorder<'_> {
         let end = self.now() + 30_000.0;
         let mut last = None;
         while !left.is_empty() && self.now() < end {
-            for h in left.clone() {
+            for node in left.clone() {
                 self.spend(REQUEST);
-                let Some(bus) = self.w.bus(h) else { continue };
+                let Some(bus) = self.w.bus(node) else { continue };
                 if spec.slots.iter().all(|(slot, _)| bus.owners.get(*slot) == Some(id)) {
-                    left.retain(|&x| x != h);
+                    left.retain(|&other| other != node);
                     last = Some(self.now());
                 }
             }
-            self.sleep(20.0);
+            self.sleep_ms(20.0);
         }
         if left.is_empty() { last } else { None }
     }
 
-    /// Stops the clients. Returns the number of keys whose last acknowledged value was lost.
-    fn stop_and_count(&mut self, writers: &[ReshardWriter], target: HostId) -> usize {
+    fn stop_writers(&mut self, writers: &[ReshardWriter]) {
         for writer in writers {
-            if let Some(Program::Setter(s)) = &mut self.w.hosts[writer.host].program {
-                s.stop();
+            if let Some(Program::Setter(setter)) = &mut self.w.hosts[writer.host].program {
+                setter.stop();
             }
         }
-        self.run_until(5000.0, |r| writers.iter().all(|it| r.setter_at(it.host).is_done()));
-        let target = self.addr(target);
+        self.run_until(5000.0, |recorder| {
+            writers.iter().all(|writer| recorder.setter_at(writer.host).is_done())
+        });
+    }
+
+    /// Counts the keys whose last acknowledged value is neither on the node that their writer
+    /// treats as the owner, nor on the target.
+    fn count_lost_keys(&self, writers: &[ReshardWriter], target: HostId) -> usize {
         let mut lost = 0;
         for writer in writers {
-            let s = self.setter_at(writer.host);
-            for (key, value) in &s.last_values {
-                let holds = |addr| {
-                    let node = self.nodes.iter().find(|&&h| self.addr(h) == addr);
-                    let found = node.and_then(|&h| self.w.db(h)?.get(key.as_bytes()));
-                    matches!(found, Some(Object::String(v)) if **v == *value.as_bytes())
-                };
-                lost +=
-                    usize::from(!holds(s.known_owner(key_slot(key.as_bytes()))) && !holds(target));
+            let setter = self.setter_at(writer.host);
+            for (key, value) in &setter.last_values {
+                let key = key.as_bytes();
+                let value = value.as_bytes();
+                let owners = [setter.known_owner(key_slot(key)), self.addr(target)];
+                lost += usize::from(!owners.into_iter().any(|addr| self.holds(addr, key, value)));
             }
         }
         lost
     }
 
-    fn put_counters(&mut self, writer: &ReshardWriter) {
-        let name = client_name(writer.pick);
+    fn holds(&self, addr: Addr, key: &[u8], value: &[u8]) -> bool {
+        let node = self.nodes.iter().find(|&&node| self.addr(node) == addr);
+        let found = node.and_then(|&node| self.w.db(node)?.get(key));
+        matches!(found, Some(Object::String(stored)) if **stored == *value)
+    }
+
+    /// Records how often a writer got each kind of answer after its warm-up.
+    fn put_answers(&mut self, writer: &ReshardWriter) {
         let before = writer.earlier_answers;
         let after = self.setter_at(writer.host).answers;
-        let took = self.setter_at(writer.host).latencies[writer.earlier_latencies..].to_vec();
-        let counts = [
+        let acked = (after.ok - before.ok) as f64;
+        let mut prefix = String::new();
+        if self.setup.load.chaser {
+            prefix = format!("{}_", client_name(writer.pick));
+            self.put(format!("{prefix}ok_writes"), acked);
+            self.put(format!("{prefix}other_seen"), (after.other - before.other) as f64);
+        } else {
+            self.put("writes_ok_during", acked);
+        }
+        for (error, count) in [
             ("moved", after.moved - before.moved),
             ("ask", after.ask - before.ask),
             ("tryagain", after.tryagain - before.tryagain),
             ("clusterdown", after.clusterdown - before.clusterdown),
-            ("other", after.other - before.other),
-        ];
-        let metric = if self.setup.load.chaser {
-            format!("{name}_ok_writes")
-        } else {
-            "writes_ok_during".into()
-        };
-        self.put(metric, (after.ok - before.ok) as f64);
-        for (what, n) in counts {
-            if self.setup.load.chaser {
-                self.put(format!("{name}_{what}_seen"), Some(n as f64));
-            } else if what != "other" {
-                self.put(format!("{what}_seen"), Some(n as f64));
-            }
+        ] {
+            self.put(format!("{prefix}{error}_seen"), count as f64);
         }
-        let ms: Vec<f64> = took.iter().map(|d| d.0 as f64 / 1000.0).collect();
+    }
+
+    fn put_latencies(&mut self, writer: &ReshardWriter) {
+        let latencies = &self.setter_at(writer.host).latencies[writer.earlier_latencies..];
+        let ms = Vec::from_iter(latencies.iter().map(|time| time.0 as f64 / 1000.0));
         let ms = stats::sorted(&ms);
         let prefix = if writer.pick == Pick::Chaser { "chaser" } else { "write" };
         self.put(format!("{prefix}_latency_max_ms"), ms.last().copied().map(round1));
-        let mid = stats::quantile(&ms, 0.5).map(|v| (v * 100.0).round() / 100.0);
-        self.put(format!("{prefix}_latency_p50_ms"), mid);
+        self.put(format!("{prefix}_latency_p50_ms"), stats::quantile(&ms, 0.5).map(round2));
     }
 }

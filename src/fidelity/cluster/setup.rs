@@ -8,7 +8,7 @@ use crate::fidelity::recording::{Params, Recording};
 use crate::fidelity::script::{Script as _, Trial, empty_plan};
 use crate::lab::samples::Samples;
 use crate::lab::stats::{quantile, sorted};
-use crate::params::{LogLevel, Source};
+use crate::params::{Config, LogLevel, Source};
 use crate::world::plan::{Formation, NodeSpec, Plan, Start};
 
 /// The deployment and the parameters of a recording, with the recorder's defaults.
@@ -40,16 +40,36 @@ pub struct Setup {
     pub base: Arc<Plan>,
 }
 
+/// Node `i`, counting from 1, listens on this port plus `i`.
+const BASE_PORT: u16 = 23_000;
+
 /// How long the script takes from reading the clock to executing a server, in ms.
 const SCRIPT_EXEC_MS: f64 = 0.3;
 
 /// Time in ms between a restarted master accepting connections and learning who now owns its slots.
 /// This is the median of 105 restarts recorded with Redis 7.0.15.
-const HEARS_MS: f64 = 2.0;
+const DEMOTION_MS: f64 = 2.0;
 
 /// The recorder scenarios that the simulator can reproduce.
 pub const SCENARIOS: &[&str] =
     &["S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11"];
+
+/// What the recorder does in a scenario.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Procedure {
+    MasterDies,
+    Pause,
+    Manual,
+    NoMajority,
+    Partition,
+    Validity,
+    Migration,
+    Rolling,
+    Reshard,
+    Creation,
+    /// The scenario is not one of [`SCENARIOS`].
+    Unknown,
+}
 
 impl Setup {
     /// Returns the setup of a scenario with the recorder's defaults.
@@ -87,21 +107,37 @@ impl Setup {
         }
     }
 
+    pub(super) fn procedure(&self) -> Procedure {
+        match self.scenario.as_str() {
+            "S1" | "S2" => Procedure::MasterDies,
+            "S3" => Procedure::Pause,
+            "S4" => Procedure::Manual,
+            "S5" => Procedure::NoMajority,
+            "S6" => Procedure::Partition,
+            "S7" => Procedure::Validity,
+            "S8" => Procedure::Migration,
+            "S9" => Procedure::Rolling,
+            "S10" => Procedure::Reshard,
+            "S11" => Procedure::Creation,
+            _ => Procedure::Unknown,
+        }
+    }
+
     /// Overrides the defaults with a recording's parameters.
     pub fn adopt(&mut self, params: &Params) {
+        let or_keep = |given: Option<u64>, old: u32| given.map_or(old, |value| value as u32);
         self.node_timeout = params.node_timeout.unwrap_or(self.node_timeout);
-        self.masters = params.masters.map_or(self.masters, |v| v as u32);
-        self.replicas = params.replicas.map_or(self.replicas, |v| v as u32);
+        self.masters = or_keep(params.masters, self.masters);
+        self.replicas = or_keep(params.replicas, self.replicas);
         self.rate = params.rate.unwrap_or(self.rate);
         self.hold = params.hold.or(self.hold);
         self.lead = params.lead.unwrap_or(self.lead);
         self.settle = params.settle.unwrap_or(self.settle);
         self.validity_factor = params.validity_factor.or(self.validity_factor);
         self.diskless_delay = params.diskless_delay.or(self.diskless_delay);
-        let small = |given: Option<u64>, old: u32| given.map_or(old, |v| v as u32);
-        self.load.slots = small(params.slots, self.load.slots);
-        self.load.keys_per_slot = small(params.keys_per_slot, self.load.keys_per_slot);
-        self.load.value_size = small(params.value_size, self.load.value_size);
+        self.load.slots = or_keep(params.slots, self.load.slots);
+        self.load.keys_per_slot = or_keep(params.keys_per_slot, self.load.keys_per_slot);
+        self.load.value_size = or_keep(params.value_size, self.load.value_size);
         if !params.variants.is_empty() {
             self.variants = params.variants.clone();
         }
@@ -117,16 +153,16 @@ impl Setup {
     /// estimated from the next event. Returns false if the recording has neither.
     pub fn adopt_machine(&mut self, recorded: &Samples) -> bool {
         let mut ms: Vec<f64> = Vec::new();
-        let (said, later) = if self.unread.ready {
-            ("demoted_after_restart", HEARS_MS)
+        let (event, after_ready) = if self.unread.ready {
+            ("demoted_after_restart", DEMOTION_MS)
         } else {
             ("ready_after_", 0.0)
         };
-        for v in recorded.variants.values() {
+        for samples in recorded.variants.values() {
             // Infer from the metric names whether the recording had a second client.
-            self.load.chaser = !v.metrics.contains_key("writes_ok_during");
-            let starts = v.metrics.iter().filter(|(name, _)| name.contains(said));
-            ms.extend(starts.flat_map(|(_, values)| values).map(|ms| ms - later));
+            self.load.chaser = !samples.metrics.contains_key("writes_ok_during");
+            let starts = samples.metrics.iter().filter(|(name, _)| name.contains(event));
+            ms.extend(starts.flat_map(|(_, values)| values).map(|ms| ms - after_ready));
         }
         if ms.is_empty() {
             return false;
@@ -134,8 +170,8 @@ impl Setup {
         let ms = sorted(&ms);
         // Subtract the script's own overhead.
         let at = |q: f64| {
-            let v = quantile(&ms, q).unwrap_or_default() - SCRIPT_EXEC_MS;
-            (v.max(0.1) * 1000.0) as u64
+            let boot_ms = quantile(&ms, q).unwrap_or_default() - SCRIPT_EXEC_MS;
+            (boot_ms.max(0.1) * 1000.0) as u64
         };
         let mut base = (*self.base).clone();
         base.host.boot = Quantiles::new(at(0.0), at(0.5), at(0.9), at(0.99), at(1.0));
@@ -148,37 +184,43 @@ impl Setup {
         &self.variants[(k % self.variants.len().max(1) as u64) as usize]
     }
 
+    /// Returns the deployment of a trial: n1, n2 and so on, at the recorder's addresses.
     pub(super) fn plan(&self) -> Plan {
-        let mut conf = self.base.nodes.first().map(|n| (*n.conf).clone()).unwrap_or_default();
-        conf.cluster_enabled = true;
-        conf.cluster_node_timeout = self.node_timeout;
-        if self.scenario != "S11" {
-            conf.loglevel = LogLevel::Debug;
+        let procedure = self.procedure();
+        let conf = self.node_conf();
+        let count = self.masters * (1 + self.replicas);
+        let mut nodes = Vec::from_iter((1..=count).map(|i| node(i, &conf, Start::At(Dur::ZERO))));
+        if procedure == Procedure::Migration {
+            // The script starts the spare replica itself.
+            nodes.push(node(count + 1, &conf, Start::Never));
         }
-        if let Some(f) = self.validity_factor {
-            conf.cluster_replica_validity_factor = f as u32;
-        }
-        if let Some(d) = self.diskless_delay {
-            conf.repl_diskless_sync_delay = d as u32;
-        }
-        let save: &[&str] = if self.scenario == "S9" { &["3600", "1"] } else { &[""] };
-        let _ = conf.set("save", save, Source::File);
-        let extra = u32::from(self.scenario == "S8");
-        let n = self.masters * (1 + self.replicas) + extra;
-        let node = |i: u32| {
-            let mut conf = conf.clone();
-            conf.port = 23000 + i as u16;
-            let ip = Ipv4Addr::new(127, 0, 1 + (i / 250) as u8, (i % 250) as u8);
-            let start = if i == n && extra == 1 { Start::Never } else { Start::At(Dur::ZERO) };
-            NodeSpec { ip, start, ..NodeSpec::new(format!("n{i}"), conf) }
-        };
-        let mut plan = empty_plan(&self.base, &self.scenario, (1..=n).map(node).collect());
+        let mut plan = empty_plan(&self.base, &self.scenario, nodes);
         // The recorded nodes kept their files on an in-memory file system.
         plan.host.machine.replace_file = Dur::ZERO;
-        if !matches!(self.scenario.as_str(), "S8" | "S11") {
+        if !matches!(procedure, Procedure::Migration | Procedure::Creation) {
             plan.formation = Formation::RedisCli { replicas: self.replicas };
         }
         plan
+    }
+
+    /// Returns the configuration that all nodes share.
+    fn node_conf(&self) -> Config {
+        let mut conf = self.base.nodes.first().map(|n| (*n.conf).clone()).unwrap_or_default();
+        conf.cluster_enabled = true;
+        conf.cluster_node_timeout = self.node_timeout;
+        if self.procedure() != Procedure::Creation {
+            conf.loglevel = LogLevel::Debug;
+        }
+        if let Some(factor) = self.validity_factor {
+            conf.cluster_replica_validity_factor = factor as u32;
+        }
+        if let Some(delay) = self.diskless_delay {
+            conf.repl_diskless_sync_delay = delay as u32;
+        }
+        let saves = self.procedure() == Procedure::Rolling;
+        let save: &[&str] = if saves { &["3600", "1"] } else { &[""] };
+        let _ = conf.set("save", save, Source::File);
+        conf
     }
 
     /// Runs several trials on the same cluster, like one recorder job. Each trial starts from the
@@ -190,22 +232,30 @@ impl Setup {
     /// cluster fails to stabilise.
     pub fn series(&self, first: u64, stride: u64, count: u64, seed: u64) -> Vec<Trial> {
         let mut recorder = Recorder::new(self, seed);
-        let mut out = Vec::new();
+        let mut trials = Vec::new();
         for i in 0..count {
-            let k = first + i * stride;
-            let variant = self.variant(k).to_string();
-            if self.scenario == "S11" && i > 0 {
+            let number = first + i * stride;
+            let variant = self.variant(number);
+            if self.procedure() == Procedure::Creation && i > 0 {
                 recorder = Recorder::new(self, seed.wrapping_add(i << 32));
             }
             recorder.reset_trial();
-            recorder.turn = k / self.variants.len().max(1) as u64;
-            let before = recorder.w.dispatched();
-            if !recorder.run(&variant, i == 0) {
+            recorder.turn = number / self.variants.len().max(1) as u64;
+            let events_before = recorder.w.dispatched();
+            let is_formed = i > 0 || recorder.form();
+            if !is_formed || !recorder.run(variant) {
                 break;
             }
             let victim = recorder.name(recorder.victim);
-            out.push(recorder.trial(k, seed, &variant, victim, before));
+            trials.push(recorder.trial(number, seed, variant, victim, events_before));
         }
-        out
+        trials
     }
+}
+
+fn node(number: u32, conf: &Config, start: Start) -> NodeSpec {
+    let mut conf = conf.clone();
+    conf.port = BASE_PORT + number as u16;
+    let ip = Ipv4Addr::new(127, 0, 1 + (number / 250) as u8, (number % 250) as u8);
+    NodeSpec { ip, start, ..NodeSpec::new(format!("n{number}"), conf) }
 }

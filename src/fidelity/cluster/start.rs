@@ -7,6 +7,7 @@
 //! a result, six servers are ready after about 35 ms, 24 after about 125 ms, and the first one
 //! started is often not the first one ready.
 
+use super::timing::PROCESSORS;
 use crate::base::{Dur, Quantiles, Rng};
 
 /// CPU time from exec to the end of start-up, in microseconds. Taken from the scheduler statistics
@@ -125,7 +126,7 @@ struct ForkingScript {
 }
 
 struct Scheduler {
-    cpus: [Processor; super::PROCESSORS as usize],
+    cpus: [Processor; PROCESSORS as usize],
     script: ForkingScript,
     servers: Vec<BootWork>,
     started: Started,

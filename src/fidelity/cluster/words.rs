@@ -35,22 +35,43 @@ struct Rejoin {
 impl Unread {
     /// Infers which log lines the recorder didn't recognise: those that are missing from every
     /// trial even though other values show that the events happened.
-    pub fn by(r: &Recording) -> Unread {
-        if r.release.is_none_or(|r| !r.valkey && r.number < [7, 2, 0]) {
+    pub fn by(recording: &Recording) -> Unread {
+        if recording.release.is_none_or(|release| !release.valkey && release.number < [7, 2, 0]) {
             return Unread::default();
         }
-        let metrics = r.trials.iter().flat_map(|t| &t.metrics);
-        let mut ready = metrics.filter(|(name, _)| name.contains("ready_after_")).peekable();
-        let details = r.trials.iter().filter_map(|t| t.detail.as_ref());
-        let rejoined =
-            details.filter_map(|detail| serde_json::from_str::<Detail>(detail.get()).ok()?.rejoin);
-        let mut resumed = rejoined.filter(|r| r.resync.as_deref() == Some("partial")).peekable();
-        let is_known =
-            |name| r.trials.iter().any(|t| t.metrics.get(name).is_some_and(Option::is_some));
         Unread {
-            suspicions: is_known("fail_first") && !is_known("pfail_first"),
-            ready: ready.peek().is_some() && ready.all(|(_, ms)| ms.is_none()),
-            resumed: resumed.peek().is_some() && resumed.all(|r| r.in_sync_log.is_none()),
+            suspicions: has_metric(recording, "fail_first")
+                && !has_metric(recording, "pfail_first"),
+            ready: are_all_missing(&ready_times(recording)),
+            resumed: are_all_missing(&partial_resync_times(recording)),
         }
     }
+}
+
+fn has_metric(recording: &Recording, name: &str) -> bool {
+    recording.trials.iter().any(|trial| trial.metrics.get(name).is_some_and(Option::is_some))
+}
+
+/// Returns whether the recorder looked for a log line, but never found it.
+fn are_all_missing(times: &[Option<f64>]) -> bool {
+    !times.is_empty() && times.iter().all(Option::is_none)
+}
+
+/// Returns when each restarted server logged that it was ready.
+fn ready_times(recording: &Recording) -> Vec<Option<f64>> {
+    let metrics = recording.trials.iter().flat_map(|trial| &trial.metrics);
+    metrics.filter(|(name, _)| name.contains("ready_after_")).map(|(_, ms)| *ms).collect()
+}
+
+/// Returns when each node that rejoined with a partial resynchronisation logged its success.
+fn partial_resync_times(recording: &Recording) -> Vec<Option<f64>> {
+    let mut times = Vec::new();
+    for detail in recording.trials.iter().filter_map(|trial| trial.detail.as_ref()) {
+        if let Ok(Detail { rejoin: Some(rejoin) }) = serde_json::from_str(detail.get())
+            && rejoin.resync.as_deref() == Some("partial")
+        {
+            times.push(rejoin.in_sync_log);
+        }
+    }
+    times
 }

@@ -3,6 +3,7 @@
 //! As in [`cluster`](super::cluster), a trial runs the recorder's script on a simulated world.
 //! `steps` extracts the timings from the logs and the network traffic.
 
+mod deployment;
 mod script;
 mod steps;
 

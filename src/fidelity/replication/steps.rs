@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-pub use crate::lab::measure::round1;
+use crate::lab::measure::round1;
 use crate::trace::{Fact, HostId, log};
 use crate::world::World;
 
@@ -45,9 +45,10 @@ pub fn logged(w: &World, host: HostId, steps: &Steps, t0: f64) -> BTreeMap<&'sta
     let mut out = BTreeMap::new();
     for (_, line) in log::all(&w.trace.events, &w.names).filter(|(e, _)| e.host == host) {
         let at = (line.clock / 1000) as f64;
-        for (name, _) in steps.iter().filter(|(_, text)| at >= t0 - 2.0 && line.text.contains(text))
-        {
-            out.entry(*name).or_insert(round1(at - t0));
+        for (name, text) in steps {
+            if at >= t0 - 2.0 && line.text.contains(text) {
+                out.entry(*name).or_insert(round1(at - t0));
+            }
         }
     }
     out
@@ -56,36 +57,48 @@ pub fn logged(w: &World, host: HostId, steps: &Steps, t0: f64) -> BTreeMap<&'sta
 /// Returns when each kind of message between a replica and its master was first sent after `since`,
 /// in wall-clock ms.
 pub fn wire(w: &World, master: HostId, replica: HostId, since: f64) -> BTreeMap<&'static str, f64> {
-    let mut out: BTreeMap<&'static str, f64> = BTreeMap::new();
-    let ip = w.hosts[replica].ip;
-    for e in &w.trace.events {
-        let at = (w.plan.epoch_us + e.at.0) as f64 / 1000.0;
+    let mut out = BTreeMap::new();
+    for event in &w.trace.events {
+        let at = (w.plan.epoch_us + event.at.0) as f64 / 1000.0;
         if at < since {
             continue;
         }
-        let names: &[&'static str] = match &e.fact {
-            Fact::SyncStarted if e.host == replica => &["SYN"],
-            Fact::SyncConnected if e.host == replica => &["PING"],
-            Fact::MasterPonged if e.host == replica => &["REPLCONF_port", "REPLCONF_capa"],
-            Fact::PsyncNoCache | Fact::PsyncTry { .. } if e.host == replica => &["PSYNC"],
-            Fact::BgsaveStarted { .. } if e.host == master => &["FULLRESYNC"],
-            Fact::ReplicaPartial { .. } if e.host == master => &["CONTINUE"],
-            Fact::ReplicaLost { .. } if e.host == master => &["fin"],
-            Fact::CommandRead { from, text } if e.host == master && *from == ip => match &**text {
-                "PING" => &["PONG"],
-                text if text.starts_with("REPLCONF ACK") => &["first_ACK"],
-                _ => &[],
-            },
-            _ => &[],
+        let names = if event.host == replica {
+            sent_by_replica(&event.fact)
+        } else if event.host == master {
+            seen_at_master(&event.fact, w, replica)
+        } else {
+            continue;
         };
-        for name in names {
+        for &name in names {
             out.entry(name).or_insert(at);
         }
     }
     out
 }
 
-/// Rounds to two decimals.
-pub fn round2(x: f64) -> f64 {
-    (x * 100.0).round() / 100.0
+/// Returns the recorder's names for the messages that a replica sends along with a fact.
+fn sent_by_replica(fact: &Fact) -> &'static [&'static str] {
+    match fact {
+        Fact::SyncStarted => &["SYN"],
+        Fact::SyncConnected => &["PING"],
+        Fact::MasterPonged => &["REPLCONF_port", "REPLCONF_capa"],
+        Fact::PsyncNoCache | Fact::PsyncTry { .. } => &["PSYNC"],
+        _ => &[],
+    }
+}
+
+/// Returns the recorder's names for the messages that a master exchanges along with a fact.
+fn seen_at_master(fact: &Fact, w: &World, replica: HostId) -> &'static [&'static str] {
+    match fact {
+        Fact::BgsaveStarted { .. } => &["FULLRESYNC"],
+        Fact::ReplicaPartial { .. } => &["CONTINUE"],
+        Fact::ReplicaLost { .. } => &["fin"],
+        Fact::CommandRead { from, text } if *from == w.hosts[replica].ip => match &**text {
+            "PING" => &["PONG"],
+            text if text.starts_with("REPLCONF ACK") => &["first_ACK"],
+            _ => &[],
+        },
+        _ => &[],
+    }
 }

@@ -27,60 +27,87 @@ const REPEATS: u32 = 3;
 
 /// Returns the log lines of all nodes since `t0` (wall-clock ms), sorted by time.
 pub fn events(w: &World, t0: f64) -> Vec<Line> {
-    let id_and_name = |h: HostId| {
-        // If the sentinel is stopped, read its id from disk.
-        let saved = w.hosts[h].disk.sentinel_conf.as_ref().and_then(|c| c.myid.clone());
-        let id = w.sentinel(h).map(|s| s.myid.to_string()).or(saved)?;
-        Some((id, w.hosts[h].name.clone()))
-    };
-    let ids: BTreeMap<String, String> = w.node_hosts().filter_map(id_and_name).collect();
+    let names = sentinel_names(w);
     let mut by_host: BTreeMap<HostId, Vec<LogLine>> = BTreeMap::new();
     for (event, line) in log::all(&w.trace.events, &w.names) {
         by_host.entry(event.host).or_default().push(line);
     }
-    let mut out = Vec::new();
-    for h in w.node_hosts() {
-        let name = &w.hosts[h].name;
-        let mut seen: BTreeMap<String, u32> = BTreeMap::new();
-        for LogLine { clock, level, text, .. } in by_host.remove(&h).unwrap_or_default() {
+    let mut all = Vec::new();
+    for host in w.node_hosts() {
+        let node = &w.hosts[host].name;
+        let mut lines = Vec::new();
+        for LogLine { clock, level, text, .. } in by_host.remove(&host).unwrap_or_default() {
             let at = (clock / 1000) as f64;
-            if at < t0 - 1.0 || level == LogLevel::Debug || NOISE.iter().any(|n| text.contains(n)) {
-                continue;
+            if at >= t0 - 1.0 && level != LogLevel::Debug && !is_noise(&text) {
+                let text = without_user_address(with_short_ids(&text, &names));
+                lines.push(Line { ms: round1(at - t0), node: node.clone(), level, text });
             }
-            let text = tidy(&text, &ids);
-            if text == QUIET {
-                continue;
-            }
-            if !name.starts_with('s') {
-                let count = seen.entry(without_numbers(&text)).or_insert(0);
-                *count += 1;
-                if *count > REPEATS {
-                    continue;
-                }
-            }
-            out.push(Line { ms: round1(at - t0), node: name.clone(), level, text });
         }
+        lines.retain(|line| line.text != QUIET);
+        // The recorder's sentinels are s1, s2 and so on.
+        if !node.starts_with('s') {
+            drop_repeats(&mut lines);
+        }
+        all.extend(lines);
     }
-    out.sort_by(|a, b| a.ms.total_cmp(&b.ms));
-    out
+    all.sort_by(|a, b| a.ms.total_cmp(&b.ms));
+    all
 }
 
-/// Replaces each 40-digit id with its sentinel's name, and shortens any other id to eight digits
-/// plus `~`. Removes the address from `(user request from '...')`.
-fn tidy(text: &str, ids: &BTreeMap<String, String>) -> String {
-    let mut words: Vec<String> = Vec::new();
-    for word in text.split(' ') {
-        let bare = word.trim_end_matches([',', '.', ')', ':']);
-        let hex = |s: &str| s.len() == 40 && s.bytes().all(|b| b.is_ascii_hexdigit());
-        // The id may be embedded in a word, as in `(request <id>:<offset>).`
-        let id = bare.split(':').find(|part| hex(part));
-        let name = |id: &str| ids.get(id).cloned().unwrap_or_else(|| format!("{}~", &id[..8]));
-        words.push(id.map_or(word.to_string(), |id| word.replace(id, &name(id))));
+/// Returns the name of each sentinel by its id.
+fn sentinel_names(w: &World) -> BTreeMap<String, String> {
+    let mut names = BTreeMap::new();
+    for host in w.node_hosts() {
+        // If the sentinel is stopped, read its id from disk.
+        let saved = w.hosts[host].disk.sentinel_conf.as_ref().and_then(|conf| conf.myid.clone());
+        if let Some(id) = w.sentinel(host).map(|sentinel| sentinel.myid.to_string()).or(saved) {
+            names.insert(id, w.hosts[host].name.clone());
+        }
     }
-    let text = words.join(" ");
-    match (text.find("(user request from '"), text.rfind("')")) {
+    names
+}
+
+fn is_noise(text: &str) -> bool {
+    NOISE.iter().any(|noise| text.contains(noise))
+}
+
+fn drop_repeats(lines: &mut Vec<Line>) {
+    let mut counts: BTreeMap<String, u32> = BTreeMap::new();
+    lines.retain(|line| {
+        let count = counts.entry(without_numbers(&line.text)).or_default();
+        *count += 1;
+        *count <= REPEATS
+    });
+}
+
+/// Replaces the id of each sentinel with its name, and shortens any other id to eight digits plus
+/// `~`.
+fn with_short_ids(text: &str, names: &BTreeMap<String, String>) -> String {
+    let mut words = Vec::new();
+    for word in text.split(' ') {
+        // The id may be embedded in a word, as in `(request <id>:<offset>).`
+        let bare = word.trim_end_matches([',', '.', ')', ':']);
+        words.push(match bare.split(':').find(|part| is_id(part)) {
+            Some(id) => {
+                let short = names.get(id).cloned().unwrap_or_else(|| format!("{}~", &id[..8]));
+                word.replace(id, &short)
+            }
+            None => word.to_string(),
+        });
+    }
+    words.join(" ")
+}
+
+fn is_id(text: &str) -> bool {
+    text.len() == 40 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+/// Shortens `(user request from '...')` to `(user request)`.
+fn without_user_address(text: String) -> String {
+    const END: &str = "')";
+    match (text.find("(user request from '"), text.rfind(END)) {
         (Some(from), Some(to)) if from < to => {
-            format!("{}(user request){}", &text[..from], &text[to + 2..])
+            format!("{}(user request){}", &text[..from], &text[to + END.len()..])
         }
         _ => text,
     }

@@ -2,21 +2,26 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::Quantiles;
-use crate::base::tr;
+use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+
+use crate::base::{Quantiles, tr};
 use crate::fidelity::compare::Exceptions;
 use crate::fidelity::recording::{Recording, Trial};
 use crate::lab::stats;
 
-/// Metrics that measure the longest gap between acknowledgements, for clients that are never
-/// isolated.
-const GAPS: [&str; 2] = ["longest_ack_gap:w", "longest_ack_gap:sticky"];
-/// Metric for the longest gap between acknowledgements to the client that is isolated together with
-/// the old master and continues to write to it.
-const CUT_OFF: [&str; 1] = ["longest_ack_gap:minority"];
+/// The longest gap between acknowledgements to the client that asks the sentinels for the master.
+const RESOLVING_GAP: &str = "longest_ack_gap:w";
+/// The same for all clients that are never isolated.
+const GAPS: [&str; 2] = [RESOLVING_GAP, "longest_ack_gap:sticky"];
+/// The same for the client that is isolated together with the old master and continues to write to
+/// it.
+const ISOLATED_GAP: &str = "longest_ack_gap:minority";
 /// Gaps between acknowledgements longer than this, in ms, are attributed to the machine, because
 /// clients write every 10 ms and reconnect about as fast.
 const STALL: f64 = 60.0;
+/// Minimum number of samples needed to estimate a distribution.
+const MIN_SAMPLES: usize = 5;
 
 /// Returns the metrics that are artefacts of the recording machine, each with an explanation. These
 /// are the longest gaps between acknowledgements in trials where neither the fault nor the failover
@@ -25,28 +30,27 @@ pub fn machines_own(recording: &Recording) -> Exceptions {
     let mut out = Exceptions::new();
     for variant in recording.variants() {
         let trials: Vec<&Trial> =
-            recording.trials.iter().filter(|t| t.variant == variant).collect();
-        let nobody_promoted = || trials.iter().all(|t| value(t, "switch_first").is_none());
+            recording.trials.iter().filter(|trial| trial.variant == variant).collect();
+        let nobody_promoted = || trials.iter().all(|trial| value(trial, "switch_first").is_none());
         let (why, gaps) = match (recording.scenario.as_str(), variant) {
             ("T4", _) => (explain_manual_gaps(&trials), &GAPS[..]),
-            ("T6", _) => (explain_unblocked_gaps(&trials, CUT_OFF[0]), &CUT_OFF[..]),
+            ("T6", _) => (explain_unblocked_gaps(&trials, ISOLATED_GAP), &[ISOLATED_GAP][..]),
             ("T10", _) if nobody_promoted() => {
-                (explain_unblocked_gaps(&trials, GAPS[0]), &GAPS[..])
+                (explain_unblocked_gaps(&trials, RESOLVING_GAP), &GAPS[..])
             }
             ("T2", "nomajority") | ("T5", _) | ("T7", "allprio0") => {
                 (explain_early_gaps(&trials), &GAPS[..])
             }
             _ => continue,
         };
-        for &metric in gaps.iter().filter(|m| trials.iter().any(|t| value(t, m).is_some())) {
-            out.insert((variant.to_owned(), metric.to_owned()), why.clone());
+        for &metric in gaps {
+            if trials.iter().any(|trial| value(trial, metric).is_some()) {
+                out.insert((variant.to_owned(), metric.to_owned()), why.clone());
+            }
         }
     }
     out
 }
-
-/// Minimum number of samples needed to estimate a distribution.
-const MIN_SAMPLES: usize = 5;
 
 /// Returns the distribution of the time that a sentinel takes to save its state. When it votes, it
 /// saves once between the log lines `+new-epoch` and `+vote-for-leader`. `None` if the recording
@@ -54,39 +58,38 @@ const MIN_SAMPLES: usize = 5;
 ///
 /// redis: sentinel.c sentinelVoteLeader @7.0.15
 pub fn save_times(recording: &Recording) -> Option<Quantiles> {
-    type PerSentinel = BTreeMap<String, f64>;
-    let mut ms = Vec::new();
-    for trial in &recording.trials {
-        let of = |name: &str| trial.other.get(name).map(|v| v.get());
-        let per = |name: &str| of(name).and_then(|v| serde_json::from_str::<PerSentinel>(v).ok());
-        let (Some(epochs), Some(votes)) = (per("new_epoch"), per("vote")) else { continue };
-        let leader = of("leader").and_then(|v| serde_json::from_str::<String>(v).ok());
-        let voters = votes.iter().filter(|(s, _)| leader.as_ref().is_some_and(|l| l != *s));
-        ms.extend(
-            voters.filter_map(|(s, vote)| Some(vote - epochs.get(s)?)).filter(|ms| *ms >= 0.0),
-        );
-    }
-    quantiles(&ms)
+    let ms = recording.trials.iter().filter_map(save_times_in).flatten();
+    quantiles(&Vec::from_iter(ms))
+}
+
+/// Returns the ms that each sentinel but the leader took to save its state in one trial.
+fn save_times_in(trial: &Trial) -> Option<Vec<f64>> {
+    let epochs: BTreeMap<String, f64> = parse(trial.other.get("new_epoch")?)?;
+    let votes: BTreeMap<String, f64> = parse(trial.other.get("vote")?)?;
+    let leader: String = parse(trial.other.get("leader")?)?;
+    let voters = votes.iter().filter(|(sentinel, _)| **sentinel != leader);
+    let ms = voters.filter_map(|(sentinel, vote)| Some(vote - epochs.get(sentinel)?));
+    Some(ms.filter(|ms| *ms >= 0.0).collect())
 }
 
 /// Returns the distribution of the time from the start of a server to its log line
 /// `Server initialized`. `None` if the recording has too few restarts.
 pub fn startup_times(recording: &Recording) -> Option<Quantiles> {
-    let mut ms = Vec::new();
-    for trial in &recording.trials {
-        let marks = trial
-            .marks
-            .as_ref()
-            .and_then(|m| serde_json::from_str::<BTreeMap<String, f64>>(m.get()).ok());
-        let Some(&start) = marks.as_ref().and_then(|m| m.get("restart")) else { continue };
-        let Some(lines) = &trial.events else { continue };
-        let lines: Vec<RecordedLine> = serde_json::from_str(lines.get()).unwrap_or_default();
-        let initialized = lines.iter().find(|line| {
-            line.ms >= start - 1.0 && line.node == "m1" && line.text == "Server initialized"
-        });
-        ms.extend(initialized.map(|line| line.ms - start));
-    }
-    quantiles(&ms)
+    quantiles(&Vec::from_iter(recording.trials.iter().filter_map(startup_time_in)))
+}
+
+fn startup_time_in(trial: &Trial) -> Option<f64> {
+    let marks: BTreeMap<String, f64> = parse(trial.marks.as_ref()?)?;
+    let start = *marks.get("restart")?;
+    let lines: Vec<RecordedLine> = parse(trial.events.as_ref()?)?;
+    let initialized = lines.iter().find(|line| {
+        line.ms >= start - 1.0 && line.node == "m1" && line.text == "Server initialized"
+    })?;
+    Some(initialized.ms - start)
+}
+
+fn parse<T: DeserializeOwned>(json: &RawValue) -> Option<T> {
+    serde_json::from_str(json.get()).ok()
 }
 
 /// A log line in a recording, which stores it as a list of these fields.
@@ -106,9 +109,9 @@ fn quantiles(ms: &[f64]) -> Option<Quantiles> {
     }
     let mut ms = stats::sorted(ms);
     for equal in ms.chunk_by_mut(|a, b| a.round() == b.round()) {
-        let n = equal.len() as f64;
-        for (i, v) in equal.iter_mut().enumerate() {
-            *v = v.round() - 0.5 + (i as f64 + 0.5) / n;
+        let count = equal.len() as f64;
+        for (i, time) in equal.iter_mut().enumerate() {
+            *time = time.round() - 0.5 + (i as f64 + 0.5) / count;
         }
     }
     let at = |q| (stats::quantile(&ms, q).unwrap_or_default().max(0.05) * 1000.0) as u64;
@@ -120,7 +123,11 @@ fn value(trial: &Trial, metric: &str) -> Option<f64> {
 }
 
 fn gaps<'a>(trials: &'a [&'a Trial]) -> impl Iterator<Item = f64> + 'a {
-    trials.iter().flat_map(|t| GAPS.into_iter().filter_map(|m| value(t, m)))
+    trials.iter().flat_map(|trial| GAPS.into_iter().filter_map(|metric| value(trial, metric)))
+}
+
+fn have_all_clients_stalled(trial: &Trial) -> bool {
+    GAPS.iter().all(|metric| value(trial, metric).is_some_and(|gap| gap > STALL))
 }
 
 /// Explains the gaps in a manual failover. The old master accepts writes until it becomes a
@@ -128,14 +135,14 @@ fn gaps<'a>(trials: &'a [&'a Trial]) -> impl Iterator<Item = f64> + 'a {
 /// caused long gaps.
 fn explain_manual_gaps(trials: &[&Trial]) -> String {
     let most = gaps(trials).fold(0.0, f64::max);
-    let both = |t: &&&Trial| GAPS.iter().all(|m| value(t, m).is_some_and(|gap| gap > STALL));
+    let stalled = trials.iter().filter(|trial| have_all_clients_stalled(trial)).count();
     tr!(
         "caused by the recording machine. A manual failover stops these clients only until they \
          reconnect, but in {} of {} recorded trials, both had a gap of more than {STALL} ms, up \
          to {most:.0} ms",
         "由录制所用的机器造成。手动故障转移只会让这些客户端停到重连为止，但录制的试验中有 {} \
          次（共 {} 次）两个客户端都中断了 {STALL} ms 以上，最长 {most:.0} ms",
-        trials.iter().filter(both).count(),
+        stalled,
         trials.len()
     )
 }
@@ -144,7 +151,7 @@ fn explain_manual_gaps(trials: &[&Trial]) -> String {
 /// with the old master or because no failover occurs. Such gaps can only be caused by the recording
 /// machine.
 fn explain_unblocked_gaps(trials: &[&Trial], metric: &str) -> String {
-    let gaps = trials.iter().filter_map(|t| value(t, metric));
+    let gaps = trials.iter().filter_map(|trial| value(trial, metric));
     let least = gaps.fold(f64::INFINITY, f64::min);
     tr!(
         "caused by the recording machine. In some of these trials, nothing stops this client, \

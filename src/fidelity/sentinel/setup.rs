@@ -5,8 +5,10 @@ use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
 use serde_json::Value as Json;
 
 use super::{machine, variants};
-use crate::base::Dur;
-use crate::fidelity::{recording::Recording, script::empty_plan};
+use crate::fidelity::{
+    recording::{Recording, Trial},
+    script::empty_plan,
+};
 use crate::ingest::sentinel_metrics::may_be_missing;
 use crate::params::{
     Config, LogLevel, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf, Source,
@@ -15,6 +17,9 @@ use crate::world::plan::{NodeSpec, Plan};
 
 /// The name of the monitored master in all recordings.
 pub const GROUP: &str = "mymaster";
+/// The master's port. Those of the replicas follow it, and those of the sentinels begin 10 above.
+const PORT: u16 = 24_000;
+const MASTER_IP: Ipv4Addr = address(1);
 
 /// The parameters of a trial.
 #[derive(Clone, Debug, PartialEq)]
@@ -96,28 +101,8 @@ impl Setup {
     /// Adopts the parameters of a recording, and repeats the variants of its trials in the same
     /// order.
     pub fn adopt(&mut self, recording: &Recording) {
-        let of_trial = |trial: &crate::fidelity::recording::Trial| {
-            trial.params.as_ref().and_then(|params| serde_json::from_str::<Json>(params.get()).ok())
-        };
-        if let Some(params) = recording.trials.iter().find_map(of_trial) {
-            let knobs = &mut self.knobs;
-            let int = |name: &str| params.get(name).and_then(Json::as_i64);
-            let small = |name: &str| int(name).and_then(|n| u32::try_from(n).ok());
-            knobs.replicas = small("replicas").unwrap_or(knobs.replicas);
-            knobs.sentinels = small("sentinels").unwrap_or(knobs.sentinels);
-            knobs.down_after = int("down_after").unwrap_or(knobs.down_after);
-            knobs.failover_timeout = int("failover_timeout").unwrap_or(knobs.failover_timeout);
-            knobs.parallel_syncs = int("parallel_syncs").unwrap_or(knobs.parallel_syncs);
-            knobs.rate = params.get("rate").and_then(Json::as_f64).unwrap_or(knobs.rate);
-            // In T2, the quorum depends on the variant. In T6, `knobs_of` sets `min_replicas` and
-            // `max_lag`.
-            if self.scenario != "T2" {
-                knobs.quorum = int("quorum").unwrap_or(knobs.quorum);
-            }
-            if self.scenario != "T6" {
-                knobs.min_replicas = small("min_replicas").unwrap_or(knobs.min_replicas);
-                knobs.max_lag = small("max_lag").unwrap_or(knobs.max_lag);
-            }
+        if let Some(params) = recording.trials.iter().find_map(params_of) {
+            self.adopt_knobs(&params);
         }
         self.variants = recording.trials.iter().map(|trial| trial.variant.clone()).collect();
         for trial in &recording.trials {
@@ -130,6 +115,27 @@ impl Setup {
         base.host.boot = machine::startup_times(recording).unwrap_or(base.host.boot);
         base.host.rewrite = machine::save_times(recording).unwrap_or(base.host.rewrite);
         self.base = Arc::new(base);
+    }
+
+    fn adopt_knobs(&mut self, params: &Json) {
+        let knobs = &mut self.knobs;
+        let int = |name: &str| params.get(name).and_then(Json::as_i64);
+        let count = |name: &str| int(name).and_then(|n| u32::try_from(n).ok());
+        knobs.replicas = count("replicas").unwrap_or(knobs.replicas);
+        knobs.sentinels = count("sentinels").unwrap_or(knobs.sentinels);
+        knobs.down_after = int("down_after").unwrap_or(knobs.down_after);
+        knobs.failover_timeout = int("failover_timeout").unwrap_or(knobs.failover_timeout);
+        knobs.parallel_syncs = int("parallel_syncs").unwrap_or(knobs.parallel_syncs);
+        knobs.rate = params.get("rate").and_then(Json::as_f64).unwrap_or(knobs.rate);
+        // In T2, the quorum depends on the variant. In T6, `knobs_of` sets `min_replicas` and
+        // `max_lag`.
+        if self.scenario != "T2" {
+            knobs.quorum = int("quorum").unwrap_or(knobs.quorum);
+        }
+        if self.scenario != "T6" {
+            knobs.min_replicas = count("min_replicas").unwrap_or(knobs.min_replicas);
+            knobs.max_lag = count("max_lag").unwrap_or(knobs.max_lag);
+        }
     }
 
     /// Returns the variant of trial `k`. Trials cycle through the variants.
@@ -156,52 +162,60 @@ impl Setup {
     /// Returns the deployment of a trial: m1, r1, s1 and so on, at the recorder's addresses. The
     /// script starts the nodes.
     pub(super) fn plan(&self, knobs: &Knobs, variant: &str) -> Plan {
-        let lo = |last: u32| Ipv4Addr::new(127, 0, 2, last as u8);
-        let mut nodes = Vec::new();
-        for i in 0..=knobs.replicas {
-            let mut conf = Config::default();
-            conf.port = PORT + i as u16;
-            let save: &[&str] = if knobs.persist == "rdb" { &["3600", "1"] } else { &[""] };
-            let _ = conf.set("save", save, Source::File);
-            if knobs.persist == "aof" {
-                let _ = conf.set("appendonly", &["yes"], Source::File);
-            }
-            conf.loglevel = LogLevel::Verbose;
-            conf.min_replicas_to_write = knobs.min_replicas;
-            conf.min_replicas_max_lag = knobs.max_lag;
-            if i > 0 {
-                conf.replicaof = Some(ReplicaOf { host: lo(1).to_string(), port: PORT });
-            }
-            match (self.scenario.as_str(), variant, i) {
-                ("T7", "prio0", 1) | ("T7", "allprio0", 1 | 2) => conf.replica_priority = 0,
-                ("T7", "lowprio" | "lowprio_lagging", 2) => conf.replica_priority = 10,
-                _ => {}
-            }
-            let name = if i == 0 { "m1".to_string() } else { format!("r{i}") };
-            nodes.push(NodeSpec { ip: lo(1 + i), ..NodeSpec::new(name, conf) });
-        }
-        for i in 1..=knobs.sentinels {
-            let mut conf = Config::default();
-            conf.port = PORT + 9 + i as u16;
-            debug_assert_ne!(conf.port, SENTINEL_PORT);
-            let mut master = MonitorConf::new(GROUP, lo(1).to_string(), PORT, knobs.quorum);
-            master.down_after_ms = knobs.down_after;
-            master.failover_timeout_ms = knobs.failover_timeout;
-            master.parallel_syncs = knobs.parallel_syncs;
-            let sentinel =
-                Some(Arc::new(SentinelConf { masters: vec![master], ..SentinelConf::default() }));
-            nodes.push(NodeSpec {
-                ip: lo(10 + i),
-                sentinel,
-                ..NodeSpec::new(format!("s{i}"), conf)
-            });
-        }
+        let mut nodes =
+            vec![NodeSpec { ip: MASTER_IP, ..NodeSpec::new("m1", knobs.server_conf()) }];
+        nodes.extend((1..=knobs.replicas).map(|number| self.replica(number, knobs, variant)));
+        nodes.extend((1..=knobs.sentinels).map(|number| sentinel(number, knobs)));
         empty_plan(&self.base, &self.scenario, nodes)
+    }
+
+    fn replica(&self, number: u32, knobs: &Knobs, variant: &str) -> NodeSpec {
+        let mut conf = knobs.server_conf();
+        conf.port = PORT + number as u16;
+        conf.replicaof = Some(ReplicaOf { host: MASTER_IP.to_string(), port: PORT });
+        match (self.scenario.as_str(), variant, number) {
+            ("T7", "prio0", 1) | ("T7", "allprio0", 1 | 2) => conf.replica_priority = 0,
+            ("T7", "lowprio" | "lowprio_lagging", 2) => conf.replica_priority = 10,
+            _ => {}
+        }
+        NodeSpec { ip: address(1 + number), ..NodeSpec::new(format!("r{number}"), conf) }
     }
 }
 
-const PORT: u16 = 24_000;
+impl Knobs {
+    /// Returns the master's configuration, from which those of the replicas are derived.
+    fn server_conf(&self) -> Config {
+        let mut conf = Config::default();
+        conf.port = PORT;
+        let save: &[&str] = if self.persist == "rdb" { &["3600", "1"] } else { &[""] };
+        let _ = conf.set("save", save, Source::File);
+        if self.persist == "aof" {
+            let _ = conf.set("appendonly", &["yes"], Source::File);
+        }
+        conf.loglevel = LogLevel::Verbose;
+        conf.min_replicas_to_write = self.min_replicas;
+        conf.min_replicas_max_lag = self.max_lag;
+        conf
+    }
+}
 
-pub(super) fn secs(seconds: f64) -> Dur {
-    Dur::us((seconds * 1_000_000.0) as u64)
+fn sentinel(number: u32, knobs: &Knobs) -> NodeSpec {
+    let mut conf = Config::default();
+    conf.port = PORT + 9 + number as u16;
+    debug_assert_ne!(conf.port, SENTINEL_PORT);
+    let mut master = MonitorConf::new(GROUP, MASTER_IP.to_string(), PORT, knobs.quorum);
+    master.down_after_ms = knobs.down_after;
+    master.failover_timeout_ms = knobs.failover_timeout;
+    master.parallel_syncs = knobs.parallel_syncs;
+    let sentinel =
+        Some(Arc::new(SentinelConf { masters: vec![master], ..SentinelConf::default() }));
+    NodeSpec { ip: address(10 + number), sentinel, ..NodeSpec::new(format!("s{number}"), conf) }
+}
+
+const fn address(last_byte: u32) -> Ipv4Addr {
+    Ipv4Addr::new(127, 0, 2, last_byte as u8)
+}
+
+fn params_of(trial: &Trial) -> Option<Json> {
+    serde_json::from_str(trial.params.as_ref()?.get()).ok()
 }
