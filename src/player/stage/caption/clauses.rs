@@ -9,17 +9,34 @@ use crate::service::{Reason, Refusal};
 use crate::trace::HostId;
 use crate::world::probe::view::Process;
 
+/// How a node is out of reach.
+enum NodeAbsence {
+    Isolated,
+    Starting,
+    Because(Reason),
+}
+
+/// Between whom the network keeps masters from serving.
+enum CutExtent<'a> {
+    /// Clients are on this side of a partition, apart from the main one.
+    Side(&'a [usize]),
+    /// The masters are apart from most nodes.
+    Isolation,
+    FromClients(BTreeSet<HostId>),
+    Unspecified,
+}
+
 impl Scene<'_> {
-    /// Says why slots are not served, in clauses. Leaves out the absence of the master `told`, and
-    /// what only follows from an absence.
-    pub(super) fn describe_causes(&self, told: Option<usize>) -> Option<String> {
+    /// Says why slots are not served, in clauses. Leaves out what only follows from an absence,
+    /// and the absence of the master that the caption has `mentioned`.
+    pub(super) fn describe_causes(&self, mentioned: Option<usize>) -> Option<String> {
         let has_absence = !self.service.absent_masters().is_empty();
-        let told = told.filter(|&master| self.absence_of(master).is_some());
+        let mentioned = mentioned.filter(|&master| self.node_absence(master).is_some());
         let mut masters: BTreeMap<Reason, BTreeSet<HostId>> = BTreeMap::new();
         for cause in &self.service.causes {
-            let is_told = cause.reason.is_absence() && told == Some(cause.master.index());
+            let is_mentioned = cause.reason.is_absence() && mentioned == Some(cause.master.index());
             let is_consequence = has_absence && cause.reason.may_follow_absence();
-            if !is_told && !is_consequence {
+            if !is_mentioned && !is_consequence {
                 masters.entry(cause.reason).or_default().insert(cause.master);
             }
         }
@@ -28,22 +45,28 @@ impl Scene<'_> {
         (!clauses.is_empty()).then(|| clauses.join(localized("; ", "；").get(self.lang)))
     }
 
+    fn node_absence(&self, node: usize) -> Option<NodeAbsence> {
+        let reason = self.service.reason_of(HostId::new(node));
+        match self.node(node).process {
+            Process::Paused => Some(NodeAbsence::Because(Reason::Frozen)),
+            process if process.is_down() => Some(NodeAbsence::Because(Reason::Down)),
+            _ if self.is_cut_off(node) && reason != Some(Reason::Busy) => {
+                Some(NodeAbsence::Isolated)
+            }
+            Process::Starting => Some(NodeAbsence::Starting),
+            _ => reason.filter(|reason| reason.is_absence()).map(NodeAbsence::Because),
+        }
+    }
+
     /// Says how a node is out of reach, as a clause that begins with its name.
     pub(super) fn absence_of(&self, node: usize) -> Option<String> {
-        let host = HostId::new(node);
         let name = self.name(node);
-        let reason = match self.node(node).process {
-            Process::Paused => Reason::Frozen,
-            process if process.is_down() => Reason::Down,
-            _ if self.is_cut_off(node) && self.service.reason_of(host) != Some(Reason::Busy) => {
-                return Some(self.describe_isolation(&BTreeSet::from([host])));
-            }
-            Process::Starting => {
-                return Some(tr!(self.lang, "{name} is starting", "{name} 正在启动"));
-            }
-            _ => self.service.reason_of(host).filter(|reason| reason.is_absence())?,
-        };
-        Some(self.describe_reason(reason, &BTreeSet::from([host])))
+        let hosts = BTreeSet::from([HostId::new(node)]);
+        Some(match self.node_absence(node)? {
+            NodeAbsence::Isolated => self.describe_isolation(&hosts),
+            NodeAbsence::Starting => tr!(self.lang, "{name} is starting", "{name} 正在启动"),
+            NodeAbsence::Because(reason) => self.describe_reason(reason, &hosts),
+        })
     }
 
     /// Like [`Scene::absence_of`], for a node that is or has been in trouble.
@@ -85,21 +108,32 @@ impl Scene<'_> {
         tr!(self.lang, "{names} {verb}", "{names}")
     }
 
+    fn cut_extent(&self, masters: &BTreeSet<HostId>) -> CutExtent<'_> {
+        let pairs = self.service.cut_pairs.iter().filter(|(_, master)| masters.contains(master));
+        let clients = BTreeSet::from_iter(pairs.map(|(client, _)| *client));
+        let holds_client = |side: &&Vec<usize>| clients.iter().any(|it| side.contains(&it.index()));
+        if let Some(side) = self.cut_off_sides().iter().find(holds_client) {
+            CutExtent::Side(side)
+        } else if masters.iter().all(|master| self.is_cut_off(master.index())) {
+            CutExtent::Isolation
+        } else if clients.is_empty() {
+            CutExtent::Unspecified
+        } else {
+            CutExtent::FromClients(clients)
+        }
+    }
+
     /// Says what is wrong with some masters at present, as a clause that begins with their names.
     fn describe_reason(&self, reason: Reason, masters: &BTreeSet<HostId>) -> String {
         let subject = self.with_verb(masters, "is", "are");
         if reason != Reason::CutOff {
             return self.describe_state(reason, &subject);
         }
-        let pairs = self.service.cut_pairs.iter().filter(|(_, master)| masters.contains(master));
-        let clients = BTreeSet::from_iter(pairs.map(|(client, _)| *client));
-        let are_isolated = masters.iter().all(|master| self.is_cut_off(master.index()));
-        let holds_client = |side: &&Vec<usize>| clients.iter().any(|it| side.contains(&it.index()));
-        match self.cut_off_sides().iter().find(holds_client) {
-            Some(side) => self.describe_side(side),
-            None if are_isolated => self.describe_isolation(masters),
-            None if clients.is_empty() => self.describe_state(reason, &subject),
-            None => {
+        match self.cut_extent(masters) {
+            CutExtent::Side(side) => self.describe_side(side),
+            CutExtent::Isolation => self.describe_isolation(masters),
+            CutExtent::Unspecified => self.describe_state(reason, &subject),
+            CutExtent::FromClients(clients) => {
                 let clients = self.listed(&clients);
                 tr!(
                     self.lang,

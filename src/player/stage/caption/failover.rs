@@ -1,4 +1,4 @@
-//! The steps of a failover that is under way.
+//! The sentence for each step of a failover that is under way.
 
 use crate::base::tr;
 use crate::player::stage::Scene;
@@ -78,6 +78,16 @@ impl Scene<'_> {
         self.after_state_of(victim, promotion)
     }
 
+    pub(super) fn explain_victory(&self, victim: usize, winner: usize) -> String {
+        let victim = self.name(victim);
+        let winner = self.name(winner);
+        tr!(
+            self.lang,
+            "{winner} is now the master in place of {victim}.",
+            "{winner} 接替 {victim}，成为主节点。"
+        )
+    }
+
     pub(super) fn explain_missing_majority(
         &self,
         victim: usize,
@@ -110,19 +120,27 @@ impl Scene<'_> {
     pub(super) fn explain_failure(&self, master: usize) -> String {
         let is_back = self.absence_of(master).is_none() && self.nodes_apart_from(master).is_empty();
         let state = self.state_of(master);
-        if is_back && self.is_cluster() {
+        if is_back { self.describe_stale_verdict(&state) } else { self.describe_verdict(&state) }
+    }
+
+    fn describe_stale_verdict(&self, state: &str) -> String {
+        if self.is_cluster() {
             tr!(
                 self.lang,
                 "{state}, but is still marked as failed (FAIL).",
                 "{state}，但仍被标记为下线（FAIL）。"
             )
-        } else if is_back {
+        } else {
             tr!(
                 self.lang,
                 "{state}, but still counts as down (ODOWN).",
                 "{state}，但仍被判定为客观下线（ODOWN）。"
             )
-        } else if self.is_cluster() {
+        }
+    }
+
+    fn describe_verdict(&self, state: &str) -> String {
+        if self.is_cluster() {
             tr!(
                 self.lang,
                 "{state}. A majority of the masters agrees that it has failed (FAIL).",

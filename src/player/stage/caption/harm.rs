@@ -13,9 +13,14 @@ use crate::trace::HostId;
 
 /// For this long, harm that is over is still news.
 const HARM_SHOWN: Dur = Dur::secs(10);
+/// A client is failing if a write of its own has failed within this time.
+const FAILURE_WINDOW: Dur = Dur::secs(1);
 
 enum ClientHarm {
-    Lost(LossTally),
+    Lost {
+        writes: u64,
+        causes: LossCauses,
+    },
     AtRisk {
         writes: u64,
         masters: BTreeSet<HostId>,
@@ -37,24 +42,30 @@ enum ClientHarm {
     },
 }
 
-/// The lost writes in all, through the latest cause, and through the most frequent one.
-struct LossTally {
-    total: u64,
-    latest: (Cause, u64),
-    main: (Cause, u64),
+/// Why writes were lost.
+enum LossCauses {
+    Only(Cause),
+    /// The cause of the latest loss has also cost the most writes.
+    Mainly(CauseCount),
+    Mixed {
+        main: CauseCount,
+        latest: CauseCount,
+    },
+}
+
+/// The number of writes that were lost through one cause.
+#[derive(Clone, Copy)]
+pub(in crate::player::stage) struct CauseCount {
+    cause: Cause,
+    count: u64,
 }
 
 impl Scene<'_> {
     pub(super) fn harm(&self) -> Vec<Span> {
-        let all = [
-            self.loss_tally().map(ClientHarm::Lost),
-            self.risk(),
-            self.stale_reads(),
-            self.client_trouble(),
-        ];
+        let all = [self.lost_writes(), self.risk(), self.stale_reads(), self.client_trouble()];
         let mut sentences = Vec::new();
         for harm in all.into_iter().flatten() {
-            let ink = if matches!(harm, ClientHarm::Lost(_)) { Ink::Bad } else { Ink::Warn };
+            let ink = if matches!(harm, ClientHarm::Lost { .. }) { Ink::Bad } else { Ink::Warn };
             sentences.push(Span::new(self.describe_harm(harm), ink));
         }
         sentences
@@ -62,17 +73,17 @@ impl Scene<'_> {
 
     /// Returns the cause of the latest loss, and how many writes it has cost. `None` if that loss
     /// is old news.
-    pub(in crate::player::stage) fn loss(&self) -> Option<(Cause, u64)> {
+    pub(in crate::player::stage) fn loss(&self) -> Option<CauseCount> {
         let (at, cause) = self.accounts.latest_cause_of_loss(self.now())?;
         let count = *self.accounts.at(self.now())?.lost_by_cause.get(&cause)?;
         let has_later_outage = self.account.outages.last().is_some_and(|it| it.span.from > at);
         let is_outdated = has_later_outage || !self.is_news(at);
-        (count > 0 && (at >= self.ago(HARM_SHOWN) || !is_outdated)).then_some((cause, count))
+        let is_shown = at >= self.ago(HARM_SHOWN) || !is_outdated;
+        (count > 0 && is_shown).then_some(CauseCount { cause, count })
     }
 
     pub(super) fn lesson_on_loss(&self) -> Option<&'static str> {
-        let (cause, _) = self.loss()?;
-        match cause {
+        match self.loss()?.cause {
             Cause::DiedFirst | Cause::Frozen | Cause::Partitioned | Cause::Superseded => {
                 Some("lessons/20-lost-writes")
             }
@@ -103,11 +114,19 @@ impl Scene<'_> {
         all.into_iter().find(|stuck| !stuck.span.is_over || is_news(stuck.span.to))
     }
 
-    fn loss_tally(&self) -> Option<LossTally> {
+    fn lost_writes(&self) -> Option<ClientHarm> {
         let latest = self.loss()?;
         let ledger = self.accounts.at(self.now())?;
         let (&cause, &count) = ledger.lost_by_cause.iter().max_by_key(|(_, count)| **count)?;
-        Some(LossTally { total: ledger.lost, latest, main: (cause, count) })
+        let main = CauseCount { cause, count };
+        let causes = if latest.count == ledger.lost {
+            LossCauses::Only(latest.cause)
+        } else if latest.count == main.count {
+            LossCauses::Mainly(latest)
+        } else {
+            LossCauses::Mixed { main, latest }
+        };
+        Some(ClientHarm::Lost { writes: ledger.lost, causes })
     }
 
     fn risk(&self) -> Option<ClientHarm> {
@@ -141,7 +160,7 @@ impl Scene<'_> {
         if tied.is_empty() {
             return None;
         }
-        let writes = self.writes_since(self.ago(Dur::secs(1)));
+        let writes = self.writes_since(self.ago(FAILURE_WINDOW));
         let client = tied.into_iter().find(|&client| {
             let latest = writes.iter().filter(|write| write.client == client).max_by_key(|w| w.at);
             latest.is_some_and(|write| !write.succeeded())
@@ -151,7 +170,7 @@ impl Scene<'_> {
 
     /// Counts the failures of a client in the last second, unless an outage accounts for them.
     fn failing_client(&self) -> Option<ClientHarm> {
-        let since = self.ago(Dur::secs(1));
+        let since = self.ago(FAILURE_WINDOW);
         let outage = self.account.outages.last();
         if outage.is_some_and(|it| !it.span.is_over || it.span.to > self.ago(HARM_SHOWN)) {
             return None;
@@ -165,7 +184,7 @@ impl Scene<'_> {
 
     fn describe_harm(&self, harm: ClientHarm) -> String {
         match harm {
-            ClientHarm::Lost(tally) => self.describe_loss(tally),
+            ClientHarm::Lost { writes, causes } => self.describe_loss(writes, causes),
             ClientHarm::AtRisk { writes, masters } => self.describe_risk(writes, &masters),
             ClientHarm::StaleReads { stale, reads } => tr!(
                 self.lang,
@@ -206,26 +225,30 @@ impl Scene<'_> {
         }
     }
 
-    fn describe_loss(&self, tally: LossTally) -> String {
-        let (latest, count) = tally.latest;
-        let (main, most) = tally.main;
-        let total = self.acknowledged_writes(tally.total);
-        let cause = self.why_lost(latest);
-        if tally.total == count {
-            tr!(self.lang, "Lost: {total}. The cause: {cause}.", "丢失了 {total}。原因：{cause}。")
-        } else if most == count {
-            tr!(
+    fn describe_loss(&self, writes: u64, causes: LossCauses) -> String {
+        let total = self.acknowledged_writes(writes);
+        match causes {
+            LossCauses::Only(cause) => tr!(
+                self.lang,
+                "Lost: {total}. The cause: {cause}.",
+                "丢失了 {total}。原因：{cause}。",
+                cause = self.why_lost(cause)
+            ),
+            LossCauses::Mainly(CauseCount { cause, count }) => tr!(
                 self.lang,
                 "Lost: {total}, {count} of them because {cause}.",
-                "丢失了 {total}，其中 {count} 次是因为{cause}。"
-            )
-        } else {
-            let main_cause = self.why_lost(main);
-            tr!(
+                "丢失了 {total}，其中 {count} 次是因为{cause}。",
+                cause = self.why_lost(cause)
+            ),
+            LossCauses::Mixed { main, latest } => tr!(
                 self.lang,
                 "Lost: {total}, {most} because {main_cause}, and {count} because {cause}.",
-                "丢失了 {total}，其中 {most} 次是因为{main_cause}，{count} 次是因为{cause}。"
-            )
+                "丢失了 {total}，其中 {most} 次是因为{main_cause}，{count} 次是因为{cause}。",
+                most = main.count,
+                main_cause = self.why_lost(main.cause),
+                count = latest.count,
+                cause = self.why_lost(latest.cause)
+            ),
         }
     }
 

@@ -29,7 +29,7 @@ use crate::player::panels::Ink;
 use crate::trace::HostId;
 use crate::world::probe::view::HealthLevel;
 
-/// No sentence names a key or a button.
+/// The caption of a moment. It suits the terminal and the page, so it names no key or button.
 pub(crate) struct Guide {
     /// The sentences that a screen has to show.
     pub facts: Vec<Span>,
@@ -45,37 +45,45 @@ const CLUSTER_LESSON: &str = "lessons/18-automatic-failover";
 const SENTINEL_LESSON: &str = "lessons/13-sentinel";
 
 impl Scene<'_> {
-    /// The scenario's own narration stands alone only while no write fails, is at risk or is lost.
-    /// `eyes` is the host whose beliefs the stage shows.
+    /// Returns the caption. `narration` is the scenario's own line, and `eyes` is the host whose
+    /// beliefs the stage shows.
     pub fn guide(&self, narration: Option<&str>, eyes: Option<usize>) -> Guide {
-        if let Some(eyes) = eyes {
-            return Guide { facts: self.view_caption(eyes), hint: None, is_introduction: false };
-        }
-        let plain = |text: String| Span::new(text, Ink::Text);
+        let facts = match (eyes, narration) {
+            (Some(eyes), _) => self.view_caption(eyes),
+            (None, Some(narration)) => self.narrated_facts(narration),
+            (None, None) => return self.own_guide(),
+        };
+        Guide { facts, hint: None, is_introduction: false }
+    }
+
+    /// The narration stands alone only while no write fails, is at risk or is lost.
+    fn narrated_facts(&self, narration: &str) -> Vec<Span> {
         let harm = self.harm();
-        if let Some(narration) = narration {
-            let mut facts = vec![Span::new(narration, Ink::Voice)];
-            if !harm.is_empty() || self.is_down() || self.service.has_two_masters() {
-                facts.extend(self.state().into_iter().map(plain).chain(harm));
-            }
-            return Guide { facts, hint: None, is_introduction: false };
+        let mut facts = vec![Span::new(narration, Ink::Voice)];
+        if !harm.is_empty() || self.is_down() || self.service.has_two_masters() {
+            facts.extend(plain(self.state()));
+            facts.extend(harm);
         }
+        facts
+    }
+
+    fn own_guide(&self) -> Guide {
+        let harm = self.harm();
         let action = self.explain_action();
-        let state = self.state();
+        let state = plain(self.state());
+        let outcome = plain(action.sentences);
         // The worst harm comes first. Without one, the learner wants to know what the action did.
-        let mut facts = Vec::new();
-        if self.situation().is_calm() && harm.is_empty() {
-            facts.extend(action.sentences.into_iter().chain(state).map(plain));
+        let mut facts = if self.situation().is_calm() && harm.is_empty() {
+            [outcome, state].concat()
         } else {
-            facts.extend(state.into_iter().map(plain).chain(harm));
-            facts.extend(action.sentences.into_iter().map(plain));
-        }
+            [state, harm, outcome].concat()
+        };
         if self.is_at_rest() && (self.is_unprotected() || action.has_changed_something) {
             facts.extend(self.explain_protection());
         }
         let is_introduction = facts.is_empty();
         if is_introduction {
-            facts.push(plain(self.introduction()));
+            facts.push(Span::new(self.introduction(), Ink::Text));
         }
         let hint = self.what_to_watch().map(|text| Span::new(text, Ink::Voice));
         Guide { facts, hint, is_introduction }
@@ -165,16 +173,8 @@ impl Scene<'_> {
             Situation::Failed(node) => self.explain_failure(node),
             Situation::Voting { victim, candidate } => self.explain_election(victim, candidate),
             Situation::Promoting { victim, leader } => self.explain_promotion(victim, leader),
-            Situation::Won { victim, winner } => {
-                let victim = self.name(victim);
-                let winner = self.name(winner);
-                tr!(
-                    self.lang,
-                    "{winner} is now the master in place of {victim}.",
-                    "{winner} 接替 {victim}，成为主节点。"
-                )
-            }
-            Situation::Recovered { victim, winner } => self.explain_recovery(victim, winner),
+            Situation::Won { victim, winner } => self.explain_victory(victim, winner),
+            Situation::Recovered { victim, winner } => self.explain_recovery(victim, winner)?,
             Situation::Returned { victim, winner } => self.explain_return(victim, winner),
             Situation::Unserved => self.explain_unserved()?,
             Situation::Restored => self.explain_restoration()?,
@@ -203,4 +203,8 @@ impl Scene<'_> {
             tr!(self.lang, "Simulated Redis servers.", "模拟的 Redis 服务器。")
         }
     }
+}
+
+fn plain(sentences: Vec<String>) -> Vec<Span> {
+    sentences.into_iter().map(|text| Span::new(text, Ink::Text)).collect()
 }

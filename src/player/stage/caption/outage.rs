@@ -8,6 +8,46 @@ use crate::service::Reason;
 use crate::slot::SLOTS;
 use crate::trace::HostId;
 
+/// Why a lost master is not replaced.
+enum NoSuccessor {
+    NoReplica,
+    /// The reason, as a clause.
+    Obstacle(String),
+    Unexplained,
+}
+
+/// Which writes an open outage concerns, and for how long it has lasted.
+enum OutageExtent {
+    NewKeysOfMovingSlot,
+    SomeSlots(Dur),
+    AllSlots(Dur),
+}
+
+/// How the latest failover went.
+enum Recovery {
+    Several {
+        count: usize,
+        outage: Dur,
+    },
+    /// A client was stuck, so the outage would not tell how long it has suffered.
+    WithStuckClient {
+        took: Dur,
+    },
+    AfterOutage(Dur),
+    Instant,
+    WithoutOutage {
+        took: Dur,
+    },
+}
+
+/// What will end a time with two masters.
+enum Arbiter {
+    HealedNetwork,
+    NewerEpoch,
+    Sentinel,
+    Operator,
+}
+
 impl Scene<'_> {
     /// Whether a slot that has had a master is not served.
     pub(in crate::player::stage) fn is_down(&self) -> bool {
@@ -27,20 +67,23 @@ impl Scene<'_> {
         lost.causes.into_iter().next()
     }
 
+    fn why_no_successor(&self, master: usize) -> NoSuccessor {
+        if self.shard_of(master).is_some_and(|shard| shard.nodes.len() == 1) {
+            return NoSuccessor::NoReplica;
+        }
+        self.obstacle(master).map_or(NoSuccessor::Unexplained, NoSuccessor::Obstacle)
+    }
+
     pub(super) fn explain_lost_master(&self, master: usize) -> String {
         let state = self.state_of(master);
-        if self.shard_of(master).is_some_and(|shard| shard.nodes.len() == 1) {
-            return tr!(
-                self.lang,
-                "{state}, and it has no replica.",
-                "{state}，而且它没有从节点。"
-            );
-        }
-        match self.obstacle(master) {
-            Some(obstacle) => {
+        match self.why_no_successor(master) {
+            NoSuccessor::NoReplica => {
+                tr!(self.lang, "{state}, and it has no replica.", "{state}，而且它没有从节点。")
+            }
+            NoSuccessor::Obstacle(obstacle) => {
                 tr!(self.lang, "{state}, and {obstacle}.", "{state}，而且 {obstacle}。")
             }
-            None => tr!(
+            NoSuccessor::Unexplained => tr!(
                 self.lang,
                 "{state}, and nothing can replace it.",
                 "{state}，没有节点能自动接替它。"
@@ -50,37 +93,46 @@ impl Scene<'_> {
 
     /// Returns the replicas of a lost master, if none replies. Its obstacle names them then.
     pub(super) fn silent_replicas_of_lost(&self, master: usize) -> Vec<HostId> {
-        let nodes = self.shard_of(master).into_iter().flat_map(|shard| &shard.nodes);
-        let replicas = Vec::from_iter(nodes.filter(|&&node| self.master_of(node) == Some(master)));
-        if replicas.iter().any(|&&replica| self.is_responsive(replica)) {
+        let mut replicas = self.shard_of(master).map_or(Vec::new(), |shard| shard.nodes.clone());
+        replicas.retain(|&node| self.master_of(node) == Some(master));
+        if replicas.iter().any(|&replica| self.is_responsive(replica)) {
             return Vec::new();
         }
-        replicas.into_iter().map(|&replica| HostId::new(replica)).collect()
+        replicas.into_iter().map(HostId::new).collect()
+    }
+
+    fn outage_extent(&self) -> Option<OutageExtent> {
+        let length = self.account.open_outage()?.span.length();
+        Some(if self.is_only_migration_broken() {
+            OutageExtent::NewKeysOfMovingSlot
+        } else if self.service.unserved.len() < SLOTS {
+            OutageExtent::SomeSlots(length)
+        } else {
+            OutageExtent::AllSlots(length)
+        })
     }
 
     pub(super) fn explain_unserved(&self) -> Option<String> {
         let state = self.describe_causes(None)?;
-        let Some(outage) = self.account.open_outage() else { return Some(self.sentence(&state)) };
-        let time = about(outage.span.length());
-        if self.is_only_migration_broken() {
-            return Some(tr!(
+        Some(match self.outage_extent() {
+            None => self.sentence(&state),
+            Some(OutageExtent::NewKeysOfMovingSlot) => tr!(
                 self.lang,
                 "{state}. Keys that the slot has already are still served.",
                 "{state}。槽里已有的键不受影响。"
-            ));
-        }
-        Some(if self.service.unserved.len() < SLOTS {
-            tr!(
+            ),
+            Some(OutageExtent::SomeSlots(length)) => tr!(
                 self.lang,
                 "{state}. Some slots have been down for {time}.",
-                "{state}。部分槽的写入已中断 {time}。"
-            )
-        } else {
-            tr!(
+                "{state}。部分槽的写入已中断 {time}。",
+                time = about(length)
+            ),
+            Some(OutageExtent::AllSlots(length)) => tr!(
                 self.lang,
                 "{state}. Writes have been down for {time}.",
-                "{state}。写入已中断 {time}。"
-            )
+                "{state}。写入已中断 {time}。",
+                time = about(length)
+            ),
         })
     }
 
@@ -122,68 +174,83 @@ impl Scene<'_> {
         }
     }
 
-    pub(super) fn explain_recovery(&self, victim: usize, winner: usize) -> String {
-        let Some(failover) = self.failover() else { return String::new() };
+    fn recovery(&self) -> Option<Recovery> {
+        let failover = self.failover()?;
         let count = self.failovers_in_outage();
+        let took = failover.last_phase_end().since(failover.began);
+        Some(match failover.outage {
+            Some(outage) if count > 1 => Recovery::Several { count, outage: outage.length() },
+            Some(_) if self.stuck_client().is_some() => Recovery::WithStuckClient { took },
+            Some(outage) => Recovery::AfterOutage(outage.length()),
+            None if took == Dur::ZERO => Recovery::Instant,
+            None => Recovery::WithoutOutage { took },
+        })
+    }
+
+    pub(super) fn explain_recovery(&self, victim: usize, winner: usize) -> Option<String> {
         let victim = self.name(victim);
         let winner = self.name(winner);
-        let took = failover.last_phase_end().since(failover.began);
-        match failover.outage {
-            Some(outage) if count > 1 => {
-                let time = about(outage.length());
-                tr!(
-                    self.lang,
-                    "{count} failovers, the last from {victim} to {winner}. Writes succeeded again \
-                     after {time}.",
-                    "发生了 {count} 次故障转移，最后一次由 {winner} 接替 {victim}。{time} \
-                     之后恢复写入。"
-                )
-            }
-            // The outage would not tell how long the clients have suffered.
-            Some(_) if self.stuck_client().is_some() => {
-                let time = about(took);
-                tr!(
-                    self.lang,
-                    "{winner} took over from {victim}, {time} after the trouble began.",
-                    "故障出现 {time} 后，{winner} 接替了 {victim}。"
-                )
-            }
-            Some(outage) => {
-                let time = about(outage.length());
-                tr!(
-                    self.lang,
-                    "{winner} took over from {victim}. Writes succeeded again after {time}.",
-                    "{winner} 接替了 {victim}。{time} 之后恢复写入。"
-                )
-            }
-            None if took == Dur::ZERO => tr!(
+        Some(match self.recovery()? {
+            Recovery::Several { count, outage } => tr!(
+                self.lang,
+                "{count} failovers, the last from {victim} to {winner}. Writes succeeded again \
+                 after {time}.",
+                "发生了 {count} 次故障转移，最后一次由 {winner} 接替 {victim}。{time} \
+                 之后恢复写入。",
+                time = about(outage)
+            ),
+            Recovery::WithStuckClient { took } => tr!(
+                self.lang,
+                "{winner} took over from {victim}, {time} after the trouble began.",
+                "故障出现 {time} 后，{winner} 接替了 {victim}。",
+                time = about(took)
+            ),
+            Recovery::AfterOutage(outage) => tr!(
+                self.lang,
+                "{winner} took over from {victim}. Writes succeeded again after {time}.",
+                "{winner} 接替了 {victim}。{time} 之后恢复写入。",
+                time = about(outage)
+            ),
+            Recovery::Instant => tr!(
                 self.lang,
                 "{winner} took over from {victim} at once. There was no outage.",
                 "{winner} 立即接替了 {victim}。服务没有中断。"
             ),
-            None => {
-                let time = about(took);
-                tr!(
-                    self.lang,
-                    "{winner} took over from {victim} in {time}. There was no outage.",
-                    "{winner} 接替了 {victim}，用时 {time}。服务没有中断。"
-                )
-            }
+            Recovery::WithoutOutage { took } => tr!(
+                self.lang,
+                "{winner} took over from {victim} in {time}. There was no outage.",
+                "{winner} 接替了 {victim}，用时 {time}。服务没有中断。",
+                time = about(took)
+            ),
+        })
+    }
+
+    fn arbiter(&self) -> Arbiter {
+        if self.service.rivals.iter().any(|rival| self.is_out_of_reach(rival.index())) {
+            Arbiter::HealedNetwork
+        } else if self.is_cluster() {
+            Arbiter::NewerEpoch
+        } else if self.world.plan.has_sentinels() {
+            Arbiter::Sentinel
+        } else {
+            Arbiter::Operator
         }
     }
 
     pub(super) fn explain_two_masters(&self) -> String {
-        let rivals = &self.service.rivals;
-        let end = if rivals.iter().any(|rival| self.is_out_of_reach(rival.index())) {
-            localized("the network heals", "网络恢复")
-        } else if self.is_cluster() {
-            localized("the older one learns of the newer epoch", "旧的主节点得知更新的纪元")
-        } else if self.world.plan.has_sentinels() {
-            localized("a sentinel makes the older one a replica", "哨兵把旧的主节点降为从节点")
-        } else {
-            localized("somebody makes one of them a replica", "有人把其中一个改为从节点")
+        let end = match self.arbiter() {
+            Arbiter::HealedNetwork => localized("the network heals", "网络恢复"),
+            Arbiter::NewerEpoch => {
+                localized("the older one learns of the newer epoch", "旧的主节点得知更新的纪元")
+            }
+            Arbiter::Sentinel => {
+                localized("a sentinel makes the older one a replica", "哨兵把旧的主节点降为从节点")
+            }
+            Arbiter::Operator => {
+                localized("somebody makes one of them a replica", "有人把其中一个改为从节点")
+            }
         };
-        let masters = self.listed(rivals);
+        let masters = self.listed(&self.service.rivals);
         tr!(
             self.lang,
             "{masters} accept writes to the same keys, until {end}.",

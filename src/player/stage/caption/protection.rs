@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::{Dur, Id, tr};
+use crate::base::{Bilingual, Dur, Id, tr};
 use crate::player::panels::Ink;
 use crate::player::protection::Prospect;
 use crate::player::stage::{Phrase, Scene, Span};
 use crate::rerun::readiness::Readiness;
+use crate::service::Cause;
 use crate::trace::HostId;
 
 impl Scene<'_> {
     pub(in crate::player::stage) fn protection_mark(&self, node: usize) -> Option<Phrase> {
-        let prospect = self.prospects.iter().find(|it| it.master.index() == node)?;
-        Some(match prospect.readiness {
+        Some(match self.prospect_of(node)?.readiness {
             Readiness::Ready { .. } => {
                 Phrase::new(tr!(self.lang, "✓ protected", "✓ 有保护"), Ink::Good).or("✓")
             }
@@ -26,17 +26,21 @@ impl Scene<'_> {
     }
 
     pub(in crate::player::stage) fn lacks_protection(&self, node: usize) -> bool {
-        let prospect = self.prospects.iter().find(|it| it.master.index() == node);
-        prospect.is_some_and(|it| !matches!(it.readiness, Readiness::Ready { .. }))
+        self.prospect_of(node).is_some_and(is_at_risk)
     }
 
+    fn prospect_of(&self, master: usize) -> Option<&Prospect> {
+        self.prospects.iter().find(|prospect| prospect.master.index() == master)
+    }
+
+    /// Among equally bad prospects, returns the first.
     fn worst_prospect(&self) -> Option<&Prospect> {
         self.prospects.iter().rev().max_by_key(|prospect| prospect.readiness)
     }
 
     /// Whether the death of some master would cost more than a failover.
     pub(in crate::player::stage) fn is_unprotected(&self) -> bool {
-        self.worst_prospect().is_some_and(|it| !matches!(it.readiness, Readiness::Ready { .. }))
+        self.worst_prospect().is_some_and(is_at_risk)
     }
 
     pub(super) fn lesson_on_protection(&self) -> Option<&'static str> {
@@ -96,16 +100,16 @@ impl Scene<'_> {
 
     fn explain_lack_of_protection(&self, prospect: &Prospect) -> String {
         let master = self.name(prospect.master.index());
-        if let Some(obstacle) = &prospect.obstacle {
-            let obstacle = obstacle.get(self.lang);
-            return tr!(
-                self.lang,
-                "If {master} died now, nothing would replace it, because {obstacle}.",
-                "如果 {master} 现在宕机，没有节点会接替它，因为 {obstacle}。"
-            );
-        }
-        match prospect.causes.iter().find(|cause| cause.master != prospect.master) {
-            Some(cause) if !prospect.causes.iter().any(|it| it.master == prospect.master) => {
+        match Deadlock::of(prospect) {
+            Deadlock::Obstacle(obstacle) => {
+                let obstacle = obstacle.get(self.lang);
+                tr!(
+                    self.lang,
+                    "If {master} died now, nothing would replace it, because {obstacle}.",
+                    "如果 {master} 现在宕机，没有节点会接替它，因为 {obstacle}。"
+                )
+            }
+            Deadlock::Successor(cause) => {
                 let successor = self.name(cause.master.index());
                 let subject = tr!(self.lang, "{successor} would be", "届时 {successor}");
                 let state = self.describe_state(cause.reason, &subject);
@@ -115,13 +119,39 @@ impl Scene<'_> {
                     "如果 {master} 现在宕机，写入不会恢复：{state}。"
                 )
             }
-            _ => tr!(
+            Deadlock::Unexplained => tr!(
                 self.lang,
                 "If {master} died now, nothing would replace it.",
                 "如果 {master} 现在宕机，没有节点会接替它。"
             ),
         }
     }
+}
+
+/// Why writes would stay down after the death of a master.
+enum Deadlock<'a> {
+    /// No replica would take over, for the reason in this clause.
+    Obstacle(&'a Bilingual),
+    /// A replica would take over, but would not serve.
+    Successor(Cause),
+    Unexplained,
+}
+
+impl Deadlock<'_> {
+    fn of(prospect: &Prospect) -> Deadlock<'_> {
+        if let Some(obstacle) = &prospect.obstacle {
+            return Deadlock::Obstacle(obstacle);
+        }
+        let is_replaced = prospect.causes.iter().all(|cause| cause.master != prospect.master);
+        match prospect.causes.first() {
+            Some(&cause) if is_replaced => Deadlock::Successor(cause),
+            _ => Deadlock::Unexplained,
+        }
+    }
+}
+
+fn is_at_risk(prospect: &Prospect) -> bool {
+    !matches!(prospect.readiness, Readiness::Ready { .. })
 }
 
 /// The prospects of all masters, by their readiness.

@@ -1,42 +1,60 @@
 //! The running masters that the deployment does not use.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::{Id, tr};
 use crate::player::stage::Scene;
 use crate::trace::HostId;
 
+/// Why a master is not used, in the order of the sentences.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum StrayKind {
+    KnowsNobody,
+    HasNoSlots,
+    NotNamedBySentinels,
+}
+
 impl Scene<'_> {
     /// Returns sentences about the running masters that the deployment does not use.
     pub(super) fn stray_masters(&self) -> Vec<String> {
-        let strays = self.world.node_hosts().filter(|node| self.is_stray(node.index()));
-        let is_alone = |node: &HostId| self.world.bus(*node).is_some_and(|it| it.nodes.len() == 1);
-        let (alone, others): (BTreeSet<_>, BTreeSet<_>) = strays.partition(is_alone);
-        let mut sentences = Vec::new();
-        if !alone.is_empty() {
-            sentences.push(tr!(
+        let mut strays: BTreeMap<StrayKind, BTreeSet<HostId>> = BTreeMap::new();
+        for node in self.world.node_hosts().filter(|node| self.is_stray(node.index())) {
+            strays.entry(self.stray_kind(node)).or_default().insert(node);
+        }
+        strays.iter().map(|(&kind, masters)| self.describe_strays(kind, masters)).collect()
+    }
+
+    fn stray_kind(&self, master: HostId) -> StrayKind {
+        if self.world.bus(master).is_some_and(|bus| bus.nodes.len() == 1) {
+            StrayKind::KnowsNobody
+        } else if self.is_cluster() {
+            StrayKind::HasNoSlots
+        } else {
+            StrayKind::NotNamedBySentinels
+        }
+    }
+
+    fn describe_strays(&self, kind: StrayKind, masters: &BTreeSet<HostId>) -> String {
+        match kind {
+            StrayKind::KnowsNobody => tr!(
                 self.lang,
                 "{} no other node. Joining takes CLUSTER MEET or redis-cli --cluster add-node.",
                 "{} 不认识其他节点，要加入集群需要 CLUSTER MEET 或 redis-cli --cluster add-node。",
-                self.with_verb(&alone, "knows", "know")
-            ));
-        }
-        if !others.is_empty() && self.is_cluster() {
-            sentences.push(tr!(
+                self.with_verb(masters, "knows", "know")
+            ),
+            StrayKind::HasNoSlots => tr!(
                 self.lang,
                 "{} neither slots nor a master to copy.",
                 "{} 没有槽，也不复制任何主节点。",
-                self.with_verb(&others, "has", "have")
-            ));
-        } else if !others.is_empty() {
-            sentences.push(tr!(
+                self.with_verb(masters, "has", "have")
+            ),
+            StrayKind::NotNamedBySentinels => tr!(
                 self.lang,
                 "{} as a master, but the sentinels name another one.",
                 "{} 在充当主节点，但哨兵认定的主节点不是它。",
-                self.with_verb(&others, "acts", "act")
-            ));
+                self.with_verb(masters, "acts", "act")
+            ),
         }
-        sentences
     }
 
     /// Whether a master is left out of a deployment that works without it.
