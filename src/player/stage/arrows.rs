@@ -14,12 +14,33 @@ pub(super) const NEWS_SHOWN: Dur = Dur::ms(800);
 /// How long a dot takes from one end of a link to the other.
 pub(super) const DOT_TRAVEL_TIME: Dur = Dur::ms(600);
 
+/// A message of an election that is on its way.
+struct VoteFlight {
+    message: VoteMessage,
+    from: usize,
+    to: usize,
+    way: u32,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum VoteMessage {
+    Request { epoch: u64 },
+    Vote,
+}
+
+impl VoteFlight {
+    fn answers(&self, other: &VoteFlight) -> bool {
+        self.message == VoteMessage::Vote && self.from == other.to && self.to == other.from
+    }
+}
+
 impl Scene<'_> {
+    /// Returns all arrows. Between two hosts, a cut or a message hides the plain link.
     pub(super) fn arrows(&self, cue: &Cue) -> Vec<Arrow> {
         let mut arrows = self.replication_arrows();
         for cut in self.cut_arrows() {
             let ends = [cut.from, cut.to];
-            arrows.retain(|link| !ends.contains(&link.from) || !ends.contains(&link.to));
+            arrows.retain(|link| !(ends.contains(&link.from) && ends.contains(&link.to)));
             arrows.push(cut);
         }
         if self.vote_in_progress().is_none() {
@@ -32,11 +53,11 @@ impl Scene<'_> {
         arrows.extend(self.cluster_messages(cue));
         arrows.extend(self.sentinel_messages(cue));
         for arrow in self.picked_arrow(cue).into_iter().chain(self.pointed_pings(cue, &arrows)) {
-            arrows.retain(|other| (other.from, other.to) != (arrow.from, arrow.to));
+            arrows.retain(|other| !other.leads(arrow.from, arrow.to));
             arrows.push(arrow);
         }
         for traffic in self.traffic_arrows() {
-            if !arrows.iter().any(|other| (other.from, other.to) == (traffic.from, traffic.to)) {
+            if !arrows.iter().any(|other| other.leads(traffic.from, traffic.to)) {
                 arrows.push(traffic);
             }
         }
@@ -96,8 +117,8 @@ impl Scene<'_> {
             if self.world.plan.clients.is_empty() || self.node(replica).link != Some(true) {
                 link.way = None;
             }
-            if let Some(behind) = self.lag_text(replica) {
-                link.label = behind;
+            if let Some(bytes) = self.lasting_lag(replica) {
+                link.label = self.lag_text(bytes);
             } else if let Some(write) = self.travelling_write()
                 && self.holders().contains(&replica)
             {
@@ -115,7 +136,7 @@ impl Scene<'_> {
         for (from, to) in self.world.net.cuts.keys().map(|(from, to)| (from.index(), to.index())) {
             let is_same_side =
                 self.sides().iter().any(|side| side.contains(&from) && side.contains(&to));
-            let is_drawn = arrows.iter().any(|arrow| (arrow.to, arrow.from) == (from, to));
+            let is_drawn = arrows.iter().any(|arrow| arrow.leads(to, from));
             let runs = |node: usize| self.is_node(node) && self.node(node).process.runs();
             if runs(from) && runs(to) && is_same_side && !is_drawn {
                 let label = tr!(self.lang, "cut", "断开");
@@ -124,8 +145,6 @@ impl Scene<'_> {
         }
         arrows
     }
-
-    // ---- the cluster bus ------------------------------------------------------------------------
 
     /// Returns the messages that explain the moment: a vote, or else a suspicion and its verdict,
     /// or else other news.
@@ -145,33 +164,47 @@ impl Scene<'_> {
     /// Returns the vote requests and the votes that are on their way. In slow motion, they are seen
     /// for as long as they really take.
     fn vote_arrows(&self) -> Vec<Arrow> {
+        let flights = self.vote_flights();
+        let mut arrows = Vec::new();
+        for flight in &flights {
+            // An answer takes the place of its request.
+            if flights.iter().any(|other| other.answers(flight)) {
+                continue;
+            }
+            let VoteFlight { from, to, way, .. } = *flight;
+            let (label, ink) = match flight.message {
+                VoteMessage::Request { epoch } => {
+                    (tr!(self.lang, "vote? epoch {epoch}", "投我？纪元 {epoch}"), Ink::Accent)
+                }
+                VoteMessage::Vote => (tr!(self.lang, "yes", "同意"), Ink::Good),
+            };
+            arrows.push(Arrow { way: Some(way), ..message(from, to, label, ink) });
+        }
+        arrows
+    }
+
+    /// Returns the requests and the votes that have been sent, and have not arrived yet.
+    fn vote_flights(&self) -> Vec<VoteFlight> {
         let record = self.timeline.record();
         let first = record.partition_point(|e| e.at < self.ago(MAX_FLIGHT));
-        let mut arrows = Vec::new();
-        let mut answered_requests = Vec::new();
+        let mut flights = Vec::new();
         for (index, sent) in record.iter().enumerate().skip(first) {
             if sent.at > self.now() {
                 break;
             }
-            let (label, ink) = match sent.fact {
-                Fact::ElectionStarted { epoch, .. } => {
-                    (tr!(self.lang, "vote? epoch {epoch}", "投我？纪元 {epoch}"), Ink::Accent)
-                }
-                Fact::VoteGranted { .. } => (tr!(self.lang, "yes", "同意"), Ink::Good),
+            let message = match sent.fact {
+                Fact::ElectionStarted { epoch, .. } => VoteMessage::Request { epoch },
+                Fact::VoteGranted { .. } => VoteMessage::Vote,
                 _ => continue,
             };
             let later = record[index + 1..].iter().take_while(|e| e.at <= sent.at + MAX_FLIGHT);
             for read in later.filter(|read| read.at > self.now() && self.is_receipt(sent, read)) {
-                let way = Some(fill(self.now().since(sent.at), read.at.since(sent.at)));
-                let arrow = message(sent.host.index(), read.host.index(), &label, ink);
-                if matches!(sent.fact, Fact::VoteGranted { .. }) {
-                    answered_requests.push((arrow.to, arrow.from));
-                }
-                arrows.push(Arrow { way, ..arrow });
+                let way = fill(self.now().since(sent.at), read.at.since(sent.at));
+                let from = sent.host.index();
+                flights.push(VoteFlight { message, from, to: read.host.index(), way });
             }
         }
-        arrows.retain(|arrow| !answered_requests.contains(&(arrow.from, arrow.to)));
-        arrows
+        flights
     }
 
     /// Whether `read` records the arrival of the message that was sent at `sent`.
@@ -199,7 +232,7 @@ impl Scene<'_> {
                 && let Some(b) = self.host_named(b)
                 && self.is_node(a)
                 && self.is_node(b)
-                && !arrows.iter().any(|arrow| [(a, b), (b, a)].contains(&(arrow.from, arrow.to)))
+                && !arrows.iter().any(|arrow| arrow.leads(a, b) || arrow.leads(b, a))
             {
                 pings.extend(self.ping_between(a, b));
             }
@@ -219,6 +252,12 @@ impl Scene<'_> {
             *kind == Kind::Ping && directions.contains(&(packet.from.index(), packet.to.index()))
         })?;
         Some(packet_arrow(latest))
+    }
+}
+
+impl Arrow {
+    fn leads(&self, from: usize, to: usize) -> bool {
+        self.from == from && self.to == to
     }
 }
 

@@ -1,20 +1,38 @@
 //! How each client's writes are going, in a few words.
 
-use super::writes::{only_reads, waits_for_replicas};
+use super::writes::{EndedWrite, only_reads, waits_for_replicas};
 use super::{Actor, ActorKind, Cue, Phrase, Scene};
 use crate::base::{Dur, tr};
 use crate::player::{last_action::is_command, panels::Ink};
 use crate::redis::tools::clients::ClientSpec;
 
+/// Clients are judged by their writes in this time, so that the counts are rates.
+const WINDOW: Dur = Dur::secs(1);
+
+enum ClientProgress {
+    OnlyReads,
+    /// The run is too young for a rate.
+    Beginning,
+    Stalled,
+    Unconfirmed,
+    AllFail,
+    AllSucceed {
+        succeeded: usize,
+    },
+    SomeFail {
+        succeeded: usize,
+        failed: usize,
+    },
+}
+
 impl Scene<'_> {
     /// Returns the scenario's clients, and the operator's redis-cli if it is used.
     pub(super) fn client_actors(&self, cue: &Cue) -> Vec<Actor> {
-        let recent = self.writes_since(self.ago(Dur::secs(1)));
+        let recent = self.writes_since(self.ago(WINDOW));
         let mut actors = Vec::new();
         for client in self.client_hosts() {
-            let own = recent.iter().filter(|write| write.client == client);
-            let (succeeded, failed): (Vec<_>, Vec<_>) = own.partition(|write| write.succeeded());
-            let lines = self.client_lines(client, succeeded.len(), failed.len());
+            let progress = self.client_progress(client, &recent);
+            let lines = Vec::from_iter(progress.map(|it| self.describe_progress(it)));
             let targets = self.write_targets(client);
             let target = if let [only] = targets[..] { Some(only) } else { None };
             actors.push(Actor { lines, target, ..self.bare_actor(client, ActorKind::Client, cue) });
@@ -28,59 +46,61 @@ impl Scene<'_> {
         actors
     }
 
-    /// Describes a client by its writes in the last second.
-    fn client_lines(&self, client: usize, succeeded: usize, failed: usize) -> Vec<Phrase> {
+    /// Returns `None` if the writes of the client are not known.
+    fn client_progress(&self, client: usize, recent: &[EndedWrite]) -> Option<ClientProgress> {
         let spec = self.client_spec(client);
         let is_silent = matches!(spec, ClientSpec::Prober { .. } | ClientSpec::Outside(_));
         if is_silent || self.world.formed_at.is_none() {
-            return Vec::new();
+            return None;
         }
         if only_reads(spec) {
-            return vec![Phrase::new(tr!(self.lang, "only reads", "只读"), Ink::Text)];
+            return Some(ClientProgress::OnlyReads);
         }
-        let is_beginning = self.now() < self.formed_at() + Dur::secs(1);
-        let line = match (succeeded, failed) {
-            (_, 0) if is_beginning => Phrase::new(tr!(self.lang, "writing", "写入中"), Ink::Text),
-            (0, 0) => {
-                let forms = [
-                    tr!(self.lang, "no write succeeds", "没有写入成功"),
-                    tr!(self.lang, "stalled", "停滞"),
-                ];
-                Phrase::of(forms, Ink::Warn)
+        let own = recent.iter().filter(|write| write.client == client);
+        let succeeded = own.clone().filter(|write| write.succeeded()).count();
+        let failed = own.count() - succeeded;
+        Some(match (succeeded, failed) {
+            (_, 0) if self.now() < self.formed_at() + WINDOW => ClientProgress::Beginning,
+            (0, 0) => ClientProgress::Stalled,
+            (0, _) if waits_for_replicas(spec) => ClientProgress::Unconfirmed,
+            (0, _) => ClientProgress::AllFail,
+            (_, 0) => ClientProgress::AllSucceed { succeeded },
+            _ => ClientProgress::SomeFail { succeeded, failed },
+        })
+    }
+
+    fn describe_progress(&self, progress: ClientProgress) -> Phrase {
+        match progress {
+            ClientProgress::OnlyReads => {
+                Phrase::new(tr!(self.lang, "only reads", "只读"), Ink::Text)
             }
-            (0, _) if waits_for_replicas(spec) => {
-                let forms = [
-                    tr!(self.lang, "no write is confirmed", "写入都未获确认"),
-                    tr!(self.lang, "unconfirmed", "未确认"),
-                ];
-                Phrase::of(forms, Ink::Warn)
+            ClientProgress::Beginning => {
+                Phrase::new(tr!(self.lang, "writing", "写入中"), Ink::Text)
             }
-            (0, _) => {
-                let forms = [
-                    tr!(self.lang, "all writes fail", "写入全部失败"),
-                    tr!(self.lang, "failing", "失败"),
-                ];
-                Phrase::of(forms, Ink::Bad)
+            ClientProgress::Stalled => {
+                let text = tr!(self.lang, "no write succeeds", "没有写入成功");
+                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "stalled", "停滞"))
             }
-            (_, 0) => {
-                let forms = [
-                    tr!(self.lang, "{succeeded} writes/s", "每秒写入 {succeeded} 次"),
-                    tr!(self.lang, "{succeeded}/s", "每秒 {succeeded}"),
-                ];
-                Phrase::of(forms, Ink::Text)
+            ClientProgress::Unconfirmed => {
+                let text = tr!(self.lang, "no write is confirmed", "写入都未获确认");
+                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "unconfirmed", "未确认"))
             }
-            _ => {
-                let forms = [
-                    tr!(
-                        self.lang,
-                        "{succeeded}/s OK, {failed}/s fail",
-                        "每秒成功 {succeeded}，失败 {failed}"
-                    ),
-                    tr!(self.lang, "some fail", "部分失败"),
-                ];
-                Phrase::of(forms, Ink::Warn)
+            ClientProgress::AllFail => {
+                let text = tr!(self.lang, "all writes fail", "写入全部失败");
+                Phrase::new(text, Ink::Bad).or(tr!(self.lang, "failing", "失败"))
             }
-        };
-        vec![line]
+            ClientProgress::AllSucceed { succeeded } => {
+                let text = tr!(self.lang, "{succeeded} writes/s", "每秒写入 {succeeded} 次");
+                Phrase::new(text, Ink::Text).or(tr!(self.lang, "{succeeded}/s", "每秒 {succeeded}"))
+            }
+            ClientProgress::SomeFail { succeeded, failed } => {
+                let text = tr!(
+                    self.lang,
+                    "{succeeded}/s OK, {failed}/s fail",
+                    "每秒成功 {succeeded}，失败 {failed}"
+                );
+                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "some fail", "部分失败"))
+            }
+        }
     }
 }

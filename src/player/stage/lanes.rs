@@ -7,6 +7,27 @@ use crate::scenario::lesson::pointer::Pointer;
 use crate::service::{Cause, MIN_OUTAGE, Outage, Reason, Span};
 use crate::trace::phase::{Phase, PhaseTime};
 
+/// What the title of a failover's lane says. A time in it is always the length of the outage.
+enum LaneTitle {
+    /// Nothing can replace the master, so only the outage goes on.
+    Stuck {
+        outage: Span,
+    },
+    UnderWay,
+    Replaced {
+        winner: usize,
+    },
+    ReplacedAfter {
+        winner: usize,
+        outage: Span,
+    },
+    /// The lane is longer than the outage, so a bare number would pass for its length.
+    ReplacedWithLateOutage {
+        winner: usize,
+        outage: Span,
+    },
+}
+
 impl Scene<'_> {
     /// Returns all lanes. The last is the one that the caption is about.
     pub(super) fn lanes(&self, cue: &Cue) -> Vec<OutageLane> {
@@ -53,7 +74,8 @@ impl Scene<'_> {
             let span = Span { from: end, to: self.now(), is_over: false };
             phases.push(self.failover_phase(phase, name, span, cue));
         }
-        OutageLane { title: self.failover_title(failover), phases, count: 1 }
+        let title = self.describe_title(self.failover_title(failover), failover.victim);
+        OutageLane { title, phases, count: 1 }
     }
 
     fn finished_phase(&self, PhaseTime { phase, from, to }: PhaseTime, cue: &Cue) -> PhaseSpan {
@@ -84,7 +106,7 @@ impl Scene<'_> {
             name,
             from: self.relative(span.from),
             to: self.relative(span.to),
-            took: length_text(span.length(), span.is_over),
+            took: span_text(span),
             is_over: span.is_over,
             ink,
             lit: false,
@@ -98,55 +120,75 @@ impl Scene<'_> {
         (span.length() >= MIN_OUTAGE).then(|| self.phase_span(name, span, Ink::Bad))
     }
 
-    /// Names the nodes. A time in the title is always the length of the outage.
-    fn failover_title(&self, failover: &FailoverProgress) -> Phrase {
-        let victim = self.name(failover.victim);
-        let outage = failover.outage.map(|span| length_text(span.length(), span.is_over));
-        let Some(winner) = failover.winner else {
-            if let Some(outage) = outage
-                && self.is_stuck()
-                && self.situation().victim() == Some(failover.victim)
-            {
-                return self.outage_title(outage);
+    fn failover_title(&self, failover: &FailoverProgress) -> LaneTitle {
+        let is_stuck = self.is_stuck() && self.situation().victim() == Some(failover.victim);
+        match (failover.winner, failover.outage) {
+            (None, Some(outage)) if is_stuck => LaneTitle::Stuck { outage },
+            (None, _) => LaneTitle::UnderWay,
+            (Some(winner), None) => LaneTitle::Replaced { winner },
+            (Some(winner), Some(outage)) if outage.from > failover.began + MIN_OUTAGE => {
+                LaneTitle::ReplacedWithLateOutage { winner, outage }
             }
-            let title = tr!(self.lang, "failover of {victim}", "{victim} 的故障转移");
-            return Phrase::new(title, Ink::Strong).or(victim);
-        };
-        let winner = self.name(winner);
-        let pair = format!("{victim}→{winner}");
-        let Some(outage) = outage else {
-            let title = tr!(self.lang, "{winner} replaces {victim}", "{winner} 接替 {victim}");
-            return Phrase::new(title, Ink::Strong).or(pair);
-        };
-        // Beside a longer lane, a bare number would pass for its length.
-        if failover.outage.is_some_and(|span| span.from > failover.began + MIN_OUTAGE) {
-            let forms = [
-                tr!(
-                    self.lang,
-                    "{winner} replaces {victim}, outage {outage}",
-                    "{winner} 接替 {victim}，不可用 {outage}"
-                ),
-                tr!(self.lang, "{pair}, outage {outage}", "{pair}，不可用 {outage}"),
-                tr!(self.lang, "{winner} replaces {victim}", "{winner} 接替 {victim}"),
-            ];
-            return Phrase::of(forms, Ink::Strong).or(pair);
+            (Some(winner), Some(outage)) => LaneTitle::ReplacedAfter { winner, outage },
         }
-        let title = tr!(
-            self.lang,
-            "{winner} replaces {victim}: {outage}",
-            "{winner} 接替 {victim}：{outage}"
-        );
-        Phrase::new(title, Ink::Strong).or(format!("{pair} {outage}")).or(pair)
     }
 
-    fn outage_title(&self, length: String) -> Phrase {
+    fn describe_title(&self, title: LaneTitle, victim: usize) -> Phrase {
+        let victim = self.name(victim);
+        let forms = match title {
+            LaneTitle::Stuck { outage } => return self.outage_title(outage),
+            LaneTitle::UnderWay => {
+                vec![tr!(self.lang, "failover of {victim}", "{victim} 的故障转移"), victim.into()]
+            }
+            LaneTitle::Replaced { winner } => {
+                let winner = self.name(winner);
+                vec![
+                    tr!(self.lang, "{winner} replaces {victim}", "{winner} 接替 {victim}"),
+                    format!("{victim}→{winner}"),
+                ]
+            }
+            LaneTitle::ReplacedAfter { winner, outage } => {
+                let winner = self.name(winner);
+                let pair = format!("{victim}→{winner}");
+                let outage = span_text(outage);
+                vec![
+                    tr!(
+                        self.lang,
+                        "{winner} replaces {victim}: {outage}",
+                        "{winner} 接替 {victim}：{outage}"
+                    ),
+                    format!("{pair} {outage}"),
+                    pair,
+                ]
+            }
+            LaneTitle::ReplacedWithLateOutage { winner, outage } => {
+                let winner = self.name(winner);
+                let pair = format!("{victim}→{winner}");
+                let outage = span_text(outage);
+                vec![
+                    tr!(
+                        self.lang,
+                        "{winner} replaces {victim}, outage {outage}",
+                        "{winner} 接替 {victim}，不可用 {outage}"
+                    ),
+                    tr!(self.lang, "{pair}, outage {outage}", "{pair}，不可用 {outage}"),
+                    tr!(self.lang, "{winner} replaces {victim}", "{winner} 接替 {victim}"),
+                    pair,
+                ]
+            }
+        };
+        Phrase::of(forms, Ink::Strong)
+    }
+
+    fn outage_title(&self, outage: Span) -> Phrase {
+        let length = span_text(outage);
         Phrase::new(tr!(self.lang, "outage {length}", "不可用 {length}"), Ink::Strong).or(length)
     }
 
     fn outage_lane(&self, outage: &Outage) -> Option<OutageLane> {
         let (cause, _) = outage.causes.first()?;
         let phase = self.phase_span(self.cause_name(*cause), outage.span, Ink::Bad);
-        let title = self.outage_title(phase.took.clone());
+        let title = self.outage_title(outage.span);
         Some(OutageLane { title, phases: vec![phase], count: 1 })
     }
 
@@ -169,7 +211,11 @@ impl Scene<'_> {
     }
 }
 
-/// Returns at most `most` lanes. If there are more, the first one stands for the earliest.
+fn span_text(span: Span) -> String {
+    length_text(span.length(), span.is_over)
+}
+
+/// Returns at most `most` lanes. If there are more, the earliest are merged into the first.
 pub(crate) fn fold_lanes(lanes: &[OutageLane], most: usize, lang: Lang) -> Vec<OutageLane> {
     if lanes.len() <= most {
         return lanes.to_vec();
