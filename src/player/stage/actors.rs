@@ -10,14 +10,8 @@ use crate::world::probe::view::Process;
 impl Scene<'_> {
     /// Returns an actor that has a name and an address, but nothing else to say.
     pub(super) fn bare_actor(&self, host: usize, kind: ActorKind, cue: &Cue) -> Actor {
-        let nodes = &self.world.plan.nodes;
-        let address = nodes.get(host).map_or(String::new(), |node| {
-            let address = node.addr();
-            let is_shared = nodes.iter().filter(|n| n.addr().port == address.port).count() > 1;
-            if is_shared { address.ip.to_string() } else { format!(":{}", address.port) }
-        });
         let zone = match self.kind_of(host) {
-            StageHost::Node(index) => nodes[index].place.zone.as_ref(),
+            StageHost::Node(index) => self.world.plan.nodes[index].place.zone.as_ref(),
             StageHost::Client(index) => self.world.plan.clients[index].place.zone.as_ref(),
             StageHost::Operator => None,
         };
@@ -28,7 +22,7 @@ impl Scene<'_> {
             name: name.into(),
             kind,
             role: String::new(),
-            address,
+            address: self.short_address(host).unwrap_or_default(),
             zone: zone.unwrap_or_default(),
             ink: Ink::Text,
             lines: Vec::new(),
@@ -41,6 +35,14 @@ impl Scene<'_> {
             is_served: None,
             lit: cue.has_host(name),
         }
+    }
+
+    /// Returns the port of a node or, if other nodes have the same, its IP address.
+    fn short_address(&self, host: usize) -> Option<String> {
+        let nodes = &self.world.plan.nodes;
+        let address = nodes.get(host)?.addr();
+        let is_shared = nodes.iter().filter(|node| node.addr().port == address.port).count() > 1;
+        Some(if is_shared { address.ip.to_string() } else { format!(":{}", address.port) })
     }
 
     /// Returns the actor of a node that does not reply.
@@ -65,24 +67,21 @@ impl Scene<'_> {
     }
 
     pub(super) fn server_actor(&self, node: usize, at_risk: &AtRisk, cue: &Cue) -> Actor {
-        let actor = self.actor_in_role(node, cue);
-        let lines = self.with_warnings(node, actor.lines, at_risk.on(node));
-        let shows_epoch = cue.has(&Pointer::Epoch(actor.name.clone()));
-        let (lines, timer) = if shows_epoch {
-            (self.epoch_line(node).into_iter().chain(lines).collect(), None)
+        let mut actor = self.actor_in_role(node, cue);
+        self.add_warnings(&mut actor, at_risk.on(node));
+        if cue.has(&Pointer::Epoch(actor.name.clone())) {
+            actor.lit = true;
+            self.insert_epoch(&mut actor, 0);
         } else {
-            self.with_mechanism(node, lines)
-        };
-        let owned = self.view.slots.iter().filter(|run| run.owner == Some(node));
-        Actor {
-            lines,
-            timer,
-            lit: actor.lit || shows_epoch,
-            slots: owned.clone().map(|run| (run.first, run.last)).collect(),
-            is_served: owned.map(|run| !self.is_unserved(run)).reduce(|all, one| all && one),
-            state: self.server_state(node, at_risk),
-            ..actor
+            self.add_mechanism(&mut actor);
         }
+        let owned = Vec::from_iter(self.view.slots.iter().filter(|run| run.owner == Some(node)));
+        actor.slots = owned.iter().map(|run| (run.first, run.last)).collect();
+        if !owned.is_empty() {
+            actor.is_served = Some(owned.iter().all(|run| !self.is_unserved(run)));
+        }
+        actor.state = self.server_state(node, at_risk);
+        actor
     }
 
     fn actor_in_role(&self, node: usize, cue: &Cue) -> Actor {
@@ -106,22 +105,16 @@ impl Scene<'_> {
     }
 
     /// Adds that a node is busy, or has writes at risk. Of a silent node, the verdict matters more.
-    fn with_warnings(&self, node: usize, usual: Vec<Phrase>, writes_at_risk: u64) -> Vec<Phrase> {
-        let mut lines = Vec::new();
+    fn add_warnings(&self, actor: &mut Actor, writes_at_risk: u64) {
+        let node = actor.host;
+        if writes_at_risk > 0 {
+            let position = if self.is_responsive(node) { 0 } else { actor.lines.len() };
+            actor.lines.insert(position, self.risk_line(writes_at_risk));
+        }
         if self.node(node).process == Process::Busy {
-            let forms = [
-                tr!(self.lang, "busy: a slow command", "被慢命令占用"),
-                tr!(self.lang, "busy", "繁忙"),
-            ];
-            lines.push(Phrase::of(forms, Ink::Warn));
+            let text = tr!(self.lang, "busy: a slow command", "被慢命令占用");
+            actor.lines.insert(0, Phrase::new(text, Ink::Warn).or(tr!(self.lang, "busy", "繁忙")));
         }
-        let risk = (writes_at_risk > 0).then(|| self.risk_line(writes_at_risk));
-        if self.is_responsive(node) {
-            lines.extend(risk.into_iter().chain(usual));
-        } else {
-            lines.extend(usual.into_iter().chain(risk));
-        }
-        lines
     }
 
     fn risk_line(&self, writes: u64) -> Phrase {
@@ -134,21 +127,24 @@ impl Scene<'_> {
     }
 
     /// Adds the election that a node holds, its epoch where that matters, or its timeout.
-    /// Returns the lines, and the timer that belongs to the first one.
-    fn with_mechanism(&self, node: usize, mut lines: Vec<Phrase>) -> (Vec<Phrase>, Option<u32>) {
-        if let Some(candidacy) = self.candidacy(node) {
-            lines.insert(0, self.candidacy_line(candidacy));
-            return (lines, candidacy.timer(self.now()));
-        }
+    fn add_mechanism(&self, actor: &mut Actor) {
+        let node = actor.host;
         // Only an election displaces a highlighted first line.
-        let has_highlight = lines.first().is_some_and(Phrase::is_highlighted);
-        if self.is_decided_by_epoch(node) {
-            let rest = lines.split_off(usize::from(has_highlight));
-            lines.extend(self.epoch_line(node).into_iter().chain(rest));
+        let has_highlight = actor.lines.first().is_some_and(Phrase::is_highlighted);
+        if let Some(candidacy) = self.candidacy(node) {
+            actor.lines.insert(0, self.candidacy_line(candidacy));
+            actor.timer = candidacy.timer(self.now());
+        } else if self.is_decided_by_epoch(node) {
+            self.insert_epoch(actor, if has_highlight { 1 } else { 0 });
         } else if !has_highlight && let Some((line, timer)) = self.ping_timer(node) {
-            lines.insert(0, line);
-            return (lines, Some(timer));
+            actor.lines.insert(0, line);
+            actor.timer = Some(timer);
         }
-        (lines, None)
+    }
+
+    fn insert_epoch(&self, actor: &mut Actor, position: usize) {
+        if let Some(line) = self.epoch_line(actor.host) {
+            actor.lines.insert(position, line);
+        }
     }
 }

@@ -12,35 +12,36 @@ const MAX_LINES: usize = 7;
 const ID_DIGITS: usize = 4;
 
 impl Scene<'_> {
+    /// Returns `None` for a server outside a cluster.
     pub(super) fn conf_rows(&self, node: usize) -> Option<Vec<FigureRow>> {
-        let host = HostId::new(node);
-        let disk = &self.world.hosts[host].disk;
-        if let Some(conf) =
-            disk.sentinel_conf.as_ref().or(self.world.plan.nodes[node].sentinel.as_ref())
-        {
-            let sentinel = self.name(node);
-            let name = tr!(self.lang, "{sentinel}'s file", "{sentinel} 的配置");
-            return Some(file_rows(&name, self.sentinel_lines(node, conf)));
+        let saved = self.world.hosts[HostId::new(node)].disk.sentinel_conf.as_ref();
+        match saved.or(self.world.plan.nodes[node].sentinel.as_ref()) {
+            Some(conf) => Some(self.sentinel_file_rows(node, conf)),
+            None => self.cluster_file_rows(HostId::new(node)),
         }
+    }
+
+    fn cluster_file_rows(&self, host: HostId) -> Option<Vec<FigureRow>> {
         let conf = self.world.saved_config(host);
         if !conf.cluster_enabled {
             return None;
         }
-        // A node writes this file when it first starts.
-        let nodes_conf = disk.nodes_conf.as_ref().map(|file| file.image().text(&self.world.names));
-        let nodes_conf = nodes_conf.unwrap_or_default();
-        let settings = [
-            "cluster-enabled yes".to_string(),
-            format!("cluster-config-file {}", conf.cluster_config_file),
+        let file = &conf.cluster_config_file;
+        let settings = vec![
+            plain_line("cluster-enabled yes"),
+            plain_line(&format!("cluster-config-file {file}")),
         ];
-        let plain = |line: &str| vec![Span::new(with_short_ids(line), Ink::Text)];
-        let mut rows = file_rows("redis.conf", settings.iter().map(|line| plain(line)).collect());
-        rows.extend(file_rows(&conf.cluster_config_file, nodes_conf.lines().map(plain).collect()));
+        let mut rows = file_rows("redis.conf", settings);
+        // A node writes this file when it first starts.
+        if let Some(nodes_conf) = &self.world.hosts[host].disk.nodes_conf {
+            let text = nodes_conf.image().text(&self.world.names);
+            rows.extend(file_rows(file, text.lines().map(plain_line).collect()));
+        }
         Some(rows)
     }
 
-    /// Returns the lines about masters and other sentinels, and says who each sentinel really is.
-    fn sentinel_lines(&self, node: usize, conf: &SentinelConf) -> Vec<Vec<Span>> {
+    /// Returns the lines about masters and other sentinels.
+    fn sentinel_file_rows(&self, node: usize, conf: &SentinelConf) -> Vec<FigureRow> {
         let mut lines = Vec::new();
         for master in &conf.masters {
             let name = &master.name;
@@ -49,27 +50,25 @@ impl Scene<'_> {
                 ["sentinel", "monitor", name, &address, &master.quorum.to_string()].join(" ");
             lines.push(vec![Span::new(monitor, Ink::Text)]);
             for (host, port, id) in &master.sentinels {
-                let text =
-                    with_short_ids(&format!("sentinel known-sentinel {name} {host} {port} {id}"));
-                let mut line = vec![Span::new(text, Ink::Text)];
-                match self.world.host_at(Addr { ip: Address::parse(host), port: *port }) {
-                    Some(known) if known.index() == node => {
-                        let sentinel = self.name(node);
-                        let itself = tr!(self.lang, " ← {sentinel} itself", " ← {sentinel} 自己");
-                        line.push(Span::new(itself, Ink::Bad));
-                    }
-                    Some(known) => {
-                        line.push(Span::new(
-                            format!(" ← {}", self.name(known.index())),
-                            Ink::Faint,
-                        ));
-                    }
-                    None => {}
-                }
+                let mut line =
+                    plain_line(&format!("sentinel known-sentinel {name} {host} {port} {id}"));
+                let peer = self.world.host_at(Addr { ip: Address::parse(host), port: *port });
+                line.extend(peer.map(|peer| self.peer_note(peer.index(), node)));
                 lines.push(line);
             }
         }
-        lines
+        let sentinel = self.name(node);
+        file_rows(&tr!(self.lang, "{sentinel}'s file", "{sentinel} 的配置"), lines)
+    }
+
+    /// Says who a peer in the file of `owner` really is.
+    fn peer_note(&self, peer: usize, owner: usize) -> Span {
+        let sentinel = self.name(peer);
+        if peer == owner {
+            Span::new(tr!(self.lang, " ← {sentinel} itself", " ← {sentinel} 自己"), Ink::Bad)
+        } else {
+            Span::new(format!(" ← {sentinel}"), Ink::Faint)
+        }
     }
 }
 
@@ -81,6 +80,10 @@ fn file_rows(name: &str, lines: Vec<Vec<Span>>) -> Vec<FigureRow> {
         rows.push(FigureRow { label, gauge: None, text });
     }
     rows
+}
+
+fn plain_line(line: &str) -> Vec<Span> {
+    vec![Span::new(with_short_ids(line), Ink::Text)]
 }
 
 fn with_short_ids(line: &str) -> String {

@@ -77,16 +77,7 @@ impl Scene<'_> {
     /// Returns the caption of a view: what the host believes, in its own words.
     pub(super) fn view_caption(&self, eyes: usize) -> Vec<Span> {
         let observer = self.name(eyes);
-        let words: String = if !self.is_node(eyes) {
-            let masters = self.names(&self.write_targets(eyes));
-            if masters.is_empty() {
-                tr!(self.lang, "I know no master.", "我不知道主节点是谁。")
-            } else {
-                tr!(self.lang, "My writes go to {masters}.", "我的写入发给 {masters}。")
-            }
-        } else if self.node(eyes).process.runs() {
-            self.speech(eyes).into_iter().map(|sentence| sentence.text).collect()
-        } else {
+        let Some(words) = self.own_words(eyes) else {
             let text = tr!(
                 self.lang,
                 "{observer} is not running, so it believes nothing.",
@@ -95,18 +86,31 @@ impl Scene<'_> {
             return vec![Span::new(text, Ink::Accent)];
         };
         let words = words.trim_end();
+        let quotation = tr!(self.lang, "{observer}: “{words}”", "{observer}：“{words}”");
         let legend = tr!(
             self.lang,
             "The picture shows what {observer} believes. Where it is wrong, ≠ marks the truth.",
             "画面是 {observer} 眼中的样子。它弄错的地方，用 ≠ 标出实际情况。"
         );
-        vec![
-            Span::new(
-                tr!(self.lang, "{observer}: “{words}”", "{observer}：“{words}”"),
-                Ink::Accent,
-            ),
-            Span::new(legend, Ink::Text),
-        ]
+        vec![Span::new(quotation, Ink::Accent), Span::new(legend, Ink::Text)]
+    }
+
+    /// Returns `None` if the host is a node that does not run.
+    fn own_words(&self, host: usize) -> Option<String> {
+        if !self.is_node(host) {
+            return Some(self.describe_targets(&self.write_targets(host)));
+        }
+        let runs = self.node(host).process.runs();
+        runs.then(|| self.speech(host).into_iter().map(|sentence| sentence.text).collect())
+    }
+
+    fn describe_targets(&self, masters: &[usize]) -> String {
+        let masters = self.names(masters);
+        if masters.is_empty() {
+            tr!(self.lang, "I know no master.", "我不知道主节点是谁。")
+        } else {
+            tr!(self.lang, "My writes go to {masters}.", "我的写入发给 {masters}。")
+        }
     }
 
     fn beliefs_of(&self, eyes: usize) -> Vec<NodeBelief> {
@@ -156,28 +160,26 @@ impl Scene<'_> {
             ink,
             ..self.bare_actor(node, kind, cue)
         };
-        if belief.opinion == Opinion::Unknown {
-            return actor;
-        }
-        let (verdict, verdict_ink) = self.verdict(belief.opinion);
-        if belief.opinion != Opinion::Fine {
-            actor.state = Some(Phrase::new(&verdict, verdict_ink));
-        }
-        if matches!(belief.opinion, Opinion::Suspected | Opinion::Failed) {
-            actor.role.clone_from(&verdict);
-        }
-        if belief.opinion == Opinion::Failed {
-            actor.kind = ActorKind::Silent;
-            actor.ink = Ink::Bad;
-        }
-        actor.lines.push(match belief.opinion {
+        let (verdict, ink) = self.verdict(belief.opinion);
+        let line = match belief.opinion {
+            Opinion::Unknown => return actor,
             Opinion::Fine => Phrase::new(tr!(self.lang, "seems fine", "看起来正常"), Ink::Text),
-            Opinion::Failed => Phrase::new(tr!(self.lang, "has failed", "已下线"), Ink::Bad),
+            Opinion::Stranger => Phrase::new(&verdict, ink),
             Opinion::Suspected => {
-                Phrase::new(tr!(self.lang, "seems down", "疑似下线"), verdict_ink)
+                actor.role.clone_from(&verdict);
+                Phrase::new(tr!(self.lang, "seems down", "疑似下线"), ink)
             }
-            Opinion::Stranger | Opinion::Unknown => Phrase::new(verdict, verdict_ink),
-        });
+            Opinion::Failed => {
+                actor.role.clone_from(&verdict);
+                actor.kind = ActorKind::Silent;
+                actor.ink = Ink::Bad;
+                Phrase::new(tr!(self.lang, "has failed", "已下线"), Ink::Bad)
+            }
+        };
+        actor.lines.push(line);
+        if belief.opinion != Opinion::Fine {
+            actor.state = Some(Phrase::new(verdict, ink));
+        }
         if let Some(master) = belief.master {
             actor.lines.push(self.copy_line(master));
         }

@@ -8,35 +8,20 @@ pub(super) struct Seating {
     pub sentinels: Vec<usize>,
 }
 
+/// A place in the grid of servers.
+#[derive(Clone, Copy)]
+struct Seat {
+    column: usize,
+    row: usize,
+}
+
+impl Seat {
+    fn is_next_to(self, other: Seat) -> bool {
+        self.column.abs_diff(other.column) + self.row.abs_diff(other.row) == 1
+    }
+}
+
 impl Scene<'_> {
-    /// Returns a column for each shard. Nodes without a shard fill the places of missing replicas,
-    /// and then form columns of two.
-    fn columns(&self) -> Vec<Vec<usize>> {
-        let mut columns: Vec<Vec<usize>> =
-            self.shards().iter().map(|shard| shard.nodes.clone()).collect();
-        let is_alone = |node: &usize| !self.is_sentinel(*node) && self.shard_of(*node).is_none();
-        let mut alone: Vec<usize> = self.node_hosts().filter(is_alone).collect();
-        let width = (columns.len() + alone.len()).div_ceil(2).max(columns.len());
-        for column in columns.iter_mut().filter(|column| column.len() == 1) {
-            // Prefer the node that stood below this one before it had slots.
-            let below = alone.iter().position(|&node| node == column[0] + width);
-            if let Some(index) = below.or(alone.len().checked_sub(1)) {
-                column.push(alone.remove(index));
-            }
-        }
-        let more = alone.len().div_ceil(2);
-        for first in 0..more {
-            columns.push(alone.iter().skip(first).step_by(more).copied().collect());
-        }
-        columns
-    }
-
-    /// Orders hosts by their side, the main one last.
-    fn side_rank(&self, host: usize) -> usize {
-        let side = self.cut_off_sides().iter().position(|side| side.contains(&host));
-        side.unwrap_or(self.cut_off_sides().len())
-    }
-
     /// Nodes keep their usual places, unless that would split a side of the wall into islands.
     pub(super) fn seating(&self) -> Seating {
         let mut columns = self.columns();
@@ -46,8 +31,9 @@ impl Scene<'_> {
             sentinels.sort_by_key(|&sentinel| self.side_rank(sentinel));
             // The servers of a single shard stand in a row, like the sentinels.
             if let [servers] = &columns[..] {
-                columns = servers.iter().map(|&server| vec![server]).collect();
-                columns.sort_by_key(|column| self.side_rank(column[0]));
+                let mut row = servers.clone();
+                row.sort_by_key(|&server| self.side_rank(server));
+                columns = row.into_iter().map(|server| vec![server]).collect();
             }
             return Seating { columns, sentinels };
         }
@@ -63,31 +49,70 @@ impl Scene<'_> {
         Seating { columns, sentinels }
     }
 
-    /// Whether some hosts behind a wall do not stand next to the others of their side.
-    fn has_islands(&self, columns: &[Vec<usize>]) -> bool {
-        for side in self.cut_off_sides() {
-            let mut seats = Vec::new();
-            for (x, column) in columns.iter().enumerate() {
-                let rows = (0..column.len()).filter(|&y| side.contains(&column[y]));
-                seats.extend(rows.map(|y| (x, y)));
-            }
-            // Clients stand above the first row.
-            let has_client = side.iter().any(|&host| !self.is_node(host));
-            let is_apart = has_client && !seats.is_empty() && seats.iter().all(|(_, y)| *y > 0);
-            if is_apart || !are_connected(seats) {
-                return true;
+    /// Returns a column for each shard. Nodes without a shard fill the places of missing replicas,
+    /// and then form columns of two.
+    fn columns(&self) -> Vec<Vec<usize>> {
+        let mut columns = Vec::from_iter(self.shards().iter().map(|shard| shard.nodes.clone()));
+        let is_alone = |node: &usize| !self.is_sentinel(*node) && self.shard_of(*node).is_none();
+        let mut alone = Vec::from_iter(self.node_hosts().filter(is_alone));
+        let width = (columns.len() + alone.len()).div_ceil(2).max(columns.len());
+        for column in &mut columns {
+            let [master] = column[..] else { continue };
+            // Prefer the node that stood below this one before it had slots.
+            match alone.iter().position(|&node| node == master + width) {
+                Some(below) => column.push(alone.remove(below)),
+                None => column.extend(alone.pop()),
             }
         }
-        false
+        columns.extend(columns_of_two(&alone));
+        columns
+    }
+
+    /// Orders hosts by their side, the main one last.
+    fn side_rank(&self, host: usize) -> usize {
+        let side = self.cut_off_sides().iter().position(|side| side.contains(&host));
+        side.unwrap_or(self.cut_off_sides().len())
+    }
+
+    /// Whether some hosts behind a wall do not stand next to the others of their side.
+    fn has_islands(&self, columns: &[Vec<usize>]) -> bool {
+        self.cut_off_sides().iter().any(|side| {
+            let seats = seats_of(side, columns);
+            // Clients stand above the first row.
+            let has_client = side.iter().any(|&host| !self.is_node(host));
+            let is_below_first_row = !seats.is_empty() && seats.iter().all(|seat| seat.row > 0);
+            has_client && is_below_first_row || !are_connected(seats)
+        })
     }
 }
 
-/// Whether each seat can be reached from the others through neighbouring ones.
-fn are_connected(mut seats: Vec<(usize, usize)>) -> bool {
-    let mut reached = Vec::from_iter(seats.pop());
-    while let Some((x, y)) = reached.pop() {
-        let is_neighbour = |&mut (column, row): &mut _| x.abs_diff(column) + y.abs_diff(row) == 1;
-        reached.extend(seats.extract_if(.., is_neighbour));
+/// Puts the first half of the nodes in the top row, and the second half below it.
+pub(super) fn columns_of_two(nodes: &[usize]) -> Vec<Vec<usize>> {
+    let (top, bottom) = nodes.split_at(nodes.len().div_ceil(2));
+    let mut columns = Vec::from_iter(top.iter().map(|&node| vec![node]));
+    for (column, &node) in columns.iter_mut().zip(bottom) {
+        column.push(node);
     }
-    seats.is_empty()
+    columns
+}
+
+fn seats_of(hosts: &[usize], columns: &[Vec<usize>]) -> Vec<Seat> {
+    let mut seats = Vec::new();
+    for (column, nodes) in columns.iter().enumerate() {
+        for (row, node) in nodes.iter().enumerate() {
+            if hosts.contains(node) {
+                seats.push(Seat { column, row });
+            }
+        }
+    }
+    seats
+}
+
+/// Whether each seat can be reached from the others through neighbouring ones.
+fn are_connected(mut unreached: Vec<Seat>) -> bool {
+    let mut frontier = Vec::from_iter(unreached.pop());
+    while let Some(seat) = frontier.pop() {
+        frontier.extend(unreached.extract_if(.., |other| other.is_next_to(seat)));
+    }
+    unreached.is_empty()
 }

@@ -29,8 +29,11 @@ impl Scene<'_> {
     /// Returns the node that has replaced this master, unless it has been given slots again.
     pub(super) fn successor(&self, node: usize) -> Option<usize> {
         let successor = successor(self.lanes, node, self.now())?;
-        let owns_slots = self.view.slots.iter().any(|run| run.owner == Some(node));
-        if owns_slots && self.is_responsive(node) { None } else { Some(successor) }
+        if self.owns_slots(node) && self.is_responsive(node) { None } else { Some(successor) }
+    }
+
+    fn owns_slots(&self, node: usize) -> bool {
+        self.view.slots.iter().any(|run| run.owner == Some(node))
     }
 
     /// Returns the master of a replica. If the replica is down, it is the master that the other
@@ -46,7 +49,8 @@ impl Scene<'_> {
         }
         let id = self.world.node_id(host)?;
         let mut buses = self.world.servers().filter_map(|(_, server)| server.bus.as_ref());
-        let master = buses.find_map(|bus| Some(bus.master_of(bus.row(bus.find(id)?))))??;
+        let (bus, row) = buses.find_map(|bus| Some((bus, bus.find(id)?)))?;
+        let master = bus.master_of(bus.row(row))?;
         self.world.names.owner(master).map(HostId::index)
     }
 
@@ -89,10 +93,9 @@ impl Scene<'_> {
             }
         }
         if self.is_cluster() {
-            let owns_slots = |node| self.view.slots.iter().any(|run| run.owner == Some(node));
             shards.retain(|shard| {
                 shard.nodes.len() > 1
-                    || owns_slots(shard.master)
+                    || self.owns_slots(shard.master)
                     || self.node(shard.master).slots > 0
             });
         }
@@ -103,18 +106,22 @@ impl Scene<'_> {
         self.shards().iter().find(|shard| shard.nodes.contains(&node))
     }
 
-    /// Returns the shard that serves a slot. Without cluster mode, that is the first one.
+    /// Returns the index of the shard that serves a slot. Without cluster mode, that is the first.
     pub(super) fn shard_for(&self, slot: u16) -> Option<usize> {
         if !self.is_cluster() {
             return (!self.shards().is_empty()).then_some(0);
         }
-        let owner = self.view.slots[self.view.slots.partition_point(|run| run.last < slot)].owner?;
-        self.shards().iter().position(|shard| shard.nodes.contains(&owner))
+        let runs = &self.view.slots;
+        let run = &runs[runs.partition_point(|run| run.last < slot)];
+        self.shard_index(run.owner?)
+    }
+
+    fn shard_index(&self, node: usize) -> Option<usize> {
+        self.shards().iter().position(|shard| shard.nodes.contains(&node))
     }
 
     /// Returns the colour of a node's shard.
     pub(super) fn colour(&self, node: usize) -> Ink {
-        let shard = self.shards().iter().position(|shard| shard.nodes.contains(&node));
-        shard.map_or(Ink::Text, Ink::Node)
+        self.shard_index(node).map_or(Ink::Text, Ink::Node)
     }
 }

@@ -76,8 +76,8 @@ impl<'a> ColumnPlace<'a> {
     }
 }
 
-/// The nodes of each shard in a row.
-type Fold<'a> = Vec<&'a [Actor]>;
+/// Shards that share a row, each with its nodes. A row has at least one.
+type Shards<'a> = Vec<&'a [Actor]>;
 
 /// What two nodes must have in common to be in the same trouble.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -88,6 +88,7 @@ struct NodeTrouble<'a> {
     is_served: Option<bool>,
 }
 
+/// The columns of a stage's table, from left to right.
 struct ColumnPlaces<'a> {
     stage: &'a StageFrame,
     all: Vec<ColumnPlace<'a>>,
@@ -119,20 +120,9 @@ impl<'a> ColumnPlaces<'a> {
 
     fn columns(&self, lang: Lang) -> Vec<StageColumn> {
         let mut columns = Vec::new();
-        for (index, &ColumnPlace { side, zone }) in self.all.iter().enumerate() {
-            let cut_off = localized("cut off", "已断开").get(lang);
-            let title = match (side, zone) {
-                (WallSide::Largest, None) if index > 0 => {
-                    Phrase::new(localized("the others", "其余节点").get(lang), Ink::Strong)
-                }
-                (WallSide::Largest, _) => Phrase::new(zone.unwrap_or_default(), Ink::Strong),
-                (WallSide::CutOff(_), None) => Phrase::new(cut_off, Ink::Bad),
-                (WallSide::CutOff(_), Some(zone)) => {
-                    let both = tr!(lang, "{zone}: {cut_off}", "{zone}：{cut_off}");
-                    Phrase::new(both, Ink::Bad).or(zone)
-                }
-            };
-            let has_wall = self.all.get(index + 1).is_some_and(|next| next.side != side);
+        for (index, place) in self.all.iter().enumerate() {
+            let title = self.title(index, lang);
+            let has_wall = self.all.get(index + 1).is_some_and(|next| next.side != place.side);
             let clients = self.stage.clients.iter().filter(|client| self.column(client) == index);
             columns.push(StageColumn {
                 title,
@@ -141,6 +131,22 @@ impl<'a> ColumnPlaces<'a> {
             });
         }
         columns
+    }
+
+    fn title(&self, column: usize, lang: Lang) -> Phrase {
+        let ColumnPlace { side, zone } = self.all[column];
+        let cut_off = localized("cut off", "已断开").get(lang);
+        match (side, zone) {
+            (WallSide::Largest, None) if column > 0 => {
+                Phrase::new(localized("the others", "其余节点").get(lang), Ink::Strong)
+            }
+            (WallSide::Largest, _) => Phrase::new(zone.unwrap_or_default(), Ink::Strong),
+            (WallSide::CutOff(_), None) => Phrase::new(cut_off, Ink::Bad),
+            (WallSide::CutOff(_), Some(zone)) => {
+                let both = tr!(lang, "{zone}: {cut_off}", "{zone}：{cut_off}");
+                Phrase::new(both, Ink::Bad).or(zone)
+            }
+        }
     }
 
     /// Returns what two shards must have in common to be in the same trouble.
@@ -166,51 +172,51 @@ impl<'a> ColumnPlaces<'a> {
     }
 
     /// Distributes the shards over at most `most` rows. Those that are not served come first.
-    fn fold(&self, most: usize) -> Vec<Fold<'a>> {
+    fn distribute(&self, most: usize) -> Vec<Shards<'a>> {
         let shards = self.stage.shards_in_order().into_iter();
         if shards.len() <= most {
             return shards.map(|shard| vec![shard]).collect();
         }
-        let (quiet, troubled): (Fold<'a>, Fold<'a>) = shards.partition(|it| self.is_quiet(it));
-        let (unserved, served): (Fold<'a>, Fold<'a>) =
+        let (quiet, troubled): (Shards<'a>, Shards<'a>) = shards.partition(|it| self.is_quiet(it));
+        let (unserved, served): (Shards<'a>, Shards<'a>) =
             quiet.into_iter().partition(|it| is_unserved(it));
-        let mut quiet_folds = vec![unserved, served];
-        quiet_folds.retain(|fold| !fold.is_empty());
-        let mut folds = if troubled.len() + quiet_folds.len() <= most {
+        let mut quiet_rows = vec![unserved, served];
+        quiet_rows.retain(|row| !row.is_empty());
+        let mut rows = if troubled.len() + quiet_rows.len() <= most {
             troubled.into_iter().map(|shard| vec![shard]).collect()
         } else {
-            self.fold_by_trouble(troubled)
+            self.group_by_trouble(troubled)
         };
-        folds.extend(quiet_folds);
-        folds.sort_by_key(|fold| !is_unserved(fold[0]));
-        while folds.len() > most.max(1) {
-            merge_two(&mut folds);
+        rows.extend(quiet_rows);
+        rows.sort_by_key(|row| !is_unserved(row[0]));
+        while rows.len() > most.max(1) {
+            merge_two(&mut rows);
         }
-        folds
+        rows
     }
 
-    fn fold_by_trouble(&self, shards: Fold<'a>) -> Vec<Fold<'a>> {
-        let mut folds: Vec<Fold<'a>> = Vec::new();
+    fn group_by_trouble(&self, shards: Shards<'a>) -> Vec<Shards<'a>> {
+        let mut rows: Vec<Shards<'a>> = Vec::new();
         for shard in shards {
             let trouble = self.trouble(shard);
-            match folds.iter_mut().find(|fold| self.trouble(fold[0]) == trouble) {
-                Some(fold) => fold.push(shard),
-                None => folds.push(vec![shard]),
+            match rows.iter_mut().find(|row| self.trouble(row[0]) == trouble) {
+                Some(row) => row.push(shard),
+                None => rows.push(vec![shard]),
             }
         }
-        folds
+        rows
     }
 
-    fn row(&self, label: Phrase, fold: &[&'a [Actor]], selected: Option<usize>) -> StageRow {
+    fn row(&self, label: Phrase, shards: &[&'a [Actor]], selected: Option<usize>) -> StageRow {
         let mut cells = vec![Vec::<NodeGroup>::new(); self.all.len()];
-        for node in fold.iter().copied().flatten() {
+        for node in shards.iter().copied().flatten() {
             let cell = &mut cells[self.column(node)];
             let state = if node.lit { node.lines.first().cloned() } else { node.state.clone() };
             match cell.iter_mut().find(|group| group.kind == node.kind && group.state == state) {
                 Some(group) if selected == Some(node.host) => group.hosts.insert(0, node.host),
                 Some(group) => group.hosts.push(node.host),
                 None => {
-                    let has_colour = fold.len() == 1 || !matches!(node.ink, Ink::Node(_));
+                    let has_colour = shards.len() == 1 || !matches!(node.ink, Ink::Node(_));
                     let ink = if has_colour { node.ink } else { Ink::Text };
                     cell.push(NodeGroup { hosts: vec![node.host], kind: node.kind, ink, state });
                 }
@@ -224,12 +230,12 @@ impl<'a> ColumnPlaces<'a> {
 }
 
 /// Merges the last two neighbours that are served alike, or else the last two rows.
-fn merge_two(folds: &mut Vec<Fold<'_>>) {
-    let served = |index: usize| is_served(folds[index][0]);
-    let alike = (1..folds.len()).rfind(|&index| served(index) == served(index - 1));
-    let index = alike.unwrap_or(folds.len() - 1);
-    let fold = folds.remove(index);
-    folds[index - 1].extend(fold);
+fn merge_two(rows: &mut Vec<Shards<'_>>) {
+    let served = |index: usize| is_served(rows[index][0]);
+    let alike = (1..rows.len()).rfind(|&index| served(index) == served(index - 1));
+    let index = alike.unwrap_or(rows.len() - 1);
+    let merged = rows.remove(index);
+    rows[index - 1].extend(merged);
 }
 
 fn is_unserved(shard: &[Actor]) -> bool {
@@ -241,23 +247,23 @@ fn is_served(shard: &[Actor]) -> Option<bool> {
     shard.iter().filter_map(|node| node.is_served).min()
 }
 
-fn label(fold: &[&[Actor]], lang: Lang) -> Phrase {
-    let count = fold.len();
-    let ranges = Vec::from_iter(fold.iter().copied().flatten().flat_map(|node| &node.slots));
-    let shards = match (count, &ranges[..]) {
+fn label(shards: &[&[Actor]], lang: Lang) -> Phrase {
+    let count = shards.len();
+    let ranges = Vec::from_iter(shards.iter().copied().flatten().flat_map(|node| &node.slots));
+    let name = match (count, &ranges[..]) {
         (1, [(first, last)]) => format!("{first}–{last}"),
         (1, _) => tr!(lang, "1 shard", "1 个分片"),
         _ => tr!(lang, "{count} shards", "{count} 个分片"),
     };
-    let all_are = |served: bool| fold.iter().all(|shard| is_served(shard) == Some(served));
+    let all_are = |served: bool| shards.iter().all(|shard| is_served(shard) == Some(served));
     if all_are(true) {
-        let long = tr!(lang, "{shards}: writable", "{shards}：可写");
-        Phrase::new(long, Ink::Good).or(format!("✓ {shards}"))
+        let long = tr!(lang, "{name}: writable", "{name}：可写");
+        Phrase::new(long, Ink::Good).or(format!("✓ {name}"))
     } else if all_are(false) {
-        let long = tr!(lang, "{shards}: no writes", "{shards}：不可写");
-        Phrase::new(long, Ink::Bad).or(format!("✗ {shards}"))
+        let long = tr!(lang, "{name}: no writes", "{name}：不可写");
+        Phrase::new(long, Ink::Bad).or(format!("✗ {name}"))
     } else {
-        Phrase::new(shards, Ink::Faint)
+        Phrase::new(name, Ink::Faint)
     }
 }
 
@@ -274,8 +280,9 @@ impl StageFrame {
         let places = ColumnPlaces::of(self);
         let has_sentinels = !self.sentinels.is_empty();
         let mut rows = Vec::new();
-        for fold in places.fold(most_rows.saturating_sub(usize::from(has_sentinels))) {
-            rows.push(places.row(label(&fold, lang), &fold, selected));
+        let shard_rows = if has_sentinels { most_rows.saturating_sub(1) } else { most_rows };
+        for shards in places.distribute(shard_rows) {
+            rows.push(places.row(label(&shards, lang), &shards, selected));
         }
         if has_sentinels {
             let label = Phrase::new(localized("sentinels", "哨兵").get(lang), Ink::Faint);
