@@ -50,6 +50,13 @@ impl FailoverProgress {
     }
 }
 
+/// The start of an election by a replica or a sentinel.
+#[derive(Clone, Copy)]
+pub(super) struct VoteRequest {
+    pub candidate: usize,
+    pub at: SimTime,
+}
+
 impl Scene<'_> {
     /// Returns the failover that is under way or, if there is none, the last one, unless another
     /// outage has begun since.
@@ -66,14 +73,20 @@ impl Scene<'_> {
         if troubled.peek().is_some() {
             return troubled.find_map(|master| self.open_failover(master));
         }
-        let is_done = |it: &&FailoverPhases| it.won.is_some_and(|won| won <= self.now());
-        let last = self.lanes.failovers.iter().filter(is_done).max_by_key(|it| it.won);
+        let last = self.won_failovers().max_by_key(|failover| failover.won);
         let handover = self.open_handover(last.and_then(|failover| failover.won));
-        if handover.is_some() {
-            return handover;
-        }
-        let mut finished = self.finished_failover(last?)?;
-        if self.awaits_first_write(&finished, last?) {
+        handover.or_else(|| self.still_relevant(last?))
+    }
+
+    /// Returns the failovers in which a replica has been promoted by now.
+    fn won_failovers(&self) -> impl Iterator<Item = &FailoverPhases> {
+        self.lanes.failovers.iter().filter(|it| it.won.is_some_and(|won| won <= self.now()))
+    }
+
+    /// Returns the progress of the last failover, unless another outage has begun since.
+    fn still_relevant(&self, last: &FailoverPhases) -> Option<FailoverProgress> {
+        let mut finished = self.finished_failover(last)?;
+        if self.awaits_first_write(&finished, last) {
             finished.current = Some(Phase::FirstWrite);
         }
         let last_outage = self.account.outages.last();
@@ -87,11 +100,7 @@ impl Scene<'_> {
         if self.world.formed_at.is_none() || !self.can_fail_over() {
             return all;
         }
-        for known in &self.lanes.failovers {
-            if known.won.is_some_and(|won| won <= self.now()) {
-                all.extend(self.finished_failover(known));
-            }
-        }
+        all.extend(self.won_failovers().filter_map(|known| self.finished_failover(known)));
         for shard in self.shards().iter().filter(|shard| self.needs_replacing(shard.master)) {
             all.extend(self.open_failover(shard.master));
         }
@@ -155,11 +164,7 @@ impl Scene<'_> {
             asked,
             ..Milestones::default()
         });
-        let last = done.last().map(|time| time.phase);
-        let current = match asked {
-            Some(_) => Some(Phase::Votes),
-            None => USUAL_PHASES.into_iter().find(|phase| Some(*phase) > last),
-        };
+        let current = if asked.is_some() { Some(Phase::Votes) } else { usual_phase_after(&done) };
         Some(FailoverProgress {
             victim,
             winner: None,
@@ -174,7 +179,7 @@ impl Scene<'_> {
 
     /// Returns a manual failover whose votes are being collected.
     fn open_handover(&self, last_won: Option<SimTime>) -> Option<FailoverProgress> {
-        let (candidate, began) = self.latest_vote_request()?;
+        let VoteRequest { candidate, at: began } = self.latest_vote_request()?;
         let is_recent = began > self.ago(HANDOVER_SHOWN) && last_won.is_none_or(|won| won < began);
         if !is_recent || self.is_sentinel(candidate) {
             return None;
@@ -225,33 +230,35 @@ impl Scene<'_> {
             && !self.has_written(winner, won)
     }
 
-    /// Returns each request for votes so far, as the candidate and the time.
-    pub(super) fn vote_requests(&self) -> impl Iterator<Item = (usize, SimTime)> {
-        self.lanes.lanes.iter().enumerate().flat_map(|(node, lane)| {
+    /// Returns each request for votes so far.
+    pub(super) fn vote_requests(&self) -> impl Iterator<Item = VoteRequest> {
+        self.lanes.lanes.iter().enumerate().flat_map(|(candidate, lane)| {
             let marks = lane.marks.iter().filter(|mark| mark.kind == MarkKind::ElectionStarted);
-            marks.filter(|mark| mark.at <= self.now()).map(move |mark| (node, mark.at))
+            marks
+                .filter(|mark| mark.at <= self.now())
+                .map(move |mark| VoteRequest { candidate, at: mark.at })
         })
     }
 
-    pub(super) fn latest_vote_request(&self) -> Option<(usize, SimTime)> {
-        self.vote_requests().max_by_key(|(_, at)| *at)
+    pub(super) fn latest_vote_request(&self) -> Option<VoteRequest> {
+        self.vote_requests().max_by_key(|request| request.at)
     }
 
     /// Returns the requests of sentinels and of the victim's shard. Other shards may be holding
     /// elections of their own.
-    fn requests_about(&self, victim: usize) -> impl Iterator<Item = (usize, SimTime)> {
+    fn requests_about(&self, victim: usize) -> impl Iterator<Item = VoteRequest> {
         let shard = self.shard_of(victim);
-        self.vote_requests().filter(move |(node, _)| {
-            self.is_sentinel(*node) || shard.is_some_and(|shard| shard.nodes.contains(node))
+        self.vote_requests().filter(move |VoteRequest { candidate, .. }| {
+            self.is_sentinel(*candidate) || shard.is_some_and(|it| it.nodes.contains(candidate))
         })
     }
 
-    pub(super) fn latest_request_about(&self, victim: usize) -> Option<(usize, SimTime)> {
-        self.requests_about(victim).max_by_key(|(_, at)| *at)
+    pub(super) fn latest_request_about(&self, victim: usize) -> Option<VoteRequest> {
+        self.requests_about(victim).max_by_key(|request| request.at)
     }
 
     fn first_vote_request(&self, victim: usize, from: SimTime) -> Option<SimTime> {
-        self.requests_about(victim).map(|(_, at)| at).filter(|at| *at >= from).min()
+        self.requests_about(victim).map(|request| request.at).filter(|at| *at >= from).min()
     }
 
     fn is_slot_of(&self, slot: u16, node: usize) -> bool {
@@ -283,4 +290,8 @@ impl Scene<'_> {
         };
         self.now() < from + FIRST_WRITE_DEADLINE && self.events_since(from).iter().any(fails)
     }
+}
+
+fn usual_phase_after(done: &[PhaseTime]) -> Option<Phase> {
+    USUAL_PHASES.into_iter().find(|&phase| done.last().is_none_or(|last| phase > last.phase))
 }

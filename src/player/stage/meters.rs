@@ -3,6 +3,7 @@
 
 use std::cmp::Reverse;
 
+use super::failover::VoteRequest;
 use super::sentinels::main_group;
 use super::{Cue, Figure, FigureRow, Gauge, Scene, Span, suspicion::Suspicion};
 use crate::base::{Id, Localized, localized, tr};
@@ -10,7 +11,7 @@ use crate::player::panels::Ink;
 use crate::redis::rules::majority;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::Fact;
-use crate::world::probe::sentinels::GroupView;
+use crate::world::probe::sentinels::{GroupView, SentinelView};
 use crate::world::probe::view::Opinion;
 
 const ELECTION: Localized = localized("election", "选举");
@@ -41,6 +42,24 @@ struct LatestBallot<'a> {
     epoch: u64,
     /// The votes that the candidate knows of.
     votes: usize,
+}
+
+/// A running sentinel, with what it knows about its master.
+#[derive(Clone, Copy)]
+struct Watch<'a> {
+    sentinel: usize,
+    group: &'a GroupView,
+}
+
+impl<'a> Watch<'a> {
+    fn of(view: &'a SentinelView) -> Option<Watch<'a>> {
+        Some(Watch { sentinel: view.host.index(), group: main_group(view)? })
+    }
+
+    /// Returns the sentinel that it has voted for in this epoch.
+    fn vote_in(self, epoch: u64) -> Option<&'a str> {
+        self.group.leader.as_deref().filter(|_| self.group.leader_epoch == epoch)
+    }
 }
 
 /// How close the counting node is to declaring a master failed.
@@ -127,15 +146,14 @@ impl Scene<'_> {
     fn sentinel_meters(&self, cue: &Cue) -> Option<Vec<Figure>> {
         let views = self.world.sentinel_views();
         let running = views.iter().filter(|view| self.is_responsive(view.host.index()));
-        let groups: Vec<(usize, &GroupView)> =
-            running.filter_map(|view| Some((view.host.index(), main_group(view)?))).collect();
-        let (counter, group) = counting_sentinel(&groups, cue.eyes)?;
+        let watches = Vec::from_iter(running.filter_map(Watch::of));
+        let Watch { sentinel: counter, group } = counting_sentinel(&watches, cue.eyes)?;
         let mut meters = Vec::new();
         if agreeing_sentinels(group) > 0 || cue.has(&Pointer::Quorum) {
             let row = self.quorum_meter(counter, group);
             meters.push(Figure::new(vec![row], cue.has(&Pointer::Quorum)));
         }
-        let ballot = self.sentinel_ballot(&groups);
+        let ballot = self.sentinel_ballot(&watches);
         if ballot.is_some() && self.is_failover_open() || cue.has(&Pointer::Majority) {
             let needed = majority(group.voters).max(group.quorum as usize);
             let hurdle = VoterHurdle { needed, voters: group.voters };
@@ -160,31 +178,25 @@ impl Scene<'_> {
     }
 
     /// Returns the sentinel with the most votes in the latest epoch.
-    fn sentinel_ballot<'g>(&self, groups: &[(usize, &'g GroupView)]) -> Option<LatestBallot<'g>> {
-        let epoch = groups.iter().map(|(_, group)| group.leader_epoch).max()?;
-        let voters = groups.iter().filter(|(_, group)| group.leader_epoch == epoch);
-        let candidates = voters.filter_map(|(_, group)| group.leader.as_deref());
-        candidates
-            .map(|candidate| {
-                let votes = self.known_votes(groups, candidate, epoch);
-                LatestBallot { candidate, epoch, votes }
-            })
-            .max_by_key(|ballot| ballot.votes)
+    fn sentinel_ballot<'w>(&self, watches: &[Watch<'w>]) -> Option<LatestBallot<'w>> {
+        let epoch = watches.iter().map(|watch| watch.group.leader_epoch).max()?;
+        let mut ballots = Vec::new();
+        for candidate in watches.iter().filter_map(|watch| watch.vote_in(epoch)) {
+            let votes = self.known_votes(watches, candidate, epoch);
+            ballots.push(LatestBallot { candidate, epoch, votes });
+        }
+        ballots.into_iter().max_by_key(|ballot| ballot.votes)
     }
 
     /// Counts the votes for a sentinel. While it is at work, only those that have reached it count.
-    fn known_votes(&self, groups: &[(usize, &GroupView)], candidate: &str, epoch: u64) -> usize {
-        let mut voters = Vec::new();
-        for (sentinel, group) in groups {
-            if group.leader_epoch == epoch && group.leader.as_deref() == Some(candidate) {
-                voters.push(self.name(*sentinel));
-            }
-        }
-        if let Some((_, own)) = groups.iter().find(|(node, _)| self.name(*node) == candidate)
-            && own.in_failover
+    fn known_votes(&self, watches: &[Watch<'_>], candidate: &str, epoch: u64) -> usize {
+        let supporters = watches.iter().filter(|watch| watch.vote_in(epoch) == Some(candidate));
+        let mut voters = Vec::from_iter(supporters.map(|watch| self.name(watch.sentinel)));
+        if let Some(own) = watches.iter().find(|watch| self.name(watch.sentinel) == candidate)
+            && own.group.in_failover
         {
             voters.retain(|&voter| {
-                let mut peers = own.sentinels.iter().filter(|peer| peer.name == voter);
+                let mut peers = own.group.sentinels.iter().filter(|peer| peer.name == voter);
                 voter == candidate || peers.any(|peer| peer.voted_for.as_deref() == Some(candidate))
             });
         }
@@ -262,10 +274,9 @@ impl Scene<'_> {
     fn cluster_ballot(&self) -> Option<LatestBallot<'_>> {
         let failover = self.failover()?;
         let request = self.latest_request_about(failover.victim);
-        let (candidate, asked) = request.filter(|(_, asked)| *asked >= failover.began)?;
+        let VoteRequest { candidate, at } = request.filter(|it| it.at >= failover.began)?;
         let mut ballot = LatestBallot { candidate: self.name(candidate), epoch: 0, votes: 0 };
-        for event in self.events_since(asked).iter().filter(|event| event.host.index() == candidate)
-        {
+        for event in self.events_since(at).iter().filter(|it| it.host.index() == candidate) {
             match event.fact {
                 Fact::ElectionStarted { epoch, .. } => ballot.epoch = epoch,
                 Fact::VoteReceived { votes, .. } => ballot.votes = votes as usize,
@@ -283,12 +294,9 @@ fn agreeing_sentinels(group: &GroupView) -> usize {
 }
 
 /// Returns the sentinel whose beliefs the stage shows, or else the first that knows most.
-fn counting_sentinel<'g>(
-    groups: &[(usize, &'g GroupView)],
-    eyes: Option<usize>,
-) -> Option<(usize, &'g GroupView)> {
-    let observer = groups.iter().find(|(sentinel, _)| eyes == Some(*sentinel));
-    let best_informed =
-        groups.iter().min_by_key(|(_, group)| Reverse((agreeing_sentinels(group), group.voters)));
+fn counting_sentinel<'w>(watches: &[Watch<'w>], eyes: Option<usize>) -> Option<Watch<'w>> {
+    let observer = watches.iter().find(|watch| eyes == Some(watch.sentinel));
+    let knowledge = |watch: &Watch<'_>| (agreeing_sentinels(watch.group), watch.group.voters);
+    let best_informed = watches.iter().min_by_key(|watch| Reverse(knowledge(watch)));
     observer.or(best_informed).copied()
 }

@@ -1,6 +1,6 @@
 //! The playback speed that suits the moment: slow for a vote, fast while nodes only wait.
 
-use super::{Scene, Situation};
+use super::{Scene, Situation, failover::VoteRequest};
 use crate::base::{Dur, SimTime};
 use crate::player::speed::Speed;
 use crate::scenario::lesson::shown::SPEEDS;
@@ -18,7 +18,9 @@ const SLOW_VOTE: Dur = Dur::secs(10);
 /// The simulated time for which playback stays slow after a failure is agreed on, and after a vote.
 const AGREEMENT_SHOWN: Dur = Dur::ms(1500);
 const VICTORY_SHOWN: Dur = Dur::us(300);
-/// Speeds for votes, which are slower than any that the user can choose.
+const AGREEMENT_SPEED: Speed = Speed { simulated: 2, real: 10 };
+/// Speeds for votes, which are slower than any that the user can choose, as pairs of simulated
+/// and real time.
 const SLOWEST: [(u64, u64); 3] = [(1, 10_000), (2, 10_000), (5, 10_000)];
 
 /// Returns the simulated time for which a message stays visible at this speed.
@@ -65,7 +67,7 @@ impl Scene<'_> {
         let agreed = self.failover().and_then(|f| f.end_of(Phase::Agreement));
         match self.situation() {
             Situation::Failed(_) if agreed > Some(self.ago(AGREEMENT_SHOWN)) => {
-                Some(Speed { simulated: 2, real: 10 })
+                Some(AGREEMENT_SPEED)
             }
             Situation::Silent(_) => Some(Speed::times(2)),
             Situation::Suspected(_)
@@ -78,7 +80,7 @@ impl Scene<'_> {
 
     /// If the masters of a cluster are voting, returns how long the whole vote takes.
     pub(super) fn vote_in_progress(&self) -> Option<Dur> {
-        let (candidate, asked) = self.latest_vote_request()?;
+        let VoteRequest { candidate, at: asked } = self.latest_vote_request()?;
         if self.is_sentinel(candidate) {
             return None;
         }

@@ -1,7 +1,8 @@
 //! The state of the deployment in one word, from which the guide and the playback speed follow.
 
+use super::failover::{FailoverProgress, VoteRequest};
 use super::sentinels::is_leading;
-use super::{Scene, failover::FailoverProgress, shards::StageShard};
+use super::{Scene, shards::StageShard};
 use crate::base::Id;
 use crate::redis::rules::majority;
 use crate::service::{MIN_OUTAGE, Reason};
@@ -9,7 +10,7 @@ use crate::trace::{CantFailover, HostId};
 use crate::world::probe::sentinels::GroupView;
 use crate::world::probe::view::{Opinion, Process};
 
-/// The numbers are nodes.
+/// What is happening to the deployment. Nodes are given by their index in the plan.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Situation {
     #[default]
@@ -238,7 +239,7 @@ impl Scene<'_> {
             return Some(Situation::Voting { victim, candidate });
         }
         let failover = self.failover()?;
-        let (candidate, asked) = self.latest_request_about(victim)?;
+        let VoteRequest { candidate, at: asked } = self.latest_request_about(victim)?;
         let election = &self.world.bus(HostId::new(candidate))?.election;
         let is_open = asked >= failover.began
             && election.sent
