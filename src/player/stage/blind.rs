@@ -1,13 +1,14 @@
 //! A stage that shows only what the learner has found out by asking the nodes.
 
-use super::axis::time_marks;
 use super::inquiry::{Inquiry, NodesReply, RepliedClaim};
 use super::map::all_slots;
+use super::marks::time_marks;
+use super::seating::columns_of_two;
 use super::{
     Actor, ActorKind, Cue, Fill, Phrase, Scene, SlotMap, SlotMark, SlotRange, Span, StageFrame,
     TimeAxis, format_clock,
 };
-use crate::base::{SimTime, localized, tr};
+use crate::base::{localized, tr};
 use crate::player::panels::Ink;
 use crate::player::transcript::CommandStatus;
 use crate::redis_output::{NodeFlags, NodeLine};
@@ -22,8 +23,7 @@ impl Scene<'_> {
         let (sentinels, servers): (Vec<usize>, Vec<usize>) =
             self.node_hosts().partition(|&node| self.is_sentinel(node));
         // Two rows in the order of the plan, because columns by shard would give the roles away.
-        let width = servers.len().div_ceil(2);
-        let column = |first| servers.iter().skip(first).step_by(width).map(|&n| actor(n)).collect();
+        let columns = columns_of_two(&servers).into_iter();
         let own_faults = self.timeline.actions().iter().filter(|(at, _)| *at <= self.now());
         let marks = time_marks(own_faults.map(|(at, action)| (at.since(self.formed_at()), action)));
         let map = self.is_cluster().then(|| self.reported_map(&asked, cue));
@@ -31,7 +31,7 @@ impl Scene<'_> {
             status: vec![Span::new(tr!(self.lang, "state unknown", "状态未知"), Ink::Faint)],
             maps: map.into_iter().collect(),
             clients: self.client_actors(cue),
-            shards: (0..width).map(column).collect(),
+            shards: columns.map(|nodes| nodes.into_iter().map(actor).collect()).collect(),
             sentinels: sentinels.into_iter().map(actor).collect(),
             figures: cue.figures.clone(),
             timeline: TimeAxis { marks, ..self.empty_axis(Vec::new(), cue) },
@@ -57,10 +57,7 @@ impl Scene<'_> {
         cue: &Cue,
     ) -> Actor {
         let mut actor = Actor { ink: Ink::Faint, ..self.bare_actor(node, ActorKind::Unknown, cue) };
-        let last = asked.iter().rev().find_map(|it| Some((it, self.outcome_at(it, node)?)));
-        if let Some((inquiry, outcome)) = last {
-            actor.lines.push(self.outcome_line(outcome, inquiry.exchange.at));
-        }
+        actor.lines.extend(asked.iter().rev().find_map(|inquiry| self.outcome_line(inquiry, node)));
         if let Some(report) = report
             && let Some(line) = report.lines.iter().find(|l| self.reported_node(l) == Some(node))
         {
@@ -72,10 +69,11 @@ impl Scene<'_> {
         actor
     }
 
-    /// Says what has come of the latest command to a node, which was sent at `at`.
-    fn outcome_line(&self, outcome: CommandStatus, at: SimTime) -> Phrase {
-        let time = format_clock(self.relative(at));
-        match outcome {
+    /// Says what has come of a command at a node, if it has got there.
+    fn outcome_line(&self, inquiry: &Inquiry, node: usize) -> Option<Phrase> {
+        let outcome = self.outcome_at(inquiry, node)?;
+        let time = format_clock(self.relative(inquiry.exchange.at));
+        Some(match outcome {
             CommandStatus::Pending => {
                 let forms = [
                     tr!(self.lang, "no reply since {time}", "{time} 起没有响应"),
@@ -97,18 +95,17 @@ impl Scene<'_> {
                 ];
                 Phrase::of(forms, Ink::Good)
             }
-        }
+        })
     }
 
     /// Adds what the report says about a node. Bad news goes before anything else.
     fn apply_report(&self, actor: &mut Actor, line: &NodeLine, report: &NodesReply) {
-        let is_master = line.flags.has(NodeFlags::MASTER);
-        let role = if is_master {
-            localized("master", "主节点")
+        let (kind, role) = if line.flags.has(NodeFlags::MASTER) {
+            (ActorKind::Master, localized("master", "主节点"))
         } else {
-            localized("replica", "从节点")
+            (ActorKind::Replica, localized("replica", "从节点"))
         };
-        actor.kind = if is_master { ActorKind::Master } else { ActorKind::Replica };
+        actor.kind = kind;
         actor.role = role.get(self.lang).to_string();
         actor.ink = Ink::Text;
         let master = report.lines.iter().find(|other| Some(other.name) == line.master);
@@ -116,48 +113,52 @@ impl Scene<'_> {
             actor.lines.push(self.copy_line(master));
         }
         if !line.slots.is_empty() {
-            let count: u32 =
-                line.slots.iter().map(|(first, last)| u32::from(last - first) + 1).sum();
-            actor.lines.push(self.slot_count(count.into()));
+            let count = line.slots.iter().map(|(first, last)| u64::from(last - first) + 1).sum();
+            actor.lines.push(self.slot_count(count));
         }
         for (flag, word) in [(NodeFlags::PFAIL, "PFAIL"), (NodeFlags::FAIL, "FAIL")] {
             if line.flags.has(flag) {
-                let teller = self.name(report.by);
-                let time = format_clock(self.relative(report.at));
-                let forms = [
-                    tr!(
-                        self.lang,
-                        "{teller} said {word} at {time}",
-                        "{time} 时 {teller} 认为 {word}"
-                    ),
-                    tr!(self.lang, "{teller} said {word}", "{teller} 曾认为 {word}"),
-                ];
-                actor.lines.insert(0, Phrase::of(forms, Ink::Bad).or(word));
+                actor.lines.insert(0, self.reported_flag(word, report));
             }
         }
     }
 
+    fn reported_flag(&self, word: &str, report: &NodesReply) -> Phrase {
+        let teller = self.name(report.by);
+        let time = format_clock(self.relative(report.at));
+        let forms = [
+            tr!(self.lang, "{teller} said {word} at {time}", "{time} 时 {teller} 认为 {word}"),
+            tr!(self.lang, "{teller} said {word}", "{teller} 曾认为 {word}"),
+        ];
+        Phrase::of(forms, Ink::Bad).or(word)
+    }
+
+    /// Returns the slot map of the latest reply that has one.
     fn reported_map(&self, asked: &[Inquiry], cue: &Cue) -> SlotMap {
-        let mut marks = self.pointed_slots(cue);
-        marks.extend(self.moved_mark(asked));
-        let lit = cue.has(&Pointer::Slots);
-        let report = asked.iter().rev().find_map(|inquiry| {
-            Some((inquiry.node?, inquiry.exchange.at, self.claims_in(inquiry)?))
-        });
-        let Some((by, at, claims)) = report else {
-            let unknown = tr!(
-                self.lang,
-                "unknown until a node answers CLUSTER NODES or SLOTS",
-                "未知：向某个节点发 CLUSTER NODES 或 SLOTS 才能看到"
-            );
-            let ranges = vec![all_slots(Fill::Unknown, Phrase::new(unknown, Ink::Faint))];
-            return SlotMap { title: String::new(), ranges, marks, lit };
-        };
-        let ranges = self.claimed_ranges(&claims);
-        let teller = self.name(by);
-        let time = format_clock(self.relative(at));
+        let latest = asked.iter().rev().find_map(|inquiry| self.map_in(inquiry));
+        let mut map = latest.unwrap_or_else(|| self.unknown_map());
+        map.marks = self.pointed_slots(cue);
+        map.marks.extend(self.moved_mark(asked));
+        map.lit = cue.has(&Pointer::Slots);
+        map
+    }
+
+    fn map_in(&self, inquiry: &Inquiry) -> Option<SlotMap> {
+        let teller = self.name(inquiry.node?);
+        let ranges = self.claimed_ranges(&self.claims_in(inquiry)?);
+        let time = format_clock(self.relative(inquiry.exchange.at));
         let title = tr!(self.lang, "{teller} at {time}", "{teller}，{time}");
-        SlotMap { title, ranges, marks, lit }
+        Some(SlotMap { title, ranges, marks: Vec::new(), lit: false })
+    }
+
+    fn unknown_map(&self) -> SlotMap {
+        let unknown = tr!(
+            self.lang,
+            "unknown until a node answers CLUSTER NODES or SLOTS",
+            "未知：向某个节点发 CLUSTER NODES 或 SLOTS 才能看到"
+        );
+        let ranges = vec![all_slots(Fill::Unknown, Phrase::new(unknown, Ink::Faint))];
+        SlotMap { title: String::new(), ranges, marks: Vec::new(), lit: false }
     }
 
     /// Returns a range for each of the sorted claims, and for each gap that they leave.

@@ -1,26 +1,21 @@
 //! The keys that the learner or the lesson has named, and the way of the latest write.
 
 use super::commands::COMMAND_SHOWN;
+use super::labels::{KEY_SIGN, key_label, short_key_label, shortened};
 use super::{Cue, Figure, FigureRow, Phrase, Scene, SlotMark, Span};
 use crate::base::{Bytes, Dur, Id, tr};
-use crate::files::printable;
 use crate::player::panels::Ink;
 use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
-use crate::resp::quote;
 use crate::scenario::lesson::pointer::Pointer;
 use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::world::probe::last_write::{LastWrite, StoredKey, keys_of, written_key};
 
-/// The sign of a key on the stage.
-const KEY_SIGN: char = '■';
 const MAX_NAMED_KEYS: usize = 3;
 /// Only this many steps before and after the present are searched for keys.
 const MAX_STEPS: usize = 50;
-/// The characters of a key that are shown at most and at least, and those of a value.
-const LONG_KEY: usize = 24;
-const SHORT_KEY: usize = 8;
-const LONG_VALUE: usize = 8;
+/// The most characters of a reply that are shown.
+const MAX_REPLY: usize = 24;
 /// How long a write that has gone well stands out.
 const NEWS_FOR: Dur = Dur::secs(8);
 
@@ -35,6 +30,14 @@ impl FollowedWrite {
     pub fn is_sent_as(&self, text: &str) -> bool {
         self.exchange.request.as_ref().is_some_and(|words| words.join(" ") == text)
     }
+}
+
+/// The way that a write has taken.
+struct WriteRoute {
+    /// Its slot, and each reply to it.
+    stations: Vec<Span>,
+    /// The node that was asked last.
+    last_node: usize,
 }
 
 /// What has become of an acknowledged write.
@@ -127,7 +130,7 @@ impl Scene<'_> {
             Vec::from_iter(without_values).join(" "),
             key_label(first, stored.object.string()) + &more,
             key_label(first, None) + &more,
-            format!("{KEY_SIGN} {}{more}", word(first, SHORT_KEY)),
+            short_key_label(first) + &more,
             KEY_SIGN.into(),
         ];
         Some(Phrase::of(forms, Ink::Accent))
@@ -158,12 +161,12 @@ impl Scene<'_> {
     /// Shows the stations of the latest write: its slot, the replies, and where it is now.
     pub(super) fn write_figure(&self, cue: &Cue) -> Option<Figure> {
         let FollowedWrite { exchange, key } = self.followed_write()?;
-        let (mut stations, node) = self.stations(key, exchange)?;
+        let WriteRoute { mut stations, last_node } = self.route(key, exchange)?;
         let mut is_news = exchange.at >= self.ago(NEWS_FOR);
         if exchange.status == CommandStatus::Failed {
             stations.push(Span::new(tr!(self.lang, "not stored", "没有写入"), Ink::Warn));
         } else if let Some(effect) = self.effect() {
-            let fate = self.fate(effect, node);
+            let fate = self.fate(effect, last_node);
             is_news |= fate.is_worrying();
             stations.push(self.describe_fate(fate));
         }
@@ -176,8 +179,7 @@ impl Scene<'_> {
         Some(Figure::new(vec![row], lit))
     }
 
-    /// Returns the slot of a write and each reply to it, and the node that was asked last.
-    fn stations(&self, key: &[u8], exchange: &CommandExchange) -> Option<(Vec<Span>, usize)> {
+    fn route(&self, key: &[u8], exchange: &CommandExchange) -> Option<WriteRoute> {
         let mut stations = Vec::new();
         if self.is_cluster() {
             let slot = key_slot(key);
@@ -197,22 +199,21 @@ impl Scene<'_> {
                 Span::new(tr!(self.lang, "{node}: no reply", "{node}：没有响应"), Ink::Warn)
             }
         });
-        Some((stations, node))
+        Some(WriteRoute { stations, last_node: node })
     }
 
     fn station(&self, node: usize, reply: &str, ink: Ink) -> Span {
         let node = self.name(node);
-        let reply = shortened(reply, LONG_KEY);
+        let reply = shortened(reply, MAX_REPLY);
         Span::new(tr!(self.lang, "{node}: {reply}", "{node}：{reply}"), ink)
     }
 
-    /// `taker` is the node that has acknowledged the write.
-    fn fate(&self, effect: &LastWrite, taker: usize) -> WriteFate {
+    fn fate(&self, effect: &LastWrite, acknowledger: usize) -> WriteFate {
         if effect.after == effect.before {
             return WriteFate::NoChange;
         }
         let Some(after) = &effect.after else { return self.fate_of_deletion(&effect.key) };
-        let now_ms = self.world.hosts[HostId::new(taker)].clock.read(self.now()).ms();
+        let now_ms = self.world.hosts[HostId::new(acknowledger)].clock.read(self.now()).ms();
         if after.expires.is_some_and(|expires| expires < now_ms) {
             return WriteFate::Expired;
         }
@@ -222,10 +223,10 @@ impl Scene<'_> {
         }
         let shard = match self.shard_for(key_slot(&effect.key)) {
             Some(shard) if self.is_cluster() => self.shards().get(shard),
-            _ => self.shard_of(taker),
+            _ => self.shard_of(acknowledger),
         };
         if let Some(master) = shard.map(|shard| shard.master)
-            && self.successor(taker).is_some()
+            && self.successor(acknowledger).is_some()
             && !holders.contains(&master)
         {
             return WriteFate::MissingOnNewMaster { holders, master };
@@ -233,10 +234,10 @@ impl Scene<'_> {
         if let [only] = holders[..] {
             return WriteFate::OnlyOn(only);
         }
-        if !holders.contains(&taker) {
+        if !holders.contains(&acknowledger) {
             return WriteFate::MovedTo(holders);
         }
-        holders.retain(|&node| node != taker);
+        holders.retain(|&node| node != acknowledger);
         WriteFate::CopiedTo(holders)
     }
 
@@ -252,10 +253,9 @@ impl Scene<'_> {
             WriteFate::Deleted => (tr!(self.lang, "deleted", "已删除"), Ink::Good),
             WriteFate::DeletedExceptOn(holders) => {
                 let names = self.names(&holders);
-                (
-                    tr!(self.lang, "deleted, but it is on {names}", "已删除，但 {names} 上有它"),
-                    Ink::Warn,
-                )
+                let text =
+                    tr!(self.lang, "deleted, but it is on {names}", "已删除，但 {names} 上有它");
+                (text, Ink::Warn)
             }
             WriteFate::Expired => (tr!(self.lang, "expired", "已过期"), Ink::Text),
             WriteFate::Gone => (
@@ -292,36 +292,7 @@ pub(super) fn words_of(request: &[String]) -> Vec<Bytes> {
     request.iter().map(|word| word.as_bytes().into()).collect()
 }
 
-pub(super) fn key_name(key: &[u8]) -> String {
-    word(key, LONG_KEY)
-}
-
-/// Returns a key with its sign, and with its value if that is short.
-fn key_label(key: &[u8], value: Option<&Bytes>) -> String {
-    let key = word(key, LONG_KEY);
-    match value.filter(|value| value.len() <= LONG_VALUE) {
-        Some(value) => format!("{KEY_SIGN} {key}={}", word(value, LONG_KEY)),
-        None => format!("{KEY_SIGN} {key}"),
-    }
-}
-
-/// Returns a key or a value as one word of at most `most` characters.
-fn word(bytes: &[u8], most: usize) -> String {
-    let is_plain = |text: &&str| {
-        !text.is_empty() && !text.contains(char::is_whitespace) && printable(text) == *text
-    };
-    let text =
-        str::from_utf8(bytes).ok().filter(is_plain).map_or_else(|| quote(bytes), String::from);
-    shortened(&text, most)
-}
-
-pub(super) fn shortened(text: &str, most: usize) -> String {
-    if text.chars().count() <= most {
-        return text.into();
-    }
-    text.chars().take(most - 1).chain(['…']).collect()
-}
-
+/// Returns the first word of an error reply, such as `MOVED`.
 pub(super) fn error_code(reply: &str) -> &str {
     reply.trim_start_matches("(error) ").split(' ').next().unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! The slot map, and the maps that clients and nodes believe in.
+//! The slot map: who owns each range of slots, and whether it is served.
 
 use super::{Cue, Fill, Phrase, Scene, SlotMap, SlotMark, SlotRange};
 use crate::base::{Id, localized, tr};
@@ -7,10 +7,7 @@ use crate::scenario::lesson::pointer::Pointer;
 use crate::service::Reason;
 use crate::slot::{SLOTS, key_slot};
 use crate::trace::HostId;
-use crate::world::probe::view::{Observer, Process, SlotRun, SlotState};
-
-/// A range with fewer slots has no room for its label.
-const NARROW_RANGE: u16 = SLOTS / 16;
+use crate::world::probe::view::{Process, SlotRun};
 
 /// The first slot that a node is migrating to another.
 pub(super) struct MovingSlot {
@@ -243,110 +240,6 @@ impl Scene<'_> {
                 SlotRange { first, last, fill: Fill::Unassigned, label }
             }
         }
-    }
-
-    /// Returns the slot map of an application.
-    pub(super) fn client_slots(&self, client: usize) -> Option<Vec<SlotRun>> {
-        let app = self.world.client(HostId::new(client))?.app()?;
-        let master = |slot: u16| app.topology.shard(slot).map(|shard| shard.master);
-        let mut runs = Vec::new();
-        let mut first = 0;
-        for last in 0..SLOTS {
-            if last + 1 == SLOTS || master(last + 1) != master(last) {
-                let owner = master(last).and_then(|node| self.host_in_map(app, node));
-                runs.push(SlotRun { first, last, owner, state: SlotState::Served });
-                first = last + 1;
-            }
-        }
-        Some(runs)
-    }
-
-    /// Returns the map that a node or a client believes in. `None` outside a cluster.
-    pub(super) fn believed_map(&self, host: usize) -> Option<SlotMap> {
-        if !self.is_cluster() {
-            return None;
-        }
-        let runs = if self.is_node(host) {
-            self.world.view(Observer::Node(HostId::new(host))).slots
-        } else {
-            self.client_slots(host).unwrap_or_default()
-        };
-        let ranges = self.compared_ranges(&runs);
-        let narrow =
-            ranges.iter().find(|it| it.fill == Fill::Stale && it.last - it.first < NARROW_RANGE);
-        let mark =
-            narrow.map(|it| SlotMark { slot: it.first, label: it.label.clone(), lit: false });
-        let believer = self.name(host);
-        let title = tr!(self.lang, "{believer}'s map", "{believer} 的映射表");
-        Some(SlotMap { title, marks: Vec::from_iter(mark), ranges, lit: false })
-    }
-
-    /// Splits believed ranges where the actual owner changes, and joins those that look alike.
-    fn compared_ranges(&self, runs: &[SlotRun]) -> Vec<SlotRange> {
-        let mut ranges = Vec::new();
-        for believed in runs {
-            let overlaps =
-                |run: &&SlotRun| run.first <= believed.last && believed.first <= run.last;
-            for actual in self.view.slots.iter().filter(overlaps) {
-                let first = believed.first.max(actual.first);
-                let last = believed.last.min(actual.last);
-                ranges
-                    .push(self.compared_range(SlotRun { first, last, ..*believed }, actual.owner));
-            }
-        }
-        if ranges.is_empty() {
-            let none = Phrase::new(tr!(self.lang, "it has no map", "它没有映射表"), Ink::Faint);
-            ranges.push(all_slots(Fill::Unknown, none));
-        }
-        ranges.dedup_by(|next, range| {
-            let is_same = next.label == range.label;
-            if is_same {
-                range.last = next.last;
-            }
-            is_same
-        });
-        ranges
-    }
-
-    /// Returns a range as somebody believes it to be, and says so if the belief is stale.
-    fn compared_range(&self, believed: SlotRun, actual: Option<usize>) -> SlotRange {
-        let range = self.believed_range(believed.first, believed.last, believed.owner);
-        let Some(owner) = believed.owner.filter(|&node| self.is_node(node)) else {
-            return range;
-        };
-        let name = self.name(owner);
-        let truth = match (believed.state, actual) {
-            (_, Some(actual)) if actual != owner => {
-                let actual = self.name(actual);
-                tr!(self.lang, "now {actual}", "现归 {actual}")
-            }
-            (SlotState::Failed | SlotState::Suspected, _) => {
-                let verdict = if believed.state == SlotState::Failed { "FAIL" } else { "PFAIL" };
-                let label = Phrase::new(format!("{name} {verdict}"), Ink::Bad).or(name);
-                return SlotRange { fill: Fill::Unserved, label, ..range };
-            }
-            _ if self.is_responsive(owner) => return range,
-            _ => tr!(self.lang, "silent", "无响应"),
-        };
-        let forms = [
-            tr!(self.lang, "{name} (stale: {truth})", "{name}（过时：{truth}）"),
-            tr!(self.lang, "{name} stale", "{name} 过时"),
-        ];
-        let label = Phrase::of(forms, Ink::Warn).or(name);
-        SlotRange { fill: Fill::Stale, label, ..range }
-    }
-
-    /// Returns a node's own slot map, if it differs from the actual one.
-    fn differing_map(&self, name: &str) -> Option<SlotMap> {
-        let node = self.host_named(name)?;
-        let view = self.world.view(Observer::Node(HostId::new(node)));
-        let owners = |runs: &[SlotRun]| -> Vec<(u16, Option<usize>)> {
-            runs.iter().map(|run| (run.last, run.owner)).collect()
-        };
-        if !view.observer_runs || owners(&view.slots) == owners(&self.view.slots) {
-            return None;
-        }
-        self.believed_map(node)
     }
 }
 

@@ -8,7 +8,10 @@
 
 mod actors;
 mod arrows;
-pub(crate) mod axis;
+mod at_risk;
+mod axis;
+mod beliefs;
+mod believed_map;
 mod blind;
 mod candidacy;
 mod caption;
@@ -16,6 +19,7 @@ mod checklist;
 mod clients;
 mod commands;
 mod conf;
+mod data_figures;
 mod epochs;
 mod eyes;
 mod failover;
@@ -25,8 +29,11 @@ mod gossip;
 mod heartbeat;
 mod hosts;
 mod inquiry;
+mod key_figures;
+mod labels;
 mod lanes;
 mod map;
+mod marks;
 mod meters;
 mod pace;
 mod packet;
@@ -44,12 +51,14 @@ mod suspicion;
 mod table;
 mod timers;
 mod transcript;
+mod view_figures;
 mod voice;
 mod watch;
 mod writes;
 
 pub(crate) use caption::Guide;
 pub(crate) use lanes::fold_lanes;
+pub(crate) use marks::past_marks;
 pub(crate) use pace::{look_ahead, rewind_to_vote, visible_time};
 pub(crate) use parts::*;
 pub(crate) use shards::successor;
@@ -59,8 +68,8 @@ pub(crate) use table::{NodeGroup, StageTable};
 use std::{cell::OnceCell, collections::BTreeMap};
 
 use self::{
-    failover::FailoverProgress, followed::FollowedWrite, seating::Seating, shards::StageShard,
-    sides::PartitionSides, writes::AtRisk,
+    at_risk::AtRisk, failover::FailoverProgress, followed::FollowedWrite, seating::Seating,
+    shards::StageShard, sides::PartitionSides,
 };
 use super::{accounts::Accounts, protection::Prospect};
 use crate::base::{Dur, Id, Lang, SimTime};
@@ -112,7 +121,7 @@ pub(crate) struct RunMoment<'a> {
     /// Lost writes are shown as far as they have been counted.
     pub accounts: &'a Accounts,
     pub lang: Lang,
-    /// The simulated time for which a message stays visible: see [`message_time`].
+    /// The simulated time for which a message stays visible: see [`visible_time`].
     pub message_time: Dur,
 }
 
@@ -173,22 +182,14 @@ impl<'a> Scene<'a> {
             return self.blind_stage(cue);
         }
         let at_risk = self.writes_at_risk(cue);
-        let wall = || Wall { sides: self.cut_off_sides().to_vec(), lit: cue.has(&Pointer::Wall) };
-        let named_keys = self.named_keys(cue);
-        let actor = |node: usize| Actor {
-            foot: self.keys_on(node, &named_keys),
-            mark: if cue.eyes.is_none() { self.protection_mark(node) } else { None },
-            ..self.server_actor(node, &at_risk, cue)
-        };
-        let column = |nodes: Vec<usize>| nodes.into_iter().map(actor).collect();
         let Seating { columns, sentinels } = self.seating();
         let mut stage = StageFrame {
             status: self.status(),
             maps: self.maps(cue),
             clients: self.client_actors(cue),
-            shards: columns.into_iter().map(column).collect(),
+            shards: self.server_columns(&columns, &at_risk, cue),
             sentinels: self.sentinel_actors(&sentinels, cue),
-            wall: self.is_partitioned().then(wall),
+            wall: self.wall(cue),
             mesh: self.mesh(cue),
             packets: self.packets(cue),
             arrows: self.arrows(cue),
@@ -200,6 +201,26 @@ impl<'a> Scene<'a> {
             self.look_through(eyes, &mut stage, cue);
         }
         stage
+    }
+
+    fn server_columns(
+        &self,
+        columns: &[Vec<usize>],
+        at_risk: &AtRisk,
+        cue: &Cue,
+    ) -> Vec<Vec<Actor>> {
+        let named_keys = self.named_keys(cue);
+        let actor = |&node: &usize| Actor {
+            foot: self.keys_on(node, &named_keys),
+            mark: if cue.eyes.is_none() { self.protection_mark(node) } else { None },
+            ..self.server_actor(node, at_risk, cue)
+        };
+        columns.iter().map(|nodes| nodes.iter().map(actor).collect()).collect()
+    }
+
+    fn wall(&self, cue: &Cue) -> Option<Wall> {
+        let lit = cue.has(&Pointer::Wall);
+        self.is_partitioned().then(|| Wall { sides: self.cut_off_sides().to_vec(), lit })
     }
 
     fn now(&self) -> SimTime {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::writes::{EndedWrite, only_reads, waits_for_replicas};
+use super::writes::{GradedWrite, only_reads, waits_for_replicas};
 use super::{FULL_LENGTH, Figure, FigureRow, Gauge, Scene, Segment, Span, Texture, TimeAxis};
 use crate::base::{Dur, SimTime, tr};
 use crate::player::panels::Ink;
@@ -25,8 +25,6 @@ struct Strip {
     counts: BTreeMap<Texture, u64>,
     latest: SimTime,
 }
-
-type GradedWrite = (EndedWrite, Texture);
 
 impl Strip {
     fn ink_of(&self, texture: Texture) -> Ink {
@@ -72,7 +70,7 @@ impl Scene<'_> {
     }
 
     fn client_strip(&self, client: usize, writes: &[GradedWrite], axis: &TimeAxis) -> FigureRow {
-        let own = writes.iter().filter(|(write, _)| write.client == client);
+        let own = writes.iter().filter(|graded| graded.write.client == client);
         let label = match self.name(client) {
             name if name.len() > MAX_NAME => name.into(),
             name => tr!(self.lang, "writes of {name}", "{name} 的写入"),
@@ -88,8 +86,8 @@ impl Scene<'_> {
         axis: &TimeAxis,
     ) -> Vec<FigureRow> {
         let mut by_shard = vec![Vec::new(); self.shards().len()];
-        for graded @ (write, _) in writes {
-            if let Some(shard) = write.slot.and_then(|slot| self.shard_for(slot)) {
+        for graded in writes {
+            if let Some(shard) = graded.write.slot.and_then(|slot| self.shard_for(slot)) {
                 by_shard[shard].push(graded);
             }
         }
@@ -119,7 +117,7 @@ impl Scene<'_> {
         let mut cells = vec![Texture::Empty; cell_count as usize];
         let mut counts = BTreeMap::new();
         let mut latest = SimTime::ZERO;
-        for (write, texture) in writes {
+        for GradedWrite { write, texture } in writes {
             latest = latest.max(write.at);
             let since = self.relative(write.at) - axis.from;
             if (0..length).contains(&since) {
@@ -132,31 +130,36 @@ impl Scene<'_> {
     }
 
     fn strip_row(&self, label: String, client: usize, strip: &Strip) -> FigureRow {
-        let mut text: Vec<Span> = Vec::new();
+        let mut text = Vec::new();
         for texture in [Texture::Lost, Texture::Hatched, Texture::Failed] {
-            if let Some(count) = strip.counts.get(&texture) {
-                let gap = if text.is_empty() { "" } else { "  " };
-                let count = match texture {
-                    Texture::Lost => tr!(self.lang, "{count} lost", "丢失 {count} 条"),
-                    Texture::Hatched => tr!(self.lang, "{count} at risk", "{count} 条可能丢失"),
-                    _ if waits_for_replicas(self.client_spec(client)) => {
-                        tr!(self.lang, "{count} unconfirmed", "{count} 条未确认")
-                    }
-                    _ => tr!(self.lang, "{count} failed", "失败 {count} 条"),
-                };
-                text.push(Span::new(
-                    format!("{gap}{} {count}", texture.sign()),
-                    strip.ink_of(texture),
-                ));
-            }
+            let Some(&count) = strip.counts.get(&texture) else { continue };
+            let gap = if text.is_empty() { "" } else { "  " };
+            let count = self.describe_count(count, texture, client);
+            text.push(Span::new(format!("{gap}{} {count}", texture.sign()), strip.ink_of(texture)));
         }
         if text.is_empty() && !strip.counts.is_empty() {
-            text.push(if self.is_down() && strip.latest < self.ago(STALLED_AFTER) {
-                Span::new(tr!(self.lang, "stalled", "停滞"), Ink::Warn)
-            } else {
-                Span::new(tr!(self.lang, "no errors", "没有错误"), Ink::Faint)
-            });
+            text.push(self.describe_faultless(strip));
         }
         FigureRow { gauge: Some(Gauge::Bar(strip.segments())), label, text }
+    }
+
+    fn describe_count(&self, count: u64, texture: Texture, client: usize) -> String {
+        match texture {
+            Texture::Lost => tr!(self.lang, "{count} lost", "丢失 {count} 条"),
+            Texture::Hatched => tr!(self.lang, "{count} at risk", "{count} 条可能丢失"),
+            _ if waits_for_replicas(self.client_spec(client)) => {
+                tr!(self.lang, "{count} unconfirmed", "{count} 条未确认")
+            }
+            _ => tr!(self.lang, "{count} failed", "失败 {count} 条"),
+        }
+    }
+
+    /// Describes a strip whose writes have all succeeded.
+    fn describe_faultless(&self, strip: &Strip) -> Span {
+        if self.is_down() && strip.latest < self.ago(STALLED_AFTER) {
+            Span::new(tr!(self.lang, "stalled", "停滞"), Ink::Warn)
+        } else {
+            Span::new(tr!(self.lang, "no errors", "没有错误"), Ink::Faint)
+        }
     }
 }

@@ -1,23 +1,57 @@
-//! What a node believes, in its own words, and the beliefs of the sides of a partition.
+//! What a node believes, in its own words.
 
 use super::sentinels::main_group;
-use super::shards::StageShard;
-use super::sides::PartitionSides;
 use super::timers::is_worrying;
-use super::{Cue, Figure, FigureRow, FigureShape, Phrase, Scene, Span, format_clock};
+use super::{Phrase, Scene, Span, format_clock};
 use crate::base::{Dur, Id, tr};
 use crate::player::panels::Ink;
-use crate::scenario::lesson::pointer::Pointer;
+use crate::slot::SlotSet;
 use crate::trace::HostId;
-use crate::world::probe::stances::Change;
 use crate::world::probe::view::Opinion;
 use crate::world::probe::waits::Silence;
 
-/// For how long after a partition its sides are still compared.
-const MERGE_SHOWN: Dur = Dur::secs(10);
-const MAX_SIDES: usize = 3;
 /// More nodes are counted instead of named.
 const MAX_NAMES: usize = 3;
+
+/// The role that a node believes it has.
+enum RoleClaim {
+    Watches {
+        master: usize,
+    },
+    Copies {
+        master: usize,
+    },
+    /// It is a master outside a cluster.
+    Master,
+    NoSlots,
+    OneSlot(u16),
+    SlotRange {
+        first: u16,
+        last: u16,
+    },
+    ScatteredSlots {
+        count: u16,
+    },
+}
+
+impl RoleClaim {
+    fn of_slots(slots: &SlotSet) -> RoleClaim {
+        match &slots.ranges()[..] {
+            [] => RoleClaim::NoSlots,
+            [range] if range.start() == range.end() => RoleClaim::OneSlot(*range.start()),
+            [range] => RoleClaim::SlotRange { first: *range.start(), last: *range.end() },
+            _ => RoleClaim::ScatteredSlots { count: slots.len() },
+        }
+    }
+}
+
+/// What a node would do with a write.
+enum WriteAnswer {
+    Accept,
+    Refuse,
+    /// It is a replica that finds the whole cluster down.
+    ClusterDown,
+}
 
 /// Whom a node misses.
 enum Worry {
@@ -30,24 +64,14 @@ enum Worry {
     Peers(Vec<usize>, Opinion),
 }
 
-/// How much a node knows about the shard at stake, from most to least. Replaced masters count as
-/// masters.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum SpeakerRank {
-    ItsMaster,
-    Sentinel,
-    ItsReplica,
-    OtherMaster,
-    OtherReplica,
-}
-
 impl Scene<'_> {
     /// Returns what a running node would say: its role, whom it misses, and what it does with
     /// writes. The first form of each phrase is a sentence.
     pub(super) fn voice(&self, node: usize) -> Vec<Phrase> {
+        let role = self.role_claim(node).map(|claim| self.describe_claim(claim));
         let worry = self.worry(node).map(|worry| self.describe_worry(worry));
-        let phrases = [self.own_role(node), worry, self.own_answer(node)];
-        phrases.into_iter().flatten().collect()
+        let answer = self.write_answer(node).map(|answer| self.describe_answer(answer));
+        [role, worry, answer].into_iter().flatten().collect()
     }
 
     /// Joins the sentences of a voice.
@@ -58,7 +82,7 @@ impl Scene<'_> {
     }
 
     /// Returns the master of a server's own shard, or the one that a sentinel watches.
-    fn believed_master(&self, node: usize) -> Option<usize> {
+    pub(super) fn believed_master(&self, node: usize) -> Option<usize> {
         if self.is_sentinel(node) {
             let views = self.world.sentinel_views();
             let view = views.iter().find(|view| view.host.index() == node)?;
@@ -67,28 +91,40 @@ impl Scene<'_> {
         if self.is_master(node) { Some(node) } else { self.master_of(node) }
     }
 
-    fn own_role(&self, node: usize) -> Option<Phrase> {
-        let master = self.name(self.believed_master(node)?);
-        let text = if self.is_sentinel(node) {
-            tr!(self.lang, "{master} is the master.", "{master} 是主节点。")
+    fn role_claim(&self, node: usize) -> Option<RoleClaim> {
+        let master = self.believed_master(node)?;
+        Some(if self.is_sentinel(node) {
+            RoleClaim::Watches { master }
         } else if !self.is_master(node) {
-            tr!(self.lang, "I copy {master}.", "我复制 {master}。")
+            RoleClaim::Copies { master }
         } else if let Some(slots) = self.world.claimed(HostId::new(node)) {
-            let count = slots.len();
-            match slots.ranges().first().map(|range| (*range.start(), *range.end())) {
-                None => tr!(self.lang, "I own no slots.", "我没有槽。"),
-                Some((slot, _)) if count == 1 => {
-                    tr!(self.lang, "I own slot {slot}.", "我负责槽 {slot}。")
-                }
-                Some((first, last)) if slots.ranges().len() == 1 => {
-                    tr!(self.lang, "I own slots {first}–{last}.", "我负责槽 {first}–{last}。")
-                }
-                Some(_) => tr!(self.lang, "I own {count} slots.", "我负责 {count} 个槽。"),
-            }
+            RoleClaim::of_slots(slots)
         } else {
-            tr!(self.lang, "I am the master.", "我是主节点。")
+            RoleClaim::Master
+        })
+    }
+
+    fn describe_claim(&self, claim: RoleClaim) -> Phrase {
+        let text = match claim {
+            RoleClaim::Watches { master } => {
+                let master = self.name(master);
+                tr!(self.lang, "{master} is the master.", "{master} 是主节点。")
+            }
+            RoleClaim::Copies { master } => {
+                let master = self.name(master);
+                tr!(self.lang, "I copy {master}.", "我复制 {master}。")
+            }
+            RoleClaim::Master => tr!(self.lang, "I am the master.", "我是主节点。"),
+            RoleClaim::NoSlots => tr!(self.lang, "I own no slots.", "我没有槽。"),
+            RoleClaim::OneSlot(slot) => tr!(self.lang, "I own slot {slot}.", "我负责槽 {slot}。"),
+            RoleClaim::SlotRange { first, last } => {
+                tr!(self.lang, "I own slots {first}–{last}.", "我负责槽 {first}–{last}。")
+            }
+            RoleClaim::ScatteredSlots { count } => {
+                tr!(self.lang, "I own {count} slots.", "我负责 {count} 个槽。")
+            }
         };
-        Some(Phrase::new(text, Ink::Text))
+        Phrase::new(text, Ink::Text)
     }
 
     /// Returns `None` if the node watches nobody, and misses nothing.
@@ -146,118 +182,31 @@ impl Scene<'_> {
         }
     }
 
-    /// Says what a master does with a write, or that a replica finds the whole cluster down.
-    fn own_answer(&self, node: usize) -> Option<Phrase> {
-        if !self.is_master(node) && self.node(node).state_ok == Some(false) {
-            let text = tr!(self.lang, "The cluster is down.", "集群不可用。");
-            return Some(Phrase::new(text, Ink::Bad));
+    /// Returns `None` if the node has nothing to say about writes.
+    fn write_answer(&self, node: usize) -> Option<WriteAnswer> {
+        let view = self.node(node);
+        if !self.is_master(node) {
+            return (view.state_ok == Some(false)).then_some(WriteAnswer::ClusterDown);
         }
-        if !self.is_master(node) || self.is_cluster() && self.node(node).slots == 0 {
+        if self.is_cluster() && view.slots == 0 {
             return None;
         }
         let (_, stance) = self.world.stances.at(HostId::new(node), self.now())?;
-        Some(match stance.refusal() {
-            Some(_) => Phrase::new(tr!(self.lang, "I refuse writes.", "我拒绝写入。"), Ink::Bad),
-            None => Phrase::new(tr!(self.lang, "I accept writes.", "我接受写入。"), Ink::Good),
-        })
+        Some(if stance.refusal().is_some() { WriteAnswer::Refuse } else { WriteAnswer::Accept })
     }
 
-    /// Lets a node of each side speak, during a partition and until the sides have just merged.
-    pub(super) fn beliefs_figure(&self, cue: &Cue) -> Option<Figure> {
-        let is_split = self.is_partitioned();
-        let sides = if is_split { self.sides().clone() } else { self.sides_before_healing()? };
-        let speakers = self.speakers(&sides);
-        if speakers.len() < 2 || cue.eyes.is_some() {
-            return None;
-        }
-        let lit = cue.has(&Pointer::Beliefs) || !cue.is_lesson;
-        if !is_split && let Some(master) = self.agreed_master(&speakers) {
-            let master = self.name(master);
-            let label = tr!(self.lang, "both sides", "两边");
-            let text = tr!(self.lang, "{master} is the master.", "{master} 是主节点。");
-            return Some(Figure::new(
-                vec![FigureRow::text(label, vec![Span::new(text, Ink::Good)])],
-                lit,
-            ));
-        }
-        let row = |&node: &usize| {
-            let name = self.name(node);
-            FigureRow::text(tr!(self.lang, "{name}:", "{name}："), self.speech(node))
-        };
-        let rows = speakers.iter().map(row).collect();
-        Some(Figure { shape: FigureShape::SideBySide, ..Figure::new(rows, lit) })
-    }
-
-    /// Returns the master that all these nodes name, if none of them misses a peer.
-    fn agreed_master(&self, nodes: &[usize]) -> Option<usize> {
-        let master = self.believed_master(*nodes.first()?);
-        for &node in nodes {
-            if self.believed_master(node) != master
-                || self.silences(node).iter().any(|(_, silence)| is_worrying(silence))
-            {
-                return None;
+    fn describe_answer(&self, answer: WriteAnswer) -> Phrase {
+        match answer {
+            WriteAnswer::Accept => {
+                Phrase::new(tr!(self.lang, "I accept writes.", "我接受写入。"), Ink::Good)
+            }
+            WriteAnswer::Refuse => {
+                Phrase::new(tr!(self.lang, "I refuse writes.", "我拒绝写入。"), Ink::Bad)
+            }
+            WriteAnswer::ClusterDown => {
+                Phrase::new(tr!(self.lang, "The cluster is down.", "集群不可用。"), Ink::Bad)
             }
         }
-        master
-    }
-
-    /// Returns the sides of a partition that has just ended.
-    fn sides_before_healing(&self) -> Option<PartitionSides> {
-        let mut ended = self.now();
-        for (at, change) in self.world.stances.changes.iter().rev() {
-            let Change::Cuts(cuts) = change else { continue };
-            if ended < self.ago(MERGE_SHOWN) {
-                return None;
-            }
-            let sides = self.sides_under(|a, b| {
-                let [a, b] = [a, b].map(HostId::new);
-                cuts.contains(&(a, b)) || cuts.contains(&(b, a))
-            });
-            if !sides.cut_off.is_empty() {
-                return Some(sides);
-            }
-            ended = *at;
-        }
-        None
-    }
-
-    /// Returns for each side, the main one last, the node that knows most about the shard at stake.
-    fn speakers(&self, sides: &PartitionSides) -> Vec<usize> {
-        let shard = self.shard_at_stake(sides);
-        let speaker = |side: &Vec<usize>| {
-            self.responsive_nodes(side).min_by_key(|&node| (self.speaker_rank(node, shard), node))
-        };
-        let cut_off = sides.cut_off.iter().filter_map(speaker).take(MAX_SIDES - 1);
-        cut_off.chain(speaker(&sides.main)).collect()
-    }
-
-    /// Returns the shard of a master that is cut off, or else of such a replica, or else the first.
-    fn shard_at_stake(&self, sides: &PartitionSides) -> Option<&StageShard> {
-        let cut_off = || sides.cut_off.iter().flat_map(|side| self.responsive_nodes(side));
-        let master = cut_off().find(|&node| self.is_or_was_master(node));
-        let server = master.or_else(|| cut_off().find(|&node| !self.is_sentinel(node)));
-        server.and_then(|node| self.shard_of(node)).or(self.shards().first())
-    }
-
-    fn speaker_rank(&self, node: usize, at_stake: Option<&StageShard>) -> SpeakerRank {
-        if self.is_sentinel(node) {
-            return SpeakerRank::Sentinel;
-        }
-        let is_in_shard = at_stake.is_some_and(|shard| shard.nodes.contains(&node));
-        match (is_in_shard, self.is_or_was_master(node)) {
-            (true, true) => SpeakerRank::ItsMaster,
-            (true, false) => SpeakerRank::ItsReplica,
-            (false, true) => SpeakerRank::OtherMaster,
-            (false, false) => SpeakerRank::OtherReplica,
-        }
-    }
-
-    fn responsive_nodes(&self, side: &[usize]) -> impl Iterator<Item = usize> {
-        side.iter().copied().filter(|&host| self.is_node(host) && self.is_responsive(host))
-    }
-
-    fn is_or_was_master(&self, node: usize) -> bool {
-        self.is_master(node) || self.successor(node).is_some()
     }
 }
 

@@ -1,19 +1,19 @@
-//! The clients' writes: which succeeded or failed, which are at risk, and which are lost.
+//! The clients' writes: where they go, and what has become of each.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use super::shards::StageShard;
-use super::{Cue, Scene, Texture};
+use super::{AtRisk, Scene, Texture};
 use crate::base::{Dur, Id, NodeTime, SimTime};
-use crate::check::ledger::{WriteSet, unreplicated};
+use crate::check::ledger::WriteSet;
 use crate::redis::tools::clients::{App, ClientSpec, Outcome, topology};
-use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Fact, HostId};
-use crate::world::probe::view::Process;
 
 /// Enough keys to meet every master of a deployment whose arrows can be drawn.
 const SAMPLED_KEYS: usize = 300;
+/// A client has begun to write after this time.
 const FIRST_WRITE_WITHIN: Dur = Dur::ms(100);
+/// An application's share of reads is given in thousandths.
+const ALL_READS: u32 = 1000;
 
 /// A write that has ended.
 pub(super) struct EndedWrite {
@@ -25,9 +25,15 @@ pub(super) struct EndedWrite {
     acked: Option<AckedWrite>,
 }
 
+/// A write, with what has become of it.
+pub(super) struct GradedWrite {
+    pub write: EndedWrite,
+    pub texture: Texture,
+}
+
 /// Identifies a client's write in a [`WriteSet`].
 #[derive(Clone, Copy)]
-struct AckedWrite {
+pub(super) struct AckedWrite {
     key: u32,
     number: u32,
 }
@@ -38,7 +44,7 @@ impl AckedWrite {
         AckedWrite { key: 0, number: index as u32 + 1 }
     }
 
-    fn is_in(self, writes: &WriteSet, client: HostId) -> bool {
+    pub fn is_in(self, writes: &WriteSet, client: HostId) -> bool {
         writes.contains(client, self.key, self.number)
     }
 }
@@ -46,32 +52,6 @@ impl AckedWrite {
 impl EndedWrite {
     pub fn succeeded(&self) -> bool {
         self.acked.is_some()
-    }
-}
-
-/// Acknowledged writes that would be lost if a replica took over now.
-#[derive(Default)]
-pub(super) struct AtRisk {
-    by_master: BTreeMap<usize, WriteSet>,
-}
-
-impl AtRisk {
-    pub fn on(&self, master: usize) -> u64 {
-        self.by_master.get(&master).map_or(0, WriteSet::len)
-    }
-
-    pub fn total(&self) -> u64 {
-        self.by_master.values().map(WriteSet::len).sum()
-    }
-
-    /// Returns the masters that have such writes.
-    pub fn masters(&self) -> BTreeSet<HostId> {
-        let masters = self.by_master.keys().filter(|&&master| self.on(master) > 0);
-        masters.map(|&master| HostId::new(master)).collect()
-    }
-
-    fn contains(&self, client: HostId, write: AckedWrite) -> bool {
-        self.by_master.values().any(|writes| write.is_in(writes, client))
     }
 }
 
@@ -115,8 +95,8 @@ impl Scene<'_> {
             }
         }
         if let Some(writer) = self.world.sentinel_client(HostId::new(client)) {
-            for (index, &(_, at, _)) in writer.acks.iter().enumerate().rev() {
-                let at = simulated(at);
+            for (index, &(_, acked_at, _)) in writer.acks.iter().enumerate().rev() {
+                let at = simulated(acked_at);
                 if at < from {
                     break;
                 }
@@ -174,58 +154,8 @@ impl Scene<'_> {
         program.writes.iter().rev().take_while(|write| write.done.is_none()).count()
     }
 
-    /// Whether something keeps a replica from following its master closely.
-    pub(super) fn is_lagging(&self, replica: usize, master: usize) -> bool {
-        let link = (HostId::new(master), HostId::new(replica));
-        self.is_cut(master, replica)
-            || self.world.net.slow.contains_key(&link)
-            || self.node(replica).process != Process::Up
-            || !self.node(master).process.runs()
-    }
-
-    /// Returns the running replicas of a shard that could take over from its master.
-    fn electable_replicas(&self, shard: &StageShard) -> Vec<usize> {
-        let mut replicas = shard.nodes.clone();
-        replicas.retain(|&node| {
-            node != shard.master && self.node(node).process.runs() && !self.is_master(node)
-        });
-        // A replica behind the wall cannot be elected.
-        if replicas.iter().any(|&replica| !self.is_cut_off(replica)) {
-            replicas.retain(|&replica| !self.is_cut_off(replica));
-        }
-        replicas
-    }
-
-    /// Finds the writes that no replica has. A healthy replica is always a few microseconds behind,
-    /// which only counts if the cue asks for its lag.
-    pub(super) fn writes_at_risk(&self, cue: &Cue) -> AtRisk {
-        let mut at_risk = AtRisk::default();
-        for (index, shard) in self.shards().iter().enumerate() {
-            let master = shard.master;
-            let replicas = self.electable_replicas(shard);
-            let lags = |&replica: &usize| {
-                self.is_lagging(replica, master)
-                    || cue.has(&Pointer::Lag(self.name(replica).into()))
-            };
-            if !replicas.is_empty() && replicas.iter().all(lags) {
-                let replicas: Vec<HostId> = replicas.into_iter().map(HostId::new).collect();
-                let owns = |slot| self.shard_for(slot) == Some(index);
-                let writes = unreplicated(self.world, HostId::new(master), &replicas, owns);
-                let lost = self.accounts.lost_at(self.now());
-                if lost.is_none_or(|lost| writes.count_not_in(lost, self.world) > 0) {
-                    at_risk.by_master.insert(master, writes);
-                }
-            }
-        }
-        at_risk
-    }
-
-    /// Returns the writes since `from`, each with what has become of it.
-    pub(super) fn graded_writes(
-        &self,
-        from: SimTime,
-        at_risk: &AtRisk,
-    ) -> Vec<(EndedWrite, Texture)> {
+    /// Returns the writes since `from`.
+    pub(super) fn graded_writes(&self, from: SimTime, at_risk: &AtRisk) -> Vec<GradedWrite> {
         let lost = self.accounts.lost_at(self.now());
         let mut graded = Vec::new();
         for write in self.writes_since(from.max(self.formed_at())) {
@@ -236,15 +166,14 @@ impl Scene<'_> {
                 Some(acked) if at_risk.contains(client, acked) => Texture::Hatched,
                 Some(_) => Texture::Solid,
             };
-            graded.push((write, texture));
+            graded.push(GradedWrite { write, texture });
         }
         graded
     }
 }
 
 pub(super) fn only_reads(client: &ClientSpec) -> bool {
-    // `reads` counts in thousandths.
-    matches!(client, ClientSpec::App(app) if app.reads == 1000)
+    matches!(client, ClientSpec::App(app) if app.reads == ALL_READS)
 }
 
 /// Whether a write counts only once WAIT confirms it. One that does not count may still be there.

@@ -8,7 +8,7 @@ use super::chart::{Axis, Mark, Panel, Plot, Timeline};
 use crate::base::{Dur, tr};
 use crate::check::Onlooker;
 use crate::lab::{experiment::Experiment, parallel::par_filter_map};
-use crate::player::{panels::Ink, stage::axis::past_marks};
+use crate::player::{panels::Ink, stage::past_marks};
 use crate::world::{World, readings::Period};
 use band::{Band, common_step, millis};
 pub(crate) use terminal::add_to;

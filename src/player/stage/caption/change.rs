@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::base::{Id, tr};
 use crate::files::printable;
 use crate::player::last_action::changes::{Change, Setting, known_by};
-use crate::player::stage::{Scene, followed::key_name};
+use crate::player::stage::{Scene, labels::key_name};
 use crate::report::counted;
 use crate::trace::HostId;
 use crate::world::World;

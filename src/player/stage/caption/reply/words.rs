@@ -7,7 +7,7 @@ use crate::files::printable;
 use crate::player::last_action::LastAction;
 use crate::player::stage::Scene;
 use crate::player::stage::caption::change::NodeRole;
-use crate::player::stage::followed::{key_name, shortened};
+use crate::player::stage::labels::{key_name, shortened};
 use crate::slot::{hash_tag, key_slot};
 
 /// The characters of an error that a caption quotes.

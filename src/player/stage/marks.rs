@@ -1,0 +1,140 @@
+//! The marks for faults and repairs on the timeline.
+
+use std::collections::BTreeSet;
+
+use super::sides::zone_of;
+use super::{Span, TimeMark};
+use crate::base::{Dur, Id as _};
+use crate::player::{panels::Ink, steps};
+use crate::world::{World, plan::Action};
+
+/// Actions of one kind that are this close together share a mark.
+const SAME_MARK_WITHIN: Dur = Dur::ms(1);
+/// A mark names at most this many hosts.
+const MAX_NAMES: usize = 3;
+
+/// Returns a mark for each fault or repair that the scenario or the user has caused so far.
+pub(crate) fn past_marks(w: &World) -> Vec<TimeMark> {
+    let mut steps = Vec::from_iter(w.step_times().filter(|(at, _)| *at <= w.now()));
+    steps.sort_by_key(|(at, _)| *at);
+    let formed = w.formed_at.unwrap_or_default();
+    let mut marks = Vec::new();
+    let mut stopped = BTreeSet::new();
+    for (at, step) in steps {
+        let at = at.since(formed);
+        let action = &step.action;
+        let mark = match action {
+            Action::Kill { node } | Action::Terminate { node } | Action::Crash { node } => {
+                stopped.insert(node);
+                ActionMark::of(at, action)
+            }
+            // For a stopped node, a new address or version is just its start.
+            Action::Start { node, wipe }
+            | Action::Restart { node, wipe }
+            | Action::Move { node, wipe, .. }
+            | Action::Upgrade { node, wipe, .. }
+                if stopped.contains(node) =>
+            {
+                stopped.remove(node);
+                ActionMark::of(at, &Action::Start { node: node.clone(), wipe: *wipe })
+            }
+            Action::Cut { from, to, both } => {
+                Some(ActionMark::of_cut(at, &side_names(w, from), to, *both))
+            }
+            _ => ActionMark::of(at, action),
+        };
+        marks.extend(mark);
+    }
+    merged(marks)
+}
+
+/// Returns a mark for each fault or repair, without regard to the state of the nodes.
+pub(super) fn time_marks<'a>(actions: impl Iterator<Item = (Dur, &'a Action)>) -> Vec<TimeMark> {
+    merged(actions.filter_map(|(at, action)| ActionMark::of(at, action)).collect())
+}
+
+/// Names one side of a cut by its zone if it is a whole one, and otherwise by its hosts.
+fn side_names(w: &World, names: &[String]) -> Vec<String> {
+    let hosts = names.iter().filter_map(|name| w.host(name));
+    let nodes = hosts.filter(|host| host.index() < w.plan.nodes.len()).collect();
+    match zone_of(w, &nodes) {
+        Some(zone) => vec![format!("zone {zone}")],
+        None => names.to_vec(),
+    }
+}
+
+/// A fault or a repair, labelled like its command in the console.
+struct ActionMark {
+    at: Dur,
+    command: String,
+    arguments: Option<String>,
+    /// Whether it affects links instead of a node.
+    is_network: bool,
+    ink: Ink,
+}
+
+impl ActionMark {
+    /// Returns `None` unless the action is a fault or a repair.
+    fn of(at: Dur, action: &Action) -> Option<ActionMark> {
+        let ink = match action {
+            Action::Say { .. }
+            | Action::Command { .. }
+            | Action::RedisCli { .. }
+            | Action::Copy { .. } => return None,
+            Action::Start { .. } | Action::Resume { .. } | Action::Heal { .. } => Ink::Good,
+            _ => Ink::Bad,
+        };
+        let line = match action {
+            Action::Cut { from, to, both } => return Some(ActionMark::of_cut(at, from, to, *both)),
+            Action::Slow { from, to, extra } if let [peer] = &to[..] => {
+                format!("slow {}–{peer} {extra}", from.join(" "))
+            }
+            _ => steps::short(action),
+        };
+        // The line is shortened as a whole, so it can only be divided afterwards.
+        let (command, arguments) = match line.split_once(' ') {
+            Some((command, arguments)) => (command.into(), Some(arguments.into())),
+            None => (line, None),
+        };
+        Some(ActionMark { at, command, arguments, is_network: action.node().is_none(), ink })
+    }
+
+    fn of_cut(at: Dur, from: &[String], to: &[String], both: bool) -> ActionMark {
+        let sides = if from.len() > MAX_NAMES {
+            format!("{} +{}", from[0], from.len() - 1)
+        } else if to.len() < MAX_NAMES {
+            format!("{}{}{}", from.join(" "), if both { "–" } else { "→" }, to.join(" "))
+        } else if both {
+            from.join(" ")
+        } else {
+            format!("{}→", from.join(" "))
+        };
+        let arguments = Some(sides);
+        ActionMark { at, command: "cut".into(), arguments, is_network: true, ink: Ink::Bad }
+    }
+
+    fn can_join(&self, first: &ActionMark) -> bool {
+        self.command == first.command
+            && self.arguments.is_some()
+            && self.at.0.abs_diff(first.at.0) < SAME_MARK_WITHIN.0
+    }
+}
+
+/// Gives the same action on several hosts one mark, such as `kill n1 n2`.
+fn merged(actions: Vec<ActionMark>) -> Vec<TimeMark> {
+    let mut marks = Vec::new();
+    let mut actions = actions.into_iter().peekable();
+    while let Some(first) = actions.next() {
+        let mut parts = vec![match &first.arguments {
+            Some(arguments) => format!("{} {arguments}", first.command),
+            None => first.command.clone(),
+        }];
+        while let Some(next) = actions.next_if(|next| next.can_join(&first)) {
+            parts.extend(next.arguments);
+        }
+        // Two cuts are not one cut around all their hosts.
+        let text = parts.join(if first.is_network { ", " } else { " " });
+        marks.push(TimeMark { at: first.at.0 as i64, label: Span::new(text, first.ink) });
+    }
+    marks
+}
