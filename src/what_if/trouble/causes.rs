@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use super::node::{PicturedNode, Presence};
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::{ObservedNode, Presence};
 use super::symptom::{Symptom, describe_memory};
 use super::table::roughly;
 use super::takeover::{Stage, TakeoverBlocker};
@@ -13,14 +13,14 @@ use crate::explain::gate::Gate;
 use crate::report::counted;
 
 /// Returns what keeps masters from serving, and the step at which the first failover is stuck.
-pub(super) fn of_masters(picture: &Picture) -> (Vec<String>, Option<Gate>) {
+pub(super) fn of_masters(deployment: &Deployment) -> (Vec<String>, Option<Gate>) {
     let mut lost: BTreeMap<Predicament, Vec<usize>> = BTreeMap::new();
-    for master in picture.indices_where(PicturedNode::is_lost_master) {
-        let node = &picture.nodes[master];
+    for master in deployment.indices_where(ObservedNode::is_lost_master) {
+        let node = &deployment.nodes[master];
         let predicament = Predicament {
             presence: node.presence,
-            blocker: TakeoverBlocker::of(picture, master),
-            stage: if node.was_asked { None } else { Stage::of(picture, master) },
+            blocker: TakeoverBlocker::of(deployment, master),
+            stage: if node.was_asked { None } else { Stage::of(deployment, master) },
         };
         lost.entry(predicament).or_default().push(master);
     }
@@ -29,14 +29,15 @@ pub(super) fn of_masters(picture: &Picture) -> (Vec<String>, Option<Gate>) {
     let gate = lost.first().and_then(|(predicament, _)| predicament.blocker.gate());
     let mut causes = Vec::new();
     for (Predicament { presence, blocker, stage }, masters) in lost {
-        let loss = describe_loss(picture, presence, &masters);
-        let why = blocker.describe(picture, &masters).or(stage.map(|it| it.describe(picture)));
+        let loss = describe_loss(deployment, presence, &masters);
+        let why =
+            blocker.describe(deployment, &masters).or(stage.map(|it| it.describe(deployment)));
         causes.push(match why {
             Some(why) => tr!("{loss}, and {why}", "{loss}；{why}"),
             None => loss,
         });
     }
-    causes.extend(symptoms(picture, PicturedNode::heads_shard));
+    causes.extend(symptoms(deployment, ObservedNode::heads_shard));
     (causes, gate)
 }
 
@@ -49,29 +50,30 @@ struct Predicament {
 }
 
 /// Describes the symptoms of the running servers that pass a test.
-pub(super) fn symptoms(picture: &Picture, test: fn(&PicturedNode) -> bool) -> Vec<String> {
+pub(super) fn symptoms(deployment: &Deployment, test: fn(&ObservedNode) -> bool) -> Vec<String> {
     let mut texts = Vec::new();
-    for server in picture.indices_where(|node| node.is_running() && test(node)) {
-        let node = &picture.nodes[server];
+    for server in deployment.indices_where(|node| node.is_running() && test(node)) {
+        let node = &deployment.nodes[server];
         let symptom =
             Symptom::of(&node.fields).or(node.has_disk_error().then_some(Symptom::DiskError));
-        texts.extend(symptom.and_then(|it| it.describe(&picture.names(&[server]), &node.fields)));
+        texts
+            .extend(symptom.and_then(|it| it.describe(&deployment.names(&[server]), &node.fields)));
     }
     texts
 }
 
-fn describe_loss(picture: &Picture, presence: Presence, masters: &[usize]) -> String {
-    let names = picture.names(masters);
+fn describe_loss(deployment: &Deployment, presence: Presence, masters: &[usize]) -> String {
+    let names = deployment.names(masters);
     let is_one = masters.len() == 1;
     let is = if is_one { "is" } else { "are" };
     let does = if is_one { "does" } else { "do" };
     let has = if is_one { "has" } else { "have" };
     // A master that no table lists is already called "the old master of" its replica.
-    if masters.iter().all(|&master| picture.nodes[master].is_forgotten()) {
+    if masters.iter().all(|&master| deployment.nodes[master].is_forgotten()) {
         return tr!("{names} {is} not listed", "{names} 没有被列出");
     }
-    let nodes = masters.iter().map(|&master| &picture.nodes[master]);
-    let subject = if nodes.clone().any(PicturedNode::has_unknown_role) {
+    let nodes = masters.iter().map(|&master| &deployment.nodes[master]);
+    let subject = if nodes.clone().any(ObservedNode::has_unknown_role) {
         tr!("{names}, which may own the missing slots,", "可能拥有缺失槽的 {names}")
     } else if is_one {
         tr!("the master {names}", "主节点 {names}")
@@ -80,7 +82,7 @@ fn describe_loss(picture: &Picture, presence: Presence, masters: &[usize]) -> St
     };
     let time = nodes.clone().map(|node| node.peer_view.silent_for).min().flatten().map(roughly);
 
-    let witnesses = picture.names(&picture.indices_where(|node| node.is_witness));
+    let witnesses = deployment.names(&deployment.indices_where(|node| node.is_witness));
     let is_second_hand =
         nodes.clone().any(|node| !node.was_asked && !node.peer_view.is_marked_down);
     match (presence, time) {
@@ -98,16 +100,16 @@ fn describe_loss(picture: &Picture, presence: Presence, masters: &[usize]) -> St
 }
 
 /// Quotes the errors with which processes have refused to answer.
-pub(super) fn errors(picture: &Picture) -> Vec<String> {
+pub(super) fn errors(deployment: &Deployment) -> Vec<String> {
     let mut by_error: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-    for (index, node) in picture.nodes.iter().enumerate() {
+    for (index, node) in deployment.nodes.iter().enumerate() {
         if let Some(error) = &node.error {
             by_error.entry(error).or_default().push(index);
         }
     }
     let mut texts = Vec::new();
     for (error, nodes) in by_error {
-        let names = picture.names(&nodes);
+        let names = deployment.names(&nodes);
         let reply = if nodes.len() == 1 { "replies" } else { "reply" };
         let error = error.trim_end_matches('.');
         let quote = tr!("{names} {reply} `{error}`", "{names} 回复 `{error}`");
@@ -135,9 +137,9 @@ fn hint(error: &str) -> Option<String> {
 }
 
 /// Quotes the errors in reply to the questions that only add details.
-pub(super) fn refusals(picture: &Picture) -> Vec<String> {
+pub(super) fn refusals(deployment: &Deployment) -> Vec<String> {
     let mut by_error: BTreeMap<(&str, &str), Vec<usize>> = BTreeMap::new();
-    for (index, node) in picture.nodes.iter().enumerate() {
+    for (index, node) in deployment.nodes.iter().enumerate() {
         for (command, error) in &node.refusals {
             if node.error.as_ref() != Some(error) {
                 by_error.entry((command, error)).or_default().push(index);
@@ -146,7 +148,7 @@ pub(super) fn refusals(picture: &Picture) -> Vec<String> {
     }
     let mut texts = Vec::new();
     for ((command, error), nodes) in by_error {
-        let names = picture.names(&nodes);
+        let names = deployment.names(&nodes);
         let command = command.to_uppercase();
         texts.push(tr!(
             "{command} gets `{error}` from {names}",
@@ -157,11 +159,11 @@ pub(super) fn refusals(picture: &Picture) -> Vec<String> {
 }
 
 /// Describes the replicas that would lose much of their data as masters.
-pub(super) fn evictions(picture: &Picture) -> Vec<String> {
+pub(super) fn evictions(deployment: &Deployment) -> Vec<String> {
     let mut texts = Vec::new();
-    for replica in picture.indices_where(PicturedNode::would_evict_much) {
-        let name = picture.names(&[replica]);
-        let usage = describe_memory(&picture.nodes[replica].fields);
+    for replica in deployment.indices_where(ObservedNode::would_evict_much) {
+        let name = deployment.names(&[replica]);
+        let usage = describe_memory(&deployment.nodes[replica].fields);
         texts.push(tr!(
             "{name} would evict keys as a master: {usage}",
             "{name} 成为主节点后会淘汰键：{usage}"
@@ -170,11 +172,11 @@ pub(super) fn evictions(picture: &Picture) -> Vec<String> {
     texts
 }
 
-pub(super) fn stray_keys(picture: &Picture) -> Vec<String> {
+pub(super) fn stray_keys(deployment: &Deployment) -> Vec<String> {
     let mut texts = Vec::new();
-    for master in picture.indices_where(|node| node.faults.stray_keys > 0) {
-        let name = picture.names(&[master]);
-        let keys = counted(picture.nodes[master].faults.stray_keys, "key", "个键");
+    for master in deployment.indices_where(|node| node.faults.stray_keys > 0) {
+        let name = deployment.names(&[master]);
+        let keys = counted(deployment.nodes[master].faults.stray_keys, "key", "个键");
         texts.push(tr!(
             "{name} has {keys} that clients cannot read, in slots that it does not serve, unless \
              keys were deleted while they were counted",

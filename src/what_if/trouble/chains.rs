@@ -1,15 +1,15 @@
 //! Which server replicates which, according to the replies.
 
-use super::picture::Picture;
+use super::deployment::Deployment;
 use crate::what_if::evidence::Address;
 
-impl Picture {
+impl Deployment {
     /// Returns the node that a replica names as its master.
     pub fn followed(&self, replica: usize) -> Option<usize> {
         let node = &self.nodes[replica];
         let host = node.field("master_host")?.into();
         let address = Address { host, port: node.field("master_port")?.parse().ok()? };
-        self.nodes.iter().position(|master| master.entry.address.as_ref() == Some(&address))
+        self.nodes.iter().position(|master| master.contact.address.as_ref() == Some(&address))
     }
 
     /// Returns the node that a running replica replicates.

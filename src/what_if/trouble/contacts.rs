@@ -1,7 +1,7 @@
 //! What a script has to know about each process: what to copy, and what to check.
 
-use super::node::{PicturedNode, Presence};
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::{ObservedNode, Presence};
 use crate::advice::copies::{CopySource, Holding};
 use crate::advice::directory::{Contact, Directory, StateSign};
 use crate::base::{Dur, Id as _};
@@ -12,18 +12,18 @@ const ROLE_FIELDS: [&str; 4] = ["run_id", "role", "master_host", "master_port"];
 /// The fields of CLUSTER INFO that a failover or a change of slots alters.
 const CLUSTER_FIELDS: [&str; 3] = ["cluster_state", "cluster_slots_assigned", "cluster_my_epoch"];
 
-impl Picture {
+impl Deployment {
     /// `patience` is how long a wait may take.
     pub fn directory(&self, patience: Dur) -> Directory {
         let mut entries = Vec::new();
         for (index, node) in self.nodes.iter().enumerate() {
-            let mut entry = Contact { is_sentinel: node.is_sentinel(), ..node.entry.clone() };
-            if entry.address.is_some() && node.presence != Presence::Gone {
+            let mut contact = Contact { is_sentinel: node.is_sentinel(), ..node.contact.clone() };
+            if contact.address.is_some() && node.presence != Presence::Gone {
                 let may_have_data = !node.is_sentinel() || node.may_be_server;
-                entry.holding = may_have_data.then(|| self.holding(index));
-                entry.signs = self.signs(index);
+                contact.holding = may_have_data.then(|| self.holding(index));
+                contact.signs = self.signs(index);
             }
-            entries.push(entry);
+            entries.push(contact);
         }
         Directory { entries, user: self.user.clone(), patience, ..Directory::default() }
     }
@@ -73,6 +73,6 @@ impl Picture {
     }
 }
 
-fn field_lines(node: &PicturedNode, names: &[&str]) -> Vec<String> {
+fn field_lines(node: &ObservedNode, names: &[&str]) -> Vec<String> {
     names.iter().filter_map(|name| Some(format!("{name}:{}", node.field(name)?))).collect()
 }

@@ -1,14 +1,14 @@
 //! Which servers have which writes, and whose data a plan has to keep.
 
+use super::deployment::Deployment;
 use super::node::Presence;
-use super::picture::Picture;
 use crate::base::{Dur, tr};
 use crate::report::counted;
 
 /// The times in the replies of different processes may be off by this much.
 const SLACK: Dur = Dur::secs(2);
 
-impl Picture {
+impl Deployment {
     /// Returns whether the evidence shows that one server of a shard has all writes of another.
     pub fn has_all_writes_of(&self, holder: usize, other: usize) -> bool {
         if holder == other || self.nodes[other].keys() == Some(0) {
@@ -99,7 +99,7 @@ impl Picture {
         }
         let head = &self.nodes[master];
         let is_current = |&server: &usize| !self.is_stale(server);
-        if head.is_running() || head.entry.address.is_none() || rivals.iter().any(is_current) {
+        if head.is_running() || head.contact.address.is_none() || rivals.iter().any(is_current) {
             return rivals;
         }
         if head.presence == Presence::Frozen {

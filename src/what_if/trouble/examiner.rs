@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::deployment::{Deployment, hosts};
 use super::fit;
 use super::heirs::{Flaw, Succession};
 use super::history::{HealthyDeployment, write_to_each_master};
-use super::picture::{Picture, hosts};
 use crate::base::{Id as _, tr};
 use crate::rerun::readiness::{Aftermath, Readiness, readiness_without};
 use crate::rerun::{Budget, Workers};
@@ -77,26 +77,26 @@ struct MemberKind {
 impl Examiner {
     /// Without a `healthy` deployment to simulate, only the flaws of replicas are examined.
     pub(super) fn of(
-        picture: &Picture,
+        deployment: &Deployment,
         evidence: &Evidence,
         healthy: Option<HealthyDeployment<'_>>,
     ) -> Examiner {
         let mut examiner =
-            Examiner { successions: Succession::all(picture), ..Examiner::default() };
+            Examiner { successions: Succession::all(deployment), ..Examiner::default() };
 
         examiner.world = healthy.map(|healthy| healthy.present_state());
         if let Some(world) = &mut examiner.world {
-            let differences = fit::differences(picture, evidence, world);
-            examiner.differences = differences.iter().map(|it| it.describe(picture)).collect();
-            write_to_each_master(picture, world);
+            let differences = fit::differences(deployment, evidence, world);
+            examiner.differences = differences.iter().map(|it| it.describe(deployment)).collect();
+            write_to_each_master(deployment, world);
         }
-        for (index, node) in picture.nodes.iter().enumerate() {
+        for (index, node) in deployment.nodes.iter().enumerate() {
             let equivalent =
-                examiner.world.as_ref().and_then(|w| first_equivalent(picture, w, index));
+                examiner.world.as_ref().and_then(|w| first_equivalent(deployment, w, index));
             examiner.processes.push(Process {
-                name: node.entry.name.clone(),
-                address: node.entry.address.clone(),
-                id: node.entry.id.clone(),
+                name: node.contact.name.clone(),
+                address: node.contact.address.clone(),
+                id: node.contact.id.clone(),
                 is_sentinel: node.is_sentinel(),
                 shard: node.master.unwrap_or(index),
                 representative: equivalent.unwrap_or(index),
@@ -227,17 +227,17 @@ impl Examiner {
 
 /// Returns the first running server with the role and the settings of this one. `None` if the
 /// process is no such server, or if it may differ in its links, its table or its open slots.
-fn first_equivalent(picture: &Picture, w: &World, process: usize) -> Option<usize> {
-    if !picture.replay.preparations.is_empty() || !picture.replay.last_actions.is_empty() {
+fn first_equivalent(deployment: &Deployment, w: &World, process: usize) -> Option<usize> {
+    if !deployment.replay.preparations.is_empty() || !deployment.replay.last_actions.is_empty() {
         return None;
     }
     let traits = |node: usize| {
         let server = w.server(HostId::new(node))?;
-        let owns_slots = picture.nodes[node].heads_shard();
-        (!picture.is_cut(node)).then_some((owns_slots, server.repl.state, &server.conf))
+        let owns_slots = deployment.nodes[node].heads_shard();
+        (!deployment.is_cut(node)).then_some((owns_slots, server.repl.state, &server.conf))
     };
     let own = traits(process)?;
-    (0..picture.nodes.len()).find(|&other| traits(other) == Some(own))
+    (0..deployment.nodes.len()).find(|&other| traits(other) == Some(own))
 }
 
 impl Objection {

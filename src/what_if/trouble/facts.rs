@@ -1,7 +1,7 @@
 //! Puts the facts about a deployment in the order in which they are reported.
 
+use super::deployment::Deployment;
 use super::known::KnownTrouble;
-use super::picture::Picture;
 use super::takeover::lacks_config;
 use super::verdict::WriteVerdict;
 use super::{ForecastObstacle, causes, meanings};
@@ -22,7 +22,7 @@ pub(super) struct TroubleFacts {
 impl TroubleFacts {
     /// Returns `None` if nothing is known to be wrong.
     pub fn of(
-        picture: &Picture,
+        deployment: &Deployment,
         evidence: &Evidence,
         verdict: &WriteVerdict,
         known: &[KnownTrouble],
@@ -30,24 +30,27 @@ impl TroubleFacts {
     ) -> Option<TroubleFacts> {
         let knows_all_data =
             matches!(obstacle, None | Some(ForecastObstacle::Known | ForecastObstacle::TooLarge));
-        let mut details = if knows_all_data { picture.conflicts_with_files() } else { Vec::new() };
-        details.extend(picture.absences());
-        let errors = errors(picture);
+        let mut details =
+            if knows_all_data { deployment.conflicts_with_files() } else { Vec::new() };
+        details.extend(deployment.absences());
+        let errors = errors(deployment);
         let has_errors = !errors.is_empty();
 
-        let (mut all, gate) = causes::of_masters(picture);
+        let (mut all, gate) = causes::of_masters(deployment);
         all.extend(errors);
-        all.extend(known.iter().map(|trouble| trouble.fact(picture)));
-        all.extend(picture.findings.signs_of_others.iter().chain(&picture.findings.facts).cloned());
+        all.extend(known.iter().map(|trouble| trouble.fact(deployment)));
+        all.extend(
+            deployment.findings.signs_of_others.iter().chain(&deployment.findings.facts).cloned(),
+        );
         if knows_all_data {
-            all.extend(picture.conflict_in_memory());
+            all.extend(deployment.conflict_in_memory());
         }
-        all.extend(causes::symptoms(picture, |node| !node.heads_shard()));
+        all.extend(causes::symptoms(deployment, |node| !node.heads_shard()));
         all.extend(details.iter().cloned());
-        all.extend(causes::evictions(picture));
-        all.extend(causes::stray_keys(picture));
+        all.extend(causes::evictions(deployment));
+        all.extend(causes::stray_keys(deployment));
         all.extend(evidence.complaints.iter().map(quote));
-        all.extend(picture.findings.caveats.iter().cloned());
+        all.extend(deployment.findings.caveats.iter().cloned());
 
         // Refused questions, and a gap in the text that hides no node, are not trouble themselves.
         if all.is_empty() && !evidence.gap.as_ref().is_some_and(|gap| gap.hides_nodes()) {
@@ -56,7 +59,7 @@ impl TroubleFacts {
             }
             all.push(tr!("the replies do not show the cause", "从这些回复看不出原因"));
         }
-        all.extend(causes::refusals(picture));
+        all.extend(causes::refusals(deployment));
         match &evidence.gap {
             Some(gap) if gap.hides_nodes() || gap.forbids_plans() => all.insert(0, gap.describe()),
             Some(gap) => all.push(gap.describe()),
@@ -66,9 +69,9 @@ impl TroubleFacts {
     }
 }
 
-fn errors(picture: &Picture) -> Vec<String> {
-    let mut errors = causes::errors(picture);
-    if !picture.is_cluster() && picture.nodes.iter().any(lacks_config) {
+fn errors(deployment: &Deployment) -> Vec<String> {
+    let mut errors = causes::errors(deployment);
+    if !deployment.is_cluster() && deployment.nodes.iter().any(lacks_config) {
         errors.push(tr!(
             "CONFIG is disabled or renamed, so no promotion works unless sentinel.conf has \
              `rename-command` with its new name",

@@ -4,9 +4,9 @@
 
 use std::collections::BTreeSet;
 
+use super::deployment::{Deployment, OWN_SETTINGS};
 use super::lookup::{NodeLookup, ReplyOrigin};
-use super::node::{PicturedNode, Presence};
-use super::picture::{OWN_SETTINGS, Picture};
+use super::node::{ObservedNode, Presence};
 use super::statements::{ReplyDifference, Statements, TopicNode};
 use super::symptom::Symptom;
 use crate::base::{Dur, Id as _};
@@ -73,33 +73,33 @@ const MAX_BUSY_TIME: Dur = Dur::ms(500);
 
 /// Returns the differences between the real replies and those of a world.
 pub(super) fn differences(
-    picture: &Picture,
+    deployment: &Deployment,
     evidence: &Evidence,
     w: &World,
 ) -> Vec<ReplyDifference> {
     let mut world = w.clone();
-    let real_names = NodeLookup::real(picture, evidence);
+    let real_names = NodeLookup::real(deployment, evidence);
     let mut differences = Vec::new();
-    for (node, process) in picture.nodes.iter().enumerate() {
+    for (node, process) in deployment.nodes.iter().enumerate() {
         let Some(replies) = process.replies else { continue };
-        let real = statements(picture, node, &evidence.witnesses[replies], &real_names);
-        let (witness, harmless) = ask(&mut world, picture, node);
+        let real = statements(deployment, node, &evidence.witnesses[replies], &real_names);
+        let (witness, harmless) = ask(&mut world, deployment, node);
         let names = NodeLookup::simulated(&world, node, &witness);
-        let simulated = statements(picture, node, &witness, &names);
+        let simulated = statements(deployment, node, &witness, &names);
         differences.extend(real.compare(&simulated, node, &harmless));
     }
     differences
 }
 
 /// Returns the replies of a simulated process, and the fields of its harmless sections.
-fn ask(w: &mut World, picture: &Picture, node: usize) -> (Witness, BTreeSet<String>) {
-    let process = &picture.nodes[node];
-    let asked = match &picture.group {
+fn ask(w: &mut World, deployment: &Deployment, node: usize) -> (Witness, BTreeSet<String>) {
+    let process = &deployment.nodes[node];
+    let asked = match &deployment.group {
         None => Asked::ClusterNode,
         Some(group) if process.is_sentinel() => Asked::Sentinel(group),
         Some(_) => Asked::Server,
     };
-    let slots = Vec::from_iter(picture.doubts.slots.iter().map(|slot| slot.to_string()));
+    let slots = Vec::from_iter(deployment.doubts.slots.iter().map(|slot| slot.to_string()));
     let mut questions = questions(asked);
     if process.is_master() {
         questions.extend(slots.iter().map(|slot| vec!["cluster", "countkeysinslot", slot]));
@@ -140,37 +140,42 @@ fn fields_of_harmless_sections(info: &str) -> Vec<String> {
 
 /// Returns what a process says, without what is harmless.
 fn statements(
-    picture: &Picture,
+    deployment: &Deployment,
     speaker: usize,
     witness: &Witness,
     names: &NodeLookup,
 ) -> Statements {
     let mut all = Statements::default();
     if witness.has_replied() && witness.silence.is_none() {
-        all.add(None, own_fields(picture, speaker, &witness.fields, names));
+        all.add(None, own_fields(deployment, speaker, &witness.fields, names));
         let symptom = Symptom::of(&witness.fields);
         all.add_reply_to_writes(symptom.map_or("OK", |symptom| symptom.code().unwrap_or("-")));
     }
     for line in witness.table.iter().flat_map(|table| &table.nodes) {
         if let Some(&subject) = names.ids.get(line.name.as_str())
-            && picture.nodes[subject.node].presence != Presence::Gone
+            && deployment.nodes[subject.node].presence != Presence::Gone
         {
-            all.add(Some(subject), line_fields(picture, subject, line, names));
+            all.add(Some(subject), line_fields(deployment, subject, line, names));
         }
     }
     for record in &witness.records {
         if let Some(&node) = Address::of_record(record).and_then(|at| names.addresses.get(&at)) {
             all.add(
                 Some(TopicNode { node, is_former: false }),
-                record_fields(&picture.nodes[node], record),
+                record_fields(&deployment.nodes[node], record),
             );
         }
     }
     all
 }
 
-fn own_fields(picture: &Picture, speaker: usize, fields: &Fields, names: &NodeLookup) -> Fields {
-    let node = &picture.nodes[speaker];
+fn own_fields(
+    deployment: &Deployment,
+    speaker: usize,
+    fields: &Fields,
+    names: &NodeLookup,
+) -> Fields {
+    let node = &deployment.nodes[speaker];
     let mut kept = fields.clone();
     kept.retain(|name, value| !is_harmless(name, value) && name != HELLO && name != "dir");
     kept.retain(|name, _| !OWN_SETTINGS.iter().any(|start| name.starts_with(start)));
@@ -181,14 +186,14 @@ fn own_fields(picture: &Picture, speaker: usize, fields: &Fields, names: &NodeLo
     if let Some(address) = Address::of_master(fields) {
         let master = names.addresses.get(&address).copied();
         // It takes a replica up to a minute to notice a silent master.
-        if master.is_some_and(|master| !picture.nodes[master].is_running()) {
+        if master.is_some_and(|master| !deployment.nodes[master].is_running()) {
             kept.remove("master_link_status");
         }
-        // The picture has only the full syncs that the master confirms.
+        // Only the full syncs that the master confirms are simulated.
         kept.remove("master_sync_in_progress");
-        kept.insert("master_host".into(), master.map_or("?".into(), |m| picture.names(&[m])));
+        kept.insert("master_host".into(), master.map_or("?".into(), |m| deployment.names(&[m])));
     }
-    for slot in picture.doubts.slots.iter() {
+    for slot in deployment.doubts.slots.iter() {
         let name = count_field(slot);
         let has_keys = kept.remove(&name).is_some_and(|count| count != "0");
         // A real node may hide keys, so a simulated one may have some where it shows none.
@@ -200,12 +205,12 @@ fn own_fields(picture: &Picture, speaker: usize, fields: &Fields, names: &NodeLo
 }
 
 fn line_fields(
-    picture: &Picture,
+    deployment: &Deployment,
     subject: TopicNode,
     line: &NodeLine,
     names: &NodeLookup,
 ) -> Fields {
-    let node = &picture.nodes[subject.node];
+    let node = &deployment.nodes[subject.node];
     let slots = super::cluster::slots_of(line).to_string();
     let mut fields = Fields::from([("slots".into(), slots)]);
     // A silent node without slots takes no part in elections.
@@ -216,7 +221,7 @@ fn line_fields(
     let flags = if node.faults.is_too_old { flags.replace(",nofailover", "") } else { flags };
     fields.insert("flags".into(), flags);
     let master = line.master.and_then(|id| names.ids.get(id.as_str()));
-    fields.insert("master".into(), master.map_or("-".into(), |m| picture.names(&[m.node])));
+    fields.insert("master".into(), master.map_or("-".into(), |m| deployment.names(&[m.node])));
     if line.flags.has(NodeFlags::MASTER) {
         let open = BTreeSet::from_iter(line.open.iter().map(|open| open.slot()));
         let open = Vec::from_iter(open.iter().map(u16::to_string));
@@ -225,7 +230,7 @@ fn line_fields(
     fields
 }
 
-fn record_fields(subject: &PicturedNode, record: &Fields) -> Fields {
+fn record_fields(subject: &ObservedNode, record: &Fields) -> Fields {
     let mut kept = record.clone();
     kept.retain(|name, value| !is_harmless(name, value) && name != "ip" && name != "port");
     let flags = kept.remove("flags").unwrap_or_default();

@@ -1,7 +1,7 @@
 //! The ways to fill in what no reply can show, and the choices that only the operator can make.
 
-use super::node::{PicturedNode, Presence};
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::{ObservedNode, Presence};
 use crate::base::tr;
 
 #[derive(Clone, Debug)]
@@ -25,7 +25,7 @@ pub(super) enum SilentFate {
 }
 
 impl SilentFate {
-    pub fn stops(self, node: &PicturedNode) -> bool {
+    pub fn stops(self, node: &ObservedNode) -> bool {
         node.presence == Presence::Stopped
             || node.presence.is_unsure() && self == SilentFate::Stopped
     }
@@ -33,18 +33,18 @@ impl SilentFate {
 
 impl Guess {
     /// Returns the guesses that differ in something that matters, the most likely first.
-    pub fn all(picture: &Picture) -> Vec<Guess> {
+    pub fn all(deployment: &Deployment) -> Vec<Guess> {
         let mut fates = vec![SilentFate::Stopped];
-        if picture.nodes.iter().any(|node| node.presence == Presence::Silent) {
+        if deployment.nodes.iter().any(|node| node.presence == Presence::Silent) {
             fates.push(SilentFate::Frozen);
         }
-        if picture.nodes.iter().any(|node| node.presence.is_unsure()) {
+        if deployment.nodes.iter().any(|node| node.presence.is_unsure()) {
             fates.push(SilentFate::CutOff);
         }
         let mut guesses = Vec::new();
         for fate in fates {
-            let stopped = picture.indices_where(|node| node.heads_shard() && fate.stops(node));
-            for guess in Guess::choices(picture, fate) {
+            let stopped = deployment.indices_where(|node| node.heads_shard() && fate.stops(node));
+            for guess in Guess::choices(deployment, fate) {
                 // An operator who chooses a master's files has looked at them.
                 let has_looked = guess.chosen.iter().any(|node| stopped.contains(node));
                 let mut without_files = Guess { has_files: false, ..guess.clone() };
@@ -60,11 +60,13 @@ impl Guess {
 
     /// Returns one guess that keeps the first dataset of each shard, one that keeps the second,
     /// and so on.
-    fn choices(picture: &Picture, fate: SilentFate) -> Vec<Guess> {
+    fn choices(deployment: &Deployment, fate: SilentFate) -> Vec<Guess> {
         let mut shards = Vec::new();
-        for master in picture.masters().into_iter().filter(|&master| picture.is_troubled(master)) {
-            let mut rivals = picture.rival_datasets(master);
-            let head = &picture.nodes[master];
+        for master in
+            deployment.masters().into_iter().filter(|&master| deployment.is_troubled(master))
+        {
+            let mut rivals = deployment.rival_datasets(master);
+            let head = &deployment.nodes[master];
             let is_listed = rivals.first() == Some(&master);
             if head.presence.is_unsure() && fate != SilentFate::Stopped && is_listed {
                 rivals.truncate(1);
@@ -86,8 +88,8 @@ impl Guess {
     }
 
     /// Says what is assumed about the nodes whose fate matters.
-    pub fn supposition(&self, picture: &Picture) -> Option<String> {
-        let lost = picture.indices_where(PicturedNode::is_lost_master);
+    pub fn supposition(&self, deployment: &Deployment) -> Option<String> {
+        let lost = deployment.indices_where(ObservedNode::is_lost_master);
         Some(match self.fate {
             _ if !self.has_files && lost.len() == 1 => {
                 tr!("its files are out of date", "它的文件不是最新的")
@@ -96,23 +98,24 @@ impl Guess {
             SilentFate::Frozen | SilentFate::CutOff => {
                 tr!("a master is still running", "主节点仍在运行")
             }
-            SilentFate::Stopped => self.fate_clause(picture)?,
+            SilentFate::Stopped => self.fate_clause(deployment)?,
         })
     }
 
     /// Says what the operator would find on looking, or would choose. `None` if there is neither.
-    pub fn finding(&self, picture: &Picture) -> Option<String> {
-        let mut clauses = Vec::from_iter(self.fate_clause(picture));
+    pub fn finding(&self, deployment: &Deployment) -> Option<String> {
+        let mut clauses = Vec::from_iter(self.fate_clause(deployment));
         if !self.chosen.is_empty() {
-            let names = picture.names(&self.chosen);
+            let names = deployment.names(&self.chosen);
             clauses.push(tr!("you keep the data of {names}", "保留 {names} 的数据"));
         }
         (!clauses.is_empty()).then(|| clauses.join(&tr!(", and ", "，并且")))
     }
 
-    fn fate_clause(&self, picture: &Picture) -> Option<String> {
-        let unsure = picture.indices_where(|node| node.heads_shard() && node.presence.is_unsure());
-        let names = picture.names(&unsure);
+    fn fate_clause(&self, deployment: &Deployment) -> Option<String> {
+        let unsure =
+            deployment.indices_where(|node| node.heads_shard() && node.presence.is_unsure());
+        let names = deployment.names(&unsure);
         Some(match (self.fate, unsure.len()) {
             (_, 0) => return None,
             (SilentFate::Stopped, 1) => tr!("{names} has stopped", "{names} 已经停止"),

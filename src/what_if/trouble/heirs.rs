@@ -1,7 +1,7 @@
 //! The replicas that the replies show to be of no use in a failover.
 
-use super::node::PicturedNode;
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::ObservedNode;
 use super::symptom::Symptom;
 use super::takeover::declines;
 use crate::base::{Dur, tr};
@@ -43,11 +43,11 @@ struct Rank {
 }
 
 impl Succession {
-    pub fn all(picture: &Picture) -> Vec<Succession> {
+    pub fn all(deployment: &Deployment) -> Vec<Succession> {
         let mut all = Vec::new();
-        for master in picture.indices_where(|node| node.heads_shard() && node.is_running()) {
-            let replicas = picture.replicas(master);
-            let heirs = Vec::from_iter(replicas.into_iter().map(|node| Heir::of(picture, node)));
+        for master in deployment.indices_where(|node| node.heads_shard() && node.is_running()) {
+            let replicas = deployment.replicas(master);
+            let heirs = Vec::from_iter(replicas.into_iter().map(|node| Heir::of(deployment, node)));
             if heirs.iter().any(|heir| heir.flaw.is_some()) {
                 all.push(Succession { master, heirs });
             }
@@ -70,12 +70,12 @@ impl Succession {
 }
 
 impl Heir {
-    fn of(picture: &Picture, replica: usize) -> Heir {
-        let node = &picture.nodes[replica];
-        let flaw = Flaw::of(picture, replica);
+    fn of(deployment: &Deployment, replica: usize) -> Heir {
+        let node = &deployment.nodes[replica];
+        let flaw = Flaw::of(deployment, replica);
         let is_passed_over = match flaw {
             Some(Flaw::Silent | Flaw::Declining | Flaw::Chained | Flaw::Rejecting) => true,
-            Some(Flaw::OutOfSync) => node.time_apart() > longest_time_apart(picture),
+            Some(Flaw::OutOfSync) => node.time_apart() > longest_time_apart(deployment),
             _ => false,
         };
         let lacks_data = matches!(flaw, Some(Flaw::NeverSynced | Flaw::OutOfSync));
@@ -86,25 +86,25 @@ impl Heir {
 }
 
 /// `None` in a cluster, where a replica that lacks data never comes first anyway.
-fn longest_time_apart(picture: &Picture) -> Option<Dur> {
-    let monitors = picture.nodes.iter().filter_map(|node| node.spec.sentinel.as_ref());
+fn longest_time_apart(deployment: &Deployment) -> Option<Dur> {
+    let monitors = deployment.nodes.iter().filter_map(|node| node.spec.sentinel.as_ref());
     let down_after = monitors.map(|conf| conf.masters[0].down_after_ms.unsigned_abs()).max()?;
     Some(Dur::ms(down_after * MAX_LINK_DOWN_FACTOR))
 }
 
 /// Returns whether a replica does not get the writes of its master.
-pub(super) fn is_unlinked(node: &PicturedNode) -> bool {
+pub(super) fn is_unlinked(node: &ObservedNode) -> bool {
     node.is_link_down() || node.has_lost_touch()
 }
 
 impl Flaw {
-    fn of(picture: &Picture, replica: usize) -> Option<Flaw> {
-        let node = &picture.nodes[replica];
+    fn of(deployment: &Deployment, replica: usize) -> Option<Flaw> {
+        let node = &deployment.nodes[replica];
         Some(if !node.is_running() {
             Flaw::Silent
         } else if declines(node) {
             Flaw::Declining
-        } else if picture.is_chained(replica) {
+        } else if deployment.is_chained(replica) {
             Flaw::Chained
         } else if node.faults.is_rejecting {
             Flaw::Rejecting

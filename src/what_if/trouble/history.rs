@@ -1,4 +1,4 @@
-//! Leads a healthy simulated deployment to the state that a picture and a guess describe.
+//! Leads a healthy simulated deployment to the state that the replies and a guess describe.
 //!
 //! A few keys stand for the data: two that were written long ago, one that only the best replica
 //! has received, and one that no replica has.
@@ -6,10 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::deployment::{Deployment, hosts};
 use super::guess::{Guess, SilentFate};
 use super::heirs::is_unlinked;
-use super::node::{LONG_SILENCE, PicturedNode, Presence, ip};
-use super::picture::{Picture, hosts};
+use super::node::{LONG_SILENCE, ObservedNode, Presence, ip};
 use super::symptom::Symptom;
 use crate::advice::Case;
 use crate::base::{Dur, Id as _, Lang, localized};
@@ -35,7 +35,7 @@ const SETTLING_TIME: Dur = Dur::secs(3);
 const STEP_INTERVAL: Dur = Dur(10);
 
 pub(super) struct HealthyDeployment<'a> {
-    picture: &'a Picture,
+    deployment: &'a Deployment,
     world: World,
 }
 
@@ -46,11 +46,11 @@ pub(super) struct Reconstruction {
 
 impl<'a> HealthyDeployment<'a> {
     /// Returns `None` if the deployment does not form.
-    pub fn new(picture: &'a Picture) -> Option<HealthyDeployment<'a>> {
+    pub fn new(deployment: &'a Deployment) -> Option<HealthyDeployment<'a>> {
         let title = localized("A rehearsal of the repair", "修复演练");
-        let nodes = picture.nodes.iter().map(|node| node.spec.clone()).collect();
+        let nodes = deployment.nodes.iter().map(|node| node.spec.clone()).collect();
         let mut plan = Plan {
-            formation: picture.formation.clone(),
+            formation: deployment.formation.clone(),
             network: NetModel::LAN,
             epoch_us: EPOCH_US,
             translations: vec![Lang::ALL.map(|lang| title.get(lang).to_string())],
@@ -58,29 +58,29 @@ impl<'a> HealthyDeployment<'a> {
         };
         plan.set_settled(true);
         let mut world = World::new(Arc::new(plan), SEED, Level::Headline);
-        world.run_until_formed().then_some(HealthyDeployment { picture, world })
+        world.run_until_formed().then_some(HealthyDeployment { deployment, world })
     }
 
     /// Returns the most likely world. A replica without a link has none there either, whatever the
     /// real cause is, and lacks a write.
     pub fn present_state(&self) -> World {
-        let picture = self.picture;
-        let mut world = self.reconstruct(&Guess::all(picture)[0]).case.world;
-        for replica in picture.indices_where(|node| node.is_running() && is_unlinked(node)) {
-            let Some(master) = picture.nodes[replica].master else { continue };
-            let tag = picture.nodes[master].served.tag();
-            world.act(&picture.command(replica, "CONFIG SET masterauth wrong"));
-            world.act(&picture.command(replica, "CLIENT KILL TYPE master"));
+        let deployment = self.deployment;
+        let mut world = self.reconstruct(&Guess::all(deployment)[0]).case.world;
+        for replica in deployment.indices_where(|node| node.is_running() && is_unlinked(node)) {
+            let Some(master) = deployment.nodes[replica].master else { continue };
+            let tag = deployment.nodes[master].served.tag();
+            world.act(&deployment.command(replica, "CONFIG SET masterauth wrong"));
+            world.act(&deployment.command(replica, "CLIENT KILL TYPE master"));
             world.run_for(REACTION_TIME);
-            world.act(&picture.command(master, &format!("SET {{{tag}}}missed 1")));
+            world.act(&deployment.command(master, &format!("SET {{{tag}}}missed 1")));
             world.run_for(REPLICATION_TIME);
         }
         world
     }
 
     pub fn reconstruct(&self, guess: &Guess) -> Reconstruction {
-        let picture = self.picture;
-        let mut history = HistoryWriter { picture, guess, now: Dur::ZERO, steps: Vec::new() };
+        let deployment = self.deployment;
+        let mut history = HistoryWriter { deployment, guess, now: Dur::ZERO, steps: Vec::new() };
         history.write();
         let mut world = self.world.clone();
         let formed = world.formed_at.unwrap_or_default();
@@ -92,16 +92,16 @@ impl<'a> HealthyDeployment<'a> {
         let case = Case {
             is_real: true,
             kept: hosts(&guess.kept),
-            slots_in_doubt: picture.doubts.slots.clone(),
-            silent: hosts(&picture.indices_where(|node| node.presence.is_unsure())),
+            slots_in_doubt: deployment.doubts.slots.clone(),
+            silent: hosts(&deployment.indices_where(|node| node.presence.is_unsure())),
             masters: hosts(
-                &picture.indices_where(|node| node.presence.is_unsure() && node.heads_shard()),
+                &deployment.indices_where(|node| node.presence.is_unsure() && node.heads_shard()),
             ),
-            dispensable: hosts(&picture.indices_where(|node| node.is_dispensable)),
-            may_lack_epoch: hosts(&picture.indices_where(|node| !node.knows_higher_epoch())),
-            unchecked: unchecked(picture, guess),
-            supposition: guess.supposition(picture),
-            finding: guess.finding(picture),
+            dispensable: hosts(&deployment.indices_where(|node| node.is_dispensable)),
+            may_lack_epoch: hosts(&deployment.indices_where(|node| !node.knows_higher_epoch())),
+            unchecked: unchecked(deployment, guess),
+            supposition: guess.supposition(deployment),
+            finding: guess.finding(deployment),
             ..Case::of_world(world)
         };
         Reconstruction { case, history: scenario(plan, history.now) }
@@ -125,19 +125,20 @@ pub(crate) fn scenario(plan: Plan, end: Dur) -> Scenario {
 }
 
 /// Returns, for each server of a troubled shard, the servers that certainly have all its writes.
-fn unchecked(picture: &Picture, guess: &Guess) -> BTreeMap<HostId, Vec<HostId>> {
+fn unchecked(deployment: &Deployment, guess: &Guess) -> BTreeMap<HostId, Vec<HostId>> {
     let mut unchecked = BTreeMap::new();
-    for master in picture.masters().into_iter().filter(|&master| picture.is_troubled(master)) {
-        let shard = picture.shard(master);
+    for master in deployment.masters().into_iter().filter(|&master| deployment.is_troubled(master))
+    {
+        let shard = deployment.shard(master);
         for &node in &shard {
             let mut holders = shard.clone();
             holders.retain(|&other| {
-                let holder = &picture.nodes[other];
+                let holder = &deployment.nodes[other];
                 // The files of a stopped server may be empty.
                 let is_safe = !holder.faults.is_contested && !guess.fate.stops(holder);
-                other == node || is_safe && picture.has_all_writes_of(other, node)
+                other == node || is_safe && deployment.has_all_writes_of(other, node)
             });
-            if picture.nodes[node].keys() != Some(0) {
+            if deployment.nodes[node].keys() != Some(0) {
                 unchecked.insert(HostId::new(node), hosts(&holders));
             }
         }
@@ -146,7 +147,7 @@ fn unchecked(picture: &Picture, guess: &Guess) -> BTreeMap<HostId, Vec<HostId>> 
 }
 
 struct HistoryWriter<'a> {
-    picture: &'a Picture,
+    deployment: &'a Deployment,
     guess: &'a Guess,
     now: Dur,
     steps: Vec<Step>,
@@ -154,21 +155,21 @@ struct HistoryWriter<'a> {
 
 impl HistoryWriter<'_> {
     fn write(&mut self) {
-        let picture = self.picture;
-        let mut masters = picture.masters();
-        masters.retain(|&master| picture.is_troubled(master));
+        let deployment = self.deployment;
+        let mut masters = deployment.masters();
+        masters.retain(|&master| deployment.is_troubled(master));
         self.prepare();
         self.write_old_keys(&masters);
         self.hold_back_replicas(&masters);
         self.write_unreplicated_keys(&masters);
         self.inject_faults();
         self.wait(REACTION_TIME);
-        for action in &picture.replay.consequences {
+        for action in &deployment.replay.consequences {
             self.act(action.clone());
         }
-        self.wait(picture.replay.age);
+        self.wait(deployment.replay.age);
         self.write_behind_the_cut(&masters);
-        for action in &picture.replay.last_actions {
+        for action in &deployment.replay.last_actions {
             self.act(action.clone());
         }
         self.exhaust_memory();
@@ -176,22 +177,22 @@ impl HistoryWriter<'_> {
     }
 
     fn prepare(&mut self) {
-        let picture = self.picture;
+        let deployment = self.deployment;
         // Forbidding a takeover spares simulating the age of a replica.
-        for replica in picture.indices_where(|node| node.faults.is_too_old) {
+        for replica in deployment.indices_where(|node| node.faults.is_too_old) {
             self.command(
                 replica,
-                match picture.group {
+                match deployment.group {
                     Some(_) => "CONFIG SET replica-priority 0",
                     None => "CONFIG SET cluster-replica-no-failover yes",
                 },
             );
         }
         // Sentinels need this time to find the replicas, unless the formation has waited for them.
-        if picture.formation == Formation::Replicas {
+        if deployment.formation == Formation::Replicas {
             self.wait(LONG_SILENCE);
         }
-        for (action, time) in &picture.replay.preparations {
+        for (action, time) in &deployment.replay.preparations {
             self.act(action.clone());
             self.wait(*time);
         }
@@ -208,24 +209,24 @@ impl HistoryWriter<'_> {
 
     /// Comes last, because the servers accept no keys afterwards.
     fn exhaust_memory(&mut self) {
-        for node in self.picture.indices_where(PicturedNode::is_running) {
+        for node in self.deployment.indices_where(ObservedNode::is_running) {
             if Symptom::of(&self.node(node).fields) == Some(Symptom::OutOfMemory) {
                 self.command(node, "CONFIG SET maxmemory 1");
             }
         }
     }
 
-    fn node(&self, node: usize) -> &PicturedNode {
-        &self.picture.nodes[node]
+    fn node(&self, node: usize) -> &ObservedNode {
+        &self.deployment.nodes[node]
     }
 
     /// Returns whether a master may have had writes under way when it lost its replicas.
     fn may_have_unreplicated_writes(&self, master: usize) -> bool {
-        let picture = self.picture;
-        let has_all = |replica: usize| picture.has_all_writes_of(replica, master);
-        let is_in_sync = |replica: usize| picture.is_in_sync(replica);
-        let replicas = picture.replicas(master);
-        let is_apart = picture.is_cut(master) || !replicas.iter().copied().all(is_in_sync);
+        let deployment = self.deployment;
+        let has_all = |replica: usize| deployment.has_all_writes_of(replica, master);
+        let is_in_sync = |replica: usize| deployment.is_in_sync(replica);
+        let replicas = deployment.replicas(master);
+        let is_apart = deployment.is_cut(master) || !replicas.iter().copied().all(is_in_sync);
         is_apart && !replicas.into_iter().any(has_all)
     }
 
@@ -241,7 +242,7 @@ impl HistoryWriter<'_> {
 
     /// Returns whether a silent master has replicas, which all show that they have no keys.
     fn has_only_empty_replicas(&self, master: usize) -> bool {
-        let replicas = self.picture.replicas(master);
+        let replicas = self.deployment.replicas(master);
         let is_empty = |&replica: &usize| self.node(replica).keys() == Some(0);
         !self.node(master).is_running() && !replicas.is_empty() && replicas.iter().all(is_empty)
     }
@@ -249,7 +250,8 @@ impl HistoryWriter<'_> {
     /// Writes a key that the replicas with less data do not receive.
     fn hold_back_replicas(&mut self, masters: &[usize]) {
         let mut held = Vec::new();
-        for &master in masters.iter().filter(|&&master| !self.picture.nodes[master].is_running()) {
+        for &master in masters.iter().filter(|&&master| !self.deployment.nodes[master].is_running())
+        {
             let laggards = self.lagging_replicas(master);
             for &replica in &laggards {
                 self.cut(&[replica], &[master]);
@@ -268,7 +270,7 @@ impl HistoryWriter<'_> {
 
     /// Returns the running replicas of a master that have less data than another one.
     fn lagging_replicas(&self, master: usize) -> Vec<usize> {
-        let mut replicas = self.picture.replicas(master);
+        let mut replicas = self.deployment.replicas(master);
         replicas.retain(|&replica| self.node(replica).is_running());
         // The last replica is cut off first.
         replicas.reverse();
@@ -287,35 +289,35 @@ impl HistoryWriter<'_> {
 
     /// Carries out the faults. A master can only have been marked as down while enough others ran.
     fn inject_faults(&mut self) {
-        let picture = self.picture;
+        let deployment = self.deployment;
         let is_any_marked =
-            picture.nodes.iter().any(|node| node.heads_shard() && node.peer_view.is_marked_down);
-        let has_voted = |node: &PicturedNode| {
+            deployment.nodes.iter().any(|node| node.heads_shard() && node.peer_view.is_marked_down);
+        let has_voted = |node: &ObservedNode| {
             is_any_marked && node.heads_shard() && !node.peer_view.is_marked_down
         };
-        let first = picture.indices_where(|node| !node.is_running() && !has_voted(node));
-        let later = picture.indices_where(|node| !node.is_running() && has_voted(node));
+        let first = deployment.indices_where(|node| !node.is_running() && !has_voted(node));
+        let later = deployment.indices_where(|node| !node.is_running() && has_voted(node));
         self.take_away(&first);
-        for from in 0..picture.nodes.len() {
-            let to = picture.cuts.range((from, 0)..(from + 1, 0)).map(|&(_, to)| to);
+        for from in 0..deployment.nodes.len() {
+            let to = deployment.cuts.range((from, 0)..(from + 1, 0)).map(|&(_, to)| to);
             self.cut(&[from], &Vec::from_iter(to));
         }
-        for node in picture.indices_where(PicturedNode::is_running) {
+        for node in deployment.indices_where(ObservedNode::is_running) {
             self.reproduce_symptoms(node);
             self.reproduce_rejection(node);
         }
         if !later.is_empty() {
-            self.wait(picture.replay.age);
+            self.wait(deployment.replay.age);
             self.take_away(&later);
         }
     }
 
     /// Stops, freezes or cuts off nodes that do not reply.
     fn take_away(&mut self, nodes: &[usize]) {
-        let picture = self.picture;
+        let deployment = self.deployment;
         let mut apart = Vec::new();
         for &i in nodes {
-            let node = picture.simulated_name(i);
+            let node = deployment.simulated_name(i);
             match (self.node(i).presence, self.guess.fate) {
                 (Presence::Gone, _) => {
                     self.command(i, "CLUSTER RESET HARD");
@@ -339,18 +341,18 @@ impl HistoryWriter<'_> {
                 _ => apart.push(i),
             }
         }
-        let others = picture.indices_where(|node| !node.presence.is_unsure());
+        let others = deployment.indices_where(|node| !node.presence.is_unsure());
         self.cut(&apart, &others);
     }
 
     /// Injects the faults that explain the symptoms of a running node.
     fn reproduce_symptoms(&mut self, i: usize) {
-        let picture = self.picture;
-        let node = &picture.nodes[i];
-        let name = picture.simulated_name(i);
-        let is_orphan = node.master.is_some_and(|master| !picture.nodes[master].is_running());
-        let has_data = |replica: usize| picture.nodes[replica].keys() > Some(0);
-        if node.faults.is_emptied && picture.replicas(i).into_iter().any(has_data) {
+        let deployment = self.deployment;
+        let node = &deployment.nodes[i];
+        let name = deployment.simulated_name(i);
+        let is_orphan = node.master.is_some_and(|master| !deployment.nodes[master].is_running());
+        let has_data = |replica: usize| deployment.nodes[replica].keys() > Some(0);
+        if node.faults.is_emptied && deployment.replicas(i).into_iter().any(has_data) {
             self.act(Action::Move { node: name, ip: ip(NEW_NETWORK, i), wipe: true });
         } else if node.faults.is_emptied {
             self.act(Action::Restart { node: name, wipe: true });
@@ -378,9 +380,9 @@ impl HistoryWriter<'_> {
 
     /// Makes the passwords of sentinels and servers disagree, if a node shows that they do.
     fn reproduce_rejection(&mut self, i: usize) {
-        let picture = self.picture;
-        let node = &picture.nodes[i];
-        if let Some(group) = &picture.group
+        let deployment = self.deployment;
+        let node = &deployment.nodes[i];
+        if let Some(group) = &deployment.group
             && node.faults.is_rejecting
         {
             if node.is_sentinel() {
@@ -394,7 +396,10 @@ impl HistoryWriter<'_> {
 
     fn remove_data(&mut self, node: usize) {
         for file in [AOF_DIR, DUMP] {
-            self.act(Action::remove_file(format!("{}:{file}", self.picture.simulated_name(node))));
+            self.act(Action::remove_file(format!(
+                "{}:{file}",
+                self.deployment.simulated_name(node)
+            )));
         }
     }
 
@@ -404,7 +409,7 @@ impl HistoryWriter<'_> {
             return;
         }
         for &master in masters {
-            for node in self.picture.shard(master) {
+            for node in self.deployment.shard(master) {
                 if self.node(node).presence.is_unsure() {
                     let tag = self.node(master).served.tag();
                     self.command(node, &format!("SET {{{tag}}}unseen 1"));
@@ -414,7 +419,7 @@ impl HistoryWriter<'_> {
     }
 
     fn set(&mut self, master: usize, key: &str) {
-        let node = &self.picture.nodes[master];
+        let node = &self.deployment.nodes[master];
         if node.heads_shard() {
             let tag = node.served.tag();
             self.command(master, &format!("SET {{{tag}}}{key} 1"));
@@ -422,15 +427,16 @@ impl HistoryWriter<'_> {
     }
 
     fn cut(&mut self, from: &[usize], to: &[usize]) {
-        let names =
-            |nodes: &[usize]| nodes.iter().map(|&node| self.picture.simulated_name(node)).collect();
+        let names = |nodes: &[usize]| {
+            nodes.iter().map(|&node| self.deployment.simulated_name(node)).collect()
+        };
         if !from.is_empty() && !to.is_empty() {
             self.act(Action::Cut { from: names(from), to: names(to), both: true });
         }
     }
 
     fn command(&mut self, node: usize, line: &str) {
-        self.act(self.picture.command(node, line));
+        self.act(self.deployment.command(node, line));
     }
 
     fn act(&mut self, action: Action) {
@@ -444,11 +450,12 @@ impl HistoryWriter<'_> {
 }
 
 /// Brings out the trouble that waits for the next write, such as a replica that cannot save.
-pub(super) fn write_to_each_master(picture: &Picture, world: &mut World) {
-    for (master, node) in picture.nodes.iter().enumerate().filter(|(_, node)| node.is_running()) {
+pub(super) fn write_to_each_master(deployment: &Deployment, world: &mut World) {
+    for (master, node) in deployment.nodes.iter().enumerate().filter(|(_, node)| node.is_running())
+    {
         if node.heads_shard() {
             let tag = node.served.tag();
-            world.act(&picture.command(master, &format!("SET {{{tag}}}next 1")));
+            world.act(&deployment.command(master, &format!("SET {{{tag}}}next 1")));
         }
     }
     world.run_for(REPLICATION_TIME);

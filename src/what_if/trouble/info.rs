@@ -1,6 +1,6 @@
 //! Interprets the fields that a process has shown in INFO and similar replies.
 
-use super::node::{LONG_SILENCE, PicturedNode};
+use super::node::{LONG_SILENCE, ObservedNode};
 use super::symptom::{can_evict, share_over_limit};
 use crate::base::Dur;
 use crate::what_if::evidence::count_field;
@@ -16,7 +16,7 @@ pub(super) struct Release {
     minor: u32,
 }
 
-impl PicturedNode {
+impl ObservedNode {
     pub fn field(&self, name: &str) -> Option<&str> {
         self.fields.get(name).map(String::as_str)
     }

@@ -1,8 +1,8 @@
 //! Trouble that operators know by name, and that no rebuilt deployment has. It rules out a
 //! forecast, so each kind comes with Redis's own cure.
 
-use super::node::PicturedNode;
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::ObservedNode;
 use super::symptom::Symptom;
 use super::table::roughly;
 use crate::base::{Dur, tr};
@@ -32,31 +32,33 @@ pub(super) enum KnownTrouble {
 
 impl KnownTrouble {
     /// Returns the trouble of a deployment, the worst first.
-    pub fn all(picture: &Picture) -> Vec<KnownTrouble> {
-        if picture.is_divided {
+    pub fn all(deployment: &Deployment) -> Vec<KnownTrouble> {
+        if deployment.is_divided {
             return vec![KnownTrouble::SeparateClusters];
         }
         let mut all = Vec::new();
-        let running = picture.indices_where(|node| node.is_running() && !node.is_sentinel());
+        let running = deployment.indices_where(|node| node.is_running() && !node.is_sentinel());
         let mut circle = running.clone();
-        circle.retain(|&server| picture.is_in_a_loop(server));
+        circle.retain(|&server| deployment.is_in_a_loop(server));
         if !circle.is_empty() {
             all.push(KnownTrouble::Loop(circle.clone()));
         }
-        all.extend(running.iter().filter_map(|&server| KnownTrouble::held_writes(picture, server)));
-        let migrating = picture.indices_where(is_migrating_atomically);
+        all.extend(
+            running.iter().filter_map(|&server| KnownTrouble::held_writes(deployment, server)),
+        );
+        let migrating = deployment.indices_where(is_migrating_atomically);
         if !migrating.is_empty() {
             all.push(KnownTrouble::AtomicMigration(migrating));
         }
-        let nameless = picture.indices_where(PicturedNode::lacks_hostname);
+        let nameless = deployment.indices_where(ObservedNode::lacks_hostname);
         if !nameless.is_empty() {
             all.push(KnownTrouble::NoHostname(nameless));
         }
         for &replica in &running {
-            let Some(master) = picture.upstream(replica) else { continue };
-            if picture.lags_in_version(replica) {
+            let Some(master) = deployment.upstream(replica) else { continue };
+            if deployment.lags_in_version(replica) {
                 all.push(KnownTrouble::OlderReplica { replica, master });
-            } else if picture.is_chained(replica) && !circle.contains(&master) {
+            } else if deployment.is_chained(replica) && !circle.contains(&master) {
                 all.push(KnownTrouble::Chain { replica, middle: master });
             }
         }
@@ -64,8 +66,8 @@ impl KnownTrouble {
     }
 
     /// Returns why a server holds back writes, if it does.
-    fn held_writes(picture: &Picture, server: usize) -> Option<KnownTrouble> {
-        let node = &picture.nodes[server];
+    fn held_writes(deployment: &Deployment, server: usize) -> Option<KnownTrouble> {
+        let node = &deployment.nodes[server];
         match Symptom::of(&node.fields) {
             Some(Symptom::Paused) => Some(KnownTrouble::Pause(server)),
             Some(Symptom::PendingFailover) => Some(KnownTrouble::PendingFailover(server)),
@@ -74,15 +76,15 @@ impl KnownTrouble {
     }
 
     /// Returns a sentence without a full stop.
-    pub fn fact(&self, picture: &Picture) -> String {
-        let name = |node: &usize| picture.names(&[*node]);
+    pub fn fact(&self, deployment: &Deployment) -> String {
+        let name = |node: &usize| deployment.names(&[*node]);
         match self {
             KnownTrouble::SeparateClusters => tr!(
                 "these nodes are separate clusters: their tables have no node in common",
                 "这些节点分属不同的集群：它们的节点表里没有任何共同的节点"
             ),
             KnownTrouble::Loop(servers) => {
-                let names = picture.names(servers);
+                let names = deployment.names(servers);
                 if servers.len() == 1 {
                     tr!("{names} is a replica of itself", "{names} 把自己当成了主节点")
                 } else {
@@ -94,7 +96,7 @@ impl KnownTrouble {
             }
             KnownTrouble::Pause(server) => {
                 let name = name(server);
-                match remaining_pause(&picture.nodes[*server]).map(roughly) {
+                match remaining_pause(&deployment.nodes[*server]).map(roughly) {
                     Some(left) => tr!(
                         "{name} has paused writes for another {left}",
                         "{name} 暂停了写入，还要持续 {left}"
@@ -115,17 +117,17 @@ impl KnownTrouble {
             KnownTrouble::AtomicMigration(nodes) => tr!(
                 "an atomic slot migration is under way on {}",
                 "{} 正在进行原子槽迁移",
-                picture.names(nodes)
+                deployment.names(nodes)
             ),
             KnownTrouble::NoHostname(nodes) => tr!(
                 "clients cannot follow redirections to {}: `cluster-preferred-endpoint-type` is \
                  `hostname`, but no hostname is announced",
                 "客户端无法跟随指向 {} 的重定向：`cluster-preferred-endpoint-type` 是 `hostname`，\
                  却没有公布主机名",
-                picture.names(nodes)
+                deployment.names(nodes)
             ),
             KnownTrouble::OlderReplica { replica, master } => {
-                let version = |node: &usize| picture.nodes[*node].version_text();
+                let version = |node: &usize| deployment.nodes[*node].version_text();
                 tr!(
                     "replication is down on {}. It runs {}, which may be unable to load the dumps \
                      of its master's {}",
@@ -145,8 +147,8 @@ impl KnownTrouble {
     }
 
     /// Returns whole sentences.
-    pub fn cure(&self, picture: &Picture) -> String {
-        let name = |node: &usize| picture.names(&[*node]);
+    pub fn cure(&self, deployment: &Deployment) -> String {
+        let name = |node: &usize| deployment.names(&[*node]);
         match self {
             KnownTrouble::SeparateClusters => tr!(
                 "Do not join them with CLUSTER MEET: where both own a slot, one would lose its \
@@ -154,7 +156,7 @@ impl KnownTrouble {
                 "不要用 CLUSTER MEET 把它们连起来：两边都持有的槽，有一边的键会丢失。\
                  只有没有槽的空节点才能安全加入。"
             ),
-            KnownTrouble::Loop(_) if picture.is_cluster() => tr!(
+            KnownTrouble::Loop(_) if deployment.is_cluster() => tr!(
                 "CLUSTER REPLICATE gives each of them a real master, whose data replaces theirs.",
                 "用 CLUSTER REPLICATE 为它们各自指定真正的主节点，它们的数据会被主节点的取代。"
             ),
@@ -174,7 +176,7 @@ impl KnownTrouble {
                 name(server)
             ),
             KnownTrouble::AtomicMigration(nodes) => {
-                let is_valkey = picture.nodes[nodes[0]].field("valkey_version").is_some();
+                let is_valkey = deployment.nodes[nodes[0]].field("valkey_version").is_some();
                 let [status, cancel] = if is_valkey {
                     ["CLUSTER GETSLOTMIGRATIONS", "CLUSTER CANCELSLOTMIGRATIONS"]
                 } else {
@@ -196,7 +198,8 @@ impl KnownTrouble {
                 name(replica)
             ),
             KnownTrouble::Chain { replica, .. } => {
-                let command = if picture.is_cluster() { "CLUSTER REPLICATE" } else { "REPLICAOF" };
+                let command =
+                    if deployment.is_cluster() { "CLUSTER REPLICATE" } else { "REPLICAOF" };
                 tr!(
                     "If {} should be able to take over, point it to a running master with {command}.",
                     "如果希望 {} 能够接替，请用 {command} 让它直接复制运行中的主节点。",
@@ -207,13 +210,13 @@ impl KnownTrouble {
     }
 }
 
-fn remaining_pause(node: &PicturedNode) -> Option<Dur> {
+fn remaining_pause(node: &ObservedNode) -> Option<Dur> {
     let ms = node.number("paused_timeout_milliseconds").filter(|&ms| ms > 0)?;
     Some(Dur::ms(ms.min(u32::MAX.into()) as u64))
 }
 
 /// Redis counts its migrations. Valkey only shows the memory of their connections.
-fn is_migrating_atomically(node: &PicturedNode) -> bool {
+fn is_migrating_atomically(node: &ObservedNode) -> bool {
     let signs = [
         "cluster_slot_migration_active_tasks",
         "mem_cluster_slot_import",

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use super::deployment::Deployment;
 use super::node::{LONG_SILENCE, Presence};
-use super::picture::Picture;
 use crate::base::{Dur, tr};
 
 /// Why a replica is not connected to its running master.
@@ -17,7 +17,7 @@ enum BrokenLink {
     },
 }
 
-impl Picture {
+impl Deployment {
     /// Describes the silent processes. The causes say what has become of the masters.
     pub fn absences(&self) -> Vec<String> {
         let mut facts = Vec::new();
@@ -36,7 +36,7 @@ impl Picture {
     /// Names the processes whose presence passes a test, except for masters. `None` if none does.
     fn absent_names(&self, test: fn(Presence) -> bool) -> Option<String> {
         let nodes = self.indices_where(|node| {
-            node.entry.address.is_some() && !node.heads_shard() && test(node.presence)
+            node.contact.address.is_some() && !node.heads_shard() && test(node.presence)
         });
         (!nodes.is_empty()).then(|| self.names(&nodes))
     }

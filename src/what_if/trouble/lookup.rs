@@ -1,9 +1,9 @@
-//! Maps the ids and addresses in replies to the nodes of a picture.
+//! Maps the ids and addresses in replies to the nodes of a deployment.
 
 use std::collections::BTreeMap;
 
-use super::node::PicturedNode;
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::ObservedNode;
 use super::statements::TopicNode;
 use crate::base::Id as _;
 use crate::redis::Addr;
@@ -25,18 +25,18 @@ pub(super) enum ReplyOrigin {
 }
 
 impl NodeLookup {
-    pub fn real(picture: &Picture, evidence: &Evidence) -> NodeLookup {
+    pub fn real(deployment: &Deployment, evidence: &Evidence) -> NodeLookup {
         let mut names = NodeLookup::empty(ReplyOrigin::Real);
         // A text may have words in place of ids.
         let id_of = |shown: &String| {
             let alias = evidence.words.iter().find(|(_, word)| *word == shown);
             alias.map_or(shown.clone(), |(id, _)| id.to_string())
         };
-        for (node, PicturedNode { entry, .. }) in picture.nodes.iter().enumerate() {
-            for (id, is_former) in [(&entry.id, false), (&entry.former_id, true)] {
+        for (node, ObservedNode { contact, .. }) in deployment.nodes.iter().enumerate() {
+            for (id, is_former) in [(&contact.id, false), (&contact.former_id, true)] {
                 names.ids.extend(id.as_ref().map(|id| (id_of(id), TopicNode { node, is_former })));
             }
-            names.addresses.extend(entry.address.clone().map(|address| (address, node)));
+            names.addresses.extend(contact.address.clone().map(|address| (address, node)));
         }
         names
     }

@@ -1,13 +1,14 @@
 //! What is wrong with a real deployment, and what to do about it. The answer has three levels.
 //!
-//! 1. **Facts** need only the replies. `cluster` and `sentinel` turn them into a `picture`, from
-//!    which `verdict`, `causes`, `known`, `datasets`, `table`, `warnings` and `way_out` are made.
+//! 1. **Facts** need only the replies. `cluster` and `sentinel` read them into a `deployment`,
+//!    from which `verdict`, `causes`, `known`, `datasets`, `table`, `warnings` and `way_out`
+//!    are made.
 //! 2. **A forecast** needs a world that gives the same replies. `guess` lists the ways to fill in
 //!    what no reply shows, `history` leads a simulated deployment there, and `fit` compares.
 //! 3. **A plan** comes from [`advise`]. `contacts` tells its script what to copy and to check.
 //!
 //! A [`ForecastObstacle`] ends the answer after the facts. `report` words the result. A text that
-//! gives no picture still gets its `clues`, and each error in a text gets one of the `meanings`.
+//! shows no deployment still gets its `clues`, and each error gets one of the `meanings`.
 //!
 //! The survey of further failures asks the `examiner`, which knows the flaws of the `heirs`.
 
@@ -17,6 +18,7 @@ mod clues;
 mod cluster;
 mod contacts;
 mod datasets;
+mod deployment;
 mod examiner;
 mod facts;
 mod fit;
@@ -29,7 +31,6 @@ mod links;
 mod lookup;
 mod meanings;
 mod node;
-mod picture;
 mod process;
 mod question;
 mod remarks;
@@ -53,13 +54,13 @@ use crate::rerun::{Workers, map_with};
 use crate::scenario::Scenario;
 use crate::what_if::evidence::Evidence;
 pub(crate) use clues::clues;
+use deployment::Deployment;
 pub(crate) use examiner::{Examiner, Objection, Surveyed};
 use facts::TroubleFacts;
 use guess::Guess;
 use history::{HealthyDeployment, Reconstruction};
 use known::KnownTrouble;
-use node::{LONG_SILENCE, PicturedNode};
-use picture::Picture;
+use node::{LONG_SILENCE, ObservedNode};
 pub(crate) use question::FollowUp;
 pub(crate) use report::TroubleJson;
 use statements::ReplyDifference;
@@ -86,11 +87,11 @@ pub(crate) enum Present {
 pub(crate) struct Calm {
     /// The questions that processes have refused, as notes.
     pub refusals: Vec<String>,
-    picture: Option<Box<Picture>>,
+    deployment: Option<Box<Deployment>>,
 }
 
 pub(crate) struct Trouble {
-    picture: Picture,
+    deployment: Deployment,
     verdict: WriteVerdict,
     facts: TroubleFacts,
     known: Vec<KnownTrouble>,
@@ -133,39 +134,39 @@ struct RehearsedAdvice {
 impl Present {
     /// Finds the facts, and simulates nothing.
     pub fn of(evidence: &Evidence, assumed: &Assumptions) -> Present {
-        let Some(picture) = picture(evidence, assumed) else {
+        let Some(deployment) = read_deployment(evidence, assumed) else {
             return Present::Calm(Calm::default());
         };
-        let known = KnownTrouble::all(&picture);
-        let obstacle = obstacle(&picture, &known);
-        let verdict = WriteVerdict::of(&picture);
-        let facts = TroubleFacts::of(&picture, evidence, &verdict, &known, obstacle.as_ref());
-        let Some(facts) = facts else { return Present::Calm(Calm::of(picture)) };
+        let known = KnownTrouble::all(&deployment);
+        let obstacle = obstacle(&deployment, &known);
+        let verdict = WriteVerdict::of(&deployment);
+        let facts = TroubleFacts::of(&deployment, evidence, &verdict, &known, obstacle.as_ref());
+        let Some(facts) = facts else { return Present::Calm(Calm::of(deployment)) };
         let outlook = obstacle.map_or(Outlook::Pending, Outlook::Blocked);
-        Present::Troubled(Box::new(Trouble { picture, verdict, facts, known, outlook }))
+        Present::Troubled(Box::new(Trouble { deployment, verdict, facts, known, outlook }))
     }
 }
 
 impl Calm {
-    fn of(picture: Picture) -> Calm {
-        Calm { refusals: causes::refusals(&picture), picture: Some(Box::new(picture)) }
+    fn of(deployment: Deployment) -> Calm {
+        Calm { refusals: causes::refusals(&deployment), deployment: Some(Box::new(deployment)) }
     }
 
     /// Returns how to ask the processes that have not been asked. `None` if all have.
     pub fn question(&self) -> Option<FollowUp> {
-        FollowUp::if_incomplete(self.picture.as_ref()?)
+        FollowUp::if_incomplete(self.deployment.as_ref()?)
     }
 
     pub fn examiner(&self, evidence: &Evidence) -> Option<Examiner> {
-        let picture = self.picture.as_ref()?;
-        Some(Examiner::of(picture, evidence, rebuild(picture)))
+        let deployment = self.deployment.as_ref()?;
+        Some(Examiner::of(deployment, evidence, rebuild(deployment)))
     }
 }
 
 impl Trouble {
     pub fn examiner(&self, evidence: &Evidence) -> Examiner {
-        let healthy = if self.is_urgent() { None } else { rebuild(&self.picture) };
-        Examiner::of(&self.picture, evidence, healthy)
+        let healthy = if self.is_urgent() { None } else { rebuild(&self.deployment) };
+        Examiner::of(&self.deployment, evidence, healthy)
     }
 
     /// Rebuilds the deployment, and rehearses the remedies if the result fits the evidence.
@@ -178,13 +179,13 @@ impl Trouble {
 
     /// Returns `None` if the work was cancelled.
     fn find_outlook(&self, evidence: &Evidence, workers: &dyn Workers) -> Option<Outlook> {
-        let picture = &self.picture;
-        let Some(healthy) = HealthyDeployment::new(picture) else {
+        let deployment = &self.deployment;
+        let Some(healthy) = HealthyDeployment::new(deployment) else {
             return Some(Outlook::Blocked(ForecastObstacle::Differences(Vec::new())));
         };
-        let attempts = map_with(workers, &Guess::all(picture), |guess| {
+        let attempts = map_with(workers, &Guess::all(deployment), |guess| {
             let world = healthy.reconstruct(guess);
-            let differences = fit::differences(picture, evidence, &world.case.world);
+            let differences = fit::differences(deployment, evidence, &world.case.world);
             (world, differences)
         })?;
         let mut worlds = Vec::new();
@@ -202,8 +203,8 @@ impl Trouble {
         }
         let cases = Vec::from_iter(worlds.iter().map(|world| world.case.clone()));
         let mut advice = advise(&cases, workers)?;
-        let mut directory = picture.directory(recovery_limit(&cases[0].world));
-        evidence.add_surroundings(&mut directory, picture.group.as_deref());
+        let mut directory = deployment.directory(recovery_limit(&cases[0].world));
+        evidence.add_surroundings(&mut directory, deployment.group.as_deref());
         advice.withhold_hazards(&directory);
         Some(Outlook::Rehearsed(Box::new(RehearsedAdvice { worlds, directory, advice })))
     }
@@ -214,7 +215,7 @@ impl Trouble {
 
     /// Returns how to ask the processes that have not been asked. `None` if all have.
     pub fn question(&self) -> Option<FollowUp> {
-        FollowUp::if_incomplete(&self.picture)
+        FollowUp::if_incomplete(&self.deployment)
     }
 
     /// Returns the lines of the script for all plans. Empty if there is none.
@@ -224,7 +225,10 @@ impl Trouble {
 
     /// Returns each node's name in [`Trouble::scenario`], and what the operator calls it.
     pub fn names(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.picture.nodes.iter().map(|node| (node.spec.name.as_str(), node.entry.name.as_str()))
+        self.deployment
+            .nodes
+            .iter()
+            .map(|node| (node.spec.name.as_str(), node.contact.name.as_str()))
     }
 
     /// Returns the rehearsal of the first plan, or else the first case that fits the evidence.
@@ -239,70 +243,72 @@ impl Trouble {
     }
 }
 
-fn has_refusals(picture: &Picture) -> bool {
-    picture.nodes.iter().any(|node| node.error.is_some() || !node.refusals.is_empty())
+fn has_refusals(deployment: &Deployment) -> bool {
+    deployment.nodes.iter().any(|node| node.error.is_some() || !node.refusals.is_empty())
 }
 
 /// Returns `None` if the replies are not enough for a simulation, or if it does not form.
-fn rebuild(picture: &Picture) -> Option<HealthyDeployment<'_>> {
-    if !picture.is_complete() || has_refusals(picture) || picture.nodes.len() > MAX_REBUILT {
+fn rebuild(deployment: &Deployment) -> Option<HealthyDeployment<'_>> {
+    if !deployment.is_complete() || has_refusals(deployment) || deployment.nodes.len() > MAX_REBUILT
+    {
         return None;
     }
-    HealthyDeployment::new(picture)
+    HealthyDeployment::new(deployment)
 }
 
 /// Returns what rules out a forecast before anything is simulated.
-fn obstacle(picture: &Picture, known: &[KnownTrouble]) -> Option<ForecastObstacle> {
-    if has_refusals(picture) {
+fn obstacle(deployment: &Deployment, known: &[KnownTrouble]) -> Option<ForecastObstacle> {
+    if has_refusals(deployment) {
         Some(ForecastObstacle::Errors)
-    } else if picture.is_divided {
+    } else if deployment.is_divided {
         Some(ForecastObstacle::Known)
-    } else if !picture.findings.signs_of_others.is_empty() {
+    } else if !deployment.findings.signs_of_others.is_empty() {
         Some(ForecastObstacle::UnknownProcesses)
-    } else if picture.is_too_small() {
+    } else if deployment.is_too_small() {
         Some(ForecastObstacle::TooSmall)
-    } else if !picture.is_complete() {
+    } else if !deployment.is_complete() {
         Some(ForecastObstacle::Unasked)
     } else if !known.is_empty() {
         Some(ForecastObstacle::Known)
-    } else if let Some(time) = picture.ask_again {
+    } else if let Some(time) = deployment.ask_again {
         Some(ForecastObstacle::Changing(time))
-    } else if picture.nodes.iter().any(PicturedNode::would_evict_much) {
+    } else if deployment.nodes.iter().any(ObservedNode::would_evict_much) {
         Some(ForecastObstacle::Eviction)
-    } else if picture.doubts.hides_keys {
+    } else if deployment.doubts.hides_keys {
         Some(ForecastObstacle::HiddenKeys)
     } else {
-        (picture.nodes.len() > MAX_REBUILT).then_some(ForecastObstacle::TooLarge)
+        (deployment.nodes.len() > MAX_REBUILT).then_some(ForecastObstacle::TooLarge)
     }
 }
 
-fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Picture> {
-    let mut picture = if evidence.witnesses.iter().any(|witness| witness.table.is_some()) {
-        cluster::picture(evidence, assumed)
+fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Option<Deployment> {
+    let mut deployment = if evidence.witnesses.iter().any(|witness| witness.table.is_some()) {
+        cluster::read_deployment(evidence, assumed)
     } else {
-        sentinel::picture(evidence, assumed)?
+        sentinel::read_deployment(evidence, assumed)?
     };
-    picture.user.clone_from(&evidence.login.user);
-    if let Some(group) = &picture.group {
-        picture.doubtful_groups = evidence.other_groups(group).doubtful;
+    deployment.user.clone_from(&evidence.login.user);
+    if let Some(group) = &deployment.group {
+        deployment.doubtful_groups = evidence.other_groups(group).doubtful;
     }
-    for node in &mut picture.nodes {
-        node.entry.is_tls |= evidence.login.uses_tls;
+    for node in &mut deployment.nodes {
+        node.contact.is_tls |= evidence.login.uses_tls;
     }
     if let Some(gap) = &evidence.gap {
-        picture.is_cut_short |= gap.forbids_plans();
+        deployment.is_cut_short |= gap.forbids_plans();
         if gap.hides_nodes() {
             // Slots without an owner and replicas without a master are effects of the gap.
-            picture.findings.facts.clear();
-            picture.findings.signs_of_others.clear();
-            picture.add_broken_links();
+            deployment.findings.facts.clear();
+            deployment.findings.signs_of_others.clear();
+            deployment.add_broken_links();
         }
     }
-    if picture.nodes.iter().any(PicturedNode::is_loading) {
-        picture.wait_for(LONG_SILENCE);
+    if deployment.nodes.iter().any(ObservedNode::is_loading) {
+        deployment.wait_for(LONG_SILENCE);
     }
-    if picture.findings.facts.is_empty() && picture.nodes.iter().all(PicturedNode::is_running) {
-        picture.replay.age = Dur::ZERO;
+    if deployment.findings.facts.is_empty() && deployment.nodes.iter().all(ObservedNode::is_running)
+    {
+        deployment.replay.age = Dur::ZERO;
     }
-    Some(picture)
+    Some(deployment)
 }

@@ -19,8 +19,8 @@ const NODES_PER_SUBNET: usize = 250;
 pub(super) const LONG_SILENCE: Dur = Dur::secs(12);
 
 #[derive(Clone)]
-pub(super) struct PicturedNode {
-    pub entry: Contact,
+pub(super) struct ObservedNode {
+    pub contact: Contact,
     pub spec: NodeSpec,
     pub presence: Presence,
     /// Whether its own view of the others is known.
@@ -75,7 +75,7 @@ impl ServedKeys {
 pub(super) struct PeerView {
     /// For how long no other process has heard from it, if it is silent and that is known.
     pub unheard: Option<Dur>,
-    /// Whether the others last saw it follow [`PicturedNode::master`].
+    /// Whether the others last saw it follow [`ObservedNode::master`].
     pub was_following: bool,
     /// Whether it is marked FAIL, or objectively down.
     pub is_marked_down: bool,
@@ -152,9 +152,9 @@ impl Presence {
     }
 }
 
-impl PicturedNode {
+impl ObservedNode {
     /// Creates a running master. `number` is its position in the plan.
-    pub fn new(number: usize, address: Option<&Address>, version: Version) -> PicturedNode {
+    pub fn new(number: usize, address: Option<&Address>, version: Version) -> ObservedNode {
         let mut conf = Config::default();
         conf.port = PORT;
         conf.save.clear();
@@ -168,13 +168,13 @@ impl PicturedNode {
             rules: Arc::new(Rules::of(version)),
             ..NodeSpec::new(format!("n{}", number + 1), conf)
         };
-        let entry = Contact {
+        let contact = Contact {
             name: address.map(Address::to_string).unwrap_or_default(),
             address: address.cloned(),
             ..Contact::default()
         };
-        PicturedNode {
-            entry,
+        ObservedNode {
+            contact,
             spec,
             presence: Presence::Running,
             is_witness: false,
@@ -229,13 +229,13 @@ impl PicturedNode {
 
     /// Returns whether only its replicas show that it has existed.
     pub fn is_forgotten(&self) -> bool {
-        let has_id = self.entry.id.is_some() || self.entry.former_id.is_some();
-        self.entry.address.is_none() && !has_id && self.heads_shard()
+        let has_id = self.contact.id.is_some() || self.contact.former_id.is_some();
+        self.contact.address.is_none() && !has_id && self.heads_shard()
     }
 
     /// Returns whether only a failed connection shows that it belongs to a cluster.
     pub fn has_unknown_role(&self) -> bool {
-        self.peer_view.is_unlisted && self.entry.address.is_some() && !self.is_running()
+        self.peer_view.is_unlisted && self.contact.address.is_some() && !self.is_running()
     }
 
     pub fn is_running(&self) -> bool {

@@ -1,7 +1,7 @@
 //! The role and the state of each process, as the table shows them.
 
-use super::node::{PicturedNode, Presence};
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::{ObservedNode, Presence};
 use super::symptom::Symptom;
 use crate::base::Dur;
 
@@ -79,38 +79,38 @@ impl ProcessState<'_> {
 }
 
 /// Returns a row for each process, shard by shard.
-pub(super) fn rows(picture: &Picture) -> Vec<ProcessRow<'_>> {
-    let mut order = picture.indices_where(|node| node.presence != Presence::Gone);
+pub(super) fn rows(deployment: &Deployment) -> Vec<ProcessRow<'_>> {
+    let mut order = deployment.indices_where(|node| node.presence != Presence::Gone);
     order.sort_by_key(|&i| {
-        let node = &picture.nodes[i];
+        let node = &deployment.nodes[i];
         (node.is_sentinel(), node.master.unwrap_or(i), node.master.is_some())
     });
-    order.into_iter().map(|i| row(picture, i)).collect()
+    order.into_iter().map(|i| row(deployment, i)).collect()
 }
 
-fn row(picture: &Picture, i: usize) -> ProcessRow<'_> {
-    let node = &picture.nodes[i];
+fn row(deployment: &Deployment, i: usize) -> ProcessRow<'_> {
+    let node = &deployment.nodes[i];
     let has_data = node.is_running() && !node.is_sentinel();
     ProcessRow {
-        name: &node.entry.name,
-        role: role(picture, node),
-        upstream: picture.upstream(i).or(node.peer_view.listed_master),
+        name: &node.contact.name,
+        role: role(deployment, node),
+        upstream: deployment.upstream(i).or(node.peer_view.listed_master),
         state: state(node),
-        seen: if node.was_asked { None } else { seen(picture, node) },
+        seen: if node.was_asked { None } else { seen(deployment, node) },
         keys: if has_data { node.keys() } else { None },
-        lag: if has_data { lag(picture, i) } else { None },
+        lag: if has_data { lag(deployment, i) } else { None },
         saves: if has_data { saves(node) } else { None },
         matters: node.is_sentinel()
-            || picture.is_troubled(node.master.unwrap_or(i))
+            || deployment.is_troubled(node.master.unwrap_or(i))
             || node.error.is_some()
             || Symptom::of(&node.fields).is_some(),
     }
 }
 
-fn role(picture: &Picture, node: &PicturedNode) -> ProcessRole {
+fn role(deployment: &Deployment, node: &ObservedNode) -> ProcessRole {
     let is_replica = match node.field("role") {
         Some(role) => role != "master",
-        None if !picture.is_cluster() => node.master.is_some(),
+        None if !deployment.is_cluster() => node.master.is_some(),
         None => node.claims.is_empty() && node.peer_view.was_following,
     };
     if node.is_sentinel() {
@@ -119,14 +119,14 @@ fn role(picture: &Picture, node: &PicturedNode) -> ProcessRole {
         ProcessRole::Unknown
     } else if is_replica {
         ProcessRole::Replica
-    } else if node.claims.is_empty() && picture.is_cluster() && !node.is_forgotten() {
+    } else if node.claims.is_empty() && deployment.is_cluster() && !node.is_forgotten() {
         ProcessRole::WithoutSlots
     } else {
         ProcessRole::Master
     }
 }
 
-fn state(node: &PicturedNode) -> ProcessState<'_> {
+fn state(node: &ObservedNode) -> ProcessState<'_> {
     if node.is_forgotten() {
         return ProcessState::NotListed;
     }
@@ -139,7 +139,7 @@ fn state(node: &PicturedNode) -> ProcessState<'_> {
     }
 }
 
-fn running_state(node: &PicturedNode) -> ProcessState<'_> {
+fn running_state(node: &ObservedNode) -> ProcessState<'_> {
     if let Some(error) = &node.error {
         ProcessState::Error(error.split(' ').next().unwrap_or_default())
     } else if let Some(symptom) = Symptom::of(&node.fields) {
@@ -157,7 +157,7 @@ fn running_state(node: &PicturedNode) -> ProcessState<'_> {
     }
 }
 
-fn seen(picture: &Picture, node: &PicturedNode) -> Option<SeenState> {
+fn seen(deployment: &Deployment, node: &ObservedNode) -> Option<SeenState> {
     let view = &node.peer_view;
     if !node.is_running() {
         Some(SeenState::Flagged { flag: view.flag?, silent_for: view.silent_for })
@@ -166,7 +166,7 @@ fn seen(picture: &Picture, node: &PicturedNode) -> Option<SeenState> {
     } else if node.is_witness {
         Some(SeenState::Replied)
     } else if let Some(flag) = view.flag
-        && !picture.is_cluster()
+        && !deployment.is_cluster()
     {
         Some(SeenState::Flagged { flag, silent_for: None })
     } else {
@@ -174,16 +174,17 @@ fn seen(picture: &Picture, node: &PicturedNode) -> Option<SeenState> {
     }
 }
 
-fn lag(picture: &Picture, replica: usize) -> Option<ReplicaLag> {
-    let node = &picture.nodes[replica];
+fn lag(deployment: &Deployment, replica: usize) -> Option<ReplicaLag> {
+    let node = &deployment.nodes[replica];
     if node.field("role") != Some("slave") {
         None
     } else if node.is_syncing() {
         Some(ReplicaLag::Syncing)
     } else if node.has_restarted() {
         Some(ReplicaLag::NeverLinked)
-    } else if picture.is_in_sync(replica) {
-        let master = picture.followed(replica).and_then(|master| picture.nodes[master].offset());
+    } else if deployment.is_in_sync(replica) {
+        let master =
+            deployment.followed(replica).and_then(|master| deployment.nodes[master].offset());
         Some(match (master, node.offset()) {
             (Some(ahead), Some(own)) => ReplicaLag::Bytes(ahead.saturating_sub(own).max(0)),
             _ => ReplicaLag::Unknown,
@@ -195,7 +196,7 @@ fn lag(picture: &Picture, replica: usize) -> Option<ReplicaLag> {
     }
 }
 
-fn saves(node: &PicturedNode) -> Option<Saves> {
+fn saves(node: &ObservedNode) -> Option<Saves> {
     Some(match (node.field("aof_enabled")?, node.field("save")) {
         ("1", _) => Saves::Aof,
         // `save ""` turns snapshots off.

@@ -1,7 +1,7 @@
 //! The read-only commands that settle what the evidence leaves open.
 
-use super::node::PicturedNode;
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::ObservedNode;
 use crate::base::tr;
 use crate::files::shell_quote;
 use crate::report::{Report, Tone};
@@ -29,19 +29,19 @@ pub(crate) struct FollowUp {
 }
 
 impl FollowUp {
-    pub(super) fn about(picture: &Picture) -> FollowUp {
-        let address = entry_point(picture);
-        let user = picture.user.as_ref().map(|user| format!("{}@", shell_quote(user)));
+    pub(super) fn about(deployment: &Deployment) -> FollowUp {
+        let address = entry_point(deployment);
+        let user = deployment.user.as_ref().map(|user| format!("{}@", shell_quote(user)));
         let url = format!(
             "redis://{}{}",
             user.unwrap_or_default(),
             address.as_deref().unwrap_or(ANY_ADDRESS)
         );
-        FollowUp { url, script: script(picture), has_placeholder: address.is_none() }
+        FollowUp { url, script: script(deployment), has_placeholder: address.is_none() }
     }
 
-    pub(super) fn if_incomplete(picture: &Picture) -> Option<FollowUp> {
-        (!picture.is_complete()).then(|| FollowUp::about(picture))
+    pub(super) fn if_incomplete(deployment: &Deployment) -> Option<FollowUp> {
+        (!deployment.is_complete()).then(|| FollowUp::about(deployment))
     }
 
     pub(super) fn add_command_with_others(&self, report: &mut Report) {
@@ -91,38 +91,38 @@ impl FollowUp {
     }
 }
 
-fn address(node: &PicturedNode) -> Option<String> {
-    let address = node.entry.address.as_ref()?;
+fn address(node: &ObservedNode) -> Option<String> {
+    let address = node.contact.address.as_ref()?;
     Some(shell_quote(&address.to_string()).to_string())
 }
 
 /// Returns the address of a running sentinel or cluster node, preferably one that has replied.
-fn entry_point(picture: &Picture) -> Option<String> {
-    let mut nodes: Vec<&PicturedNode> =
-        picture.nodes.iter().filter(|node| node.is_running()).collect();
-    nodes.retain(|node| node.is_sentinel() != picture.is_cluster());
+fn entry_point(deployment: &Deployment) -> Option<String> {
+    let mut nodes: Vec<&ObservedNode> =
+        deployment.nodes.iter().filter(|node| node.is_running()).collect();
+    nodes.retain(|node| node.is_sentinel() != deployment.is_cluster());
     nodes.sort_by_key(|node| !node.is_witness);
     nodes.into_iter().find_map(address)
 }
 
-fn script(picture: &Picture) -> Vec<String> {
-    let is_long = picture.nodes.len() > MAX_NODES || picture.doubts.slots.len() > MAX_SLOTS;
-    if is_long || picture.nodes.iter().any(|node| node.entry.is_tls) {
+fn script(deployment: &Deployment) -> Vec<String> {
+    let is_long = deployment.nodes.len() > MAX_NODES || deployment.doubts.slots.len() > MAX_SLOTS;
+    if is_long || deployment.nodes.iter().any(|node| node.contact.is_tls) {
         return Vec::new();
     }
-    let kinds = match &picture.group {
+    let kinds = match &deployment.group {
         Some(group) => vec![Asked::Sentinel(group), Asked::Server],
         None => vec![Asked::ClusterNode],
     };
     let mut lines = vec![ASK.to_string()];
-    lines.extend(kinds.into_iter().flat_map(|asked| shell_loop(picture, asked)));
+    lines.extend(kinds.into_iter().flat_map(|asked| shell_loop(deployment, asked)));
     lines
 }
 
 /// Returns a loop that asks the processes of one kind. Empty if none has an address.
-fn shell_loop(picture: &Picture, asked: Asked<'_>) -> Vec<String> {
+fn shell_loop(deployment: &Deployment, asked: Asked<'_>) -> Vec<String> {
     let asks_sentinels = matches!(asked, Asked::Sentinel(_));
-    let nodes = picture.nodes.iter().filter(|node| node.is_sentinel() == asks_sentinels);
+    let nodes = deployment.nodes.iter().filter(|node| node.is_sentinel() == asks_sentinels);
     let addresses: Vec<String> = nodes.filter_map(address).collect();
     if addresses.is_empty() {
         return Vec::new();
@@ -132,7 +132,7 @@ fn shell_loop(picture: &Picture, asked: Asked<'_>) -> Vec<String> {
         let words = Vec::from_iter(question.into_iter().map(shell_quote));
         asks.push(format!("ask {};", words.join(" ")));
     }
-    for slot in picture.doubts.slots.iter() {
+    for slot in deployment.doubts.slots.iter() {
         asks.push(format!("ask cluster countkeysinslot {slot};"));
     }
     let head = wrapped("for n in", &addresses).join(" \\\n") + "; do";

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use super::node::PicturedNode;
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::ObservedNode;
 use super::takeover::declines;
 use crate::advice::RepairPlan;
 use crate::advice::remedy::{RemedyStep, StepArgument};
 use crate::base::{Id as _, tr};
 use crate::files::shell_quote;
 
-pub(super) fn all(picture: &Picture, plans: &[RepairPlan]) -> Vec<String> {
+pub(super) fn all(deployment: &Deployment, plans: &[RepairPlan]) -> Vec<String> {
     let steps = Vec::from_iter(plans.iter().flat_map(|plan| &plan.remedy.steps));
     let mut remarks = Vec::new();
     if steps.iter().any(|step| passes_login(step)) {
@@ -19,20 +19,20 @@ pub(super) fn all(picture: &Picture, plans: &[RepairPlan]) -> Vec<String> {
             "需要登录信息的进程，方案会把你的登录信息交给它"
         ));
     }
-    remarks.extend(about_moved_keys(picture, &steps));
+    remarks.extend(about_moved_keys(deployment, &steps));
     if steps.iter().any(|step| step.is_promotion()) {
-        remarks.extend(about_promotions(picture));
+        remarks.extend(about_promotions(deployment));
     }
-    let declining = picture.indices_where(|node| node.is_running() && declines(node));
+    let declining = deployment.indices_where(|node| node.is_running() && declines(node));
     if !declining.is_empty() && !steps.is_empty() {
-        let names = picture.names(&declining);
+        let names = deployment.names(&declining);
         remarks.push(tr!(
             "after the plan, {names} will still be set not to take over",
             "方案执行后，{names} 仍然设置为不参与接替"
         ));
     }
     if let [plan] = plans {
-        remarks.extend(how_to_forget(picture, &optional_starts(plan)));
+        remarks.extend(how_to_forget(deployment, &optional_starts(plan)));
     }
     remarks
 }
@@ -42,7 +42,7 @@ fn passes_login(step: &RemedyStep) -> bool {
     arguments.iter().any(|word| matches!(word, StepArgument::User(_)))
 }
 
-fn about_moved_keys(picture: &Picture, steps: &[&RemedyStep]) -> Vec<String> {
+fn about_moved_keys(deployment: &Deployment, steps: &[&RemedyStep]) -> Vec<String> {
     let mut targets = Vec::new();
     for step in steps {
         if let RemedyStep::MoveKeys { to, .. } = step {
@@ -56,10 +56,10 @@ fn about_moved_keys(picture: &Picture, steps: &[&RemedyStep]) -> Vec<String> {
         "if both ends of a migration have a key, the plan keeps the source's value",
         "如果迁移的两端有同一个键，方案保留源节点的值"
     )];
-    targets.retain(|&target| picture.nodes[target].evicts_when_full());
+    targets.retain(|&target| deployment.nodes[target].evicts_when_full());
     targets.dedup();
     if !targets.is_empty() {
-        let names = picture.names(&targets);
+        let names = deployment.names(&targets);
         remarks.push(tr!(
             "if the moved keys do not fit into the maxmemory of {names}, it evicts any of its \
              keys. Raise the limit first",
@@ -69,24 +69,24 @@ fn about_moved_keys(picture: &Picture, steps: &[&RemedyStep]) -> Vec<String> {
     remarks
 }
 
-fn about_promotions(picture: &Picture) -> Vec<String> {
+fn about_promotions(deployment: &Deployment) -> Vec<String> {
     let mut remarks = Vec::new();
-    let full = picture.indices_where(|node| node.share_to_evict().is_some());
+    let full = deployment.indices_where(|node| node.share_to_evict().is_some());
     if !full.is_empty() {
-        let names = picture.names(&full);
+        let names = deployment.names(&full);
         remarks.push(tr!(
             "as a master, {names} would evict keys to get below maxmemory",
             "{names} 成为主节点后会淘汰一些键，直到低于 maxmemory"
         ));
     }
-    let releases = BTreeSet::from_iter(picture.nodes.iter().filter_map(PicturedNode::release));
+    let releases = BTreeSet::from_iter(deployment.nodes.iter().filter_map(ObservedNode::release));
     if releases.len() > 1 {
         remarks.push(tr!(
             "the servers have different versions, and an older one may fail to sync from a newer",
             "各服务器的版本不同，旧版本可能无法从新版本同步"
         ));
     }
-    if picture.doubts.may_hide_migration {
+    if deployment.doubts.may_hide_migration {
         remarks.push(tr!(
             "if a slot was being migrated between the silent masters, the keys that had moved \
              will be unreachable. Asking the deployment directly rules that out",
@@ -96,9 +96,9 @@ fn about_promotions(picture: &Picture) -> Vec<String> {
     remarks
 }
 
-fn how_to_forget(picture: &Picture, processes: &[usize]) -> Option<String> {
-    let names = picture.names(processes);
-    let forget = match &picture.group {
+fn how_to_forget(deployment: &Deployment, processes: &[usize]) -> Option<String> {
+    let names = deployment.names(processes);
+    let forget = match &deployment.group {
         _ if processes.is_empty() => return None,
         Some(group) => tr!(
             "run `SENTINEL RESET {}` on one sentinel after the other, 30 s apart",

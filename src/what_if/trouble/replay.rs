@@ -1,6 +1,6 @@
 //! The commands that bring a simulated deployment into the state of the real one.
 
-use super::picture::Picture;
+use super::deployment::Deployment;
 use crate::base::Dur;
 use crate::world::plan::Action;
 
@@ -20,7 +20,7 @@ pub(super) struct Replay {
     pub last_actions: Vec<Action>,
 }
 
-impl Picture {
+impl Deployment {
     /// Returns the name that a node has in the simulation.
     pub fn simulated_name(&self, node: usize) -> String {
         self.nodes[node].spec.name.clone()

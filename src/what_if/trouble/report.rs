@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::node::PicturedNode;
-use super::picture::hosts;
+use super::deployment::hosts;
+use super::node::ObservedNode;
 use super::statements::ReplyDifference;
 use super::{
     FollowUp, ForecastObstacle, MAX_REBUILT, Outlook, RehearsedAdvice, Trouble, remarks, table,
@@ -60,11 +60,15 @@ impl Trouble {
     pub fn is_urgent(&self) -> bool {
         self.verdict.standing().is_some_and(|standing| !standing.is_writable())
             || self.facts.has_errors
-            || self.picture.is_divided
-            || self.picture.masters().iter().any(|&m| self.picture.nodes[m].faults.may_be_paused)
-            || self.picture.has_misled_clients()
-            || self.picture.nodes.iter().any(PicturedNode::is_lost_master)
-            || !self.picture.findings.signs_of_others.is_empty()
+            || self.deployment.is_divided
+            || self
+                .deployment
+                .masters()
+                .iter()
+                .any(|&m| self.deployment.nodes[m].faults.may_be_paused)
+            || self.deployment.has_misled_clients()
+            || self.deployment.nodes.iter().any(ObservedNode::is_lost_master)
+            || !self.deployment.findings.signs_of_others.is_empty()
     }
 
     pub fn verdict(&self) -> String {
@@ -81,12 +85,12 @@ impl Trouble {
         report.answer(if is_outage { Tone::Bad } else { Tone::Warning }, self.verdict());
         report.answer(Tone::Plain, sentence(&self.facts.all[0]));
         report.blank();
-        table::add_to(report, &self.picture);
+        table::add_to(report, &self.deployment);
         report.blank();
         let mut facts = self.facts.all[1..].to_vec();
         facts.retain(|fact| report.is_verbose() || !self.facts.details.contains(fact));
         add_further_facts(report, &facts);
-        for warning in warnings::all(&self.picture) {
+        for warning in warnings::all(&self.deployment) {
             report.warning(warning);
         }
         self.add_rescue(report);
@@ -95,11 +99,11 @@ impl Trouble {
     /// The deployment may overwrite a second master before there is a plan, or without one.
     fn add_rescue(&self, report: &mut Report) {
         let contested =
-            self.picture.indices_where(|node| node.faults.is_contested && node.is_running());
+            self.deployment.indices_where(|node| node.faults.is_contested && node.is_running());
         if contested.is_empty() {
             return;
         }
-        let names = self.picture.names(&contested);
+        let names = self.deployment.names(&contested);
         report.answer(
             Tone::Bad,
             tr!(
@@ -107,7 +111,7 @@ impl Trouble {
                 "{names} 上的数据随时可能被覆盖，请立即备份："
             ),
         );
-        let directory = self.picture.directory(Dur::ZERO);
+        let directory = self.deployment.directory(Dur::ZERO);
         for line in commands::downloads(&hosts(&contested), &directory) {
             report.command(line);
         }
@@ -142,7 +146,7 @@ impl Trouble {
             }
             _ => true,
         };
-        if is_needed { way_out::all(&self.picture, &self.known) } else { Vec::new() }
+        if is_needed { way_out::all(&self.deployment, &self.known) } else { Vec::new() }
     }
 
     fn add_cures(&self, report: &mut Report) {
@@ -151,7 +155,7 @@ impl Trouble {
 
     fn add_obstacle(&self, report: &mut Report, obstacle: &ForecastObstacle) {
         self.add_cures(report);
-        let question = FollowUp::about(&self.picture);
+        let question = FollowUp::about(&self.deployment);
         let mut say = |text: String| report.paragraph(Tone::Strong, text);
         match obstacle {
             ForecastObstacle::Unasked => question.add_to(report),
@@ -220,7 +224,7 @@ impl Trouble {
         let mut nodes = Vec::from_iter(differences.iter().map(|difference| difference.node));
         nodes.dedup();
         if !nodes.is_empty() && self.cures().is_empty() {
-            let names = self.picture.names(&nodes);
+            let names = self.deployment.names(&nodes);
             report.text(tr!("The logs of {names} may say why:", "{names} 的日志里可能有原因："));
             report.command("slotscope ingest LOG...");
             report.text(copy_first());
@@ -245,7 +249,7 @@ impl Trouble {
         let Outlook::Blocked(ForecastObstacle::Differences(differences)) = &self.outlook else {
             return Vec::new();
         };
-        differences.iter().map(|difference| difference.describe(&self.picture)).collect()
+        differences.iter().map(|difference| difference.describe(&self.deployment)).collect()
     }
 
     /// Adds the forecast, and the way out without its commands.
@@ -286,7 +290,7 @@ impl Trouble {
         }
         advice.add_plans(report, directory);
         self.add_cures(report);
-        report.notes(&remarks::all(&self.picture, advice.plans()));
+        report.notes(&remarks::all(&self.deployment, advice.plans()));
         report.blank();
         if let Some(cost) = advice.cost_of_copies(directory) {
             let cache = tr!(
@@ -299,13 +303,15 @@ impl Trouble {
 
     /// Returns how much of a rehearsal must also hold in the real deployment.
     fn promise(&self) -> Promise {
-        let picture = &self.picture;
-        let is_untidy = !picture.cuts.is_empty() || !picture.replay.last_actions.is_empty();
+        let deployment = &self.deployment;
+        let is_untidy = !deployment.cuts.is_empty() || !deployment.replay.last_actions.is_empty();
         if is_untidy || self.rehearsed().is_none() {
             Promise::Nothing
-        } else if picture.is_cluster() && picture.nodes.iter().any(PicturedNode::is_lost_master) {
+        } else if deployment.is_cluster()
+            && deployment.nodes.iter().any(ObservedNode::is_lost_master)
+        {
             Promise::WritesIfSlotsAreKept
-        } else if !picture.nodes.iter().all(PicturedNode::is_running) {
+        } else if !deployment.nodes.iter().all(ObservedNode::is_running) {
             Promise::Writes
         } else {
             Promise::Health
@@ -314,8 +320,8 @@ impl Trouble {
 
     /// Returns the addresses of the nodes that do not run, or may not.
     pub fn failing(&self) -> Vec<&str> {
-        let failing = self.picture.nodes.iter().filter(|node| !node.is_running());
-        failing.map(|node| node.entry.name.as_str()).collect()
+        let failing = self.deployment.nodes.iter().filter(|node| !node.is_running());
+        failing.map(|node| node.contact.name.as_str()).collect()
     }
 
     /// Returns the headline of each plan.
@@ -329,20 +335,20 @@ impl Trouble {
     pub fn json(&self) -> TroubleJson<'_> {
         TroubleJson {
             advice: self.advice_json(),
-            ask_again_ms: self.picture.ask_again.map(Dur::as_ms),
+            ask_again_ms: self.deployment.ask_again.map(Dur::as_ms),
             cause: &self.facts.all[0],
             differences: self.differences(),
-            evidence: self.picture.findings.citation.as_ref().map(|citation| CitationJson {
-                from: self.picture.nodes[citation.witness].entry.name.clone(),
+            evidence: self.deployment.findings.citation.as_ref().map(|citation| CitationJson {
+                from: self.deployment.nodes[citation.witness].contact.name.clone(),
                 line: citation.line.clone(),
             }),
             facts: &self.facts.all,
             gate: self.facts.gate.map(|gate| gate.name()),
-            processes: table::json(&self.picture),
+            processes: table::json(&self.deployment),
             promise: self.promise(),
             standing: self.verdict.standing().map(Standing::name),
             verdict: self.verdict(),
-            warnings: warnings::all(&self.picture),
+            warnings: warnings::all(&self.deployment),
             way_out: self.ways_out(),
             withheld: self.rehearsed().and_then(|it| it.advice.why_withheld(&it.directory)),
         }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::picture::Picture;
+use super::deployment::Deployment;
 use crate::base::tr;
 use crate::what_if::evidence::Fields;
 
@@ -90,9 +90,9 @@ impl Statements {
 
 impl ReplyDifference {
     /// Returns a sentence without a full stop.
-    pub fn describe(&self, picture: &Picture) -> String {
-        let speaker = picture.names(&[self.node]);
-        let subject = self.topic.subject.map(|subject| picture.names(&[subject.node]));
+    pub fn describe(&self, deployment: &Deployment) -> String {
+        let speaker = deployment.names(&[self.node]);
+        let subject = self.topic.subject.map(|subject| deployment.names(&[subject.node]));
         let name = if let TopicAspect::Field(name) = &self.topic.aspect { name } else { "" };
         match (subject, &self.real, &self.simulated) {
             (None, Some(real), Some(simulated)) if self.topic.aspect == TopicAspect::Writes => tr!(

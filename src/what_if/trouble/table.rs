@@ -1,6 +1,6 @@
 //! The table of the processes that matter.
 
-use super::picture::Picture;
+use super::deployment::Deployment;
 use super::process::{ProcessRole, ProcessRow, ProcessState, ReplicaLag, Saves, SeenState, rows};
 use crate::base::{Dur, tr};
 use crate::report::{Cell, Column, Report, Table, Tone, grouped};
@@ -23,22 +23,22 @@ pub(super) struct ProcessJson {
     seen: Option<String>,
 }
 
-pub(super) fn json(picture: &Picture) -> Vec<ProcessJson> {
-    let processes = rows(picture).into_iter().map(|row| ProcessJson {
+pub(super) fn json(deployment: &Deployment) -> Vec<ProcessJson> {
+    let processes = rows(deployment).into_iter().map(|row| ProcessJson {
         behind: row.lag.map(lag_text).unwrap_or_default(),
         keys: row.keys,
         name: row.name.into(),
         persistence: row.saves.map(saves_text).unwrap_or_default(),
         role: role_text(row.role),
         state: state_text(row.state),
-        upstream: row.upstream.map(|master| picture.names(&[master])),
+        upstream: row.upstream.map(|master| deployment.names(&[master])),
         seen: row.seen.map(seen_text),
     });
     processes.collect()
 }
 
-pub(super) fn add_to(report: &mut Report, picture: &Picture) {
-    let mut rows = rows(picture);
+pub(super) fn add_to(report: &mut Report, deployment: &Deployment) {
+    let mut rows = rows(deployment);
     let all = rows.len();
     if !report.is_verbose() && all > MAX_ROWS {
         if rows.iter().any(|row| row.matters) {
@@ -46,7 +46,7 @@ pub(super) fn add_to(report: &mut Report, picture: &Picture) {
         }
         rows.truncate(MAX_ROWS);
     }
-    report.table(table(picture, &rows));
+    report.table(table(deployment, &rows));
     let hidden = all - rows.len();
     if hidden > 0 {
         report.aside(tr!("{} more processes: -v", "另有 {} 个进程：-v", grouped(hidden)));
@@ -54,7 +54,7 @@ pub(super) fn add_to(report: &mut Report, picture: &Picture) {
 }
 
 /// Leaves out the columns that would be empty.
-fn table(picture: &Picture, rows: &[ProcessRow<'_>]) -> Table {
+fn table(deployment: &Deployment, rows: &[ProcessRow<'_>]) -> Table {
     let has_keys = rows.iter().any(|row| row.keys.is_some());
     let has_lag = rows.iter().any(|row| row.lag.is_some());
     let has_saves = rows.iter().any(|row| row.saves.is_some());
@@ -70,7 +70,7 @@ fn table(picture: &Picture, rows: &[ProcessRow<'_>]) -> Table {
     for row in rows {
         let role = match row.upstream {
             Some(master) if !has_keys && !has_lag => {
-                let master = picture.names(&[master]);
+                let master = deployment.names(&[master]);
                 tr!("replica of {master}", "{master} 的从节点")
             }
             _ => role_text(row.role),

@@ -1,7 +1,7 @@
 //! How far the failover of a lost master has got, and what keeps its replicas from taking over.
 
-use super::node::PicturedNode;
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::ObservedNode;
 use crate::base::tr;
 use crate::explain::gate::Gate;
 use crate::redis::rules::majority;
@@ -17,12 +17,12 @@ pub(super) enum Stage {
 
 impl Stage {
     /// Returns `None` if the replies show no flag or no time.
-    pub fn of(picture: &Picture, master: usize) -> Option<Stage> {
-        let node = &picture.nodes[master];
+    pub fn of(deployment: &Deployment, master: usize) -> Option<Stage> {
+        let node = &deployment.nodes[master];
         if node.peer_view.flag.is_none() || node.peer_view.silent_for.is_none() {
             return None;
         }
-        let is_recent = picture.ask_again.is_some();
+        let is_recent = deployment.ask_again.is_some();
         if node.peer_view.is_marked_down {
             Some(if is_recent { Stage::JustAgreed } else { Stage::LongAgreed })
         } else if is_recent {
@@ -35,8 +35,8 @@ impl Stage {
         }
     }
 
-    pub fn describe(self, picture: &Picture) -> String {
-        let enough = match picture.group {
+    pub fn describe(self, deployment: &Deployment) -> String {
+        let enough = match deployment.group {
             Some(_) => tr!("quorum", "足够多的哨兵"),
             None => tr!("majority", "多数主节点"),
         };
@@ -56,8 +56,8 @@ impl Stage {
 }
 
 /// Returns whether the replies show that no replica can replace a master, however long one waits.
-pub(super) fn is_stuck(picture: &Picture, master: usize) -> bool {
-    TakeoverBlocker::of(picture, master) != TakeoverBlocker::Unknown
+pub(super) fn is_stuck(deployment: &Deployment, master: usize) -> bool {
+    TakeoverBlocker::of(deployment, master) != TakeoverBlocker::Unknown
 }
 
 /// The reason why a replica cannot take over.
@@ -73,19 +73,20 @@ pub(super) enum TakeoverBlocker {
 }
 
 impl TakeoverBlocker {
-    pub fn of(picture: &Picture, master: usize) -> TakeoverBlocker {
-        let replicas = Vec::from_iter(heirs(picture, master).iter().map(|&r| &picture.nodes[r]));
+    pub fn of(deployment: &Deployment, master: usize) -> TakeoverBlocker {
+        let replicas =
+            Vec::from_iter(heirs(deployment, master).iter().map(|&r| &deployment.nodes[r]));
         let running = Vec::from_iter(replicas.iter().filter(|replica| replica.is_running()));
-        let is_cluster = picture.is_cluster();
+        let is_cluster = deployment.is_cluster();
         let is_too_old =
-            |node: &PicturedNode| node.faults.is_too_old || is_cluster && node.has_restarted();
-        if picture.is_cut_short {
+            |node: &ObservedNode| node.faults.is_too_old || is_cluster && node.has_restarted();
+        if deployment.is_cut_short {
             TakeoverBlocker::Unknown
         } else if replicas.is_empty() {
             TakeoverBlocker::NoReplica
         } else if running.is_empty() {
             TakeoverBlocker::ReplicasDown
-        } else if let Some(blocker) = lack_of_voters(picture) {
+        } else if let Some(blocker) = lack_of_voters(deployment) {
             blocker
         } else if running.iter().all(|replica| declines(replica)) {
             TakeoverBlocker::Declining
@@ -107,13 +108,13 @@ impl TakeoverBlocker {
         }
     }
 
-    pub fn describe(self, picture: &Picture, masters: &[usize]) -> Option<String> {
-        let mut replicas = Vec::from_iter(masters.iter().flat_map(|&m| heirs(picture, m)));
+    pub fn describe(self, deployment: &Deployment, masters: &[usize]) -> Option<String> {
+        let mut replicas = Vec::from_iter(masters.iter().flat_map(|&m| heirs(deployment, m)));
         if self != TakeoverBlocker::ReplicasDown {
-            replicas.retain(|&replica| picture.nodes[replica].is_running());
+            replicas.retain(|&replica| deployment.nodes[replica].is_running());
         }
-        let names = picture.names(&replicas);
-        let is_cluster = picture.is_cluster();
+        let names = deployment.names(&replicas);
+        let is_cluster = deployment.is_cluster();
         let is_one = replicas.len() == 1;
         let has = if is_one { "has" } else { "have" };
         let its = if is_one { "its" } else { "their" };
@@ -124,7 +125,7 @@ impl TakeoverBlocker {
                 "{names}, which could take over, {does} not reply",
                 "本可接替的 {names} 也没有回复"
             ),
-            TakeoverBlocker::NoMajority(voters) => voters.describe(picture),
+            TakeoverBlocker::NoMajority(voters) => voters.describe(deployment),
             TakeoverBlocker::Declining if is_cluster => tr!(
                 "{names} {has} `cluster-replica-no-failover yes`",
                 "{names} 设置了 `cluster-replica-no-failover yes`"
@@ -154,10 +155,11 @@ pub(super) struct Voters {
 }
 
 impl Voters {
-    fn describe(self, picture: &Picture) -> String {
+    fn describe(self, deployment: &Deployment) -> String {
         let Voters { running, all, needed } = self;
-        let is_cluster = picture.is_cluster();
-        let is_second_hand = picture.nodes.iter().any(|node| !node.is_running() && !node.was_asked);
+        let is_cluster = deployment.is_cluster();
+        let is_second_hand =
+            deployment.nodes.iter().any(|node| !node.is_running() && !node.was_asked);
         match running {
             0 if is_cluster && all == 1 => tr!(
                 "no other master has slots, so nobody can vote",
@@ -197,33 +199,33 @@ impl Voters {
 }
 
 /// Returns the replicas of a master, without those that only replicate another one.
-fn heirs(picture: &Picture, master: usize) -> Vec<usize> {
-    let mut replicas = picture.replicas(master);
-    replicas.retain(|&replica| !picture.is_chained(replica));
+fn heirs(deployment: &Deployment, master: usize) -> Vec<usize> {
+    let mut replicas = deployment.replicas(master);
+    replicas.retain(|&replica| !deployment.is_chained(replica));
     replicas
 }
 
 /// Returns whether a replica is set never to take over.
-pub(super) fn declines(node: &PicturedNode) -> bool {
+pub(super) fn declines(node: &ObservedNode) -> bool {
     let conf = &node.spec.conf;
     let is_set = conf.replica_priority == 0 || conf.cluster_replica_no_failover;
     is_set && node.master.is_some()
 }
 
-pub(super) fn lacks_config(node: &PicturedNode) -> bool {
+pub(super) fn lacks_config(node: &ObservedNode) -> bool {
     node.refusals.get("config get").is_some_and(|error| error.starts_with("ERR unknown command"))
 }
 
-fn lack_of_voters(picture: &Picture) -> Option<TakeoverBlocker> {
-    let is_voter = |node: &&PicturedNode| match picture.group {
+fn lack_of_voters(deployment: &Deployment) -> Option<TakeoverBlocker> {
+    let is_voter = |node: &&ObservedNode| match deployment.group {
         Some(_) => node.is_sentinel(),
         None => node.heads_shard(),
     };
-    let voters = Vec::from_iter(picture.nodes.iter().filter(is_voter));
+    let voters = Vec::from_iter(deployment.nodes.iter().filter(is_voter));
     let running = voters.iter().filter(|node| node.is_running() && !node.faults.is_emptied).count();
     let quorums = voters.iter().filter_map(|node| node.spec.sentinel.as_ref()?.masters.first());
     let quorum = quorums.map(|monitor| monitor.quorum as usize).min().unwrap_or(0);
-    let all = picture.most_known_sentinels.unwrap_or(voters.len());
+    let all = deployment.most_known_sentinels.unwrap_or(voters.len());
     let needed = quorum.max(majority(all));
     let running = running.min(all);
     (running < needed).then_some(TakeoverBlocker::NoMajority(Voters { running, all, needed }))

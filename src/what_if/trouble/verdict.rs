@@ -1,7 +1,7 @@
 //! Whether clients can write, judged from the replies alone.
 
-use super::node::{PicturedNode, Presence};
-use super::picture::Picture;
+use super::deployment::Deployment;
+use super::node::{ObservedNode, Presence};
 use super::symptom::Symptom;
 use crate::advice::diagnosis::Standing;
 use crate::base::tr;
@@ -18,16 +18,16 @@ pub(super) struct WriteVerdict {
     /// The number of slots about which the replies say nothing.
     unknown: u16,
     has_two_masters: bool,
-    /// See [`Picture::is_coverage_unknown`].
+    /// See [`Deployment::is_coverage_unknown`].
     is_coverage_unknown: bool,
 }
 
 impl WriteVerdict {
-    pub fn of(picture: &Picture) -> WriteVerdict {
+    pub fn of(deployment: &Deployment) -> WriteVerdict {
         let mut accepted = SlotSet::default();
         let mut unknown = SlotSet::default();
         let mut has_two_masters = false;
-        for node in picture.nodes.iter().filter(|node| !node.claims.is_empty()) {
+        for node in deployment.nodes.iter().filter(|node| !node.claims.is_empty()) {
             match accepts_writes(node) {
                 Some(true) => {
                     has_two_masters |= node.claims.without(&accepted) != node.claims;
@@ -37,13 +37,13 @@ impl WriteVerdict {
                 None => unknown.insert_all(&node.claims),
             }
         }
-        if picture.has_misled_clients() {
+        if deployment.has_misled_clients() {
             // It depends on the sentinel that a client asks.
             unknown.insert_all(&std::mem::take(&mut accepted));
         }
-        let mut writing_rivals = picture.rivals();
-        writing_rivals.retain(|&rival| accepts_writes(&picture.nodes[rival]) == Some(true));
-        let unknown = if picture.is_cut_short && accepted.len() < SLOTS {
+        let mut writing_rivals = deployment.rivals();
+        writing_rivals.retain(|&rival| accepts_writes(&deployment.nodes[rival]) == Some(true));
+        let unknown = if deployment.is_cut_short && accepted.len() < SLOTS {
             SLOTS - accepted.len()
         } else {
             unknown.without(&accepted).len()
@@ -52,7 +52,7 @@ impl WriteVerdict {
             refused: SLOTS - accepted.len() - unknown,
             unknown,
             has_two_masters: has_two_masters || writing_rivals.len() > 1,
-            is_coverage_unknown: picture.is_coverage_unknown,
+            is_coverage_unknown: deployment.is_coverage_unknown,
         }
     }
 
@@ -97,7 +97,7 @@ impl WriteVerdict {
 }
 
 /// Returns whether a master accepts writes to the slots that it claims. `None` if that is unknown.
-fn accepts_writes(node: &PicturedNode) -> Option<bool> {
+fn accepts_writes(node: &ObservedNode) -> Option<bool> {
     if let Some(error) = &node.error {
         return GENERAL_ERRORS.iter().any(|start| error.starts_with(start)).then_some(false);
     }

@@ -1,16 +1,16 @@
 //! The way out in words, for trouble that has no rehearsed plan.
 
+use super::deployment::Deployment;
 use super::known::KnownTrouble;
-use super::picture::Picture;
 use super::sentinel::MASTER;
 use super::symptom::Symptom;
 use super::takeover::{Stage, TakeoverBlocker};
 use crate::base::tr;
 
 /// Returns whole sentences. It is empty if the replies show no cause that has a cure.
-pub(super) fn all(picture: &Picture, known: &[KnownTrouble]) -> Vec<String> {
-    let mut cures = Vec::from_iter(known.iter().map(|trouble| trouble.cure(picture)));
-    if picture.is_witness_alone() {
+pub(super) fn all(deployment: &Deployment, known: &[KnownTrouble]) -> Vec<String> {
+    let mut cures = Vec::from_iter(known.iter().map(|trouble| trouble.cure(deployment)));
+    if deployment.is_witness_alone() {
         cures.push(tr!(
             "If the others run, this node is cut off, or their addresses have changed, as after a \
              restart of all pods. CLUSTER MEET gives it the new ones.",
@@ -19,7 +19,7 @@ pub(super) fn all(picture: &Picture, known: &[KnownTrouble]) -> Vec<String> {
         ));
         return cures;
     }
-    if let Some(server) = unnamed_master(picture) {
+    if let Some(server) = unnamed_master(deployment) {
         cures.push(tr!(
             "A failover or the return of the old master would overwrite {server}. To keep its \
              data, copy it, and make every sentinel monitor it in place of the old master.",
@@ -28,12 +28,12 @@ pub(super) fn all(picture: &Picture, known: &[KnownTrouble]) -> Vec<String> {
         ));
         return cures;
     }
-    for master in picture.masters() {
-        let node = &picture.nodes[master];
+    for master in deployment.masters() {
+        let node = &deployment.nodes[master];
         let cure = if node.is_running() {
             Symptom::of(&node.fields).and_then(cure_of_symptom)
         } else {
-            cure_of_lost_master(picture, master)
+            cure_of_lost_master(deployment, master)
         };
         if let Some(cure) = cure.filter(|cure| !cures.contains(cure)) {
             cures.push(cure);
@@ -43,14 +43,14 @@ pub(super) fn all(picture: &Picture, known: &[KnownTrouble]) -> Vec<String> {
 }
 
 /// Returns the name of a master under sentinels which none of them names.
-fn unnamed_master(picture: &Picture) -> Option<String> {
-    if picture.is_cluster() {
+fn unnamed_master(deployment: &Deployment) -> Option<String> {
+    if deployment.is_cluster() {
         return None;
     }
-    let servers = picture
+    let servers = deployment
         .indices_where(|node| node.is_running() && node.is_master() && node.claims.is_empty());
-    let is_head_lost = !picture.nodes[MASTER].is_running();
-    (is_head_lost && !servers.is_empty()).then(|| picture.names(&servers))
+    let is_head_lost = !deployment.nodes[MASTER].is_running();
+    (is_head_lost && !servers.is_empty()).then(|| deployment.names(&servers))
 }
 
 pub(super) fn cure_of_symptom(symptom: Symptom) -> Option<String> {
@@ -73,13 +73,13 @@ pub(super) fn cure_of_symptom(symptom: Symptom) -> Option<String> {
     })
 }
 
-fn cure_of_lost_master(picture: &Picture, master: usize) -> Option<String> {
-    let is_cluster = picture.is_cluster();
-    let stage = Stage::of(picture, master);
-    let blocker = TakeoverBlocker::of(picture, master);
+fn cure_of_lost_master(deployment: &Deployment, master: usize) -> Option<String> {
+    let is_cluster = deployment.is_cluster();
+    let stage = Stage::of(deployment, master);
+    let blocker = TakeoverBlocker::of(deployment, master);
     let has_voters = !matches!(blocker, TakeoverBlocker::NoMajority(..));
     if stage == Some(Stage::LongSuspected) && has_voters {
-        return Some(cure_of_stage(picture, Stage::LongSuspected));
+        return Some(cure_of_stage(deployment, Stage::LongSuspected));
     }
     Some(match blocker {
         TakeoverBlocker::NoReplica => tr!(
@@ -119,12 +119,12 @@ fn cure_of_lost_master(picture: &Picture, master: usize) -> Option<String> {
              要么手动提升一个从节点，再让每个哨兵改为监控它。"
         ),
         TakeoverBlocker::ConfigMissing => return None,
-        TakeoverBlocker::Unknown => cure_of_stage(picture, stage?),
+        TakeoverBlocker::Unknown => cure_of_stage(deployment, stage?),
     })
 }
 
-fn cure_of_stage(picture: &Picture, stage: Stage) -> String {
-    let is_cluster = picture.is_cluster();
+fn cure_of_stage(deployment: &Deployment, stage: Stage) -> String {
+    let is_cluster = deployment.is_cluster();
     match stage {
         Stage::JustSuspected => tr!(
             "If the others miss it too, a failover begins within seconds.",

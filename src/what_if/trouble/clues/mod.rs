@@ -1,5 +1,5 @@
-//! What single replies show by themselves, for a text that gives no picture of a deployment. Each
-//! clue is a few sentences: what is wrong, and where to look next.
+//! What single replies show by themselves, for a text that does not describe a whole deployment.
+//! Each clue is a few sentences: what is wrong, and where to look next.
 
 mod sentinel;
 mod server;

@@ -3,7 +3,7 @@
 use crate::base::tr;
 use crate::redis_output::NodeLine;
 use crate::report::counted;
-use crate::what_if::trouble::picture::Picture;
+use crate::what_if::trouble::deployment::Deployment;
 
 /// A fact that may apply to several nodes at once.
 #[derive(Clone, Copy)]
@@ -48,9 +48,9 @@ pub(super) enum UnlistedSign {
 
 impl NodeFact {
     /// Adds the fact about these nodes, if there are any.
-    pub fn add_to(self, picture: &mut Picture, nodes: &[usize]) {
+    pub fn add_to(self, deployment: &mut Deployment, nodes: &[usize]) {
         if !nodes.is_empty() {
-            picture.findings.facts.push(self.describe(&picture.names(nodes)));
+            deployment.findings.facts.push(self.describe(&deployment.names(nodes)));
         }
     }
 
@@ -100,11 +100,11 @@ impl NodeFact {
 }
 
 impl ClusterFact<'_> {
-    pub fn add_to(self, picture: &mut Picture) {
-        picture.findings.facts.push(self.describe(picture));
+    pub fn add_to(self, deployment: &mut Deployment) {
+        deployment.findings.facts.push(self.describe(deployment));
     }
 
-    fn describe(self, picture: &Picture) -> String {
+    fn describe(self, deployment: &Deployment) -> String {
         match self {
             ClusterFact::NeverCreated => tr!(
                 "no slot is assigned: `redis-cli --cluster create` makes a cluster of three \
@@ -135,8 +135,8 @@ impl ClusterFact<'_> {
                 "{ip}:{port} 的总线端口是 {cport}，与通常的不同。请确认其他节点能连上这个端口"
             ),
             ClusterFact::StaleTable { master, failed, slots } => {
-                let master = picture.names(&[master]);
-                let failed = picture.names(&[failed]);
+                let master = deployment.names(&[master]);
+                let failed = deployment.names(&[failed]);
                 let slots = counted(slots, "slot", "个槽");
                 tr!(
                     "the table of {master} still gives {slots} to the failed node {failed}",
@@ -144,16 +144,16 @@ impl ClusterFact<'_> {
                 )
             }
             ClusterFact::MissedFailover { promoted } => {
-                let new = picture.names(&[promoted]);
-                let old = picture.names(picture.nodes[promoted].master.as_slice());
+                let new = deployment.names(&[promoted]);
+                let old = deployment.names(deployment.nodes[promoted].master.as_slice());
                 tr!(
                     "{old} claims slots that {new} has with a higher epoch",
                     "{old} 声称拥有的槽，{new} 也以更高的纪元持有"
                 )
             }
             ClusterFact::DataGone { master, replicas } => {
-                let master = picture.names(&[master]);
-                let replicas = picture.names(&replicas);
+                let master = deployment.names(&[master]);
+                let replicas = deployment.names(&replicas);
                 tr!(
                     "{master} came back empty, and there are no keys on {replicas} either, so the data \
                  of this shard is gone. It takes a backup to restore it",
@@ -162,7 +162,7 @@ impl ClusterFact<'_> {
                 )
             }
             ClusterFact::InterruptedMigration { replica, slots } => {
-                let name = picture.names(&[replica]);
+                let name = deployment.names(&[replica]);
                 let slots = counted(slots, "slot", "个槽");
                 tr!(
                     "{name} has keys in {slots} of another shard, so a migration was interrupted",
@@ -170,7 +170,7 @@ impl ClusterFact<'_> {
                 )
             }
             ClusterFact::UnservedKeys { node, count } => {
-                let name = picture.names(&[node]);
+                let name = deployment.names(&[node]);
                 let keys = counted(count, "key", "个键");
                 tr!(
                     "{name} has {keys} in slots that it does not serve",
@@ -182,8 +182,8 @@ impl ClusterFact<'_> {
 }
 
 impl Caveat {
-    pub fn add_to(self, picture: &mut Picture) {
-        picture.findings.caveats.push(match self {
+    pub fn add_to(self, deployment: &mut Deployment) {
+        deployment.findings.caveats.push(match self {
             Caveat::UnlistedOwner => tr!(
                 "a master that is not listed may have had these slots, and their keys",
                 "这些槽和其中的键，可能原本属于一个没有列出的主节点"
@@ -197,14 +197,14 @@ impl Caveat {
 }
 
 impl UnlistedSign {
-    pub fn add_to(self, picture: &mut Picture) {
-        picture.findings.signs_of_others.push(self.describe(picture));
+    pub fn add_to(self, deployment: &mut Deployment) {
+        deployment.findings.signs_of_others.push(self.describe(deployment));
     }
 
-    fn describe(self, picture: &Picture) -> String {
+    fn describe(self, deployment: &Deployment) -> String {
         match self {
             UnlistedSign::AddressTaken(nodes) => {
-                let names = picture.names(&nodes);
+                let names = deployment.names(&nodes);
                 tr!(
                     "another node answers at the address of {names}, which has lost its nodes.conf or has \
                  moved. If it came back empty, its replicas may have copied that",
@@ -213,15 +213,15 @@ impl UnlistedSign {
                 )
             }
             UnlistedSign::MayHaveMoved { moved, silent } => {
-                let moved = picture.names(&moved);
-                let silent = picture.names(&silent);
+                let moved = deployment.names(&moved);
+                let silent = deployment.names(&silent);
                 tr!(
                     "the address of {moved} has changed, so {silent} may run at new addresses too",
                     "{moved} 的地址变了，所以 {silent} 也可能在新的地址上运行"
                 )
             }
             UnlistedSign::MoreReplicas { master, connected, listed } => {
-                let name = picture.names(&[master]);
+                let name = deployment.names(&[master]);
                 tr!(
                     "{connected} replicas are connected to {name}, but the tables list only {listed}",
                     "有 {connected} 个从节点连着 {name}，节点表里却只有 {listed} 个"

@@ -7,36 +7,36 @@ use super::tables::slots_of;
 use crate::redis_output::{OpenSlot, subfields};
 use crate::slot::{SLOTS, SlotSet};
 use crate::what_if::evidence::{Witness, count_field, counted_keys};
-use crate::what_if::trouble::node::PicturedNode;
-use crate::what_if::trouble::picture::Picture;
+use crate::what_if::trouble::deployment::Deployment;
+use crate::what_if::trouble::node::ObservedNode;
 
-pub(super) fn add(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
-    let lacks_counts = |node: &PicturedNode| {
+pub(super) fn add(deployment: &mut Deployment, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
+    let lacks_counts = |node: &ObservedNode| {
         let may_have_keys = node.is_running() && node.is_master();
-        may_have_keys && picture.doubts.slots.iter().any(|slot| node.keys_in(slot).is_none())
+        may_have_keys && deployment.doubts.slots.iter().any(|slot| node.keys_in(slot).is_none())
     };
-    picture.doubts.lacks_counts = picture.nodes.iter().any(lacks_counts);
-    add_dead_ends(picture, roster);
-    add_strays(picture);
-    add_hidden_keys(picture, shards);
-    add_other_databases(picture);
+    deployment.doubts.lacks_counts = deployment.nodes.iter().any(lacks_counts);
+    add_dead_ends(deployment, roster);
+    add_strays(deployment);
+    add_hidden_keys(deployment, shards);
+    add_other_databases(deployment);
 }
 
 /// Keys are counted and moved only in database 0.
-fn add_other_databases(picture: &mut Picture) {
+fn add_other_databases(deployment: &mut Deployment) {
     let is_other = |name: &String| {
         name.strip_prefix("db").and_then(|number| number.parse::<u32>().ok()) > Some(0)
     };
-    let holders = picture.indices_where(|node| node.fields.keys().any(is_other));
-    if !holders.is_empty() && !picture.doubts.slots.is_empty() {
-        picture.doubts.hides_keys = true;
-        NodeFact::KeysInOtherDatabases.add_to(picture, &holders);
+    let holders = deployment.indices_where(|node| node.fields.keys().any(is_other));
+    if !holders.is_empty() && !deployment.doubts.slots.is_empty() {
+        deployment.doubts.hides_keys = true;
+        NodeFact::KeysInOtherDatabases.add_to(deployment, &holders);
     }
 }
 
 /// Finds the migrations whose target is known not to take keys.
-fn add_dead_ends(picture: &mut Picture, roster: &ClusterRoster<'_>) {
-    for source in picture.masters() {
+fn add_dead_ends(deployment: &mut Deployment, roster: &ClusterRoster<'_>) {
+    for source in deployment.masters() {
         for open in roster.own_line(source).iter().flat_map(|line| &line.open) {
             let OpenSlot::Migrating(slot, id) = *open else { continue };
             let Some(target) = roster.find(id) else { continue };
@@ -45,49 +45,49 @@ fn add_dead_ends(picture: &mut Picture, roster: &ClusterRoster<'_>) {
                     let is_importing = line.open.iter().any(|open| open.slot() == slot);
                     line.master.is_none() && is_importing || slots_of(line).contains(slot)
                 }
-                None => picture.nodes[target].is_running(),
+                None => deployment.nodes[target].is_running(),
             };
-            if !takes_keys && picture.nodes[source].claims.contains(slot) {
-                picture.nodes[source].faults.dead_ends.insert(slot);
+            if !takes_keys && deployment.nodes[source].claims.contains(slot) {
+                deployment.nodes[source].faults.dead_ends.insert(slot);
             }
         }
     }
-    let sources = picture.indices_where(|node| !node.faults.dead_ends.is_empty());
-    NodeFact::BrokenMigration.add_to(picture, &sources);
+    let sources = deployment.indices_where(|node| !node.faults.dead_ends.is_empty());
+    NodeFact::BrokenMigration.add_to(deployment, &sources);
 }
 
 /// Finds the migrations of which both ends are silent, by the keys on the target's replicas.
-fn add_strays(picture: &mut Picture) {
-    let hidden = picture.slots_of_silent_masters();
-    for replica in picture.indices_where(|node| node.is_running() && node.keys() > Some(0)) {
-        let node = &picture.nodes[replica];
-        let Some(master) = node.master.filter(|&m| !picture.nodes[m].is_running()) else {
+fn add_strays(deployment: &mut Deployment) {
+    let hidden = deployment.slots_of_silent_masters();
+    for replica in deployment.indices_where(|node| node.is_running() && node.keys() > Some(0)) {
+        let node = &deployment.nodes[replica];
+        let Some(master) = node.master.filter(|&m| !deployment.nodes[m].is_running()) else {
             continue;
         };
-        let foreign = hidden.without(&picture.nodes[master].claims);
+        let foreign = hidden.without(&deployment.nodes[master].claims);
         let strays: SlotSet = foreign.iter().filter(|&slot| node.keys_in(slot) > Some(0)).collect();
-        picture.doubts.may_hide_migration |=
+        deployment.doubts.may_hide_migration |=
             foreign.iter().any(|slot| node.keys_in(slot).is_none());
-        if !strays.without(&picture.doubts.slots).is_empty() {
-            picture.doubts.slots.insert_all(&strays);
-            ClusterFact::InterruptedMigration { replica, slots: strays.len() }.add_to(picture);
+        if !strays.without(&deployment.doubts.slots).is_empty() {
+            deployment.doubts.slots.insert_all(&strays);
+            ClusterFact::InterruptedMigration { replica, slots: strays.len() }.add_to(deployment);
         }
     }
 }
 
 /// Describes the keys that no slot accounts for. If they are all in one shard, and slots have no
 /// owner, these slots were that shard's.
-fn add_hidden_keys(picture: &mut Picture, shards: &ShardLayout) {
+fn add_hidden_keys(deployment: &mut Deployment, shards: &ShardLayout) {
     let has_unowned = shards.claims.slots.len() < SLOTS;
     let is_explained = has_unowned && shards.unaccounted_keys.len() == 1;
     for &UnaccountedKeys { node, count } in shards.unaccounted_keys.values() {
-        if !has_unowned && picture.nodes[node].is_master() {
+        if !has_unowned && deployment.nodes[node].is_master() {
             // All slots have owners, so no plan depends on these keys. They are only copied.
-            picture.nodes[node].faults.stray_keys = count;
+            deployment.nodes[node].faults.stray_keys = count;
             continue;
         }
-        ClusterFact::UnservedKeys { node, count }.add_to(picture);
-        picture.doubts.hides_keys |= !is_explained;
+        ClusterFact::UnservedKeys { node, count }.add_to(deployment);
+        deployment.doubts.hides_keys |= !is_explained;
     }
 }
 

@@ -1,4 +1,4 @@
-//! Reads the picture of each node of a cluster, from its own replies and the tables of the others.
+//! Reads the state of each node of a cluster, from its own replies and the tables of the others.
 
 use super::roster::ClusterRoster;
 use super::shards::ShardLayout;
@@ -8,7 +8,7 @@ use crate::base::{Dur, tr};
 use crate::redis_output::{NodeFlags, NodeLine};
 use crate::what_if::evidence::{Address, Evidence};
 use crate::what_if::trouble::Assumptions;
-use crate::what_if::trouble::node::{PeerView, PicturedNode, Presence};
+use crate::what_if::trouble::node::{ObservedNode, PeerView, Presence};
 
 /// A node without an address is named by this many characters of its id.
 const SHORT_ID_LEN: usize = 8;
@@ -18,7 +18,7 @@ pub(super) fn all(
     shards: &ShardLayout,
     evidence: &Evidence,
     assumed: &Assumptions,
-) -> Vec<PicturedNode> {
+) -> Vec<ObservedNode> {
     let mut nodes = Vec::new();
     for index in 0..roster.members.len() {
         let mut node = node(index, roster, evidence, assumed);
@@ -33,8 +33,8 @@ pub(super) fn all(
             && member.address.is_none()
             && let Some(replica) = nodes.iter().find(|node| node.master == Some(index))
         {
-            let replica = replica.entry.name.clone();
-            nodes[index].entry.name = tr!("the master of {replica}", "{replica} 的主节点");
+            let replica = replica.contact.name.clone();
+            nodes[index].contact.name = tr!("the master of {replica}", "{replica} 的主节点");
             nodes[index].presence = Presence::Stopped;
         }
     }
@@ -46,18 +46,18 @@ fn node(
     roster: &ClusterRoster<'_>,
     evidence: &Evidence,
     assumed: &Assumptions,
-) -> PicturedNode {
+) -> ObservedNode {
     let member = &roster.members[index];
-    let mut node = PicturedNode::new(index, member.address.as_ref(), assumed.version);
+    let mut node = ObservedNode::new(index, member.address.as_ref(), assumed.version);
     node.conf().cluster_enabled = true;
     node.conf().cluster_node_timeout = assumed.node_timeout_ms;
     let id = member.id.map(|id| evidence.shown_id(id));
     if member.address.is_none() {
-        node.entry.name = id.iter().flat_map(|id| id.chars().take(SHORT_ID_LEN)).collect();
+        node.contact.name = id.iter().flat_map(|id| id.chars().take(SHORT_ID_LEN)).collect();
     }
     if member.is_leftover() {
         node.presence = Presence::Gone;
-        node.entry.former_id = id;
+        node.contact.former_id = id;
         return node;
     }
     let lines = || roster.lines(index);
@@ -84,21 +84,21 @@ fn node(
     }
     node.is_dispensable = matches!(node.presence, Presence::Frozen | Presence::Silent)
         && is_failed_spare(roster, index);
-    node.entry.is_tls = lines().any(|(_, line)| {
+    node.contact.is_tls = lines().any(|(_, line)| {
         let (_, uses_tls) = line.client_port();
         uses_tls
     });
     if node.faults.is_emptied {
-        node.entry.former_id = id;
-        node.entry.id = member.new_id().map(|id| evidence.shown_id(id));
+        node.contact.former_id = id;
+        node.contact.id = member.new_id().map(|id| evidence.shown_id(id));
     } else {
-        node.entry.id = id;
+        node.contact.id = id;
     }
     node.faults.has_moved = has_moved(roster, index);
     node
 }
 
-fn sees_cluster_down(node: &PicturedNode, roster: &ClusterRoster<'_>, member: usize) -> bool {
+fn sees_cluster_down(node: &ObservedNode, roster: &ClusterRoster<'_>, member: usize) -> bool {
     if let Some(state) = node.field("cluster_state") {
         return state != "ok";
     }
@@ -166,7 +166,7 @@ fn has_moved(roster: &ClusterRoster<'_>, member: usize) -> bool {
 }
 
 /// Returns whether a node with this table certainly replies CLUSTERDOWN.
-fn is_down(view: &TableView<'_>, node: &PicturedNode) -> bool {
+fn is_down(view: &TableView<'_>, node: &ObservedNode) -> bool {
     let needs_all = node.field(FULL_COVERAGE) == Some("yes");
     let masters = view.table.nodes.iter().filter(|line| !line.slots.is_empty());
     let lacks_majority =

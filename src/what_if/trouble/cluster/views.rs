@@ -12,8 +12,8 @@ use crate::advice::diagnosis::{Problem, ProblemKind};
 use crate::base::{Dur, tr};
 use crate::redis_output::{NodeFlags, NodeLine, OpenSlot};
 use crate::slot::{SLOTS, SlotSet, key_slot};
-use crate::what_if::trouble::node::PicturedNode;
-use crate::what_if::trouble::picture::{Picture, hosts};
+use crate::what_if::trouble::deployment::{Deployment, hosts};
+use crate::what_if::trouble::node::ObservedNode;
 use crate::world::plan::Action;
 
 /// The most slots of one node that are reassigned or opened one by one.
@@ -21,42 +21,42 @@ const MAX_SLOTS: usize = 16;
 const TAKEOVER: &str = "CLUSTER FAILOVER TAKEOVER";
 const TAKEOVER_TIME: Dur = Dur::secs(3);
 
-pub(super) fn add(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
-    add_promotions(picture, shards);
-    add_slot_views(picture, roster, shards);
-    add_keys(picture, shards);
-    let sources = replaced_sources(picture, roster);
+pub(super) fn add(deployment: &mut Deployment, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
+    add_promotions(deployment, shards);
+    add_slot_views(deployment, roster, shards);
+    add_keys(deployment, shards);
+    let sources = replaced_sources(deployment, roster);
     for &Replacement { old, new } in &sources {
-        picture.replay.preparations.push((picture.command(old, TAKEOVER), TAKEOVER_TIME));
-        picture.replay.consequences.push(picture.command(new, TAKEOVER));
+        deployment.replay.preparations.push((deployment.command(old, TAKEOVER), TAKEOVER_TIME));
+        deployment.replay.consequences.push(deployment.command(new, TAKEOVER));
     }
-    add_open_slots(picture, roster, shards, &sources);
-    add_strangers(picture, roster);
-    add_unknown_masters(picture, roster);
-    add_idle_masters(picture);
+    add_open_slots(deployment, roster, shards, &sources);
+    add_strangers(deployment, roster);
+    add_unknown_masters(deployment, roster);
+    add_idle_masters(deployment);
 }
 
-fn add_promotions(picture: &mut Picture, shards: &ShardLayout) {
+fn add_promotions(deployment: &mut Deployment, shards: &ShardLayout) {
     for &promoted in &shards.claims.promoted {
-        picture.replay.consequences.push(picture.command(promoted, TAKEOVER));
-        ClusterFact::MissedFailover { promoted }.add_to(picture);
+        deployment.replay.consequences.push(deployment.command(promoted, TAKEOVER));
+        ClusterFact::MissedFailover { promoted }.add_to(deployment);
     }
 }
 
-fn add_idle_masters(picture: &mut Picture) {
-    let idle = picture
+fn add_idle_masters(deployment: &mut Deployment) {
+    let idle = deployment
         .indices_where(|node| node.is_witness && !node.heads_shard() && node.master.is_none());
-    let masters = picture.masters();
-    let lacks_replicas = |&master: &usize| picture.replicas(master).is_empty();
+    let masters = deployment.masters();
+    let lacks_replicas = |&master: &usize| deployment.replicas(master).is_empty();
     if masters.iter().any(lacks_replicas) && !masters.iter().all(lacks_replicas) {
-        add_problem(picture, ProblemKind::Idle, &idle, SlotSet::default());
+        add_problem(deployment, ProblemKind::Idle, &idle, SlotSet::default());
     }
 }
 
-fn add_problem(picture: &mut Picture, kind: ProblemKind, nodes: &[usize], slots: SlotSet) {
+fn add_problem(deployment: &mut Deployment, kind: ProblemKind, nodes: &[usize], slots: SlotSet) {
     if !nodes.is_empty() || !slots.is_empty() {
         let problem = Problem { kind, nodes: hosts(nodes), slots };
-        picture.findings.facts.push(problem.describe(&picture.directory(Dur::ZERO)));
+        deployment.findings.facts.push(problem.describe(&deployment.directory(Dur::ZERO)));
     }
 }
 
@@ -98,30 +98,30 @@ impl TableDeviations {
     }
 }
 
-fn add_slot_views(picture: &mut Picture, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
+fn add_slot_views(deployment: &mut Deployment, roster: &ClusterRoster<'_>, shards: &ShardLayout) {
     let beliefs = Vec::from_iter(
         roster.tables.views.iter().map(|view| TableDeviations::of(view, roster, shards)),
     );
     let mut has_disagreement = false;
     // An owner has to give a slot up before the others, or they learn of it again.
-    let mut nodes = picture.indices_where(|node| node.is_running() && !node.faults.is_emptied);
-    nodes.sort_by_key(|&node| !picture.nodes[node].heads_shard());
+    let mut nodes = deployment.indices_where(|node| node.is_running() && !node.faults.is_emptied);
+    nodes.sort_by_key(|&node| !deployment.nodes[node].heads_shard());
     for node in nodes {
         if let Some(Some(deviations)) = beliefs.get(table_of(roster, node)) {
-            has_disagreement |= reproduce_deviations(picture, shards, node, deviations);
+            has_disagreement |= reproduce_deviations(deployment, shards, node, deviations);
         }
     }
     let free = SlotSet::from_range(0..=SLOTS - 1).without(&shards.claims.slots);
     if !free.is_empty() {
-        picture.findings.facts.push(describe_unowned(picture, roster, free));
+        deployment.findings.facts.push(describe_unowned(deployment, roster, free));
     } else if has_disagreement {
-        ClusterFact::OwnersDisputed.add_to(picture);
+        ClusterFact::OwnersDisputed.add_to(deployment);
     }
 }
 
 /// Makes the table of a simulated node deviate too. Returns whether it gets any wrong owner.
 fn reproduce_deviations(
-    picture: &mut Picture,
+    deployment: &mut Deployment,
     shards: &ShardLayout,
     node: usize,
     deviations: &TableDeviations,
@@ -130,15 +130,17 @@ fn reproduce_deviations(
     let mut unowned = deviations.unowned.clone();
     for (&owner, wrong) in &deviations.wrong {
         let are_masters =
-            picture.nodes[node].master.is_none() && picture.nodes[owner].heads_shard();
+            deployment.nodes[node].master.is_none() && deployment.nodes[owner].heads_shard();
         if are_masters && usize::from(wrong.len()) <= MAX_SLOTS {
             for slot in wrong.iter() {
-                let line =
-                    format!("CLUSTER SETSLOT {slot} NODE {{{}.id}}", picture.simulated_name(owner));
-                picture.send_last(node, &line);
+                let line = format!(
+                    "CLUSTER SETSLOT {slot} NODE {{{}.id}}",
+                    deployment.simulated_name(owner)
+                );
+                deployment.send_last(node, &line);
                 has_wrong_owner = true;
             }
-        } else if picture.nodes[node].heads_shard() {
+        } else if deployment.nodes[node].heads_shard() {
             // No command can assign these slots, but the node's own can at least be given up.
             let mut own = shards.layout[node].slots.clone();
             own.keep_all(wrong);
@@ -146,7 +148,7 @@ fn reproduce_deviations(
         }
     }
     for range in unowned.ranges() {
-        picture.send_last(node, &delete_command(range));
+        deployment.send_last(node, &delete_command(range));
     }
     has_wrong_owner
 }
@@ -159,9 +161,9 @@ fn delete_command(range: RangeInclusive<u16>) -> String {
     format!("CLUSTER DELSLOTS {}", slots.join(" "))
 }
 
-fn describe_unowned(picture: &Picture, roster: &ClusterRoster<'_>, slots: SlotSet) -> String {
+fn describe_unowned(deployment: &Deployment, roster: &ClusterRoster<'_>, slots: SlotSet) -> String {
     let problem = Problem { kind: ProblemKind::Unassigned, nodes: Vec::new(), slots };
-    let fact = problem.describe(&picture.directory(Dur::ZERO));
+    let fact = problem.describe(&deployment.directory(Dur::ZERO));
     // redis-cli lists only the nodes that it reaches.
     if roster.tables.views.iter().all(|view| view.is_check) {
         return tr!("{fact} among the listed nodes", "在列出的节点中，{fact}");
@@ -170,30 +172,31 @@ fn describe_unowned(picture: &Picture, roster: &ClusterRoster<'_>, slots: SlotSe
 }
 
 /// Gives a master a key of a slot that `owner` has. The slot stays open.
-fn import_key(picture: &mut Picture, master: usize, slot: u16, owner: usize) {
-    let owner = picture.simulated_name(owner);
-    picture.prepare(master, &format!("CLUSTER SETSLOT {slot} IMPORTING {{{owner}.id}}"));
-    picture.prepare(master, "ASKING");
-    picture.prepare(master, &format!("SET {{{}}}moved 1", tag_of(slot)));
+fn import_key(deployment: &mut Deployment, master: usize, slot: u16, owner: usize) {
+    let owner = deployment.simulated_name(owner);
+    deployment.prepare(master, &format!("CLUSTER SETSLOT {slot} IMPORTING {{{owner}.id}}"));
+    deployment.prepare(master, "ASKING");
+    deployment.prepare(master, &format!("SET {{{}}}moved 1", tag_of(slot)));
 }
 
 /// Gives a key to each master that has some, or may have, in a slot which is open or has no owner.
-fn add_keys(picture: &mut Picture, shards: &ShardLayout) {
-    for slot in picture.doubts.slots.clone().iter() {
+fn add_keys(deployment: &mut Deployment, shards: &ShardLayout) {
+    for slot in deployment.doubts.slots.clone().iter() {
         let owner = shards.layout.iter().position(|node| node.slots.contains(slot));
         let Some(owner) = owner else { continue };
-        let holders = picture.indices_where(|node| node.keys_in(slot) > Some(0));
-        let masters = holders.iter().map(|&holder| picture.nodes[holder].master.unwrap_or(holder));
+        let holders = deployment.indices_where(|node| node.keys_in(slot) > Some(0));
+        let masters =
+            holders.iter().map(|&holder| deployment.nodes[holder].master.unwrap_or(holder));
         let mut masters = BTreeSet::from_iter(masters);
-        if !picture.nodes[owner].is_running() || shards.unaccounted_keys.contains_key(&owner) {
+        if !deployment.nodes[owner].is_running() || shards.unaccounted_keys.contains_key(&owner) {
             masters.insert(owner);
         }
         for node in masters {
             if node == owner {
-                picture.prepare(node, &format!("SET {{{}}}left 1", tag_of(slot)));
+                deployment.prepare(node, &format!("SET {{{}}}left 1", tag_of(slot)));
             } else {
-                import_key(picture, node, slot, owner);
-                picture.prepare(node, &format!("CLUSTER SETSLOT {slot} STABLE"));
+                import_key(deployment, node, slot, owner);
+                deployment.prepare(node, &format!("CLUSTER SETSLOT {slot} STABLE"));
             }
         }
     }
@@ -208,14 +211,14 @@ struct Replacement {
 
 /// Returns the former masters that an importing node still takes for the owner of a slot, each with
 /// its successor. A node ignores what others say about a slot that it imports.
-fn replaced_sources(picture: &Picture, roster: &ClusterRoster<'_>) -> BTreeSet<Replacement> {
+fn replaced_sources(deployment: &Deployment, roster: &ClusterRoster<'_>) -> BTreeSet<Replacement> {
     let mut sources = BTreeSet::new();
     for table in roster.tables.views.iter().map(|view| view.table) {
         for open in table.myself().iter().flat_map(|line| &line.open) {
             let OpenSlot::Importing(slot, _) = *open else { continue };
             let owner = table.nodes.iter().find(|line| slots_of(line).contains(slot));
             let Some(old) = owner.and_then(|line| roster.find(line.name)) else { continue };
-            sources.extend(picture.nodes[old].master.map(|new| Replacement { old, new }));
+            sources.extend(deployment.nodes[old].master.map(|new| Replacement { old, new }));
         }
     }
     sources
@@ -223,36 +226,36 @@ fn replaced_sources(picture: &Picture, roster: &ClusterRoster<'_>) -> BTreeSet<R
 
 /// `sources` are from [`replaced_sources`]. The former masters lead their shards meanwhile.
 fn add_open_slots(
-    picture: &mut Picture,
+    deployment: &mut Deployment,
     roster: &ClusterRoster<'_>,
     shards: &ShardLayout,
     sources: &BTreeSet<Replacement>,
 ) {
     let mut nodes = Vec::new();
     let mut slots = SlotSet::default();
-    for node in 0..picture.nodes.len() {
+    for node in 0..deployment.nodes.len() {
         let Some(line) = roster.best_line(node).filter(|line| !line.open.is_empty()) else {
             continue;
         };
         nodes.push(node);
         for open in line.open.iter().take(MAX_SLOTS) {
             slots.insert(open.slot());
-            let master = picture.nodes[node].master.unwrap_or(node);
-            let Some(other) = other_end(picture, roster, master, open) else { continue };
+            let master = deployment.nodes[node].master.unwrap_or(node);
+            let Some(other) = other_end(deployment, roster, master, open) else { continue };
             // A slot that has changed hands stays open, but cannot be opened in the same way.
             let slot = open.slot();
             let owns = shards.layout[master].slots.contains(slot) && slots_of(line).contains(slot);
             let state = if owns { "MIGRATING" } else { "IMPORTING" };
-            let peer = picture.simulated_name(interim_master(sources, other));
+            let peer = deployment.simulated_name(interim_master(sources, other));
             let command = format!("CLUSTER SETSLOT {slot} {state} {{{peer}.id}}");
-            picture.prepare(interim_master(sources, master), &command);
+            deployment.prepare(interim_master(sources, master), &command);
             // Only the target's own line shows its half. If it is silent, it may have keys.
             if owns && roster.own_line(other).is_none() {
-                import_key(picture, other, slot, master);
+                import_key(deployment, other, slot, master);
             }
         }
     }
-    add_problem(picture, ProblemKind::OpenSlots, &nodes, slots);
+    add_problem(deployment, ProblemKind::OpenSlots, &nodes, slots);
 }
 
 /// Returns the node that leads the shard of a master while the slots are opened.
@@ -263,23 +266,23 @@ fn interim_master(sources: &BTreeSet<Replacement>, master: usize) -> usize {
 /// Returns the master at the other end of a migration. The named node may have been replaced by its
 /// replica. If it has been forgotten, any other master will do.
 fn other_end(
-    picture: &Picture,
+    deployment: &Deployment,
     roster: &ClusterRoster<'_>,
     master: usize,
     open: &OpenSlot,
 ) -> Option<usize> {
     let (OpenSlot::Migrating(_, id) | OpenSlot::Importing(_, id)) = *open;
-    let named = roster.find(id).map(|node| picture.nodes[node].master.unwrap_or(node));
-    named.into_iter().chain(picture.masters()).find(|&other| other != master)
+    let named = roster.find(id).map(|node| deployment.nodes[node].master.unwrap_or(node));
+    named.into_iter().chain(deployment.masters()).find(|&other| other != master)
 }
 
 /// Names the replicas whose line has `-` for the master, unless other trouble may explain that.
-fn add_unknown_masters(picture: &mut Picture, roster: &ClusterRoster<'_>) {
+fn add_unknown_masters(deployment: &mut Deployment, roster: &ClusterRoster<'_>) {
     let lacks_master = |line: &NodeLine| line.flags.has(NodeFlags::SLAVE) && line.master.is_none();
-    let mut replicas = picture.indices_where(PicturedNode::is_running);
+    let mut replicas = deployment.indices_where(ObservedNode::is_running);
     replicas.retain(|&node| roster.lines(node).any(|(_, line)| lacks_master(line)));
-    if picture.findings.facts.is_empty() {
-        NodeFact::ListedWithoutMaster.add_to(picture, &replicas);
+    if deployment.findings.facts.is_empty() {
+        NodeFact::ListedWithoutMaster.add_to(deployment, &replicas);
     }
 }
 
@@ -291,33 +294,37 @@ struct StaleClaims {
 }
 
 /// Returns `None` if the node claims nothing, or if its epoch is too low to matter.
-fn stale_claims(picture: &Picture, roster: &ClusterRoster<'_>, node: usize) -> Option<StaleClaims> {
-    let master = picture.nodes[node].master?;
+fn stale_claims(
+    deployment: &Deployment,
+    roster: &ClusterRoster<'_>,
+    node: usize,
+) -> Option<StaleClaims> {
+    let master = deployment.nodes[node].master?;
     let line = roster.own_line(node)?;
     if line.slots.is_empty() || line.epoch < roster.best_line(master)?.epoch {
         return None;
     }
-    let head = &picture.nodes[master];
+    let head = &deployment.nodes[master];
     let loaded = key_slot(head.served.tag().as_bytes());
     head.heads_shard().then(|| StaleClaims { slots: slots_of(line), loaded })
 }
 
 /// Resets a node. If it has stale claims, it keeps them, and its keys.
-fn reset(picture: &mut Picture, roster: &ClusterRoster<'_>, node: usize) {
-    let Some(StaleClaims { slots, loaded }) = stale_claims(picture, roster, node) else {
-        picture.send_last(node, "CLUSTER RESET");
+fn reset(deployment: &mut Deployment, roster: &ClusterRoster<'_>, node: usize) {
+    let Some(StaleClaims { slots, loaded }) = stale_claims(deployment, roster, node) else {
+        deployment.send_last(node, "CLUSTER RESET");
         return;
     };
     // A reset leaves the files, and a node claims the slots of the keys that it loads.
-    picture.replay.consequences.push(picture.command(node, "CLUSTER RESET"));
-    picture
+    deployment.replay.consequences.push(deployment.command(node, "CLUSTER RESET"));
+    deployment
         .replay
         .consequences
-        .push(Action::Restart { node: picture.simulated_name(node), wipe: false });
-    picture.replay.age = picture.replay.age.max(Dur::secs(1));
+        .push(Action::Restart { node: deployment.simulated_name(node), wipe: false });
+    deployment.replay.age = deployment.replay.age.max(Dur::secs(1));
     let slots: Vec<String> = slots.iter().map(|slot| slot.to_string()).collect();
-    picture.send_last(node, &format!("CLUSTER DELSLOTS {loaded}"));
-    picture.send_last(node, &format!("CLUSTER ADDSLOTS {}", slots.join(" ")));
+    deployment.send_last(node, &format!("CLUSTER DELSLOTS {loaded}"));
+    deployment.send_last(node, &format!("CLUSTER ADDSLOTS {}", slots.join(" ")));
 }
 
 /// Returns the other members that a node's table lacks.
@@ -333,41 +340,42 @@ fn unknown_to(roster: &ClusterRoster<'_>, node: usize) -> BTreeSet<usize> {
     unknown
 }
 
-fn add_strangers(picture: &mut Picture, roster: &ClusterRoster<'_>) {
+fn add_strangers(deployment: &mut Deployment, roster: &ClusterRoster<'_>) {
     let mut strangers = BTreeSet::new();
-    let running = picture.indices_where(|node| node.is_running() && !node.faults.is_emptied);
+    let running = deployment.indices_where(|node| node.is_running() && !node.faults.is_emptied);
     let missing = BTreeMap::from_iter(running.into_iter().map(|it| (it, unknown_to(roster, it))));
     for (&node, unknown) in &missing {
-        let is_idle = !picture.nodes[node].heads_shard() && picture.nodes[node].master.is_none();
-        let has_stale_claims = picture.nodes[node].master.is_some() && roster.is_loner(node);
+        let is_idle =
+            !deployment.nodes[node].heads_shard() && deployment.nodes[node].master.is_none();
+        let has_stale_claims = deployment.nodes[node].master.is_some() && roster.is_loner(node);
         if is_idle && unknown.len() > 1 || has_stale_claims {
-            reset(picture, roster, node);
+            reset(deployment, roster, node);
             strangers.insert(node);
             continue;
         }
         for &other in unknown {
             // Where CLUSTER FORGET spreads, a node that some still know has not been forgotten.
-            let spreads = picture.nodes[node].spec.rules.cluster.forget_gossiped;
-            if !spreads || !is_still_known(picture, &missing, other) {
-                let line = format!("CLUSTER FORGET {{{}.id}}", picture.simulated_name(other));
-                picture.send_last(node, &line);
+            let spreads = deployment.nodes[node].spec.rules.cluster.forget_gossiped;
+            if !spreads || !is_still_known(deployment, &missing, other) {
+                let line = format!("CLUSTER FORGET {{{}.id}}", deployment.simulated_name(other));
+                deployment.send_last(node, &line);
             }
             if roster.members[other].id.is_some() {
                 strangers.insert(other);
             }
         }
     }
-    add_problem(picture, ProblemKind::Strangers, &Vec::from_iter(strangers), SlotSet::default());
+    add_problem(deployment, ProblemKind::Strangers, &Vec::from_iter(strangers), SlotSet::default());
 }
 
 /// Returns whether another node still lists `node`, apart from its replicas. `missing` has the
 /// members that each table lacks.
 fn is_still_known(
-    picture: &Picture,
+    deployment: &Deployment,
     missing: &BTreeMap<usize, BTreeSet<usize>>,
     node: usize,
 ) -> bool {
     missing.iter().any(|(&peer, unknown)| {
-        peer != node && picture.nodes[peer].master != Some(node) && !unknown.contains(&node)
+        peer != node && deployment.nodes[peer].master != Some(node) && !unknown.contains(&node)
     })
 }

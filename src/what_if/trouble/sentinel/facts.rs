@@ -1,7 +1,7 @@
 //! The sentences for what is found about some sentinels or their servers.
 
 use crate::base::tr;
-use crate::what_if::trouble::picture::Picture;
+use crate::what_if::trouble::deployment::Deployment;
 
 #[derive(Clone, Copy)]
 pub(super) enum GroupFact {
@@ -13,7 +13,7 @@ pub(super) enum GroupFact {
     DenyingHello,
     MissingProcesses,
     Tilt,
-    NamedBySome,
+    DifferentMasters,
     SecondMaster,
     MonitoredReplica,
     /// The server replicates this one, which is not the master.
@@ -21,14 +21,14 @@ pub(super) enum GroupFact {
 }
 
 /// Adds a fact about these processes, if there are any.
-pub(super) fn add_fact(picture: &mut Picture, fact: GroupFact, processes: &[usize]) {
+pub(super) fn add_fact(deployment: &mut Deployment, fact: GroupFact, processes: &[usize]) {
     if !processes.is_empty() {
-        picture.findings.facts.push(fact.describe(picture, &picture.names(processes)));
+        deployment.findings.facts.push(fact.describe(deployment, &deployment.names(processes)));
     }
 }
 
 impl GroupFact {
-    fn describe(self, picture: &Picture, names: &str) -> String {
+    fn describe(self, deployment: &Deployment, names: &str) -> String {
         match self {
             GroupFact::FailoverUnderWay => {
                 tr!("a failover to {names} is under way", "正在向 {names} 进行故障转移")
@@ -61,7 +61,7 @@ impl GroupFact {
             GroupFact::MissingProcesses => {
                 tr!("not all processes are known to {names}", "{names} 不认识全部进程")
             }
-            GroupFact::NamedBySome => tr!(
+            GroupFact::DifferentMasters => tr!(
                 "the sentinels name different masters: {names}",
                 "各哨兵指向不同的主节点：{names}"
             ),
@@ -74,7 +74,7 @@ impl GroupFact {
                 "被监控的主节点 {names} 实际是从节点，它的 INFO 里有真正的主节点"
             ),
             GroupFact::Follows(master) => {
-                let master = picture.names(&[master]);
+                let master = deployment.names(&[master]);
                 tr!("{names} follows {master}", "{names} 跟随 {master}")
             }
             GroupFact::Tilt => tr!(

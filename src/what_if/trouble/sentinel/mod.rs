@@ -1,4 +1,4 @@
-//! Reads the picture of a master, its replicas and its sentinels from their replies.
+//! Reads the state of a master, its replicas and its sentinels from their replies.
 
 mod facts;
 mod node;
@@ -11,8 +11,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::Assumptions;
-use super::node::{LONG_SILENCE, PicturedNode};
-use super::picture::{Citation, Picture};
+use super::deployment::{Citation, Deployment};
+use super::node::{LONG_SILENCE, ObservedNode};
 use super::symptom::Symptom;
 use super::takeover::is_stuck;
 use crate::base::Dur;
@@ -35,25 +35,25 @@ const SETTLED: Dur = Dur::secs(10);
 /// For how much longer than down-after-milliseconds a master may say that it is a replica.
 const WRONG_ROLE_GRACE: Dur = Dur::secs(20);
 
-pub(super) fn picture(evidence: &Evidence, assumed: &Assumptions) -> Option<Picture> {
+pub(super) fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Option<Deployment> {
     let roster = SentinelRoster::of(evidence)?;
     let nodes = (0..roster.addresses.len()).map(|i| node::node(i, &roster, assumed)).collect();
-    let mut picture = Picture::new(nodes, Formation::Sentinel);
-    picture.most_known_sentinels = most_known_sentinels(&roster);
-    add_shared_ids(&mut picture);
-    picture.group = roster.oldest_view().master.get("name").cloned();
-    add_running_failover(&mut picture, &roster);
-    picture.is_cut_short = roster.views.iter().all(|view| lacks_records(view, roster.servers));
-    add_links(&mut picture, &roster);
-    add_age(&mut picture, &roster);
-    picture.add_broken_links();
-    add_denials(&mut picture, &roster);
-    roles::add(&mut picture, &roster);
-    add_resets(&mut picture, &roster);
-    let tilted = picture.indices_where(|node| node.field("sentinel_tilt") == Some("1"));
-    add_fact(&mut picture, GroupFact::Tilt, &tilted);
-    unlisted::add(&mut picture, &roster);
-    Some(picture)
+    let mut deployment = Deployment::new(nodes, Formation::Sentinel);
+    deployment.most_known_sentinels = most_known_sentinels(&roster);
+    add_shared_ids(&mut deployment);
+    deployment.group = roster.oldest_view().master.get("name").cloned();
+    add_running_failover(&mut deployment, &roster);
+    deployment.is_cut_short = roster.views.iter().all(|view| lacks_records(view, roster.servers));
+    add_links(&mut deployment, &roster);
+    add_age(&mut deployment, &roster);
+    deployment.add_broken_links();
+    add_denials(&mut deployment, &roster);
+    roles::add(&mut deployment, &roster);
+    add_resets(&mut deployment, &roster);
+    let tilted = deployment.indices_where(|node| node.field("sentinel_tilt") == Some("1"));
+    add_fact(&mut deployment, GroupFact::Tilt, &tilted);
+    unlisted::add(&mut deployment, &roster);
+    Some(deployment)
 }
 
 /// Returns the most sentinels that one of them knows, including itself.
@@ -63,7 +63,7 @@ fn most_known_sentinels(roster: &SentinelRoster<'_>) -> Option<usize> {
     Some(others.max(0) as usize + 1)
 }
 
-fn add_running_failover(picture: &mut Picture, roster: &SentinelRoster<'_>) {
+fn add_running_failover(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
     let evidence = roster.evidence;
     let is_promoted = |&server: &usize| {
         let mut records = roster.records(server);
@@ -72,8 +72,8 @@ fn add_running_failover(picture: &mut Picture, roster: &SentinelRoster<'_>) {
     if let Some(server) = (0..roster.servers).find(is_promoted)
         && roster.views.iter().all(|view| roster.named_by(view) != Some(server))
     {
-        add_fact(picture, GroupFact::FailoverUnderWay, &[server]);
-        picture.wait_for(SETTLED);
+        add_fact(deployment, GroupFact::FailoverUnderWay, &[server]);
+        deployment.wait_for(SETTLED);
     }
 }
 
@@ -86,77 +86,81 @@ fn lacks_records(view: &SentinelReplies<'_>, servers: usize) -> bool {
 }
 
 /// Sentinels with the same id take each other's messages for their own, and so never meet.
-fn add_shared_ids(picture: &mut Picture) {
-    let sharing = sharing_an_id(picture);
+fn add_shared_ids(deployment: &mut Deployment) {
+    let sharing = sharing_an_id(deployment);
     let id = sharing
         .iter()
-        .find_map(|&sentinel| picture.nodes[sentinel].field("myid"))
+        .find_map(|&sentinel| deployment.nodes[sentinel].field("myid"))
         .map(String::from);
     if id.is_none() {
         return;
     }
-    picture.formation = Formation::Replicas;
+    deployment.formation = Formation::Replicas;
     for &sentinel in &sharing {
-        if let Some(conf) = &mut picture.nodes[sentinel].spec.sentinel {
+        if let Some(conf) = &mut deployment.nodes[sentinel].spec.sentinel {
             Arc::make_mut(conf).myid.clone_from(&id);
         }
     }
-    if sharing.iter().filter(|&&sentinel| picture.nodes[sentinel].is_running()).count() > 1 {
-        add_fact(picture, GroupFact::SharedId, &sharing);
+    if sharing.iter().filter(|&&sentinel| deployment.nodes[sentinel].is_running()).count() > 1 {
+        add_fact(deployment, GroupFact::SharedId, &sharing);
     }
 }
 
 /// Returns the sentinels that share their id with another one. So may the silent ones that a
 /// sentinel has never met, although it has found the replicas.
-fn sharing_an_id(picture: &Picture) -> Vec<usize> {
-    let ids = Vec::from_iter(picture.nodes.iter().filter_map(|node| node.field("myid")));
+fn sharing_an_id(deployment: &Deployment) -> Vec<usize> {
+    let ids = Vec::from_iter(deployment.nodes.iter().filter_map(|node| node.field("myid")));
     let is_shared = |id: &str| ids.iter().filter(|other| **other == id).count() > 1;
-    let has_strangers = picture.nodes.iter().any(|node| node.may_be_server);
+    let has_strangers = deployment.nodes.iter().any(|node| node.may_be_server);
     if has_strangers
         && ids.len() == 1
-        && picture.nodes.iter().any(|node| node.peer_view.was_following)
+        && deployment.nodes.iter().any(|node| node.peer_view.was_following)
     {
-        return picture.indices_where(PicturedNode::is_sentinel);
+        return deployment.indices_where(ObservedNode::is_sentinel);
     }
-    picture.indices_where(|node| node.field("myid").is_some_and(is_shared))
+    deployment.indices_where(|node| node.field("myid").is_some_and(is_shared))
 }
 
-fn add_links(picture: &mut Picture, roster: &SentinelRoster<'_>) {
-    let is_paused = |node: &PicturedNode| {
+fn add_links(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
+    let is_paused = |node: &ObservedNode| {
         let symptom = Symptom::of(&node.fields);
         node.faults.may_be_paused
             || matches!(symptom, Some(Symptom::Paused | Symptom::PendingFailover))
     };
-    for process in picture.indices_where(|node| node.is_running() && !is_paused(node)) {
+    for process in deployment.indices_where(|node| node.is_running() && !is_paused(node)) {
         for (sentinel, record) in roster.records(process) {
             // A process that has just started was not there when the sentinel last tried.
-            let uptime = picture.nodes[process].number("uptime_in_seconds");
+            let uptime = deployment.nodes[process].number("uptime_in_seconds");
             let is_new = uptime.is_some_and(|seconds| seconds < NEW_PROCESS_S);
             if !gets_replies(record) && !is_new {
-                picture.cuts.insert((sentinel, process));
+                deployment.cuts.insert((sentinel, process));
             }
         }
     }
-    let mut apart = picture.replicas(MASTER);
-    apart.retain(|&replica| is_cut_from_master(picture, roster, replica));
-    picture.cuts.extend(apart.into_iter().map(|replica| (replica, MASTER)));
+    let mut apart = deployment.replicas(MASTER);
+    apart.retain(|&replica| is_cut_from_master(deployment, roster, replica));
+    deployment.cuts.extend(apart.into_iter().map(|replica| (replica, MASTER)));
 }
 
 /// Servers do not report on each other, but a replica's link is down if a cut divides them.
-fn is_cut_from_master(picture: &Picture, roster: &SentinelRoster<'_>, replica: usize) -> bool {
-    let is_linked = picture.nodes[replica].field("master_link_status") == Some("up")
-        && followed(picture, roster, replica) == Some(MASTER);
-    let both_run = picture.nodes[replica].is_running() && picture.nodes[MASTER].is_running();
-    both_run && !is_linked && missed_by(picture, replica) != missed_by(picture, MASTER)
+fn is_cut_from_master(
+    deployment: &Deployment,
+    roster: &SentinelRoster<'_>,
+    replica: usize,
+) -> bool {
+    let is_linked = deployment.nodes[replica].field("master_link_status") == Some("up")
+        && followed(deployment, roster, replica) == Some(MASTER);
+    let both_run = deployment.nodes[replica].is_running() && deployment.nodes[MASTER].is_running();
+    both_run && !is_linked && missed_by(deployment, replica) != missed_by(deployment, MASTER)
 }
 
 /// Returns the processes that cannot reach a server.
-fn missed_by(picture: &Picture, server: usize) -> BTreeSet<usize> {
-    picture.cuts.iter().filter(|(_, to)| *to == server).map(|(from, _)| *from).collect()
+fn missed_by(deployment: &Deployment, server: usize) -> BTreeSet<usize> {
+    deployment.cuts.iter().filter(|(_, to)| *to == server).map(|(from, _)| *from).collect()
 }
 
-fn followed(picture: &Picture, roster: &SentinelRoster<'_>, replica: usize) -> Option<usize> {
-    let node = &picture.nodes[replica];
+fn followed(deployment: &Deployment, roster: &SentinelRoster<'_>, replica: usize) -> Option<usize> {
+    let node = &deployment.nodes[replica];
     if node.field("role") != Some("slave") {
         return None;
     }
@@ -164,7 +168,7 @@ fn followed(picture: &Picture, roster: &SentinelRoster<'_>, replica: usize) -> O
 }
 
 /// Finds out for how long the master has been down, from the sentinel that has got furthest.
-fn add_age(picture: &mut Picture, roster: &SentinelRoster<'_>) {
+fn add_age(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
     let master = roster.oldest_view().master;
     let down_after_ms = number(master, "down-after-milliseconds").unwrap_or(DEFAULT_DOWN_AFTER_MS);
     let down_after = Dur::ms(down_after_ms.clamp(1, MAX_SETTING) as u64);
@@ -174,32 +178,33 @@ fn add_age(picture: &mut Picture, roster: &SentinelRoster<'_>) {
     else {
         return;
     };
-    if has_flag(record, "s_down") || !picture.nodes[MASTER].is_running() {
-        picture.findings.citation =
+    if has_flag(record, "s_down") || !deployment.nodes[MASTER].is_running() {
+        deployment.findings.citation =
             record.get("flags").map(|flags| Citation { witness, line: format!("flags {flags}") });
     }
     let down = time(record, "s-down-time");
     // After ten times down-after-milliseconds, replicas may count as too old.
-    picture.replay.age = down_after + down.clamp(SETTLED, down_after * 11 + SETTLED);
+    deployment.replay.age = down_after + down.clamp(SETTLED, down_after * 11 + SETTLED);
     if down < SETTLED
-        && let Some(delay) = time_to_mark_down(picture, roster, record, down_after)
+        && let Some(delay) = time_to_mark_down(deployment, roster, record, down_after)
     {
-        picture.wait_for(delay + SETTLED - down);
+        deployment.wait_for(delay + SETTLED - down);
     }
 }
 
 /// Returns how long the sentinel with this record may still need to mark the master as down.
 /// `None` if no failover is to be expected.
 fn time_to_mark_down(
-    picture: &Picture,
+    deployment: &Deployment,
     roster: &SentinelRoster<'_>,
     record: &Fields,
     down_after: Dur,
 ) -> Option<Dur> {
     let is_failing =
-        !picture.nodes[MASTER].is_running() || !gets_replies(record) || is_rejected(record);
+        !deployment.nodes[MASTER].is_running() || !gets_replies(record) || is_rejected(record);
     let is_noticed = roster.records(MASTER).all(|(_, record)| has_flag(record, "s_down"));
-    let is_final = is_noticed && !picture.nodes[MASTER].is_running() && is_stuck(picture, MASTER);
+    let is_final =
+        is_noticed && !deployment.nodes[MASTER].is_running() && is_stuck(deployment, MASTER);
     let for_silence = (is_failing && !is_final)
         .then(|| down_after.saturating_sub(time(record, "last-ok-ping-reply")));
     // The sentinels will mark a master down that runs as a replica, and may then replace it.
@@ -211,20 +216,21 @@ fn time_to_mark_down(
     for_silence.max(for_wrong_role)
 }
 
-fn add_denials(picture: &mut Picture, roster: &SentinelRoster<'_>) {
-    let idle = picture.indices_where(|node| node.faults.lacks_the_master);
-    add_fact(picture, GroupFact::NotMonitoring, &idle);
+fn add_denials(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
+    let idle = deployment.indices_where(|node| node.faults.lacks_the_master);
+    add_fact(deployment, GroupFact::NotMonitoring, &idle);
     // A server that cannot save replies to PING with MISCONF, which is a fact of its own.
-    if !picture.nodes.iter().any(PicturedNode::has_disk_error) {
+    if !deployment.nodes.iter().any(ObservedNode::has_disk_error) {
         let sentinels =
-            picture.indices_where(|node| node.faults.is_rejecting && node.is_sentinel());
-        add_fact(picture, GroupFact::RejectedByServers, &sentinels);
-        let servers = picture.indices_where(|node| node.faults.is_rejecting && !node.is_sentinel());
-        add_fact(picture, GroupFact::RejectingSentinels, &servers);
+            deployment.indices_where(|node| node.faults.is_rejecting && node.is_sentinel());
+        add_fact(deployment, GroupFact::RejectedByServers, &sentinels);
+        let servers =
+            deployment.indices_where(|node| node.faults.is_rejecting && !node.is_sentinel());
+        add_fact(deployment, GroupFact::RejectingSentinels, &servers);
     }
-    let mut denying = picture.indices_where(|node| node.is_running() && !node.is_sentinel());
+    let mut denying = deployment.indices_where(|node| node.is_running() && !node.is_sentinel());
     denying.retain(|&server| roster.records(server).any(|(_, record)| denies_hello(record)));
-    add_fact(picture, GroupFact::DenyingHello, &denying);
+    add_fact(deployment, GroupFact::DenyingHello, &denying);
 }
 
 /// A sentinel that gets its PONG, but has no connection for Pub/Sub, was refused the channel.
@@ -234,35 +240,35 @@ fn denies_hello(record: &Fields) -> bool {
 }
 
 /// Resets the sentinels that do not know all running processes.
-fn add_resets(picture: &mut Picture, roster: &SentinelRoster<'_>) {
+fn add_resets(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
     let mut forgetful = Vec::new();
-    let sharing = sharing_an_id(picture);
+    let sharing = sharing_an_id(deployment);
     for (sentinel, view) in roster.replies() {
-        let mut unknown = picture.indices_where(|node| node.entry.address.is_some());
+        let mut unknown = deployment.indices_where(|node| node.contact.address.is_some());
         unknown.retain(|&process| {
             let cannot_be_found = process == sentinel
-                || picture.is_chained(process)
+                || deployment.is_chained(process)
                 || sharing.contains(&process) && sharing.contains(&sentinel);
             let is_listed = roster.records(process).any(|(owner, _)| owner == sentinel);
             !cannot_be_found && !is_listed && has_whole_list(view, roster, process)
         });
         // A master that works tells the sentinels about these again.
         let is_found = |&other: &usize| {
-            roster.is_sentinel(other) && picture.nodes[other].is_running()
-                || picture.is_in_sync(other)
+            roster.is_sentinel(other) && deployment.nodes[other].is_running()
+                || deployment.is_in_sync(other)
         };
         let works = gets_replies(view.master)
             && !is_rejected(view.master)
             && !is_replica(view.master, roster.evidence);
         if works && unknown.iter().any(is_found) {
-            picture.wait_for(LONG_SILENCE);
+            deployment.wait_for(LONG_SILENCE);
         }
         if !unknown.is_empty() {
-            picture.replay.consequences.push(picture.command(sentinel, "SENTINEL RESET *"));
+            deployment.replay.consequences.push(deployment.command(sentinel, "SENTINEL RESET *"));
             forgetful.push(sentinel);
         }
     }
-    add_fact(picture, GroupFact::MissingProcesses, &forgetful);
+    add_fact(deployment, GroupFact::MissingProcesses, &forgetful);
 }
 
 /// Returns whether the text has all records of the list in which a process would be.

@@ -1,4 +1,4 @@
-//! Reads the picture of one server or sentinel, from its own replies and the sentinels' records.
+//! Reads the state of one server or sentinel, from its own replies and the sentinels' records.
 
 use std::sync::Arc;
 
@@ -12,14 +12,14 @@ use crate::params::{Config, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf}
 use crate::slot::{SLOTS, SlotSet};
 use crate::what_if::evidence::{Address, Fields, Witness};
 use crate::what_if::trouble::Assumptions;
-use crate::what_if::trouble::node::{PORT, PicturedNode, Presence, ServedKeys, ip};
+use crate::what_if::trouble::node::{ObservedNode, PORT, Presence, ServedKeys, ip};
 
 pub(super) fn node(
     process: usize,
     roster: &SentinelRoster<'_>,
     assumed: &Assumptions,
-) -> PicturedNode {
-    let mut node = PicturedNode::new(process, roster.addresses[process].as_ref(), assumed.version);
+) -> ObservedNode {
+    let mut node = ObservedNode::new(process, roster.addresses[process].as_ref(), assumed.version);
     // The replies of the process itself override what the sentinels say about it.
     apply_records(&mut node, process, roster);
     let own = roster.replies().find(|&(sentinel, _)| sentinel == process).map(|(_, view)| view);
@@ -46,7 +46,7 @@ pub(super) fn node(
     node
 }
 
-fn apply_records(node: &mut PicturedNode, process: usize, roster: &SentinelRoster<'_>) {
+fn apply_records(node: &mut ObservedNode, process: usize, roster: &SentinelRoster<'_>) {
     let records = || roster.records(process).map(|(_, record)| record);
     if records().next().is_some() && !records().any(shows_life) {
         node.presence = Presence::Silent;
@@ -61,7 +61,7 @@ fn apply_records(node: &mut PicturedNode, process: usize, roster: &SentinelRoste
     node.peer_view.silent_for = silence.filter(|&silence| silence >= Dur::secs(1));
 }
 
-fn add_role(node: &mut PicturedNode, process: usize, roster: &SentinelRoster<'_>) {
+fn add_role(node: &mut ObservedNode, process: usize, roster: &SentinelRoster<'_>) {
     let records = || roster.records(process).map(|(_, record)| record);
     if node.is_running() && node.field("role").is_none() && records().next().is_none() {
         // It is only known because a master lists it, or because a replica follows it.
@@ -87,7 +87,7 @@ fn add_role(node: &mut PicturedNode, process: usize, roster: &SentinelRoster<'_>
     }
 }
 
-fn add_faults(node: &mut PicturedNode, process: usize, roster: &SentinelRoster<'_>) {
+fn add_faults(node: &mut ObservedNode, process: usize, roster: &SentinelRoster<'_>) {
     let records = || roster.records(process).map(|(_, record)| record);
     // A paused server blocks each sentinel at its next hello message, and with it its PINGs.
     let waits = |record: &Fields| !gets_replies(record) && !has_flag(record, "disconnected");
@@ -112,7 +112,7 @@ fn finds_too_old(view: &SentinelReplies<'_>, replica: Option<&Address>) -> bool 
     record.is_some_and(|record| is_too_old(record, view.master))
 }
 
-fn configure_server(node: &mut PicturedNode, process: usize, roster: &SentinelRoster<'_>) {
+fn configure_server(node: &mut ObservedNode, process: usize, roster: &SentinelRoster<'_>) {
     let listed = roster.records(process).find_map(|(_, record)| number(record, "slave-priority"));
     let priority = node.number("slave_priority").or(listed);
     let is_announced = node.field("replica_announced") != Some("0");
@@ -126,7 +126,7 @@ fn configure_server(node: &mut PicturedNode, process: usize, roster: &SentinelRo
         (process != MASTER).then(|| ReplicaOf { host: ip(0, MASTER).to_string(), port: PORT });
 }
 
-fn make_sentinel(node: &mut PicturedNode, position: usize, master: &Fields) {
+fn make_sentinel(node: &mut ObservedNode, position: usize, master: &Fields) {
     let name = master.get("name").cloned().unwrap_or_default();
     let quorum = number(master, "quorum").unwrap_or(1).max(1);
     let mut monitor = MonitorConf::new(name, ip(0, MASTER).to_string(), PORT, quorum);
@@ -145,7 +145,7 @@ fn make_sentinel(node: &mut PicturedNode, position: usize, master: &Fields) {
     node.spec.ip = ip(1, position);
     node.spec.sentinel =
         Some(Arc::new(SentinelConf { masters: vec![monitor], ..Default::default() }));
-    if node.entry.address.is_none() {
-        node.entry.name = tr!("the sentinel that was asked", "被询问的哨兵");
+    if node.contact.address.is_none() {
+        node.contact.name = tr!("the sentinel that was asked", "被询问的哨兵");
     }
 }

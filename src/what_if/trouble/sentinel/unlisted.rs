@@ -5,8 +5,8 @@ use super::roster::{MASTER, SentinelReplies, SentinelRoster};
 use super::sharing_an_id;
 use crate::base::tr;
 use crate::what_if::evidence::HELLO;
-use crate::what_if::trouble::node::{PicturedNode, Presence};
-use crate::what_if::trouble::picture::Picture;
+use crate::what_if::trouble::deployment::Deployment;
+use crate::what_if::trouble::node::{ObservedNode, Presence};
 
 enum UnlistedSign {
     NoReplica,
@@ -22,16 +22,16 @@ enum UnlistedSign {
     Unacquainted,
 }
 
-pub(super) fn add(picture: &mut Picture, roster: &SentinelRoster<'_>) {
-    for sign in signs(picture, roster) {
+pub(super) fn add(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
+    for sign in signs(deployment, roster) {
         match sign {
-            UnlistedSign::Unacquainted => picture.findings.facts.push(sign.describe()),
-            _ => picture.findings.signs_of_others.push(sign.describe()),
+            UnlistedSign::Unacquainted => deployment.findings.facts.push(sign.describe()),
+            _ => deployment.findings.signs_of_others.push(sign.describe()),
         }
     }
 }
 
-fn signs(picture: &Picture, roster: &SentinelRoster<'_>) -> Vec<UnlistedSign> {
+fn signs(deployment: &Deployment, roster: &SentinelRoster<'_>) -> Vec<UnlistedSign> {
     // A sentinel only learns of the others from a master that lets it in.
     let has_only_master_and_sentinel = roster.addresses.len() == 2;
     if has_only_master_and_sentinel && roster.views.iter().all(SentinelReplies::is_rejected_by_all)
@@ -39,23 +39,24 @@ fn signs(picture: &Picture, roster: &SentinelRoster<'_>) -> Vec<UnlistedSign> {
         return Vec::new();
     }
     let mut signs = Vec::new();
-    if roster.servers == 1 && !picture.nodes[MASTER].is_running() && !picture.is_cut_short {
+    if roster.servers == 1 && !deployment.nodes[MASTER].is_running() && !deployment.is_cut_short {
         signs.push(UnlistedSign::NoReplica);
     }
     let known = roster.addresses.len() - roster.servers;
     let is_stopped =
-        |node: &&PicturedNode| node.is_sentinel() && node.presence == Presence::Stopped;
-    let connected = known - picture.nodes.iter().filter(is_stopped).count();
-    let subscribers = picture.nodes.iter().filter_map(|node| node.number(HELLO)).max().unwrap_or(0);
+        |node: &&ObservedNode| node.is_sentinel() && node.presence == Presence::Stopped;
+    let connected = known - deployment.nodes.iter().filter(is_stopped).count();
+    let subscribers =
+        deployment.nodes.iter().filter_map(|node| node.number(HELLO)).max().unwrap_or(0);
     let quorum = number(roster.oldest_view().master, "quorum").unwrap_or(0);
     if subscribers > connected as i64 {
         signs.push(UnlistedSign::MoreSubscribers { subscribers, connected });
-    } else if quorum > known as i64 && !picture.is_cut_short {
+    } else if quorum > known as i64 && !deployment.is_cut_short {
         signs.push(UnlistedSign::LargerQuorum { quorum, known });
     }
-    if picture.most_known_sentinels == Some(1)
+    if deployment.most_known_sentinels == Some(1)
         && quorum.max(subscribers) > 1
-        && sharing_an_id(picture).is_empty()
+        && sharing_an_id(deployment).is_empty()
     {
         signs.push(UnlistedSign::Unacquainted);
     }

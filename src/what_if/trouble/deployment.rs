@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::node::PicturedNode;
+use super::node::ObservedNode;
 use super::replay::Replay;
 use crate::advice::SMALLEST_CLUSTER;
 use crate::advice::directory::Directory;
@@ -23,8 +23,8 @@ pub(super) const OWN_SETTINGS: [&str; 5] = [
     "cluster-node-timeout",
 ];
 
-pub(super) struct Picture {
-    pub nodes: Vec<PicturedNode>,
+pub(super) struct Deployment {
+    pub nodes: Vec<ObservedNode>,
     pub formation: Formation,
     /// The sentinels' name for the master. `None` for a cluster.
     pub group: Option<String>,
@@ -81,9 +81,9 @@ pub(super) struct Citation {
     pub line: String,
 }
 
-impl Picture {
-    pub fn new(nodes: Vec<PicturedNode>, formation: Formation) -> Picture {
-        let mut picture = Picture {
+impl Deployment {
+    pub fn new(nodes: Vec<ObservedNode>, formation: Formation) -> Deployment {
+        let mut deployment = Deployment {
             nodes,
             formation,
             group: None,
@@ -99,8 +99,8 @@ impl Picture {
             doubts: SlotDoubts::default(),
             findings: Findings::default(),
         };
-        picture.copy_settings();
-        picture
+        deployment.copy_settings();
+        deployment
     }
 
     /// Gives each server its own settings, or else those of the first one that has shown them.
@@ -124,12 +124,12 @@ impl Picture {
         self.group.is_none()
     }
 
-    pub fn indices_where(&self, test: impl Fn(&PicturedNode) -> bool) -> Vec<usize> {
+    pub fn indices_where(&self, test: impl Fn(&ObservedNode) -> bool) -> Vec<usize> {
         (0..self.nodes.len()).filter(|&i| test(&self.nodes[i])).collect()
     }
 
     pub fn masters(&self) -> Vec<usize> {
-        self.indices_where(PicturedNode::heads_shard)
+        self.indices_where(ObservedNode::heads_shard)
     }
 
     pub fn replicas(&self, master: usize) -> Vec<usize> {
@@ -158,7 +158,7 @@ impl Picture {
     /// Returns whether some sentinel sends its clients to a server that runs as a replica.
     pub fn has_misled_clients(&self) -> bool {
         let is_named_replica =
-            |node: &PicturedNode| !node.claims.is_empty() && node.field("role") == Some("slave");
+            |node: &ObservedNode| !node.claims.is_empty() && node.field("role") == Some("slave");
         !self.is_cluster()
             && self.nodes.iter().any(|node| node.is_running() && is_named_replica(node))
     }
@@ -168,7 +168,7 @@ impl Picture {
         let witnesses = self.indices_where(|node| node.is_witness);
         self.is_cluster()
             && witnesses.len() == 1
-            && self.indices_where(PicturedNode::is_running) == witnesses
+            && self.indices_where(ObservedNode::is_running) == witnesses
             && self.indices_where(|node| node.presence.is_unsure()).len() > 1
     }
 
@@ -194,7 +194,7 @@ impl Picture {
 
     /// Returns whether every known process has been asked everything.
     pub fn is_complete(&self) -> bool {
-        let is_done = |node: &PicturedNode| node.was_asked || node.entry.address.is_none();
+        let is_done = |node: &ObservedNode| node.was_asked || node.contact.address.is_none();
         !self.is_cut_short && !self.doubts.lacks_counts && self.nodes.iter().all(is_done)
     }
 
@@ -210,7 +210,7 @@ impl Picture {
 
     /// Names the first few of these nodes as the operator knows them.
     pub fn names(&self, nodes: &[usize]) -> String {
-        let entries = self.nodes.iter().map(|node| node.entry.clone()).collect();
+        let entries = self.nodes.iter().map(|node| node.contact.clone()).collect();
         Directory { entries, ..Directory::default() }.names(&hosts(nodes))
     }
 }
