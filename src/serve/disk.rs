@@ -1,8 +1,9 @@
 //! Maps a simulated node's disk to a real folder. The files use Redis's formats, so real servers
 //! and simulated nodes can read each other's files.
 
+use std::fmt::Display;
 use std::fs::{self, File};
-use std::io::Write as _;
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use crate::params::{Config, SentinelConf, rewrite};
 use crate::redis::bus::nodes_conf::{NodesFile, NodesImage};
 use crate::redis::data::files::manifest::{Manifest, file_name};
 use crate::redis::data::files::{rdb::RdbFile, replay};
-use crate::redis::{AofImage, Disk, DiskWrite, Refused, StoredData, registry::Registry};
+use crate::redis::{AofImage, Disk, DiskWrite, Rdb, Refused, StoredData, registry::Registry};
 
 /// The directory that holds a node's files.
 #[derive(Debug)]
@@ -38,24 +39,13 @@ impl NodeFolder {
         let mut folder =
             NodeFolder { conf_file, conf, incremental_aof: None, manifest: Manifest::default() };
         let mut disk = Disk::default();
-        let conf = folder.conf.clone();
-        if conf.cluster_enabled {
-            let path = folder.path_of(&conf.cluster_config_file);
-            if let Some(text) = read(&path)?.filter(|text| !text.is_empty()) {
-                let image = NodesImage::read(&text, names)
-                    .map_err(|why| Error::new(why.to_string()).at(path.display()))?;
-                disk.nodes_conf = Some(NodesFile::Image(Arc::new(image)));
-            }
+        if folder.conf.cluster_enabled {
+            disk.nodes_conf = folder.read_nodes_conf(names)?;
         }
-        if conf.appendonly {
+        if folder.conf.appendonly {
             disk.aof = folder.read_aof()?;
         } else {
-            let path = folder.path_of(&conf.dbfilename);
-            if let Some(file) = read(&path)? {
-                let dump = RdbFile::read(&file)
-                    .map_err(|why| Error::new(why.to_string()).at(path.display()))?;
-                disk.rdb = Some(Arc::new(dump.rdb));
-            }
+            disk.rdb = folder.read_rdb()?;
         }
         Ok((folder, disk))
     }
@@ -92,36 +82,63 @@ impl NodeFolder {
         self.path_of(&self.conf.appenddirname)
     }
 
-    /// redis: aof.c aofLoadManifestFromDisk, aofUpgradePrepare, loadAppendOnlyFiles @7.0.15
-    fn read_aof(&mut self) -> Result<Option<Box<AofImage>>, Error> {
-        let dir = self.aof_folder();
-        let name = self.conf.appendfilename.clone();
-        let list = dir.join(file_name(&name));
-        let with_path = |e: &dyn std::fmt::Display| format!("{}: {e}", list.display());
-        match (read(&list)?, self.path_of(&name)) {
-            (Some(text), _) => self.manifest = Manifest::read(&text).map_err(|e| with_path(&e))?,
-            (None, old) if old.is_file() => {
-                // A single-file AOF from before Redis 7 becomes the base file.
-                self.manifest = Manifest::from_legacy_file(&name);
-                fs::create_dir_all(&dir).map_err(|e| with_path(&e))?;
-                fs::rename(&old, dir.join(&name)).map_err(|e| with_path(&e))?;
-                replace_without_sync(&list, self.manifest.text().as_bytes())?;
-            }
-            _ => return Ok(None),
+    fn read_nodes_conf(&self, names: &mut Registry) -> Result<Option<NodesFile>, Error> {
+        let path = self.path_of(&self.conf.cluster_config_file);
+        let Some(text) = read(&path)?.filter(|text| !text.is_empty()) else { return Ok(None) };
+        let image = NodesImage::read(&text, names).map_err(|why| corrupt(&path, why))?;
+        Ok(Some(NodesFile::Image(Arc::new(image))))
+    }
+
+    fn read_rdb(&self) -> Result<Option<Arc<Rdb>>, Error> {
+        let path = self.path_of(&self.conf.dbfilename);
+        let Some(bytes) = read(&path)? else { return Ok(None) };
+        let dump = RdbFile::read(&bytes).map_err(|why| corrupt(&path, why))?;
+        Ok(Some(Arc::new(dump.rdb)))
+    }
+
+    fn manifest_path(&self) -> PathBuf {
+        self.aof_folder().join(file_name(&self.conf.appendfilename))
+    }
+
+    /// Reads the manifest. A single-file AOF from before Redis 7 gets one, as its base file.
+    ///
+    /// redis: aof.c aofLoadManifestFromDisk, aofUpgradePrepare @7.0.15
+    fn read_manifest(&self) -> Result<Option<Manifest>, Error> {
+        let path = self.manifest_path();
+        if let Some(text) = read(&path)? {
+            return Manifest::read(&text).map(Some).map_err(|e| file_error(&path, e));
         }
+        let name = &self.conf.appendfilename;
+        let legacy_file = self.path_of(name);
+        if !legacy_file.is_file() {
+            return Ok(None);
+        }
+        let dir = self.aof_folder();
+        let manifest = Manifest::from_legacy_file(name);
+        fs::create_dir_all(&dir).map_err(|e| file_error(&path, e))?;
+        fs::rename(&legacy_file, dir.join(name)).map_err(|e| file_error(&path, e))?;
+        replace_without_sync(&path, manifest.text().as_bytes())?;
+        Ok(Some(manifest))
+    }
+
+    /// redis: aof.c loadAppendOnlyFiles @7.0.15
+    fn read_aof(&mut self) -> Result<Option<Box<AofImage>>, Error> {
+        let Some(manifest) = self.read_manifest()? else { return Ok(None) };
+        self.manifest = manifest;
+        let dir = self.aof_folder();
         let mut open = |file: &str| fs::read(dir.join(file)).ok();
-        let (image, cut) = replay::load(&self.manifest, self.conf.aof_load_truncated, &mut open)
-            .map_err(|e| e.to_string())?;
-        if let Some((file, whole)) = cut {
-            let file =
-                File::options().write(true).open(dir.join(&file)).map_err(|e| with_path(&e))?;
-            file.set_len(whole).map_err(|e| with_path(&e))?;
+        let (image, truncation) =
+            replay::load(&self.manifest, self.conf.aof_load_truncated, &mut open)
+                .map_err(|e| e.to_string())?;
+
+        let manifest_path = self.manifest_path();
+        let fail = |e: io::Error| file_error(&manifest_path, e);
+        if let Some((name, valid_bytes)) = truncation {
+            let file = File::options().write(true).open(dir.join(&name)).map_err(fail)?;
+            file.set_len(valid_bytes).map_err(fail)?;
         }
         if let Some(last) = self.manifest.incremental.last() {
-            let file = File::options()
-                .append(true)
-                .open(dir.join(&last.file))
-                .map_err(|e| with_path(&e))?;
+            let file = File::options().append(true).open(dir.join(&last.file)).map_err(fail)?;
             self.incremental_aof = Some(file);
         }
         Ok(Some(Box::new(image)))
@@ -171,38 +188,41 @@ impl NodeFolder {
     /// they replace.
     fn begin_aof(&mut self, image: &AofImage, now: u64) -> Result<(), Error> {
         let dir = self.aof_folder();
-        let name = self.conf.appendfilename.clone();
-        let with_path = |e: std::io::Error| format!("{}: {e}", dir.display());
-        let mut list = Manifest::of(&name, image);
+        let fail = |e: io::Error| file_error(&dir, e);
+        let mut manifest = Manifest::of(&self.conf.appendfilename, image);
         if self.manifest.base.as_ref().map(|base| base.sequence) == Some(image.sequence) {
-            list.base.clone_from(&self.manifest.base);
+            manifest.base.clone_from(&self.manifest.base);
         }
-        if list == self.manifest {
+        if manifest == self.manifest {
             return Ok(());
         }
-        fs::create_dir_all(&dir).map_err(with_path)?;
-        if list.base != self.manifest.base
-            && let Some(base) = &list.base
+        fs::create_dir_all(&dir).map_err(fail)?;
+        if manifest.base != self.manifest.base
+            && let Some(base) = &manifest.base
             && let StoredData::Data(data) = &image.written
         {
-            let rdb = crate::redis::Rdb { data: data.clone(), repl: None };
+            let rdb = Rdb { data: data.clone(), repl: None };
             let (_, used) = data.keys_and_bytes();
             let dump = RdbFile { is_base: true, ..RdbFile::new(rdb, now, used) };
             replace_without_sync(&dir.join(&base.file), &dump.write())?;
         }
         self.incremental_aof = None;
-        if let Some(last) = list.incremental.last() {
-            self.incremental_aof = Some(File::create(dir.join(&last.file)).map_err(with_path)?);
+        if let Some(last) = manifest.incremental.last() {
+            self.incremental_aof = Some(File::create(dir.join(&last.file)).map_err(fail)?);
         }
-        replace_without_sync(&dir.join(file_name(&name)), list.text().as_bytes())?;
-        let old = std::mem::replace(&mut self.manifest, list);
+        replace_without_sync(&self.manifest_path(), manifest.text().as_bytes())?;
+        let old = std::mem::replace(&mut self.manifest, manifest);
+        self.remove_replaced_files(&old);
+        Ok(())
+    }
+
+    fn remove_replaced_files(&self, old: &Manifest) {
         let new = &self.manifest;
         for part in old.base.iter().chain(&old.incremental).chain(&old.history) {
-            if !new.base.iter().chain(&new.incremental).any(|p| p.file == part.file) {
-                let _ = fs::remove_file(dir.join(&part.file));
+            if !new.base.iter().chain(&new.incremental).any(|kept| kept.file == part.file) {
+                let _ = fs::remove_file(self.aof_folder().join(&part.file));
             }
         }
-        Ok(())
     }
 
     fn rewrite_conf(&self, conf: &Config, watched: Option<&SentinelConf>) -> Result<(), Error> {
@@ -223,9 +243,17 @@ fn can_be_executed(path: &Path) -> bool {
 fn read(path: &Path) -> Result<Option<Vec<u8>>, Error> {
     match fs::read(path) {
         Ok(bytes) => Ok(Some(bytes)),
-        Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(None),
-        Err(e) => Err(Error::new(format!("{}: {e}", path.display()))),
+        Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(e) => Err(file_error(path, e)),
     }
+}
+
+fn file_error(path: &Path, why: impl Display) -> Error {
+    Error::new(format!("{}: {why}", path.display()))
+}
+
+fn corrupt(path: &Path, why: impl Display) -> Error {
+    Error::new(why.to_string()).at(path.display())
 }
 
 #[cfg(test)]

@@ -8,8 +8,9 @@ use crate::resp::{Protocol, Value};
 
 /// Maximum number of unsent bytes for a client whose class has no hard limit.
 pub const MAX_UNSENT: u64 = 1 << 30;
-/// Size of a client's fixed reply buffer, which does not count towards the limits. redis: server.h
-/// PROTO_REPLY_CHUNK_BYTES @7.0.15
+/// Size of a client's fixed reply buffer, which does not count towards the limits.
+///
+/// redis: server.h PROTO_REPLY_CHUNK_BYTES @7.0.15
 const CHUNK: usize = 16 << 10;
 
 /// The limit that a client's unsent replies have reached.
