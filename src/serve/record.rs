@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::base::{Dur, Error, Lang};
+use crate::files::ensure_writable;
 use crate::player::save::{Run, try_save};
 use crate::redis::tools::clients::session::{ClientAction, Session, TimedAction};
 use crate::scenario::{Directives, Named, Source, named};
@@ -36,22 +37,16 @@ impl Record {
         if self.is_full() {
             return;
         }
-        let size = |what: &ClientAction| {
-            ENTRY_OVERHEAD + if let ClientAction::Send(words) = what { words.wire_len() } else { 0 }
-        };
-        self.bytes += inputs.iter().map(|(_, what)| size(what)).sum::<u64>();
+        self.bytes += inputs.iter().map(|(_, action)| recorded_size(action)).sum::<u64>();
         if self.is_full() {
             // An incomplete recording would not reproduce the run, so discard it. The session can
             // no longer be saved.
             self.inputs = Vec::new();
             return;
         }
-        let timed = |(conn, what): &(u32, ClientAction)| TimedAction {
-            at,
-            conn: *conn,
-            what: what.clone(),
-        };
-        self.inputs.extend(inputs.iter().map(timed));
+        for (conn, action) in inputs {
+            self.inputs.push(TimedAction { at, conn: *conn, what: action.clone() });
+        }
     }
 
     fn is_full(&self) -> bool {
@@ -79,25 +74,10 @@ impl Record {
         }
         let mut named = named(source)?;
         let mut source = source.clone();
-        // Faults of the network name the real clients too, even if none has connected.
-        let is_network_fault = |(_, action): &(Dur, Action)| {
-            matches!(action, Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. })
-        };
-        if !self.inputs.is_empty() || self.actions.iter().any(is_network_fault) {
-            let name = file.with_extension("session");
-            let name = name.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            let value = toml::Value::String(name.clone()).to_string();
-            let before = source.text.trim_end();
-            let client = &self.client;
-            source.text = format!(
-                "{before}\n\n[[client]]\nkind = \"outside\"\nname = \"{client}\"\nsession = \
-                 {value}\n"
-            );
-            let end = source.text.len() - 1;
-            let place = end - value.len()..end;
-            named.push(Named { name, place, text: Session(self.inputs.clone()).text() });
+        if self.involves_clients() {
+            named.push(self.add_client(&mut source, file));
         }
-        crate::files::ensure_writable(file)?;
+        ensure_writable(file)?;
         let replaced = set_aside(file);
         let run = Run { source: &source, named: &named, seed, actions: &self.actions, end };
         let saved = try_save(&run, file, directives, Lang::En);
@@ -105,6 +85,37 @@ impl Record {
             let _ = if saved.is_ok() { fs::remove_file(aside) } else { fs::rename(aside, path) };
         }
         saved
+    }
+
+    /// Faults of the network name the real clients too, even if none has connected.
+    fn involves_clients(&self) -> bool {
+        let has_network_fault = self.actions.iter().any(|(_, action)| {
+            matches!(action, Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. })
+        });
+        !self.inputs.is_empty() || has_network_fault
+    }
+
+    /// Appends a client that replays the input to the scenario, and returns its session file.
+    fn add_client(&self, source: &mut Source, scenario_file: &Path) -> Named {
+        let path = scenario_file.with_extension("session");
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let mut text = format!(
+            "{}\n\n[[client]]\nkind = \"outside\"\nname = \"{}\"\nsession = ",
+            source.text.trim_end(),
+            self.client
+        );
+        let name_start = text.len();
+        text += &toml::Value::String(name.clone()).to_string();
+        let place = name_start..text.len();
+        source.text = text + "\n";
+        Named { name, place, text: Session(self.inputs.clone()).text() }
+    }
+}
+
+fn recorded_size(action: &ClientAction) -> u64 {
+    match action {
+        ClientAction::Send(words) => ENTRY_OVERHEAD + words.wire_len(),
+        _ => ENTRY_OVERHEAD,
     }
 }
 
