@@ -1,51 +1,31 @@
 //! The control commands that act on the deployment: faults, and requests to nodes.
 
-use super::{Server, control::command_names, failover};
+use super::{Server, control::ControlRequest, failover, help::command_names};
 use crate::base::{Dur, Error, Id as _, Lang};
 use crate::player::checks;
 use crate::resp::{Value, quote_if_odd};
 use crate::scenario::real;
 use crate::trace::HostId;
 use crate::tui::console::{self, Request, VERBS};
-use crate::world::{World, plan::Action, probe::view::Process};
+use crate::world::plan::{Action, Plan};
+use crate::world::{World, probe::view::Process};
 
 /// How long a control command waits for a node to start or to reply, in simulated time.
 const MAX_WAIT: Dur = Dur::secs(1);
+/// How often it checks whether that has happened.
+const POLL_INTERVAL: Dur = Dur::us(100);
 
 impl Server {
     /// Runs a player console command, which either injects a fault or sends a request to a node.
     pub(super) fn run_console_line(
         &mut self,
-        receiver: Option<usize>,
-        words: &[Vec<u8>],
-        verb: &str,
+        request: &ControlRequest<'_>,
     ) -> Result<Value, Error> {
-        if words.iter().any(|word| str::from_utf8(word).is_err()) {
-            return Err("control commands must be UTF-8; send binary data to a node's port".into());
-        }
-        let node = receiver.unwrap_or(0);
-        // Commands are case-insensitive, as in Redis.
-        let known = VERBS.iter().find(|v| v.word == verb);
-        let mut line: Vec<String> = words.iter().map(|w| quote_if_odd(w)).collect();
-        if let Some(known) = known {
-            line[0] = verb.to_string();
-            let plan = &self.world.plan;
-            let named = line.get(1).is_some_and(|word| {
-                plan.nodes.iter().any(|n| n.is_called_by(word))
-                    || plan.clients.iter().any(|client| client.name == *word)
-            });
-            if known.form.starts_with("NODE") && receiver.is_none() && line.len() == 1 {
-                return Err(Error::new(format!("usage: {verb} {}", known.form)));
-            }
-            if known.form.starts_with("NODE") && !named {
-                // Without a node name, the command applies to the node that received it.
-                line.insert(1, quote_if_odd(plan.nodes[node].name.as_bytes()));
-            }
-        }
-        let line = line.join(" ");
-        match console::parse_among(&line, &command_names(), &self.world.plan, node)
-            .map_err(|why| why.to_string_in(Lang::En))?
-        {
+        let plan = &self.world.plan;
+        let line = console_line(request, plan)?;
+        let parsed = console::parse_among(&line, &command_names(), plan, request.node.unwrap_or(0));
+        let verb = &request.verb;
+        match parsed.map_err(|why| why.to_string_in(Lang::En))? {
             Request::Do(actions) => self.run_actions(actions),
             _ => Err(Error::new(format!(
                 "`{verb}` only works in the player: save the session and open it with `slotscope \
@@ -56,20 +36,8 @@ impl Server {
 
     /// Runs the actions of one line. The reply is OK only if all of them were done.
     fn run_actions(&mut self, actions: Vec<Action>) -> Result<Value, Error> {
-        let plan = &self.world.plan;
-        if let Some(program) = plan.real_program()
-            && let Some(why) = actions.iter().find_map(|it| real::of_action(it, program))
-        {
-            return Err(Error::new(format!("real servers cannot do this: {why}")));
-        }
-        for name in actions.iter().filter_map(Action::node) {
-            if name.is_empty() {
-                return Err("no such node has started yet; `nodes` lists the nodes".into());
-            }
-            if let Some(host) = self.world.host(name) {
-                self.run_briefly(|world| world.process(host) != Process::Starting);
-            }
-        }
+        self.check_real_servers(&actions)?;
+        self.await_starts(&actions)?;
         let checked = checks::check_faults(&self.world, actions, Lang::En)
             .map_err(|why| why.to_string_in(Lang::En))?;
         for action in checked.actions {
@@ -90,6 +58,30 @@ impl Server {
             return Ok(Value::ok());
         }
         Ok(Value::status(checked.needless.join(" ")))
+    }
+
+    /// Rejects actions that only simulated servers support, if the servers are real.
+    fn check_real_servers(&self, actions: &[Action]) -> Result<(), Error> {
+        if let Some(program) = self.world.plan.real_program()
+            && let Some(why) = actions.iter().find_map(|action| real::of_action(action, program))
+        {
+            return Err(Error::new(format!("real servers cannot do this: {why}")));
+        }
+        Ok(())
+    }
+
+    /// Lets the nodes that the actions name finish starting.
+    fn await_starts(&mut self, actions: &[Action]) -> Result<(), Error> {
+        for name in actions.iter().filter_map(Action::node) {
+            // A spare node has no name until a program joins.
+            if name.is_empty() {
+                return Err("no such node has started yet; `nodes` lists the nodes".into());
+            }
+            if let Some(host) = self.world.host(name) {
+                self.run_briefly(|world| world.process(host) != Process::Starting);
+            }
+        }
+        Ok(())
     }
 
     /// Sends a Redis command to a node, and returns the node's reply.
@@ -123,7 +115,7 @@ impl Server {
     fn run_briefly(&mut self, is_done: impl Fn(&World) -> bool) {
         let begin = self.world.now();
         while !is_done(&self.world) && self.world.now().since(begin) < MAX_WAIT {
-            self.world.run_for(Dur::us(100));
+            self.world.run_for(POLL_INTERVAL);
         }
         if self.world.now() > begin {
             // Otherwise, time would stand still until the real clock has caught up.
@@ -148,6 +140,34 @@ impl Server {
         self.invalidate_listeners();
         self.update_listeners();
     }
+}
+
+/// Converts a control command to a line for the player's console.
+fn console_line(request: &ControlRequest<'_>, plan: &Plan) -> Result<String, Error> {
+    if request.words.iter().any(|word| str::from_utf8(word).is_err()) {
+        return Err("control commands must be UTF-8; send binary data to a node's port".into());
+    }
+    let mut words: Vec<String> = request.words.iter().map(|word| quote_if_odd(word)).collect();
+    let Some(verb) = VERBS.iter().find(|verb| verb.word == request.verb) else {
+        return Ok(words.join(" "));
+    };
+    // Commands are case-insensitive, as in Redis.
+    words[0] = verb.word.into();
+    let names_host = words.get(1).is_some_and(|word| is_host(plan, word));
+    if verb.form.starts_with("NODE") && !names_host {
+        if request.node.is_none() && words.len() == 1 {
+            return Err(Error::new(format!("usage: {} {}", verb.word, verb.form)));
+        }
+        // Without a node name, the command applies to the node that received it.
+        let receiver = &plan.nodes[request.node.unwrap_or(0)];
+        words.insert(1, quote_if_odd(receiver.name.as_bytes()));
+    }
+    Ok(words.join(" "))
+}
+
+fn is_host(plan: &Plan, name: &str) -> bool {
+    plan.nodes.iter().any(|node| node.is_called_by(name))
+        || plan.clients.iter().any(|client| client.name == name)
 }
 
 fn takes_node_away(action: &Action) -> bool {

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use mio::{Registry, Token};
 
-use super::listener::Listener;
+use super::{listener::Listener, programs::is_spare};
 use crate::base::{Error, error, text, tr};
 use crate::params::Config;
 use crate::world::plan::{NodeSpec, Plan};
@@ -19,7 +19,7 @@ pub(super) fn open_listeners(
     let mut listeners = Vec::new();
     for (i, node) in plan.nodes.iter().enumerate() {
         let at = socket_address(node)?;
-        if node.name.is_empty() {
+        if is_spare(node) {
             listeners.push(Listener::closed(at, Token(i)));
             continue;
         }
@@ -28,13 +28,11 @@ pub(super) fn open_listeners(
         listeners.push(listener);
     }
     let at = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), control_port);
-    let control = Listener::open(at, Token(listeners.len()), registry);
-    listeners.push(control.map_err(|e| {
-        Error::new(bind_error(&tr!("the control port", "控制端口"), at, &e)).with_help(text!(
-            "choose another one with --control PORT",
-            "用 --control PORT 换一个端口"
-        ))
-    })?);
+    let control = Listener::open(at, Token(listeners.len()), registry).map_err(|e| {
+        let help = text!("choose another one with --control PORT", "用 --control PORT 换一个端口");
+        Error::new(bind_error(&tr!("the control port", "控制端口"), at, &e)).with_help(help)
+    })?;
+    listeners.push(control);
     Ok(listeners)
 }
 

@@ -20,6 +20,7 @@ pub enum Pace {
 
 impl Pace {
     pub const REAL: Pace = Pace::Thousandths(1000);
+    pub(super) const STOPPED: Pace = Pace::Thousandths(0);
 
     /// Parses `real`, `leap`, `stop`, or a factor such as `10` or `0.5`.
     ///
@@ -34,7 +35,7 @@ impl Pace {
         match word {
             "real" => return Ok(Pace::REAL),
             "leap" => return Ok(Pace::Leap),
-            "stop" => return Ok(Pace::Thousandths(0)),
+            "stop" => return Ok(Pace::STOPPED),
             _ => {}
         }
         let Some(thousandths) = parse_thousandths(word.trim_start_matches('x')) else {

@@ -4,12 +4,11 @@
 use std::path::Path;
 
 use super::listings::format_seconds;
-use super::{Pace, Server, Speed, failover, text};
-use crate::base::{Dur, Error, Id as _, Lang};
+use super::{Pace, Server, Speed, failover, help, text};
+use crate::base::{Dur, Error, Id as _};
 use crate::resp::{Protocol, Value};
 use crate::scenario::Directives;
 use crate::slot::key_slot;
-use crate::tui::console::VERBS;
 use crate::tui::text::parse_time;
 use crate::world::plan::Action;
 
@@ -23,64 +22,32 @@ const IS_A_PROCESS: &str = "this node is a process. A master that restarts befor
     replaced is still the master, and its replicas copy what it loaded. To go ahead, start \
     redis-server again";
 
-/// A command that only `slotscope serve` has. All others are shared with the player's console.
-struct ServeCommand {
-    name: &'static str,
-    arguments: &'static str,
-    about: &'static str,
+/// A command to the simulator, without the prefix `SLOTSCOPE`.
+pub(super) struct ControlRequest<'a> {
+    connection: u32,
+    /// The node that received it. `None` for the control port.
+    pub node: Option<usize>,
+    /// The first word, in lower case.
+    pub verb: String,
+    args: Vec<String>,
+    /// The verb and the arguments as they were sent, which need not be UTF-8.
+    pub words: &'a [Vec<u8>],
 }
 
-const SERVE_COMMANDS: [ServeCommand; 10] = [
-    ServeCommand {
-        name: "nodes",
-        arguments: "[table]",
-        about: "list each node's name, address, role and state; `table` puts them on one line",
-    },
-    ServeCommand {
-        name: "time",
-        arguments: "",
-        about: "simulated seconds since the deployment was formed",
-    },
-    ServeCommand {
-        name: "step",
-        arguments: "TIME",
-        about: "advance simulated time as fast as possible, and reply when done",
-    },
-    ServeCommand {
-        name: "master-of",
-        arguments: "[KEY]",
-        about: "name the master that owns the key; only a cluster needs a key",
-    },
-    ServeCommand {
-        name: "wait-for-failover",
-        arguments: "[TIME]",
-        about: "advance simulated time until clients can find a new master, and name it; give \
-                up after TIME, by default 10m",
-    },
-    ServeCommand {
-        name: "speed",
-        arguments: "real|auto|leap|stop|N",
-        about: "set the speed of simulated time; auto skips a failover that clients wait for, and \
-                leap any time in which they wait",
-    },
-    ServeCommand {
-        name: "push",
-        arguments: "NODE MESSAGE [FIELD...]",
-        about: "send a message of planned maintenance, such as `push n1 MOVING 15 n2`, to \
-                clients that asked for it",
-    },
-    ServeCommand { name: "events", arguments: "[N]", about: "list the last N events" },
-    ServeCommand {
-        name: "digest",
-        arguments: "",
-        about: "hash of all events so far; equal runs have the same digest",
-    },
-    ServeCommand {
-        name: "save",
-        arguments: "FILE",
-        about: "save the session as a scenario that you can run and play without clients",
-    },
-];
+impl<'a> ControlRequest<'a> {
+    /// Returns `None` if there is nothing but the prefix.
+    fn parse(connection: u32, node: Option<usize>, words: &'a [Vec<u8>]) -> Option<Self> {
+        let has_prefix = node.is_some() || words[0].eq_ignore_ascii_case(b"slotscope");
+        let words = if has_prefix { &words[1..] } else { words };
+        let mut texts = words.iter().map(|word| String::from_utf8_lossy(word).into_owned());
+        let verb = texts.next()?.to_lowercase();
+        Some(ControlRequest { connection, node, verb, args: texts.collect(), words })
+    }
+
+    fn first_arg_bytes(&self) -> &'a [u8] {
+        &self.words[1]
+    }
+}
 
 impl Server {
     /// Runs a control command and returns the reply, or `None` if the reply was already sent or
@@ -91,15 +58,10 @@ impl Server {
         node: Option<usize>,
         words: &[Vec<u8>],
     ) -> Result<Option<Value>, Error> {
-        let has_prefix = node.is_some() || words[0].eq_ignore_ascii_case(b"slotscope");
-        let words = &words[usize::from(has_prefix)..];
-        let lines: Vec<String> =
-            words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect();
-        let Some(verb) = lines.first().map(|w| w.to_lowercase()) else {
-            return Ok(Some(self.help()));
+        let Some(request) = ControlRequest::parse(connection, node, words) else {
+            return Ok(Some(help::reply()));
         };
-        let rest = &lines[1..];
-        match (verb.as_str(), rest) {
+        match (request.verb.as_str(), &request.args[..]) {
             ("quit", []) => {
                 if let Some(connection) = self.connections.get_mut(&connection) {
                     connection.send(&Value::ok());
@@ -115,29 +77,32 @@ impl Server {
             ("wait-for-failover", [time]) => {
                 self.wait_for_failover(connection, parse_duration(time)?);
             }
-            _ => return self.answer(connection, node, &verb, rest, words).map(Some),
+            _ if node.is_none() => return self.answer_on_control_port(&request).map(Some),
+            _ => return self.answer(&request).map(Some),
         }
         Ok(None)
     }
 
-    /// Runs a command that replies at once. `words` are the bytes of `verb` and `rest`.
-    fn answer(
-        &mut self,
-        connection: u32,
-        node: Option<usize>,
-        verb: &str,
-        rest: &[String],
-        words: &[Vec<u8>],
-    ) -> Result<Value, Error> {
-        match (verb, rest) {
-            // Client libraries send these when they connect.
-            ("hello", _) if node.is_none() => Ok(self.hello(connection, rest)),
-            ("client" | "command" | "select", _) if node.is_none() => handshake(verb, rest),
-            ("ping", []) if node.is_none() => Ok(Value::status("PONG")),
+    /// Runs a command that replies at once. The control port answers what client libraries send
+    /// when they connect, because there is no node behind it to do so.
+    fn answer_on_control_port(&mut self, request: &ControlRequest<'_>) -> Result<Value, Error> {
+        let args = &request.args[..];
+        match (request.verb.as_str(), args) {
+            ("hello", _) => Ok(self.hello(request.connection, args)),
+            ("client" | "command" | "select", _) => handshake(&request.verb, args),
+            ("ping", []) => Ok(Value::status("PONG")),
             // `redis-cli --pipe` ends with ECHO and random bytes.
-            ("echo", [_]) if node.is_none() => Ok(Value::Bulk(words[1].clone())),
-            ("join", _) if node.is_none() => self.join(connection, rest),
-            ("help", _) => Ok(self.help()),
+            ("echo", [_]) => Ok(Value::Bulk(request.first_arg_bytes().to_vec())),
+            ("join", _) => self.join(request.connection, args),
+            _ => self.answer(request),
+        }
+    }
+
+    /// Runs a command that replies at once.
+    fn answer(&mut self, request: &ControlRequest<'_>) -> Result<Value, Error> {
+        let args = &request.args[..];
+        match (request.verb.as_str(), args) {
+            ("help", _) => Ok(help::reply()),
             ("nodes", []) => {
                 Ok(Value::Array(self.node_rows().into_iter().map(Value::bulks).collect()))
             }
@@ -146,9 +111,9 @@ impl Server {
             ("time", []) => Ok(text(&format_seconds(self.world.now().since(self.formed_at)))),
             ("master-of", []) if !self.world.is_cluster() => self.master_of(b""),
             ("master-of", []) => Err("a cluster needs a key: `master-of KEY`".into()),
-            ("master-of", [_]) => self.master_of(&words[1]),
-            ("maint_notifications", _) if node.is_some() && self.maintenance.is_some() => {
-                self.set_notifications(connection, rest)
+            ("master-of", [_]) => self.master_of(request.first_arg_bytes()),
+            ("maint_notifications", _) if request.node.is_some() && self.maintenance.is_some() => {
+                self.set_notifications(request.connection, args)
             }
             ("push", [node, name, fields @ ..]) => self.push_notification(node, name, fields),
             ("speed", []) if self.outage_skipper.is_some() => Ok(text("auto")),
@@ -166,9 +131,9 @@ impl Server {
             ("start" | "start-empty" | "restart", _) if self.programs.is_some() => {
                 Err(IS_A_PROCESS.into())
             }
-            _ => match SERVE_COMMANDS.iter().find(|own| own.name == verb) {
-                Some(own) => Err(Error::new(format!("usage: {verb} {}", own.arguments))),
-                None => self.run_console_line(node, words, verb),
+            (verb, _) => match help::usage(verb) {
+                Some(usage) => Err(Error::new(usage)),
+                None => self.run_console_line(request),
             },
         }
     }
@@ -194,8 +159,8 @@ impl Server {
     }
 
     /// Answers HELLO, which client libraries send when they connect.
-    fn hello(&mut self, connection: u32, rest: &[String]) -> Value {
-        let protocol = match rest.first().map(String::as_str) {
+    fn hello(&mut self, connection: u32, args: &[String]) -> Value {
+        let protocol = match args.first().map(String::as_str) {
             None | Some("2") => Protocol::Resp2,
             Some("3") => Protocol::Resp3,
             _ => return Value::error("NOPROTO unsupported protocol version"),
@@ -206,28 +171,11 @@ impl Server {
         let version = Value::Int(if protocol == Protocol::Resp3 { 3 } else { 2 });
         Value::fields([("server", text("slotscope")), ("proto", version)])
     }
-
-    fn help(&self) -> Value {
-        let own = SERVE_COMMANDS
-            .iter()
-            .map(|own| format!("{} {}: {}", own.name, own.arguments, own.about));
-        let verbs = VERBS
-            .iter()
-            .filter(|v| !SERVE_COMMANDS.iter().any(|own| own.name == v.word) && v.is_fault());
-        let faults = verbs.map(|v| format!("{} {}: {}", v.word, v.form, v.what.get(Lang::En)));
-        Value::Array(own.chain(faults).map(|line| text(&line.replace(" :", ":"))).collect())
-    }
-}
-
-/// Returns the names of the commands that only `serve` has, and those of the faults.
-pub(super) fn command_names() -> Vec<&'static str> {
-    let faults = VERBS.iter().filter(|verb| verb.is_fault()).map(|verb| verb.word);
-    SERVE_COMMANDS.iter().map(|own| own.name).chain(faults).collect()
 }
 
 /// Answers the CLIENT, COMMAND and SELECT requests that clients send when they connect.
-fn handshake(verb: &str, rest: &[String]) -> Result<Value, Error> {
-    let first = rest.first().map(|word| word.to_lowercase());
+fn handshake(verb: &str, args: &[String]) -> Result<Value, Error> {
+    let first = args.first().map(|word| word.to_lowercase());
     match (verb, first.as_deref()) {
         ("client", Some("setname" | "setinfo")) | ("select", Some("0")) => Ok(Value::ok()),
         ("command", None | Some("docs")) => Ok(Value::Array(Vec::new())),
@@ -249,8 +197,8 @@ fn parse_duration(word: &str) -> Result<Dur, Error> {
 fn format_pace(pace: Pace) -> String {
     match pace {
         Pace::Leap => "leap".into(),
-        Pace::Thousandths(0) => "stop".into(),
-        Pace::Thousandths(1000) => "real".into(),
+        Pace::STOPPED => "stop".into(),
+        Pace::REAL => "real".into(),
         Pace::Thousandths(n) => format!("{}.{:03}", n / 1000, n % 1000),
     }
 }

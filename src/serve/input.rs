@@ -14,8 +14,8 @@ use crate::world::probe::view::Process;
 
 /// How far simulated time may run ahead of real time, so that replies are not held up by the clock.
 const MAX_LEAD: Dur = Dur::ms(1);
-/// No script runs `kill` in less time.
-const MIN_SIGNAL: Duration = Duration::from_micros(500);
+/// A script that runs `kill` between two requests pauses for at least this long.
+const MIN_TIME_FOR_SIGNAL: Duration = Duration::from_micros(500);
 /// Maximum number of distinct unknown commands to count.
 const MAX_UNKNOWN_COMMANDS: usize = 1000;
 
@@ -25,6 +25,7 @@ impl Server {
         let mut ready = Vec::new();
         for event in events {
             let Token(token) = event.token();
+            // The listeners have the first tokens, and the connections follow.
             let Some(number) = token.checked_sub(self.listeners.len()) else {
                 self.accept(token);
                 continue;
@@ -34,7 +35,7 @@ impl Server {
                 if event.is_readable() {
                     connection.mark_readable();
                 }
-                self.pending.insert(number);
+                self.attention.pending.insert(number);
                 ready.push(number);
             }
         }
@@ -62,7 +63,7 @@ impl Server {
             let is_ipv6 = stream.peer_addr().is_ok_and(|peer| peer.is_ipv6());
             let connection = Connection::new(stream, node, notifications);
             self.connections.insert(number, connection);
-            self.pending.insert(number);
+            self.attention.pending.insert(number);
             if let Some(node) = node {
                 self.summary.connections += 1;
                 let addr = self.world.plan.nodes[node].addr();
@@ -77,7 +78,7 @@ impl Server {
     /// Reads once from each connection that has input. Like Redis, starts with the `ready`
     /// connections, in the order that the kernel reported them.
     pub(super) fn read(&mut self, ready: &[u32]) {
-        let mut others = self.pending.clone();
+        let mut others = self.attention.pending.clone();
         for number in ready {
             if others.remove(number) {
                 self.read_from(*number);
@@ -90,7 +91,7 @@ impl Server {
 
     fn read_from(&mut self, number: u32) {
         let Some(connection) = self.connections.get_mut(&number) else { return };
-        if !connection.read(&mut self.buffer) {
+        if !connection.read(&mut self.read_buffer) {
             self.disconnect(number);
             return;
         }
@@ -112,9 +113,9 @@ impl Server {
     /// simulation.
     pub(super) fn disconnect(&mut self, number: u32) {
         let connection = self.connections.remove(&number);
-        self.pending.remove(&number);
-        self.waiting.remove(&number);
-        self.backlogged.remove(&number);
+        self.attention.pending.remove(&number);
+        self.attention.waiting.remove(&number);
+        self.attention.backlogged.remove(&number);
         self.steps.retain(|step| step.connection != number);
         self.program_disconnected(number);
         if connection.is_some_and(|connection| connection.node.is_some()) {
@@ -147,7 +148,7 @@ impl Server {
     /// Injects the clients' input, then runs the simulation briefly so that the nodes can reply.
     pub(super) fn deliver_inputs(&mut self) {
         // A script that has paused between two requests may have sent a signal meanwhile.
-        if self.last_input_at.elapsed() >= MIN_SIGNAL {
+        if self.last_input_at.elapsed() >= MIN_TIME_FOR_SIGNAL {
             self.notice_stopped_programs();
         }
         self.last_input_at = Instant::now();
@@ -163,7 +164,7 @@ impl Server {
         self.world.schedule_input(self.outside, at, inputs);
         if asked > 0 {
             self.world.run_until_output(self.outside, asked, at + MAX_LEAD);
-            if self.clock.pace() == Pace::Thousandths(0) && self.world.net.model.wakes {
+            if self.clock.pace() == Pace::STOPPED && self.world.net.model.wakes {
                 self.finish_transfers();
             }
         }

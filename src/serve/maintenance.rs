@@ -2,33 +2,19 @@
 //! these to client libraries, but open-source servers do not, so they are generated here rather
 //! than by the simulated nodes.
 
-use std::collections::BTreeMap;
-
+use super::slot_moves::{FinishedMove, SlotMoves};
 use super::{Server, text};
 use crate::base::{Dur, Error, Id as _, SimTime};
 use crate::resp::{Protocol, Value};
-use crate::slot::SlotSet;
-use crate::trace::{Fact, HostId};
-use crate::world::{World, plan::NodeSpec};
+use crate::trace::HostId;
+use crate::world::plan::NodeSpec;
 
 /// State for sending maintenance notifications to clients.
 #[derive(Debug, Default)]
 pub struct Maintenance {
     /// Sequence number of the last notification.
     sequence: i64,
-    /// The state of each node at the last check. A dead node keeps its entry.
-    nodes: BTreeMap<HostId, NodeState>,
-    /// For each node, how many SMIGRATING its clients have had without an SMIGRATED.
-    open_moves: BTreeMap<usize, u32>,
-    /// Number of trace events processed so far.
-    events_read: usize,
-}
-
-#[derive(Clone, Debug)]
-struct NodeState {
-    is_master: bool,
-    owned: SlotSet,
-    migrating: SlotSet,
+    moves: SlotMoves,
 }
 
 /// What a client has chosen with CLIENT MAINT_NOTIFICATIONS.
@@ -135,7 +121,7 @@ impl Server {
             };
             connection.send(&Value::Push(message.clone()));
             connection.closes_at = closes_at.or(connection.closes_at);
-            self.pending.insert(number);
+            self.attention.pending.insert(number);
             recipients += 1;
         }
         recipients
@@ -144,34 +130,35 @@ impl Server {
     /// Sends the messages that changes in the cluster call for, and closes the connections whose
     /// time to move is over.
     pub(super) fn carry_out_maintenance(&mut self) {
-        let Some(known) = &mut self.maintenance else { return };
-        let before = known.nodes.clone();
-        known.look(&self.world);
-        let leaving = known.leaving_slots(&self.world, &before);
-        let moved = known.moved_slots(&self.world, &before);
-        known.count_open_moves(&leaving, &moved);
-        let unclosed = known.take_cancelled_moves(&self.world);
-
-        for (host, slots) in leaving {
-            self.notify(Some(host.index()), "SMIGRATING", vec![text(&slots.replace(' ', ","))]);
+        let Some(maintenance) = &mut self.maintenance else { return };
+        let changes = maintenance.moves.update(&self.world);
+        for begun in changes.begun {
+            let slots = text(&with_commas(&begun.slots));
+            self.notify(Some(begun.from.index()), "SMIGRATING", vec![slots]);
         }
-        if !moved.is_empty() {
-            self.notify(None, "SMIGRATED", vec![Value::Array(moved)]);
+        if !changes.finished.is_empty() {
+            let entries = changes.finished.iter().map(|it| self.smigrated_entry(it)).collect();
+            self.notify(None, "SMIGRATED", vec![Value::Array(entries)]);
         }
         // Libraries count the two messages against each other, so a cancelled move needs one, too.
-        for (node, count) in unclosed {
+        for (host, count) in changes.cancelled {
             for _ in 0..count {
-                self.notify(Some(node), "SMIGRATED", vec![Value::Array(Vec::new())]);
+                self.notify(Some(host.index()), "SMIGRATED", vec![Value::Array(Vec::new())]);
             }
         }
         self.close_connections_that_stayed(self.world.now());
+    }
+
+    fn smigrated_entry(&self, moved: &FinishedMove) -> Value {
+        let address = |host: HostId| self.world.plan.nodes[host.index()].addr().to_string();
+        Value::bulks([address(moved.from), address(moved.to), with_commas(&moved.slots)])
     }
 
     fn close_connections_that_stayed(&mut self, now: SimTime) {
         for (&number, connection) in &mut self.connections {
             if connection.closes_at.take_if(|at| *at <= now).is_some() {
                 connection.close_after_flush();
-                self.pending.insert(number);
+                self.attention.pending.insert(number);
             }
         }
     }
@@ -212,84 +199,7 @@ fn parse_fields(name: &str, words: &[String], nodes: &[NodeSpec]) -> Result<Vec<
     Ok(values)
 }
 
-fn is_moving_slots(world: &World, node: usize) -> bool {
-    let host = HostId::new(node);
-    world.bus(host).is_some_and(|bus| !bus.migrating_to.is_empty())
-        || world.server(host).is_some_and(|server| server.is_handing_over())
-}
-
-impl Maintenance {
-    fn look(&mut self, world: &World) {
-        for host in world.node_hosts() {
-            let Some(bus) = world.bus(host) else { continue };
-            let state = NodeState {
-                is_master: bus.me().is_master(),
-                owned: world.claimed(host).cloned().unwrap_or(SlotSet::EMPTY),
-                migrating: bus.migrating_to.keys().copied().collect(),
-            };
-            self.nodes.insert(host, state);
-        }
-    }
-
-    fn count_open_moves(&mut self, leaving: &[(HostId, String)], moved: &[Value]) {
-        for (host, _) in leaving {
-            *self.open_moves.entry(host.index()).or_default() += 1;
-        }
-        if !moved.is_empty() {
-            for count in self.open_moves.values_mut() {
-                *count = count.saturating_sub(1);
-            }
-        }
-    }
-
-    /// Removes and returns the open moves of the nodes that no longer move any slots.
-    fn take_cancelled_moves(&mut self, world: &World) -> BTreeMap<usize, u32> {
-        self.open_moves.extract_if(.., |&node, _| !is_moving_slots(world, node)).collect()
-    }
-
-    /// Returns the slots that have begun to move, with their masters.
-    fn leaving_slots(
-        &mut self,
-        world: &World,
-        before: &BTreeMap<HostId, NodeState>,
-    ) -> Vec<(HostId, String)> {
-        let mut leaving = Vec::new();
-        for event in &world.trace.events[self.events_read..] {
-            if let Fact::SlotMoveBegun { slots, .. } = &event.fact {
-                leaving.push((event.host, slots.to_string()));
-            }
-        }
-        self.events_read = world.trace.events.len();
-        for (&host, node) in &self.nodes {
-            let old = before.get(&host).map_or(&SlotSet::EMPTY, |old| &old.migrating);
-            let new = node.migrating.without(old);
-            if !new.is_empty() {
-                leaving.push((host, new.to_string()));
-            }
-        }
-        leaving
-    }
-
-    /// Returns the entries of SMIGRATED for slots that have moved from a running master to another
-    /// one. A failover is no such move: libraries do not expect a replica as the destination.
-    fn moved_slots(&self, world: &World, before: &BTreeMap<HostId, NodeState>) -> Vec<Value> {
-        let address = |host: &HostId| world.plan.nodes[host.index()].addr().to_string();
-        let mut moved = Vec::new();
-        for (to, node) in &self.nodes {
-            let Some(old) = before.get(to).filter(|old| old.is_master) else { continue };
-            let gained = node.owned.without(&old.owned);
-            if gained.is_empty() {
-                continue;
-            }
-            for (from, source) in before.iter().filter(|(from, _)| *from != to) {
-                let mut taken = gained.clone();
-                taken.keep_all(&source.owned);
-                if !taken.is_empty() && world.bus(*from).is_some() {
-                    let slots = taken.to_string().replace(' ', ",");
-                    moved.push(Value::bulks([address(from), address(to), slots]));
-                }
-            }
-        }
-        moved
-    }
+/// Separates ranges of slots by commas instead of blanks.
+fn with_commas(slots: &str) -> String {
+    slots.replace(' ', ",")
 }

@@ -19,6 +19,7 @@ mod conversation;
 mod deprecated;
 mod disk;
 mod failover;
+mod help;
 mod input;
 mod listener;
 mod listings;
@@ -30,6 +31,7 @@ mod pacing;
 pub mod programs;
 mod record;
 mod replies;
+mod slot_moves;
 mod steps;
 pub mod universe;
 
@@ -42,14 +44,12 @@ use std::{io, sync::Arc};
 use mio::{Events, Poll};
 
 use self::addresses::{check_addresses, open_listeners};
-pub(crate) use self::clock::Speed;
 use self::connection::{Connection, READ_SIZE};
 use self::listener::{Listener, Reachability};
 use self::maintenance::Maintenance;
+use self::notes::Notes;
 use self::outage::OutageSkipper;
-pub(crate) use self::output::MAX_UNSENT;
 use self::record::{OUTSIDE, Record};
-pub use self::{client::send_command, clock::Pace, record::MAX_RECORD};
 use self::{clock::Clock, programs::Programs, steps::PendingStep};
 use crate::base::{Error, Id as _, Lang, SimTime, error, text};
 use crate::redis::tools::clients::ClientSpec;
@@ -59,6 +59,9 @@ use crate::scenario::{Scenario, Source};
 use crate::trace::{HostId, Level};
 use crate::world::plan::{ClientPlan, Place, Plan};
 use crate::world::{World, host::Power};
+
+pub use self::{client::send_command, clock::Pace, record::MAX_RECORD};
+pub(crate) use self::{clock::Speed, output::MAX_UNSENT};
 #[doc(hidden)]
 pub use deprecated::*;
 
@@ -86,6 +89,17 @@ pub struct Summary {
     pub unknown: BTreeMap<String, u64>,
 }
 
+/// The ids of the connections that the event loop has to attend to.
+#[derive(Default)]
+struct Attention {
+    /// Connections with something to read or to send in this round.
+    pending: BTreeSet<u32>,
+    /// Connections whose clients wait for a reply or a pushed message.
+    waiting: BTreeSet<u32>,
+    /// Connections with replies that their sockets have not accepted yet.
+    backlogged: BTreeSet<u32>,
+}
+
 /// A simulated deployment with its sockets.
 pub struct Server {
     world: World,
@@ -95,19 +109,18 @@ pub struct Server {
     clock: Clock,
     /// Set while the speed is `auto`.
     outage_skipper: Option<OutageSkipper>,
+
     poll: Poll,
     /// One listener per node, followed by one for the control port.
     listeners: Vec<Listener>,
+    /// Length of the trace when the listeners were last updated.
+    events_at_listener_update: usize,
     connections: BTreeMap<u32, Connection>,
-    /// Connections with something to read or to send in this round.
-    pending: BTreeSet<u32>,
-    /// Connections whose clients wait for a reply or a pushed message.
-    waiting: BTreeSet<u32>,
-    /// Connections with replies that their sockets have not accepted yet.
-    backlogged: BTreeSet<u32>,
+    attention: Attention,
     /// The id to assign to the next connection.
     next_connection: u32,
-    buffer: Vec<u8>,
+    read_buffer: Vec<u8>,
+
     /// Input from the connections that has not been passed to the simulation yet.
     inputs: Vec<(u32, ClientAction)>,
     /// `step` and `wait-for-failover` commands that are still in progress.
@@ -116,20 +129,18 @@ pub struct Server {
     former_replicas: Vec<HostId>,
     /// Time of the last input.
     last_input_at: Instant,
-    /// Length of the trace when the listeners were last updated.
-    events_at_listener_update: usize,
+
     record: Record,
     source: Source,
     seed: u64,
     summary: Summary,
+
     /// The `redis-server` and `redis-sentinel` processes attached as nodes. `None` if this
     /// deployment does not accept any.
     programs: Option<Programs>,
     /// Set if clients can turn on maintenance notifications with CLIENT MAINT_NOTIFICATIONS.
     maintenance: Option<Maintenance>,
-    /// The notes that have been shown.
-    notes: BTreeSet<String>,
-    show_note: fn(&str),
+    notes: Notes,
     /// The language of the notes. Replies and logs are always English.
     lang: Lang,
 }
@@ -154,16 +165,12 @@ impl Server {
 
     fn of(plan: Plan, source: Source, options: Options) -> Result<Server, Error> {
         let plan = with_outside(plan);
+        let last_client = plan.clients.len() - 1;
+        let outside = HostId::new(plan.nodes.len() + last_client);
+        let record = Record::new(&plan.clients[last_client].name);
         let mut world = World::new(Arc::new(plan), options.seed, Level::Notice);
-        let outside = HostId::new(world.plan.nodes.len() + world.plan.clients.len() - 1);
         if !world.run_until_formed() {
-            if let Some(why) = world.first_mishap() {
-                return Err(error!("the deployment does not form: {why}", "部署无法组建：{why}"));
-            }
-            return Err(error!("the deployment does not form", "部署无法组建").with_help(text!(
-                "`slotscope run` with the same scenario shows why",
-                "用 `slotscope run` 运行同一个场景，可以看到原因"
-            )));
+            return Err(not_formed(&world));
         }
         if let Some(outside) = world.outside(outside) {
             outside.start_collecting();
@@ -180,24 +187,21 @@ impl Server {
             poll,
             listeners,
             connections: BTreeMap::new(),
-            pending: BTreeSet::new(),
-            waiting: BTreeSet::new(),
-            backlogged: BTreeSet::new(),
-            buffer: vec![0; READ_SIZE],
+            attention: Attention::default(),
+            read_buffer: vec![0; READ_SIZE],
             next_connection: 1,
             inputs: Vec::new(),
             steps: Vec::new(),
             former_replicas: failover::replicas(&world),
             last_input_at: Instant::now(),
             events_at_listener_update: 0,
-            record: Record::new(&world.plan.clients[world.plan.clients.len() - 1].name),
+            record,
             source,
             seed: options.seed,
             summary: Summary::default(),
             programs: None,
             maintenance: None,
-            notes: BTreeSet::new(),
-            show_note: |_| {},
+            notes: Notes::new(),
             lang: Lang::current(),
             world,
         })
@@ -309,6 +313,16 @@ impl Server {
                 self.invalidate_listeners();
             }
         }
+    }
+}
+
+fn not_formed(world: &World) -> Error {
+    match world.first_mishap() {
+        Some(why) => error!("the deployment does not form: {why}", "部署无法组建：{why}"),
+        None => error!("the deployment does not form", "部署无法组建").with_help(text!(
+            "`slotscope run` with the same scenario shows why",
+            "用 `slotscope run` 运行同一个场景，可以看到原因"
+        )),
     }
 }
 

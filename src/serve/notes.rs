@@ -1,16 +1,30 @@
 //! Notes for the person who runs the deployment. Clients never see them, because replies stay as
 //! they are in Redis.
 
+use std::collections::BTreeSet;
+
 use super::Server;
 use super::output::{MAX_UNSENT, Overflow};
 use crate::base::tr;
 use crate::files::size;
 use crate::params::{ignored_in_command, without_effect};
 
+pub(super) struct Notes {
+    shown: BTreeSet<String>,
+    show: fn(&str),
+}
+
+impl Notes {
+    /// Notes go nowhere until [`Server::show_notes`] is called.
+    pub fn new() -> Notes {
+        Notes { shown: BTreeSet::new(), show: |_| {} }
+    }
+}
+
 impl Server {
     /// Sets the function that shows notes.
     pub(crate) fn show_notes(&mut self, show: fn(&str)) {
-        self.show_note = show;
+        self.notes.show = show;
     }
 
     /// Shows a note, and writes it to the log of the node's program if there is one. Each text
@@ -18,8 +32,8 @@ impl Server {
     /// returns the text in the current language, because the terminal and the log may differ.
     pub(super) fn note(&mut self, node: Option<usize>, write: impl Fn() -> Option<String>) {
         let Some(text) = write() else { return };
-        if self.notes.insert(text.clone()) {
-            self.lang.scope(|| (self.show_note)(&write().unwrap_or_default()));
+        if self.notes.shown.insert(text.clone()) {
+            self.lang.scope(|| (self.notes.show)(&write().unwrap_or_default()));
         }
         if let Some(node) = node {
             self.log_note(node, &text);

@@ -18,9 +18,9 @@ impl Server {
                 Received::Message(message) => connection.receive(message),
                 Received::Closed => connection.close_after_flush(),
             }
-            self.pending.insert(number);
+            self.attention.pending.insert(number);
         }
-        let asking: Vec<u32> = self.pending.iter().copied().collect();
+        let asking: Vec<u32> = self.attention.pending.iter().copied().collect();
         for number in asking {
             self.run_deferred(number);
         }
@@ -29,28 +29,29 @@ impl Server {
     /// Writes the queued replies to the sockets.
     pub(super) fn send_replies(&mut self) {
         // A limit can also be reached without new replies, as time passes or after CONFIG SET.
-        let with_output: Vec<u32> = self.pending.union(&self.backlogged).copied().collect();
+        let with_output: Vec<u32> =
+            self.attention.pending.union(&self.attention.backlogged).copied().collect();
         for number in with_output {
             self.enforce_output_limit(number);
         }
-        for number in std::mem::take(&mut self.pending) {
+        for number in std::mem::take(&mut self.attention.pending) {
             let Some(connection) = self.connections.get_mut(&number) else { continue };
             if !connection.flush() {
                 self.disconnect(number);
                 continue;
             }
             if connection.has_input() {
-                self.pending.insert(number);
+                self.attention.pending.insert(number);
             }
             if connection.output.is_empty() {
-                self.backlogged.remove(&number);
+                self.attention.backlogged.remove(&number);
             } else {
-                self.backlogged.insert(number);
+                self.attention.backlogged.insert(number);
             }
             if connection.conversation.is_waiting() {
-                self.waiting.insert(number);
+                self.attention.waiting.insert(number);
             } else {
-                self.waiting.remove(&number);
+                self.attention.waiting.remove(&number);
             }
         }
     }

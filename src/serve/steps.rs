@@ -54,7 +54,7 @@ impl Server {
             if let Some(connection) = self.connections.get_mut(&step.connection) {
                 connection.is_stepping = false;
                 connection.send(&reply);
-                self.pending.insert(step.connection);
+                self.attention.pending.insert(step.connection);
             }
         }
     }
