@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::{Known, process::LoggedPromotion, servers::LoggedServers};
-use crate::base::Id;
+use crate::base::{Id, SimTime};
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, FactId, HostId, NodeId};
 
 /// State for inferring causes: events that may cause later ones, and each replica's master.
 #[derive(Default)]
-pub(super) struct Causes {
+struct Causes {
     hosts: BTreeMap<HostId, HostCauses>,
 }
 
@@ -48,10 +48,35 @@ pub(super) fn node_of(host: HostId, names: &Registry) -> Option<NodeId> {
     (0..names.node_count()).map(NodeId::new).find(|&n| names.owner(n) == Some(host))
 }
 
+/// Sets the times and causes of sorted events, and adds the events that they imply.
+pub(super) fn assign_causes(
+    events: Vec<Event>,
+    zero: u64,
+    servers: LoggedServers<'_>,
+    known: &Known,
+) -> Vec<Event> {
+    let names = servers.names;
+    let mut causes = Causes::new(&events, known, servers);
+    // There may be many events, so rewrite them in place by treating the vector as a queue.
+    let mut all = VecDeque::from(events);
+    let mut next_id = 0;
+    for _ in 0..all.len() {
+        let Some(logged) = all.pop_front() else { break };
+        for fact in causes.expand(logged.host, logged.fact, names) {
+            let cause = causes.cause_of(logged.host, &fact);
+            let event = Event { at: SimTime(logged.at.0 - zero), cause, fact, ..logged };
+            causes.record(FactId::new(next_id), &event, names);
+            all.push_back(event);
+            next_id += 1;
+        }
+    }
+    all.into()
+}
+
 impl Causes {
     /// Pre-collects information that the logs reveal too late or not at all: each winner's old
     /// master, and any replica-to-master mappings supplied by the user.
-    pub(super) fn new(events: &[Event], known: &Known, servers: LoggedServers<'_>) -> Causes {
+    fn new(events: &[Event], known: &Known, servers: LoggedServers<'_>) -> Causes {
         let names = servers.names;
         let mut causes = Causes::default();
         for (replica, master) in &known.masters {
@@ -61,7 +86,7 @@ impl Causes {
             }
         }
         for winner in servers.all() {
-            for LoggedPromotion { at, old_master } in &winner.promotions {
+            for LoggedPromotion { at, old_master } in &winner.cluster.promotions {
                 let old = servers.directory.master_node(old_master, names);
                 let old = old
                     .or_else(|| node_of(servers.stepped_down_for(winner.host, *at)?, names))
@@ -79,7 +104,7 @@ impl Causes {
     /// Expands a logged fact into the facts to record. An election win or takeover is followed by
     /// [`Fact::Promoted`] with the old master, if known. A `Promoted` from the log itself is
     /// dropped, because it has already been added.
-    pub(super) fn expand(&mut self, host: HostId, fact: Fact, names: &Registry) -> Vec<Fact> {
+    fn expand(&mut self, host: HostId, fact: Fact, names: &Registry) -> Vec<Fact> {
         match fact {
             Fact::ElectionWon { .. } | Fact::TakingOver => {}
             // `Promoted` was already added when the election was won.
@@ -99,7 +124,7 @@ impl Causes {
         }
     }
 
-    pub(super) fn cause_of(&self, host: HostId, fact: &Fact) -> FactId {
+    fn cause_of(&self, host: HostId, fact: &Fact) -> FactId {
         let found = if let Fact::VoteGranted { epoch, .. } = *fact {
             let mut elections = self.hosts.values().filter_map(|candidate| candidate.election);
             elections.find(|election| election.epoch == epoch).map(|election| election.event)
@@ -109,7 +134,7 @@ impl Causes {
         found.unwrap_or(FactId::NONE)
     }
 
-    pub(super) fn record(&mut self, id: FactId, event: &Event, names: &Registry) {
+    fn record(&mut self, id: FactId, event: &Event, names: &Registry) {
         self.of(event.host).record(id, &event.fact);
         if let Fact::ManualRequested { by } | Fact::Successor { node: by } = event.fact
             && let Some(replica) = names.owner(by)

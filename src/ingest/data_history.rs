@@ -54,6 +54,13 @@ pub(super) struct ReceivedCopy {
     pub line: Quote,
 }
 
+/// A full sync, as its master has logged it.
+pub(super) struct SentCopy {
+    /// The address of the replica.
+    pub replica: String,
+    pub line: Quote,
+}
+
 /// A process that began to serve without having loaded a key.
 pub(super) struct EmptyStart {
     pub is_restart: bool,
@@ -63,8 +70,8 @@ pub(super) struct EmptyStart {
     pub promoted: Option<u64>,
     /// When it restarted again, or got data from a master.
     until: Option<u64>,
-    /// The addresses of the replicas that copied it soon after, and the lines that say so.
-    pub copied_by: Vec<(String, Quote)>,
+    /// The full syncs of replicas soon after the start.
+    pub copied_by: Vec<SentCopy>,
     /// Whether a replica asked it for another history, and so may have had data.
     pub refused_history: bool,
 }
@@ -88,6 +95,15 @@ pub(super) struct DataHistory {
 impl EmptyStart {
     pub fn lasts_beyond(&self, clock: u64) -> bool {
         self.until.is_none_or(|until| clock < until)
+    }
+
+    /// Keeps the first copy for each replica, if it was made soon after the start.
+    fn record_copy(&mut self, copy: SentCopy) {
+        let at = copy.line.clock;
+        let is_first = self.copied_by.iter().all(|known| known.replica != copy.replica);
+        if is_first && self.lasts_beyond(at) && elapsed(self.started, at) < SOON {
+            self.copied_by.push(copy);
+        }
     }
 }
 
@@ -193,11 +209,8 @@ impl DataHistory {
             }
         } else if let Some(found) = find("Synchronization with replica ~ succeeded")
             && let Some(start) = self.empty_starts.last_mut()
-            && start.lasts_beyond(line.clock)
-            && elapsed(start.started, line.clock) < SOON
-            && start.copied_by.iter().all(|(known, _)| known != found.words[0])
         {
-            start.copied_by.push((found.words[0].into(), quote()));
+            start.record_copy(SentCopy { replica: found.words[0].into(), line: quote() });
         }
     }
 

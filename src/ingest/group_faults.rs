@@ -2,7 +2,7 @@
 
 use super::verdict::{Harm, LogProblem, Quote};
 use super::views::ViewedPeer;
-use crate::base::tr;
+use crate::base::{listed, tr};
 use crate::explain::gate::Gate;
 
 /// What is wrong in a group whose sentinels consider some master up.
@@ -12,6 +12,8 @@ pub(super) enum GroupFault<'a> {
     NamesOtherMaster { sentinel: &'a str, other: &'a str, master: &'a str },
     LoneSuspicion { sentinel: &'a str },
     Tilt,
+    TwoMasters { group: &'a str, addresses: Vec<&'a str> },
+    UnreachableReplica { address: &'a str },
     FollowsOldMaster { replica: &'a str, other: &'a str, master: &'a str },
     CannotLead { sentinel: &'a str, needed: usize, reached: usize },
 }
@@ -41,6 +43,14 @@ impl GroupFault<'_> {
             ),
             Self::Tilt => {
                 tr!("Not all sentinels watch the master.", "并非所有哨兵都在监控主节点。")
+            }
+            Self::TwoMasters { group, addresses } => tr!(
+                "The sentinels name different masters for {group}: {}.",
+                "各哨兵给出的 {group} 的主节点不一致：{}。",
+                listed(addresses)
+            ),
+            Self::UnreachableReplica { address } => {
+                tr!("The replica {address} is unreachable.", "从节点 {address} 连不上。")
             }
             Self::FollowsOldMaster { replica, other, master } => tr!(
                 "{replica} follows {other}, not {master}.",
@@ -86,4 +96,14 @@ pub(super) fn never_up_hint(peer: &ViewedPeer) -> Option<String> {
         peer.address,
         peer.down_from_the_start()?.rounded()
     ))
+}
+
+/// Says `who` considers the server at `address` the master.
+pub(super) fn named_by(address: &str, who: &str) -> String {
+    tr!("{address} is named by {who}.", "{who} 给出的是 {address}。")
+}
+
+/// Ends each clause with a full stop.
+pub(super) fn sentences(clauses: &[String]) -> Vec<String> {
+    clauses.iter().map(|clause| tr!("{clause}.", "{clause}。")).collect()
 }

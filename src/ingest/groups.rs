@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::group_faults::{GroupFault, may_be_master, never_up_hint, unreachable_master};
+use super::group_faults::{
+    GroupFault, may_be_master, named_by, never_up_hint, sentences, unreachable_master,
+};
 use super::link::MasterLink;
 use super::process::LoggedProcess;
 use super::servers::{LoggedServers, stopped};
-use super::stuck::unreachable_sentinels;
+use super::stuck_hints::unreachable_sentinels;
 use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
 use super::views::{GroupViews, LoggedView, ViewedPeer, down_addresses};
-use crate::base::{listed, tr};
 use crate::explain::gate::Gate;
 use crate::trace::HostId;
 
@@ -40,15 +41,14 @@ impl<'a> GroupJudge<'a> {
             running: self.running_address(&running),
             ..LogVerdict::default()
         };
-        let mut named: BTreeMap<&str, Vec<HostAndView<'a>>> = BTreeMap::new();
-        for &(host, view) in &running {
-            if view.announced_master_down().is_none() {
-                named.entry(view.announced_master()).or_default().push((host, view));
-            }
-        }
-        let unfit: Vec<LogProblem> = named.keys().filter_map(|at| self.unfit_master(at)).collect();
-        named.retain(|at, _| self.unfit_master(at).is_none());
-        let master = named.first_key_value().map(|(at, _)| *at);
+        let mut named = supporters_by_master(&running);
+        let mut unfit = Vec::new();
+        named.retain(|address, _| {
+            let Some(problem) = self.unfit_master(address) else { return true };
+            unfit.push(problem);
+            false
+        });
+        let master = named.keys().next().copied();
         match master {
             None if unfit.is_empty() => verdict.problems.extend(self.master_down(&running)),
             None => verdict.problems.extend(unfit),
@@ -144,30 +144,25 @@ impl<'a> GroupJudge<'a> {
     }
 
     pub(super) fn idle_sentences(&self) -> Vec<String> {
-        self.idleness.iter().map(|reason| tr!("{reason}.", "{reason}。")).collect()
+        sentences(self.idleness)
     }
 
     fn two_masters(&self, named: &BTreeMap<&str, Vec<HostAndView<'a>>>) -> Option<LogProblem> {
-        let addresses: Vec<&str> = named.keys().copied().collect();
-        let text = tr!(
-            "The sentinels name different masters for {}: {}.",
-            "各哨兵给出的 {} 的主节点不一致：{}。",
-            self.name,
-            listed(&addresses)
-        );
-        let lines = named.values().flatten().filter_map(|(_, view)| view.last.as_ref());
+        let views: Vec<&LoggedView> = named.values().flatten().map(|&(_, view)| view).collect();
+        let line =
+            views.iter().filter_map(|view| view.last.as_ref()).min_by_key(|line| line.clock)?;
         // The log of one sentinel may simply end earlier than those of the others.
-        let is_certain = named
-            .values()
-            .flatten()
-            .all(|(_, view)| view.sentinels.values().any(|peer| peer.down.is_some()));
+        let is_certain =
+            views.iter().all(|view| view.sentinels.values().any(|peer| peer.down.is_some()));
         let harm = if is_certain { Harm::TwoMasters } else { Harm::Doubt };
-        let mut problem = LogProblem::new(harm, text, lines.min_by_key(|line| line.clock)?);
+        let fault =
+            GroupFault::TwoMasters { group: self.name, addresses: named.keys().copied().collect() };
+        let mut problem = fault.problem(harm, line).at(Gate::Clients);
         for (address, sentinels) in named {
             let who = self.servers.listed(sentinels.iter().map(|(host, _)| *host));
-            problem.details.push(tr!("{address} is named by {who}.", "{who} 给出的是 {address}。"));
+            problem.details.push(named_by(address, &who));
         }
-        Some(problem.at(Gate::Clients))
+        Some(problem)
     }
 
     /// Adds the sentinels that do not consider `master` a working master.
@@ -224,6 +219,7 @@ impl<'a> GroupJudge<'a> {
         others.retain(|server| Some(server.host) != own);
         let is_placed =
             |server: &LoggedProcess| self.servers.directory.address_of(server.host).is_some();
+        // A single master whose address is unknown is probably the one that the sentinels name.
         if own.is_none() && matches!(others[..], [only] if !is_placed(only)) {
             others.clear();
         }
@@ -268,10 +264,9 @@ impl<'a> GroupJudge<'a> {
     }
 
     pub(super) fn replica_down(&self, replica: &ViewedPeer) -> Option<LogProblem> {
-        let at = &replica.address;
-        let text = tr!("The replica {at} is unreachable.", "从节点 {at} 连不上。");
-        let mut problem = LogProblem::new(Harm::Replica, text, replica.down.as_ref()?);
-        if !self.views.former_masters.contains(at) {
+        let fault = GroupFault::UnreachableReplica { address: &replica.address };
+        let mut problem = fault.problem(Harm::Replica, replica.down.as_ref()?);
+        if !self.views.former_masters.contains(&replica.address) {
             problem.details.extend(never_up_hint(replica));
         }
         Some(problem)
@@ -331,6 +326,7 @@ impl<'a> GroupJudge<'a> {
         Some(problem)
     }
 
+    /// Returns the address of a sentinel that all running ones reach.
     fn running_address(&self, running: &[HostAndView<'a>]) -> Option<String> {
         let is_reached = |id: &str| {
             let mut peers = running.iter().filter_map(|(_, view)| view.sentinels.get(id));
@@ -341,4 +337,17 @@ impl<'a> GroupJudge<'a> {
         let mut reached = own.chain(others).filter(|id| is_reached(id));
         reached.find_map(|id| self.views.addresses.get(id)).cloned()
     }
+}
+
+/// Groups the sentinels that consider their master up by its address.
+fn supporters_by_master<'a>(
+    running: &[HostAndView<'a>],
+) -> BTreeMap<&'a str, Vec<HostAndView<'a>>> {
+    let mut supporters: BTreeMap<&str, Vec<HostAndView<'a>>> = BTreeMap::new();
+    for &(host, view) in running {
+        if view.announced_master_down().is_none() {
+            supporters.entry(view.announced_master()).or_default().push((host, view));
+        }
+    }
+    supporters
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Known;
+use super::hosts::LogWriter;
 use super::scan::{MAX_IDS, ProcessScan};
 use crate::base::{Bilingual, Error, error, listed, text};
 use crate::files::shell_quote;
@@ -17,47 +18,62 @@ use crate::redis::registry::NodeName;
 /// - the only unassigned id that other logs mention and this log does not, unless the same holds
 ///   for another log
 pub(super) fn find(
-    logs: &[&str],
-    scans: &[&ProcessScan],
+    writers: &[LogWriter<'_>],
     known: &Known,
     errors: &mut Vec<Error>,
-    notes: &mut Vec<Bilingual>,
 ) -> Vec<Option<String>> {
+    let scans: Vec<&ProcessScan> = writers.iter().map(|writer| writer.scan).collect();
     let mut own: Vec<Option<String>> = scans.iter().map(|scan| scan.own_id.clone()).collect();
     for (name, id) in &known.ids {
-        match logs.iter().position(|log| *log == name.as_str()) {
-            _ if NodeName::from_hex(id).is_none() => {
-                errors.push(error!(
-                    "`{id}` is not a node id: expected 40 lower-case hex digits",
-                    "`{id}` 不是节点 ID：应为 40 位小写十六进制数"
-                ));
-            }
-            None => errors.push(error!(
-                "--node names {name}, but no log has that name",
-                "--node 指定了 {name}，但没有这个名字的日志"
-            )),
-            Some(log) => own[log] = Some(id.clone()),
+        match check_given_id(writers, name, id) {
+            Ok(log) => own[log] = Some(id.clone()),
+            Err(error) => errors.push(error),
         }
     }
     for (scan, own) in scans.iter().zip(&mut own) {
         if own.is_none() {
-            *own = elected(scan, scans);
+            *own = elected(scan, &scans);
         }
     }
-    assign_to_replaced_masters(scans, &mut own);
-    assign_by_elimination(scans, &mut own);
-    let is_cluster = scans.iter().any(|scan| !scan.mentioned.is_empty());
-    let unclear = unidentified(&own).filter(|&log| scans[log].is_server);
-    let unclear = Vec::from_iter(unclear.map(|log| logs[log]));
-    if is_cluster && let Some(first) = unclear.first() {
-        notes.push(text!(
-            "it is not clear which node wrote {}: add `--node {}=ID`",
-            "无法确定 {} 是哪个节点的日志：请加上 `--node {}=ID`",
-            listed(&unclear),
-            shell_quote(first)
+    assign_to_replaced_masters(&scans, &mut own);
+    assign_by_elimination(&scans, &mut own);
+    own
+}
+
+/// Checks `--node NAME=ID`, and returns the index of the log.
+fn check_given_id(writers: &[LogWriter<'_>], name: &str, id: &str) -> Result<usize, Error> {
+    if NodeName::from_hex(id).is_none() {
+        return Err(error!(
+            "`{id}` is not a node id: expected 40 lower-case hex digits",
+            "`{id}` 不是节点 ID：应为 40 位小写十六进制数"
         ));
     }
-    own
+    writers.iter().position(|writer| writer.name == name).ok_or_else(|| {
+        error!(
+            "--node names {name}, but no log has that name",
+            "--node 指定了 {name}，但没有这个名字的日志"
+        )
+    })
+}
+
+/// Asks for the ids of the cluster nodes that [`find`] has left unknown, if there are any.
+pub(super) fn unidentified_note(
+    writers: &[LogWriter<'_>],
+    own: &[Option<String>],
+) -> Option<Bilingual> {
+    let is_cluster = writers.iter().any(|writer| !writer.scan.mentioned.is_empty());
+    if !is_cluster {
+        return None;
+    }
+    let servers = unidentified(own).map(|log| &writers[log]).filter(|writer| writer.scan.is_server);
+    let unclear: Vec<&str> = servers.map(|writer| writer.name.as_str()).collect();
+    let first = unclear.first()?;
+    Some(text!(
+        "it is not clear which node wrote {}: add `--node {}=ID`",
+        "无法确定 {} 是哪个节点的日志：请加上 `--node {}=ID`",
+        listed(&unclear),
+        shell_quote(first)
+    ))
 }
 
 /// Returns the indexes of the logs whose id is unknown.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::LogPeriod;
 use super::outage::{Outage, Sign, Stretch, UNKNOWN};
 use crate::base::{Dur, SimTime, tr};
 use crate::explain::recap::Recap;
@@ -70,6 +71,10 @@ impl Incident {
         (self.first_time(), self.last_time())
     }
 
+    pub(super) fn period(&self) -> LogPeriod {
+        LogPeriod { first: self.first_time(), last: self.last_time() }
+    }
+
     pub(super) fn first_time(&self) -> u64 {
         match self.recap.milestones.began {
             Some(SimTime(began)) => began,
@@ -94,24 +99,6 @@ impl Incident {
     /// Returns the incident in the form that the library has.
     pub(super) fn outage(&self) -> Outage {
         let recap = &self.recap;
-        let stretch = |time: PhaseTime| {
-            let (name, what) = library_words(time.phase, recap.milestones.by_sentinels)?;
-            let what = recap.reasons.get(&time.phase).map_or(what, String::as_str).into();
-            Some(Stretch { name, from: Some(time.from.0), to: time.to.0, what })
-        };
-        // With an early beginning, the first phase is there even if its length is unknown.
-        let mut milestones = recap.milestones;
-        milestones.began.get_or_insert(SimTime::ZERO);
-        let mut phases: Vec<Stretch> =
-            milestones.phases().into_iter().filter_map(stretch).collect();
-        let reached = phases.last().map(|last| last.to).or(self.began().map(|(at, _)| at));
-        if let Some(to) = self.lasted_until.filter(|to| reached < Some(*to)) {
-            let what = "until the slots are served again, or the logs end".into();
-            phases.push(Stretch { name: "no master", from: reached, to, what });
-        }
-        if let (None, Some(first)) = (self.sign, phases.first_mut()) {
-            first.from = None;
-        }
         Outage {
             master: recap.master.clone(),
             title: self.title.clone(),
@@ -119,9 +106,38 @@ impl Incident {
             leader: recap.leader.clone(),
             began: self.began(),
             ended: self.ended,
-            phases,
+            phases: self.stretches(),
             remarks: [self.remarks.clone(), self.advice.clone()].concat(),
         }
+    }
+
+    /// Returns the phases, and then the time without a master that follows them.
+    fn stretches(&self) -> Vec<Stretch> {
+        // With an early beginning, the first phase is there even if its length is unknown.
+        let mut milestones = self.recap.milestones;
+        milestones.began.get_or_insert(SimTime::ZERO);
+        let mut stretches = Vec::new();
+        for PhaseTime { phase, from, to } in milestones.phases() {
+            let Some((name, usual)) = library_words(phase, milestones.by_sentinels) else {
+                continue;
+            };
+            let what = self.recap.reasons.get(&phase).map_or(usual, String::as_str).into();
+            stretches.push(Stretch { name, from: Some(from.0), to: to.0, what });
+        }
+        let began = self.began().map(|(at, _)| at);
+        let reached = stretches.last().map(|last| last.to).or(began);
+        if let Some(to) = self.lasted_until
+            && reached.is_none_or(|reached| reached < to)
+        {
+            let what = "until the slots are served again, or the logs end".into();
+            stretches.push(Stretch { name: "no master", from: reached, to, what });
+        }
+        if self.sign.is_none()
+            && let Some(first) = stretches.first_mut()
+        {
+            first.from = None;
+        }
+        stretches
     }
 }
 

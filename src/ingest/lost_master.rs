@@ -74,7 +74,7 @@ impl<'a> LoggedLoss<'a> {
 
     fn finding(&self) -> LossFinding<'a> {
         let has_candidate = self.replicas.iter().any(|replica| replica.run.election.is_some());
-        if self.servers.get(self.host).is_some_and(|node| node.new_identity.is_some()) {
+        if self.servers.get(self.host).is_some_and(|node| node.cluster.new_identity.is_some()) {
             LossFinding::NewIdentity
         } else if let Some(sign) = self.sign_of_successor()
             && !(self.is_outage_confirmed() && has_candidate)

@@ -21,14 +21,17 @@
 mod activity;
 mod causes;
 mod cluster;
+mod collector;
 mod data_history;
 mod failed_starts;
 mod group_faults;
 mod groups;
 mod gunzip;
 mod handovers;
+mod hosts;
 mod ids;
 pub(crate) mod incident;
+mod line_ids;
 mod link;
 mod lost_master;
 mod meanings;
@@ -50,6 +53,7 @@ mod source;
 mod standalone;
 mod startup;
 mod stuck;
+mod stuck_hints;
 mod sync_failure;
 mod sync_loops;
 mod ties;
@@ -57,18 +61,18 @@ pub(crate) mod verdict;
 mod views;
 pub(crate) mod warnings;
 mod watched;
+mod wipe_signs;
 mod wipes;
 mod writers;
 
-use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 
-use crate::base::{Bilingual, Dur, Error, Id, SimTime};
+use crate::base::{Bilingual, Dur, Error};
 use crate::redis::registry::Registry;
-use crate::trace::{Digest, Event, FactId, HostId, Level, Trace};
+use crate::trace::{Digest, Event, HostId, Level, Trace};
 use crate::world::plan::Plan;
 use activity::LogActivity;
-use causes::Causes;
+use causes::assign_causes;
 use incident::Incident;
 use merging::merge_logs;
 use outage::Outage;
@@ -144,8 +148,8 @@ pub(crate) struct MergedLogs {
     activity: LogActivity,
     warnings: Warnings,
     plan: Plan,
-    /// The times of the first and the last line.
-    span: Option<(u64, u64)>,
+    /// From the first to the last line.
+    span: Option<LogPeriod>,
     notes: Vec<Bilingual>,
 }
 
@@ -168,6 +172,20 @@ pub(crate) struct Analysis {
 struct Sighting {
     at: u64,
     by: HostId,
+}
+
+/// The time from one timestamp to another.
+#[derive(Clone, Copy)]
+struct LogPeriod {
+    first: u64,
+    last: u64,
+}
+
+impl LogPeriod {
+    /// Returns whether `at` is inside the period, or at most `margin` outside it.
+    fn is_near(self, at: u64, margin: Dur) -> bool {
+        elapsed(at, self.first) <= margin && elapsed(self.last, at) <= margin
+    }
 }
 
 /// Maximum number of events, since they are all held in memory.
@@ -242,26 +260,32 @@ impl MergedLogs {
         let MergedLogs { events, names, processes, activity, warnings, plan, span, notes } = self;
         let directory = AllTies::new(&processes, &names);
         let servers = LoggedServers { processes: &processes, directory: &directory, names: &names };
-        let first_line = span.map_or(u64::MAX, |(first, _)| first);
-        let zero = events.iter().map(|e| e.clock.min(first_line)).min().unwrap_or(0);
+        let zero = time_zero(&events, span);
         let trace = Trace {
             level: Level::Debug,
             events: assign_causes(events, zero, servers, known),
             digest: Digest::default(),
         };
         let (incidents, verdict) =
-            outage::find(&trace, servers, &activity, Dur::ms(known.node_timeout));
+            overall::find(&trace, servers, &activity, Dur::ms(known.node_timeout));
         let warnings = warnings.by_kind(&outage_periods(&incidents, activity.end()), &verdict);
         let outages = incidents.iter().map(Incident::outage).collect();
         let findings = shared_ids::find(&trace);
         let notes = notes.iter().map(Bilingual::to_string).collect();
         let all = Ingested { trace, names, plan, zero, notes, outages, findings };
+        let span = span.map(|span| (span.first, span.last));
         Analysis { all, incidents, verdict, warnings, logs: processes.len(), span }
     }
 }
 
+/// Returns the time of the first line, or of an earlier fault.
+fn time_zero(events: &[Event], lines: Option<LogPeriod>) -> u64 {
+    let Some(first_event) = events.iter().map(|event| event.clock).min() else { return 0 };
+    lines.map_or(first_event, |lines| lines.first.min(first_event))
+}
+
 /// Returns the periods whose symptoms the report accounts for. The logs end at `end`.
-fn outage_periods(incidents: &[Incident], end: u64) -> Vec<(u64, u64)> {
+fn outage_periods(incidents: &[Incident], end: u64) -> Vec<LogPeriod> {
     let mut periods = Vec::new();
     let unresolved = incident::unresolved(incidents);
     for (i, incident) in incidents.iter().enumerate() {
@@ -269,34 +293,9 @@ fn outage_periods(incidents: &[Incident], end: u64) -> Vec<(u64, u64)> {
         // After a switch, sentinels take as long again to mark the old master down as a replica.
         let echo = if incident.recap.milestones.by_sentinels { last - first } else { 0 };
         let is_open = unresolved.binary_search(&i).is_ok();
-        periods.push((first, if is_open { end } else { last + echo }));
+        periods.push(LogPeriod { first, last: if is_open { end } else { last + echo } });
     }
     periods
-}
-
-/// Sets the times and causes of sorted events, and adds the events that they imply.
-fn assign_causes(
-    events: Vec<Event>,
-    zero: u64,
-    servers: LoggedServers<'_>,
-    known: &Known,
-) -> Vec<Event> {
-    let names = servers.names;
-    let mut causes = Causes::new(&events, known, servers);
-    // There may be many events, so rewrite them in place by treating the vector as a queue.
-    let mut all = VecDeque::from(events);
-    let mut made = 0;
-    for _ in 0..all.len() {
-        let Some(e) = all.pop_front() else { break };
-        for fact in causes.expand(e.host, e.fact, names) {
-            let cause = causes.cause_of(e.host, &fact);
-            let event = Event { at: SimTime(e.at.0 - zero), cause, fact, ..e };
-            causes.record(FactId::new(made), &event, names);
-            all.push_back(event);
-            made += 1;
-        }
-    }
-    all.into()
 }
 
 #[cfg(test)]

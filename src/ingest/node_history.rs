@@ -4,12 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::elapsed;
 use super::incident::FailoverOption;
-use super::outage::{Sign, time_of_day};
-use crate::base::{Dur, Lang, SimTime, tr};
-use crate::redis::registry::Registry;
-use crate::report::counted;
+use super::outage::Sign;
+use crate::base::{Dur, SimTime};
 use crate::trace::phase::Milestones;
-use crate::trace::text::{denied_in, headline_in};
 use crate::trace::{CantFailover, DenyReason, Fact, HostId, NodeId};
 
 #[derive(Clone, Copy)]
@@ -18,6 +15,34 @@ pub(super) struct ScheduledElection {
     pub delay_ms: i64,
     /// The number of replicas that were ahead of the node.
     pub rank: u32,
+}
+
+/// The parts of the delay before an election, in ms, besides the fixed one.
+pub(super) struct DelayParts {
+    pub random: i64,
+    pub for_rank: i64,
+}
+
+impl ScheduledElection {
+    /// Splits the delay by Redis's formula. Returns `None` if it does not fit the formula.
+    ///
+    /// redis: cluster.c clusterHandleSlaveFailover @7.0.15
+    pub fn delay_parts(self) -> Option<DelayParts> {
+        const FIXED_MS: i64 = 500;
+        const MAX_RANDOM_MS: i64 = 500;
+        const MS_PER_RANK: i64 = 1000;
+        let for_rank = MS_PER_RANK * i64::from(self.rank);
+        let random = self.delay_ms - FIXED_MS - for_rank;
+        (0..MAX_RANDOM_MS).contains(&random).then_some(DelayParts { random, for_rank })
+    }
+}
+
+/// The step at which a manual failover has timed out.
+pub(super) enum ManualObstacle {
+    NoOffset,
+    NotCaughtUp,
+    NoElection,
+    NotElected,
 }
 
 /// What has happened on a node since it last started or took over, mostly according to its own log.
@@ -115,93 +140,21 @@ impl NodeHistory {
         }
     }
 
-    /// Says what a failover with FORCE or TAKEOVER has skipped. The master was marked FAIL at
-    /// `failed`.
-    pub fn forced_remarks(
-        &self,
-        name: &str,
-        option: FailoverOption,
-        failed: Option<u64>,
-    ) -> Vec<String> {
-        let option = option.word();
-        let mut remarks = vec![tr!(
-            "{option} does not wait for the master's data, and the logs do not show how much of it \
-             {name} lacked",
-            "{option} 不等待主节点的数据，日志中看不出 {name} 缺少多少数据"
-        )];
-        let lost = self.link_lost_at.or(self.timed_out);
-        if let Some(before) = lost.and_then(|lost| self.commanded_at?.checked_sub(lost)) {
-            let before = Dur(before).rounded();
-            remarks.push(tr!(
-                "{name} had lost its master {before} before the command",
-                "命令发出前 {before}，{name} 已与主节点断开"
-            ));
-        }
-        if let Some(at) = failed.map(time_of_day) {
-            remarks.push(tr!("the master was marked FAIL at {at}", "主节点在 {at} 被标记为 FAIL"));
-        }
-        remarks
+    /// Returns how long the node had been without its master when it was told to take over.
+    pub fn time_without_master(&self) -> Option<Dur> {
+        let lost = self.link_lost_at.or(self.timed_out)?;
+        self.commanded_at?.checked_sub(lost).map(Dur)
     }
 
-    /// Describes the delay that the node announced for its election. Its parts are only known if
-    /// the node follows Redis's formula.
-    pub fn describe_delay(&self, name: &str, is_like_redis: bool) -> Option<String> {
-        let scheduled = self.scheduled.filter(|scheduled| scheduled.delay_ms > 0)?;
-        let ms = scheduled.delay_ms;
-        // redis: cluster.c clusterHandleSlaveFailover @7.0.15
-        let behind = 1000 * i64::from(scheduled.rank);
-        let random = ms - 500 - behind;
-        let parts = match behind {
-            _ if !is_like_redis || !(0..500).contains(&random) => String::new(),
-            0 => tr!(" (500 fixed + {random} random)", "（固定 500 + 随机 {random}）"),
-            _ => tr!(
-                " (500 fixed + {random} random + {behind} for replicas with newer data)",
-                "（固定 500 + 随机 {random} + 让数据更新的从节点先选 {behind}）"
-            ),
-        };
-        Some(tr!(
-            "{name} waits {ms} ms before asking for votes{parts}",
-            "{name} 等待 {ms} ms 后才请求投票{parts}"
-        ))
-    }
-
-    /// Explains why a replica did not take over.
-    pub fn explain_no_takeover(&self, name: &str, names: &Registry) -> Vec<String> {
-        let Some(&last) = self.elections.last() else {
-            let Some(why) = self.cant_failover else { return Vec::new() };
-            let why = headline_in(&Fact::CantFailover { why }, names, Lang::current());
-            return vec![format!("{name} {why}")];
-        };
-        let mut out = vec![tr!(
-            "{name} held {} without winning; the last was at {}, in epoch {}, with {} in these logs",
-            "{name} 发起了 {}，都没有获胜；最后一次在 {}，纪元 {}，这些日志中有 {}",
-            counted(self.elections.len(), "election", "次选举"),
-            time_of_day(last),
-            self.epoch,
-            counted(self.votes, "vote", "票")
-        )];
-        out.extend(self.refusals(names));
-        out
-    }
-
-    /// Says how far a manual failover had come when it timed out.
-    pub fn explain_timeout(&self, name: &str) -> String {
+    pub fn manual_obstacle(&self) -> ManualObstacle {
         if !self.elections.is_empty() {
-            tr!("{name} asked for votes, but did not win", "{name} 请求了投票，但没有获胜")
+            ManualObstacle::NotElected
         } else if self.option.is_some() || self.caught_up.is_some() {
-            tr!("{name} did not start an election", "{name} 没有发起选举")
+            ManualObstacle::NoElection
         } else if self.offset_known.is_some() {
-            tr!("{name} did not catch up with its master", "{name} 没有追平主节点的数据")
+            ManualObstacle::NotCaughtUp
         } else {
-            tr!("the master's offset never reached {name}", "{name} 一直没有收到主节点的偏移量")
+            ManualObstacle::NoOffset
         }
     }
-
-    pub fn refusals(&self, names: &Registry) -> Vec<String> {
-        self.denied.iter().map(|(voter, why)| refusal(names.host_name(*voter), why)).collect()
-    }
-}
-
-fn refusal(voter: &str, why: &DenyReason) -> String {
-    tr!("{voter} refused: {}", "{voter} 拒绝投票：{}", denied_in(why, Lang::current()))
 }

@@ -1,7 +1,7 @@
 //! Says what is wrong with a text in which no log line was found.
 
-use super::Source;
 use super::scan::{SkippedLine, is_start_up};
+use super::source::{Source, read_beginning};
 use crate::base::{Bilingual, Error, error, listed, localized, text, tr};
 use crate::redis_output::paste::KubernetesFile;
 use crate::trace::{NodeId, read};
@@ -17,9 +17,8 @@ pub(super) fn not_a_log(log: &impl Source, first: Option<&SkippedLine>) -> Error
         );
         return file.refusal().at(log.name()).with_help(help);
     }
-    let (number, text) = first.map_or((1, ""), |line| (line.number, line.text.as_str()));
-    let error = missing_parts_error(text)
-        .unwrap_or_else(|| error!("this is not a Redis log", "这不是 Redis 的日志"));
+    let number = first.map_or(1, |line| line.number);
+    let error = first.map_or(Resemblance::None, |line| Resemblance::of(&line.text)).error();
     let example = "1234:M 23 Nov 2026 09:48:33.119 * Ready";
     let help = text!("a log line looks like `{example}`", "日志行应该形如 `{example}`");
     error.at(format!("{}:{number}", log.name())).with_help(help)
@@ -29,55 +28,101 @@ pub(super) fn not_a_log(log: &impl Source, first: Option<&SkippedLine>) -> Error
 fn beginning_of(log: &impl Source) -> String {
     const MAX_BYTES: usize = 1 << 20;
     let mut text = String::new();
-    // The error only stops the reading.
-    let _ = log.read(&mut |_, line| {
+    read_beginning(log, |line| {
         text.push_str(line.trim_end());
         text.push('\n');
-        if text.len() < MAX_BYTES { Ok(()) } else { Err(String::new()) }
+        text.len() < MAX_BYTES
     });
     text
 }
 
-/// If a line looks like a server log line with parts stripped off, returns an error that names the
-/// missing parts.
-fn missing_parts_error(text: &str) -> Option<Error> {
-    let message = text.trim_start_matches(['#', '*', ' ']);
-    if message.starts_with(['+', '-']) && read::fact(message, &mut |_| None).is_some() {
-        return Some(error!(
-            "these are Sentinel events without times: pass the lines as the sentinel logged them",
-            "这些是缺少时间的哨兵事件：请提供哨兵写下的原始日志行"
-        ));
+/// How a line that cannot be parsed resembles the line of a server.
+enum Resemblance {
+    None,
+    BareSentinelEvent,
+    BareServerMessage,
+    Incomplete(LineParts),
+}
+
+/// The parts that a line has before its message.
+struct LineParts {
+    has_process: bool,
+    has_date: bool,
+    has_time: bool,
+    has_level: bool,
+}
+
+impl Resemblance {
+    fn of(line: &str) -> Resemblance {
+        let message = line.trim_start_matches(['#', '*', ' ']);
+        if message.starts_with(['+', '-']) && read::fact(message, &mut |_| None).is_some() {
+            return Resemblance::BareSentinelEvent;
+        }
+        if read::fact(message, &mut |_| Some(NodeId::NONE)).is_some() || is_start_up(message) {
+            return Resemblance::BareServerMessage;
+        }
+        let words: Vec<&str> = line.split_ascii_whitespace().collect();
+        let parts = LineParts::of(&words);
+        // The marks of the other levels are common in any text.
+        let has_rare_mark = words.iter().any(|word| matches!(*word, "*" | "#"));
+        if parts.has_process || parts.has_time && has_rare_mark {
+            Resemblance::Incomplete(parts)
+        } else {
+            Resemblance::None
+        }
     }
-    if read::fact(message, &mut |_| Some(NodeId::NONE)).is_some() || is_start_up(message) {
-        return Some(error!(
-            "these are messages of a server without times: pass the lines as it logged them",
-            "这些是缺少时间的服务器消息：请提供服务器写下的原始日志行"
-        ));
+
+    fn error(self) -> Error {
+        match self {
+            Resemblance::None => error!("this is not a Redis log", "这不是 Redis 的日志"),
+            Resemblance::BareSentinelEvent => error!(
+                "these are Sentinel events without times: pass the lines as the sentinel logged them",
+                "这些是缺少时间的哨兵事件：请提供哨兵写下的原始日志行"
+            ),
+            Resemblance::BareServerMessage => error!(
+                "these are messages of a server without times: pass the lines as it logged them",
+                "这些是缺少时间的服务器消息：请提供服务器写下的原始日志行"
+            ),
+            Resemblance::Incomplete(parts) => {
+                let missing = Bilingual::new(|| parts.describe_missing());
+                error!(
+                    "this is a line of a Redis log without {missing}",
+                    "这一行像是 Redis 的日志，但缺少{missing}"
+                )
+            }
+        }
     }
-    let words: Vec<&str> = text.split_ascii_whitespace().collect();
-    let has_date = words.iter().any(|word| is_date(word))
-        || words[..words.len().min(8)].windows(2).any(|pair| is_date(&pair.join(" ")));
-    let has_process = words.iter().any(|word| is_pid_and_role(word));
-    let has_time = words.iter().any(|word| read::clock(&format!("2000-01-01 {word}")).is_some());
-    if !(has_process || has_time && words.iter().any(|word| matches!(*word, "*" | "#"))) {
-        return None;
+}
+
+impl LineParts {
+    fn of(words: &[&str]) -> LineParts {
+        /// A date of two words is only looked for among this many.
+        const LEADING_WORDS: usize = 8;
+        let leading = &words[..words.len().min(LEADING_WORDS)];
+        LineParts {
+            has_process: words.iter().any(|word| is_pid_and_role(word)),
+            has_date: words.iter().any(|word| is_date(word))
+                || leading.windows(2).any(|pair| is_date(&pair.join(" "))),
+            has_time: words.iter().any(|word| is_time(word)),
+            has_level: words.iter().any(|word| matches!(*word, "." | "-" | "*" | "#")),
+        }
     }
-    let has_level = words.iter().any(|word| matches!(*word, "." | "-" | "*" | "#"));
-    let parts = [
-        (localized("the process and its role", "进程号及角色"), has_process),
-        (localized("the date", "日期"), has_date),
-        (localized("the time", "时间"), has_time),
-        (localized("the mark of the log level", "日志级别标记"), has_level),
-    ];
-    let gone = Bilingual::new(|| {
+
+    fn describe_missing(&self) -> String {
+        let parts = [
+            (localized("the process and its role", "进程号及角色"), self.has_process),
+            (localized("the date", "日期"), self.has_date),
+            (localized("the time", "时间"), self.has_time),
+            (localized("the mark of the log level", "日志级别标记"), self.has_level),
+        ];
         let missing = parts.iter().filter(|(_, is_there)| !is_there);
         let names: Vec<String> = missing.map(|(name, _)| name.to_string()).collect();
         if names.is_empty() { tr!("a part", "某一部分") } else { listed(&names) }
-    });
-    Some(error!(
-        "this is a line of a Redis log without {gone}",
-        "这一行像是 Redis 的日志，但缺少{gone}"
-    ))
+    }
+}
+
+fn is_time(text: &str) -> bool {
+    read::clock(&format!("2000-01-01 {text}")).is_some()
 }
 
 fn is_date(text: &str) -> bool {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::Source;
+use super::source::{Source, read_beginning};
 use crate::base::{Error, error};
 use crate::redis_output::paste::{are_line_numbers, log::Unwrapper};
 use crate::trace::read::line;
@@ -18,14 +18,13 @@ pub(super) fn has_line_numbers(log: &impl Source) -> Result<bool, Error> {
     let mut unwrapper = Unwrapper::default();
     let mut labels = Vec::new();
     let mut pids = Vec::new();
-    // The callback returns an error to stop reading. Real errors recur when the whole log is read.
-    let _ = log.read(&mut |_, text| {
+    read_beginning(log, |text| {
         let unwrapped = unwrapper.line(text);
         if let Some(line) = line(unwrapped.text) {
             labels.push(unwrapped.from.unwrap_or_default().to_string());
             pids.push(line.pid.to_string());
         }
-        if pids.len() < SAMPLE_LINES { Ok(()) } else { Err(String::new()) }
+        pids.len() < SAMPLE_LINES
     });
     if labels.iter().all(String::is_empty) && begin_with_line_numbers(&pids) {
         let error = error!(
@@ -38,6 +37,7 @@ pub(super) fn has_line_numbers(log: &impl Source) -> Result<bool, Error> {
     Ok(are_line_numbers(labels.iter().map(String::as_str)))
 }
 
+/// Returns whether all pids differ, and at least half of them, and three, follow their predecessor.
 fn begin_with_line_numbers(pids: &[String]) -> bool {
     let steps = pids.windows(2).filter(|pair| are_consecutive(&pair[0], &pair[1])).count();
     let never_repeat = pids.iter().collect::<BTreeSet<_>>().len() == pids.len();

@@ -1,12 +1,7 @@
 //! Failovers as reconstructed from logs: the lost node, its replacement, and the phases.
 //! `notice`-level logs have fewer events than a simulated run, so some values remain unknown.
 
-use super::activity::LogActivity;
-use super::incident::{Incident, unresolved};
-use super::{cluster, handovers, overall, watched, wipes};
-use super::{servers::LoggedServers, verdict::LogVerdict};
-use crate::base::Dur;
-use crate::trace::{Trace, log::Date};
+use crate::trace::log::Date;
 
 /// Placeholder name for a lost master that the logs do not identify.
 pub const UNKNOWN: &str = "a master";
@@ -78,31 +73,4 @@ impl Outage {
 /// Formats a timestamp as a time of day, such as `10:05:20.850`.
 pub fn time_of_day(clock: u64) -> String {
     Date(clock).to_string().split_off("23 Nov 2026 ".len())
-}
-
-/// Returns all outages in chronological order, and the verdict.
-pub(super) fn find(
-    trace: &Trace,
-    servers: LoggedServers<'_>,
-    activity: &LogActivity,
-    node_timeout: Dur,
-) -> (Vec<Incident>, LogVerdict) {
-    let end = activity.end().max(trace.events.last().map_or(0, |e| e.clock));
-    let (mut all, of_cluster) = cluster::outages(trace, servers, activity, node_timeout, end);
-    let (of_groups, of_sentinels) = watched::outages(trace, servers, end);
-    all.extend(of_groups);
-    all.extend(handovers::find(trace, servers, &all));
-    let parts = of_cluster.into_iter().chain(of_sentinels);
-    let (wiped, data_losses): (Vec<_>, Vec<_>) = wipes::find(servers).into_iter().unzip();
-    all.extend(wiped);
-    let verdict = overall::verdict(servers, parts, data_losses, node_timeout, end);
-    all.sort_by_key(Incident::first_time);
-    let mut lost_masters = verdict.problems.iter().filter(|p| p.is_master_down).peekable();
-    let ends_early =
-        lost_masters.peek().is_some() && lost_masters.all(|p| p.early_end(end).is_some());
-    for i in unresolved(&all) {
-        all[i].advice = verdict.advice();
-        all[i].is_undecided |= ends_early;
-    }
-    (all, verdict)
 }

@@ -1,18 +1,56 @@
-//! Combines the verdicts for the parts of a deployment with the findings that need no failover.
+//! Combines the outages and verdicts for the parts of a deployment with the findings that need no
+//! failover.
 
+use super::activity::LogActivity;
+use super::incident::{Incident, unresolved};
 use super::link::MasterLink;
 use super::servers::LoggedServers;
 use super::startup::StartFailure;
 use super::verdict::{Harm, LogProblem, LogVerdict};
 use super::views::USUAL_DETECTION;
-use super::{elapsed, standalone, sync_loops, wipes};
+use super::wipes::{self, Wipe};
+use super::{cluster, elapsed, handovers, standalone, sync_loops, watched, wipe_signs};
 use crate::base::{Dur, tr};
+use crate::trace::Trace;
+
+/// Returns all outages in chronological order, and the verdict.
+pub(super) fn find(
+    trace: &Trace,
+    servers: LoggedServers<'_>,
+    activity: &LogActivity,
+    node_timeout: Dur,
+) -> (Vec<Incident>, LogVerdict) {
+    let end = activity.end().max(trace.events.last().map_or(0, |event| event.clock));
+    let (mut incidents, cluster_verdict) =
+        cluster::outages(trace, servers, activity, node_timeout, end);
+    let (group_incidents, group_verdicts) = watched::outages(trace, servers, end);
+    let wipes = wipes::find(servers);
+    incidents.extend(group_incidents);
+    incidents.extend(handovers::find(trace, servers, &incidents));
+    incidents.extend(wipes.iter().map(|wipe| wipe.incident(servers)));
+    incidents.sort_by_key(Incident::first_time);
+
+    let parts = cluster_verdict.into_iter().chain(group_verdicts);
+    let verdict = verdict(servers, parts, &wipes, node_timeout, end);
+    let is_undecided = ends_too_early(&verdict, end);
+    for i in unresolved(&incidents) {
+        incidents[i].advice = verdict.advice();
+        incidents[i].is_undecided |= is_undecided;
+    }
+    (incidents, verdict)
+}
+
+/// Returns whether masters are down, and all their failovers had only just begun at the `end`.
+fn ends_too_early(verdict: &LogVerdict, end: u64) -> bool {
+    let lost = Vec::from_iter(verdict.problems.iter().filter(|problem| problem.is_master_down));
+    !lost.is_empty() && lost.iter().all(|problem| problem.early_end(end).is_some())
+}
 
 /// Returns the verdict for logs that end at `end`. `parts` has those of the cluster and the groups.
-pub(super) fn verdict(
+fn verdict(
     servers: LoggedServers<'_>,
     parts: impl Iterator<Item = LogVerdict>,
-    data_losses: Vec<LogProblem>,
+    wipes: &[Wipe<'_>],
     node_timeout: Dur,
     end: u64,
 ) -> LogVerdict {
@@ -20,9 +58,9 @@ pub(super) fn verdict(
     // This questions only what the parts concluded, so it comes before further problems.
     let detection = (node_timeout * 2).max(USUAL_DETECTION);
     doubt_unnoticed_losses(servers, &mut verdict, end, detection);
-    verdict.problems.extend(data_losses);
-    verdict.problems.extend(wipes::early_promotion(servers));
-    verdict.problems.extend(wipes::suspect(servers));
+    verdict.problems.extend(wipes.iter().map(|wipe| wipe.problem(servers)));
+    verdict.problems.extend(wipe_signs::early_promotion(servers));
+    verdict.problems.extend(wipe_signs::suspect(servers));
     sync_loops::add_problems(servers, &mut verdict);
     // A failed start takes the place of the problem that it explains, so all must be known.
     for process in servers.processes {

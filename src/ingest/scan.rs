@@ -4,16 +4,18 @@
 use std::collections::BTreeMap;
 
 use super::failed_starts::FailedStarts;
+use super::line_ids::{mentioned, own_id_in};
 use super::not_a_log::not_a_log;
 use super::writers::{PidHistory, Writers};
 use super::{Source, meanings::meaning, numbered::has_line_numbers};
 use crate::base::{Bilingual, Error, text};
 use crate::redis_output::paste::log::Unwrapper;
-use crate::trace::read::{self, Line, is_broken, is_id, line};
+use crate::trace::read::{self, Line, is_broken, line};
 
 /// Maximum number of node ids to remember from a log. If any log contains more, writers are not
 /// identified by elimination.
 pub(super) const MAX_IDS: usize = 100_000;
+const ID_LENGTH: usize = 40;
 /// The length up to which a skipped line is kept.
 const KEPT_CHARS: usize = 200;
 /// The length up to which a note quotes a skipped line.
@@ -55,7 +57,7 @@ pub(super) struct ProcessScan {
     pub own_id: Option<String>,
     /// The ids that it had before.
     pub former_ids: Vec<String>,
-    /// Ids of other nodes in the log, with their names if known.
+    /// Ids of other nodes in the log, with the longest name that it has for each.
     pub mentioned: BTreeMap<String, String>,
     /// Epochs in which the process was elected.
     pub won: Vec<String>,
@@ -211,19 +213,7 @@ impl ProcessScan {
         self.was_replica |= line.role == 'S';
         self.earliest = Some(self.earliest.map_or(line.clock, |at| at.min(line.clock)));
         self.failed_starts.process_line(line);
-        if let Some(id) = own_id_in(line) {
-            let before = self.own_id.replace(id.to_string());
-            if self.former_ids.len() < MAX_IDS {
-                self.former_ids.extend(before.filter(|before| before != id));
-            }
-        }
-        for (id, name) in mentioned(line.text) {
-            if self.mentioned.len() <= MAX_IDS
-                && self.mentioned.get(id).is_none_or(|n| n.len() < name.len())
-            {
-                self.mentioned.insert(id.to_string(), name.to_string());
-            }
-        }
+        self.record_ids(line);
         if self.granted.len() + self.won.len() < MAX_IDS {
             self.record_elections(line.text);
         }
@@ -231,6 +221,21 @@ impl ProcessScan {
             self.record_failure(line);
         }
         self.pids.process_line(line);
+    }
+
+    fn record_ids(&mut self, line: &Line<'_>) {
+        if let Some(id) = own_id_in(line) {
+            let before = self.own_id.replace(id.to_string());
+            if self.former_ids.len() < MAX_IDS {
+                self.former_ids.extend(before.filter(|before| before != id));
+            }
+        }
+        for (id, name) in mentioned(line.text) {
+            let is_news = self.mentioned.get(id).is_none_or(|known| known.len() < name.len());
+            if is_news && self.mentioned.len() <= MAX_IDS {
+                self.mentioned.insert(id.to_string(), name.to_string());
+            }
+        }
     }
 
     fn record_failure(&mut self, line: &Line<'_>) {
@@ -248,7 +253,7 @@ impl ProcessScan {
 
     fn record_elections(&mut self, text: &str) {
         if let Some(rest) = text.strip_prefix("Failover auth granted to ")
-            && let Some(id) = rest.get(..40)
+            && let Some(id) = rest.get(..ID_LENGTH)
             && let Some((_, epoch)) = rest.split_once(" for epoch ")
         {
             self.granted.push(ScannedVote { epoch: epoch.into(), candidate_id: id.into() });
@@ -282,78 +287,6 @@ pub(super) fn is_start_up(text: &str) -> bool {
         "Ready to accept connections",
     ];
     is_start(text) || LINES.iter().any(|line| text.starts_with(line))
-}
-
-/// Returns the node or sentinel id of the process that wrote the line, if the line states it.
-fn own_id_in<'a>(line: &Line<'a>) -> Option<&'a str> {
-    const HEADS: [&str; 5] = [
-        "No cluster configuration found, I'm ",
-        "Node configuration loaded, I'm ",
-        "Node hard reset, now I'm ",
-        "Sentinel ID is ",
-        "Sentinel runid is ",
-    ];
-    let may_begin = |head: &&str| head.as_bytes().first() == line.text.as_bytes().first();
-    HEADS.into_iter().filter(may_begin).find_map(|head| line.text.strip_prefix(head))
-}
-
-/// Returns the ids and names of other nodes in a line. Only the leading ids count, because later
-/// ones may identify a shard or the writer itself.
-fn mentioned(text: &str) -> impl Iterator<Item = (&str, &str)> {
-    /// The beginning of each kind of line, and the number of ids that count.
-    const OF_OTHERS: [(&str, usize); 21] = [
-        ("Pinging node ", 1),
-        ("Connecting with Node ", 1),
-        ("Connection with Node ", 1),
-        ("*** NODE ", 1),
-        ("NODE ", 1),
-        ("Marking node ", 1),
-        ("FAIL message received from ", 2),
-        ("Clear FAIL state for node ", 1),
-        ("Failover auth granted to ", 1),
-        ("Failover auth denied to ", 1),
-        ("Manual failover requested by ", 1),
-        ("Configuration change detected. ", 1),
-        ("Migrating to orphaned ", 1),
-        ("Address updated for node ", 1),
-        ("Mismatch in topology information for sender node ", 1),
-        ("Successfully completed handshake with ", 1),
-        ("Ignore stale message from ", 1),
-        ("Handshake with node ", 1),
-        ("Node configuration", 0),
-        ("Node hard reset", 0),
-        ("Node ", 1),
-    ];
-    // Check the first byte before comparing the whole prefix, for speed.
-    let may_begin = |head: &str| head.as_bytes().first() == text.as_bytes().first();
-    let of_others = OF_OTHERS.iter().find(|(head, _)| may_begin(head) && text.starts_with(head));
-    let most = match of_others {
-        Some(("Node ", _)) if text.contains(" reported node ") => 2,
-        Some((_, most)) => *most,
-        None => 0,
-    };
-    ids_with_names(text).take(most)
-}
-
-/// Returns each id in a text, with the name that follows it in parentheses, which may be empty.
-fn ids_with_names(mut text: &str) -> impl Iterator<Item = (&str, &str)> {
-    std::iter::from_fn(move || {
-        while !text.is_empty() {
-            let (word, after) =
-                text.split_at(text.find([' ', ',', '.', ':']).unwrap_or(text.len()));
-            text = after.get(1..).unwrap_or_default();
-            if is_id(word) {
-                return Some((word, name_in_parentheses(after).unwrap_or_default()));
-            }
-        }
-        None
-    })
-}
-
-fn name_in_parentheses(text: &str) -> Option<&str> {
-    let (name, _) = text.strip_prefix(" (")?.split_once(')')?;
-    // A remark that somebody has added to the line is no name.
-    (!name.contains(' ')).then_some(name)
 }
 
 #[cfg(test)]
@@ -403,21 +336,5 @@ mod tests {
         let log = "Hello\nSlow script detected\n1:M 23 Nov 2026 09:48:33.119 * x";
         let note = scan(log).notes("n")[1].to_string();
         assert!(note.contains("line 2") && note.contains("A script blocked"), "{note}");
-    }
-
-    #[test]
-    fn finds_ids_of_other_nodes() {
-        let a = "a".repeat(40);
-        let b = "b".repeat(40);
-        let ids = |text: String| {
-            mentioned(&text).map(|(id, name)| format!("{}{name}", &id[..1])).collect::<String>()
-        };
-        assert_eq!(
-            ids(format!("Node {a} (x:1) is now a replica of node {b} () in shard {b}")),
-            "ax:1"
-        );
-        assert_eq!(ids(format!("Node {a} () reported node {b} (y) as not reachable.")), "aby");
-        assert_eq!(ids(format!("Node configuration loaded, I'm {a}")), "");
-        assert_eq!(ids(format!("Reconfiguring node {a} () as primary for shard {b}")), "");
     }
 }

@@ -73,13 +73,13 @@ struct CollectedLine {
 
 impl CollectedLines {
     fn all(logs: &[Log]) -> CollectedLines {
-        let mut heard = CollectedLines::default();
+        let mut collected = CollectedLines::default();
         for log in logs {
             for line in log.text.lines().filter_map(read::line) {
-                heard.add_line(&log.name, &line);
+                collected.add_line(&log.name, &line);
             }
         }
-        heard
+        collected
     }
 
     /// Adds a line. Each writer's lines must be added in order.
@@ -109,7 +109,8 @@ impl CollectedLines {
     }
 
     pub(super) fn story(self, injected: Option<u64>) -> Option<Story> {
-        let extracted = self.measured(injected, "", &Marks::new())?;
+        let unknown_master = "";
+        let extracted = self.measured(injected, unknown_master, &Marks::new())?;
         let at = |name: &str| {
             let ms = extracted.metrics.get(name).copied().flatten()?;
             Some(SimTime((ms * 1000.0).round() as u64))
@@ -128,11 +129,8 @@ impl CollectedLines {
             ..Milestones::default()
         };
         let phases = milestones.phases().into_iter().filter_map(library_phase).collect();
-        let leader = extracted
-            .attempts
-            .iter()
-            .find(|a| a.steps.contains_key("switch-master"))
-            .map(|a| a.by.clone());
+        let winning = extracted.attempts.iter().find(|it| it.steps.contains_key("switch-master"));
+        let leader = winning.map(|attempt| attempt.by.clone());
         Some(Story { metrics: extracted.metrics, promoted: extracted.promoted, leader, phases })
     }
 
@@ -140,9 +138,7 @@ impl CollectedLines {
         self.lines.sort_by_key(|line| line.clock);
         let since = injected.unwrap_or(0);
         let down = self.lines.iter().find(|line| line.is_since(since) && line.accuses_master())?;
-        let words: Vec<&str> = down.text.split(' ').collect();
-        let [_, _, _, ip, port, ..] = words[..] else { return None };
-        let address = format!("{ip} {port}");
+        let address = down.master_address()?;
         let zero = injected.unwrap_or(down.clock);
         let old = self.writers.iter().find(|writer| writer.name == old);
         let old = old.map(MeasuredWriter::metric_name).unwrap_or_default();
@@ -179,6 +175,13 @@ impl CollectedLine {
 
     fn accuses_master(&self) -> bool {
         self.text.starts_with("+sdown master ") || self.text.starts_with("+try-failover master ")
+    }
+
+    /// Returns `IP PORT` from an event such as `+sdown master NAME IP PORT`.
+    fn master_address(&self) -> Option<String> {
+        let words: Vec<&str> = self.text.split(' ').collect();
+        let [_event, _role, _name, ip, port, ..] = words[..] else { return None };
+        Some(format!("{ip} {port}"))
     }
 }
 

@@ -61,7 +61,7 @@ impl<'a> LoggedServers<'a> {
     pub fn stepped_down_for(self, winner: HostId, promoted: u64) -> Option<HostId> {
         let mut demotions = Vec::new();
         for server in self.all() {
-            for demotion in &server.demotions {
+            for demotion in &server.cluster.demotions {
                 if self.is_news_of(winner, promoted, demotion.successor, demotion.at) {
                     demotions.push((demotion.at, server.host));
                 }

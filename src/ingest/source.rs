@@ -21,6 +21,7 @@ pub const MAX_LOG_BYTES: u64 = 16 << 30;
 pub const MAX_LOG_LINE: usize = 64 << 10;
 /// Maximum size in bytes of a newest-first log, which has to be reversed in memory.
 pub const MAX_TURNED_BYTES: usize = 256 << 20;
+const BUFFER_SIZE: usize = 64 << 10;
 
 /// A callback that receives each line and its 1-based number. Returning an error stops reading.
 pub type Hearer<'a> = dyn FnMut(u64, &str) -> Result<(), String> + 'a;
@@ -61,6 +62,13 @@ pub trait Source {
         }
         Ok(())
     }
+}
+
+/// Reads a log for as long as `wants_more` returns true. Ignores errors, which recur when the whole
+/// log is read.
+pub(super) fn read_beginning(log: &impl Source, mut wants_more: impl FnMut(&str) -> bool) {
+    // A callback can only stop the reading with an error.
+    let _ = log.read(&mut |_, line| if wants_more(line) { Ok(()) } else { Err(String::new()) });
 }
 
 impl Source for Log {
@@ -159,7 +167,10 @@ impl LogFile {
     pub(crate) fn try_open_all(paths: &[PathBuf]) -> Result<Vec<LogFile>, Vec<Error>> {
         let mut logs: Vec<LogFile> = Vec::new();
         let mut errors = Vec::new();
-        for (_, path) in paths.iter().enumerate().filter(|(i, path)| !paths[..*i].contains(path)) {
+        for (i, path) in paths.iter().enumerate() {
+            if paths[..i].contains(path) {
+                continue;
+            }
             match LogFile::try_open(path) {
                 Err(e) => errors.push(e),
                 Ok(log) => log.add_to(&mut logs, path),
@@ -171,14 +182,7 @@ impl LogFile {
         for log in logs.iter_mut().filter(|log| log.parts.len() > 1) {
             log.parts.sort_by_cached_key(LogPart::first_clock);
         }
-        let names: Vec<String> = logs.iter().map(|log| log.name.clone()).collect();
-        for log in &mut logs {
-            let folder = log.parts[0].path.parent().and_then(Path::file_name);
-            let is_ambiguous = names.iter().filter(|name| **name == log.name).count() > 1;
-            if is_ambiguous && let Some(folder) = folder {
-                log.name = format!("{}/{}", folder.to_string_lossy(), log.name);
-            }
-        }
+        add_folders_to_equal_names(&mut logs);
         Ok(logs)
     }
 
@@ -195,6 +199,17 @@ impl LogFile {
             |path: &Path| path.file_name().is_some_and(|n| is_log(&n.to_string_lossy()));
         self.parts.iter().all(|p| p.path.parent() == path.parent() && is_rotated(&p.path))
             && is_rotated(path)
+    }
+}
+
+fn add_folders_to_equal_names(logs: &mut [LogFile]) {
+    let names: Vec<String> = logs.iter().map(|log| log.name.clone()).collect();
+    for log in logs {
+        let folder = log.parts[0].path.parent().and_then(Path::file_name);
+        let is_ambiguous = names.iter().filter(|name| **name == log.name).count() > 1;
+        if is_ambiguous && let Some(folder) = folder {
+            log.name = format!("{}/{}", folder.to_string_lossy(), log.name);
+        }
     }
 }
 
@@ -223,7 +238,8 @@ impl LogPart {
 
     fn read(&self, hear: &mut Hearer<'_>) -> Result<(), Error> {
         let file = self.open().map_err(io_error)?;
-        let mut input = BufReader::with_capacity(64 << 10, file.take(self.len));
+        let mut input = BufReader::with_capacity(BUFFER_SIZE, file.take(self.len));
+        // Each compressed format begins with its magic number.
         match input.fill_buf().map_err(io_error)? {
             [0x1f, 0x8b, ..] => read_lines(Gunzip::new(input), hear),
             [0x28, 0xb5, 0x2f, 0xfd, ..] => Err(packed_with("zstd")),
@@ -261,7 +277,7 @@ impl Source for LogFile {
 
 /// Reads the lines of a stream in UTF-8 or UTF-16.
 fn read_lines(input: impl Read, hear: &mut Hearer<'_>) -> Result<(), Error> {
-    let mut input = BufReader::with_capacity(64 << 10, input);
+    let mut input = BufReader::with_capacity(BUFFER_SIZE, input);
     let start = input.fill_buf().map_err(io_error)?;
     let encoding = match start {
         // If there is no byte order mark, infer the encoding from the first character, which is

@@ -13,6 +13,11 @@ use crate::trace::{Fact, HostId};
 
 /// A link that has had no trouble for this long has left a loop.
 const CALM: Dur = Dur::secs(600);
+/// A series is a loop with this many syncs, or with this many failures whose cause is logged.
+const SYNCS_IN_LOOP: usize = 3;
+const FAILURES_IN_LOOP: usize = 2;
+/// A master cannot tell fewer syncs without a logged cause from restarts of its replica.
+const SYNCS_BEYOND_RESTARTS: usize = 5;
 
 /// Full syncs of one replica that follow each other closely.
 #[derive(Clone)]
@@ -40,7 +45,11 @@ enum SyncState {
 
 impl SyncSeries {
     fn is_loop(&self) -> bool {
-        self.count >= 3 || self.explained >= 2
+        self.count >= SYNCS_IN_LOOP || self.explained >= FAILURES_IN_LOOP
+    }
+
+    fn has_calmed(&self, now: u64) -> bool {
+        self.state == SyncState::Synced && elapsed(self.changed, now) > CALM
     }
 
     fn overlaps(&self, other: &SyncSeries) -> bool {
@@ -67,10 +76,7 @@ struct LinkSyncs {
 impl LinkSyncs {
     fn begin(&mut self, line: Quote) {
         let now = line.clock;
-        let has_calmed = |series: &SyncSeries| {
-            series.state == SyncState::Synced && elapsed(series.changed, now) > CALM
-        };
-        if self.current.as_ref().is_some_and(has_calmed) {
+        if self.current.as_ref().is_some_and(|series| series.has_calmed(now)) {
             self.end_series();
         }
         let series = self.current.get_or_insert_with(|| SyncSeries {
@@ -100,7 +106,7 @@ impl LinkSyncs {
 
     fn fail(&mut self, now: u64, failure: Option<SyncFailure>) {
         let Some(series) = &mut self.current else { return };
-        if series.state == SyncState::Synced && elapsed(series.changed, now) > CALM {
+        if series.has_calmed(now) {
             self.end_series();
             return;
         }
@@ -236,7 +242,11 @@ impl FullSyncs {
 
 /// Adds a problem for each replica with a loop of full syncs.
 pub(super) fn add_problems(servers: LoggedServers<'_>, verdict: &mut LogVerdict) {
-    let mut logged_by_replicas = Vec::new();
+    add_loops_of_replicas(servers, verdict);
+    add_loops_of_masters(servers, verdict);
+}
+
+fn add_loops_of_replicas(servers: LoggedServers<'_>, verdict: &mut LogVerdict) {
     for replica in servers.all() {
         let Some(found) = replica.full_syncs.as_replica.last_loop(replica.last) else {
             continue;
@@ -250,23 +260,33 @@ pub(super) fn add_problems(servers: LoggedServers<'_>, verdict: &mut LogVerdict)
             verdict.problems.retain(|p| p.harm != Harm::Replica || p.evidence != link.evidence);
         }
         verdict.problems.push(loop_problem(servers.name(replica.host), found, failure));
-        logged_by_replicas.push((replica, series));
     }
+}
+
+/// Adds the loops that only a master has logged.
+fn add_loops_of_masters(servers: LoggedServers<'_>, verdict: &mut LogVerdict) {
     for master in servers.all() {
         for (address, link) in &master.full_syncs.as_master {
             let Some(found) = link.last_loop(master.last) else { continue };
             let series = found.series;
-            let is_reported = logged_by_replicas.iter().any(|(replica, its_series)| {
-                may_follow(servers, replica, master) && its_series.overlaps(series)
-            });
-            // A master cannot tell a few restarts of its replica from a loop.
-            let may_be_restarts = series.failure.is_none() && series.count < 5;
-            if !is_reported && !may_be_restarts {
+            let may_be_restarts = series.failure.is_none() && series.count < SYNCS_BEYOND_RESTARTS;
+            if !may_be_restarts && !is_logged_by_replica(servers, master, series) {
                 let failure = series.failure.as_ref();
                 verdict.problems.push(loop_problem(address, found, failure));
             }
         }
     }
+}
+
+fn is_logged_by_replica(
+    servers: LoggedServers<'_>,
+    master: &LoggedProcess,
+    series: &SyncSeries,
+) -> bool {
+    let replicas = servers.all().filter(|replica| may_follow(servers, replica, master));
+    let mut loops =
+        replicas.filter_map(|replica| replica.full_syncs.as_replica.last_loop(replica.last));
+    loops.any(|found| found.series.overlaps(series))
 }
 
 fn may_follow(servers: LoggedServers<'_>, replica: &LoggedProcess, master: &LoggedProcess) -> bool {

@@ -116,6 +116,7 @@ impl AllTies {
         let servers = || processes.iter().filter(|process| process.is_server());
         let mut ports: BTreeMap<i64, HostId> =
             servers().filter_map(|server| Some((server.ties.port?, server.host))).collect();
+        // Ports identify servers only if there are several, and each has its own.
         if ports.len() < servers().count().max(2) {
             ports.clear();
         }
@@ -138,7 +139,8 @@ impl AllTies {
     }
 
     fn at_port(&self, address: &str) -> Option<HostId> {
-        self.ports.get(&address.rsplit_once(':')?.1.parse().ok()?).copied()
+        let (_, port) = address.rsplit_once(':')?;
+        self.ports.get(&port.parse().ok()?).copied()
     }
 
     /// The replication id comes last, because a replica passes on that of its own master.

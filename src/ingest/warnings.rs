@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::link::{is_sync_error, rejection_code};
 use super::meanings::meaning;
 use super::verdict::{LogVerdict, Quote};
-use super::{distance, elapsed};
+use super::{LogPeriod, distance, elapsed};
 use crate::base::Dur;
 use crate::trace::read::{Line, captures};
 use crate::trace::sentinel::{Kind, SentinelNote};
@@ -145,6 +145,7 @@ impl Warnings {
         }
         let mut key = WarningKey { class, words: kind_of(line.text) };
         if self.bursts.len() >= MAX_KINDS && !self.bursts.contains_key(&key) {
+            // All further kinds share one entry.
             key.words.clear();
         }
         let bursts = self.bursts.entry(key).or_default();
@@ -171,7 +172,7 @@ impl Warnings {
 
     /// Returns one entry for each kind, and another for its lines that the `outages` or the verdict
     /// explain. Trouble that no outage can explain comes first.
-    pub fn by_kind(self, outages: &[(u64, u64)], verdict: &LogVerdict) -> Vec<LogWarning> {
+    pub fn by_kind(self, outages: &[LogPeriod], verdict: &LogVerdict) -> Vec<LogWarning> {
         let mut all = Vec::new();
         for (WarningKey { class, .. }, bursts) in self.bursts {
             let is_symptom = matches!(class, LineClass::Symptom | LineClass::Event);
@@ -191,13 +192,11 @@ impl Warnings {
 }
 
 /// Returns whether a burst begins during an outage, or comes with a line that the verdict quotes.
-fn is_explained(burst: &LogWarning, outages: &[(u64, u64)], verdict: &LogVerdict) -> bool {
+fn is_explained(burst: &LogWarning, outages: &[LogPeriod], verdict: &LogVerdict) -> bool {
     const MARGIN: Dur = Dur::secs(2);
-    let first = burst.first.clock;
-    let begins_in =
-        |&(from, to): &(u64, u64)| elapsed(first, from) <= MARGIN && elapsed(to, first) <= MARGIN;
-    let is_near = |at: u64| elapsed(at, first) <= MARGIN && elapsed(burst.last, at) <= MARGIN;
-    outages.iter().any(begins_in) || verdict.problems.iter().any(|p| is_near(p.evidence.clock))
+    let period = LogPeriod { first: burst.first.clock, last: burst.last };
+    outages.iter().any(|outage| outage.is_near(period.first, MARGIN))
+        || verdict.problems.iter().any(|problem| period.is_near(problem.evidence.clock, MARGIN))
 }
 
 fn sum(mut bursts: Vec<LogWarning>) -> Option<LogWarning> {

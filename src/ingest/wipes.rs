@@ -14,13 +14,26 @@ use crate::base::{Dur, listed, tr};
 use crate::report::counted;
 
 /// A loss of data, with the lines of the master, of its replicas, or of both.
-struct Wipe<'a> {
-    start: Option<&'a EmptyStart>,
+pub(super) struct Wipe<'a> {
+    cause: WipeCause<'a>,
+    began: u64,
+    /// The names of the replicas or, if none has a log, their addresses.
+    replicas: Vec<&'a str>,
+    /// The copies that the replicas have logged.
     copies: Vec<&'a ReceivedCopy>,
+    /// The line about the last copy.
+    last_line: &'a Quote,
 }
 
-/// Returns each loss of data as an incident and as a problem.
-pub(super) fn find(servers: LoggedServers<'_>) -> Vec<(Incident, LogProblem)> {
+/// How the master came to be empty.
+#[derive(Clone, Copy)]
+enum WipeCause<'a> {
+    Promotion { master: &'a str },
+    Restart { master: &'a str },
+    Unknown,
+}
+
+pub(super) fn find(servers: LoggedServers<'_>) -> Vec<Wipe<'_>> {
     let mut wipes = Vec::new();
     let mut explained = BTreeSet::new();
     for master in servers.all() {
@@ -30,84 +43,15 @@ pub(super) fn find(servers: LoggedServers<'_>) -> Vec<(Incident, LogProblem)> {
                 copies.extend(copy_of(start, replica, servers));
             }
             explained.extend(copies.iter().map(|copy| (copy.line.host, copy.line.clock)));
-            if !copies.is_empty() || start.is_restart && !start.copied_by.is_empty() {
-                wipes.push(Wipe { start: Some(start), copies });
-            }
+            wipes.extend(Wipe::after_start(start, copies, servers));
         }
     }
     for copy in servers.all().flat_map(|replica| &replica.data.copies) {
         if copy.is_wipe() && !explained.contains(&(copy.line.host, copy.line.clock)) {
-            wipes.push(Wipe { start: None, copies: vec![copy] });
+            wipes.push(Wipe::of_copy(copy, servers));
         }
     }
-    wipes.iter().filter_map(|wipe| wipe.describe(servers)).collect()
-}
-
-/// Returns the loss by a server that has become a master before it had any data.
-pub(super) fn early_promotion(servers: LoggedServers<'_>) -> Option<LogProblem> {
-    let line = servers.all().find_map(|server| server.data.early_promotion.as_ref())?;
-    let name = servers.name(line.host);
-    let text = tr!(
-        "{name} became a master before its first sync had finished, so it lacks the earlier data.",
-        "{name} 在首次同步完成之前就成为了主节点，所以它没有此前的数据。"
-    );
-    Some(LogProblem::new(Harm::LostData, text, line).because(tr!(
-        "Copy the files of the old master before it rejoins.",
-        "请在原主节点重新加入之前备份它的文件。"
-    )))
-}
-
-/// Returns the doubt about a master that may have started empty, if there is no other log.
-pub(super) fn suspect(servers: LoggedServers<'_>) -> Option<LogProblem> {
-    let [master] = servers.processes else { return None };
-    Some(PossibleWipe::find(master)?.problem(servers.name(master.host)))
-}
-
-/// A sign in a master's log that a replica may have lost its data.
-enum PossibleWipe<'a> {
-    RefusedHistory(&'a Quote),
-    CopiedEmptyStart { replica: &'a str, line: &'a Quote },
-}
-
-impl<'a> PossibleWipe<'a> {
-    fn find(master: &'a LoggedProcess) -> Option<PossibleWipe<'a>> {
-        if let Some(line) = &master.data.early_refusal {
-            return Some(PossibleWipe::RefusedHistory(line));
-        }
-        let start = master.data.empty_starts.first()?;
-        if start.is_restart || !start.refused_history {
-            return None;
-        }
-        let (replica, line) = start.copied_by.first()?;
-        Some(PossibleWipe::CopiedEmptyStart { replica, line })
-    }
-
-    fn problem(self, name: &str) -> LogProblem {
-        match self {
-            PossibleWipe::RefusedHistory(line) => {
-                let text = tr!(
-                    "{name} started, and a replica with another history has to copy whatever it \
-                     loaded.",
-                    "{name} 刚刚启动，一个复制历史不同的从节点只能全量复制它加载的数据。"
-                );
-                LogProblem::new(Harm::Doubt, text, line).because(tr!(
-                    "The earlier lines of its log say why it started, and whether it loaded \
-                     any data.",
-                    "它为什么启动、是否加载了数据，请看更早的日志。"
-                ))
-            }
-            PossibleWipe::CopiedEmptyStart { replica, line } => {
-                let text = tr!(
-                    "{name} started without data, and {replica} copied it.",
-                    "{name} 启动时没有数据，{replica} 随后复制了它。"
-                );
-                LogProblem::new(Harm::Doubt, text, line).because(tr!(
-                    "Unless that replica was new, its data is lost. Its log shows that.",
-                    "除非这个从节点是新加的，否则它的数据已经丢失。详情见它的日志。"
-                ))
-            }
-        }
-    }
+    wipes
 }
 
 /// Returns the copy with which a replica gave up its data for that of a master after `start`.
@@ -120,7 +64,7 @@ fn copy_of<'a>(
     let is_from_it = |copy: &&ReceivedCopy| {
         let at = copy.line.clock;
         let is_logged_by_it =
-            || start.copied_by.iter().any(|(_, line)| distance(line.clock, at) <= CLOCK_ERROR);
+            || start.copied_by.iter().any(|sent| distance(sent.line.clock, at) <= CLOCK_ERROR);
         let master = servers.directory.master(&copy.source, servers.names);
         start.started <= at
             && start.lasts_beyond(at)
@@ -133,7 +77,7 @@ fn copy_of<'a>(
         (start.is_restart || start.promoted.is_some()) && is_soon
     } else {
         // A log that begins later may lack an earlier copy.
-        is_soon || replica.log_start <= start.started
+        is_soon || replica.log_start.is_some_and(|first| first <= start.started)
     };
     let had_data = match copy.before {
         HeldData::Loaded { .. } | HeldData::Uncounted => true,
@@ -181,59 +125,75 @@ impl ReceivedCopy {
 }
 
 impl<'a> Wipe<'a> {
-    /// Returns each replica's name and line. If none has a log, they come from the master's.
-    fn replicas(&self, servers: LoggedServers<'a>) -> Vec<(&'a str, &'a Quote)> {
-        if self.copies.is_empty()
-            && let Some(start) = self.start
-        {
-            return start.copied_by.iter().map(|(at, line)| (at.as_str(), line)).collect();
-        }
-        self.copies.iter().map(|&copy| (servers.name(copy.line.host), &copy.line)).collect()
+    /// Returns the loss that an empty start has caused, if any. `copies` are from replicas' logs.
+    fn after_start(
+        start: &'a EmptyStart,
+        copies: Vec<&'a ReceivedCopy>,
+        servers: LoggedServers<'a>,
+    ) -> Option<Wipe<'a>> {
+        let (replicas, lines): (Vec<&str>, Vec<&Quote>) = if !copies.is_empty() {
+            copies.iter().map(|&copy| (servers.name(copy.line.host), &copy.line)).unzip()
+        } else if start.is_restart {
+            start.copied_by.iter().map(|sent| (sent.replica.as_str(), &sent.line)).unzip()
+        } else {
+            return None;
+        };
+        let last_line = lines.into_iter().max_by_key(|line| line.clock)?;
+        let master = servers.name(start.line.host);
+        let (cause, began) = match start.promoted {
+            Some(at) if at <= last_line.clock => (WipeCause::Promotion { master }, at),
+            _ => (WipeCause::Restart { master }, start.started),
+        };
+        Some(Wipe { cause, began, replicas, copies, last_line })
     }
 
-    fn describe(&self, servers: LoggedServers<'a>) -> Option<(Incident, LogProblem)> {
-        let (names, lines): (Vec<&str>, Vec<&Quote>) = self.replicas(servers).into_iter().unzip();
-        let replicas = listed(&names);
-        let last = lines.into_iter().max_by_key(|line| line.clock)?;
-        let master = self.start.map(|start| servers.name(start.line.host));
-        let promoted = self.start.and_then(|start| start.promoted).filter(|at| *at <= last.clock);
-        let cause = match master {
-            Some(master) if promoted.is_some() => WipeCause::Promotion { master },
-            Some(master) => WipeCause::Restart { master },
-            None => WipeCause::Unknown,
-        };
-        let title = cause.title(&replicas);
-        let began = promoted.or(self.start.map(|start| start.started)).unwrap_or(last.clock);
-        let mut incident = Incident::new(master.map(String::from), Some((began, Sign::Command)));
-        let mut problem = LogProblem::new(Harm::LostData, tr!("{title}.", "{title}。"), last);
-        for copy in &self.copies {
-            let remark = copy.describe(servers.name(copy.line.host));
-            problem.details.push(tr!("{remark}.", "{remark}。"));
-            incident.remarks.push(remark);
+    /// Returns the loss that only a replica's log shows.
+    fn of_copy(copy: &'a ReceivedCopy, servers: LoggedServers<'a>) -> Wipe<'a> {
+        Wipe {
+            cause: WipeCause::Unknown,
+            began: copy.line.clock,
+            replicas: vec![servers.name(copy.line.host)],
+            copies: vec![copy],
+            last_line: &copy.line,
         }
-        problem.details.push(tr!(
+    }
+
+    pub fn incident(&self, servers: LoggedServers<'_>) -> Incident {
+        let master = match self.cause {
+            WipeCause::Promotion { master } | WipeCause::Restart { master } => Some(master.into()),
+            WipeCause::Unknown => None,
+        };
+        Incident {
+            title: Some(self.title()),
+            remarks: self.remarks(servers),
+            is_data_loss: true,
+            lasted_until: Some(self.last_line.clock),
+            ended: Some(self.last_line.clock),
+            ..Incident::new(master, Some((self.began, Sign::Command)))
+        }
+    }
+
+    pub fn problem(&self, servers: LoggedServers<'_>) -> LogProblem {
+        let title = self.title();
+        let mut problem =
+            LogProblem::new(Harm::LostData, tr!("{title}.", "{title}。"), self.last_line);
+        problem.has_cause = true;
+        for remark in self.remarks(servers) {
+            problem.details.push(tr!("{remark}.", "{remark}。"));
+        }
+        problem.because(tr!(
             "The earlier data is left only in backups, and on replicas that have not synced since.",
             "原有的数据只可能留在备份中，或者留在此后没有同步过的从节点上。"
-        ));
-        problem.has_cause = true;
-        incident.title = Some(title);
-        incident.is_data_loss = true;
-        incident.lasted_until = Some(last.clock);
-        incident.ended = Some(last.clock);
-        Some((incident, problem))
+        ))
     }
-}
 
-/// How the master came to be empty.
-enum WipeCause<'a> {
-    Promotion { master: &'a str },
-    Restart { master: &'a str },
-    Unknown,
-}
+    fn remarks(&self, servers: LoggedServers<'_>) -> Vec<String> {
+        self.copies.iter().map(|copy| copy.describe(servers.name(copy.line.host))).collect()
+    }
 
-impl WipeCause<'_> {
-    fn title(self, replicas: &str) -> String {
-        match self {
+    fn title(&self) -> String {
+        let replicas = listed(&self.replicas);
+        match self.cause {
             WipeCause::Promotion { master } => tr!(
                 "{master} was promoted without data, and {replicas} copied the empty master",
                 "{master} 在没有数据时被提升，{replicas} 随后复制了这个空的主节点"

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::NodeFailure;
-use crate::base::{Dur, SimTime, tr};
+use super::{NodeFailure, remarks::ClusterRemark};
+use crate::base::{Dur, SimTime};
 use crate::ingest::{Sighting, activity::LogActivity, elapsed, incident::Incident};
 use crate::ingest::{node_history::NodeHistory, outage::Sign, servers::LoggedServers};
 use crate::trace::{HostId, NodeId};
@@ -36,14 +36,9 @@ impl FailureEvidence<'_> {
         incident.recap.milestones.failed = Some(SimTime(failed.at));
         incident.recap.first_to_confirm = Some(name(failed.by));
         if began.is_none() && self.seems_cut_off(node, failed.at) {
-            incident.remarks.push(tr!(
-                "{} kept logging, as a node that is cut off does. It became unreachable at least \
-                 one node timeout ({}) before it was marked FAIL",
-                "{} 一直在写日志，被隔离的节点就是这样。它在被标记为 FAIL 之前，\
-                 至少已失联一个节点超时（{}）",
-                incident.recap.master,
-                self.node_timeout.rounded()
-            ));
+            let master = &incident.recap.master;
+            let remark = ClusterRemark::KeptLogging { master, node_timeout: self.node_timeout };
+            incident.remarks.push(remark.text());
         }
         incident
     }

@@ -1,10 +1,12 @@
 //! Finds cluster failovers in `notice`-level logs.
 //!
 //! The reader follows each node through the events. `outcomes` records the incidents, `detection`
-//! dates their beginning, and `unlogged` infers what nodes without a log have done.
+//! dates their beginning, and `unlogged` infers what nodes without a log have done. `remarks` has
+//! the words.
 
 mod detection;
 mod outcomes;
+mod remarks;
 mod unlogged;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -81,7 +83,7 @@ pub(super) fn outages(
     node_timeout: Dur,
     end: u64,
 ) -> (Vec<Incident>, Option<LogVerdict>) {
-    if !servers.all().any(|server| server.is_cluster_node) {
+    if !servers.all().any(|server| server.cluster.is_enabled) {
         return (Vec::new(), None);
     }
     let names = servers.names;
@@ -234,7 +236,7 @@ impl ClusterReader<'_> {
         let victim = log.failed_master.take();
         let demotion = LoggedDemotion { at: now, successor: master };
         let was_master =
-            self.servers.get(host).is_some_and(|node| node.demotions.contains(&demotion));
+            self.servers.get(host).is_some_and(|node| node.cluster.demotions.contains(&demotion));
         let old = if was_master { node_of(host, self.servers.names) } else { victim };
         if let Some(old) = old {
             self.record_unlogged_successor(old, master, now);

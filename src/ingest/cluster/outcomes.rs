@@ -1,10 +1,11 @@
 //! Records an incident when a failover ends, when a failed master returns, or when the logs end.
 
 use super::detection::FailureEvidence;
-use super::{ClusterReader, FailureEnd};
-use crate::base::{Dur, SimTime, tr};
-use crate::ingest::outage::{Sign, time_of_day};
-use crate::ingest::{causes::node_of, elapsed, incident::Incident};
+use super::remarks::{self, ClusterRemark};
+use super::{ClusterReader, FailureEnd, NodeFailure};
+use crate::base::{Dur, SimTime};
+use crate::ingest::incident::{FailoverOption, Incident};
+use crate::ingest::{causes::node_of, elapsed, hosts::abbreviated, outage::Sign};
 use crate::ingest::{node_history::NodeHistory, process::LoggedProcess, shards::Succession};
 use crate::trace::{HostId, NodeId, phase::Phase};
 
@@ -38,13 +39,10 @@ impl ClusterReader<'_> {
             (None, None) => Incident::new(old, None),
         };
         if log.commanded_at.is_none() {
-            let is_like_redis = !self.activity.ranks_shards.contains(&host);
-            if let Some(why) = log.describe_delay(winner, is_like_redis) {
-                incident.recap.reasons.insert(Phase::ElectionDelay, why);
-            }
+            self.add_election_delay(&mut incident, host);
         } else if let Some(option) = log.option {
             incident.option = Some(option);
-            incident.remarks = log.forced_remarks(winner, option, failure.failed.map(|it| it.at));
+            incident.remarks = forced_remarks(winner, log, option, &failure);
         }
         log.add_milestones(&mut incident.recap.milestones);
         incident.recap.milestones.promoted = Some(SimTime(now));
@@ -61,8 +59,18 @@ impl ClusterReader<'_> {
         self.incidents.push(incident);
     }
 
+    fn add_election_delay(&self, incident: &mut Incident, winner: HostId) {
+        let Some(scheduled) = self.hosts[&winner].scheduled.filter(|it| it.delay_ms > 0) else {
+            return;
+        };
+        let has_own_formula = self.activity.ranks_shards.contains(&winner);
+        let parts = if has_own_formula { None } else { scheduled.delay_parts() };
+        let reason = remarks::election_delay(self.servers.name(winner), scheduled.delay_ms, parts);
+        incident.recap.reasons.insert(Phase::ElectionDelay, reason);
+    }
+
     fn address_of_old_master(&self, winner: HostId, promoted: u64) -> Option<String> {
-        let promotions = &self.servers.get(winner)?.promotions;
+        let promotions = &self.servers.get(winner)?.cluster.promotions;
         promotions.iter().find(|promotion| promotion.at == promoted)?.old_master.address.clone()
     }
 
@@ -81,14 +89,13 @@ impl ClusterReader<'_> {
         let Some(asked) = log.commanded_at.take() else { return };
         let name = self.servers.name(host);
         let mut incident = Incident::new(None, Some((asked, Sign::Command)));
-        incident.title =
-            Some(tr!("A manual failover on {name} timed out", "{name} 上的手动故障转移超时了"));
+        incident.title = Some(remarks::timeout_title(name));
         incident.recap.milestones.is_manual = true;
         incident.option = log.option;
         incident.lasted_until = Some(now);
         incident.ended = Some(now);
-        incident.remarks.push(log.explain_timeout(name));
-        incident.remarks.extend(log.refusals(self.servers.names));
+        incident.remarks.push(remarks::manual_timeout(name, log.manual_obstacle()));
+        incident.remarks.extend(remarks::refusals(log, self.servers.names));
         log.elections.clear();
         log.denied.clear();
         self.incidents.push(incident);
@@ -123,8 +130,7 @@ impl ClusterReader<'_> {
             FailureEnd::Unknown if !candidates.is_empty() => incident.is_undecided = true,
             FailureEnd::Unknown => self.close_attempts(&mut incident, node),
             FailureEnd::Back => {
-                let at = time_of_day(now);
-                incident.remarks.push(tr!("it was back at {at}", "它在 {at} 恢复"));
+                incident.remarks.push(ClusterRemark::Back { at: now }.text());
                 self.close_attempts(&mut incident, node);
             }
         }
@@ -133,9 +139,10 @@ impl ClusterReader<'_> {
 
     /// Returns a node's name, falling back to a prefix of its id.
     fn name(&self, node: NodeId) -> String {
-        let owner = self.servers.names.owner(node).map(|host| self.servers.name(host).to_string());
-        owner
-            .unwrap_or_else(|| format!("{}~", &self.servers.names.node_name(node).to_string()[..8]))
+        match self.servers.names.owner(node) {
+            Some(host) => self.servers.name(host).to_string(),
+            None => abbreviated(&self.servers.names.node_name(node).to_string()),
+        }
     }
 
     /// Returns the replicas that have tried to replace a node.
@@ -145,13 +152,10 @@ impl ClusterReader<'_> {
     }
 
     fn add_unlogged_winner(&self, incident: &mut Incident, winner: Option<HostId>) {
-        incident.remarks.push(tr!(
-            "the new master left no log, so its election is known only from other nodes",
-            "新的主节点没有留下日志，它的选举情况只能从其他节点得知"
-        ));
+        incident.remarks.push(ClusterRemark::UnloggedWinner.text());
         incident.recap.successor = Some(match winner {
             Some(host) => self.servers.name(host).to_string(),
-            None => tr!("A node whose log is missing", "一个没有日志的节点"),
+            None => remarks::unknown_winner(),
         });
     }
 
@@ -159,16 +163,12 @@ impl ClusterReader<'_> {
     fn close_attempts(&mut self, incident: &mut Incident, node: NodeId) {
         let tried = self.contenders(node);
         if tried.is_empty() {
-            incident.remarks.push(tr!(
-                "no log shows a replica that tried to take over",
-                "日志中没有从节点尝试接替"
-            ));
+            incident.remarks.push(ClusterRemark::NoAttempt.text());
         }
         for host in tried {
             let log = self.hosts.entry(host).or_default();
-            incident
-                .remarks
-                .extend(log.explain_no_takeover(self.servers.name(host), self.servers.names));
+            let name = self.servers.name(host);
+            incident.remarks.extend(remarks::no_takeover(name, log, self.servers.names));
             log.failed_master = None;
             log.cant_failover = None;
             log.elections.clear();
@@ -191,9 +191,7 @@ impl ClusterReader<'_> {
         incident.recap.milestones.asked = Some(SimTime(first));
         incident.lasted_until = Some(end);
         for (host, log) in &tried {
-            incident
-                .remarks
-                .extend(log.explain_no_takeover(servers.name(*host), self.servers.names));
+            incident.remarks.extend(remarks::no_takeover(servers.name(*host), log, servers.names));
         }
         self.incidents.push(incident);
     }
@@ -214,8 +212,25 @@ impl ClusterReader<'_> {
             return;
         }
         let mut incident = Incident::new(None, Some((since, Sign::Command)));
-        incident.title = Some(tr!("The cluster is down", "集群不可用"));
+        incident.title = Some(remarks::cluster_down_title());
         incident.lasted_until = Some(end);
         self.incidents.push(incident);
     }
+}
+
+/// Says what a failover with FORCE or TAKEOVER has skipped.
+fn forced_remarks(
+    replica: &str,
+    log: &NodeHistory,
+    option: FailoverOption,
+    failure: &NodeFailure,
+) -> Vec<String> {
+    let mut remarks = vec![ClusterRemark::SkippedSync { replica, option }];
+    if let Some(before) = log.time_without_master() {
+        remarks.push(ClusterRemark::LostMasterEarlier { replica, before });
+    }
+    if let Some(failed) = failure.failed {
+        remarks.push(ClusterRemark::MarkedFail { at: failed.at });
+    }
+    remarks.into_iter().map(ClusterRemark::text).collect()
 }

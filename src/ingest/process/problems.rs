@@ -3,29 +3,19 @@
 use super::LoggedProcess;
 use crate::base::tr;
 use crate::explain::gate::Gate;
-use crate::ingest::verdict::{Harm, LogProblem};
-use crate::ingest::{link::MasterLink, sync_failure::SyncCause};
+use crate::ingest::link::MasterLink;
+use crate::ingest::sync_failure::{SyncCause, SyncFailure};
+use crate::ingest::verdict::{Harm, LogProblem, Quote};
 
 impl LoggedProcess {
     /// Returns the problem of a master that cannot write to its disk.
     pub fn disk_problem(&self, name: &str) -> Option<LogProblem> {
-        if let Some(line) = &self.run.append_error {
-            let text = tr!(
-                "{name} cannot write its append-only file, so it refuses writes.",
-                "{name} 无法写入 AOF 文件，因此拒绝写入。"
-            );
-            let problem = LogProblem::new(Harm::Outage, text, line).at(Gate::Clients);
-            return Some(LogProblem { has_cause: true, ..problem });
-        }
-        let line = self.run.snapshot_error.as_ref()?;
-        let text = tr!("The last snapshot of {name} failed.", "{name} 最近一次保存快照失败。");
-        let problem = LogProblem::new(Harm::Doubt, text, line).at(Gate::Clients).because(tr!(
-            "It refuses writes with MISCONF unless stop-writes-on-bgsave-error is off. Check its \
-             disk, `dir` and memory.",
-            "除非关闭了 stop-writes-on-bgsave-error，否则它会以 MISCONF 拒绝写入。\
-             请检查它的磁盘、`dir` 和内存。"
-        ));
-        Some(LogProblem { has_cause: true, ..problem })
+        let disk = &self.run.disk;
+        let problem = match &disk.append {
+            Some(line) => cannot_append(name, line),
+            None => cannot_save(name, disk.snapshot.as_ref()?),
+        };
+        Some(LogProblem { has_cause: true, ..problem.at(Gate::Clients) })
     }
 
     /// Returns the problem of a replica that is not in sync with its master.
@@ -36,26 +26,44 @@ impl LoggedProcess {
         }
         let rejection = self.contact.describe_rejection(name);
         Some(match &self.run.sync_failure {
-            Some(failure) => {
-                let why = failure.cause.clause();
-                let text = tr!(
-                    "{name} is not in sync, because {why}.",
-                    "{name} 没有保持同步，因为{why}。"
-                );
-                let refuses_writes = failure.cause == SyncCause::MasterCannotSave;
-                let harm = if refuses_writes { Harm::Doubt } else { Harm::Replica };
-                failure.problem(harm, text, rejection)
-            }
-            None => {
-                let text =
-                    tr!("{name} is not in sync with a master.", "{name} 没有与主节点保持同步。");
-                let mut problem = LogProblem::new(Harm::Replica, text, line);
-                problem.details.extend(rejection);
-                problem.because(tr!(
-                    "Check the address of its master, and then that master's log.",
-                    "请先核对主节点的地址，再查看主节点的日志。"
-                ))
-            }
+            Some(failure) => failed_sync(name, failure, rejection),
+            None => link_down(name, line, rejection),
         })
     }
+}
+
+fn cannot_append(name: &str, line: &Quote) -> LogProblem {
+    let text = tr!(
+        "{name} cannot write its append-only file, so it refuses writes.",
+        "{name} 无法写入 AOF 文件，因此拒绝写入。"
+    );
+    LogProblem::new(Harm::Outage, text, line)
+}
+
+fn cannot_save(name: &str, line: &Quote) -> LogProblem {
+    let text = tr!("The last snapshot of {name} failed.", "{name} 最近一次保存快照失败。");
+    LogProblem::new(Harm::Doubt, text, line).because(tr!(
+        "It refuses writes with MISCONF unless stop-writes-on-bgsave-error is off. Check its disk, \
+         `dir` and memory.",
+        "除非关闭了 stop-writes-on-bgsave-error，否则它会以 MISCONF 拒绝写入。\
+         请检查它的磁盘、`dir` 和内存。"
+    ))
+}
+
+fn failed_sync(name: &str, failure: &SyncFailure, rejection: Option<String>) -> LogProblem {
+    let why = failure.cause.clause();
+    let text = tr!("{name} is not in sync, because {why}.", "{name} 没有保持同步，因为{why}。");
+    let refuses_writes = failure.cause == SyncCause::MasterCannotSave;
+    let harm = if refuses_writes { Harm::Doubt } else { Harm::Replica };
+    failure.problem(harm, text, rejection)
+}
+
+fn link_down(name: &str, line: &Quote, rejection: Option<String>) -> LogProblem {
+    let text = tr!("{name} is not in sync with a master.", "{name} 没有与主节点保持同步。");
+    let mut problem = LogProblem::new(Harm::Replica, text, line);
+    problem.details.extend(rejection);
+    problem.because(tr!(
+        "Check the address of its master, and then that master's log.",
+        "请先核对主节点的地址，再查看主节点的日志。"
+    ))
 }

@@ -55,7 +55,7 @@ impl FailoverHistory {
         let mut nodes: BTreeSet<HostId> = servers.all().map(|node| node.host).collect();
         nodes.extend(failed.keys().chain(shard_of.keys()));
         for host in nodes {
-            if servers.get(host).is_none_or(|node| !node.has_no_slots) {
+            if servers.get(host).is_none_or(|node| !node.cluster.has_no_slots) {
                 let first = shard_of.get(&host).copied().unwrap_or(host);
                 shards.entry(first).or_default().masters.push(host);
             }

@@ -47,7 +47,7 @@ pub(super) fn have_failed_together(failed: &FailedNodes<'_>) -> bool {
 fn marks_by_subject(servers: LoggedServers<'_>) -> BTreeMap<HostId, Vec<&HealthMark>> {
     let mut marks: BTreeMap<HostId, Vec<&HealthMark>> = BTreeMap::new();
     for observer in servers.all().filter(|observer| !is_on_losing_side(observer, servers)) {
-        for (&node, mark) in &observer.marks {
+        for (&node, mark) in &observer.cluster.marks {
             // The mark of an id that a node has given up says nothing about its process.
             if let Some(host) = servers.names.owner(node)
                 && node_of(host, servers.names) == Some(node)

@@ -123,7 +123,7 @@ impl<'a> ClusterJudge<'a> {
     fn judge_elections(&mut self) {
         for replica in &self.nodes.witnesses {
             if let Some(election) = &replica.run.election
-                && replica.marks.is_empty()
+                && replica.cluster.marks.is_empty()
                 && !replica.says_ok()
             {
                 self.report(replica.host, LoggedNodeFault::UnexplainedElection(election));
@@ -176,7 +176,7 @@ impl<'a> ClusterJudge<'a> {
     }
 
     fn judge_replicas(&mut self) {
-        for node in self.servers.all().filter(|node| node.has_no_slots) {
+        for node in self.servers.all().filter(|node| node.cluster.has_no_slots) {
             if let Some(fault) = self.nodes.absence(node.host) {
                 self.report(node.host, fault);
             } else if let Some(problem) = node.link_problem(self.servers.name(node.host)) {

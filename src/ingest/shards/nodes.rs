@@ -36,7 +36,7 @@ impl<'a> FinalNodes<'a> {
     pub fn loss_evidence(&self, host: HostId) -> Option<&'a Quote> {
         let marked = self.failed.get(&host).copied();
         let Some(node) = self.servers.get(host) else { return marked };
-        let own = node.new_identity.as_ref().or(node.run.exit.as_ref());
+        let own = node.cluster.new_identity.as_ref().or(node.run.exit.as_ref());
         if let Some(line) = own.or(marked) {
             return Some(line);
         }

@@ -6,7 +6,7 @@ use super::outage::{
 };
 use crate::base::{Lang, SimTime, tr};
 use crate::explain::recap::Recap;
-use crate::ingest::stuck::{describe_missing_quorum, promotion_hint, selection_hint};
+use crate::ingest::stuck_hints::{describe_missing_quorum, promotion_hint, selection_hint};
 use crate::ingest::{incident::Incident, outage::time_of_day};
 use crate::redis::registry::Registry;
 use crate::report::counted;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::SentinelReader;
+use super::circle::ReplicationCircle;
 use super::group::{LoggedGroup, MonitoredMaster};
 use super::outage::OutageOutcome;
-use crate::base::tr;
-use crate::explain::gate::Gate;
 use crate::explain::watch::{describe_slow_lookups, describe_tilt};
+use crate::ingest::group_faults::sentences;
 use crate::ingest::verdict::{Harm, LogProblem, LogVerdict};
 use crate::ingest::{groups::GroupJudge, incident::Incident, link::MasterLink};
 use crate::ingest::{outage::Sign, process::LoggedProcess, standalone};
@@ -34,9 +34,9 @@ impl SentinelReader<'_> {
             };
             let mut verdict = judge.verdict();
             let mut open = self.unfinished(group);
-            if let Some((incident, problem)) = self.nobody_is_master(name, group, end) {
-                open.push(incident);
-                verdict.problems.insert(0, problem);
+            if let Some(circle) = ReplicationCircle::find(name, group, self.servers) {
+                open.push(circle.incident(self.servers, end));
+                verdict.problems.insert(0, circle.problem());
             } else if open.is_empty() && verdict.writable() != Some(true) {
                 open.extend(self.untried_outage(name, group, end));
             }
@@ -65,9 +65,9 @@ impl SentinelReader<'_> {
     /// Returns the verdict for an excerpt that only has lines about TILT, which name no group.
     fn tilt_verdict(&self, idleness: &[String]) -> Option<LogVerdict> {
         let line = self.idleness.tilts.values().next()?;
-        let (tilt, causes) = idleness.split_first()?;
-        let mut problem = LogProblem::new(Harm::Risk, tr!("{tilt}.", "{tilt}。"), line);
-        problem.details.extend(causes.iter().map(|cause| tr!("{cause}.", "{cause}。")));
+        let mut causes = sentences(idleness).into_iter();
+        let mut problem = LogProblem::new(Harm::Risk, causes.next()?, line);
+        problem.details.extend(causes);
         let mut verdict = standalone::verdict(self.servers);
         verdict.problems.push(problem);
         Some(verdict)
@@ -101,50 +101,26 @@ impl SentinelReader<'_> {
             let outage = self.outage(&attempt, OutageOutcome::Untried { until: end });
             return Some(outage.incident(self.servers.names));
         }
-        // Sentinels in TILT report nothing, so only the replicas show the loss.
-        let is_orphan = |replica: &&LoggedProcess| {
-            let its = replica.ties.upstream.address.as_deref();
-            matches!(replica.run.link, MasterLink::Down(_))
-                && its.map_or(self.groups.len() == 1, |at| at == view.announced_master())
-        };
-        let replicas = self.servers.all().filter(is_orphan);
-        let since =
-            *replicas.filter_map(|replica| self.data_nodes.lost_links.get(&replica.host)).min()?;
-        if since < group.master_since || self.idleness.tilts.is_empty() {
+        if self.idleness.tilts.is_empty() {
             return None;
         }
-        let master = MonitoredMaster::new(name, view.announced_master().into());
+        // Sentinels in TILT report nothing, so only the replicas show the loss.
+        let address = view.announced_master();
+        let since = self.first_lost_link(address).filter(|&at| at >= group.master_since)?;
+        let master = MonitoredMaster::new(name, address.into());
         let incident = Incident::new(Some(master.to_string()), Some((since, Sign::Link)));
         Some(Incident { lasted_until: Some(end), ..incident })
     }
 
-    /// Returns an outage if every data node was last told to replicate from another, leaving no
-    /// master.
-    fn nobody_is_master(
-        &self,
-        name: &str,
-        group: &LoggedGroup,
-        end: u64,
-    ) -> Option<(Incident, LogProblem)> {
-        let last = &group.orders.values().max_by_key(|order| order.line.clock)?.line;
-        // An order may not have arrived, and the logs of the servers say so.
-        if self.servers.all().any(|server| !server.run.is_replica && server.run.exit.is_none()) {
-            return None;
-        }
-        let mut incident = Incident::new(Some(name.into()), Some((last.clock, Sign::Command)));
-        for (at, order) in &group.orders {
-            let master = order.follow.as_ref().filter(|at| group.orders.contains_key(*at))?;
-            let by = self.servers.name(order.line.host);
-            incident.remarks.push(tr!(
-                "{at} follows {master}, which {by} considers the master",
-                "{at} 在复制 {master}，因为 {by} 认为后者是主节点"
-            ));
-        }
-        incident.title = Some(tr!("{name} has no master", "{name} 没有主节点"));
-        incident.lasted_until = Some(end);
-        let text = describe_circle(name, group.orders.len());
-        let gate = if group.views.is_down() { Gate::Clients } else { Gate::Suspicion };
-        Some((incident, LogProblem::new(Harm::Outage, text, last).at(gate)))
+    /// Returns when the first replica that is still without the master at `address` lost it.
+    fn first_lost_link(&self, address: &str) -> Option<u64> {
+        let is_orphan = |replica: &&LoggedProcess| {
+            let its = replica.ties.upstream.address.as_deref();
+            matches!(replica.run.link, MasterLink::Down(_))
+                && its.map_or(self.groups.len() == 1, |at| at == address)
+        };
+        let replicas = self.servers.all().filter(is_orphan);
+        replicas.filter_map(|replica| self.data_nodes.lost_links.get(&replica.host)).min().copied()
     }
 
     /// Explains why the sentinels are not acting: they are in TILT, or cannot resolve a host name.
@@ -156,21 +132,5 @@ impl SentinelReader<'_> {
         }
         let lookup = self.idleness.unresolved.first().map(|name| describe_slow_lookups(name, None));
         [describe_tilt(&names)].into_iter().chain(lookup).collect()
-    }
-}
-
-/// Says that this many servers of a group were told to replicate in a circle.
-fn describe_circle(name: &str, servers: usize) -> String {
-    if servers == 1 {
-        tr!(
-            "A sentinel has told the master of {name} to replicate itself. Check whether its \
-             sentinel.conf lists that address as a replica too.",
-            "有哨兵让 {name} 的主节点去复制它自己。请检查 sentinel.conf 是否把这个地址也列为从节点。"
-        )
-    } else {
-        tr!(
-            "The sentinels have told servers of {name} to follow each other.",
-            "哨兵让 {name} 的服务器互相跟随。"
-        )
     }
 }

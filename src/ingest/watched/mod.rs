@@ -4,6 +4,7 @@
 //! `outcomes` records an `outage`. After the last event, `ending` adds the verdicts and what is
 //! still open, and `describe` puts the outages into words.
 
+mod circle;
 mod describe;
 mod elections;
 mod ending;
