@@ -152,11 +152,12 @@ impl Field for Vec<String> {
 impl Field for Vec<SavePoint> {
     fn from_text(text: &str) -> Self {
         let words: Vec<&str> = text.split(' ').filter(|word| !word.is_empty()).collect();
-        let point = |pair: &[&str]| SavePoint {
-            seconds: Field::from_text(pair[0]),
-            changes: Field::from_text(pair[1]),
+        let (pairs, _) = words.as_chunks();
+        let point = |[seconds, changes]: &[&str; 2]| SavePoint {
+            seconds: Field::from_text(seconds),
+            changes: Field::from_text(changes),
         };
-        words.chunks_exact(2).map(point).collect()
+        pairs.iter().map(point).collect()
     }
 
     fn to_text(&self) -> String {
@@ -169,12 +170,15 @@ impl Field for Vec<SavePoint> {
 impl Field for OutputLimits {
     fn from_text(text: &str) -> Self {
         let words: Vec<&str> = text.split(' ').collect();
-        let limit = |i: usize| OutputLimit {
-            hard_bytes: Field::from_text(words[i]),
-            soft_bytes: Field::from_text(words[i + 1]),
-            soft_seconds: Field::from_text(words[i + 2]),
+        let (&[normal, replica, pubsub, ..], _) = words.as_chunks() else {
+            unreachable!("unchecked limits: {text}")
         };
-        OutputLimits { normal: limit(1), replica: limit(5), pubsub: limit(9) }
+        let limit = |[_class, hard, soft, seconds]: [&str; 4]| OutputLimit {
+            hard_bytes: Field::from_text(hard),
+            soft_bytes: Field::from_text(soft),
+            soft_seconds: Field::from_text(seconds),
+        };
+        OutputLimits { normal: limit(normal), replica: limit(replica), pubsub: limit(pubsub) }
     }
 
     fn to_text(&self) -> String {

@@ -10,6 +10,8 @@ use crate::resp::{glob_match, split_words};
 /// Maximum nesting depth. Redis has no limit.
 pub const MAX_INCLUDE_DEPTH: usize = 16;
 
+const INCLUDE: &str = "include";
+
 /// A callback that reads a file. Its error message should not include the path.
 pub type ReadFile<'a> = dyn FnMut(&Path) -> Result<String, String> + 'a;
 
@@ -120,8 +122,7 @@ impl Whole {
         ancestors: &[PathBuf],
         read: &mut ReadFile<'_>,
     ) -> Result<Vec<(PathBuf, String)>, IncludeError> {
-        let folder = ancestors.last().and_then(|file| file.parent()).unwrap_or(Path::new(""));
-        let path = folder.join(named);
+        let path = current_folder(ancestors).join(named);
         if ancestors.len() > MAX_INCLUDE_DEPTH {
             return Err(IncludeError::TooDeep);
         }
@@ -130,29 +131,13 @@ impl Whole {
             if let Some(first) = ancestors.iter().position(|file| *file == path) {
                 return Err(IncludeError::Cycle([&ancestors[first..], &[path]].concat()));
             }
-            let why = match read(&path) {
-                Ok(text) => {
-                    found.push((path, text));
-                    continue;
-                }
-                Err(why) => why,
+            let file = match read(&path) {
+                Ok(text) => (path, text),
+                Err(why) => self
+                    .read_local_copy(named, &path, ancestors, read)
+                    .ok_or(IncludeError::Unreadable(why))?,
             };
-            // Files copied from a server still refer to each other by absolute path, so fall back
-            // to the including file's folder.
-            if Path::new(named).has_root()
-                && let Some(beside) = path.file_name().map(|name| folder.join(name))
-                && !ancestors.contains(&beside)
-                && let Ok(text) = read(&beside)
-            {
-                self.notes.push(tr!(
-                    "{named} is not on this machine, so {} is read instead",
-                    "本机没有 {named}，改为读取 {}",
-                    beside.display()
-                ));
-                found.push((beside, text));
-            } else {
-                return Err(IncludeError::Unreadable(why));
-            }
+            found.push(file);
         }
         let bytes = found.iter().map(|(_, text)| text.len()).sum::<usize>() + self.text.len();
         if bytes > MAX_CONF_BYTES {
@@ -160,6 +145,33 @@ impl Whole {
         }
         Ok(found)
     }
+
+    /// Files copied from a server still refer to each other by absolute path. If such a path is
+    /// missing, this reads the file of the same name beside the including file.
+    fn read_local_copy(
+        &mut self,
+        named: &str,
+        missing: &Path,
+        ancestors: &[PathBuf],
+        read: &mut ReadFile<'_>,
+    ) -> Option<(PathBuf, String)> {
+        let copy = current_folder(ancestors).join(missing.file_name()?);
+        if !Path::new(named).has_root() || ancestors.contains(&copy) {
+            return None;
+        }
+        let text = read(&copy).ok()?;
+        self.notes.push(tr!(
+            "{named} is not on this machine, so {} is read instead",
+            "本机没有 {named}，改为读取 {}",
+            copy.display()
+        ));
+        Some((copy, text))
+    }
+}
+
+/// Returns the folder of the file that is being expanded, which is the last of `ancestors`.
+fn current_folder(ancestors: &[PathBuf]) -> &Path {
+    ancestors.last().and_then(|file| file.parent()).unwrap_or(Path::new(""))
 }
 
 /// Decodes a file whose comments are in an unknown encoding, replacing each non-ASCII byte in a
@@ -223,11 +235,11 @@ impl IncludeError {
 /// Returns the path in an `include` line.
 fn included_path(line: &str) -> Option<String> {
     let line = line.trim();
-    if !line.get(..7).is_some_and(|start| start.eq_ignore_ascii_case("include")) {
+    if !line.get(..INCLUDE.len())?.eq_ignore_ascii_case(INCLUDE) {
         return None;
     }
     match split_words(line.as_bytes()).ok()?.as_slice() {
-        [name, path] if name.bytes.eq_ignore_ascii_case(b"include") => {
+        [name, path] if name.bytes.eq_ignore_ascii_case(INCLUDE.as_bytes()) => {
             Some(super::c_string(&path.bytes))
         }
         _ => None,
@@ -242,14 +254,15 @@ fn expand_wildcards(path: &Path) -> Vec<PathBuf> {
         return vec![path.to_path_buf()];
     }
     let folder = path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
-    let names =
-        std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.file_name());
-    let fits = |name: &std::ffi::OsString| {
-        let name = name.to_string_lossy();
-        !name.starts_with('.') && glob_match(pattern.as_bytes(), name.as_bytes(), false)
-    };
-    let mut found: Vec<PathBuf> =
-        names.filter(fits).map(|name| path.with_file_name(name)).collect();
+    let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
+    let mut found = Vec::new();
+    for entry in entries.flatten() {
+        let file_name = entry.file_name();
+        let name = file_name.to_string_lossy();
+        if !name.starts_with('.') && glob_match(pattern.as_bytes(), name.as_bytes(), false) {
+            found.push(path.with_file_name(&file_name));
+        }
+    }
     found.sort();
     found
 }

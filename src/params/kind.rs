@@ -3,8 +3,9 @@
 
 use std::net::{Ipv4Addr, Ipv6Addr};
 
+use super::c_numbers::parse_c_integer;
 use super::field::{Field, OutputLimit, OutputLimits};
-use crate::base::{Dur, Error, Localized, error, localized, tr};
+use crate::base::{Dur, Error, error};
 use crate::resp::integer;
 
 /// The type of a directive's value.
@@ -100,23 +101,6 @@ pub enum Source {
     ConfigSet,
 }
 
-impl Unit {
-    pub fn as_str(self) -> &'static str {
-        self.name().en
-    }
-
-    fn name(self) -> Localized {
-        match self {
-            Unit::Count => localized("", ""),
-            Unit::Milliseconds => localized("milliseconds", "毫秒"),
-            Unit::Seconds => localized("seconds", "秒"),
-            Unit::Bytes => localized("bytes", "字节"),
-            Unit::Percent => localized("percent", "百分比"),
-            Unit::Hertz => localized("per second", "次/秒"),
-        }
-    }
-}
-
 impl Kind {
     /// Returns this type with its unit set to `unit`.
     pub const fn unit(self, unit: Unit) -> Self {
@@ -182,131 +166,55 @@ impl Kind {
             Kind::Percentiles => read_percentiles(words),
         }
     }
-
-    /// Returns the help for an invalid value of the directive `name`.
-    pub(crate) fn help(self, name: &str) -> String {
-        tr!("`{name}` takes: {}", "`{name}` 的取值：{}", self.describe())
-    }
-
-    /// Returns a description of the valid values, such as `yes or no`.
-    pub fn describe(self) -> String {
-        match self {
-            Kind::YesNo => tr!("yes or no", "yes 或 no"),
-            Kind::Number(number) => number.describe(),
-            Kind::Text(TextRule::Any) => tr!("text", "文本"),
-            Kind::Text(TextRule::Dir) => tr!("folder", "目录"),
-            Kind::Text(TextRule::BaseName) => tr!("file name without '/'", "不含 '/' 的文件名"),
-            Kind::Text(TextRule::FileName) => {
-                tr!("file name without '/', not empty", "不含 '/' 的非空文件名")
-            }
-            Kind::Text(TextRule::DirName) => {
-                tr!("folder name without '/', not empty", "不含 '/' 的非空目录名")
-            }
-            Kind::Text(TextRule::Hostname) => {
-                tr!(
-                    "host name of up to 255 letters, digits, '-' and '.'",
-                    "由字母、数字、'-' 和 '.' 组成的主机名，最长 255 个字符"
-                )
-            }
-            Kind::Text(TextRule::Ipv4) => tr!("IPv4 address", "IPv4 地址"),
-            Kind::Text(TextRule::Ipv6) => tr!("IPv6 address", "IPv6 地址"),
-            Kind::Text(TextRule::ProcTitle) => {
-                let variables = "{title}, {listen-addr}, {server-mode}, {port}, {tls-port}, \
-                                 {unixsocket}, {config-file}";
-                tr!("text with {variables}", "文本，其中可以使用 `{variables}`")
-            }
-            Kind::Choice { names, .. } => tr!("one of {}", "{} 之一", names.join(&tr!(", ", "、"))),
-            Kind::Flags(names) => tr!("any of {}", "{} 的任意组合", names.join(&tr!(", ", "、"))),
-            Kind::Save => {
-                tr!("pairs of seconds and changes, or \"\"", "成对的秒数和修改次数，或 \"\"")
-            }
-            Kind::OutputLimit => {
-                tr!(
-                    "class (normal, replica or pubsub), hard limit, soft limit, soft seconds",
-                    "类别（normal、replica 或 pubsub）、硬限制、软限制、软限制的秒数"
-                )
-            }
-            Kind::OomValues => {
-                tr!("three integers from -2000 to 2000", "三个 -2000 到 2000 之间的整数")
-            }
-            Kind::Notify => tr!("letters of Ag$lshzxeKEtmdn", "Ag$lshzxeKEtmdn 中的字母"),
-            Kind::Bind => tr!("up to 16 addresses", "最多 16 个地址"),
-            Kind::ReplicaOf => tr!("host and port", "主机和端口"),
-            Kind::Percentiles => tr!("numbers from 0 to 100", "0 到 100 之间的数"),
-        }
-    }
 }
 
 impl Number {
     /// redis: config.c numericParseString, numericBoundaryCheck, numericConfigGet @7.0.15
     fn read(self, word: &str) -> Result<String, String> {
         let value = self.parse(word)?;
-        let percent = self.form == Form::MemoryOrPercent && value < 0;
-        if percent && i128::from(value) < self.min {
-            return Err(format!("percentage argument must be less or equal to {}", -self.min));
+        // Redis stores a percentage as a negative number.
+        if self.form == Form::MemoryOrPercent && value < 0 {
+            if i128::from(value) < self.min {
+                return Err(format!("percentage argument must be less or equal to {}", -self.min));
+            }
+            return Ok(format!("{}%", -self.as_stored(value)));
         }
-        let shown = if self.unsigned { i128::from(value as u64) } else { i128::from(value) };
-        if !percent && !(self.min..=self.max).contains(&shown) {
-            return Err(match self.form {
-                Form::Octal => {
-                    format!("argument must be between {:o} and {:o} inclusive", self.min, self.max)
-                }
-                _ => format!("argument must be between {} and {} inclusive", self.min, self.max),
-            });
+        let value = self.as_stored(value);
+        if !(self.min..=self.max).contains(&value) {
+            let min = self.format(self.min);
+            let max = self.format(self.max);
+            return Err(format!("argument must be between {min} and {max} inclusive"));
         }
-        Ok(match self.form {
-            Form::Octal => format!("{shown:o}"),
-            Form::MemoryOrPercent if percent => format!("{}%", -shown),
-            _ => shown.to_string(),
-        })
+        Ok(self.format(value))
+    }
+
+    fn as_stored(self, value: i64) -> i128 {
+        if self.unsigned { i128::from(value as u64) } else { i128::from(value) }
+    }
+
+    fn format(self, value: i128) -> String {
+        if self.form == Form::Octal { format!("{value:o}") } else { value.to_string() }
     }
 
     fn parse(self, word: &str) -> Result<i64, String> {
-        let percent = || {
-            let digits = word.strip_suffix('%').filter(|digits| !digits.is_empty())?;
-            integer(digits.as_bytes()).filter(|&value| value >= 0).map(|value| -value)
-        };
-        match self.form {
-            Form::Integer => integer(word.as_bytes())
-                .ok_or_else(|| "argument couldn't be parsed into an integer".into()),
-            Form::Memory => parse_memory(word)
-                .map(|bytes| bytes as i64)
-                .or_else(|| {
-                    integer(word.as_bytes()).filter(|&value| value < 0 && self.min <= value.into())
-                })
-                .ok_or_else(|| "argument must be a memory value".into()),
-            Form::MemoryOrPercent => parse_memory(word)
-                .map(|bytes| bytes as i64)
-                .or_else(percent)
-                .ok_or_else(|| "argument must be a memory or percent value".into()),
-            Form::Octal => i64::from_str_radix(word, 8)
-                .map_err(|_| "argument couldn't be parsed as an octal number".into()),
-        }
-    }
-
-    fn describe(self) -> String {
-        let mut text = match self.form {
-            Form::Integer => tr!("integer", "整数"),
-            Form::Memory => tr!("memory size", "内存大小"),
-            Form::MemoryOrPercent => tr!("memory size or percentage", "内存大小或百分比"),
-            Form::Octal => {
-                return tr!(
-                    "octal number, {:o} to {:o}",
-                    "八进制数，{:o} 到 {:o}",
-                    self.min,
-                    self.max
-                );
+        let integer = || integer(word.as_bytes());
+        let memory = || parse_memory(word).map(|bytes| bytes as i64);
+        let (value, error) = match self.form {
+            Form::Integer => (integer(), "argument couldn't be parsed into an integer"),
+            Form::Memory => {
+                let negative = integer().filter(|&value| value < 0 && self.min <= value.into());
+                (memory().or(negative), "argument must be a memory value")
             }
+            Form::MemoryOrPercent => {
+                let percentage = parse_percentage(word).map(|percent| -percent);
+                (memory().or(percentage), "argument must be a memory or percent value")
+            }
+            Form::Octal => (
+                i64::from_str_radix(word, 8).ok(),
+                "argument couldn't be parsed as an octal number",
+            ),
         };
-        if self.max < i128::from(i32::MAX) {
-            text += &tr!(", {} to {}", "，{} 到 {}", self.min, self.max);
-        } else if self.min > i128::from(i32::MIN) {
-            text += &tr!(", at least {}", "，至少为 {}", self.min);
-        }
-        if self.unit != Unit::Count && self.form == Form::Integer {
-            text += &tr!(", {}", "，单位为{}", self.unit.name());
-        }
-        text
+        value.ok_or_else(|| error.into())
     }
 }
 
@@ -365,23 +273,14 @@ pub(crate) fn parse_memory(word: &str) -> Option<u64> {
     Some(number.wrapping_mul(factor))
 }
 
-/// Parses a whole word like C's `strtoll`: leading spaces and a sign are allowed, an empty word is
-/// 0, and large numbers saturate. Returns `None` if there are trailing characters.
-fn parse_c_integer(word: &str) -> Option<i64> {
-    let body = word.trim_start_matches([' ', '\t', '\n', '\r', '\x0b', '\x0c']);
-    let digits = body.strip_prefix(['+', '-']).unwrap_or(body);
-    if digits.is_empty() {
-        return word.is_empty().then_some(0);
-    }
-    if !digits.bytes().all(|b| b.is_ascii_digit()) {
-        return None;
-    }
-    let limit = if body.starts_with('-') { i64::MIN } else { i64::MAX };
-    Some(body.parse().unwrap_or(limit))
+fn parse_percentage(word: &str) -> Option<i64> {
+    let digits = word.strip_suffix('%').filter(|digits| !digits.is_empty())?;
+    integer(digits.as_bytes()).filter(|&value| value >= 0)
 }
 
 fn invalid_choice_error(names: &[&str]) -> String {
     let mut text = format!("argument(s) must be one of the following: {}", names.join(", "));
+    // Redis formats the message in a buffer of 256 bytes.
     text.truncate(255);
     text
 }
@@ -395,8 +294,9 @@ fn read_flags(names: &'static [&'static str], words: &[&str]) -> Result<String, 
     if has("save") && has("nosave") {
         return Err("shutdown options SAVE and NOSAVE can't be used simultaneously".into());
     }
-    let set: Vec<&str> = names[1..].iter().copied().filter(|name| has(name)).collect();
-    Ok(if set.is_empty() { names[0].into() } else { set.join(" ") })
+    let (no_flags, flags) = names.split_first().expect("the words are among the names");
+    let set: Vec<&str> = flags.iter().copied().filter(|name| has(name)).collect();
+    Ok(if set.is_empty() { no_flags.to_string() } else { set.join(" ") })
 }
 
 /// redis: config.c setConfigSaveOption @7.0.15

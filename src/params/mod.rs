@@ -18,8 +18,11 @@
 mod c_numbers;
 mod conf;
 mod declared;
+mod describe;
 mod effect;
 mod field;
+mod free_text;
+mod ignored;
 mod include;
 mod kind;
 mod later;
@@ -40,15 +43,15 @@ pub use conf::{
     Unmodelled, parse_conf, parse_sentinel_conf,
 };
 pub(crate) use declared::Declared;
-#[doc(hidden)]
-pub use effect::without_effect;
-pub(crate) use effect::{
-    ignored_in_command, ignored_sentinel_option, ignored_setting, is_ignored_settings_note,
-};
+pub(crate) use effect::{ignored_in_command, ignored_sentinel_option, ignored_setting};
 pub use field::{
     AppendFsync, DisklessLoad, EndpointType, LocalAction, LogLevel, MaxmemoryPolicy, OutputLimit,
     OutputLimits, PropagationError, ReplicaOf, SavePoint,
 };
+pub(crate) use free_text::takes_free_text;
+pub(crate) use ignored::is_ignored_settings_note;
+#[doc(hidden)]
+pub use ignored::without_effect;
 #[doc(hidden)]
 pub use include::{
     BadInclude, MAX_INCLUDE_DEPTH, ReadFile, Whole, ascii_comments, follow_includes,
@@ -60,70 +63,31 @@ pub use later::{CLUSTER_DATABASES, GOSSIP_SHARE, LATER, Later, MANUAL_TIMEOUT};
 #[doc(hidden)]
 pub use nearest::nearest;
 pub(crate) use nearest::{choices, did_you_mean, suggestion, unknown};
-pub(crate) use reader::takes_free_text;
 #[doc(hidden)]
 pub use reference::reference_markdown;
 #[doc(hidden)]
 pub use releases::{is_of_versions, strange_to};
 pub use rewrite::rewrite;
 pub use sentinel::{MonitorConf, SentinelConf};
+pub use set::{SetContext, SetError};
 pub use table::{Config, DIRECTIVES, Directive};
 pub(crate) use written::LOAD_MODULE;
 
-use std::ops::Range;
+use std::ops::{Deref, Range};
 
 use crate::base::Release;
 use crate::base::release::REDIS_7_0;
 use crate::resp::glob_match;
 
-/// An error from CONFIG SET or from a line of redis.conf.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum SetError {
-    /// The server's release has no such directive, or the number of arguments is wrong.
-    #[error("Unknown option or number of arguments for CONFIG SET - '{0}'")]
-    Unknown(String),
-    /// The value is invalid, or the directive cannot be changed now.
-    #[error("CONFIG SET failed (possibly related to argument '{name}') - {why}")]
-    Refused { name: String, why: String },
-    /// CONFIG SET was given an odd number of arguments.
-    #[error("syntax error")]
-    Syntax,
-    /// The dataset is being loaded.
-    #[error("Redis is loading the dataset in memory")]
-    Loading,
-}
-
-impl SetError {
-    /// Returns the error reply without its leading `-`, such as `ERR CONFIG SET failed ...`.
-    pub fn reply(&self) -> String {
-        match self {
-            SetError::Loading => format!("LOADING {self}"),
-            _ => format!("ERR {self}"),
-        }
-    }
-
-    /// Returns the reason, as redis-server prints it for a line of its configuration file.
-    pub fn file_message(&self) -> &str {
-        match self {
-            SetError::Refused { why, .. } => why,
-            _ => conf::BAD_DIRECTIVE,
-        }
-    }
-}
-
-/// The state of the server that CONFIG SET depends on.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct SetContext {
-    /// Whether the dataset is being loaded.
-    pub loading: bool,
-    /// Whether the client is on the same host.
-    pub local_client: bool,
-}
-
 /// Finds a directive by name or alias, ignoring case. Also accepts the new names of directives
 /// renamed in later releases.
 pub fn directive(name: &str) -> Option<&'static Directive> {
     directive_index(name).and_then(|index| DIRECTIVES.get(index))
+}
+
+/// Like [`directive`], but also finds the directives in [`LATER`].
+pub(crate) fn any_directive(name: &str) -> Option<&'static Directive> {
+    directive(name).or_else(|| later(name).map(Deref::deref))
 }
 
 /// Returns every name that a directive has in any release, with the directive.
@@ -133,11 +97,11 @@ pub(crate) fn all_names() -> Vec<(&'static str, &'static Directive)> {
         names.push((directive.name, directive));
         names.extend(directive.alias.map(|alias| (alias, directive)));
     }
-    names.extend(
-        later::NEW_NAMES
-            .iter()
-            .filter_map(|row| Some((row.name, directive_at(directive_index(row.name)?)))),
-    );
+    for row in later::NEW_NAMES {
+        if let Some(index) = directive_index(row.name) {
+            names.push((row.name, directive_at(index)));
+        }
+    }
     names
 }
 
@@ -149,7 +113,8 @@ pub fn later(name: &str) -> Option<&'static Later> {
 impl Config {
     /// Returns the value of a directive, given by name or alias, in the format of CONFIG GET.
     pub fn value(&self, name: &str) -> Option<String> {
-        self.lookup(name).map(|(index, _)| self.text_at(index))
+        let (index, _) = self.lookup(name)?;
+        Some(self.text_at(index))
     }
 
     /// Switches to the directives and defaults of the given release.
@@ -165,12 +130,12 @@ impl Config {
     /// if it has its default value, or if the server's release does not have the directive.
     pub fn set_number(&self, name: &str) -> Option<u32> {
         let (index, _) = self.lookup(name)?;
-        self.others.get(&(index as u16))?.parse().ok()
+        self.stored_text(index)?.parse().ok()
     }
 
     /// Returns whether a directive that Redis 7.0.15 does not have differs from its default.
     pub(crate) fn is_given(&self, name: &str) -> bool {
-        directive_index(name).is_some_and(|index| self.others.contains_key(&(index as u16)))
+        directive_index(name).is_some_and(|index| self.stored_text(index).is_some())
     }
 
     /// Returns the value of a numeric directive, or 0 if the server's release does not have it.
@@ -192,29 +157,33 @@ impl Config {
     /// redis: config.c configGetCommand @7.0.15
     pub fn config_get<W: AsRef<[u8]>>(&self, patterns: &[W]) -> Vec<(String, String)> {
         let mut found: Vec<(String, String)> = Vec::new();
-        let mut add = |name: &str, index: usize| {
-            if !found.iter().any(|(other, _)| other.eq_ignore_ascii_case(name)) {
-                found.push((name.into(), self.reported_value(index)));
-            }
-        };
         for pattern in patterns {
-            let pattern = c_string(pattern.as_ref());
-            if !pattern.contains(['*', '?', '[']) {
-                if let Some((index, _)) = self.lookup(&pattern) {
-                    add(&pattern, index);
-                }
-                continue;
-            }
-            let known = all_indices().filter(|&index| self.has_directive(index));
-            for index in known.filter(|&index| !directive_at(index).is_hidden()) {
-                for name in
-                    self.names(index).filter(|n| glob_match(pattern.as_bytes(), n.as_bytes(), true))
-                {
-                    add(name, index);
+            for (index, name) in self.matching(&c_string(pattern.as_ref())) {
+                if !found.iter().any(|(other, _)| other.eq_ignore_ascii_case(&name)) {
+                    found.push((name, self.reported_value(index)));
                 }
             }
         }
         found.sort_by_key(|(name, _)| name.to_ascii_lowercase());
+        found
+    }
+
+    /// Returns the index and the name of each directive that an argument of CONFIG GET selects.
+    fn matching(&self, pattern: &str) -> Vec<(usize, String)> {
+        if !pattern.contains(['*', '?', '[']) {
+            return Vec::from_iter(self.lookup(pattern).map(|(index, _)| (index, pattern.into())));
+        }
+        let mut found = Vec::new();
+        for index in all_indices() {
+            if !self.has_directive(index) || directive_at(index).is_hidden() {
+                continue;
+            }
+            for name in self.names(index) {
+                if glob_match(pattern.as_bytes(), name.as_bytes(), true) {
+                    found.push((index, name.into()));
+                }
+            }
+        }
         found
     }
 
@@ -259,10 +228,7 @@ impl Config {
     }
 
     fn is_set_explicitly(&self, name: &str) -> bool {
-        table::VERSIONED_DEFAULTS
-            .iter()
-            .zip(self.decided)
-            .any(|(known, decided)| *known == name && decided)
+        versioned_default_index(name).is_some_and(|index| self.decided[index])
     }
 
     /// Returns the cluster bus port: `cluster-port`, or else `port` + 10000. The result may exceed
@@ -284,12 +250,13 @@ impl Config {
     fn text_at(&self, index: usize) -> String {
         match directive_at(index).field {
             Some(field) => (field.get)(self),
-            None => self
-                .others
-                .get(&(index as u16))
-                .cloned()
-                .unwrap_or_else(|| self.release_default(index).into()),
+            None => self.stored_text(index).unwrap_or_else(|| self.release_default(index)).into(),
         }
+    }
+
+    /// Returns the value of a directive that has no field, unless it has its default.
+    fn stored_text(&self, index: usize) -> Option<&str> {
+        self.others.get(&(index as u16)).map(String::as_str)
     }
 
     /// Returns the default value of a directive in the server's release, ignoring
@@ -315,13 +282,9 @@ impl Config {
     fn names(&self, index: usize) -> impl Iterator<Item = &'static str> + use<> {
         let directive = directive_at(index);
         let release = self.release;
-        let later = later::NEW_NAMES
-            .iter()
-            .filter(move |row| row.old == directive.name && release.has(row.since));
-        [Some(directive.name), directive.alias]
-            .into_iter()
-            .flatten()
-            .chain(later.map(|row| row.name))
+        let renames = later::NEW_NAMES.iter().filter(|row| row.old == directive.name);
+        let new_names = renames.filter(move |row| release.has(row.since)).map(|row| row.name);
+        std::iter::once(directive.name).chain(directive.alias).chain(new_names)
     }
 
     /// Returns the index and canonical name of a directive, if the server's release recognises it.
@@ -343,12 +306,16 @@ impl Config {
             }
         }
         self.loglevel_was_set |= directive.name == "loglevel";
-        if let Some(i) = table::VERSIONED_DEFAULTS.iter().position(|name| *name == directive.name) {
+        if let Some(i) = versioned_default_index(directive.name) {
             self.decided[i] = true;
         }
         // redis: config.c updateHZ @7.0.15
         self.hz = self.hz.clamp(1, 500);
     }
+}
+
+fn versioned_default_index(name: &str) -> Option<usize> {
+    table::VERSIONED_DEFAULTS.iter().position(|known| *known == name)
 }
 
 fn all_indices() -> Range<usize> {

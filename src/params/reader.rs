@@ -1,17 +1,19 @@
 //! Reads a configuration file line by line, and collects its settings and errors.
 
 use std::borrow::Cow;
-use std::ops::{Deref, Range, RangeInclusive};
+use std::ops::RangeInclusive;
 use std::path::Path;
 
 use super::conf::{BAD_DIRECTIVE, StartObstacle};
-use super::effect::{self, ignored_sentinel_option, ignored_setting};
+use super::effect::{ignored_sentinel_option, ignored_setting};
+use super::free_text::{checked_len, is_module_setting, master_name};
+use super::ignored::Reason;
 use super::later::NEW_NAMES;
 use super::sentinel::{self, LineMistake, SUBDIRECTIVES, SentinelConf, SentinelLine};
 use super::{
     ConfError, ConfFile, Config, DIRECTIVES, Kind, LATER, LOAD_MODULE, MAX_CONF_BYTES,
-    MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting, Source, Unmodelled, c_string, directive, later,
-    nearest,
+    MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting, Source, Unmodelled, any_directive, c_string,
+    directive, nearest,
 };
 use crate::base::tr;
 use crate::files::lookalike::{self, Lookalike};
@@ -36,25 +38,17 @@ const DEPRECATED: [&str; 3] =
 struct Special {
     name: &'static str,
     arguments: RangeInclusive<usize>,
-    why_unmodelled: Option<&'static str>,
+    why_unmodelled: Option<Reason>,
 }
 
 static SPECIAL: [Special; 5] = [
-    Special { name: "include", arguments: 1..=1, why_unmodelled: Some(effect::NO_INCLUDE.en) },
+    Special { name: "include", arguments: 1..=1, why_unmodelled: Some(Reason::NoInclude) },
     Special { name: "rename-command", arguments: 2..=2, why_unmodelled: None },
-    Special { name: "user", arguments: ONE_OR_MORE, why_unmodelled: Some(effect::SOME_USERS.en) },
-    Special { name: "role", arguments: ONE_OR_MORE, why_unmodelled: Some(effect::NO_ROLES.en) },
-    Special {
-        name: "loadmodule",
-        arguments: ONE_OR_MORE,
-        why_unmodelled: Some(effect::NO_MODULES.en),
-    },
+    Special { name: "user", arguments: ONE_OR_MORE, why_unmodelled: Some(Reason::SomeUsers) },
+    Special { name: "role", arguments: ONE_OR_MORE, why_unmodelled: Some(Reason::NoRoles) },
+    Special { name: "loadmodule", arguments: ONE_OR_MORE, why_unmodelled: Some(Reason::NoModules) },
 ];
 const ONE_OR_MORE: RangeInclusive<usize> = 1..=usize::MAX;
-
-/// Setting name prefixes of the modules that ship with Redis 8. Settings of other modules contain a
-/// dot.
-const MODULE_PREFIXES: [&str; 5] = ["search-", "ts-", "bf-", "cf-", "vset-"];
 
 /// A line that Redis would refuse, with its message.
 struct Rejection {
@@ -137,7 +131,7 @@ impl<'a> ConfReader<'a> {
 
     fn check_is_text(&mut self) {
         let text = self.text;
-        let is_binary = |&b: &u8| b < 0x20 && !matches!(b, b'\t' | b'\n' | b'\r' | 0x0c | 0x0b);
+        let is_binary = |byte: &u8| *byte < b' ' && !b"\t\n\r\x0b\x0c".contains(byte);
         if text.len() > MAX_CONF_BYTES {
             self.fail(START_OF_FILE, too_large(MAX_CONF_BYTES as u64), Hint::None);
         } else if let Some(start) = text.iter().position(is_binary) {
@@ -214,7 +208,7 @@ impl<'a> ConfReader<'a> {
         arguments: &[Word],
     ) -> Result<(), Rejection> {
         let Setting { name, words, place, .. } = setting;
-        if let Some(known) = setting.directive.or_else(|| later(name).map(Deref::deref)) {
+        if let Some(known) = any_directive(name) {
             let first = arguments.first().unwrap_or(head);
             let last = arguments.last().unwrap_or(head);
             let value_place = place.part(first.start, last.start + last.len - first.start);
@@ -227,7 +221,7 @@ impl<'a> ConfReader<'a> {
             let places = arguments.iter().map(|word| place.part(word.start, word.len)).collect();
             lines.push(SentinelLine { words: words.clone(), places, whole: *place });
             if let Some(ignored) = ignored_sentinel_option(option) {
-                self.note_unmodelled(&ignored.name, place.line, ignored.why);
+                self.note_unmodelled(ignored, *place);
             }
             return Ok(());
         }
@@ -260,9 +254,9 @@ impl<'a> ConfReader<'a> {
             return Err(Rejection { place: value_place, message, hint });
         }
         if let Some(ignored) = ignored_setting(name, &words.join(" ")) {
-            self.note_unmodelled(&ignored.name, setting.place.line, ignored.why);
+            self.note_unmodelled(ignored, setting.place);
         } else if setting.directive.is_none() {
-            self.note_unmodelled(name, setting.place.line, effect::ONLY_SOME_VERSIONS.en);
+            self.note_unmodelled(Reason::OnlySomeVersions.for_setting(name), setting.place);
         }
         Ok(())
     }
@@ -295,7 +289,7 @@ impl<'a> ConfReader<'a> {
                 let help = arity_help(name, *arguments.start(), *arguments.end());
                 return Err(LineMistake { place, message: BAD_DIRECTIVE, help: Some(help) });
             }
-            None if DEPRECATED.contains(&name) && values.len() == 1 => effect::OBSOLETE.en,
+            None if DEPRECATED.contains(&name) && values.len() == 1 => Reason::Obsolete,
             None if DEPRECATED.contains(&name) => {
                 return Err(LineMistake {
                     place,
@@ -307,8 +301,8 @@ impl<'a> ConfReader<'a> {
                 let message = "Module config specified without value";
                 return Err(LineMistake { place: name_place, message, help: None });
             }
-            None if of_module => effect::NO_MODULES.en,
-            None if name == "sentinel" && values.is_empty() => effect::SENTINEL_MODE.en,
+            None if of_module => Reason::NoModules,
+            None if name == "sentinel" && values.is_empty() => Reason::SentinelMode,
             None if name == "sentinel" => {
                 let help =
                     tr!("this line belongs in sentinel.conf", "这一行应写在 sentinel.conf 中");
@@ -320,15 +314,14 @@ impl<'a> ConfReader<'a> {
                 return Err(LineMistake { place: name_place, message: BAD_DIRECTIVE, help });
             }
         };
-        self.note_unmodelled(name, place.line, why);
+        self.note_unmodelled(why.for_setting(name), place);
         Ok(())
     }
 
-    fn note_unmodelled(&mut self, name: &str, line: usize, why: &'static str) {
-        if !self.unmodelled.iter().any(|other| other.name == name)
-            && self.unmodelled.len() < MAX_UNMODELLED
-        {
-            self.unmodelled.push(Unmodelled { name: name.into(), line, why });
+    fn note_unmodelled(&mut self, setting: Unmodelled, place: Place) {
+        let is_listed = self.unmodelled.iter().any(|other| other.name == setting.name);
+        if !is_listed && self.unmodelled.len() < MAX_UNMODELLED {
+            self.unmodelled.push(Unmodelled { line: place.line, ..setting });
         }
     }
 
@@ -444,108 +437,33 @@ struct Excerpt {
 
 /// Quotes up to [`MAX_QUOTED`] characters of the line around a place.
 fn excerpt(text: &[u8], place: Place) -> Excerpt {
-    let from = text[..place.start].iter().rposition(|&b| b == b'\n').map_or(0, |i| i + 1);
-    let to = text[from..].iter().position(|&b| b == b'\n').map_or(text.len(), |i| from + i);
-    let before = String::from_utf8_lossy(&text[from..place.start]);
-    let column = before.chars().count();
-    let skip = column.saturating_sub(MAX_QUOTED / 2);
-    let shown = &text[from..to.min(place.start + 4 * MAX_QUOTED)];
-    let line = String::from_utf8_lossy(shown);
-    let tidy = |c: char| if c.is_control() { ' ' } else { c };
-    let line_text: String = line.trim_end().chars().skip(skip).take(MAX_QUOTED).map(tidy).collect();
-    let end = (place.start + place.len).min(to).max(place.start);
-    let width = String::from_utf8_lossy(&text[place.start..end]).chars().count();
-    let caret = (column - skip, width.clamp(1, MAX_QUOTED - (column - skip)));
+    let is_newline = |byte: &u8| *byte == b'\n';
+    let line_start = text[..place.start].iter().rposition(is_newline).map_or(0, |at| at + 1);
+    let line_len = text[line_start..].iter().position(is_newline);
+    let line_end = line_len.map_or(text.len(), |len| line_start + len);
+
+    let column = count_chars(&text[line_start..place.start]);
+    let skipped = column.saturating_sub(MAX_QUOTED / 2);
+    let quoted_end = line_end.min(place.start + MAX_QUOTED * size_of::<char>());
+    let line = String::from_utf8_lossy(&text[line_start..quoted_end]);
+    let quoted = line.trim_end().chars().skip(skipped).take(MAX_QUOTED);
+    let line_text = quoted.map(|c| if c.is_control() { ' ' } else { c }).collect();
+
+    let marked_end = (place.start + place.len).min(line_end).max(place.start);
+    let caret_start = column - skipped;
+    let caret_width = count_chars(&text[place.start..marked_end]);
+    let caret = (caret_start, caret_width.clamp(1, MAX_QUOTED - caret_start));
     Excerpt { column: column + 1, line_text, caret }
 }
 
-/// Returns whether a directive or an option of `sentinel` takes free text, such as a password, a
-/// path or a title. Any character may be meant there.
-pub(crate) fn takes_free_text(name: &str) -> bool {
-    const OTHERS: &[&str] = &[
-        "auth-pass",
-        "auth-user",
-        "sentinel-pass",
-        "sentinel-user",
-        "notification-script",
-        "client-reconfig-script",
-        "user",
-        "include",
-        "loadmodule",
-        "rename-command",
-    ];
-    const ADDRESSES: [&str; 4] = [
-        "bind-source-addr",
-        "cluster-announce-ip",
-        "cluster-announce-hostname",
-        "replica-announce-ip",
-    ];
-    let is_text = |kind: Kind| matches!(kind, Kind::Text(_));
-    OTHERS.iter().any(|other| other.eq_ignore_ascii_case(name))
-        || directive(name).is_some_and(|d| is_text(d.kind) && !ADDRESSES.contains(&d.name))
-        || later(name).is_some_and(|later| is_text(later.kind))
-}
-
-/// Returns the length of the part of a line in which lookalikes are mistakes: the directive with
-/// its names and numbers, up to any free text.
-fn checked_len(line: &str) -> usize {
-    match &first_words(line)[..] {
-        [name, ..] if takes_free_text(name.text) || is_module_setting(name.text) => name.span.end,
-        [name, option, master, _] if is_sentinel(name.text) && takes_free_text(option.text) => {
-            master.span.end
-        }
-        [name, option, _] if is_sentinel(name.text) && takes_free_text(option.text) => {
-            option.span.end
-        }
-        _ => line.len(),
-    }
-}
-
-/// Returns the position of the master's name in a `sentinel` line.
-fn master_name(line: &str) -> Option<Range<usize>> {
-    match &first_words(line)[..] {
-        [name, _, master, _] if is_sentinel(name.text) => Some(master.span.clone()),
-        _ => None,
-    }
-}
-
-/// A word as it is written, with any quotes.
-struct RawWord<'a> {
-    text: &'a str,
-    span: Range<usize>,
-}
-
-/// Returns up to four words, which is enough for `sentinel OPTION MASTER VALUE`.
-fn first_words(line: &str) -> Vec<RawWord<'_>> {
-    let mut words = Vec::new();
-    let mut end = 0;
-    for text in line.split_ascii_whitespace().take(4) {
-        let start = line.len() - line[end..].trim_ascii_start().len();
-        end = start + text.len();
-        words.push(RawWord { text, span: start..end });
-    }
-    words
+fn count_chars(bytes: &[u8]) -> usize {
+    String::from_utf8_lossy(bytes).chars().count()
 }
 
 /// Returns whether a real server gets these lines from a node's access control or its sentinel
 /// configuration, or has them replaced by the included text.
 fn is_kept_elsewhere(name: &str) -> bool {
     ["include", "rename-command", "sentinel", "user"].contains(&name)
-}
-
-fn is_sentinel(word: &str) -> bool {
-    word.eq_ignore_ascii_case("sentinel")
-}
-
-/// Returns whether a name has the form `module.setting`, or belongs to a module of Redis 8.
-fn is_module_setting(name: &str) -> bool {
-    let is_word = |word: &str| {
-        !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
-    };
-    let is_dotted = name.split_once('.').is_some_and(|(module, setting)| {
-        module.starts_with(|c: char| c.is_ascii_alphabetic()) && is_word(module) && is_word(setting)
-    });
-    is_dotted || MODULE_PREFIXES.iter().any(|start| name.starts_with(start))
 }
 
 fn arity_help(name: &str, min: usize, max: usize) -> String {

@@ -36,9 +36,15 @@ impl Config {
     /// Returns the names and configured values of directives that have an effect only in releases
     /// after Redis 7.0.
     pub fn of_versions(&self) -> Vec<(&'static str, String)> {
-        let acting = LATER.iter().enumerate().filter(|(_, later)| later.is_modelled());
-        let set = |i: usize| self.others.get(&((DIRECTIVES.len() + i) as u16)).cloned();
-        acting.filter_map(|(i, later)| Some((later.name, set(i)?))).collect()
+        let mut found = Vec::new();
+        for (index, later) in (DIRECTIVES.len()..).zip(LATER) {
+            if let Some(value) = self.stored_text(index)
+                && later.is_modelled()
+            {
+                found.push((later.name, value.to_string()));
+            }
+        }
+        found
     }
 
     /// Returns the value that CONFIG GET prints, falling back to the default if this release does
@@ -46,14 +52,18 @@ impl Config {
     pub(super) fn reported_value(&self, index: usize) -> String {
         let text = self.text_at(index);
         let directive = directive_at(index);
-        let is_unsupported = |word: &str| {
-            let mut rows = NEW_VALUES
-                .iter()
-                .filter(|row| row.directive == directive.name && row.substitute == Some(word));
-            let is_new_value = rows.clone().any(|row| row.value == word);
-            is_new_value && !rows.any(|row| self.release.has(row.since))
-        };
-        if text.split(' ').any(is_unsupported) { directive.default.into() } else { text }
+        let is_supported = text.split(' ').all(|word| self.supports(directive.name, word));
+        if is_supported { text } else { directive.default.into() }
+    }
+
+    /// Returns false if the word is a later value of the directive, and the server's release has
+    /// no value with the same meaning.
+    fn supports(&self, directive: &str, word: &str) -> bool {
+        let mut synonyms = NEW_VALUES
+            .iter()
+            .filter(|row| row.directive == directive && row.substitute == Some(word));
+        let is_later_value = synonyms.clone().any(|row| row.value == word);
+        !is_later_value || synonyms.any(|row| self.release.has(row.since))
     }
 }
 

@@ -1,6 +1,7 @@
 //! Changes a [`Config`], with CONFIG SET or with a line of a file.
 
-use super::{Config, Directive, Kind, LocalAction, SetContext, SetError, Source};
+use super::conf::BAD_DIRECTIVE;
+use super::{Config, Directive, Kind, LocalAction, Source};
 use super::{c_string, directive_at, directive_index, later};
 use crate::base::Release;
 use crate::resp::split_args;
@@ -8,6 +9,50 @@ use crate::resp::split_args;
 /// Minimum size of the backlog after CONFIG SET, in bytes. redis: server.h
 /// CONFIG_REPL_BACKLOG_MIN_SIZE @7.0.15
 const MIN_BACKLOG: u64 = 16 << 10;
+
+/// An error from CONFIG SET or from a line of redis.conf.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum SetError {
+    /// The server's release has no such directive, or the number of arguments is wrong.
+    #[error("Unknown option or number of arguments for CONFIG SET - '{0}'")]
+    Unknown(String),
+    /// The value is invalid, or the directive cannot be changed now.
+    #[error("CONFIG SET failed (possibly related to argument '{name}') - {why}")]
+    Refused { name: String, why: String },
+    /// CONFIG SET was given an odd number of arguments.
+    #[error("syntax error")]
+    Syntax,
+    /// The dataset is being loaded.
+    #[error("Redis is loading the dataset in memory")]
+    Loading,
+}
+
+impl SetError {
+    /// Returns the error reply without its leading `-`, such as `ERR CONFIG SET failed ...`.
+    pub fn reply(&self) -> String {
+        match self {
+            SetError::Loading => format!("LOADING {self}"),
+            _ => format!("ERR {self}"),
+        }
+    }
+
+    /// Returns the reason, as redis-server prints it for a line of its configuration file.
+    pub fn file_message(&self) -> &str {
+        match self {
+            SetError::Refused { why, .. } => why,
+            _ => BAD_DIRECTIVE,
+        }
+    }
+}
+
+/// The state of the server that CONFIG SET depends on.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct SetContext {
+    /// Whether the dataset is being loaded.
+    pub loading: bool,
+    /// Whether the client is on the same host.
+    pub local_client: bool,
+}
 
 impl Config {
     /// Sets a directive and returns whether its value changed.
@@ -125,10 +170,8 @@ impl Config {
         let kind = directive_at(index).kind;
         let mut split = split_words(kind, words)?;
         if kind == Kind::Notify {
-            let later =
-                |letter| later::NEW_EVENTS.iter().any(|(letters, _)| letters.contains(letter));
             for word in &mut split {
-                word.retain(|letter| !later(letter));
+                word.retain(|letter| !is_later_event(letter));
             }
         }
         let mut words: Vec<&str> = split.iter().map(String::as_str).collect();
@@ -147,6 +190,11 @@ struct Assignment<'a> {
     /// The directive's name or alias that the command used, as the table spells it.
     canonical: &'static str,
     value: &'a str,
+}
+
+/// Returns whether a letter of `notify-keyspace-events` was added after Redis 7.0.15.
+fn is_later_event(letter: char) -> bool {
+    later::NEW_EVENTS.iter().any(|(letters, _)| letters.contains(letter))
 }
 
 /// Splits the arguments of a line. A single quoted argument may contain several values.
@@ -171,16 +219,15 @@ fn read_words(
     base: &str,
     release: Option<Release>,
 ) -> Result<String, String> {
-    let given = words.len();
-    let later = later::remove_later_values(directive.name, words, release);
-    match later {
-        Some(value) if words.is_empty() => return Ok(value.into()),
-        None if words.is_empty() && given > 0 => return Ok(base.into()),
-        _ => {}
+    let had_words = !words.is_empty();
+    let substitute = later::remove_later_values(directive.name, words, release);
+    if had_words && words.is_empty() {
+        // All words were later values, so there is nothing left for the parser of 7.0.15.
+        return Ok(substitute.unwrap_or(base).into());
     }
     let new = directive.kind.read(words, base)?;
-    Ok(match (later, directive.kind) {
-        (Some(value), Kind::Flags(_)) => format!("{new} {value}"),
-        _ => new,
-    })
+    match (substitute, directive.kind) {
+        (Some(flag), Kind::Flags(_)) => Ok(format!("{new} {flag}")),
+        _ => Ok(new),
+    }
 }

@@ -1,6 +1,6 @@
 //! The lines of configuration that a user wrote, which a real server gets as they are.
 
-use std::{fmt, path::Path, sync::Arc};
+use std::{collections::BTreeMap, fmt, path::Path, sync::Arc};
 
 use super::{Config, directive_at, directive_index};
 use crate::resp::quote_if_needed;
@@ -88,18 +88,13 @@ impl Config {
     /// such as a `replicaof` whose node name has become an address.
     pub(crate) fn written_lines(&self) -> Vec<&WrittenLine> {
         let mut lines: Vec<&WrittenLine> = Vec::new();
-        let mut current: Vec<&str> = Vec::new();
-        let mut replaced: Vec<&str> = Vec::new();
+        // Whether the last line of each directive still gives the model's value.
+        let mut is_current: BTreeMap<&str, bool> = BTreeMap::new();
         for line in self.written.lines.iter().rev() {
             let directive = line.directive();
-            if replaced.contains(&directive) {
-                continue;
-            }
-            if current.contains(&directive) || line.value == self.model_value(directive) {
-                current.push(directive);
+            let has_model_value = || line.value == self.model_value(directive);
+            if *is_current.entry(directive).or_insert_with(has_model_value) {
                 lines.push(line);
-            } else {
-                replaced.push(directive);
             }
         }
         lines.reverse();
