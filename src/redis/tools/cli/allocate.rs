@@ -7,6 +7,10 @@ use crate::base::{Address, Rng};
 use crate::redis::Cx;
 use crate::slot::{SLOTS, SlotSet};
 
+/// The anti-affinity penalty for each replica that shares a host with its master.
+const MASTER_PENALTY: u64 = 10_000;
+const MAX_SWAPS: usize = 4000;
+
 /// A layout under construction. Nodes are identified by their index in [`Tool::cluster_nodes`].
 struct Layout {
     ips: Vec<Address>,
@@ -44,36 +48,45 @@ pub(super) fn allocate(tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
     let ips = tool.cluster_nodes.iter().map(|&node| tool.nodes[node].addr.ip).collect();
     let mut layout = Layout { ips, master: vec![None; n], unassigned: VecDeque::new() };
     let order = if tool.options.masters_first { (0..n).collect() } else { layout.interleave() };
-    for (i, &m) in order[..masters].iter().enumerate() {
-        let (first, last) = master_range(i as u32, masters as u32);
-        let node = &mut tool.nodes[tool.cluster_nodes[m]];
+    let (master_nodes, other_nodes) = order.split_at(masters);
+    assign_slots(tool, cx, master_nodes);
+    layout.unassigned = other_nodes.iter().copied().collect();
+    if !layout.unassigned.is_empty() {
+        layout.unassigned.rotate_left(1);
+    }
+    layout.assign_replicas(tool, cx, master_nodes, replicas);
+    if !layout.unassigned.is_empty() {
+        tool.println(cx, "Adding extra replicas...");
+        layout.assign_replicas(tool, cx, master_nodes, 1);
+    }
+    layout.optimize_anti_affinity(tool, cx, master_nodes);
+    layout.record_masters(tool);
+    true
+}
+
+fn assign_slots(tool: &mut Tool, cx: &mut Cx<'_>, masters: &[usize]) {
+    for (i, &master) in masters.iter().enumerate() {
+        let (first, last) = master_range(i as u32, masters.len() as u32);
+        let node = &mut tool.nodes[tool.cluster_nodes[master]];
         node.slots = SlotSet::from_range(first..=last);
         node.slots_count = last - first + 1;
         node.dirty = true;
         say!(tool, cx, "Master[{i}] -> Slots {first} - {last}");
     }
-    layout.unassigned = order[masters..].iter().copied().collect();
-    if !layout.unassigned.is_empty() {
-        layout.unassigned.rotate_left(1);
-    }
-    layout.assign_replicas(tool, cx, &order[..masters], replicas);
-    if !layout.unassigned.is_empty() {
-        tool.println(cx, "Adding extra replicas...");
-        layout.assign_replicas(tool, cx, &order[..masters], 1);
-    }
-    layout.optimize_anti_affinity(tool, cx, &order[..masters]);
-    for (i, master) in layout.master.iter().enumerate() {
-        if let Some(m) = master {
-            let id = tool.nodes[tool.cluster_nodes[*m]].id.clone();
-            let node = &mut tool.nodes[tool.cluster_nodes[i]];
+}
+
+impl Layout {
+    /// Stores the id of each replica's master in the tool's nodes.
+    fn record_masters(&self, tool: &mut Tool) {
+        for (replica, master) in self.master.iter().enumerate() {
+            let Some(master) = *master else { continue };
+            let id = tool.nodes[tool.cluster_nodes[master]].id.clone();
+            let node = &mut tool.nodes[tool.cluster_nodes[replica]];
             node.replicate = Some(id);
             node.dirty = true;
         }
     }
-    true
-}
 
-impl Layout {
     /// Returns the nodes in round-robin order across hosts.
     fn interleave(&self) -> Vec<usize> {
         let mut hosts: Vec<(Address, VecDeque<usize>)> = Vec::new();
@@ -124,7 +137,7 @@ impl Layout {
     fn anti_affinity_score(
         &self,
         masters: &[usize],
-        rank: &[usize],
+        shard_of: &[usize],
         members: &mut Vec<Member>,
     ) -> (u64, Vec<usize>) {
         // `members` is sorted by shard, then by host. On each host, the shard's master comes before
@@ -136,7 +149,7 @@ impl Layout {
         for (node, master) in self.master.iter().enumerate() {
             if let Some(master) = *master {
                 let ip = self.ips[node];
-                members.push(Member { shard: rank[master], ip, is_replica: true, node });
+                members.push(Member { shard: shard_of[master], ip, is_replica: true, node });
             }
         }
         members.sort();
@@ -147,7 +160,7 @@ impl Layout {
             if others == 0 {
                 continue;
             }
-            score += if together[0].is_replica { others + 1 } else { 10_000 * others };
+            score += if together[0].is_replica { others + 1 } else { MASTER_PENALTY * others };
             if let Some(replica) = together.iter().find(|member| member.is_replica) {
                 offenders.push(replica.node);
             }
@@ -162,12 +175,13 @@ impl Layout {
     /// deviates: tries at most 4,000 swaps, and only 10 per node if all nodes share a host.
     /// redis-cli tries 500 per node.
     fn optimize_anti_affinity(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, masters: &[usize]) {
-        let mut rank = vec![usize::MAX; self.ips.len()];
+        // Only the entries of masters are ever read.
+        let mut shard_of = vec![0; self.ips.len()];
         for (shard, &master) in masters.iter().enumerate() {
-            rank[master] = shard;
+            shard_of[master] = shard;
         }
         let mut members = Vec::new();
-        let (mut score, mut offenders) = self.anti_affinity_score(masters, &rank, &mut members);
+        let (mut score, mut offenders) = self.anti_affinity_score(masters, &shard_of, &mut members);
         if score == 0 {
             return;
         }
@@ -179,8 +193,9 @@ impl Layout {
         // so fewer steps suffice. Keep the count even, as Redis does, because its parity determines
         // which permutations are reachable.
         let one_host = self.ips.iter().all(|ip| *ip == self.ips[0]);
-        let steps = if one_host { 10 } else { 500 } * self.ips.len();
-        for _ in 0..steps.min(4000) {
+        let steps_per_node = if one_host { 10 } else { 500 };
+        let steps = steps_per_node * self.ips.len();
+        for _ in 0..steps.min(MAX_SWAPS) {
             if score == 0 || offenders.is_empty() || replicas.len() < 2 {
                 break;
             }
@@ -189,7 +204,8 @@ impl Layout {
             let second = rng.below(replicas.len() as u32 - 1) as usize;
             let second = replicas[second + usize::from(replicas[second] >= first)];
             self.master.swap(first, second);
-            let (new_score, new_offenders) = self.anti_affinity_score(masters, &rank, &mut members);
+            let (new_score, new_offenders) =
+                self.anti_affinity_score(masters, &shard_of, &mut members);
             if new_score > score {
                 self.master.swap(first, second);
             } else {
@@ -199,7 +215,7 @@ impl Layout {
         }
         let text = match score {
             0 => "[OK] Perfect anti-affinity obtained!",
-            10_000.. => "[WARNING] Some slaves are in the same host as their master",
+            MASTER_PENALTY.. => "[WARNING] Some slaves are in the same host as their master",
             _ => "[WARNING] Some slaves of the same master are in the same host",
         };
         tool.println(cx, text);
@@ -209,12 +225,15 @@ impl Layout {
 /// Returns the slot range of master `i` out of `masters`. Matches redis-cli, which accumulates
 /// 16384/masters in a float and rounds.
 pub fn master_range(i: u32, masters: u32) -> (u16, u16) {
-    let n = u64::from(masters);
-    let slots = u64::from(SLOTS);
-    let round = |num: u64| ((2 * num + n) / (2 * n)) as u16;
-    let last = |k: u64| if k + 1 == n { SLOTS - 1 } else { round(slots * (k + 1) - n) };
-    let i = u64::from(i);
-    (if i == 0 { 0 } else { last(i - 1) + 1 }, last(i))
+    let first = if i == 0 { 0 } else { last_slot(i - 1, masters) + 1 };
+    (first, last_slot(i, masters))
+}
+
+/// Returns `(i + 1) * SLOTS / masters - 1`, rounded to the nearest slot.
+fn last_slot(i: u32, masters: u32) -> u16 {
+    let masters = u64::from(masters);
+    let numerator = u64::from(SLOTS) * (u64::from(i) + 1) - masters;
+    ((2 * numerator + masters) / (2 * masters)) as u16
 }
 
 #[cfg(test)]

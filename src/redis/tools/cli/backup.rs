@@ -5,7 +5,6 @@ use std::sync::Arc;
 use super::node::{Node, format_slot_ranges};
 use super::step::{Event, Flow};
 use super::tool::Tool;
-
 use crate::redis::{Cx, DiskWrite, Effect, File};
 
 /// Fetches each master's data with SYNC, as a replica would. Masters are dumped one at a time, so
@@ -43,7 +42,7 @@ impl Backup {
             let node = tool.cluster_nodes[i];
             self.nodes.push(node_json(&tool.nodes[node], self.errors));
             if tool.nodes[node].replicate.is_none() {
-                say!(tool, cx, ">>> Node {addr} -> Saving RDB...", addr = tool.addr(node));
+                say!(tool, cx, ">>> Node {} -> Saving RDB...", tool.addr(node));
                 self.current_master = Some(i);
                 self.is_receiving = false;
                 return Flow::ask(node, "SYNC");
@@ -61,15 +60,12 @@ impl Backup {
                 return Flow::Exit(1);
             }
             _ => {
-                let lost = "I/O Error reading RDB payload from socket";
-                tool.println(
-                    cx,
-                    if self.is_receiving {
-                        lost
-                    } else {
-                        "Error reading bulk length while SYNCing"
-                    },
-                );
+                let error = if self.is_receiving {
+                    "I/O Error reading RDB payload from socket"
+                } else {
+                    "Error reading bulk length while SYNCing"
+                };
+                tool.println(cx, error);
                 return Flow::Exit(1);
             }
         };
@@ -116,28 +112,27 @@ fn in_dir(dir: &str, name: &str) -> String {
 fn node_json(node: &Node, errors: usize) -> String {
     let replicate = node.replicate.as_ref().map_or("null".to_string(), |id| format!("\"{id}\""));
     let slots = format_slot_ranges(&node.slots).replace('-', ",");
-    let mut text = format!(
-        "  {{\n    \"name\": \"{}\",\n    \"host\": \"{}\",\n    \"port\": {},\n    \
-         \"replicate\": {replicate},\n    \"slots\": [{slots}],\n    \"slots_count\": {},\n    \
-         \"flags\": \"{}\",\n    \"current_epoch\": {}",
-        node.id,
-        node.addr.ip,
-        node.addr.port,
-        node.slots_count,
-        node.flag_text(),
-        node.epoch
-    );
+    let mut fields = vec![
+        format!(r#""name": "{}""#, node.id),
+        format!(r#""host": "{}""#, node.addr.ip),
+        format!(r#""port": {}"#, node.addr.port),
+        format!(r#""replicate": {replicate}"#),
+        format!(r#""slots": [{slots}]"#),
+        format!(r#""slots_count": {}"#, node.slots_count),
+        format!(r#""flags": "{}""#, node.flag_text()),
+        format!(r#""current_epoch": {}"#, node.epoch),
+    ];
     if errors > 0 {
-        text += &format!(",\n    \"cluster_errors\": {errors}");
+        fields.push(format!(r#""cluster_errors": {errors}"#));
     }
     for (name, open) in [("migrating", &node.migrating), ("importing", &node.importing)] {
         if !open.is_empty() {
             let pairs: Vec<String> =
-                open.iter().map(|(slot, id)| format!("\"{slot}\": \"{id}\"")).collect();
-            text += &format!(",\n    \"{name}\": {{{}}}", pairs.join(","));
+                open.iter().map(|(slot, id)| format!(r#""{slot}": "{id}""#)).collect();
+            fields.push(format!(r#""{name}": {{{}}}"#, pairs.join(",")));
         }
     }
-    text + "\n  }"
+    format!("  {{\n    {}\n  }}", fields.join(",\n    "))
 }
 
 #[cfg(test)]

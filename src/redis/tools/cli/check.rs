@@ -2,6 +2,7 @@
 
 use super::fix::FixOpen;
 use super::load::Consistent;
+use super::node::Node;
 use super::repair::{FixCoverage, FixOwners};
 use super::single::SoftFloat;
 use super::step::{Event, Flow, StepResult};
@@ -28,19 +29,7 @@ impl ShowInfo {
                 let Some(keys) = tool.check_reply(cx, node, event).and_then(|v| v.as_int()) else {
                     return Flow::Done;
                 };
-                let master = &tool.nodes[node];
-                let is_replica = |&&i: &&usize| {
-                    tool.nodes[i].slave && tool.nodes[i].replicate.as_ref() == Some(&master.id)
-                };
-                let replicas = tool.cluster_nodes.iter().filter(is_replica).count();
-                let id = master.id.get(..8).unwrap_or("");
-                let addr = master.addr;
-                let slots = master.slots_count;
-                say!(
-                    tool,
-                    cx,
-                    "{addr} ({id}...) -> {keys} keys | {slots} slots | {replicas} slaves."
-                );
+                print_master(tool, cx, node, keys);
                 self.keys += keys as u32;
                 self.asked += 1;
             }
@@ -49,10 +38,20 @@ impl ShowInfo {
             return Flow::ask(node, "DBSIZE");
         }
         say!(tool, cx, "[OK] {} keys in {} masters.", self.keys, self.masters.len());
-        let average = SoftFloat::from_int(self.keys).div(SoftFloat::from_int(16_384));
+        let average = SoftFloat::from_int(self.keys).div(SoftFloat::from_int(SLOTS.into()));
         say!(tool, cx, "{average} keys per slot on average.");
         Flow::Done
     }
+}
+
+fn print_master(tool: &mut Tool, cx: &mut Cx<'_>, node: usize, keys: i64) {
+    let master = &tool.nodes[node];
+    let nodes = tool.cluster_nodes.iter().map(|&n| &tool.nodes[n]);
+    let replicas = nodes.filter(|n| n.slave && n.replicate.as_ref() == Some(&master.id)).count();
+    let id = master.id.get(..8).unwrap_or("");
+    let addr = master.addr;
+    let slots = master.slots_count;
+    say!(tool, cx, "{addr} ({id}...) -> {keys} keys | {slots} slots | {replicas} slaves.");
 }
 
 /// Checks that all nodes agree on the slot configuration, that no slot is open, and that every slot
@@ -71,12 +70,15 @@ pub(super) struct Check {
     /// Whether a failed check makes the subcommand fail.
     sets_exit_code: bool,
     stage: CheckStage,
-    result: bool,
+    /// Whether no problem is left. As in redis-cli, a successful repair sets it again.
+    is_ok: bool,
     open: Vec<u16>,
-    owners: Vec<usize>,
+    /// The slot whose owners are being collected in `owners`.
     slot: u16,
+    owners: Vec<usize>,
     /// Index of the current master in [`Tool::masters`].
     asked: usize,
+    /// The number of slots that still have several owners.
     shared_slots: u32,
 }
 
@@ -85,6 +87,7 @@ enum CheckStage {
     #[default]
     Begin,
     Agree,
+    /// Repairing an open slot. The number is the index of the next one.
     FixOpen(usize),
     Coverage,
     Owners,
@@ -94,7 +97,7 @@ enum CheckStage {
 impl Check {
     /// Creates a check to run as part of a subcommand other than `check` or `fix`.
     pub fn new() -> Check {
-        Check { result: true, ..Check::default() }
+        Check { is_ok: true, ..Check::default() }
     }
 
     /// Like [`Check::new`], but does not list the nodes.
@@ -112,30 +115,18 @@ impl Check {
         let failed = matches!(event, Event::Failed);
         match self.stage {
             CheckStage::Begin if failed => Flow::Fail,
-            CheckStage::Begin => {
-                say!(
-                    tool,
-                    cx,
-                    ">>> Performing Cluster Check (using node {})",
-                    tool.addr(tool.cluster_nodes[0])
-                );
-                if !self.quiet {
-                    tool.show_nodes(cx);
-                }
-                self.stage = CheckStage::Agree;
-                Flow::Call(vec![Consistent::default().into()])
-            }
+            CheckStage::Begin => self.begin(tool, cx),
             CheckStage::Agree => {
                 if matches!(event, Event::Returned(StepResult::Consistent(true))) {
                     tool.println(cx, "[OK] All nodes agree about slots configuration.");
                 } else {
                     tool.on_error(cx, "[ERR] Nodes don't agree about configuration!".into());
-                    self.result = false;
+                    self.is_ok = false;
                 }
                 self.check_open_slots(tool, cx)
             }
             CheckStage::FixOpen(i) => {
-                self.result = !failed;
+                self.is_ok = !failed;
                 match self.open.get(i) {
                     Some(&slot) if !failed => {
                         self.stage = CheckStage::FixOpen(i + 1);
@@ -145,27 +136,17 @@ impl Check {
                 }
             }
             CheckStage::Coverage => {
-                self.result |= !failed;
+                self.is_ok |= !failed;
                 self.check_owners(tool, cx)
             }
-            CheckStage::Owners => {
-                let node = tool.masters()[self.asked];
-                if tool
-                    .check_reply(cx, node, event)
-                    .and_then(|v| v.as_int())
-                    .is_some_and(|keys| keys > 0)
-                {
-                    self.owners.push(node);
-                }
-                self.asked += 1;
-                self.next_owner(tool, cx)
+            CheckStage::Owners => self.receive_key_count(tool, cx, event),
+            CheckStage::FixOwners if failed => {
+                self.is_ok = false;
+                say!(tool, cx, "Failed to fix multiple owners for slot {}", self.slot);
+                self.finish_owner_check(tool, cx)
             }
             CheckStage::FixOwners => {
-                self.result = !failed;
-                if !self.result {
-                    say!(tool, cx, "Failed to fix multiple owners for slot {}", self.slot);
-                    return self.finish_owner_check(tool, cx);
-                }
+                self.is_ok = true;
                 self.shared_slots -= 1;
                 if self.next_slot() {
                     self.next_owner(tool, cx)
@@ -176,32 +157,38 @@ impl Check {
         }
     }
 
+    fn begin(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
+        let seed = tool.addr(tool.cluster_nodes[0]);
+        say!(tool, cx, ">>> Performing Cluster Check (using node {seed})");
+        if !self.quiet {
+            tool.show_nodes(cx);
+        }
+        self.stage = CheckStage::Agree;
+        Flow::Call(vec![Consistent::default().into()])
+    }
+
     fn check_open_slots(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         tool.println(cx, ">>> Check for open slots...");
         let mut open = SlotSet::EMPTY;
         for node in tool.cluster_nodes.clone() {
-            let lists = [
-                ("migrating", tool.nodes[node].migrating.clone()),
-                ("importing", tool.nodes[node].importing.clone()),
-            ];
-            for (state, slots) in lists.into_iter().filter(|(_, slots)| !slots.is_empty()) {
-                for (slot, _) in &slots {
-                    open.insert(*slot);
+            let Node { addr, migrating, importing, .. } = tool.nodes[node].clone();
+            for (state, entries) in [("migrating", migrating), ("importing", importing)] {
+                if entries.is_empty() {
+                    continue;
                 }
-                let slots: Vec<String> = slots.iter().map(|(slot, _)| slot.to_string()).collect();
-                let addr = tool.addr(node);
-                let slots = slots.join(",");
-                tool.on_error(
-                    cx,
-                    format!("[WARNING] Node {addr} has slots in {state} state {slots}."),
-                );
+                let slots: Vec<u16> = entries.iter().map(|&(slot, _)| slot).collect();
+                let list = slot_list(&slots);
+                let warning = format!("[WARNING] Node {addr} has slots in {state} state {list}.");
+                tool.on_error(cx, warning);
+                for slot in slots {
+                    open.insert(slot);
+                }
             }
         }
         self.open = open.iter().collect();
         if !self.open.is_empty() {
-            self.result = false;
-            let slots: Vec<String> = self.open.iter().map(u16::to_string).collect();
-            say!(tool, cx, "[WARNING] The following slots are open: {}.", slots.join(","));
+            self.is_ok = false;
+            say!(tool, cx, "[WARNING] The following slots are open: {}.", slot_list(&self.open));
             if tool.fixing {
                 self.stage = CheckStage::FixOpen(1);
                 return Flow::Call(vec![FixOpen::slot(self.open[0]).into()]);
@@ -222,7 +209,7 @@ impl Check {
             return self.check_owners(tool, cx);
         }
         tool.on_error(cx, "[ERR] Not all 16384 slots are covered by nodes.\n".into());
-        self.result = false;
+        self.is_ok = false;
         if !tool.fixing {
             return self.check_owners(tool, cx);
         }
@@ -241,6 +228,16 @@ impl Check {
         self.next_owner(tool, cx)
     }
 
+    fn receive_key_count(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+        let node = tool.masters()[self.asked];
+        let keys = tool.check_reply(cx, node, event).and_then(|reply| reply.as_int());
+        if keys.is_some_and(|keys| keys > 0) {
+            self.owners.push(node);
+        }
+        self.asked += 1;
+        self.next_owner(tool, cx)
+    }
+
     /// Continues the search for slots with several owners. A master that has keys in a slot counts
     /// as an owner.
     fn next_owner(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
@@ -255,10 +252,10 @@ impl Check {
                 self.asked += 1;
             }
             if self.owners.len() > 1 {
-                self.result = false;
+                self.is_ok = false;
                 say!(tool, cx, "[WARNING] Slot {} has {} owners:", self.slot, self.owners.len());
                 for &node in &self.owners {
-                    say!(tool, cx, "    {addr}", addr = tool.addr(node));
+                    say!(tool, cx, "    {}", tool.addr(node));
                 }
                 self.shared_slots += 1;
                 if tool.fixing {
@@ -288,7 +285,11 @@ impl Check {
     }
 
     fn finish(&self, tool: &mut Tool) -> Flow {
-        tool.has_failed_check = !self.result;
-        if self.sets_exit_code && !self.result { Flow::Fail } else { Flow::Done }
+        tool.has_failed_check = !self.is_ok;
+        if self.sets_exit_code && !self.is_ok { Flow::Fail } else { Flow::Done }
     }
+}
+
+fn slot_list(slots: &[u16]) -> String {
+    slots.iter().map(u16::to_string).collect::<Vec<_>>().join(",")
 }

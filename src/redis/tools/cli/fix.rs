@@ -1,6 +1,7 @@
 //! The part of `fix` that repairs open slots, meaning slots in migrating or importing state.
 
-use super::move_slot::{DelSlot, MostKeys, MoveOptions, MoveSlot, SetOwner, SetSlot};
+use super::move_slot::{MoveOptions, MoveSlot};
+use super::slot_steps::{DelSlot, MostKeys, SetOwner, SetSlot};
 use super::step::{Event, Flow, Step};
 use super::tool::Tool;
 use crate::redis::Cx;
@@ -13,6 +14,7 @@ pub(super) struct FixOpen {
     slot: u16,
     stage: FixStage,
     masters: Vec<usize>,
+    /// Index of the node that is being asked for its keys, in `masters` or `importing`.
     asked: usize,
     /// Nodes that own the slot or have keys in it.
     owners: Vec<usize>,
@@ -32,13 +34,19 @@ pub(super) struct FixOpen {
 enum FixStage {
     #[default]
     Begin,
+    /// Asking which masters have keys in the slot.
     Owners,
+    /// Asking which masters count as importing the slot.
     States,
+    /// Looking for the master with the most keys.
     Choose,
+    /// Making that master the owner.
     Chosen,
+    /// Taking the slot from its other owners.
     SingleOwner,
     /// Asking whether the importing nodes have keys.
     Importing,
+    /// Asking whether the migrating node has keys.
     MigratingKeys,
 }
 
@@ -224,13 +232,10 @@ impl FixOpen {
         let Some(owner) = self.owner else {
             return tool.fail(cx, "[ERR] Can't select a slot owner. Impossible to fix.");
         };
-        say!(tool, cx, "*** Configuring {addr} as the slot owner", addr = tool.addr(owner));
+        say!(tool, cx, "*** Configuring {} as the slot owner", tool.addr(owner));
         self.stage = FixStage::Chosen;
         let slot = self.slot;
-        Flow::Call(vec![
-            SetSlot::stable(owner, slot).into(),
-            SetOwner::new(owner, slot, false).into(),
-        ])
+        Flow::Call(vec![SetSlot::stable(owner, slot).into(), SetOwner::new(owner, slot).into()])
     }
 
     /// Leaves the slot with a single owner. The other owners release it and mark it as importing.
@@ -256,33 +261,35 @@ impl FixOpen {
 
     fn fix_by_case(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let slot = self.slot;
-        match (self.migrating.len(), self.importing.len()) {
-            (1, 1) => {
-                let from = self.migrating[0];
-                let to = self.importing[0];
-                say!(
-                    tool,
-                    cx,
-                    ">>> Case 1: Moving slot {slot} from {} to {}",
-                    tool.addr(from),
-                    tool.addr(to)
-                );
-                let how = MoveOptions { verbose: true, update: true, ..MoveOptions::default() };
-                Flow::ReplaceWith(vec![MoveSlot::new(from, to, slot, how).into()])
-            }
-            (0, 1..) => self.gather_at_owner(tool, cx),
-            (1, 2..) => {
+        match (&self.migrating[..], &self.importing[..]) {
+            (&[from], &[to]) => self.complete_move(tool, cx, from, to),
+            ([], [_, ..]) => self.gather_at_owner(tool, cx),
+            ([_], [_, _, ..]) => {
                 self.stage = FixStage::Importing;
                 self.asked = 0;
                 self.next_importing(tool, cx)
             }
-            (1, 0) if self.owner == Some(self.migrating[0]) => self.close(tool, cx),
-            (1, 0) => {
+            (&[from], []) if self.owner == Some(from) => self.close(tool, cx),
+            (&[from], []) => {
                 self.stage = FixStage::MigratingKeys;
-                Flow::ask(self.migrating[0], format!("CLUSTER GETKEYSINSLOT {slot} 10"))
+                Flow::ask(from, format!("CLUSTER GETKEYSINSLOT {slot} 10"))
             }
             _ => self.give_up(tool, cx),
         }
+    }
+
+    /// Case 1: one node is migrating the slot, and one is importing it.
+    fn complete_move(&self, tool: &mut Tool, cx: &mut Cx<'_>, from: usize, to: usize) -> Flow {
+        let slot = self.slot;
+        say!(
+            tool,
+            cx,
+            ">>> Case 1: Moving slot {slot} from {} to {}",
+            tool.addr(from),
+            tool.addr(to)
+        );
+        let options = MoveOptions { verbose: true, update: true, ..MoveOptions::default() };
+        Flow::ReplaceWith(vec![MoveSlot::new(from, to, slot, options).into()])
     }
 
     /// Case 2: no node is migrating the slot. Moves all its keys to the owner.
@@ -319,8 +326,8 @@ impl FixOpen {
             let moving =
                 format!("Moving slot {slot} from {} to {}", tool.addr(from), tool.addr(to));
             say!(tool, cx, ">>> Case 3: {moving} and closing it on all the other importing nodes.");
-            let how = MoveOptions { verbose: true, ..MoveOptions::default() };
-            steps.push(MoveSlot::new(from, to, slot, how).into());
+            let options = MoveOptions { verbose: true, ..MoveOptions::default() };
+            steps.push(MoveSlot::new(from, to, slot, options).into());
         } else {
             say!(
                 tool,
@@ -338,7 +345,7 @@ impl FixOpen {
     fn close(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let slot = self.slot;
         let node = self.migrating[0];
-        say!(tool, cx, ">>> Case 4: Closing slot {slot} on {addr}", addr = tool.addr(node));
+        say!(tool, cx, ">>> Case 4: Closing slot {slot} on {}", tool.addr(node));
         Flow::ReplaceWith(vec![SetSlot::stable(node, slot).into()])
     }
 
@@ -346,8 +353,12 @@ impl FixOpen {
         let owner = tool.addr(self.chosen_owner());
         let migrating = self.migrating_addresses.join(",");
         let importing = self.importing_addresses.join(",");
-        let sorry = "[ERR] Sorry, redis-cli can't fix this slot yet (work in progress).";
-        let states = format!("as migrating in {migrating}, as importing in {importing}");
-        tool.fail(cx, format!("{sorry} Slot is set {states}, owner is {owner}"))
+        say!(
+            tool,
+            cx,
+            "[ERR] Sorry, redis-cli can't fix this slot yet (work in progress). Slot is set as \
+             migrating in {migrating}, as importing in {importing}, owner is {owner}"
+        );
+        Flow::Fail
     }
 }

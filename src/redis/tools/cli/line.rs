@@ -81,6 +81,14 @@ pub struct Options {
     pub atomic: bool,
 }
 
+impl Options {
+    /// Returns the options that redis-cli has unless the command line changes them.
+    fn of_redis_cli() -> Options {
+        let threshold = SoftFloat::from_int(2);
+        Options { timeout: 60_000, pipeline: 10, threshold, ..Options::default() }
+    }
+}
+
 /// A parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommandLine {
@@ -124,18 +132,15 @@ impl CommandLine {
         }
         let mut name = None;
         let mut args: Vec<String> = Vec::new();
-        let timeout = 60_000;
-        let pipeline = 10;
-        let threshold = SoftFloat::from_int(2);
-        let mut options = Options { timeout, pipeline, threshold, ..Options::default() };
+        let mut options = Options::of_redis_cli();
         let mut rest = words.iter().peekable();
-        let plain = |w: &&String| !w.starts_with('-');
+        let is_argument = |word: &&String| !word.starts_with('-');
         while let Some(word) = rest.next() {
             let mut value = || rest.next().cloned().ok_or_else(|| unrecognized_option(word));
             match word.as_str() {
                 "--cluster" => {
                     name = Some(value()?);
-                    args.extend(std::iter::from_fn(|| rest.next_if(plain)).cloned());
+                    args.extend(std::iter::from_fn(|| rest.next_if(is_argument)).cloned());
                 }
                 "--cluster-replicas" => options.replicas = parse_number(word, &value()?)?,
                 "--cluster-master-id" => options.master_id = Some(value()?),
@@ -180,6 +185,14 @@ impl CommandLine {
                 }
             }
         }
+        CommandLine::with_subcommand(name, &args, options)
+    }
+
+    fn with_subcommand(
+        name: Option<String>,
+        args: &[String],
+        options: Options,
+    ) -> Result<CommandLine, Error> {
         let name = name.ok_or_else(|| {
             error!(
                 "`--cluster` needs a subcommand, such as check",
@@ -196,7 +209,7 @@ impl CommandLine {
                  --cluster-slots"
             ));
         }
-        Ok(CommandLine { operation: operation(&name, &args)?, options })
+        Ok(CommandLine { operation: operation(&name, args)?, options })
     }
 }
 
@@ -237,15 +250,19 @@ fn operation(name: &str, args: &[String]) -> Result<Operation, Error> {
         "del-node" => Operation::DelNode { at: first()?, id: args[1].clone() },
         "backup" => Operation::Backup { at: first()?, dir: args[1].clone() },
         "call" => Operation::Call { at: first()?, words: args[1..].to_vec() },
-        _ => match parse_number("set-timeout", &args[1])? {
-            ms if ms >= 100 => Operation::SetTimeout { at: first()?, ms },
-            _ => {
-                return Err(cli_error(
-                    "Setting a node timeout of less than 100 milliseconds is a bad idea.",
-                ));
-            }
-        },
+        "set-timeout" => Operation::SetTimeout { ms: parse_timeout(&args[1])?, at: first()? },
+        _ => unreachable!("`{name}` is in NAMES"),
     })
+}
+
+fn parse_timeout(text: &str) -> Result<u32, Error> {
+    let ms = parse_number("set-timeout", text)?;
+    if ms < 100 {
+        return Err(cli_error(
+            "Setting a node timeout of less than 100 milliseconds is a bad idea.",
+        ));
+    }
+    Ok(ms)
 }
 
 fn parse_host(args: &[String]) -> Result<Addr, Error> {

@@ -5,7 +5,7 @@ use super::step::{Event, Flow, Step, StepResult};
 use super::tool::Tool;
 use crate::base::Dur;
 use crate::redis::{Addr, Cx};
-use crate::redis_output::{NodeFlags, parse_nodes};
+use crate::redis_output::{NodeFlags, NodeLine, parse_nodes};
 use crate::resp::Value;
 
 /// Delay before the first consistency check, which gives the nodes time to start joining.
@@ -32,6 +32,7 @@ fn text_of(value: &Value) -> &str {
 pub(super) struct Load {
     seed: usize,
     stage: LoadStage,
+    /// The other nodes that the seed knows.
     friends: Vec<usize>,
 }
 
@@ -47,8 +48,8 @@ enum LoadStage {
 }
 
 impl Load {
-    pub fn from(start: usize) -> Load {
-        Load { seed: start, stage: LoadStage::Connect, friends: Vec::new() }
+    pub fn from(seed: usize) -> Load {
+        Load { seed, stage: LoadStage::Connect, friends: Vec::new() }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
@@ -78,18 +79,7 @@ impl Load {
                 };
                 tool.cluster_nodes = vec![self.seed];
                 for line in &nodes.nodes {
-                    match Node::address_in(line) {
-                        _ if line.flags.has(NodeFlags::MYSELF) => {
-                            tool.nodes[self.seed].update_from(line)
-                        }
-                        Some(addr) => {
-                            let friend = tool.add_node(addr);
-                            tool.nodes[friend].update_from(line);
-                            self.friends.push(friend);
-                        }
-                        None if !line.flags.has(NodeFlags::SLAVE) => tool.unreachable_masters += 1,
-                        None => {}
-                    }
+                    self.add_listed_node(tool, line);
                 }
                 self.connect_to_friend(tool, cx, 0)
             }
@@ -114,6 +104,19 @@ impl Load {
                 tool.cluster_nodes.push(friend);
                 self.connect_to_friend(tool, cx, i + 1)
             }
+        }
+    }
+
+    /// Records a line of the seed's CLUSTER NODES.
+    fn add_listed_node(&mut self, tool: &mut Tool, line: &NodeLine) {
+        if line.flags.has(NodeFlags::MYSELF) {
+            tool.nodes[self.seed].update_from(line);
+        } else if let Some(addr) = Node::address_in(line) {
+            let friend = tool.add_node(addr);
+            tool.nodes[friend].update_from(line);
+            self.friends.push(friend);
+        } else if !line.flags.has(NodeFlags::SLAVE) {
+            tool.unreachable_masters += 1;
         }
     }
 
@@ -309,7 +312,14 @@ enum JoinStage {
     Waited,
     Asked,
     Slept,
+    /// Asking the node at this index of [`Tool::cluster_nodes`] for the state of its links.
     Links(usize),
+}
+
+/// Returns how often redis-cli polls before it looks for broken links: 20 times, plus 15% of the
+/// number of nodes.
+fn rounds_before_link_check(tool: &Tool) -> u32 {
+    20 + tool.cluster_nodes.len() as u32 * 15 / 100
 }
 
 impl Join {
@@ -334,7 +344,7 @@ impl Join {
             }
             JoinStage::Slept => {
                 self.rounds += 1;
-                if self.rounds > 20 + tool.cluster_nodes.len() as u32 * 15 / 100 {
+                if self.rounds > rounds_before_link_check(tool) {
                     self.rounds = 0;
                     self.unreachable.clear();
                     self.stage = JoinStage::Links(0);

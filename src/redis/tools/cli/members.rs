@@ -15,8 +15,11 @@ pub(super) struct AddNode {
     /// Index of the cluster node that was given on the command line.
     seed: usize,
     stage: AddStage,
+    /// Index of the new node, once the first stage has added it.
     node: usize,
+    /// The master of a new replica.
     master: Option<usize>,
+    /// The reply to FUNCTION DUMP.
     functions: Vec<u8>,
 }
 
@@ -33,24 +36,17 @@ enum AddStage {
 }
 
 impl AddNode {
-    pub fn new(new: Addr, known: usize) -> AddNode {
-        AddNode {
-            new,
-            seed: known,
-            stage: AddStage::Begin,
-            node: 0,
-            master: None,
-            functions: Vec::new(),
-        }
+    pub fn new(new: Addr, seed: usize) -> AddNode {
+        AddNode { new, seed, stage: AddStage::Begin, node: 0, master: None, functions: Vec::new() }
     }
 
     pub fn run(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         let new = self.new;
         if matches!(event, Event::Failed) {
-            if self.stage == AddStage::Inspected
+            let was_refused = self.stage == AddStage::Inspected
                 && tool.nodes[self.node].conn.is_none()
-                && tool.error.is_some()
-            {
+                && tool.error.is_some();
+            if was_refused {
                 say!(tool, cx, "[ERR] Sorry, can't connect to node {new}");
             }
             return Flow::Fail;
@@ -75,51 +71,9 @@ impl AddNode {
                 self.stage = AddStage::Dump;
                 Flow::ask(self.seed, "FUNCTION DUMP")
             }
-            AddStage::Dump => match event {
-                Event::Reply(Value::Bulk(dump)) => {
-                    self.functions = dump;
-                    say!(
-                        tool,
-                        cx,
-                        ">>> Send FUNCTION LIST to {new} to verify there is no functions in it"
-                    );
-                    self.stage = AddStage::List;
-                    Flow::ask(self.node, "FUNCTION LIST")
-                }
-                event => {
-                    let what = "Failed retrieving Functions from the cluster, skip this step as \
-                                Redis version do not support function command";
-                    self.functions_failed(tool, cx, what, event);
-                    self.meet(tool, cx)
-                }
-            },
-            AddStage::List => match event {
-                Event::Reply(Value::Array(found)) if found.is_empty() => {
-                    say!(tool, cx, ">>> Send FUNCTION RESTORE to {new}");
-                    self.stage = AddStage::Restore;
-                    let words = [
-                        Bytes::from(b"FUNCTION"),
-                        Bytes::from(b"RESTORE"),
-                        Bytes::from(&self.functions[..]),
-                    ];
-                    Flow::Ask(self.node, words.into())
-                }
-                Event::Reply(Value::Array(_)) => {
-                    let why =
-                        "New node already contains functions and can not be added to the cluster";
-                    tool.fail(cx, format!(">>> {why}. Use FUNCTION FLUSH and try again."))
-                }
-                event => self.functions_failed(tool, cx, "Failed on CLUSTER LIST", event),
-            },
-            AddStage::Restore => match event {
-                Event::Reply(value) if !value.is_error() => self.meet(tool, cx),
-                event => self.functions_failed(
-                    tool,
-                    cx,
-                    "Failed loading functions to the new node",
-                    event,
-                ),
-            },
+            AddStage::Dump => self.receive_dump(tool, cx, event),
+            AddStage::List => self.receive_list(tool, cx, event),
+            AddStage::Restore => self.receive_restore_reply(tool, cx, event),
             AddStage::Meet => match tool.check_reply(cx, self.node, event) {
                 Some(_) if self.master.is_some() => {
                     self.stage = AddStage::Joined;
@@ -129,7 +83,7 @@ impl AddNode {
                 None => Flow::Fail,
             },
             AddStage::Joined => {
-                let master = self.master.unwrap_or_default();
+                let master = self.master.expect("only a new replica waits for the join");
                 let addr = tool.addr(master);
                 let id = tool.nodes[master].id.clone();
                 say!(tool, cx, ">>> Configure node as replica of {addr}.");
@@ -145,31 +99,64 @@ impl AddNode {
         }
     }
 
+    /// Handles the seed's reply to FUNCTION DUMP. The node joins even if that failed.
+    fn receive_dump(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+        let Event::Reply(Value::Bulk(dump)) = event else {
+            let what = "Failed retrieving Functions from the cluster, skip this step as Redis \
+                        version do not support function command";
+            print_function_error(tool, cx, what, event);
+            return self.meet(tool, cx);
+        };
+        self.functions = dump;
+        let new = self.new;
+        say!(tool, cx, ">>> Send FUNCTION LIST to {new} to verify there is no functions in it");
+        self.stage = AddStage::List;
+        Flow::ask(self.node, "FUNCTION LIST")
+    }
+
+    /// Handles the new node's reply to FUNCTION LIST, which must be empty.
+    fn receive_list(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+        let Event::Reply(Value::Array(functions)) = event else {
+            print_function_error(tool, cx, "Failed on CLUSTER LIST", event);
+            return Flow::Fail;
+        };
+        if !functions.is_empty() {
+            let why = ">>> New node already contains functions and can not be added to the \
+                       cluster. Use FUNCTION FLUSH and try again.";
+            return tool.fail(cx, why);
+        }
+        say!(tool, cx, ">>> Send FUNCTION RESTORE to {}", self.new);
+        self.stage = AddStage::Restore;
+        let dump = Bytes::from(&self.functions[..]);
+        Flow::Ask(self.node, [Bytes::from(b"FUNCTION"), Bytes::from(b"RESTORE"), dump].into())
+    }
+
+    fn receive_restore_reply(&mut self, tool: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+        if matches!(&event, Event::Reply(value) if !value.is_error()) {
+            return self.meet(tool, cx);
+        }
+        print_function_error(tool, cx, "Failed loading functions to the new node", event);
+        Flow::Fail
+    }
+
     /// Chooses a master if the new node is being added as a replica. Returns false if no master is
     /// found.
     fn choose_master(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
         if !tool.options.slave {
             return true;
         }
-        let wanted = tool.options.master_id.clone();
-        self.master =
-            wanted.as_ref().map_or_else(|| tool.master_with_fewest_replicas(), |id| tool.by_id(id));
-        match (wanted, self.master) {
-            (Some(id), None) => say!(tool, cx, "[ERR] No such master ID {id}"),
-            (None, Some(master)) => {
-                say!(tool, cx, "Automatically selected master {}", tool.addr(master))
+        if let Some(id) = tool.options.master_id.clone() {
+            self.master = tool.by_id(&id);
+            if self.master.is_none() {
+                say!(tool, cx, "[ERR] No such master ID {id}");
             }
-            _ => {}
+        } else {
+            self.master = tool.master_with_fewest_replicas();
+            if let Some(master) = self.master {
+                say!(tool, cx, "Automatically selected master {}", tool.addr(master));
+            }
         }
         self.master.is_some()
-    }
-
-    fn functions_failed(&self, tool: &mut Tool, cx: &mut Cx<'_>, what: &str, event: Event) -> Flow {
-        let error = match event {
-            Event::Reply(Value::Error(error)) => error,
-            _ => "NULL reply".into(),
-        };
-        tool.fail(cx, format!(">>> {what} (error = '{error}')"))
     }
 
     fn meet(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> Flow {
@@ -182,6 +169,14 @@ impl AddNode {
         tool.println(cx, "[OK] New node added correctly.");
         Flow::Done
     }
+}
+
+fn print_function_error(tool: &mut Tool, cx: &mut Cx<'_>, what: &str, event: Event) {
+    let error = match event {
+        Event::Reply(Value::Error(error)) => error,
+        _ => "NULL reply".into(),
+    };
+    say!(tool, cx, ">>> {what} (error = '{error}')");
 }
 
 /// redis: redis-cli.c clusterManagerCommandDeleteNode @7.0.15

@@ -26,6 +26,7 @@ mod fix;
 mod line;
 mod load;
 mod members;
+mod migrate_keys;
 mod move_slot;
 mod move_slots;
 mod node;
@@ -33,6 +34,7 @@ mod rebalance;
 mod repair;
 mod reshard;
 mod single;
+mod slot_steps;
 mod step;
 mod tool;
 
@@ -43,8 +45,7 @@ pub use load::connect_error;
 
 use std::sync::Arc;
 
-use crate::base::Dur;
-use crate::base::{Error, Lang};
+use crate::base::{Dur, Error, Lang};
 use crate::redis::{Addr, Cx, Effect, Input, Message, Timer, pubsub::message_reply};
 use crate::trace::{ConnId, Fact};
 use step::{Event, Flow, Step};
@@ -120,10 +121,12 @@ impl Admin {
     pub fn is_done(&self) -> bool {
         self.exit.is_some()
     }
+
     /// Returns the lines printed so far.
     pub fn output(&self) -> &[Arc<str>] {
         &self.tool.output
     }
+
     /// Returns the exit code, or `None` while redis-cli is still running.
     pub fn exit_code(&self) -> Option<u8> {
         self.exit
@@ -131,21 +134,25 @@ impl Admin {
 
     /// Returns the address of the server whose reply or connection redis-cli is waiting for.
     pub fn awaited_server(&self) -> Option<Addr> {
-        match self.waiting.as_ref()?.1 {
+        let (_, wait) = self.waiting.as_ref()?;
+        match *wait {
             Wait::Reply(node) | Wait::Connection(node, _) if !self.is_listening() => {
                 Some(self.tool.addr(node))
             }
             _ => None,
         }
     }
+
     /// Returns whether redis-cli prints messages until it is interrupted, as after SUBSCRIBE.
     pub fn is_listening(&self) -> bool {
         self.tool.is_listening
     }
+
     /// Returns whether redis-cli has given up because it could not connect.
     pub fn was_refused(&self) -> bool {
         self.exit == Some(1) && self.tool.ends_with_refusal
     }
+
     /// Returns the redirections that `-c` has followed so far.
     pub fn redirects(&self) -> &[Redirect] {
         &self.tool.redirects
@@ -156,72 +163,82 @@ impl Admin {
             return;
         }
         match input {
-            Input::Boot(_) => match self.line.clone() {
-                Ok(line) => {
-                    self.stack = self.tool.steps(cx, line.operation);
-                    self.stack.reverse();
-                    if let Some(first) = self.stack.pop() {
-                        self.run_steps(cx, first, Event::Go);
-                    }
-                }
-                Err(why) => {
-                    // The output is part of the run, so it must not depend on the language.
-                    self.tool.println(cx, Lang::En.scope(|| why.to_string()));
-                    self.end(cx, 1);
-                }
-            },
-            Input::Connected { conn, .. } => {
-                if let Some((step, Wait::Connection(node, _))) =
-                    self.take_waiting_if(|wait| is_waiting_for(wait, conn))
-                {
-                    self.tool.nodes[node].conn = Some(conn);
-                    self.run_steps(cx, step, Event::Connected);
-                }
-            }
-            Input::ConnectFailed { conn, error, .. } => {
-                match self.take_waiting_if(|wait| is_waiting_for(wait, conn)) {
-                    Some((step, Wait::Connection(node, _))) if self.retries_connections => {
-                        self.waiting = Some((step, Wait::Retry(node)));
-                        cx.arm(TICK, RETRY);
-                    }
-                    Some((step, _)) => self.run_steps(cx, step, Event::Refused(error)),
-                    None => {}
-                }
-            }
+            Input::Boot(_) => self.start(cx),
+            Input::Connected { conn, .. } => self.on_connected(cx, conn),
+            Input::ConnectFailed { conn, error, .. } => self.on_connect_failed(cx, conn, error),
             Input::Closed { conn, .. } => self.on_closed(cx, conn),
-            Input::Message { message, conn, .. } => {
-                if matches!(self.waiting, Some((Step::Issue(_), _))) {
-                    cx.out.push(Effect::Answered(conn, message.clone()));
-                }
-                let event = match message {
-                    Message::Published(words) if self.tool.is_listening => {
-                        Event::Reply(message_reply(&words))
-                    }
-                    Message::Reply(value) => Event::Reply(value),
-                    Message::Bulk(part) => Event::Bulk(part),
-                    _ => return,
-                };
-                let asked = |wait: Wait| match wait {
-                    Wait::Reply(node) => self.tool.nodes[node].conn == Some(conn),
-                    _ => false,
-                };
-                if let Some((step, _)) = self.waiting.take_if(|(_, wait)| asked(*wait)) {
-                    self.run_steps(cx, step, event);
-                }
-            }
-            Input::Timer(TICK) => {
-                match self.take_waiting_if(|wait| matches!(wait, Wait::Time | Wait::Retry(_))) {
-                    Some((step, Wait::Retry(node))) => self.connect(cx, step, node),
-                    Some((step, _)) => self.run_steps(cx, step, Event::TimerFired),
-                    None => {}
-                }
-            }
+            Input::Message { message, conn, .. } => self.on_message(cx, conn, message),
+            Input::Timer(TICK) => self.on_timer(cx),
             _ => {}
         }
     }
 
-    fn take_waiting_if(&mut self, is: impl Fn(Wait) -> bool) -> Option<(Step, Wait)> {
-        self.waiting.take_if(|(_, wait)| is(*wait))
+    fn start(&mut self, cx: &mut Cx<'_>) {
+        match self.line.clone() {
+            Ok(line) => {
+                self.stack = self.tool.steps(cx, line.operation);
+                self.stack.reverse();
+                if let Some(first) = self.stack.pop() {
+                    self.run_steps(cx, first, Event::Go);
+                }
+            }
+            Err(why) => {
+                // The output is part of the run, so it must not depend on the language.
+                self.tool.println(cx, Lang::En.scope(|| why.to_string()));
+                self.end(cx, 1);
+            }
+        }
+    }
+
+    fn on_connected(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
+        let waiting = self.take_waiting_if(|wait| is_waiting_for(wait, conn));
+        if let Some((step, Wait::Connection(node, _))) = waiting {
+            self.tool.nodes[node].conn = Some(conn);
+            self.run_steps(cx, step, Event::Connected);
+        }
+    }
+
+    fn on_connect_failed(&mut self, cx: &mut Cx<'_>, conn: ConnId, error: &'static str) {
+        match self.take_waiting_if(|wait| is_waiting_for(wait, conn)) {
+            Some((step, Wait::Connection(node, _))) if self.retries_connections => {
+                self.waiting = Some((step, Wait::Retry(node)));
+                cx.arm(TICK, RETRY);
+            }
+            Some((step, _)) => self.run_steps(cx, step, Event::Refused(error)),
+            None => {}
+        }
+    }
+
+    fn on_message(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: Message) {
+        if matches!(self.waiting, Some((Step::Issue(_), _))) {
+            cx.out.push(Effect::Answered(conn, message.clone()));
+        }
+        let event = match message {
+            Message::Published(words) if self.tool.is_listening => {
+                Event::Reply(message_reply(&words))
+            }
+            Message::Reply(value) => Event::Reply(value),
+            Message::Bulk(part) => Event::Bulk(part),
+            _ => return,
+        };
+        if let Some((_, Wait::Reply(node))) = self.waiting
+            && self.tool.nodes[node].conn == Some(conn)
+            && let Some((step, _)) = self.waiting.take()
+        {
+            self.run_steps(cx, step, event);
+        }
+    }
+
+    fn on_timer(&mut self, cx: &mut Cx<'_>) {
+        match self.take_waiting_if(|wait| matches!(wait, Wait::Time | Wait::Retry(_))) {
+            Some((step, Wait::Retry(node))) => self.connect(cx, step, node),
+            Some((step, _)) => self.run_steps(cx, step, Event::TimerFired),
+            None => {}
+        }
+    }
+
+    fn take_waiting_if(&mut self, predicate: impl Fn(Wait) -> bool) -> Option<(Step, Wait)> {
+        self.waiting.take_if(|(_, wait)| predicate(*wait))
     }
 
     fn on_closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) {

@@ -3,11 +3,13 @@
 use super::check::Check;
 use super::move_slot::{MoveOptions, MoveSlot};
 use super::move_slots::AtomicMigration;
+use super::node::Node;
 use super::reshard::reshard_table;
 use super::single::SoftFloat;
 use super::step::{Event, Flow};
 use super::tool::Tool;
 use crate::redis::Cx;
+use crate::slot::SLOTS;
 
 /// redis: redis-cli.c clusterManagerCommandRebalance @7.0.15
 #[derive(Clone, Debug, Default)]
@@ -79,6 +81,7 @@ impl Rebalance {
         }
     }
 
+    /// Collects the masters and their total weight. Returns false if a weight names no node.
     fn apply_weights(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
         for (id, weight) in tool.options.weights.clone() {
             let Some(n) = tool.by_prefix(&id) else {
@@ -101,33 +104,34 @@ impl Rebalance {
     /// threshold.
     fn compute_balances(&mut self, tool: &mut Tool) -> bool {
         let threshold = tool.options.threshold;
-        let part = SoftFloat::from_int(16_384).div(self.total_weight);
-        let mut over = false;
+        let slots_per_weight = SoftFloat::from_int(SLOTS.into()).div(self.total_weight);
+        let mut is_unbalanced = false;
         let mut total = 0;
         for &n in &self.nodes {
             let node = &mut tool.nodes[n];
-            let has = i32::from(node.slots_count);
-            let expected = part.mul(node.weight).floor() as i32;
-            node.balance = has - expected;
+            let expected = slots_per_weight.mul(node.weight).floor() as i32;
+            node.balance = i32::from(node.slots_count) - expected;
             total += node.balance;
-            over |= match has {
-                _ if threshold.is_zero() => false,
-                0 => expected > 1,
-                _ => threshold.is_below(100 * u64::from(node.balance.unsigned_abs()), has as u64),
-            };
+            is_unbalanced |= exceeds_threshold(node, expected, threshold);
         }
-        // Rounding leaves some slots unallocated. Distribute them round-robin among the masters
-        // without a surplus.
-        while over && total > 0 && self.nodes.iter().any(|&n| tool.nodes[n].balance <= 0) {
+        if is_unbalanced {
+            self.spread_leftover(tool, total);
+        }
+        self.nodes.sort_by_key(|&n| tool.nodes[n].balance);
+        is_unbalanced
+    }
+
+    /// Distributes the slots that rounding has left over, round-robin among the masters without a
+    /// surplus.
+    fn spread_leftover(&self, tool: &mut Tool, mut leftover: i32) {
+        while leftover > 0 && self.nodes.iter().any(|&n| tool.nodes[n].balance <= 0) {
             for &n in &self.nodes {
-                if tool.nodes[n].balance <= 0 && total > 0 {
+                if tool.nodes[n].balance <= 0 && leftover > 0 {
                     tool.nodes[n].balance -= 1;
-                    total -= 1;
+                    leftover -= 1;
                 }
             }
         }
-        self.nodes.sort_by_key(|&n| tool.nodes[n].balance);
-        over
     }
 
     /// Starts the next transfer, from the master with the largest surplus to the one with the
@@ -143,8 +147,10 @@ impl Rebalance {
                 continue;
             }
             say!(tool, cx, "Moving {slots} slots from {} to {}", tool.addr(from), tool.addr(to));
-            self.table =
-                reshard_table(tool, &[from], slots).into_iter().map(|(_, slot)| slot).collect();
+            self.table = reshard_table(tool, &[from], slots)
+                .into_iter()
+                .map(|planned| planned.slot)
+                .collect();
             if self.table.len() != slots as usize {
                 tool.print(cx, "*** Assertion failed: Reshard table != number of slots");
                 return Flow::Fail;
@@ -172,13 +178,13 @@ impl Rebalance {
             }
             Some(&slot) => {
                 self.stage = RebalanceStage::Moved(i + 1);
-                let how = MoveOptions {
+                let options = MoveOptions {
                     quiet: true,
                     update: true,
                     keep_error: true,
                     ..MoveOptions::default()
                 };
-                Flow::Call(vec![MoveSlot::new(from, to, slot, how).into()])
+                Flow::Call(vec![MoveSlot::new(from, to, slot, options).into()])
             }
             None => {
                 tool.print(cx, "\n");
@@ -200,4 +206,15 @@ impl Rebalance {
             self.source = self.source.saturating_sub(1);
         }
     }
+}
+
+/// Returns whether a master's surplus or deficit is more than `threshold` percent of its slots.
+fn exceeds_threshold(node: &Node, expected_slots: i32, threshold: SoftFloat) -> bool {
+    if threshold.is_zero() {
+        return false;
+    }
+    if node.slots_count == 0 {
+        return expected_slots > 1;
+    }
+    threshold.is_below(100 * u64::from(node.balance.unsigned_abs()), node.slots_count.into())
 }

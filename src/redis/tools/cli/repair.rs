@@ -4,8 +4,9 @@
 use std::collections::VecDeque;
 
 use super::fix::refuse_if_masters_unreachable;
-use super::move_slot::{DelSlot, MostKeys, MoveSlot, SetOwner, SetSlot};
+use super::move_slot::MoveSlot;
 use super::node::format_slot_ranges;
+use super::slot_steps::{DelSlot, MostKeys, SetOwner, SetSlot};
 use super::step::{Event, Flow, Step};
 use super::tool::Tool;
 use crate::redis::Cx;
@@ -81,12 +82,8 @@ impl FixCoverage {
                     return Flow::Exit(1);
                 }
                 tool.println(cx, ">>> Fixing slots coverage...");
-                self.masters = tool
-                    .cluster_nodes
-                    .iter()
-                    .copied()
-                    .filter(|&n| tool.nodes[n].is_master())
-                    .collect();
+                self.masters = tool.masters();
+                self.masters.retain(|&n| tool.nodes[n].is_master());
                 self.ask(tool, cx, 0, 0)
             }
             CoverageStage::Keys { entry, master } => {
@@ -182,8 +179,11 @@ impl FixCoverage {
     fn cover(&mut self, owner: usize) -> Flow {
         self.stage = CoverageStage::Covered { owner };
         let next = &self.uncovered[0];
-        let closes_slot = next.spread() == KeySpread::SeveralNodes;
-        Flow::Call(vec![SetOwner::new(owner, next.slot, closes_slot).into()])
+        let step = match next.spread() {
+            KeySpread::SeveralNodes => SetOwner::closing(owner, next.slot),
+            KeySpread::NoKeys | KeySpread::OneNode => SetOwner::new(owner, next.slot),
+        };
+        Flow::Call(vec![step.into()])
     }
 
     /// Moves the keys of the slot from all other nodes to the new owner.
@@ -210,9 +210,11 @@ pub(super) struct FixOwners {
     owners: Vec<usize>,
     stage: OwnersStage,
     owner: usize,
+    /// All masters but `owner`.
     others: Vec<usize>,
 }
 
+/// The numbers are indices into [`FixOwners::others`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum OwnersStage {
     Begin,
@@ -237,16 +239,11 @@ impl FixOwners {
             }
             OwnersStage::MostKeys => {
                 self.owner = event.node_with_most_keys().unwrap_or(self.owners[0]);
-                say!(
-                    tool,
-                    cx,
-                    ">>> Setting slot {slot} owner: {addr}",
-                    addr = tool.addr(self.owner)
-                );
+                say!(tool, cx, ">>> Setting slot {slot} owner: {}", tool.addr(self.owner));
                 self.others = tool.masters();
                 self.others.retain(|&n| n != self.owner);
                 self.stage = OwnersStage::Owned;
-                Flow::Call(vec![SetOwner::new(self.owner, slot, false).into()])
+                Flow::Call(vec![SetOwner::new(self.owner, slot).into()])
             }
             OwnersStage::Owned => self.count_keys(0),
             OwnersStage::Moved(i) => self.count_keys(i + 1),

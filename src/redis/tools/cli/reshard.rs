@@ -14,8 +14,14 @@ pub(super) struct Reshard {
     /// Number of slot moves started so far. `None` until the slots have been chosen.
     moved: Option<usize>,
     target: usize,
-    /// The slots to move, each with its source node.
-    table: Vec<(usize, u16)>,
+    table: Vec<PlannedMove>,
+}
+
+/// An entry of the resharding plan.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PlannedMove {
+    source: usize,
+    pub slot: u16,
 }
 
 impl Reshard {
@@ -41,73 +47,73 @@ impl Reshard {
 
     /// Moves the next slot or, with atomic migration, all the chosen slots from the next source.
     fn next(&mut self, tool: &Tool, i: usize) -> Flow {
-        let Some(&(source, slot)) = self.table.get(i) else { return Flow::Done };
+        let Some(&PlannedMove { source, slot }) = self.table.get(i) else { return Flow::Done };
         if tool.options.atomic {
             let slots: SlotSet = self.table[i..]
                 .iter()
-                .take_while(|(n, _)| *n == source)
-                .map(|(_, slot)| *slot)
+                .take_while(|planned| planned.source == source)
+                .map(|planned| planned.slot)
                 .collect();
             self.moved = Some(i + usize::from(slots.len()));
             return Flow::Call(vec![AtomicMigration::new(source, self.target, slots).into()]);
         }
         self.moved = Some(i + 1);
-        let how = MoveOptions { verbose: true, keep_error: true, ..MoveOptions::default() };
-        Flow::Call(vec![MoveSlot::new(source, self.target, slot, how).into()])
+        let options = MoveOptions { verbose: true, keep_error: true, ..MoveOptions::default() };
+        Flow::Call(vec![MoveSlot::new(source, self.target, slot, options).into()])
     }
 
+    /// Chooses the slots and prints the plan. Returns whether to carry it out.
     fn plan(&mut self, tool: &mut Tool, cx: &mut Cx<'_>) -> bool {
-        let options = tool.options.clone();
-        let Some(target) = node_for_resharding(tool, cx, &options.to.unwrap_or_default()) else {
-            return false;
-        };
+        let to = tool.options.to.clone().unwrap_or_default();
+        let Some(target) = node_for_resharding(tool, cx, &to) else { return false };
         self.target = target;
-        let from = options.from.unwrap_or_default();
-        let mut sources = Vec::new();
-        for id in from.split(',').filter(|id| !id.is_empty()) {
-            if id == "all" {
-                sources = tool
-                    .cluster_nodes
-                    .iter()
-                    .copied()
-                    .filter(|&n| tool.nodes[n].is_master() && n != target)
-                    .collect();
-                break;
-            }
-            match node_for_resharding(tool, cx, id) {
-                Some(n) if n == target => {
-                    tool.println(
-                        cx,
-                        "*** It is not possible to use the target node as source node.",
-                    );
-                }
-                Some(n) => sources.push(n),
-                None => return false,
-            }
-        }
+        let Some(sources) = source_nodes(tool, cx, target) else { return false };
         if sources.is_empty() {
             tool.println(cx, "*** No source nodes given, operation aborted.");
             return false;
         }
-        say!(tool, cx, "\nReady to move {} slots.", options.slots);
-        tool.println(cx, "  Source nodes:");
-        for &n in &sources {
-            tool.println(cx, tool.nodes[n].describe(4));
-        }
-        tool.println(cx, "  Destination node:");
-        tool.println(cx, tool.nodes[target].describe(4));
-        self.table = reshard_table(tool, &sources, options.slots);
-        tool.println(cx, "  Resharding plan:");
-        for &(n, slot) in &self.table {
-            tool.mark_routine();
-            say!(tool, cx, "    Moving slot {slot} from {}", tool.nodes[n].id);
-        }
-        if options.yes {
+        self.table = reshard_table(tool, &sources, tool.options.slots);
+        self.print_plan(tool, cx, &sources);
+        if tool.options.yes {
             return true;
         }
         tool.print(cx, "Do you want to proceed with the proposed reshard plan (yes/no)? ");
-        tool.stdin_lines.pop_front().is_some_and(|a| a.starts_with("yes"))
+        tool.stdin_lines.pop_front().is_some_and(|answer| answer.starts_with("yes"))
     }
+
+    fn print_plan(&self, tool: &mut Tool, cx: &mut Cx<'_>, sources: &[usize]) {
+        say!(tool, cx, "\nReady to move {} slots.", tool.options.slots);
+        tool.println(cx, "  Source nodes:");
+        for &source in sources {
+            tool.println(cx, tool.nodes[source].describe(4));
+        }
+        tool.println(cx, "  Destination node:");
+        tool.println(cx, tool.nodes[self.target].describe(4));
+        tool.println(cx, "  Resharding plan:");
+        for &PlannedMove { source, slot } in &self.table {
+            tool.mark_routine();
+            say!(tool, cx, "    Moving slot {slot} from {}", tool.nodes[source].id);
+        }
+    }
+}
+
+/// Returns the masters that `--cluster-from` names, or `None` if one of them is unknown.
+fn source_nodes(tool: &mut Tool, cx: &mut Cx<'_>, target: usize) -> Option<Vec<usize>> {
+    let from = tool.options.from.clone().unwrap_or_default();
+    let mut sources = Vec::new();
+    for id in from.split(',').filter(|id| !id.is_empty()) {
+        if id == "all" {
+            let nodes = tool.cluster_nodes.iter().copied();
+            return Some(nodes.filter(|&n| tool.nodes[n].is_master() && n != target).collect());
+        }
+        let node = node_for_resharding(tool, cx, id)?;
+        if node == target {
+            tool.println(cx, "*** It is not possible to use the target node as source node.");
+        } else {
+            sources.push(node);
+        }
+    }
+    Some(sources)
 }
 
 /// redis: redis-cli.c clusterNodeForResharding @7.0.15
@@ -126,7 +132,7 @@ fn node_for_resharding(tool: &mut Tool, cx: &mut Cx<'_>, id: &str) -> Option<usi
 ///
 /// deviates: sources with the same number of slots keep their order. redis-cli's `qsort` does not
 /// guarantee that.
-pub(super) fn reshard_table(tool: &Tool, sources: &[usize], slots: u32) -> Vec<(usize, u16)> {
+pub(super) fn reshard_table(tool: &Tool, sources: &[usize], slots: u32) -> Vec<PlannedMove> {
     let mut sorted = sources.to_vec();
     sorted.sort_by_key(|&n| std::cmp::Reverse(tool.nodes[n].slots_count));
     let total: u32 = sources.iter().map(|&n| u32::from(tool.nodes[n].slots_count)).sum();
@@ -137,7 +143,9 @@ pub(super) fn reshard_table(tool: &Tool, sources: &[usize], slots: u32) -> Vec<(
         let share = part.mul(SoftFloat::from_int(node.slots_count.into()));
         let most = if i == 0 { share.ceil() } else { share.floor() } as usize;
         let left = (slots as usize).saturating_sub(moved.len());
-        moved.extend(node.slots.iter().take(most.min(left)).map(|slot| (n, slot)));
+        moved.extend(
+            node.slots.iter().take(most.min(left)).map(|slot| PlannedMove { source: n, slot }),
+        );
     }
     moved
 }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::tool::Tool;
 use super::{
-    backup, call, check, command, create, fix, load, members, move_slot, move_slots, rebalance,
-    repair, reshard,
+    backup, call, check, command, create, fix, load, members, migrate_keys, move_slot, move_slots,
+    rebalance, repair, reshard, slot_steps,
 };
 use crate::base::Dur;
 use crate::redis::Cx;
@@ -41,7 +41,7 @@ pub(super) enum StepResult {
 }
 
 impl Event {
-    /// Returns the node that [`move_slot::MostKeys`] has found.
+    /// Returns the node that [`slot_steps::MostKeys`] has found.
     pub fn node_with_most_keys(&self) -> Option<usize> {
         match self {
             Event::Returned(StepResult::MostKeys(node)) => *node,
@@ -113,12 +113,12 @@ steps! {
     Join(load::Join),
     Check(check::Check),
     ShowInfo(check::ShowInfo),
-    SetSlot(move_slot::SetSlot),
-    DelSlot(move_slot::DelSlot),
-    SetOwner(move_slot::SetOwner),
-    IsUnassigned(move_slot::IsUnassigned),
-    MostKeys(move_slot::MostKeys),
-    MigrateKeys(move_slot::MigrateKeys),
+    SetSlot(slot_steps::SetSlot),
+    DelSlot(slot_steps::DelSlot),
+    SetOwner(slot_steps::SetOwner),
+    IsUnassigned(slot_steps::IsUnassigned),
+    MostKeys(slot_steps::MostKeys),
+    MigrateKeys(migrate_keys::MigrateKeys),
     MoveSlot(move_slot::MoveSlot),
     AtomicMigration(move_slots::AtomicMigration),
     FixOpen(fix::FixOpen),
