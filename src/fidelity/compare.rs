@@ -284,7 +284,7 @@ pub(super) fn compare_except(
         simulated.variants.keys().chain(recorded.variants.keys()).collect();
     let mut pairs = Vec::new();
     let mut never = Vec::new();
-    let mut trials = BTreeMap::new();
+    let mut trials: BTreeMap<String, Trials> = BTreeMap::new();
     for variant in variants {
         let simulated = simulated.variants.get(variant).unwrap_or(&nothing);
         let recorded = recorded.variants.get(variant).unwrap_or(&nothing);
@@ -306,21 +306,28 @@ pub(super) fn compare_except(
     }
     let mut rows: Vec<Row> =
         par_map(pairs.len(), |i| pairs[i].rows(&options)).into_iter().flatten().collect();
-    rows.sort_by(|a, b| {
-        let when = |r: &Row| r.recorded.median.or(r.simulated.median).unwrap_or(f64::INFINITY);
-        let place = |r: &Row| (r.variant.clone(), r.kind == Kind::Share, r.unit);
-        place(a)
-            .cmp(&place(b))
-            .then(when(a).total_cmp(&when(b)))
-            .then_with(|| a.metric.cmp(&b.metric))
-    });
-    set_verdicts(&mut rows, &options);
-    let missing = trials.values().any(|t: &Trials| t.recorded > 0 && t.simulated == 0);
-    let passes = !missing
-        && rows.iter().all(|r| r.verdict != Verdict::Differs)
-        && rows.iter().any(|r| r.verdict == Verdict::Agrees);
+    sort_rows(&mut rows);
+    correct_p_values(&mut rows, Kind::Value);
+    correct_p_values(&mut rows, Kind::Share);
+    for row in &mut rows {
+        judge(row, &options);
+    }
+    let lacks_variant = trials.values().any(|count| count.recorded > 0 && count.simulated == 0);
+    let passes = !lacks_variant
+        && rows.iter().all(|row| row.verdict != Verdict::Differs)
+        && rows.iter().any(|row| row.verdict == Verdict::Agrees);
     let tests = rows.iter().filter(|r| r.p.is_some()).count();
     Comparison { source: None, options, passes, tests, trials, rows, never }
+}
+
+/// Puts the rows into the order of [`Comparison::rows`].
+fn sort_rows(rows: &mut [Row]) {
+    let group = |row: &Row| (row.variant.clone(), row.kind == Kind::Share, row.unit);
+    let median = |row: &Row| row.recorded.median.or(row.simulated.median).unwrap_or(f64::INFINITY);
+    rows.sort_by(|a, b| {
+        let by_median = median(a).total_cmp(&median(b));
+        group(a).cmp(&group(b)).then(by_median).then_with(|| a.metric.cmp(&b.metric))
+    });
 }
 
 /// The simulated and the recorded values of one metric of one variant.
@@ -333,53 +340,77 @@ struct Pair<'a> {
     reason: Option<&'a str>,
 }
 
+/// Why a metric gets no statistical test.
+#[derive(Clone, Copy)]
+enum Exclusion<'a> {
+    Parameter,
+    Machine(&'a str),
+    OnlyRecorded,
+    OnlySimulated,
+}
+
 impl Pair<'_> {
     fn values<'v>(&self, side: &'v VariantSamples) -> &'v [f64] {
         side.metrics.get(self.metric).map_or(&[], Vec::as_slice)
     }
 
     fn rows(&self, options: &Options) -> Vec<Row> {
+        if let Some(exclusion) = self.exclusion() {
+            return vec![self.excluded_row(exclusion)];
+        }
         let simulated = self.values(self.simulated);
         let recorded = self.values(self.recorded);
-        if PARAMETER_METRICS.contains(&self.metric) {
-            return vec![self.row(Kind::Parameter, Verdict::NotCompared)];
-        }
-        let noted = |kind, verdict, note: &str| {
-            vec![Row { notes: vec![note.to_owned()], ..self.row(kind, verdict) }]
-        };
-        if let Some(reason) = self.reason {
-            return noted(Kind::Machine, Verdict::NotCompared, reason);
-        }
-        if !self.simulated.metrics.contains_key(self.metric) {
-            return noted(
-                Kind::OnlyRecorded,
-                Verdict::Differs,
-                &tr!("missing from the simulation", "模拟中没有这项指标"),
-            );
-        }
-        if !self.recorded.metrics.contains_key(self.metric) {
-            return noted(
-                Kind::OnlySimulated,
-                Verdict::NotCompared,
-                &tr!("missing from the recording", "录制中没有这项指标"),
-            );
-        }
         let mut rows = Vec::new();
         if !simulated.is_empty() && !recorded.is_empty() {
             rows.push(self.compare_values(options));
         }
-        let always =
+        let is_in_all_trials =
             simulated.len() == self.simulated.trials && recorded.len() == self.recorded.trials;
-        if !always && !self.metric.starts_with("idle_") {
-            let mut row = self.row(Kind::Share, Verdict::Agrees);
-            row.unit = Unit::Count;
-            row.p = Some(stats::fisher_exact(
-                (simulated.len(), self.simulated.trials.max(simulated.len())),
-                (recorded.len(), self.recorded.trials.max(recorded.len())),
-            ));
-            rows.push(row);
+        if !is_in_all_trials && !self.metric.starts_with("idle_") {
+            rows.push(self.compare_shares());
         }
         rows
+    }
+
+    fn exclusion(&self) -> Option<Exclusion<'_>> {
+        if PARAMETER_METRICS.contains(&self.metric) {
+            Some(Exclusion::Parameter)
+        } else if let Some(reason) = self.reason {
+            Some(Exclusion::Machine(reason))
+        } else if !self.simulated.metrics.contains_key(self.metric) {
+            Some(Exclusion::OnlyRecorded)
+        } else if !self.recorded.metrics.contains_key(self.metric) {
+            Some(Exclusion::OnlySimulated)
+        } else {
+            None
+        }
+    }
+
+    fn excluded_row(&self, exclusion: Exclusion<'_>) -> Row {
+        match exclusion {
+            Exclusion::Parameter => self.row(Kind::Parameter, Verdict::NotCompared),
+            Exclusion::Machine(reason) => {
+                Row { notes: vec![reason.into()], ..self.row(Kind::Machine, Verdict::NotCompared) }
+            }
+            Exclusion::OnlyRecorded => Row {
+                notes: vec![tr!("missing from the simulation", "模拟中没有这项指标")],
+                ..self.row(Kind::OnlyRecorded, Verdict::Differs)
+            },
+            Exclusion::OnlySimulated => Row {
+                notes: vec![tr!("missing from the recording", "录制中没有这项指标")],
+                ..self.row(Kind::OnlySimulated, Verdict::NotCompared)
+            },
+        }
+    }
+
+    fn compare_shares(&self) -> Row {
+        let hits_and_trials = |side: &VariantSamples| {
+            let hits = self.values(side).len();
+            (hits, side.trials.max(hits))
+        };
+        let p =
+            stats::fisher_exact(hits_and_trials(self.simulated), hits_and_trials(self.recorded));
+        Row { unit: Unit::Count, p: Some(p), ..self.row(Kind::Share, Verdict::Agrees) }
     }
 
     fn compare_values(&self, options: &Options) -> Row {
@@ -404,18 +435,28 @@ impl Pair<'_> {
                 options.level,
             );
         }
-        let whole = |v: &[f64]| v.iter().all(|x| x.fract() == 0.0);
-        if row.unit == Unit::Ms && recorded.len() >= FEW && whole(recorded) && !whole(simulated) {
-            row.notes.push(tr!("recorded in whole ms", "录制的精度为整毫秒"));
+        let are_whole = |values: &[f64]| values.iter().all(|x| x.fract() == 0.0);
+        if row.unit == Unit::Ms
+            && recorded.len() >= FEW
+            && are_whole(recorded)
+            && !are_whole(simulated)
+        {
+            row.notes.push(tr!("recorded in are_whole ms", "录制的精度为整毫秒"));
         }
         row
     }
 
     fn row(&self, kind: Kind, verdict: Verdict) -> Row {
-        let side = |v: &VariantSamples| {
-            let values = stats::sorted(self.values(v));
+        let side = |samples: &VariantSamples| {
+            let values = stats::sorted(self.values(samples));
             let at = |q| stats::quantile(&values, q);
-            Side { n: values.len(), trials: v.trials, p10: at(0.1), median: at(0.5), p90: at(0.9) }
+            Side {
+                n: values.len(),
+                trials: samples.trials,
+                p10: at(0.1),
+                median: at(0.5),
+                p90: at(0.9),
+            }
         };
         Row {
             variant: self.variant.to_owned(),
@@ -436,36 +477,35 @@ impl Pair<'_> {
     }
 }
 
-/// Applies Holm's correction and sets each row's verdict. Value tests and share tests are corrected
-/// separately, so that the share tests do not reduce the power of the value tests.
-fn set_verdicts(rows: &mut [Row], options: &Options) {
-    for kind in [Kind::Value, Kind::Share] {
-        let of_kind = |r: &&mut Row| r.kind == kind && r.p.is_some();
-        let p: Vec<f64> = rows.iter_mut().filter(of_kind).filter_map(|r| r.p).collect();
-        let adjusted = stats::holm(&p);
-        for (row, p) in rows.iter_mut().filter(of_kind).zip(adjusted) {
-            row.p_holm = Some(p);
+/// Applies Holm's correction to the tests of one kind. Values and shares are corrected separately,
+/// so that the share tests do not reduce the power of the value tests.
+fn correct_p_values(rows: &mut [Row], kind: Kind) {
+    let tested = Vec::from_iter(rows.iter_mut().filter(|row| row.kind == kind && row.p.is_some()));
+    let p_values = Vec::from_iter(tested.iter().filter_map(|row| row.p));
+    for (row, corrected) in tested.into_iter().zip(stats::holm(&p_values)) {
+        row.p_holm = Some(corrected);
+    }
+}
+
+/// Applies conditions 1 and 2 of the rule to a row that has a test.
+fn judge(row: &mut Row, options: &Options) {
+    let Some(p) = row.p_holm else { return };
+    let mut reasons = Vec::new();
+    if p < options.alpha {
+        reasons.push(describe_failed_test(row));
+    }
+    if let Some(gap) = median_gap(row, options) {
+        let is_excused = gap.is_within_pooled_band && options.few;
+        if !is_excused {
+            reasons.push(gap.describe());
+        }
+        if gap.is_within_pooled_band {
+            row.notes.push(pooled_band_note(row, options));
         }
     }
-    for row in rows {
-        let Some(p) = row.p_holm else { continue };
-        let mut reasons = Vec::new();
-        if p < options.alpha {
-            reasons.push(describe_failed_test(row));
-        }
-        if let Some(gap) = median_gap(row, options) {
-            let is_excused = gap.is_within_pooled_band && options.few;
-            if !is_excused {
-                reasons.push(gap.describe());
-            }
-            if gap.is_within_pooled_band {
-                row.notes.push(pooled_band_note(row, options));
-            }
-        }
-        if !reasons.is_empty() {
-            row.verdict = Verdict::Differs;
-            row.notes.splice(..0, reasons);
-        }
+    if !reasons.is_empty() {
+        row.verdict = Verdict::Differs;
+        row.notes.splice(..0, reasons);
     }
 }
 

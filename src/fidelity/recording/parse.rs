@@ -69,7 +69,8 @@ struct Probe {
 }
 
 /// Values of the const parameter `STRICT`. With `NUMBERS`, metrics must be numbers or null. With
-/// `ANY`, all JSON types are allowed.
+/// `ANY`, all JSON types are allowed. The check is part of deserialising, because only errors from
+/// there get a line and a column.
 const NUMBERS: bool = true;
 const ANY: bool = false;
 
@@ -144,7 +145,7 @@ struct RawTrial<const STRICT: bool> {
 fn sampling_delay(rows: &RawValue) -> Option<f64> {
     let rows: Vec<Vec<Option<f64>>> = serde_json::from_str(rows.get()).ok()?;
     let times: Vec<f64> = rows.iter().filter_map(|row| *row.first()?).collect();
-    let gaps = stats::sorted(&times.windows(2).map(|t| t[1] - t[0]).collect::<Vec<_>>());
+    let gaps = stats::sorted(&times.windows(2).map(|pair| pair[1] - pair[0]).collect::<Vec<_>>());
     Some(stats::quantile(&gaps, 1.0)? - stats::quantile(&gaps, 0.5)?)
 }
 
@@ -228,6 +229,28 @@ struct Metrics<const STRICT: bool> {
     other: BTreeMap<String, Box<RawValue>>,
 }
 
+impl<const STRICT: bool> Metrics<STRICT> {
+    /// Adds a metric. The first byte of a JSON value tells its type.
+    fn insert<E: de::Error>(&mut self, name: String, value: Box<RawValue>) -> Result<(), E> {
+        match value.get().bytes().next() {
+            Some(b'-' | b'0'..=b'9') => {
+                let Some(number) = value.get().parse().ok().filter(|n: &f64| n.is_finite()) else {
+                    return Err(wrong_metric(&name, localized("out of range", "超出范围"), &value));
+                };
+                self.numbers.insert(name, Some(number));
+            }
+            Some(b'n') => {
+                self.numbers.insert(name, None);
+            }
+            first if STRICT => return Err(wrong_metric(&name, type_name(first), &value)),
+            _ => {
+                self.other.insert(name, value);
+            }
+        }
+        Ok(())
+    }
+}
+
 impl<'de, const STRICT: bool> Deserialize<'de> for Metrics<STRICT> {
     fn deserialize<D: Deserializer<'de>>(d: D) -> Result<Self, D::Error> {
         struct Map<const STRICT: bool>;
@@ -239,22 +262,7 @@ impl<'de, const STRICT: bool> Deserialize<'de> for Metrics<STRICT> {
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
                 let mut all = Metrics { numbers: BTreeMap::new(), other: BTreeMap::new() };
                 while let Some(name) = map.next_key::<String>()? {
-                    let value: Box<RawValue> = map.next_value()?;
-                    let number = match value.get().bytes().next() {
-                        Some(b'-' | b'0'..=b'9') => {
-                            let number = value.get().parse().ok().filter(|n: &f64| n.is_finite());
-                            Some(number.ok_or_else(|| {
-                                wrong_metric(&name, localized("out of range", "超出范围"), &value)
-                            })?)
-                        }
-                        Some(b'n') => None,
-                        first if STRICT => return Err(wrong_metric(&name, kind(first), &value)),
-                        _ => {
-                            all.other.insert(name, value);
-                            continue;
-                        }
-                    };
-                    all.numbers.insert(name, number);
+                    all.insert::<A::Error>(name, map.next_value()?)?;
                 }
                 Ok(all)
             }
@@ -274,7 +282,7 @@ fn wrong_metric<E: de::Error>(name: &str, what: Localized, value: &RawValue) -> 
     reject(&problem, help)
 }
 
-fn kind(first: Option<u8>) -> Localized {
+fn type_name(first: Option<u8>) -> Localized {
     match first {
         Some(b'"') => localized("a string", "是字符串"),
         Some(b'{') => localized("an object", "是对象"),

@@ -42,30 +42,14 @@ pub(crate) fn describe_side(
     server: Option<String>,
     report: &mut Report,
 ) {
-    let recorded =
+    let recorded_server =
         comparison.source.as_ref().map(|source| format!("Redis {}", source.redis_version));
-    let real = server.or(recorded).unwrap_or_else(|| tr!("the recording", "录制结果"));
-    let compared = comparison.rows.iter().filter(|row| row.verdict != Verdict::NotCompared).count();
-    let metrics = counted(compared, "metric", "项指标");
-    let differing = comparison.failures().count();
-    if comparison.passes {
-        let text = tr!(
-            "{side} agrees with {real} on {metrics}.",
-            "{side}与 {real} 在全部 {metrics}上一致。"
-        );
-        report.answer(Tone::Good, text);
-    } else {
-        let text = tr!(
-            "{side} differs from {real} on {differing} of {metrics}.",
-            "{side}与 {real} 不一致：{metrics}中有 {differing} 项不同。"
-        );
-        report.answer(Tone::Bad, text);
-    }
-    let simulated: usize = comparison.trials.values().map(|trials| trials.simulated).sum();
-    report.aside(trials_text(
-        simulated,
-        comparison.trials.values().map(|trials| trials.recorded).sum(),
-    ));
+    let real = server.or(recorded_server).unwrap_or_else(|| tr!("the recording", "录制结果"));
+    let tone = if comparison.passes { Tone::Good } else { Tone::Bad };
+    report.answer(tone, verdict_text(comparison, side, &real));
+    let simulated = comparison.trials.values().map(|trials| trials.simulated).sum();
+    let recorded = comparison.trials.values().map(|trials| trials.recorded).sum();
+    report.aside(trials_text(simulated, recorded));
     for (variant, trials) in &comparison.trials {
         if trials.simulated == 0 && trials.recorded > 0 {
             report.warning(tr!(
@@ -78,6 +62,20 @@ pub(crate) fn describe_side(
         list_all(comparison, report);
     } else {
         list_headlines(comparison, report);
+    }
+}
+
+fn verdict_text(comparison: &Comparison, side: &str, real: &str) -> String {
+    let compared = comparison.rows.iter().filter(|row| row.verdict != Verdict::NotCompared).count();
+    let metrics = counted(compared, "metric", "项指标");
+    let differing = comparison.failures().count();
+    if comparison.passes {
+        tr!("{side} agrees with {real} on {metrics}.", "{side}与 {real} 在全部 {metrics}上一致。")
+    } else {
+        tr!(
+            "{side} differs from {real} on {differing} of {metrics}.",
+            "{side}与 {real} 不一致：{metrics}中有 {differing} 项不同。"
+        )
     }
 }
 
@@ -119,6 +117,17 @@ fn list_headlines(comparison: &Comparison, report: &mut Report) {
     if rows.is_empty() {
         rows.extend(comparison.rows.iter().filter(|row| row.kind == Kind::Value));
     }
+    rows.truncate(MAX_ROWS);
+    report.blank();
+    report.table(medians(comparison, &rows));
+    if more > 0 {
+        report.item(tr!("and {more} more", "另有 {more} 项"));
+    }
+    report.blank();
+    report.aside(tr!("All metrics and tests: -v", "全部指标和检验：-v"));
+}
+
+fn medians(comparison: &Comparison, rows: &[&Row]) -> Table {
     let mut table = Table::new([
         Column::left(tr!("median", "中位数")),
         Column::right(tr!("simulated", "模拟")),
@@ -126,29 +135,26 @@ fn list_headlines(comparison: &Comparison, report: &mut Report) {
         Column::right(tr!("difference", "差异")),
         Column::left(""),
     ]);
-    for row in rows.into_iter().take(MAX_ROWS) {
+    for row in rows {
         let mut name = headline(row).map_or_else(|| label(row), |name| name.to_string());
         if comparison.trials.len() > 1 {
             name = format!("{}: {name}", row.variant);
         }
-        let difference = match (row.median_difference, row.recorded.median) {
-            (Some(difference), Some(real)) if real != 0.0 => {
-                format!("{:+.1}%", 100.0 * difference / real.abs())
-            }
-            _ => String::new(),
-        };
         let why = if comparison.passes { None } else { row.notes.first().cloned() };
         let simulated = median_or_share(row, &row.simulated);
         let real = median_or_share(row, &row.recorded);
-        table.row([name, simulated, real, difference, why.unwrap_or_default()]);
+        table.row([name, simulated, real, relative_difference(row), why.unwrap_or_default()]);
     }
-    report.blank();
-    report.table(table);
-    if more > 0 {
-        report.item(tr!("and {more} more", "另有 {more} 项"));
+    table
+}
+
+fn relative_difference(row: &Row) -> String {
+    match (row.median_difference, row.recorded.median) {
+        (Some(difference), Some(real)) if real != 0.0 => {
+            format!("{:+.1}%", 100.0 * difference / real.abs())
+        }
+        _ => String::new(),
     }
-    report.blank();
-    report.aside(tr!("All metrics and tests: -v", "全部指标和检验：-v"));
 }
 
 fn list_all(comparison: &Comparison, report: &mut Report) {
@@ -164,31 +170,39 @@ fn list_all(comparison: &Comparison, report: &mut Report) {
         report.blank();
         report.table(tests(&rows, comparison.options.level));
         report.blank();
-        for row in rows {
-            let notes = match row.kind {
-                Kind::Parameter => tr!("set by the recorder", "由录制程序设定"),
-                _ => row.notes.join(&tr!("; ", "；")),
-            };
-            if !notes.is_empty() {
-                report.item(tr!("{}: {notes}", "{}：{notes}", label(row)));
-            }
-        }
+        list_notes(&rows, report);
     }
     report.blank();
     if !comparison.never.is_empty() {
         let names: Vec<String> = comparison.never.iter().map(|name| format!("`{name}`")).collect();
         report.text(tr!("Never happened on either side: {}", "两侧都没有发生：{}", listed(&names)));
     }
+    report.aside(rule_text(comparison));
+}
+
+fn list_notes(rows: &[&Row], report: &mut Report) {
+    for row in rows {
+        let notes = match row.kind {
+            Kind::Parameter => tr!("set by the recorder", "由录制程序设定"),
+            _ => row.notes.join(&tr!("; ", "；")),
+        };
+        if !notes.is_empty() {
+            report.item(tr!("{}: {notes}", "{}：{notes}", label(row)));
+        }
+    }
+}
+
+fn rule_text(comparison: &Comparison) -> String {
     let Options { alpha, relative, absolute_ms, .. } = comparison.options;
     let tests = counted(comparison.tests, "test", "项检验");
     let share = relative * 100.0;
-    report.aside(tr!(
+    tr!(
         "A metric differs if it has p < {alpha} after Holm's correction for {tests}, or if its \
          medians are more than {share}% and {absolute_ms} ms apart and the interval of their \
          difference excludes 0.",
         "判为不同的条件：对 {tests}做 Holm 校正后 p < {alpha}；或者中位数之差超过 {share}% 和 \
          {absolute_ms} ms，且其置信区间不含 0。"
-    ));
+    )
 }
 
 fn describe_source(source: &Source, report: &mut Report) {
@@ -232,18 +246,21 @@ fn values(rows: &[&Row]) -> Table {
     let names = [Column::fixed(tr!("metric", "指标")), Column::fixed("")];
     let mut table = Table::new(names.into_iter().chain(numbers.map(Column::right)));
     for row in rows {
-        let simulated = (label(row), tr!("sim", "模拟"), &row.simulated);
-        for (name, who, side) in [simulated, (String::new(), tr!("real", "真实"), &row.recorded)]
-        {
-            let end = |value: Option<f64>| match value {
-                Some(value) if row.kind != Kind::Share => quantity(value, row.unit),
-                _ => String::new(),
-            };
-            let n = side.n.to_string();
-            table.row([name, who, n, end(side.p10), median_or_share(row, side), end(side.p90)]);
-        }
+        let simulated = [label(row), tr!("sim", "模拟")];
+        let real = [String::new(), tr!("real", "真实")];
+        table.row(simulated.into_iter().chain(statistics(row, &row.simulated)));
+        table.row(real.into_iter().chain(statistics(row, &row.recorded)));
     }
     table
+}
+
+/// Returns the cells n, p10, median and p90 of one side.
+fn statistics(row: &Row, side: &Side) -> [String; 4] {
+    let percentile = |value: Option<f64>| match value {
+        Some(value) if row.kind != Kind::Share => quantity(value, row.unit),
+        _ => String::new(),
+    };
+    [side.n.to_string(), percentile(side.p10), median_or_share(row, side), percentile(side.p90)]
 }
 
 fn tests(rows: &[&Row], level: f64) -> Table {
