@@ -1,26 +1,24 @@
 //! An application with a client library. Outside a cluster, its slot map has a single shard.
 //!
 //! Each in-flight command occupies a `Lane`. The command is routed to a node using the slot map,
-//! waits for a connection, is sent, and then either gets a reply or fails. [`LibraryRules`] decide
-//! whether to retry.
+//! waits for a connection, and is sent. `replies` handles its reply or its failure.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::discovery::Discovery;
-use super::history::{self, History, LONG_WAIT, Outages, Setback, Struggle};
-use super::library::{Backoff, LibraryRules, OnBusy, OnFailure, OnMoved};
+use super::history::{self, History, LONG_WAIT, Outages, Struggle};
+use super::lanes::{Activity, Lane, LaneId, Lanes, NEVER};
+use super::library::{LibraryRules, OnFailure};
 use super::links::{Expected, LinkId, Links};
 use super::lookup::Lookup;
 use super::topology::{NO_INDEX, Node, Topology};
 use super::workload::{Chooser, Keys, Load};
-use super::{Outcome, SEND, redirect_target};
+use super::{Outcome, SEND};
 use crate::base::{Bytes, Dur, NodeTime, Rng};
-use crate::redis::request::{Command, request};
+use crate::redis::request::Command;
 use crate::redis::{Addr, Cx, Message, Timer};
-use crate::resp::Value;
 use crate::slot::key_slot;
-use crate::trace::{Fact, Level, client_error};
 
 /// The nodes that reads are sent to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,90 +69,10 @@ impl AppSpec {
     }
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Activity {
-    #[default]
-    Free,
-    /// Think time between two of a worker's commands.
-    Thinking,
-    /// Pausing before a retry.
-    Sleeping,
-    NeedsMap,
-    /// Waiting for a connection to open.
-    Connecting,
-    Sent,
-    /// The write succeeded, and WAIT was sent.
-    WaitSent,
-}
-
-/// The state of one in-flight command.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Lane {
-    pub stage: Activity,
-    /// Incremented with each attempt. Replies to earlier attempts are ignored.
-    pub serial: u32,
-    key: u32,
-    /// For a write, its sequence number. For a read, the sequence number of the key's last
-    /// acknowledged write when the read began.
-    version: u32,
-    is_write: bool,
-    slot: u16,
-    /// The target node for the current or next attempt.
-    pub node: Node,
-    pub link: LinkId,
-    pub deadline: NodeTime,
-    asking: bool,
-    retries: u32,
-    redirections: u32,
-    /// Number of consecutive failures.
-    pub failures: u32,
-    /// Whether an earlier attempt got no reply. In that case, the command may already have been
-    /// executed.
-    pub maybe_executed: bool,
-    began: NodeTime,
-}
-
-/// Minimum interval between searches for the master while the known one replies READONLY.
-const DEMOTED_REFRESH: Dur = Dur::ms(100);
-
-/// A deadline that never expires.
-pub(super) const NEVER: NodeTime = NodeTime(u64::MAX);
-
-impl Lane {
-    fn idle() -> Lane {
-        Lane { node: NO_INDEX, deadline: NEVER, ..Lane::default() }
-    }
-
-    /// Returns what has held up a command that ends now.
-    fn setback(&self, ok: bool, now: NodeTime) -> Option<Setback> {
-        if !ok && self.stage == Activity::WaitSent {
-            Some(Setback::Unconfirmed)
-        } else if now.since(self.began) >= LONG_WAIT {
-            Some(Setback::Waited)
-        } else {
-            (!ok).then_some(Setback::Failed)
-        }
-    }
-
-    fn is_in_flight(&self) -> bool {
-        !matches!(self.stage, Activity::Free | Activity::Thinking)
-    }
-
-    /// Returns whether the command is waiting for `link` to connect.
-    pub fn waits_for(&self, link: LinkId) -> bool {
-        self.stage == Activity::Connecting && self.link == link
-    }
-
-    /// Returns whether the command is waiting for a connection or for a reply.
-    pub fn can_time_out(&self) -> bool {
-        matches!(self.stage, Activity::Connecting | Activity::Sent | Activity::WaitSent)
-    }
-}
-
 /// What to do when a pause ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Wake {
-    Lane(u32),
+    Lane(LaneId),
     /// Reopen the connection.
     Link(LinkId),
     /// Give up on the connection, unless it has become usable.
@@ -173,8 +91,8 @@ pub(super) struct Refresh {
     /// The connection of the current request. `None` between two requests.
     pub link: Option<LinkId>,
     pub deadline: NodeTime,
-    /// Indices of the commands waiting for the slot map.
-    pub waiting: Vec<u32>,
+    /// The commands waiting for the slot map.
+    pub waiting: Vec<LaneId>,
 }
 
 /// Why a command got no reply.
@@ -183,13 +101,6 @@ pub(super) enum Failure {
     Refused,
     Closed,
     Timeout,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum TemporaryError {
-    ClusterDown,
-    /// TRYAGAIN or LOADING.
-    TryAgain,
 }
 
 /// A MOVED or ASK that the client has followed.
@@ -210,11 +121,11 @@ pub struct App {
     pub last_redirect: Option<Redirect>,
     pub(super) links: Links,
     pub(super) lookup: Lookup,
-    /// Grows to the largest number of commands that were in flight at once.
-    pub(super) lanes: Vec<Lane>,
-    free_lanes: Vec<u32>,
+    pub(super) lanes: Lanes,
     pub(super) wakes: BTreeSet<(NodeTime, Wake)>,
+    /// When the timer for the first of `wakes` fires.
     pub(super) wake_at: NodeTime,
+    /// When the timer for timeouts fires.
     pub(super) expiry_at: NodeTime,
     pub(super) refresh: Option<Refresh>,
     pub(super) refreshed_at: NodeTime,
@@ -224,7 +135,7 @@ pub struct App {
     pub(super) replica_search_at: NodeTime,
     /// The node of the latest command that got no reply.
     pub(super) last_failed: Node,
-    moved_since_refresh: u32,
+    pub(super) moved_since_refresh: u32,
     next_due: NodeTime,
     chooser: Chooser,
     /// The start of the names of all keys.
@@ -248,8 +159,7 @@ impl App {
             last_redirect: None,
             links: Links::default(),
             lookup: Lookup::default(),
-            lanes: Vec::new(),
-            free_lanes: Vec::new(),
+            lanes: Lanes::default(),
             wakes: BTreeSet::new(),
             wake_at: NEVER,
             expiry_at: NEVER,
@@ -275,6 +185,7 @@ impl App {
     pub fn spec(&self) -> &AppSpec {
         &self.spec
     }
+
     /// Returns the slot of each key that the client has tried to write.
     pub fn slots(&self) -> impl Iterator<Item = u16> + '_ {
         self.history.registers.iter().map(|(_, register)| register.slot)
@@ -293,7 +204,7 @@ impl App {
         self.history.outages.longest_struggle(waiting, now)
     }
 
-    fn outage_group(&self, slot: u16) -> u16 {
+    pub(super) fn outage_group(&self, slot: u16) -> u16 {
         self.first_map.as_ref().map_or(Outages::INITIAL_GROUP, |map| map.outage_group(slot))
     }
 
@@ -301,22 +212,19 @@ impl App {
     pub fn stop(&mut self) {
         self.running = false;
     }
+
     pub(super) fn branch(&mut self, salt: u64) {
         self.workload_rng.branch(salt);
         self.retry_rng.branch(salt);
     }
+
     pub fn key(&self, n: u32) -> Bytes {
         Bytes::numbered(&self.prefix, n)
     }
 
     /// Returns a free lane, unless the maximum number of commands is in flight.
-    fn take_free_lane(&mut self) -> Option<u32> {
-        let count = self.lanes.len() as u32;
-        if self.free_lanes.is_empty() && count < self.spec.load.max_in_flight().max(1) {
-            self.lanes.push(Lane::idle());
-            return Some(count);
-        }
-        self.free_lanes.pop()
+    fn take_free_lane(&mut self) -> Option<LaneId> {
+        self.lanes.take_free(self.spec.load.max_in_flight().max(1))
     }
 
     /// Requests the slot map and starts the workload.
@@ -353,7 +261,7 @@ impl App {
         cx.arm(Timer::Tick(SEND), self.next_due.since(cx.now));
     }
 
-    fn start_command(&mut self, cx: &mut Cx<'_>, at: u32) {
+    fn start_command(&mut self, cx: &mut Cx<'_>, id: LaneId) {
         let key_count = self.spec.keys.count;
         let write = self.spec.reads == 0 || self.workload_rng.below(1000) >= self.spec.reads;
         let mut key = self.chooser.draw(&mut self.workload_rng) % key_count.max(1);
@@ -364,7 +272,7 @@ impl App {
                 .find(|&k| !self.history.register(k).in_flight);
             let Some(free) = free else {
                 self.history.record_drop(cx.now);
-                self.release_lane(cx, at, true);
+                self.release_lane(cx, id, Outcome::Refused);
                 return;
             };
             key = free;
@@ -379,58 +287,58 @@ impl App {
             self.history.counts.reads += 1;
             self.history.register(key).acked
         };
-        let serial = self.lanes[at as usize].serial;
-        self.lanes[at as usize] =
+        let serial = self.lanes[id].serial;
+        self.lanes[id] =
             Lane { serial, key, version, is_write: write, slot, began: cx.now, ..Lane::idle() };
         self.refresh_if_old(cx);
-        self.route(cx, at);
+        self.route(cx, id);
     }
 
     /// Ends the command in this lane. If the lane belongs to a worker, its next command starts
     /// after a pause.
-    fn release_lane(&mut self, cx: &mut Cx<'_>, at: u32, failed: bool) {
+    pub(super) fn release_lane(&mut self, cx: &mut Cx<'_>, id: LaneId, outcome: Outcome) {
         // Bump the serial number, so that late replies to this command are ignored.
-        let lane = &mut self.lanes[at as usize];
+        let lane = &mut self.lanes[id];
         lane.stage = Activity::Free;
         lane.serial = lane.serial.wrapping_add(1);
         match self.spec.load {
             Load::Closed { think, .. } if self.running => {
                 // The pause keeps a worker from spinning if its commands fail immediately.
-                let pause = if failed { think.max(Dur::ms(1)) } else { think };
+                let pause = if outcome == Outcome::Acked { think } else { think.max(Dur::ms(1)) };
                 if pause == Dur::ZERO {
-                    self.start_command(cx, at);
+                    self.start_command(cx, id);
                     return;
                 }
-                self.lanes[at as usize].stage = Activity::Thinking;
-                self.schedule_wake(cx, pause, Wake::Lane(at));
+                self.lanes[id].stage = Activity::Thinking;
+                self.schedule_wake(cx, pause, Wake::Lane(id));
             }
-            _ => self.free_lanes.push(at),
+            _ => self.lanes.release(id),
         }
     }
 
     /// Starts a worker's next command after a pause, or frees the worker if the client has stopped.
-    pub(super) fn resume_worker(&mut self, cx: &mut Cx<'_>, at: u32) {
-        self.lanes[at as usize].stage = Activity::Free;
-        if self.running { self.start_command(cx, at) } else { self.free_lanes.push(at) }
+    pub(super) fn resume_worker(&mut self, cx: &mut Cx<'_>, id: LaneId) {
+        self.lanes[id].stage = Activity::Free;
+        if self.running { self.start_command(cx, id) } else { self.lanes.release(id) }
     }
 
     // ---- routing --------------------------------------------------------------------------------
 
     /// Routes the command, after requesting the slot map if that is necessary.
-    pub(super) fn route(&mut self, cx: &mut Cx<'_>, at: u32) {
+    pub(super) fn route(&mut self, cx: &mut Cx<'_>, id: LaneId) {
         if self.needs_lookup() {
-            self.reroute_with_new_map(cx, at);
+            self.reroute_with_new_map(cx, id);
         } else if self.topology.is_known() {
-            self.route_by_map(cx, at);
+            self.route_by_map(cx, id);
         } else {
-            self.await_map(cx, at, None);
+            self.await_map(cx, id, None);
         }
     }
 
     /// Routes the command using the slot map: to the slot's master, or to a replica if the client
     /// reads from replicas.
-    pub(super) fn route_by_map(&mut self, cx: &mut Cx<'_>, at: u32) {
-        let lane = &self.lanes[at as usize];
+    pub(super) fn route_by_map(&mut self, cx: &mut Cx<'_>, id: LaneId) {
+        let lane = &self.lanes[id];
         let slot = lane.slot;
         let wants_replica = !lane.is_write && self.spec.read_from == ReadFrom::Replica;
         if wants_replica {
@@ -444,28 +352,34 @@ impl App {
             // The slot has no known owner, so try a random node, which may redirect us.
             None => self.retry_rng.below(self.topology.nodes.len() as u32) as Node,
         };
-        self.send_to(cx, at, node);
+        self.send_to(cx, id, node);
     }
 
-    pub(super) fn send_to(&mut self, cx: &mut Cx<'_>, at: u32, node: Node) {
-        self.lanes[at as usize].node = node;
+    pub(super) fn send_to(&mut self, cx: &mut Cx<'_>, id: LaneId, node: Node) {
+        self.lanes[id].node = node;
         let link = self.link_to(cx, node);
-        self.lanes[at as usize].link = link;
+        self.lanes[id].link = link;
         if self.links.is_up(link) {
-            self.transmit(cx, at);
+            self.transmit(cx, id);
         } else {
-            let rules = &self.spec.rules;
-            let timeout = if self.waits_for_reconnect() && self.links.get(link).shared {
-                if rules.timeout_closes_shared { None } else { rules.timeout }
-            } else {
-                rules.connect_timeout
-            };
-            let deadline = timeout.map_or(NEVER, |t| cx.now + t);
-            let lane = &mut self.lanes[at as usize];
+            let deadline = self.timeout_until_connected(link).map_or(NEVER, |t| cx.now + t);
+            let lane = &mut self.lanes[id];
             lane.stage = Activity::Connecting;
             lane.deadline = deadline;
-            self.links.add_waiter(link, at);
+            self.links.add_waiter(link, id);
             self.schedule_expiry(cx, deadline);
+        }
+    }
+
+    /// Returns how long a command may wait for `link` to open.
+    fn timeout_until_connected(&self, link: LinkId) -> Option<Dur> {
+        let rules = &self.spec.rules;
+        if !self.waits_for_reconnect() || !self.links.get(link).shared {
+            rules.connect_timeout
+        } else if rules.timeout_closes_shared {
+            None
+        } else {
+            rules.timeout
         }
     }
 
@@ -475,9 +389,9 @@ impl App {
     }
 
     /// Sends the command over its connection, which must already be open.
-    pub(super) fn transmit(&mut self, cx: &mut Cx<'_>, at: u32) {
+    pub(super) fn transmit(&mut self, cx: &mut Cx<'_>, id: LaneId) {
         let deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t);
-        let lane = &mut self.lanes[at as usize];
+        let lane = &mut self.lanes[id];
         lane.stage = Activity::Sent;
         lane.serial = lane.serial.wrapping_add(1);
         lane.deadline = deadline;
@@ -498,308 +412,7 @@ impl App {
         if asking {
             self.links.send_words(cx, link, &["ASKING"], Expected::Nothing);
         }
-        self.links.send(cx, link, Message::Request(words), Expected::Command { lane: at, serial });
+        self.links.send(cx, link, Message::Request(words), Expected::Command { lane: id, serial });
         self.schedule_expiry(cx, deadline);
-    }
-
-    // ---- answers --------------------------------------------------------------------------------
-
-    /// Handles the reply to a command.
-    pub(super) fn handle_command_reply(&mut self, cx: &mut Cx<'_>, at: u32, reply: &Value) {
-        let lane = &self.lanes[at as usize];
-        let link = lane.link;
-        if lane.stage == Activity::WaitSent {
-            let enough = self
-                .spec
-                .wait
-                .is_some_and(|(n, _)| reply.as_int().is_some_and(|got| got >= i64::from(n)));
-            self.links.release(link);
-            let outcome = if enough { Outcome::Acked } else { Outcome::Unknown };
-            self.finish_command(cx, at, outcome, client_error::TOO_FEW_REPLICAS);
-            return;
-        }
-        if !reply.is_error() {
-            if lane.is_write
-                && let Some((replicas, time)) = self.spec.wait
-            {
-                self.send_wait(cx, at, replicas, time);
-                return;
-            }
-            self.links.release(link);
-            if !lane.is_write {
-                let seen = reply.as_bytes().map_or(0, history::version);
-                if seen < lane.version {
-                    self.history.record_stale_read(lane.key, seen, lane.began);
-                }
-            }
-            self.finish_command(cx, at, Outcome::Acked, "");
-            return;
-        }
-        self.links.release(link);
-        self.handle_error(cx, at, reply.as_str().unwrap_or(""));
-    }
-
-    fn send_wait(&mut self, cx: &mut Cx<'_>, at: u32, replicas: u32, time: Dur) {
-        let lane = &mut self.lanes[at as usize];
-        lane.stage = Activity::WaitSent;
-        lane.deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t + time);
-        let Lane { link, serial, deadline, .. } = *lane;
-        let words = request(&["WAIT", &replicas.to_string(), &time.as_ms().to_string()]);
-        self.links.send(cx, link, Message::Request(words), Expected::Command { lane: at, serial });
-        self.schedule_expiry(cx, deadline);
-    }
-
-    fn handle_error(&mut self, cx: &mut Cx<'_>, at: u32, text: &str) {
-        match text.split(' ').next().unwrap_or("") {
-            moved @ ("MOVED" | "ASK") => self.handle_redirect(cx, at, moved == "ASK", text),
-            "CLUSTERDOWN" => self.handle_temporary_error(cx, at, TemporaryError::ClusterDown, text),
-            "TRYAGAIN" | "LOADING" => {
-                self.handle_temporary_error(cx, at, TemporaryError::TryAgain, text)
-            }
-            // The master has become a replica.
-            "READONLY" if self.discovery != Discovery::Cluster => {
-                if let Some(rules) = self.sentinel_rules() {
-                    self.handle_read_only(cx, at, rules.on_read_only, text);
-                    return;
-                }
-                self.refresh_in_background(cx, DEMOTED_REFRESH);
-                self.finish_command(cx, at, Outcome::Refused, text);
-            }
-            _ => self.finish_command(cx, at, Outcome::Refused, text),
-        }
-    }
-
-    fn handle_redirect(&mut self, cx: &mut Cx<'_>, at: u32, ask: bool, text: &str) {
-        let rules = self.spec.rules;
-        let from = self.lanes[at as usize].node;
-        let lane = &mut self.lanes[at as usize];
-        lane.failures = 0;
-        self.history.counts.redirections += 1;
-        let spent = lane.redirections + if rules.shares_retry_budget { lane.retries } else { 0 };
-        let addr = match redirect_target(text) {
-            Some(addr) if spent < rules.redirections => addr,
-            _ => {
-                self.finish_command(cx, at, Outcome::Refused, text);
-                return;
-            }
-        };
-        lane.redirections += 1;
-        lane.asking = ask;
-        let slot = lane.slot;
-        let node = self.topology.add_node(addr);
-        self.last_redirect = Some(Redirect { at: cx.now, from, to: node, is_ask: ask });
-        match rules.on_moved {
-            OnMoved::Follow { refresh_after: Some(interval) } => {
-                self.refresh_in_background(cx, interval)
-            }
-            OnMoved::Patch { refresh_every } if !ask => {
-                self.moved_since_refresh += 1;
-                if self.moved_since_refresh >= refresh_every {
-                    self.moved_since_refresh = 0;
-                    self.reroute_with_new_map(cx, at);
-                    return;
-                }
-                self.topology.apply_moved(slot, node);
-            }
-            OnMoved::Refresh if !ask => {
-                // Use the node named by MOVED, even if the new slot map disagrees.
-                self.lanes[at as usize].node = node;
-                self.await_map(cx, at, Some(from));
-                return;
-            }
-            _ => {}
-        }
-        self.send_to(cx, at, node);
-    }
-
-    /// Handles CLUSTERDOWN, TRYAGAIN and LOADING, which are temporary errors.
-    fn handle_temporary_error(
-        &mut self,
-        cx: &mut Cx<'_>,
-        at: u32,
-        error: TemporaryError,
-        text: &str,
-    ) {
-        let policy = match error {
-            TemporaryError::ClusterDown => self.spec.rules.on_cluster_down,
-            TemporaryError::TryAgain => self.spec.rules.on_try_again,
-        };
-        if !matches!(policy, OnBusy::Pause(_) | OnBusy::Retry) || !self.consume_retry(at) {
-            self.finish_command(cx, at, Outcome::Refused, text);
-        } else if let OnBusy::Pause(pause) = policy {
-            if error == TemporaryError::ClusterDown {
-                self.lanes[at as usize].node = NO_INDEX;
-            }
-            self.sleep(cx, at, pause);
-        } else {
-            self.lanes[at as usize].failures += 1;
-            self.back_off(cx, at);
-        }
-    }
-
-    // ---- failures -------------------------------------------------------------------------------
-
-    /// Handles a command that got no reply. The caller must already have closed the connection, if
-    /// necessary.
-    pub(super) fn handle_failure(&mut self, cx: &mut Cx<'_>, at: u32, why: Failure) {
-        let rules = self.spec.rules;
-        let lane = &mut self.lanes[at as usize];
-        lane.serial = lane.serial.wrapping_add(1);
-        lane.maybe_executed |= matches!(lane.stage, Activity::Sent | Activity::WaitSent);
-        lane.failures += 1;
-        lane.deadline = NEVER;
-        let node = lane.node;
-        self.last_failed = node;
-        self.forget_replica(node);
-        let text = match why {
-            Failure::Refused => client_error::CONNECTION_REFUSED,
-            Failure::Closed => client_error::CONNECTION_LOST,
-            Failure::Timeout => {
-                self.history.counts.timeouts += 1;
-                client_error::TIMEOUT
-            }
-        };
-        let retries = match rules.on_failure {
-            OnFailure::Fail { refresh_after } => {
-                self.refresh_in_background(cx, refresh_after);
-                false
-            }
-            OnFailure::Reconnect { .. } | OnFailure::FailAndReconnect { .. } => false,
-            _ => self.consume_retry(at),
-        };
-        if retries {
-            self.retry_after_failure(cx, at);
-        } else {
-            self.finish_command(cx, at, Outcome::Refused, text);
-        }
-    }
-
-    fn retry_after_failure(&mut self, cx: &mut Cx<'_>, at: u32) {
-        let Lane { failures, node, .. } = self.lanes[at as usize];
-        match self.spec.rules.on_failure {
-            OnFailure::RefreshAndRetry => {
-                self.reroute_with_new_map(cx, at);
-            }
-            OnFailure::RetryThenRefresh if failures < 2 => self.send_to(cx, at, node),
-            OnFailure::RetryThenRefresh => {
-                self.lanes[at as usize].failures = 0;
-                self.lanes[at as usize].node = NO_INDEX;
-                self.back_off(cx, at);
-            }
-            _ => self.back_off(cx, at),
-        }
-    }
-
-    /// Consumes one retry. Returns false if none are left.
-    pub(super) fn consume_retry(&mut self, at: u32) -> bool {
-        let rules = self.spec.rules;
-        let lane = &mut self.lanes[at as usize];
-        let spent = lane.retries + if rules.shares_retry_budget { lane.redirections } else { 0 };
-        if spent >= rules.retries {
-            return false;
-        }
-        lane.retries += 1;
-        self.history.counts.retries += 1;
-        true
-    }
-
-    /// Delays a command's next attempt according to the library's backoff policy.
-    pub(super) fn back_off(&mut self, cx: &mut Cx<'_>, at: u32) {
-        let lane = &self.lanes[at as usize];
-        let pause = match self.spec.rules.backoff {
-            Backoff::None => Dur::ZERO,
-            Backoff::Exponential { min, max } => {
-                let part = self.retry_rng.below64(min.0 << lane.retries.min(20));
-                Dur(min.0 + part).min(max)
-            }
-            Backoff::FullJitter { base, max } => {
-                Dur(self.retry_rng.below64(base.0 << lane.retries.min(20))).min(max)
-            }
-            Backoff::Between { min, max } => min + Dur(self.retry_rng.below64(max.0 - min.0 + 1)),
-            Backoff::OfTimeLeft { total } => {
-                let left = total.saturating_sub(cx.now.since(lane.began)).as_ms();
-                let attempts =
-                    u64::from(self.spec.rules.retries.saturating_sub(lane.retries)).max(1);
-                Dur::ms(self.retry_rng.below64(left / (attempts * attempts) + 1))
-            }
-        };
-        self.sleep(cx, at, pause);
-    }
-
-    fn sleep(&mut self, cx: &mut Cx<'_>, at: u32, pause: Dur) {
-        let lane = &mut self.lanes[at as usize];
-        lane.stage = Activity::Sleeping;
-        lane.deadline = NEVER;
-        self.schedule_wake(cx, pause.max(Dur::us(1)), Wake::Lane(at));
-    }
-
-    /// Records the final outcome of a command.
-    pub(super) fn finish_command(
-        &mut self,
-        cx: &mut Cx<'_>,
-        at: u32,
-        outcome: Outcome,
-        text: &str,
-    ) {
-        let lane = &self.lanes[at as usize];
-        // If an earlier attempt may have been executed, a refusal leaves the outcome unknown.
-        let outcome = if outcome == Outcome::Refused && lane.maybe_executed {
-            Outcome::Unknown
-        } else {
-            outcome
-        };
-        let ok = outcome == Outcome::Acked;
-        if ok {
-            self.history.latencies.add(cx.now.since(lane.began));
-        }
-        if lane.is_write {
-            self.record_write(cx, at, outcome, text);
-        } else if !ok {
-            self.history.counts.reads_failed += 1;
-        }
-        self.release_lane(cx, at, !ok);
-    }
-
-    /// Adds a finished write to the history and the trace.
-    fn record_write(&mut self, cx: &mut Cx<'_>, at: u32, outcome: Outcome, text: &str) {
-        let lane = &self.lanes[at as usize];
-        let Lane { key, version, node, slot, began, .. } = *lane;
-        let ok = outcome == Outcome::Acked;
-        let setback = lane.setback(ok, cx.now);
-        if ok && self.spec.reads > 0 {
-            self.history.record_ack_time(key, version, cx.now);
-        }
-        match outcome {
-            Outcome::Acked => {
-                self.history.record_ack(key, version, node);
-                self.history.record_last_ack(node, cx.now);
-            }
-            Outcome::Refused => self.history.record_refusal(key, version),
-            Outcome::Unknown => self.history.record_unknown(key, version),
-        }
-        let group = self.outage_group(slot);
-        if let Some(setback) = setback {
-            self.history.outages.record_setback(group, setback, began, cx.now);
-        }
-        let has_changed = self.history.outages.record_availability(group, ok, cx.now);
-        let by = cx.host;
-        if outcome == Outcome::Acked {
-            cx.note(Level::Debug, || Fact::WriteAcked { by, key, version, slot });
-        } else {
-            cx.note(Level::Debug, || Fact::WriteFailed {
-                by,
-                key,
-                version,
-                slot,
-                error: text.into(),
-            });
-        }
-        if has_changed {
-            cx.emit(if ok {
-                Fact::WriteAccepted { by, slot }
-            } else {
-                Fact::WriteRefused { by, slot, error: text.into() }
-            });
-        }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use super::lanes::LaneId;
 use super::topology::Node;
 use crate::base::{Bytes, NodeTime};
 use crate::redis::request::Command;
@@ -24,7 +25,7 @@ impl LinkId {
 pub enum Expected {
     /// The command in this lane. If the lane's serial number has changed, the reply belongs to an
     /// earlier attempt and is ignored.
-    Command { lane: u32, serial: u32 },
+    Command { lane: LaneId, serial: u32 },
     /// ASKING or READONLY, whose reply is ignored.
     Nothing,
     /// CLUSTER SLOTS, or another question that refreshes the slot map.
@@ -48,8 +49,8 @@ pub struct Link {
     /// When this connection was lost, or when its loss last caused a refresh of the slot map.
     pub lost_at: Option<NodeTime>,
     pub expected: VecDeque<Expected>,
-    /// Indices of the lanes (in-flight commands) waiting for this connection to open.
-    pub waiting: Vec<u32>,
+    /// The commands waiting for this connection to open.
+    pub waiting: Vec<LaneId>,
 }
 
 impl Link {
@@ -146,7 +147,7 @@ impl Links {
         link
     }
 
-    pub fn add_waiter(&mut self, link: LinkId, lane: u32) {
+    pub fn add_waiter(&mut self, link: LinkId, lane: LaneId) {
         self.get_mut(link).waiting.push(lane);
     }
 

@@ -4,10 +4,11 @@
 //! when one starts, and what becomes of the connections to the former master.
 
 use super::Outcome;
-use super::app::{App, Failure, NEVER, ReadFrom, Wake};
+use super::app::{App, Failure, ReadFrom, Wake};
 use super::discovery::{
     Discovery, announced_master, host_and_port, replicas_of_master, usable_address, usable_master,
 };
+use super::lanes::{LaneId, NEVER};
 use super::library::Sharing;
 use super::links::{Expected, LinkId};
 use super::sentinel_rules::{Occasion, OnReadOnly, Question, SentinelRules};
@@ -231,12 +232,12 @@ impl App {
     pub(super) fn handle_read_only(
         &mut self,
         cx: &mut Cx<'_>,
-        lane: u32,
+        lane: LaneId,
         policy: OnReadOnly,
         text: &str,
     ) {
         if policy == OnReadOnly::CloseAndRetry {
-            self.drop_link(cx, self.lanes[lane as usize].link);
+            self.drop_link(cx, self.lanes[lane].link);
         }
         if policy == OnReadOnly::Fail || !self.consume_retry(lane) {
             self.finish_command(cx, lane, Outcome::Refused, text);
@@ -305,7 +306,7 @@ impl App {
             return;
         }
         for lane in std::mem::take(&mut self.links.get_mut(link).waiting) {
-            if self.lanes[lane as usize].waits_for(link) {
+            if self.lanes[lane].waits_for(link) {
                 self.handle_failure(cx, lane, Failure::Refused);
             }
         }

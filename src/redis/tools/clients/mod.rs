@@ -8,11 +8,14 @@
 pub mod app;
 mod discovery;
 pub mod history;
+mod lanes;
 pub mod library;
 mod links;
 mod lookup;
 mod presets;
 mod probe;
+mod refresh;
+mod replies;
 pub mod sentinel;
 mod sentinel_rules;
 pub mod session;
@@ -23,17 +26,17 @@ pub mod workload;
 
 use std::sync::Arc;
 
+use self::app::Failure;
+use self::lookup::SUBSCRIPTION_TAG;
 use crate::base::{Address, Dur, NodeTime, Quantiles, Rng};
 use crate::redis::pubsub::message_reply;
 use crate::redis::{Addr, ClusterShape, Cx, Input, Message, Timer};
 use crate::resp::Value;
 
-use app::Failure;
 pub use app::{App, AppSpec, ReadFrom};
 pub use discovery::Discovery;
 pub use history::{Counts, History};
 pub use library::LibraryRules;
-use lookup::SUBSCRIPTION_TAG;
 
 /// The kind and configuration of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -161,22 +164,26 @@ impl Client {
             app.stop();
         }
     }
+
     /// Reseeds the random streams.
     pub fn branch(&mut self, salt: u64) {
         if let Some(app) = &mut self.app {
             app.branch(salt);
         }
     }
+
     /// Returns the simulated application, or `None` if it has not started or this is another kind
     /// of client.
     pub fn app(&self) -> Option<&App> {
         self.app.as_deref()
     }
+
     /// Returns the indices of acknowledged writes in `writes`.
     pub fn acked(&self) -> impl Iterator<Item = usize> + Clone + '_ {
         let acked = |w: &Write| matches!(w.done, Some((_, Outcome::Acked)));
         self.writes.iter().enumerate().filter(move |(_, w)| acked(w)).map(|(i, _)| i)
     }
+
     /// Returns the longest time without a successful write, or `None` if no write ever succeeded.
     pub fn longest_gap(&self, now: NodeTime) -> Option<Dur> {
         if let Some(app) = &self.app {
@@ -186,6 +193,7 @@ impl Client {
         let ends = successes.clone().skip(1).chain([now]);
         successes.zip(ends).map(|(last, next)| next.since(last)).max()
     }
+
     /// Returns the approximate size of a copy of the client in bytes.
     pub fn bytes(&self) -> usize {
         self.writes.len() * size_of::<Write>() + self.app.as_ref().map_or(0, |a| a.history.bytes())

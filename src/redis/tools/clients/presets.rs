@@ -1,7 +1,8 @@
 //! The rules of popular client libraries, derived from their source code and defaults.
 
 use super::library::{
-    Backoff, LibraryRules, OnBusy, OnFailure, OnMoved, ReconnectDelay, Sharing, Sources,
+    Backoff, LibraryRules, OnBusy, OnFailure, OnMoved, ReconnectDelay, RefreshTrigger, Sharing,
+    Sources,
 };
 use super::sentinel_rules::SentinelRules;
 use crate::base::Dur;
@@ -172,7 +173,9 @@ impl LibraryRules {
         doc: "refreshes the slot map after MOVED or five attempts to connect, but only once in 30 \
               s",
         on_moved: OnMoved::Follow { refresh_after: Some(Dur::secs(30)) },
-        on_failure: OnFailure::Reconnect { refresh: Some((5, Dur::secs(30))) },
+        on_failure: OnFailure::Reconnect {
+            refresh: Some(RefreshTrigger { attempts: 5, min_interval: Dur::secs(30) }),
+        },
         max_map_age: Some(Dur::secs(60)),
         ..LibraryRules::LETTUCE
     };
@@ -190,7 +193,9 @@ impl LibraryRules {
               commands for the dead node still wait up to a minute",
         fix: "`enablePeriodicRefresh` and a shorter `timeout`",
         on_moved: OnMoved::Follow { refresh_after: Some(Dur::secs(5)) },
-        on_failure: OnFailure::Reconnect { refresh: Some((5, Dur::secs(5))) },
+        on_failure: OnFailure::Reconnect {
+            refresh: Some(RefreshTrigger { attempts: 5, min_interval: Dur::secs(5) }),
+        },
         ..LibraryRules::LETTUCE
     };
 

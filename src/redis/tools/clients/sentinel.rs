@@ -9,7 +9,6 @@ use std::sync::Arc;
 use super::discovery::{announced_master, usable_master};
 use super::history::{Setback, Struggle};
 use super::sentinel_rules::{Question, SWITCHES};
-
 use crate::base::{Dur, NodeTime};
 use crate::redis::pubsub::message_reply;
 use crate::redis::request::request;
@@ -124,6 +123,20 @@ enum ClientState {
     Connected,
 }
 
+/// A write that has not been answered yet.
+#[derive(Clone, Copy, Debug)]
+struct PendingWrite {
+    number: u64,
+    sent_at: NodeTime,
+}
+
+/// A sentinel whose subscription is to be renewed.
+#[derive(Clone, Copy, Debug)]
+struct LostSubscription {
+    sentinel: usize,
+    retry_at: NodeTime,
+}
+
 #[derive(Clone, Debug, Default)]
 pub struct SentinelClient {
     pub spec: SentinelClientSpec,
@@ -139,14 +152,15 @@ pub struct SentinelClient {
     state: ClientState,
     running: bool,
     conn: ConnId,
+    /// Index into `addrs`.
     current_addr: usize,
-    inflight: VecDeque<(u64, NodeTime)>,
+    inflight: VecDeque<PendingWrite>,
     next_send: NodeTime,
+    /// Indices into `spec.sentinels`, in the order in which they are asked.
     sentinel_order: Vec<usize>,
+    /// The connection to each of `spec.sentinels`.
     sentinel_conns: Vec<ConnId>,
-    /// Sentinels to which the client has lost its subscription, each with the time at which to
-    /// resubscribe.
-    lost_subscriptions: Vec<(NodeTime, usize)>,
+    lost_subscriptions: Vec<LostSubscription>,
     /// The last known master.
     known_master: Option<Addr>,
     failures: u32,
@@ -154,9 +168,11 @@ pub struct SentinelClient {
     last_write_ok: Option<bool>,
 }
 
+// The numbers of the `Timer::Tick`s.
 const SEND: u8 = 0;
 const EXPIRE: u8 = 1;
 const RESUBSCRIBE: u8 = 2;
+
 /// Pause before the client looks for the master again. With Lettuce, the pause grows after each
 /// failure instead.
 const RETRY_DELAY: Dur = Dur::ms(10);
@@ -170,6 +186,7 @@ const MAX_BACKLOG: Dur = Dur::ms(200);
 const MAX_BACKOFF: Dur = Dur::secs(30);
 /// Delay before Jedis resubscribes to a sentinel after losing the connection.
 const RESUBSCRIBE_DELAY: Dur = Dur::secs(5);
+/// A connection to a sentinel has the sentinel's index as its tag. A subscription adds this.
 const SUBSCRIPTION_TAG: u32 = 1000;
 /// The tag of the connection to the master, above those of all connections to sentinels.
 const MASTER_TAG: u32 = SUBSCRIPTION_TAG * 2;
@@ -197,7 +214,7 @@ impl SentinelClient {
     /// Stops writing. Writes still in flight remain unacknowledged.
     pub fn stop(&mut self) {
         self.running = false;
-        self.unacked.extend(self.inflight.drain(..).map(|(n, _)| n));
+        self.unacked.extend(self.inflight.drain(..).map(|write| write.number));
     }
 
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
@@ -209,14 +226,7 @@ impl SentinelClient {
             _ => false,
         };
         if starts {
-            self.running = true;
-            self.next_send = cx.now;
-            if self.spec.preset == Preset::Jedis {
-                for sentinel in 0..self.spec.sentinels.len() {
-                    self.subscribe(cx, sentinel);
-                }
-            }
-            self.find_master(cx);
+            self.start(cx);
             return;
         }
         if !self.running {
@@ -253,6 +263,17 @@ impl SentinelClient {
         }
     }
 
+    fn start(&mut self, cx: &mut Cx<'_>) {
+        self.running = true;
+        self.next_send = cx.now;
+        if self.spec.preset == Preset::Jedis {
+            for sentinel in 0..self.spec.sentinels.len() {
+                self.subscribe(cx, sentinel);
+            }
+        }
+        self.find_master(cx);
+    }
+
     /// Returns the address that the client is writing to, or trying to.
     pub fn master(&self) -> Option<Addr> {
         self.addrs.get(self.current_addr).copied().or(self.spec.addr)
@@ -264,21 +285,27 @@ impl SentinelClient {
 
     /// Returns the longest time without a successful write, or `None` if no write succeeded.
     pub fn longest_gap(&self, now: NodeTime) -> Option<Dur> {
-        let times = || self.acks.iter().map(|(_, at, _)| *at);
-        times().zip(times().skip(1).chain([now])).map(|(last, next)| next.since(last)).max()
+        self.gaps(now).map(|gap| gap.length()).max()
     }
 
     /// Returns the longest gap, without the idle time at both of its ends.
     pub(crate) fn longest_struggle(&self, now: NodeTime) -> Option<Struggle> {
-        let times = || self.acks.iter().map(|(_, at, _)| *at);
-        let ends = times().skip(1).map(|at| (at, true)).chain([(now, false)]);
-        let struggles = times().zip(ends).map(|(last, (to, is_over))| Struggle {
-            from: last + self.spec.interval,
-            to: NodeTime(to.0.saturating_sub(self.spec.interval.0)),
-            is_over,
-            setback: Setback::Failed,
+        let interval = self.spec.interval;
+        let struggles = self.gaps(now).map(|gap| Struggle {
+            from: gap.from + interval,
+            to: NodeTime(gap.to.0.saturating_sub(interval.0)),
+            ..gap
         });
         struggles.max_by_key(Struggle::length)
+    }
+
+    /// Returns the time from each acknowledgement to the next one, or to `now`.
+    fn gaps(&self, now: NodeTime) -> impl Iterator<Item = Struggle> {
+        self.acks.iter().enumerate().map(move |(i, &(_, from, _))| {
+            let next = self.acks.get(i + 1).map(|&(_, at, _)| at);
+            let to = next.unwrap_or(now);
+            Struggle { from, to, is_over: next.is_some(), setback: Setback::Failed }
+        })
     }
 
     /// Records an event in the trace when writes start or stop being acknowledged.
@@ -358,7 +385,8 @@ impl SentinelClient {
     fn on_sentinel_lost(&mut self, cx: &mut Cx<'_>, tag: u32) {
         let sentinel = (tag % SUBSCRIPTION_TAG) as usize;
         if tag >= SUBSCRIPTION_TAG {
-            self.lost_subscriptions.push((cx.now + RESUBSCRIBE_DELAY, sentinel));
+            self.lost_subscriptions
+                .push(LostSubscription { sentinel, retry_at: cx.now + RESUBSCRIBE_DELAY });
             cx.arm(Timer::Tick(RESUBSCRIBE), RESUBSCRIBE_DELAY);
             return;
         }
@@ -381,11 +409,12 @@ impl SentinelClient {
     ///
     /// jedis: JedisSentinelPool.MasterListener.run, subscribeRetryWaitTimeMillis
     fn resubscribe(&mut self, cx: &mut Cx<'_>) {
-        let due: Vec<_> = self.lost_subscriptions.extract_if(.., |(at, _)| *at <= cx.now).collect();
-        for (_, sentinel) in due {
+        let due: Vec<_> =
+            self.lost_subscriptions.extract_if(.., |lost| lost.retry_at <= cx.now).collect();
+        for LostSubscription { sentinel, .. } in due {
             self.subscribe(cx, sentinel);
         }
-        if let Some(next) = self.lost_subscriptions.iter().map(|(at, _)| *at).min() {
+        if let Some(next) = self.lost_subscriptions.iter().map(|lost| lost.retry_at).min() {
             cx.arm(Timer::Tick(RESUBSCRIBE), next.since(cx.now));
         }
     }
@@ -445,7 +474,7 @@ impl SentinelClient {
         self.close(cx);
         self.count_error(cx, why);
         self.trace_write_status(cx, self.sent, Some(why));
-        self.unacked.extend(self.inflight.drain(..).map(|(n, _)| n));
+        self.unacked.extend(self.inflight.drain(..).map(|write| write.number));
         self.state = ClientState::Pausing;
     }
 
@@ -460,7 +489,7 @@ impl SentinelClient {
             let n = self.sent.to_string();
             let key = format!("{}:{n}", self.spec.prefix);
             cx.send(self.conn, Message::Request(request(&["SET", &key, &n])));
-            self.inflight.push_back((self.sent, cx.now));
+            self.inflight.push_back(PendingWrite { number: self.sent, sent_at: cx.now });
             let behind = NodeTime(cx.now.0.saturating_sub(MAX_BACKLOG.0));
             self.next_send = (self.next_send + self.spec.interval).max(behind);
         }
@@ -473,10 +502,10 @@ impl SentinelClient {
     }
 
     fn on_write_reply(&mut self, cx: &mut Cx<'_>, value: &Value) {
-        let Some((n, _)) = self.inflight.pop_front() else { return };
+        let Some(PendingWrite { number, .. }) = self.inflight.pop_front() else { return };
         let Value::Error(text) = value else {
-            self.acks.push((n, cx.now, self.current_addr));
-            self.trace_write_status(cx, n, None);
+            self.acks.push((number, cx.now, self.current_addr));
+            self.trace_write_status(cx, number, None);
             self.send_due_writes(cx);
             return;
         };
@@ -506,10 +535,8 @@ impl SentinelClient {
                 self.schedule_retry(cx);
             }
             ClientState::Connected => {
-                let late = self
-                    .inflight
-                    .front()
-                    .is_some_and(|(_, at)| cx.now.since(*at) > self.spec.timeout);
+                let waited = self.inflight.front().map(|oldest| cx.now.since(oldest.sent_at));
+                let late = waited.is_some_and(|time| time > self.spec.timeout);
                 if late && self.spec.preset != Preset::Sticky {
                     self.drop_connection(cx, "reply-timeout");
                     self.find_master(cx);

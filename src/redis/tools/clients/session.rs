@@ -65,34 +65,17 @@ impl Session {
     /// Returns the line number of the first invalid line and an error message.
     pub(crate) fn read(text: &str) -> Result<Session, (usize, Bilingual)> {
         if text.lines().next().map(str::trim_end) != Some(HEADER) {
-            return Err((
-                1,
-                text!(
-                    "a recorded session must begin with `{HEADER}`",
-                    "录制的会话必须以 `{HEADER}` 开头"
-                ),
-            ));
+            return Err((1, Mistake::NoHeader.text()));
         }
         let mut all: Vec<TimedAction> = Vec::new();
-        for (i, line) in text.lines().enumerate() {
+        for (number, line) in (1..).zip(text.lines()) {
             let line = line.trim();
             if line.is_empty() || line.starts_with('#') {
                 continue;
             }
-            let action = parse_action(line).ok_or_else(|| {
-                (
-                    i + 1,
-                    text!(
-                        "expected a line such as `12.345678 3 > SET key value`",
-                        "这一行应写成 `12.345678 3 > SET key value` 这样"
-                    ),
-                )
-            })?;
+            let action = parse_action(line).ok_or_else(|| (number, Mistake::NotAnAction.text()))?;
             if all.last().is_some_and(|last| last.at > action.at) {
-                return Err((
-                    i + 1,
-                    text!("the time is earlier than in the line before", "时间比上一行还早"),
-                ));
+                return Err((number, Mistake::OutOfOrder.text()));
             }
             all.push(action);
         }
@@ -100,16 +83,47 @@ impl Session {
     }
 }
 
+/// What is wrong with a line of a session file.
+#[derive(Clone, Copy)]
+enum Mistake {
+    NoHeader,
+    NotAnAction,
+    OutOfOrder,
+}
+
+impl Mistake {
+    fn text(self) -> Bilingual {
+        match self {
+            Mistake::NoHeader => text!(
+                "a recorded session must begin with `{HEADER}`",
+                "录制的会话必须以 `{HEADER}` 开头"
+            ),
+            Mistake::NotAnAction => text!(
+                "expected a line such as `12.345678 3 > SET key value`",
+                "这一行应写成 `12.345678 3 > SET key value` 这样"
+            ),
+            Mistake::OutOfOrder => {
+                text!("the time is earlier than in the line before", "时间比上一行还早")
+            }
+        }
+    }
+}
+
+/// Parses seconds with exactly six decimal places.
+fn parse_time(text: &str) -> Option<Dur> {
+    let (seconds, micros) = text.split_once('.')?;
+    let has_only_digits = seconds.bytes().chain(micros.bytes()).all(|b| b.is_ascii_digit());
+    if micros.len() != 6 || !has_only_digits {
+        return None;
+    }
+    let whole = seconds.parse::<u64>().ok()?.checked_mul(1_000_000)?;
+    whole.checked_add(micros.parse().ok()?).map(Dur)
+}
+
 fn parse_action(line: &str) -> Option<TimedAction> {
     let (time, rest) = line.split_once(' ')?;
     let (conn, rest) = rest.split_once(' ')?;
-    let (whole, part) = time.split_once('.')?;
-    if part.len() != 6 {
-        return None;
-    }
-    let digits =
-        |text: &str| text.bytes().all(|b| b.is_ascii_digit()).then(|| text.parse::<u64>().ok())?;
-    let at = digits(whole)?.checked_mul(1_000_000)?.checked_add(digits(part)?)?;
+    let at = parse_time(time)?;
     let what = match rest.split_at_checked(1)? {
         ("+", to) => {
             let (ip, port) = to.trim().rsplit_once(':')?;
@@ -123,7 +137,7 @@ fn parse_action(line: &str) -> Option<TimedAction> {
         ("-", "") => ClientAction::Close,
         _ => return None,
     };
-    Some(TimedAction { at: Dur(at), conn: conn.parse().ok()?, what })
+    Some(TimedAction { at, conn: conn.parse().ok()?, what })
 }
 
 /// Data and events that a real program receives on a connection.
@@ -161,25 +175,31 @@ impl Outside {
     pub fn start_collecting(&mut self) {
         self.received = Some(Vec::new());
     }
+
     /// Returns the data and events received since the last call, each with its connection number.
     pub fn take_received(&mut self) -> Vec<(u32, Received)> {
         self.received.as_mut().map(std::mem::take).unwrap_or_default()
     }
+
     /// Returns the number of messages and events that [`Outside::take_received`] would return.
     pub fn received_len(&self) -> usize {
         self.received.as_ref().map_or(0, Vec::len)
     }
+
     pub fn conn(&self, number: u32) -> Option<ConnId> {
         self.conns.get(&number).copied()
     }
+
     /// Lets a connection that is about to be opened come from `::1`.
     pub fn mark_ipv6(&mut self, number: u32) {
         self.from_ipv6.insert(number);
     }
+
     /// Returns the source address of a new connection, unless it is that of the host.
     pub fn source_of(&self, number: u32) -> Option<Address> {
         self.from_ipv6.contains(&number).then_some(Address::V6(Ipv6Addr::LOCALHOST))
     }
+
     /// Sets the actions to run when the timer fires.
     pub fn schedule(&mut self, actions: Vec<(u32, ClientAction)>) {
         self.scheduled = actions;
@@ -201,8 +221,8 @@ impl Outside {
     }
 
     fn collect_received(&mut self, conn: u32, what: Received) {
-        if let Some(heard) = &mut self.received {
-            heard.push((conn, what));
+        if let Some(received) = &mut self.received {
+            received.push((conn, what));
         }
     }
 

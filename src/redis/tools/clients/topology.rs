@@ -1,10 +1,10 @@
 //! A client's slot map: the nodes it knows and the slots they serve.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use crate::base::Address;
-
 use crate::redis::Addr;
 use crate::resp::Value;
 use crate::slot::SLOTS;
@@ -27,6 +27,14 @@ pub struct Shard {
     pub replicas: Vec<Node>,
 }
 
+/// A row of CLUSTER SLOTS.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct SlotRange {
+    slots: Range<usize>,
+    /// Index into [`Topology::shards`].
+    shard: u16,
+}
+
 /// The slot map.
 #[derive(Clone, Debug, Default)]
 pub struct Topology {
@@ -36,9 +44,8 @@ pub struct Topology {
     shards: Vec<Shard>,
     /// The shard index for each slot. Empty until the first slot map arrives.
     shard_of_slot: Arc<Vec<u16>>,
-    /// The slot ranges of the latest CLUSTER SLOTS reply, each with the index of its shard. Cleared
-    /// when MOVED changes the map.
-    ranges: Vec<(std::ops::Range<usize>, u16)>,
+    /// The latest CLUSTER SLOTS reply. Cleared when MOVED changes the map.
+    ranges: Vec<SlotRange>,
 }
 
 impl Topology {
@@ -56,13 +63,12 @@ impl Topology {
 
     pub fn shard(&self, slot: u16) -> Option<&Shard> {
         let slot = usize::from(slot);
-        let shard = match &self.ranges[..] {
-            // Later ranges override earlier ones. Searching a few ranges is faster than a random
-            // access to the large table.
-            ranges @ [_, ..] if ranges.len() <= MAX_LINEAR_RANGES => {
-                ranges.iter().rfind(|(range, _)| range.contains(&slot))?.1
-            }
-            _ => *self.shard_of_slot.get(slot)?,
+        // Searching a few ranges is faster than a random access to the large table.
+        let shard = if (1..=MAX_LINEAR_RANGES).contains(&self.ranges.len()) {
+            // Later ranges override earlier ones.
+            self.ranges.iter().rfind(|range| range.slots.contains(&slot))?.shard
+        } else {
+            *self.shard_of_slot.get(slot)?
         };
         self.shards.get(usize::from(shard))
     }
@@ -82,18 +88,14 @@ impl Topology {
         if !self.is_known() || self.shard(slot).is_some_and(|shard| shard.master == node) {
             return;
         }
-        let shard =
-            self.shards.iter().position(|shard| shard.master == node).unwrap_or_else(|| {
-                // If a replica was promoted, the old master becomes its replica.
-                let mut replicas = Vec::new();
-                if let Some(old) = self.shard(slot).filter(|shard| shard.replicas.contains(&node)) {
-                    replicas.extend(old.replicas.iter().copied().filter(|&r| r != node));
-                    replicas.push(old.master);
-                }
-                self.shards.push(Shard { master: node, replicas });
-                self.shards.len() - 1
-            });
-        Arc::make_mut(&mut self.shard_of_slot)[usize::from(slot)] = shard as u16;
+        // If a replica was promoted, the old master becomes its replica.
+        let mut replicas = Vec::new();
+        if let Some(old) = self.shard(slot).filter(|shard| shard.replicas.contains(&node)) {
+            replicas.extend(old.replicas.iter().copied().filter(|&replica| replica != node));
+            replicas.push(old.master);
+        }
+        let shard = find_or_add(&mut self.shards, Shard { master: node, replicas });
+        Arc::make_mut(&mut self.shard_of_slot)[usize::from(slot)] = shard;
         self.ranges.clear();
     }
 
@@ -112,14 +114,10 @@ impl Topology {
                 .filter_map(|r| address(r, from))
                 .map(|a| self.add_node(a))
                 .collect();
-            let shard =
-                shards.iter().position(|shard| shard.master == master).unwrap_or_else(|| {
-                    shards.push(Shard { master, replicas });
-                    shards.len() - 1
-                });
-            let range = first.clamp(0, i64::from(SLOTS)) as usize
-                ..(last + 1).clamp(0, i64::from(SLOTS)) as usize;
-            ranges.push((range, shard as u16));
+            let shard = find_or_add(&mut shards, Shard { master, replicas });
+            let start = first.clamp(0, i64::from(SLOTS)) as usize;
+            let end = (last + 1).clamp(0, i64::from(SLOTS)) as usize;
+            ranges.push(SlotRange { slots: start..end, shard });
         }
         // redis-cli and all libraries ignore a map without slots.
         if shards.is_empty() {
@@ -133,23 +131,33 @@ impl Topology {
     pub fn set_only_shard(&mut self, master: Addr, replicas: &[Addr]) {
         let master = self.add_node(master);
         let replicas = replicas.iter().map(|&addr| self.add_node(addr)).collect();
-        self.set(vec![Shard { master, replicas }], vec![(0..usize::from(SLOTS), 0)]);
+        let all_slots = SlotRange { slots: 0..usize::from(SLOTS), shard: 0 };
+        self.set(vec![Shard { master, replicas }], vec![all_slots]);
     }
 
-    fn set(&mut self, shards: Vec<Shard>, ranges: Vec<(std::ops::Range<usize>, u16)>) {
+    fn set(&mut self, shards: Vec<Shard>, ranges: Vec<SlotRange>) {
         self.shards = shards;
         // Rebuild the per-slot table only if the ranges have changed, which is rare.
         if ranges != self.ranges {
             let mut of_slot = vec![NO_INDEX; usize::from(SLOTS)];
-            for (range, shard) in &ranges {
-                if let Some(part) = of_slot.get_mut(range.clone()) {
-                    part.fill(*shard);
+            for range in &ranges {
+                if let Some(part) = of_slot.get_mut(range.slots.clone()) {
+                    part.fill(range.shard);
                 }
             }
             self.shard_of_slot = Arc::new(of_slot);
             self.ranges = ranges;
         }
     }
+}
+
+/// Returns the index of the shard with the same master as `new`, which is added if there is none.
+fn find_or_add(shards: &mut Vec<Shard>, new: Shard) -> u16 {
+    if let Some(known) = shards.iter().position(|shard| shard.master == new.master) {
+        return known as u16;
+    }
+    shards.push(new);
+    (shards.len() - 1) as u16
 }
 
 /// Parses a node's address from a CLUSTER SLOTS entry. An empty endpoint means the host that sent
