@@ -27,6 +27,8 @@ use crate::lab::metric::Metric;
 use crate::trace::Fact;
 use crate::world::plan::{Action, Plan};
 
+const LOG_RESOLUTION_US: u64 = 1000;
+
 /// A step of the scenario, and when it was executed.
 #[derive(Clone, Debug)]
 pub struct TimedAction {
@@ -42,39 +44,29 @@ pub struct TimedAction {
 pub fn measure(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metrics, String> {
     // Log times are whole milliseconds, so round action times down too. Otherwise, an action could
     // appear to come after its effects.
-    let whole = |timed: &TimedAction| TimedAction {
-        clock: timed.clock / 1000 * 1000,
-        action: timed.action.clone(),
+    let mut actions = actions.to_vec();
+    for timed in &mut actions {
+        timed.clock -= timed.clock % LOG_RESOLUTION_US;
+    }
+    let Some(first) = actions.first() else {
+        return Err(tr!("the scenario has no steps", "场景没有任何步骤"));
     };
-    let actions: &[TimedAction] = &actions.iter().map(whole).collect::<Vec<_>>();
-    let injected = actions
-        .first()
-        .map(|timed| timed.clock)
-        .ok_or_else(|| tr!("the scenario has no steps", "场景没有任何步骤"))?;
     if plan.has_sentinels() {
-        Ok(of_sentinels(plan, logs, actions, injected))
+        Ok(of_sentinels(plan, logs, &actions, first.clock))
     } else {
-        Ok(of_cluster(plan, logs, actions)?)
+        Ok(of_cluster(plan, logs, &actions)?)
     }
 }
 
 fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metrics, Error> {
     let node_timeout = plan.nodes.first().map_or(15_000, |n| n.conf.cluster_node_timeout);
-    let mut known = Known { node_timeout, masters: masters(plan, logs), ..Known::default() };
-    for timed in actions {
-        let (node, blow) = match &timed.action {
-            Action::Kill { node } | Action::Restart { node, .. } => (node, Blow::Killed),
-            Action::Pause { node } => (node, Blow::Paused),
-            Action::Resume { node } => (node, Blow::Resumed),
-            _ => continue,
-        };
-        known.faults.push(Fault { node: node.clone(), clock: timed.clock, blow });
-    }
-    let all = ingest(logs, &known).map_err(|wrong| wrong.join("; "))?;
-    let failovers = explain::failovers(&all.trace, &all.names, &all.plan);
+    let faults = actions.iter().filter_map(fault_of).collect();
+    let known = Known { node_timeout, masters: masters(plan, logs), faults, ..Known::default() };
+    let ingested = ingest(logs, &known).map_err(|wrong| wrong.join("; "))?;
+    let failovers = explain::failovers(&ingested.trace, &ingested.names, &ingested.plan);
     let mut metrics = Metrics::new();
-    for (i, f) in failovers.iter().enumerate() {
-        moments(&mut metrics, f, i);
+    for (i, failover) in failovers.iter().enumerate() {
+        moments(&mut metrics, failover, i);
     }
     // Logs don't show when other nodes learn of the new owner of slots.
     metrics.retain(|name, _| {
@@ -83,13 +75,23 @@ fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metr
             Metric::ViewsConverged | Metric::Phase(_)
         )
     });
-    let won = failovers.iter().filter(|f| f.winner.is_some()).count();
+    let won = failovers.iter().filter(|failover| failover.winner.is_some()).count();
     metrics.insert(Metric::Failovers.name(), Some(won as f64));
     metrics.insert(Metric::FailedFailovers.name(), Some((failovers.len() - won) as f64));
     if let Some((node, clock)) = first_return(actions) {
-        add_return_metrics(&mut metrics, &all, node, clock);
+        add_return_metrics(&mut metrics, &ingested, node, clock);
     }
     Ok(metrics)
+}
+
+fn fault_of(timed: &TimedAction) -> Option<Fault> {
+    let (node, blow) = match &timed.action {
+        Action::Kill { node } | Action::Restart { node, .. } => (node, Blow::Killed),
+        Action::Pause { node } => (node, Blow::Paused),
+        Action::Resume { node } => (node, Blow::Resumed),
+        _ => return None,
+    };
+    Some(Fault { node: node.clone(), clock: timed.clock, blow })
 }
 
 /// Returns each replica's initial master, taken from the log line `Connecting to MASTER` (or
@@ -124,16 +126,18 @@ fn first_return(actions: &[TimedAction]) -> Option<(&str, u64)> {
     })
 }
 
-fn add_return_metrics(metrics: &mut Metrics, all: &Ingested, node: &str, clock: u64) {
-    let Some(host) = all.names.find_host(node) else { return };
-    let started = all.trace.events.iter().find(|e| {
-        e.host == host && e.clock + 1000 >= clock && matches!(e.fact, Fact::Started { .. })
+fn add_return_metrics(metrics: &mut Metrics, ingested: &Ingested, node: &str, clock: u64) {
+    let Some(host) = ingested.names.find_host(node) else { return };
+    let started = ingested.trace.events.iter().find(|e| {
+        e.host == host
+            && e.clock + LOG_RESOLUTION_US >= clock
+            && matches!(e.fact, Fact::Started { .. })
     });
     let clock = started.map_or(clock, |e| e.clock);
     let mut reconfigured = None;
     let mut in_sync = None;
     let mut cleared = Vec::new();
-    for event in all.trace.events.iter().filter(|e| e.clock + 1000 >= clock) {
+    for event in ingested.trace.events.iter().filter(|e| e.clock + LOG_RESOLUTION_US >= clock) {
         let ms = (event.clock as f64 - clock as f64) / 1000.0;
         match event.fact {
             Fact::Reconfigured { .. } if event.host == host => {
@@ -142,7 +146,7 @@ fn add_return_metrics(metrics: &mut Metrics, all: &Ingested, node: &str, clock: 
             Fact::SyncDone | Fact::PartialResync { .. } if event.host == host => {
                 in_sync = in_sync.or(Some(ms));
             }
-            Fact::FailCleared { node, .. } if all.names.owner(node) == Some(host) => {
+            Fact::FailCleared { node, .. } if ingested.names.owner(node) == Some(host) => {
                 cleared.push(ms)
             }
             _ => {}
@@ -166,5 +170,5 @@ fn of_sentinels(plan: &Plan, logs: &[Log], actions: &[TimedAction], injected: u6
     }
     let master = plan.nodes.iter().find(|n| n.sentinel.is_none() && n.conf.replicaof.is_none());
     let old = master.map_or("", |n| n.name.as_str());
-    measured(logs, Some(injected), old, &marks).map(|x| x.metrics).unwrap_or_default()
+    measured(logs, Some(injected), old, &marks).map(|extract| extract.metrics).unwrap_or_default()
 }

@@ -44,21 +44,7 @@ pub fn simulated(subject: &Subject, number: u64, seed: u64) -> Result<TrialRow, 
     if !w.run_until_formed() {
         return Err(tr!("the simulated deployment is never formed", "模拟的部署始终没有组建完成"));
     }
-    let formed = w.now();
-    // On real servers, the time of a command is recorded when it is sent. A simulated command is
-    // executed when it arrives, so subtract the latency.
-    let mut latency = |action: &Action| match action {
-        Action::Command { .. } => subject.plan.network.latency.draw(&mut rng).0,
-        _ => 0,
-    };
-    let steps = subject.plan.steps.iter().filter(|step| !is_talk(&step.action));
-    let mut actions: Vec<TimedAction> = steps
-        .map(|step| TimedAction {
-            clock: epoch + (formed + step.at).0 - latency(&step.action),
-            action: step.action.clone(),
-        })
-        .collect();
-    actions.sort_by_key(|action| action.clock);
+    let actions = timed_steps(&subject.plan, epoch + w.now().0, &mut rng);
     w.run_for(subject.end);
     let mut metrics = measure(&subject.plan, &simulated_logs(&w), &actions)?;
     let digest = w.trace.digest.to_string();
@@ -69,6 +55,23 @@ pub fn simulated(subject: &Subject, number: u64, seed: u64) -> Result<TrialRow, 
         w.ask(w.host(&subject.plan.nodes[i].name)?, words)
     });
     Ok(TrialRow { trial: number, seed, variant: VARIANT.into(), ok: true, digest, metrics })
+}
+
+/// Returns the steps with the times that a real trial would record, if its deployment was formed at
+/// the clock time `formed`.
+fn timed_steps(plan: &Plan, formed: u64, rng: &mut Rng) -> Vec<TimedAction> {
+    let mut actions = Vec::new();
+    for step in plan.steps.iter().filter(|step| !is_talk(&step.action)) {
+        let mut clock = formed + step.at.0;
+        // On real servers, the time of a command is recorded when it is sent. A simulated command
+        // is executed when it arrives, so subtract the latency.
+        if let Action::Command { .. } = step.action {
+            clock -= plan.network.latency.draw(rng).0;
+        }
+        actions.push(TimedAction { clock, action: step.action.clone() });
+    }
+    actions.sort_by_key(|action| action.clock);
+    actions
 }
 
 fn simulated_logs(w: &World) -> Vec<Log> {
@@ -120,6 +123,23 @@ pub fn real(
     })
 }
 
+/// Returns the time and the index of each node that starts by itself, the earliest first.
+fn start_order(plan: &Plan, seed: u64) -> Vec<(Dur, usize)> {
+    let mut order = Vec::new();
+    for (index, node) in plan.nodes.iter().enumerate() {
+        let at = match node.start {
+            Start::At(at) => at,
+            Start::Random(before) => {
+                Dur(Rng::named(seed, &format!("{} start", node.name)).below64(before.0))
+            }
+            Start::Never => continue,
+        };
+        order.push((at, index));
+    }
+    order.sort();
+    order
+}
+
 struct RealTrial<'a> {
     servers: Servers,
     proxy: Option<Proxy>,
@@ -131,17 +151,7 @@ struct RealTrial<'a> {
 impl RealTrial<'_> {
     /// Starts each node at its planned time, and waits until the deployment is stable.
     fn form(&mut self, seed: u64) -> Result<(), Error> {
-        let after = |i: usize| match self.plan.nodes[i].start {
-            Start::At(after) => Some(after),
-            Start::Random(before) => {
-                let name = format!("{} start", self.plan.nodes[i].name);
-                Some(Dur(Rng::named(seed, &name).below64(before.0)))
-            }
-            Start::Never => None,
-        };
-        let mut order: Vec<(Dur, usize)> =
-            (0..self.plan.nodes.len()).filter_map(|i| Some((after(i)?, i))).collect();
-        order.sort();
+        let order = start_order(self.plan, seed);
         let zero = Instant::now();
         for &(at, i) in &order {
             sleep_until(zero + Duration::from_micros(at.0), self.stop)?;
@@ -187,9 +197,8 @@ impl RealTrial<'_> {
                 routes.iter().map(|(writer, to)| scope.spawn(|| writer.run(*to, done))).collect();
             let acted = self.run_steps(end);
             done.store(true, Ordering::Relaxed);
-            acted.map(|()| {
-                running.into_iter().map(|thread| thread.join().expect("a writer")).collect()
-            })
+            acted?;
+            Ok(running.into_iter().map(|thread| thread.join().expect("a writer")).collect())
         })
     }
 
@@ -254,10 +263,10 @@ impl RealTrial<'_> {
         let mut out = words.to_vec();
         for i in 0..self.plan.nodes.len() {
             let mark = format!("{{{}.id}}", self.plan.nodes[i].name);
-            if out.iter().any(|w| w.contains(&mark)) {
+            if out.iter().any(|word| word.contains(&mark)) {
                 let id = self.servers.id(i)?;
-                for w in &mut out {
-                    *w = w.replace(&mark, &id);
+                for word in &mut out {
+                    *word = word.replace(&mark, &id);
                 }
             }
         }

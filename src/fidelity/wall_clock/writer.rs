@@ -23,11 +23,19 @@ pub(super) struct RealWriter<'a> {
     interval: Dur,
 }
 
+/// What a writer has done, over all its connections.
+struct WriteProgress {
+    began: Instant,
+    /// The number of the next write.
+    next: usize,
+    acked: Vec<usize>,
+}
+
 pub(super) fn writers(plan: &Plan) -> Vec<RealWriter<'_>> {
-    let all = plan.clients.iter().filter_map(|c| {
-        let ClientSpec::Writer { node, key, interval, .. } = &c.spec else { return None };
+    let all = plan.clients.iter().filter_map(|client| {
+        let ClientSpec::Writer { node, key, interval, .. } = &client.spec else { return None };
         let node = plan.nodes.iter().position(|n| n.addr() == *node)?;
-        Some(RealWriter { name: &c.name, node, key, interval: *interval })
+        Some(RealWriter { name: &client.name, node, key, interval: *interval })
     });
     all.collect()
 }
@@ -36,39 +44,53 @@ impl RealWriter<'_> {
     /// Sends pipelined SADDs of 0, 1, 2, ... to the key until `done` is set. Returns the numbers
     /// that were acknowledged.
     pub(super) fn run(&self, to: SocketAddr, done: &AtomicBool) -> Vec<usize> {
-        let began = Instant::now();
-        let mut acked = Vec::new();
-        let mut next = 0;
-        let due = |n: usize| began + Duration::from_micros(self.interval.0 * n as u64);
-        while sleep_until(due(next), done).is_ok() {
-            let mut oldest = next;
-            let mut replies = ReplyReader::default();
-            let Ok(mut conn) = connect(to) else {
-                next += 1;
-                continue;
-            };
-            loop {
-                let mut request = Vec::new();
-                let mut bytes = Vec::new();
-                encode_command(&["SADD", self.key, &next.to_string()], &mut request);
-                next += 1;
-                let goes_on =
-                    conn.write_all(&request).is_ok() && sleep_until(due(next), done).is_ok();
-                let is_open =
-                    conn.read_to_end(&mut bytes).is_err_and(|e| e.kind() == ErrorKind::WouldBlock);
-                replies.feed(&bytes);
-                while let Ok(Some(reply)) = replies.next_reply() {
-                    if !reply.is_error() {
-                        acked.push(oldest);
-                    }
-                    oldest += 1;
-                }
-                if !(goes_on && is_open) {
-                    break;
-                }
+        let mut progress = WriteProgress { began: Instant::now(), next: 0, acked: Vec::new() };
+        while self.wait_for_turn(&progress, done) {
+            match connect(to) {
+                Ok(connection) => self.write_until_closed(connection, &mut progress, done),
+                Err(_) => progress.next += 1,
             }
         }
-        acked
+        progress.acked
+    }
+
+    /// Sleeps until the next write is due. Returns false if `done` is set first.
+    fn wait_for_turn(&self, progress: &WriteProgress, done: &AtomicBool) -> bool {
+        let due = progress.began + Duration::from_micros(self.interval.0 * progress.next as u64);
+        sleep_until(due, done).is_ok()
+    }
+
+    fn write_until_closed(
+        &self,
+        mut connection: TcpStream,
+        progress: &mut WriteProgress,
+        done: &AtomicBool,
+    ) {
+        let mut oldest_unanswered = progress.next;
+        let mut replies = ReplyReader::default();
+        loop {
+            let mut request = Vec::new();
+            encode_command(&["SADD", self.key, &progress.next.to_string()], &mut request);
+            progress.next += 1;
+            let goes_on =
+                connection.write_all(&request).is_ok() && self.wait_for_turn(progress, done);
+
+            // The socket does not block, so this takes what has arrived.
+            let mut bytes = Vec::new();
+            let is_open = connection
+                .read_to_end(&mut bytes)
+                .is_err_and(|e| e.kind() == ErrorKind::WouldBlock);
+            replies.feed(&bytes);
+            while let Ok(Some(reply)) = replies.next_reply() {
+                if !reply.is_error() {
+                    progress.acked.push(oldest_unanswered);
+                }
+                oldest_unanswered += 1;
+            }
+            if !goes_on || !is_open {
+                return;
+            }
+        }
     }
 }
 
