@@ -1,132 +1,43 @@
 //! Starts and stops real redis-server and redis-sentinel processes on loopback. If this process is
 //! killed, they end with it or, without `setpriv`, when the next run cleans up.
 
+mod ports;
+mod program;
+
 use std::fs::{self, File};
 use std::io::Read;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
-use std::ops::RangeInclusive;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use super::files::{self, Home};
 use super::scratch::Scratch;
 use crate::base::tr;
-use crate::files::{note_input, path_error, replace_without_sync};
+use crate::files::{path_error, replace_without_sync};
 use crate::ingest::Log;
-use crate::platform::UnixOnly;
 use crate::platform::process::{self, Signal};
-use crate::redis::{release::Release, rules::Version};
 use crate::resp::Value;
 use crate::what_if::evidence::Connection;
 use crate::world::plan::Plan;
+pub use ports::Ports;
+pub use program::{Program, VERSION, missing};
 
-/// The version that the simulator models by default.
-pub const VERSION: &str = "7.0.15";
 /// Timeout for a reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Timeout for server start-up and for redis-cli.
 const PROCESS_TIMEOUT: Duration = Duration::from_secs(60);
+/// How often to check whether a process is ready or has exited.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// The file in a node's folder that takes its standard output and error.
+const OUTPUT: &str = "said.txt";
+const LOG: &str = "redis.log";
+/// The arguments of `setpriv` that tie a process to its parent.
+const TIE: [&str; 3] = ["--pdeathsig", "KILL", "--"];
 /// Maximum number of bytes to read from a log. The rest is ignored.
 const MAX_LOG_BYTES: u64 = 256 << 20;
-
-/// A server executable, and the version to simulate for it.
-#[derive(Clone, Debug)]
-pub struct Program {
-    pub path: PathBuf,
-    pub release: Release,
-    pub version: Version,
-}
-
-impl Program {
-    /// Returns the server at `path`, or the installed redis-server if no path is given. The
-    /// installed server must be version [`VERSION`].
-    ///
-    /// # Errors
-    /// If the server is not found, or the simulator doesn't support its version.
-    pub fn find(path: Option<&Path>) -> Result<Program, String> {
-        UnixOnly::RealServers.check().map_err(|e| e.to_string())?;
-        if path.is_none()
-            && let Some(why) = missing()
-        {
-            return Err(tr!(
-                "{why}; use --server PATH to run another one",
-                "{why}；要运行其他程序，请用 --server PATH"
-            ));
-        }
-        let path = path.unwrap_or(Path::new("redis-server"));
-        note_input(path);
-        let shown = path.display();
-        let out = Command::new(path).arg("--version").stdin(Stdio::null()).output();
-        let out = out.map_err(|e| {
-            tr!(
-                "{shown}: {e}; expected the path of a redis-server or valkey-server",
-                "{shown}: {e}；应当是 redis-server 或 valkey-server 的路径"
-            )
-        })?;
-        let output = String::from_utf8_lossy(&out.stdout);
-        let release = Release::of_server(&output).ok_or_else(|| {
-            let output = [&out.stdout[..], &out.stderr].concat();
-            let output = String::from_utf8_lossy(&output);
-            tr!(
-                "{shown} is not a redis-server or valkey-server; `--version` prints `{}`",
-                "{shown} 不是 redis-server 或 valkey-server；`--version` 的输出是 `{}`",
-                output.trim().lines().next().unwrap_or_default()
-            )
-        })?;
-        let version = release.version().ok_or_else(|| {
-            tr!(
-                "{shown} is {release}, but versions before {} are not supported",
-                "{shown} 是 {release}，但不支持早于 {} 的版本",
-                Version::ALL[0]
-            )
-        })?;
-        // Make the path absolute, because each server starts in its own folder. A bare name is
-        // looked up in PATH.
-        let is_bare_name = path.components().count() <= 1;
-        let absolute = if is_bare_name { None } else { std::path::absolute(path).ok() };
-        Ok(Program { path: absolute.unwrap_or_else(|| path.into()), release, version })
-    }
-
-    /// Returns the setting that is saved with trials, such as `redis-server=7.0.15`.
-    pub fn setting(&self) -> String {
-        let [major, minor, patch] = self.release.number;
-        let kind = if self.release.valkey { "valkey" } else { "redis" };
-        format!("{kind}-server={major}.{minor}.{patch}")
-    }
-}
-
-impl std::fmt::Display for Program {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.setting().replace('=', " "))
-    }
-}
-
-/// Returns why the default redis-server and redis-cli can't be used, or `None` if they can.
-pub fn missing() -> Option<String> {
-    if let Err(refusal) = UnixOnly::RealServers.check() {
-        return Some(refusal.to_string());
-    }
-    for program in ["redis-server", "redis-cli"] {
-        let Ok(out) = Command::new(program).arg("--version").output() else {
-            return Some(tr!(
-                "{program} is not installed (not in PATH); on Debian, install redis-server",
-                "没有安装 {program}（PATH 中找不到）；在 Debian 上请安装 redis-server"
-            ));
-        };
-        let text = String::from_utf8_lossy(&out.stdout);
-        if !text.contains(VERSION) {
-            return Some(tr!(
-                "{program} is not version {VERSION}, which is simulated: {}",
-                "{program} 不是所模拟的 {VERSION} 版本：{}",
-                text.trim()
-            ));
-        }
-    }
-    None
-}
 
 /// Returns the wall-clock time in microseconds since the epoch.
 pub fn clock() -> u64 {
@@ -150,53 +61,6 @@ pub fn sleep_until(moment: Instant, stop: &AtomicBool) -> Result<(), String> {
     }
 }
 
-/// Ports that this process has reserved.
-static RESERVED_PORTS: Mutex<Vec<u16>> = Mutex::new(Vec::new());
-
-/// The port range permitted by the user.
-static ALLOWED_PORTS: OnceLock<RangeInclusive<u16>> = OnceLock::new();
-
-/// Reserved ports whose bus ports are also free. By default, they lie outside the kernel's
-/// ephemeral port range. They are released on drop.
-#[derive(Debug)]
-pub struct Ports(pub Vec<u16>);
-
-impl Ports {
-    /// Restricts this process to the given port range. The bus ports are 10000 higher.
-    pub(crate) fn restrict(range: RangeInclusive<u16>) {
-        ALLOWED_PORTS.get_or_init(|| range);
-    }
-
-    /// Reserves `count` free ports.
-    ///
-    /// # Errors
-    /// If not enough ports are free.
-    pub fn free(count: usize) -> Result<Ports, String> {
-        let (first, last) = ALLOWED_PORTS.get().cloned().unwrap_or(12_000..=21_999).into_inner();
-        // Offset the search by the pid, so that concurrent processes rarely pick the same ports.
-        let begin = first + (std::process::id() % 500 * 16 % u32::from(last - first + 1)) as u16;
-        let mut reserved = RESERVED_PORTS.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-        let taken = |p: u16| TcpListener::bind((Ipv4Addr::LOCALHOST, p)).is_err();
-        let free = |port: &u16| !reserved.contains(port) && !taken(*port) && !taken(*port + 10_000);
-        let found: Vec<u16> = (begin..=last).chain(first..begin).filter(free).take(count).collect();
-        if found.len() < count {
-            return Err(tr!(
-                "there are no {count} free ports between {first} and {last}",
-                "{first} 到 {last} 之间找不到 {count} 个空闲端口"
-            ));
-        }
-        reserved.extend(&found);
-        Ok(Ports(found))
-    }
-}
-
-impl Drop for Ports {
-    fn drop(&mut self) {
-        let mut reserved = RESERVED_PORTS.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-        reserved.retain(|p| !self.0.contains(p));
-    }
-}
-
 /// Returns a command whose process the kernel kills when the spawning thread exits, even if this
 /// program dies from SIGKILL. Needs `setpriv` from util-linux, and falls back to an ordinary
 /// command without it.
@@ -205,19 +69,8 @@ pub fn tied(program: &str) -> Command {
 }
 
 fn tied_path(program: &Path) -> Command {
-    static TIES: OnceLock<bool> = OnceLock::new();
-    const TIE: [&str; 3] = ["--pdeathsig", "KILL", "--"];
-    let works = || {
-        let mut probe = Command::new("setpriv");
-        probe
-            .args(TIE)
-            .arg("true")
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null());
-        probe.status().is_ok_and(|status| status.success())
-    };
-    if !*TIES.get_or_init(works) {
+    static CAN_TIE: OnceLock<bool> = OnceLock::new();
+    if !*CAN_TIE.get_or_init(has_setpriv) {
         return Command::new(program);
     }
     // `setpriv` asks the kernel to kill the server when this process exits, but that has no effect
@@ -230,6 +83,13 @@ fn tied_path(program: &Path) -> Command {
         .args(["sh", "-c", IF_PARENT_LIVES, &std::process::id().to_string()])
         .arg(program);
     command
+}
+
+fn has_setpriv() -> bool {
+    let mut probe = Command::new("setpriv");
+    probe.args(TIE).arg("true");
+    probe.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    probe.status().is_ok_and(|status| status.success())
 }
 
 /// A child process. Dropping it kills the process.
@@ -283,14 +143,14 @@ impl Servers {
     /// # Errors
     /// If writing fails.
     pub fn new(plan: &Plan, homes: &[Home]) -> Result<Servers, String> {
-        let dir = Scratch::new(plan.nodes.iter().any(|n| n.conf.cluster_enabled))?;
+        let dir = Scratch::new(plan.nodes.iter().any(|node| node.conf.cluster_enabled))?;
         let mut nodes = Vec::new();
-        for (n, home) in plan.nodes.iter().zip(homes) {
-            let path = dir.path().join(&n.name);
+        for (node, home) in plan.nodes.iter().zip(homes) {
+            let path = dir.path().join(&node.name);
             write_home(&path, home)?;
-            let name = n.name.clone();
-            let port = n.conf.port;
-            let file = files::conf_name(n);
+            let name = node.name.clone();
+            let port = node.conf.port;
+            let file = files::conf_name(node);
             let conf = home.files.iter().find(|(name, _)| *name == file);
             let conf = conf.map(|(_, text)| text.clone()).unwrap_or_default();
             nodes.push(RealNode { name, port, file, conf, home: path, conn: None, process: None });
@@ -312,7 +172,7 @@ impl Servers {
         if wipe {
             node.wipe()?;
         }
-        let output = File::options().create(true).append(true).open(node.home.join("said.txt"));
+        let output = File::options().create(true).append(true).open(node.home.join(OUTPUT));
         let output = output.map_err(|e| format!("{}: {e}", node.home.display()))?;
         let mut command = tied_path(&self.program);
         command.arg(node.file).current_dir(&node.home).env("TZ", "UTC");
@@ -337,7 +197,7 @@ impl Servers {
     pub fn wait_ready(&mut self, nodes: &[usize], stop: &AtomicBool) -> Result<(), String> {
         let deadline = Instant::now() + PROCESS_TIMEOUT;
         for &i in nodes {
-            while !self.ask(i, &["PING"]).is_ok_and(|v| !v.is_error()) {
+            while !self.ask(i, &["PING"]).is_ok_and(|reply| !reply.is_error()) {
                 let node = &mut self.nodes[i];
                 if !node.is_running() || Instant::now() > deadline {
                     return Err(tr!(
@@ -347,7 +207,7 @@ impl Servers {
                         node.last_output()
                     ));
                 }
-                sleep_until(Instant::now() + Duration::from_millis(10), stop)?;
+                sleep_until(Instant::now() + POLL_INTERVAL, stop)?;
             }
         }
         Ok(())
@@ -365,10 +225,8 @@ impl Servers {
     /// If the signal can't be sent.
     pub fn signal(&mut self, i: usize, signal: Signal) -> Result<(), String> {
         let node = &self.nodes[i];
-        node.process
-            .as_ref()
-            .map_or(Ok(()), |p| p.signal(signal))
-            .map_err(|e| format!("{}: {e}", node.name))
+        let Some(process) = &node.process else { return Ok(()) };
+        process.signal(signal).map_err(|e| format!("{}: {e}", node.name))
     }
 
     /// Sends a command and returns the reply.
@@ -435,7 +293,7 @@ impl Servers {
                     words.join(" ")
                 ));
             }
-            sleep_until(Instant::now() + Duration::from_millis(10), stop)?;
+            sleep_until(Instant::now() + POLL_INTERVAL, stop)?;
         }
     }
 
@@ -446,7 +304,7 @@ impl Servers {
     pub fn logs(&self) -> Result<Vec<Log>, String> {
         let mut logs = Vec::new();
         for node in &self.nodes {
-            let path = node.home.join("redis.log");
+            let path = node.home.join(LOG);
             if !path.exists() {
                 continue;
             }
@@ -485,7 +343,7 @@ impl RealNode {
     /// Returns the last lines of the node's output and log, for error messages.
     fn last_output(&self) -> String {
         let read = |file: &str| fs::read_to_string(self.home.join(file)).unwrap_or_default();
-        let all = read("said.txt") + &read("redis.log");
+        let all = read(OUTPUT) + &read(LOG);
         let lines: Vec<&str> = all.lines().filter(|l| !l.trim().is_empty()).collect();
         lines[lines.len().saturating_sub(4)..].join(" / ")
     }
