@@ -38,24 +38,22 @@ pub fn placed(plan: &Plan, ports: &[u16]) -> Plan {
 
 /// Like [`placed`], but keeps the clients that write to one node.
 pub(crate) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
-    let new = |&port: &u16| Addr { ip: Address::LOCALHOST, port };
-    let moves: Vec<(Addr, Addr)> =
-        plan.nodes.iter().map(NodeSpec::addr).zip(ports.iter().map(new)).collect();
+    let moves = Moves::new(plan, ports);
     let mut plan = plan.clone();
-    for (node, &(_, to)) in plan.nodes.iter_mut().zip(&moves) {
-        node.ip = to.ip.into();
-        node.conf = Arc::new(conf(&node.conf, to.port, &moves));
-        node.sentinel = node.sentinel.as_ref().map(|s| Arc::new(sentinel(s, &moves)));
+    for (node, &port) in plan.nodes.iter_mut().zip(ports) {
+        node.ip = Address::LOCALHOST.into();
+        node.conf = Arc::new(moves.apply_to_conf(&node.conf, port));
+        node.sentinel = node.sentinel.as_ref().map(|conf| Arc::new(moves.apply_to_sentinel(conf)));
     }
     for step in &mut plan.steps {
         if let Action::Command { words, .. } | Action::RedisCli { words, .. } = &mut step.action {
-            *words = rewrite_addresses(words, &moves);
+            *words = moves.apply_to_words(words);
         }
     }
     plan.clients.retain_mut(|client| {
         let ClientSpec::Writer { node, .. } = &mut client.spec else { return false };
         client.ip = Ipv4Addr::LOCALHOST;
-        let Some(&(_, to)) = moves.iter().find(|(from, _)| from == node) else { return false };
+        let Some(to) = moves.new_address(*node) else { return false };
         *node = to;
         true
     });
@@ -69,66 +67,89 @@ pub(crate) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
 
 /// Lists everything in a plan that doesn't work with real processes on loopback.
 pub fn obstacles(plan: &Plan) -> Vec<String> {
-    let mut obstacles = Vec::new();
-    if plan.nodes.len() > MAX_PROCESSES {
-        obstacles.push(tr!(
-            "the scenario has {} nodes, but at most {MAX_PROCESSES} processes can be run",
-            "场景有 {} 个节点，但最多只能运行 {MAX_PROCESSES} 个进程",
-            plan.nodes.len()
-        ));
+    find_obstacles(plan).iter().map(Obstacle::describe).collect()
+}
+
+/// A part of a plan that doesn't work with real processes on loopback.
+enum Obstacle<'a> {
+    TooManyProcesses { nodes: usize },
+    TooManyForProxy { nodes: usize },
+    WrongClock { node: &'a str },
+    DataOnDisk { node: &'a str },
+    Announces { node: &'a str, directive: String },
+    NeedsSimulatedClock,
+    Step { at: Dur, action: String },
+}
+
+impl Obstacle<'_> {
+    fn describe(&self) -> String {
+        match self {
+            Obstacle::TooManyProcesses { nodes } => tr!(
+                "the scenario has {nodes} nodes, but at most {MAX_PROCESSES} processes can be run",
+                "场景有 {nodes} 个节点，但最多只能运行 {MAX_PROCESSES} 个进程"
+            ),
+            Obstacle::TooManyForProxy { nodes } => tr!(
+                "the scenario has {nodes} nodes, but slow and cut links work with at most {}",
+                "场景有 {nodes} 个节点，但链路延迟和中断最多只支持 {} 个",
+                proxy::MAX_NODES
+            ),
+            Obstacle::WrongClock { node } => tr!("{node} has a wrong clock", "{node} 的时钟不准"),
+            Obstacle::DataOnDisk { node } => {
+                tr!("{node} starts with data on its disk", "{node} 启动时磁盘上已有数据")
+            }
+            Obstacle::Announces { node, directive } => tr!(
+                "{node} sets {directive}, but on loopback, every address is 127.0.0.1",
+                "{node} 设置了 {directive}，但在回环接口上所有地址都是 127.0.0.1"
+            ),
+            Obstacle::NeedsSimulatedClock => tr!(
+                "roles, `for`, `times`, rolling restarts and declared data need the simulated clock",
+                "角色、`for`、`times`、滚动重启和声明的数据都需要模拟的时钟"
+            ),
+            Obstacle::Step { at, action } => tr!(
+                "at {at}: `{action}` cannot be done to processes on loopback",
+                "{at} 时：无法对回环接口上的进程执行 `{action}`"
+            ),
+        }
     }
-    if proxy::is_needed(plan) && plan.nodes.len() > proxy::MAX_NODES {
-        let nodes = plan.nodes.len();
-        let most = proxy::MAX_NODES;
-        obstacles.push(tr!(
-            "the scenario has {nodes} nodes, but slow and cut links work with at most {most}",
-            "场景有 {nodes} 个节点，但链路延迟和中断最多只支持 {most} 个"
-        ));
+}
+
+fn find_obstacles(plan: &Plan) -> Vec<Obstacle<'_>> {
+    let mut obstacles = Vec::new();
+    let nodes = plan.nodes.len();
+    if nodes > MAX_PROCESSES {
+        obstacles.push(Obstacle::TooManyProcesses { nodes });
+    }
+    if proxy::is_needed(plan) && nodes > proxy::MAX_NODES {
+        obstacles.push(Obstacle::TooManyForProxy { nodes });
     }
     obstacles.extend(plan.nodes.iter().flat_map(node_obstacles));
     if plan.has_routines() || plan.declared().bytes > 0 {
-        obstacles.push(tr!(
-            "roles, `for`, `times`, rolling restarts and declared data need the simulated clock",
-            "角色、`for`、`times`、滚动重启和声明的数据都需要模拟的时钟"
-        ));
+        obstacles.push(Obstacle::NeedsSimulatedClock);
     }
     for (_, step, trigger) in plan.scheduled() {
         if !is_possible(&step.action) || trigger.is_some() {
             let action = step_text(plan, &step.action, trigger.as_ref());
-            obstacles.push(tr!(
-                "at {}: `{action}` cannot be done to processes on loopback",
-                "{} 时：无法对回环接口上的进程执行 `{action}`",
-                step.at
-            ));
+            obstacles.push(Obstacle::Step { at: step.at, action });
         }
     }
     obstacles
 }
 
-fn node_obstacles(node: &NodeSpec) -> Vec<String> {
+fn node_obstacles(spec: &NodeSpec) -> Vec<Obstacle<'_>> {
+    let NodeSpec { name: node, clock, disk, conf, .. } = spec;
     let mut obstacles = Vec::new();
-    if node.clock != ClockSpec::default() {
-        obstacles.push(tr!("{} has a wrong clock", "{} 的时钟不准", node.name));
+    if *clock != ClockSpec::default() {
+        obstacles.push(Obstacle::WrongClock { node });
     }
-    let disk = &node.disk;
     if disk.rdb.is_some()
         || disk.aof.is_some()
         || disk.conf.is_some()
         || disk.sentinel_conf.is_some()
     {
-        obstacles.push(tr!(
-            "{} starts with data on its disk",
-            "{} 启动时磁盘上已有数据",
-            node.name
-        ));
+        obstacles.push(Obstacle::DataOnDisk { node });
     }
-    let announced = node.conf.changed();
-    for (name, _) in announced.iter().filter(|(name, _)| name.contains("announce-")) {
-        obstacles.push(tr!(
-            "{} sets {name}, but on loopback, every address is 127.0.0.1",
-            "{} 设置了 {name}，但在回环接口上所有地址都是 127.0.0.1",
-            node.name
-        ));
+    for (name, _) in conf.changed().iter().filter(|(name, _)| name.contains("announce-")) {
+        obstacles.push(Obstacle::Announces { node, directive: name.to_string() });
     }
     obstacles
 }
@@ -176,55 +197,74 @@ pub fn is_talk(action: &Action) -> bool {
     matches!(action, Action::Say { .. })
 }
 
-fn new_address(host: &str, port: u16, moves: &[(Addr, Addr)]) -> Option<Addr> {
-    let ip = Address::parse_ip(host)?;
-    moves.iter().find(|(from, _)| *from == Addr { ip, port }).map(|&(_, to)| to)
-}
+/// The old and the new address of each node.
+struct Moves(Vec<(Addr, Addr)>);
 
-fn conf(conf: &Config, port: u16, moves: &[(Addr, Addr)]) -> Config {
-    let mut conf = conf.clone();
-    conf.port = port;
-    conf.cluster_port = 0;
-    if let Some(master) = &conf.replicaof
-        && let Some(to) = new_address(&master.host, master.port, moves)
-    {
-        conf.replicaof = Some(ReplicaOf { host: to.ip.to_string(), port: to.port });
+impl Moves {
+    fn new(plan: &Plan, ports: &[u16]) -> Moves {
+        let new = ports.iter().map(|&port| Addr { ip: Address::LOCALHOST, port });
+        Moves(plan.nodes.iter().map(NodeSpec::addr).zip(new).collect())
     }
-    conf
-}
 
-fn sentinel(conf: &SentinelConf, moves: &[(Addr, Addr)]) -> SentinelConf {
-    let mut conf = conf.clone();
-    for monitor in &mut conf.masters {
-        let known = monitor.sentinels.iter_mut().map(|(host, port, _)| (host, port));
-        let all = monitor.replicas.iter_mut().map(|(host, port)| (host, port)).chain(known);
-        for (host, port) in all.chain([(&mut monitor.host, &mut monitor.port)]) {
-            if let Some(to) = new_address(host, *port, moves) {
-                *host = to.ip.to_string();
-                *port = to.port;
+    fn new_address(&self, old: Addr) -> Option<Addr> {
+        self.0.iter().find(|(from, _)| *from == old).map(|&(_, to)| to)
+    }
+
+    /// Returns the new address, if `host` and `port` are those of a node.
+    fn lookup(&self, host: &str, port: u16) -> Option<Addr> {
+        self.new_address(Addr { ip: Address::parse_ip(host)?, port })
+    }
+
+    fn apply_to_address(&self, host: &mut String, port: &mut u16) {
+        if let Some(to) = self.lookup(host, *port) {
+            *host = to.ip.to_string();
+            *port = to.port;
+        }
+    }
+
+    fn apply_to_conf(&self, conf: &Config, port: u16) -> Config {
+        let mut conf = conf.clone();
+        conf.port = port;
+        conf.cluster_port = 0;
+        if let Some(ReplicaOf { host, port }) = &mut conf.replicaof {
+            self.apply_to_address(host, port);
+        }
+        conf
+    }
+
+    fn apply_to_sentinel(&self, conf: &SentinelConf) -> SentinelConf {
+        let mut conf = conf.clone();
+        for monitor in &mut conf.masters {
+            self.apply_to_address(&mut monitor.host, &mut monitor.port);
+            for (host, port) in &mut monitor.replicas {
+                self.apply_to_address(host, port);
+            }
+            for (host, port, _) in &mut monitor.sentinels {
+                self.apply_to_address(host, port);
             }
         }
+        conf
     }
-    conf
-}
 
-/// Rewrites the node addresses in a command's arguments. An address is either one argument
-/// (`IP:PORT`) or two (`IP PORT`).
-fn rewrite_addresses(words: &[String], moves: &[(Addr, Addr)]) -> Vec<String> {
-    let mut out: Vec<String> = words.to_vec();
-    for i in 0..out.len() {
-        if let Some((host, port)) = out[i].split_once(':')
-            && let Some(to) = port.parse().ok().and_then(|port| new_address(host, port, moves))
-        {
-            out[i] = format!("{}:{}", to.ip, to.port);
-        } else if let Some(next) = words.get(i + 1)
-            && let Some(to) = next.parse().ok().and_then(|port| new_address(&words[i], port, moves))
-        {
-            out[i] = to.ip.to_string();
-            out[i + 1] = to.port.to_string();
+    /// Rewrites the node addresses in a command's arguments. An address is either one argument
+    /// (`IP:PORT`) or two (`IP PORT`).
+    fn apply_to_words(&self, words: &[String]) -> Vec<String> {
+        let lookup = |host: &str, port: &str| self.lookup(host, port.parse().ok()?);
+        let mut out = words.to_vec();
+        for i in 0..out.len() {
+            if let Some((host, port)) = out[i].split_once(':')
+                && let Some(to) = lookup(host, port)
+            {
+                out[i] = format!("{}:{}", to.ip, to.port);
+            } else if let Some(port) = words.get(i + 1)
+                && let Some(to) = lookup(&words[i], port)
+            {
+                out[i] = to.ip.to_string();
+                out[i + 1] = to.port.to_string();
+            }
         }
+        out
     }
-    out
 }
 
 #[cfg(test)]
