@@ -8,7 +8,7 @@ mod steps;
 mod templates;
 
 use crate::base::Dur;
-use crate::check::Invariant;
+use crate::check::{Downtime, Invariant, Outcome};
 use crate::files::printable;
 use crate::hunt::{self, report::ClientImpact};
 use crate::scenario::Scenario;
@@ -46,15 +46,11 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
 
     let ScriptSteps { code: steps, mut left_out, .. } =
         ScriptSteps::of(&plan, &outcome.world, scenario.script.over());
-    let wrong = plan.nodes.iter().filter(|n| n.clock != ClockSpec::default());
-    left_out.extend(wrong.map(|n| format!("the wrong clock of {}", one_line(&n.name))));
-
-    let mut minimum = ClientImpact::minimum(scenario, &outcome);
-    if broken.iter().any(|invariant| invariant.name == "no-lost-time") {
-        // What an ideal deployment may take, but at least half of what was lost.
-        let ideal = ClientImpact::of(&outcome).gap.saturating_sub(downtime.needless);
-        minimum.gap = ideal.max(Dur(downtime.needless.0 / 2));
+    for node in plan.nodes.iter().filter(|node| node.clock != ClockSpec::default()) {
+        left_out.push(format!("the wrong clock of {}", one_line(&node.name)));
     }
+
+    let minimum = minimum_impact(scenario, broken, &outcome, downtime);
     // Counters cannot show the loss of a single slot, so the script prefers keys that steps write.
     let by_keys = if minimum.lost > 0 { detection::by_lost_keys(scenario, &plan) } else { None };
     let clients = if by_keys.is_none() && !scenario.plan.clients.is_empty() {
@@ -67,19 +63,14 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
         .unwrap_or_else(|| detection::by_roles(&plan, &outcome.world));
     let criterion = criterion + &clients.criterion;
 
-    let comment = |what: &String| {
-        format!("#\n# Left out, because signals and redis-cli cannot do it: {what}\n")
-    };
-    let all = ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
-    let names: Vec<String> =
-        plan.nodes.iter().map(|n| format!("{}={}", one_line(&n.name), n.conf.port)).collect();
+    let ports = Vec::from_iter(ports.iter().map(u16::to_string));
     let text = fill(
         SHELL,
         &[
             ("@TITLE@", &one_line(&scenario.title)),
-            ("@LEFT OUT@", &left_out.iter().map(comment).collect::<String>()),
-            ("@PORTS@", &all),
-            ("@NAMES@", &names.join(" ")),
+            ("@LEFT OUT@", &left_out_comments(&left_out)),
+            ("@PORTS@", &ports.join(" ")),
+            ("@NAMES@", &names_with_ports(&plan)),
             ("@CONF@", &configurations(&plan)),
             ("@CRITERION@", &criterion),
             ("@QUESTION@", &question),
@@ -92,6 +83,35 @@ pub(crate) fn script(scenario: &Scenario, broken: &[&Invariant], ports: &[u16]) 
         ],
     );
     ShellScript { text, left_out, criterion }
+}
+
+/// Returns how much the clients must be harmed for a run of the script to show the defect.
+fn minimum_impact(
+    scenario: &Scenario,
+    broken: &[&Invariant],
+    outcome: &Outcome,
+    downtime: Downtime,
+) -> ClientImpact {
+    let mut minimum = ClientImpact::minimum(scenario, outcome);
+    if broken.iter().any(|invariant| invariant.name == "no-lost-time") {
+        // What an ideal deployment may take, but at least half of what was lost.
+        let ideal = ClientImpact::of(outcome).gap.saturating_sub(downtime.needless);
+        minimum.gap = ideal.max(Dur(downtime.needless.0 / 2));
+    }
+    minimum
+}
+
+fn left_out_comments(left_out: &[String]) -> String {
+    let comment =
+        |what| format!("#\n# Left out, because signals and redis-cli cannot do it: {what}\n");
+    left_out.iter().map(comment).collect()
+}
+
+/// Returns a list such as `n1=21001 n2=21002`.
+fn names_with_ports(plan: &Plan) -> String {
+    let names =
+        plan.nodes.iter().map(|node| format!("{}={}", one_line(&node.name), node.conf.port));
+    Vec::from_iter(names).join(" ")
 }
 
 /// The parts of a script that stand in for clients. A script without any has the default.
@@ -111,6 +131,7 @@ impl ScriptClients {
         let mut criterion = String::new();
         if gap > Dur::ZERO {
             let ms = gap.0 / 1000;
+            // The count leaves the lost writes in `$1`, and the longest gap in `$3`.
             verdict += &format!("[ \"$1\" -ge {lost} ] && [ \"$3\" -ge {ms} ] || found=\n");
             let loss = match lost {
                 0 => String::new(),
