@@ -1,22 +1,21 @@
-//! Command dispatch: lookup, checks, redirection, queueing in transactions, execution and
-//! propagation.
+//! Command dispatch: lookup, checks, redirection, queueing in transactions, and execution.
 
 use super::command::{
     Caller, CommandFlags, ResolvedCommand, Spec, clip, find, lookup, value_to_send,
 };
 use super::commands::observe::redacted_args;
 use super::commands::{absent::unsupported_error, error, one_line_error};
-use super::sessions::Transaction;
+use super::memory::OOM;
+use super::sessions::{Client, Transaction};
 use super::{
     Bytes, Command, ConnId, Cx, Effect, Fact, LinkState, Message, Server, Value, key_slot,
-    slot_migration,
 };
 use crate::base::Release;
-use crate::params::{LocalAction, LogLevel, PropagationError};
+use crate::params::{LocalAction, LogLevel};
 use crate::redis::catalog::changes::has_gained_loading;
 use crate::redis::renamed::Renamed;
 use crate::redis::users::{DEFAULT, Denial};
-use crate::redis::{ABORTED, Input, machine::Machine, pubsub::subscriber_error, rules::Texts};
+use crate::redis::{Input, machine::Machine, pubsub::subscriber_error, rules::Texts};
 use crate::resp::{Protocol, quote_if_odd};
 use crate::trace::Level;
 
@@ -29,6 +28,20 @@ enum Dispatch {
     Postponed,
 }
 
+/// The state of a client when its command arrives.
+#[derive(Clone, Copy)]
+struct Sender {
+    conn: ConnId,
+    in_multi: bool,
+    authenticated: bool,
+}
+
+/// An error quotes at most this many bytes of a request's name, and of its arguments.
+const MAX_QUOTED: usize = 128;
+const DEBUG_NOT_ALLOWED: &str = "ERR DEBUG command not allowed. If the enable-debug-command \
+                                 option is set to \"local\", you can run it from a local \
+                                 connection, otherwise you need to set this option in the \
+                                 configuration file, and then restart the server.";
 pub(crate) const NOREPLICAS: &str = "NOREPLICAS Not enough good replicas to write.";
 
 impl Server {
@@ -170,103 +183,42 @@ impl Server {
         args: &Command,
         sent: &Command,
     ) -> Dispatch {
-        let unix = cx.now.unix();
-        let mut in_multi = false;
-        let mut authenticated = true;
-        let mut db = 0;
-        if let Some(client) = self.client_mut(conn) {
-            in_multi = client.multi.is_some();
-            authenticated = client.authenticated;
-            client.last_io = unix;
-            client.last_command = found;
-            db = client.db;
-        }
-        self.db.select(db);
+        let sender = self.begin_command(cx, conn, found);
         let Some(found) = found else {
             let error = unknown_command(cx, &self.sessions.access.renamed, sent);
             return self.reject(conn, None, error);
         };
         let spec = found.spec;
-        let refusal = if !found.accepts_arity(args.len(), cx.release()) {
-            Some(wrong_arity(cx, &found, args))
-        } else if spec.has_any(CommandFlags::PROTECTED) && !self.allows_debug(conn) {
-            Some(Value::error(
-                "ERR DEBUG command not allowed. If the enable-debug-command option is set to \
-                 \"local\", you can run it from a local connection, otherwise you need to set \
-                 this option in the configuration file, and then restart the server.",
-            ))
-        } else if !authenticated && let Some(refusal) = self.reject_unauthenticated(cx, conn, spec)
-        {
-            Some(refusal)
-        } else if let Some(why) = self.acl_error(cx, conn, &found, args, Denial::text) {
-            Some(Value::error(format!("NOPERM {why}")))
-        } else if !self.sessions.forced_errors.is_empty()
-            && let Some(error) = self.sessions.forced_errors.get(spec.name)
-        {
-            Some(Value::error(error.as_str()))
-        } else if in_multi && spec.has_any(CommandFlags::NO_MULTI) {
-            Some(Value::error("ERR Command not allowed inside a transaction"))
-        } else {
-            None
-        };
-        if let Some(refusal) = refusal {
-            return self.reject(conn, Some(spec), refusal);
+        if let Some(error) = self.request_error(cx, sender, &found, args) {
+            return self.reject(conn, Some(spec), error);
         }
         let transaction = if spec.is_exec() {
             self.client(conn).and_then(|client| client.multi.as_deref())
         } else {
             None
         };
-        let own = if spec.has_any(CommandFlags::SCRIPT) {
-            self.scripts.props_of(spec, args)
-        } else {
-            spec.flags
-        };
-        let is_allowed_while_loading =
-            self.loading && has_gained_loading(&found.full_name(), cx.release());
-        let own = if is_allowed_while_loading { own | CommandFlags::LOADING } else { own };
-        let flags = CombinedFlags::single(own).with_queued(transaction);
+        let own_flags = self.effective_flags(cx, &found, args);
+        let flags = CombinedFlags::single(own_flags).with_queued(transaction);
         if (!spec.keys.is_empty() || transaction.is_some()) && !self.can_skip_redirect(spec, args) {
             let alone = transaction.is_none().then_some((spec, &**args));
             let queue = transaction.map_or(&[][..], |transaction| &transaction.queue);
             let commands = queue.iter().map(|(found, args)| (found.spec, &**args)).chain(alone);
             if let Some(redirect) = self.redirect(cx, spec, commands, flags, conn) {
-                if spec.has_any(CommandFlags::WRITE) {
-                    self.trace_write(cx, &redirect, || first_slot(spec, args));
-                }
-                self.stats.calls_mut(spec).rejected += 1;
-                if spec.is_exec() {
-                    self.discard_transaction(conn);
-                } else {
-                    self.flag_transaction(conn);
-                }
+                self.record_redirect(cx, conn, spec, args, &redirect);
                 return Dispatch::Answer(redirect);
             }
         }
-        if self.conf.maxmemory != 0 && self.lacks_memory_for(cx.now.ms(), spec, flags, in_multi) {
-            return self.reject(conn, Some(spec), Value::error(super::memory::OOM));
-        }
-        if (flags.has(CommandFlags::WRITE) || spec.name == "ping")
-            && let Some(error) = self.disk_error()
-        {
-            return self.reject(conn, Some(spec), Value::error(error));
-        }
-        if let Some(refusal) = self.state_error(&cx.rules.texts, conn, flags) {
-            return self.reject(conn, Some(spec), Value::error(refusal));
-        }
-        if self.is_resp2_subscriber(conn)
-            && let Some(refusal) = subscriber_error(&found.full_name())
-        {
-            return self.reject(conn, Some(spec), refusal);
+        if let Some(error) = self.execution_error(cx, sender, &found, flags) {
+            return self.reject(conn, Some(spec), error);
         }
         if self.is_paused(cx.now.ms()) && self.must_postpone(cx.now.ms(), conn, flags) {
             self.postpone(conn, sent);
             return Dispatch::Postponed;
         }
-        if in_multi
+        if sender.in_multi
             && !matches!(spec.name, "exec" | "discard" | "multi" | "watch" | "quit" | "reset")
         {
-            self.queue_command(conn, found, args, own);
+            self.queue_command(conn, found, args, own_flags);
             return Dispatch::Answer(Value::status("QUEUED"));
         }
         let reply = self.call(cx, Caller { conn, is_master: false }, spec, args);
@@ -279,6 +231,125 @@ impl Server {
             self.trace_write(cx, reply, || first_slot(spec, args));
         }
         Dispatch::Ran(reply)
+    }
+
+    /// Records the client's activity, and selects its database.
+    fn begin_command(
+        &mut self,
+        cx: &Cx<'_>,
+        conn: ConnId,
+        found: Option<ResolvedCommand>,
+    ) -> Sender {
+        let Some(client) = self.client_mut(conn) else {
+            self.db.select(0);
+            return Sender { conn, in_multi: false, authenticated: true };
+        };
+        client.last_io = cx.now.unix();
+        client.last_command = found;
+        let Client { db, authenticated, .. } = *client;
+        let in_multi = client.multi.is_some();
+        self.db.select(db);
+        Sender { conn, in_multi, authenticated }
+    }
+
+    /// Returns the error if the request is malformed, or if this client may not send it.
+    fn request_error(
+        &mut self,
+        cx: &mut Cx<'_>,
+        sender: Sender,
+        found: &ResolvedCommand,
+        args: &Command,
+    ) -> Option<Value> {
+        let spec = found.spec;
+        if !found.accepts_arity(args.len(), cx.release()) {
+            return Some(wrong_arity(cx, found, args));
+        }
+        if spec.has_any(CommandFlags::PROTECTED) && !self.allows_debug(sender.conn) {
+            return Some(Value::error(DEBUG_NOT_ALLOWED));
+        }
+        if !sender.authenticated
+            && let Some(error) = self.reject_unauthenticated(cx, sender.conn, spec)
+        {
+            return Some(error);
+        }
+        if let Some(why) = self.acl_error(cx, sender.conn, found, args, Denial::text) {
+            return Some(Value::error(format!("NOPERM {why}")));
+        }
+        if !self.sessions.forced_errors.is_empty()
+            && let Some(error) = self.sessions.forced_errors.get(spec.name)
+        {
+            return Some(Value::error(error.as_str()));
+        }
+        if sender.in_multi && spec.has_any(CommandFlags::NO_MULTI) {
+            return Some(Value::error("ERR Command not allowed inside a transaction"));
+        }
+        None
+    }
+
+    /// Returns a command's flags, as changed by the shebang of its script or by the release.
+    fn effective_flags(
+        &self,
+        cx: &Cx<'_>,
+        found: &ResolvedCommand,
+        args: &Command,
+    ) -> CommandFlags {
+        let mut flags = found.spec.flags;
+        if flags.contains(CommandFlags::SCRIPT) {
+            flags = self.scripts.props_of(found.spec, args);
+        }
+        if self.loading && has_gained_loading(&found.full_name(), cx.release()) {
+            flags |= CommandFlags::LOADING;
+        }
+        flags
+    }
+
+    /// Counts a redirected command as rejected, and fails its transaction.
+    fn record_redirect(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        spec: &'static Spec,
+        args: &Command,
+        redirect: &Value,
+    ) {
+        if spec.has_any(CommandFlags::WRITE) {
+            self.trace_write(cx, redirect, || first_slot(spec, args));
+        }
+        self.stats.calls_mut(spec).rejected += 1;
+        if spec.is_exec() {
+            self.discard_transaction(conn);
+        } else {
+            self.flag_transaction(conn);
+        }
+    }
+
+    /// Returns the error if a valid request cannot run in the current state of the server or the
+    /// connection.
+    fn execution_error(
+        &mut self,
+        cx: &Cx<'_>,
+        sender: Sender,
+        found: &ResolvedCommand,
+        flags: CombinedFlags,
+    ) -> Option<Value> {
+        let spec = found.spec;
+        if self.conf.maxmemory != 0
+            && self.lacks_memory_for(cx.now.ms(), spec, flags, sender.in_multi)
+        {
+            return Some(Value::error(OOM));
+        }
+        if (flags.has(CommandFlags::WRITE) || spec.name == "ping")
+            && let Some(error) = self.disk_error()
+        {
+            return Some(Value::error(error));
+        }
+        if let Some(error) = self.state_error(&cx.rules.texts, sender.conn, flags) {
+            return Some(Value::error(error));
+        }
+        if self.is_resp2_subscriber(sender.conn) {
+            return subscriber_error(&found.full_name());
+        }
+        None
     }
 
     /// Returns an error, formatted by `text`, if the ACL does not allow the client's user to run
@@ -316,7 +387,7 @@ impl Server {
     fn must_postpone(&self, now_ms: u64, conn: ConnId, flags: CombinedFlags) -> bool {
         let asked = self.sessions.client_pause.until_ms.is_some_and(|until| now_ms < until);
         let replicates = flags.has(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE);
-        let waits = replicates || asked && self.sessions.client_pause.all;
+        let waits = replicates || (asked && self.sessions.client_pause.all);
         waits && !self.repl.replicas.iter().any(|replica| replica.conn == conn)
     }
 
@@ -446,108 +517,6 @@ impl Server {
         reply
     }
 
-    /// Schedules a command for propagation after the current command has finished.
-    ///
-    /// redis: alsoPropagate @7.0.15
-    pub fn propagate(&mut self, command: Command) {
-        self.also_propagate.push((self.db.selected_number(), command));
-    }
-
-    /// Sends the commands scheduled by [`Server::propagate`] to replicas and the AOF. With
-    /// `as_one`, multiple commands are wrapped in a transaction.
-    ///
-    /// redis: propagatePendingCommands, propagateNow @7.0.15
-    pub(crate) fn propagate_pending(&mut self, as_one: bool) {
-        if self.also_propagate.len() > 1 {
-            self.propagate_several(as_one);
-            return;
-        }
-        if let Some((db, command)) = self.also_propagate.pop() {
-            self.propagate_now(db, command);
-        }
-    }
-
-    fn propagate_several(&mut self, as_one: bool) {
-        let commands = std::mem::take(&mut self.also_propagate);
-        let first = commands[0].0;
-        let last = commands[commands.len() - 1].0;
-        if as_one {
-            self.propagate_now(first, [Bytes::from(b"MULTI")].into());
-        }
-        for (db, command) in commands {
-            self.propagate_now(db, command);
-        }
-        if as_one {
-            self.propagate_now(last, [Bytes::from(b"EXEC")].into());
-        }
-    }
-
-    pub(super) fn propagate_now(&mut self, db: u32, command: Command) {
-        self.feed_aof(db, &command);
-        if self.slot_migrations.in_progress {
-            self.feed_slot_migrations(db, &command);
-        }
-        // A replica only relays its master's stream and adds no commands of its own.
-        if !self.repl.is_replica() {
-            self.repl.feed(db, command);
-        }
-    }
-
-    /// Executes a command from the replication stream.
-    pub(crate) fn apply_replicated(&mut self, cx: &mut Cx<'_>, args: &Command) {
-        let Some(spec) = args.first().and_then(|n| lookup(n)) else {
-            let error = unknown_command(cx, &self.sessions.access.renamed, args);
-            self.handle_replicated_error(cx, "<unknown>", &error);
-            return;
-        };
-        if spec.has_any(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE) {
-            if spec.has_any(CommandFlags::WRITE)
-                && self.disk_error().is_some()
-                && self.handle_replica_disk_error(cx)
-            {
-                return;
-            }
-            self.db.select(self.repl.master_db);
-            let reply = self.call(cx, Caller { conn: ConnId::NONE, is_master: true }, spec, args);
-            self.propagate_pending(true);
-            self.db.select(0);
-            if let Some(error @ Value::Error(_)) = reply {
-                self.handle_replicated_error(cx, spec.name, &error);
-            }
-        } else if spec.name == "select"
-            && let Some(Ok(db)) = args.get(1).map(|word| self.parse_database(word))
-        {
-            self.repl.master_db = db;
-        } else if spec.name == "cluster"
-            && args.get(1).is_some_and(|word| word.eq_ignore_ascii_case(b"syncslots"))
-        {
-            _ = slot_migration::commands::syncslots(
-                self,
-                cx,
-                Caller { conn: ConnId::NONE, is_master: true },
-                args,
-            );
-        } else if spec.name == "cluster" {
-            self.apply_masters_cluster_command(cx, args);
-        }
-    }
-
-    /// Logs that a command of the master has failed, and exits if configured to.
-    ///
-    /// redis: networking.c afterErrorReply @7.0.15
-    /// deviates: does not log the end of the backlog.
-    fn handle_replicated_error(&self, cx: &mut Cx<'_>, command: &str, error: &Value) {
-        let error = error.as_str().unwrap_or_default();
-        let error = error.strip_prefix("ERR ").map_or(format!("-{error}"), String::from);
-        cx.emit(Fact::ReplicatedCommandFailed { command: command.into(), error: error.into() });
-        if self.conf.replica_read_only
-            && self.conf.propagation_error_behavior != PropagationError::Ignore
-        {
-            cx.emit(Fact::ReplicaPanicked { command: command.into() });
-            cx.out.push(Effect::Exit(ABORTED));
-        }
-    }
-
     /// Returns whether the client is in RESP2 subscriber mode, which allows only a few commands.
     pub(super) fn is_resp2_subscriber(&self, conn: ConnId) -> bool {
         self.sessions.pubsub.is_subscribed(conn)
@@ -625,17 +594,19 @@ impl CombinedFlags {
 }
 
 /// redis: commandCheckExistence @7.0.15
-fn unknown_command(cx: &Cx<'_>, renamed: &Renamed, args: &Command) -> Value {
+pub(super) fn unknown_command(cx: &Cx<'_>, renamed: &Renamed, args: &Command) -> Value {
     let Some(resolved) = renamed.resolve(args) else { return error(&unknown_command_text(args)) };
     let is_container = lookup(&resolved[0]).is_some_and(|spec| !spec.subs.is_empty());
-    let text = if let Some(text) = unsupported_error(&resolved, cx.release()) {
-        text
-    } else if is_container && let Some(name) = args.get(1) {
-        let container = clip(&args[0], 128).to_uppercase();
-        let text = format!("unknown subcommand '{}'. Try {container} HELP.", clip(name, 128));
-        if cx.rules.texts.one_error_for_words { old_subcommand_error(args) } else { text }
-    } else {
-        unknown_command_text(args)
+    let text = match (unsupported_error(&resolved, cx.release()), args.get(1)) {
+        (Some(text), _) => text,
+        (None, Some(_)) if is_container && cx.rules.texts.one_error_for_words => {
+            old_subcommand_error(args)
+        }
+        (None, Some(name)) if is_container => {
+            let container = clip(&args[0], MAX_QUOTED).to_uppercase();
+            format!("unknown subcommand '{}'. Try {container} HELP.", clip(name, MAX_QUOTED))
+        }
+        (None, _) => unknown_command_text(args),
     };
     one_line_error(&text)
 }
@@ -644,12 +615,15 @@ fn unknown_command(cx: &Cx<'_>, renamed: &Renamed, args: &Command) -> Value {
 pub(crate) fn unknown_command_text(args: &[Bytes]) -> String {
     let mut beginning = String::new();
     for word in &args[1..] {
-        if beginning.len() >= 128 {
+        if beginning.len() >= MAX_QUOTED {
             break;
         }
-        beginning.push_str(&format!("'{}' ", clip(word, 128 - beginning.len())));
+        beginning.push_str(&format!("'{}' ", clip(word, MAX_QUOTED - beginning.len())));
     }
-    format!("unknown command '{}', with args beginning with: {beginning}", clip(&args[0], 128))
+    format!(
+        "unknown command '{}', with args beginning with: {beginning}",
+        clip(&args[0], MAX_QUOTED)
+    )
 }
 
 /// redis: commandCheckArity, addReplyErrorArity @7.0.15
@@ -663,7 +637,7 @@ fn wrong_arity(cx: &Cx<'_>, found: &ResolvedCommand, args: &Command) -> Value {
 
 /// Returns Redis 6.2's error for an unknown subcommand or a wrong argument count.
 fn old_subcommand_error(args: &Command) -> String {
-    let container = clip(&args[0], 128).to_uppercase();
-    let name = clip(&args[1], 128);
+    let container = clip(&args[0], MAX_QUOTED).to_uppercase();
+    let name = clip(&args[1], MAX_QUOTED);
     format!("Unknown subcommand or wrong number of arguments for '{name}'. Try {container} HELP.")
 }

@@ -10,6 +10,16 @@ fn target_text(to: Option<Addr>) -> Option<Arc<str>> {
     to.map(|to| to.to_string().into())
 }
 
+/// Returns the `wanted` replica, or else the first one, if it has acknowledged `offset`.
+fn caught_up_replica(replicas: &[ReplicaLink], offset: i64, wanted: Option<Addr>) -> Option<Addr> {
+    let has_all = |replica: &&ReplicaLink| replica.ack_offset == offset;
+    let found = match wanted {
+        Some(to) => replicas.iter().find(|replica| replica.addr() == to).filter(has_all),
+        None => replicas.iter().find(has_all),
+    };
+    found.map(ReplicaLink::addr)
+}
+
 impl Server {
     /// Becomes a replica of another server. redis: replicationSetMaster @7.0.15
     pub(super) fn set_master(&mut self, cx: &mut Cx<'_>, addr: Addr) {
@@ -36,34 +46,24 @@ impl Server {
         else {
             return;
         };
-        let late = failover.deadline_ms.is_some_and(|deadline| deadline <= cx.now.ms());
-        let to = match (late, failover.to) {
-            (true, Some(to)) if failover.force => {
-                failover.in_progress = true;
-                cx.emit(Fact::FailoverForced { to: to.to_string().into() });
-                to
-            }
-            (true, _) => {
+        let is_late = failover.deadline_ms.is_some_and(|deadline| deadline <= cx.now.ms());
+        let to = if is_late {
+            let Some(to) = failover.to.filter(|_| failover.force) else {
                 self.abort_failover(cx, "Replica never caught up before timeout");
                 return;
-            }
-            (false, wanted) => {
-                let replicas = &self.repl.replicas;
-                let offset = self.repl.offset;
-                let has_all = |replica: &&ReplicaLink| replica.ack_offset == offset;
-                let found = match wanted {
-                    Some(to) => {
-                        replicas.iter().find(|replica| replica.addr() == to).filter(has_all)
-                    }
-                    None => replicas.iter().find(has_all),
-                };
-                let Some(to) = found.map(ReplicaLink::addr) else { return };
-                failover.to = Some(to);
-                failover.in_progress = true;
-                cx.emit(Fact::FailoverSynced { to: to.to_string().into() });
-                to
-            }
+            };
+            cx.emit(Fact::FailoverForced { to: to.to_string().into() });
+            to
+        } else {
+            let Some(to) = caught_up_replica(&self.repl.replicas, self.repl.offset, failover.to)
+            else {
+                return;
+            };
+            cx.emit(Fact::FailoverSynced { to: to.to_string().into() });
+            to
         };
+        failover.to = Some(to);
+        failover.in_progress = true;
         self.set_master(cx, to);
     }
 
@@ -87,7 +87,7 @@ impl Server {
     ///
     /// redis: syncWithMaster @7.0.15
     pub(super) fn receive_from_master(&mut self, cx: &mut Cx<'_>, message: Message) {
-        let empty = self.db.keys_and_bytes().0 == 0;
+        let empty = self.db.total_keys() == 0;
         let asked = self.repl.state == LinkState::ReceivePsync && self.repl.failover.is_some();
         let apply = self.repl.receive(cx, &self.conf, message, empty);
         match self.repl.state {

@@ -68,7 +68,7 @@ impl Server {
         }
         let mut run = self.cron_loops.next_multiple_of(HZ);
         let mut ms = self.sessions.next_due_ms().min(self.expire_due()).min(persist_due);
-        if self.good_replicas == self.repl.replicas.len() && self.migrate_sockets.0.is_empty() {
+        if self.good_replicas == self.repl.replicas.len() && self.migrate_sockets.is_empty() {
             let (seconds, until_second) = self.repl.idle_runs(rules, &self.conf);
             if seconds > 0 {
                 run += HZ * seconds;

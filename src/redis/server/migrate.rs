@@ -1,12 +1,13 @@
 //! MIGRATE's exchange with the target server. MIGRATE blocks the whole process, including the cron
 //! and the cluster bus. Connections are cached for ten seconds after their last use.
 
+use std::collections::BTreeMap;
+
 use super::command::{Caller, NoReply, Reply, value_to_send};
 use super::{Addr, Bytes, Command, ConnId, Cx, Dur, Effect, Fact, Message, Server, Timer, Value};
 use crate::base::Address;
 use crate::redis::server::commands::fail;
 use crate::redis::{Input, data::keyspace::rdb::dump};
-use std::collections::BTreeMap;
 
 /// The `tag` that identifies inputs from connections to MIGRATE targets.
 pub(super) const MIGRATE_TAG: u32 = 0x0400_0000;
@@ -43,17 +44,23 @@ pub(super) struct Socket {
 
 /// Cached connections, keyed by `host:port`. redis: migrate_cached_sockets @7.0.15
 #[derive(Clone, Debug, Default)]
-pub(super) struct Sockets(pub(super) BTreeMap<Vec<u8>, Socket>);
+pub(super) struct Sockets {
+    by_name: BTreeMap<Vec<u8>, Socket>,
+}
 
 impl Sockets {
+    pub fn is_empty(&self) -> bool {
+        self.by_name.is_empty()
+    }
+
     /// Evicts a connection that the target has closed.
     pub fn evict(&mut self, conn: ConnId) {
-        self.0.retain(|_, socket| socket.conn != conn);
+        self.by_name.retain(|_, socket| socket.conn != conn);
     }
 
     /// Records which database the connection to a target has selected, if that is known.
     fn set_selected_db(&mut self, request: &MigrateRequest, db: Option<i64>) {
-        if let Some(socket) = self.0.get_mut(&socket_name(request)) {
+        if let Some(socket) = self.by_name.get_mut(&socket_name(request)) {
             socket.db = db;
         }
     }
@@ -69,12 +76,19 @@ enum Expect {
     Restore(usize),
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum IoError {
+    Timeout,
+    Closed,
+}
+
 /// A MIGRATE in progress.
 #[derive(Clone, Debug)]
 pub(crate) struct Migration {
     request: MigrateRequest,
     pub(super) conn: ConnId,
     expect: Expect,
+    /// Whether the connection needs a SELECT first.
     select: bool,
     /// The keys sent to the target, in order.
     sent: Vec<Bytes>,
@@ -116,14 +130,14 @@ impl Server {
         let now = self.unixtime;
         let migration = self.migration.as_mut().ok_or(NoReply)?;
         let name = socket_name(&migration.request);
-        if let Some(socket) = self.migrate_sockets.0.get_mut(&name) {
+        if let Some(socket) = self.migrate_sockets.by_name.get_mut(&name) {
             socket.last_use = now;
             migration.conn = socket.conn;
             self.send_keys(cx);
             return Err(NoReply);
         }
-        if self.migrate_sockets.0.len() == CACHE_ITEMS
-            && let Some((_, old)) = self.migrate_sockets.0.pop_first()
+        if self.migrate_sockets.by_name.len() == CACHE_ITEMS
+            && let Some((_, old)) = self.migrate_sockets.by_name.pop_first()
         {
             cx.close(old.conn);
         }
@@ -146,7 +160,7 @@ impl Server {
     fn send_keys(&mut self, cx: &mut Cx<'_>) {
         let Some(migration) = self.migration.as_mut() else { return };
         let now = cx.now.ms();
-        let socket = self.migrate_sockets.0.get(&socket_name(&migration.request));
+        let socket = self.migrate_sockets.by_name.get(&socket_name(&migration.request));
         migration.select = socket.is_none_or(|socket| socket.db != Some(migration.request.db));
         let mut bytes = 0;
         let send =
@@ -201,7 +215,7 @@ impl Server {
         match input {
             Input::Connected { .. } => {
                 let socket = Socket { conn: migration.conn, db: None, last_use: self.unixtime };
-                self.migrate_sockets.0.insert(socket_name(&migration.request), socket);
+                self.migrate_sockets.by_name.insert(socket_name(&migration.request), socket);
                 self.send_keys(cx);
             }
             Input::ConnectFailed { .. } => self.handle_migrate_refused(cx),
@@ -209,8 +223,8 @@ impl Server {
                 cx.close(migration.conn);
                 self.end_migration(cx, no_connection());
             }
-            Input::Timer(_) => self.handle_migrate_io_error(cx, true),
-            Input::Closed { .. } => self.handle_migrate_io_error(cx, false),
+            Input::Timer(_) => self.handle_migrate_io_error(cx, IoError::Timeout),
+            Input::Closed { .. } => self.handle_migrate_io_error(cx, IoError::Closed),
             Input::Message { message: Message::Reply(value), .. } => {
                 self.receive_migrate_reply(cx, &value)
             }
@@ -234,40 +248,44 @@ impl Server {
                 migration.select_error = error;
                 migration.expect = Expect::Restore(0);
             }
-            Expect::Restore(i) => {
-                cx.block_for(cx.machine.finish_migrated_key);
-                let refused =
-                    migration.auth_error.clone().or(migration.select_error.clone()).or(error);
-                migration.expect = Expect::Restore(i + 1);
-                match refused {
-                    Some(_) if migration.error.is_some() => {}
-                    Some(why) => {
-                        migration.error = Some(why);
-                        self.migrate_sockets.set_selected_db(&migration.request, None);
-                    }
-                    None if migration.request.copy => {}
-                    None => {
-                        let key = migration.sent[i].clone();
-                        migration.moved.push(key.clone());
-                        self.db.remove(&key);
-                        self.dirty += 1;
-                        self.signal_modified_key(&key);
-                    }
-                }
+            Expect::Restore(i) => self.receive_restore_reply(cx, i, error),
+        }
+        self.finish_migration_if_complete(cx);
+    }
+
+    /// Deletes key number `i` if the target has accepted it. Only the first error is kept.
+    fn receive_restore_reply(&mut self, cx: &mut Cx<'_>, i: usize, error: Option<String>) {
+        let Some(migration) = self.migration.as_mut() else { return };
+        cx.block_for(cx.machine.finish_migrated_key);
+        migration.expect = Expect::Restore(i + 1);
+        match migration.auth_error.clone().or(migration.select_error.clone()).or(error) {
+            Some(_) if migration.error.is_some() => {}
+            Some(why) => {
+                migration.error = Some(why);
+                self.migrate_sockets.set_selected_db(&migration.request, None);
+            }
+            None if migration.request.copy => {}
+            None => {
+                let key = migration.sent[i].clone();
+                migration.moved.push(key.clone());
+                self.db.remove(&key);
+                self.dirty += 1;
+                self.signal_modified_key(&key);
             }
         }
+    }
+
+    fn finish_migration_if_complete(&mut self, cx: &mut Cx<'_>) {
         let Some(migration) = self.migration.as_mut() else { return };
-        if migration.expect == Expect::Restore(migration.sent.len()) {
-            let answer = match migration.error.take() {
-                Some(why) => target_error(&why),
-                None => {
-                    self.migrate_sockets
-                        .set_selected_db(&migration.request, Some(migration.request.db));
-                    Value::ok()
-                }
-            };
-            self.end_migration(cx, answer);
+        if migration.expect != Expect::Restore(migration.sent.len()) {
+            return;
         }
+        if let Some(why) = migration.error.take() {
+            self.end_migration(cx, target_error(&why));
+            return;
+        }
+        self.migrate_sockets.set_selected_db(&migration.request, Some(migration.request.db));
+        self.end_migration(cx, Value::ok());
     }
 
     /// Handles a refused connection. Redis notices the failure only when it writes, and then
@@ -275,18 +293,13 @@ impl Server {
     ///
     /// redis: connSocketBlockingConnect, migrateCommand @7.0.15
     fn handle_migrate_refused(&mut self, cx: &mut Cx<'_>) {
-        self.retry_migration(
-            cx,
-            true,
-            Value::error("IOERR error or timeout writing to target instance"),
-        );
+        self.retry_migration(cx, Value::error("IOERR error or timeout writing to target instance"));
     }
 
-    /// Reconnects if `retry` is set and this was the first attempt. Otherwise fails the MIGRATE
-    /// with `error`.
-    fn retry_migration(&mut self, cx: &mut Cx<'_>, retry: bool, error: Value) {
+    /// Reconnects if this was the first attempt. Otherwise fails the MIGRATE with `error`.
+    fn retry_migration(&mut self, cx: &mut Cx<'_>, error: Value) {
         let Some(migration) = self.migration.as_mut() else { return };
-        let answer = if retry && std::mem::take(&mut migration.may_retry) {
+        let answer = if std::mem::take(&mut migration.may_retry) {
             value_to_send(self.open_migration(cx))
         } else {
             Some(error)
@@ -301,15 +314,19 @@ impl Server {
     ///
     /// redis: migrateCommand, migrateCloseSocket @7.0.15
     /// deviates: writing never fails, so a closed connection is only noticed when reading.
-    fn handle_migrate_io_error(&mut self, cx: &mut Cx<'_>, timed_out: bool) {
+    fn handle_migrate_io_error(&mut self, cx: &mut Cx<'_>, cause: IoError) {
         let Some(migration) = self.migration.as_mut() else { return };
-        if self.migrate_sockets.0.remove(&socket_name(&migration.request)).is_some() {
+        if self.migrate_sockets.by_name.remove(&socket_name(&migration.request)).is_some() {
             cx.close(migration.conn);
         }
         let first = matches!(migration.expect, Expect::Auth | Expect::Select | Expect::Restore(0));
         let lost = || Value::error("IOERR error or timeout reading to target instance");
         let error = migration.error.as_deref().map_or_else(lost, target_error);
-        self.retry_migration(cx, first && !timed_out, error);
+        if first && cause == IoError::Closed {
+            self.retry_migration(cx, error);
+        } else {
+            self.end_migration(cx, error);
+        }
     }
 
     /// Unblocks the event loop and replies to the client, or continues its transaction.
@@ -340,7 +357,9 @@ impl Server {
     pub(super) fn close_idle_migrate_sockets(&mut self, cx: &mut Cx<'_>) {
         let is_unused =
             |socket: &Socket| self.unixtime.saturating_sub(socket.last_use) > CACHE_TTL_S;
-        for (_, socket) in self.migrate_sockets.0.extract_if(.., |_, socket| is_unused(socket)) {
+        for (_, socket) in
+            self.migrate_sockets.by_name.extract_if(.., |_, socket| is_unused(socket))
+        {
             cx.close(socket.conn);
         }
     }

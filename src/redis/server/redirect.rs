@@ -3,13 +3,32 @@
 use super::command::{CommandFlags, Spec};
 use super::{Bytes, Cx, Server, Value, dispatch::CombinedFlags, key_slot};
 use crate::params::EndpointType;
-
 use crate::redis::{data::keyspace::Keyspace, registry::EndpointId};
 use crate::resp::integer;
 use crate::trace::{ConnId, NodeId};
 
 pub(super) const CLUSTER_DOWN: &str = "CLUSTERDOWN The cluster is down";
 const TRY_AGAIN: &str = "TRYAGAIN Multiple keys request during rehashing of slot";
+const CROSS_SLOT: &str = "CROSSSLOT Keys in request don't hash to the same slot";
+const ONLY_READS: &str = "CLUSTERDOWN The cluster is down and only accepts read commands";
+const NOT_SERVED: &str = "CLUSTERDOWN Hash slot not served";
+
+/// A key of a request.
+#[derive(Clone, Copy)]
+struct RequestKey<'a> {
+    name: &'a Bytes,
+    db: u32,
+    /// Whether its command moves or copies it to another database.
+    leaves_db: bool,
+}
+
+/// What the keys of a request are like. They are only looked up in a slot that is open.
+#[derive(Default)]
+struct KeySurvey {
+    are_several: bool,
+    any_missing: bool,
+    any_present: bool,
+}
 
 impl Server {
     /// A fast-path check that the request needs no redirection. Returns true if cluster mode is
@@ -41,28 +60,10 @@ impl Server {
         let client = self.client(conn);
         let asking = client.is_some_and(|client| client.asking);
         let readonly = client.is_some_and(|client| client.readonly);
-        let error = |text: &str| Some(Value::error(text));
-        let me = bus.me().id;
-        let now = cx.now.ms();
-        let mut db = self.db.selected_number();
-        let has_several = cx.rules.texts.cluster_databases;
-        let mut keys = commands.flat_map(|(spec, args)| {
-            // A SELECT in the transaction applies to the commands after it.
-            if has_several
-                && spec.name == "select"
-                && let Ok(number) = self.parse_database(&args[1])
-            {
-                db = number;
-            }
-            let leaves = has_several && leaves_database(spec, args, db);
-            spec.keys_of(args).map(move |key| (key, db, leaves))
-        });
-        let found = keys.next()?;
-        let first = found.0;
-        let slot = key_slot(first);
-        let Some(owner) = bus.owners.get(slot) else {
-            return error("CLUSTERDOWN Hash slot not served");
-        };
+        let mut keys = self.request_keys(cx, commands);
+        let first = keys.next()?;
+        let slot = key_slot(first.name);
+        let Some(owner) = bus.owners.get(slot) else { return Some(Value::error(NOT_SERVED)) };
         // For a client in READONLY mode, a replica treats its master's slots as its own.
         let answers = bus.me().is_master() || readonly;
         let mine = answers && owner == bus.row(bus.my_master_or_me()).id;
@@ -71,59 +72,79 @@ impl Server {
         let open = migrating.is_some() || importing;
         // Shard channels do not migrate with the keys of a slot.
         let channel = matches!(spec.name, "spublish" | "ssubscribe" | "sunsubscribe")
-            || cx.rules.texts.queues_shard_channels && flags.has(CommandFlags::PUBSUB);
-        let mut missing = false;
-        let mut present = false;
-        let mut several = false;
-        for (key, db, leaves) in std::iter::once(found).chain(keys) {
-            several |= key != first;
-            if key != first && key_slot(key) != slot {
-                return error("CROSSSLOT Keys in request don't hash to the same slot");
+            || (cx.rules.texts.queues_shard_channels && flags.has(CommandFlags::PUBSUB));
+
+        let mut survey = KeySurvey::default();
+        for key in std::iter::once(first).chain(keys) {
+            survey.are_several |= key.name != first.name;
+            if key.name != first.name && key_slot(key.name) != slot {
+                return Some(Value::error(CROSS_SLOT));
             }
-            if open && leaves {
-                return error(TRY_AGAIN);
+            if open && key.leaves_db {
+                return Some(Value::error(TRY_AGAIN));
             }
             if open && !channel {
-                let here = self.has_live_key(db, key, now);
-                missing |= !here;
-                present |= here;
+                let is_here = self.has_live_key(key.db, key.name, cx.now.ms());
+                survey.any_missing |= !is_here;
+                survey.any_present |= is_here;
             }
         }
+
         let write = flags.has(CommandFlags::WRITE);
         if !bus.state_ok {
-            let served = if channel {
+            let is_served = if channel {
                 self.conf.cluster_allow_pubsubshard_when_down
             } else {
                 self.conf.cluster_allow_reads_when_down
             };
-            if !served {
-                return error(CLUSTER_DOWN);
+            if !is_served {
+                return Some(Value::error(CLUSTER_DOWN));
             }
             // Redis checks only EXEC's own flags here, not the queued commands' flags, so a
             // transaction with writes gets through.
             if write && !spec.is_exec() {
-                return error("CLUSTERDOWN The cluster is down and only accepts read commands");
+                return Some(Value::error(ONLY_READS));
             }
         }
         if open && spec.name == "migrate" && bus.me().is_master() {
             return None;
         }
         if let Some(&target) = migrating
-            && missing
+            && survey.any_missing
         {
-            return if present {
-                error(TRY_AGAIN)
-            } else {
-                Some(self.redirection(cx, conn, "ASK", slot, target))
-            };
+            if survey.any_present {
+                return Some(Value::error(TRY_AGAIN));
+            }
+            return Some(self.redirection(cx, conn, "ASK", slot, target));
         }
         if importing && (asking || spec.has_any(CommandFlags::ASKING)) {
-            return if several && missing { error(TRY_AGAIN) } else { None };
+            return (survey.are_several && survey.any_missing).then(|| Value::error(TRY_AGAIN));
         }
 
         let follows_owner = || bus.master_of(bus.me()) == Some(owner);
-        let serves = owner == me || ((readonly || channel) && !write && follows_owner());
+        let serves = owner == bus.me().id || ((readonly || channel) && !write && follows_owner());
         (!serves).then(|| self.redirection(cx, conn, "MOVED", slot, owner))
+    }
+
+    /// Returns the keys of all `commands`, in order.
+    fn request_keys<'a>(
+        &self,
+        cx: &Cx<'_>,
+        commands: impl Iterator<Item = (&'a Spec, &'a [Bytes])>,
+    ) -> impl Iterator<Item = RequestKey<'a>> {
+        let has_databases = cx.rules.texts.cluster_databases;
+        let mut db = self.db.selected_number();
+        commands.flat_map(move |(spec, args)| {
+            // A SELECT in the transaction applies to the commands after it.
+            if has_databases
+                && spec.name == "select"
+                && let Ok(number) = self.parse_database(&args[1])
+            {
+                db = number;
+            }
+            let leaves_db = has_databases && leaves_database(spec, args, db);
+            spec.keys_of(args).map(move |name| RequestKey { name, db, leaves_db })
+        })
     }
 
     /// Returns whether `key` exists in database `db` and has not expired.
@@ -148,7 +169,7 @@ impl Server {
         }
         match bus.owners.get(slot) {
             _ if bus.importing_from.contains_key(&slot) => None,
-            None => Some(Value::error("CLUSTERDOWN Hash slot not served")),
+            None => Some(Value::error(NOT_SERVED)),
             Some(owner) => {
                 (owner != bus.me().id).then(|| self.redirection(cx, conn, "MOVED", slot, owner))
             }

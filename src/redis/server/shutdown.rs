@@ -2,7 +2,8 @@
 
 use super::command::Caller;
 use super::commands::cluster::setslot;
-use super::{Bytes, Command, ConnId, Cx, Effect, Fact, Message, Server, Value, get_ack};
+use super::propagate::get_ack;
+use super::{Bytes, Command, ConnId, Cx, Effect, Fact, Message, Server, Value};
 use crate::redis::bus::manual::FailoverOption;
 use crate::redis::repl::{ReplicaLink, master::Job};
 use crate::trace::NodeId;

@@ -1,7 +1,11 @@
 //! Counters for INFO.
 
-use super::command::Spec;
 use std::collections::BTreeMap;
+
+use super::command::Spec;
+
+/// A first word of this length or more is not an error code.
+const CODE_LEN_LIMIT: usize = 32;
 
 /// Counters since startup or the last CONFIG RESETSTAT. redis: redisServer stat_* @7.0.15
 #[derive(Clone, Debug, Default)]
@@ -40,8 +44,10 @@ impl Stats {
                 self.by_command.push((spec, Calls::default()));
             }
         }
-        &mut self.by_command[self.last_used].1
+        let (_, calls) = &mut self.by_command[self.last_used];
+        calls
     }
+
     /// Returns all commands that have been called, with their counters.
     pub fn by_command(&self) -> &[(&'static Spec, Calls)] {
         &self.by_command
@@ -50,9 +56,10 @@ impl Stats {
     /// Counts an error reply. redis: afterErrorReply @7.0.15
     pub fn count_error(&mut self, text: &str) {
         self.error_replies += 1;
-        let code = text
-            .split_once(' ')
-            .map_or("ERR", |(code, _)| if code.len() < 32 { code } else { "ERR" });
+        let code = match text.split_once(' ') {
+            Some((code, _)) if code.len() < CODE_LEN_LIMIT => code,
+            _ => "ERR",
+        };
         *self.errors.entry(code.to_string()).or_default() += 1;
     }
 }

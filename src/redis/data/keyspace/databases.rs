@@ -170,6 +170,12 @@ impl Databases {
         (keys + self.ballast.keys, bytes + self.ballast.bytes)
     }
 
+    /// Returns the number of keys in all databases, with the ballast.
+    pub(crate) fn total_keys(&self) -> u64 {
+        let (keys, _) = self.keys_and_bytes();
+        keys
+    }
+
     /// Like [`Databases::keys_and_bytes`], without the ballast.
     pub(crate) fn stored_keys_and_bytes(&self) -> (u64, u64) {
         self.non_empty()

@@ -22,25 +22,35 @@ pub const SUBS: &[Spec] = &[
         "DRYRUN <username> <command> [<arg> ...]",
         "Returns whether the user can execute the given command without executing the command.",
         "server 7.0.0 O(1) | username command [arg...]"),
-    sub("getuser", 3, flags!(ADMIN | ANYTIME | NOSCRIPT),
-        |server, cx, _, args| Ok(server.sessions.access.users.describe(&arg_text(&args[2]), &server.conf, cx.release())),
-        "GETUSER <username>",
+    sub("getuser", 3, flags!(ADMIN | ANYTIME | NOSCRIPT), getuser, "GETUSER <username>",
         "Get the user's details.",
         "server 6.0.0 O(N) | username"),
     sub("setuser", -3, flags!(ADMIN | ANYTIME | NOSCRIPT), setuser,
         "SETUSER <username> <attribute> [<attribute> ...]",
         "Create or modify a user with the specified attributes.",
         "server 6.0.0 O(N) | username [rule...]"),
-    sub("users", 2, flags!(ADMIN | ANYTIME | NOSCRIPT),
-        |server, _, _, _| Ok(Value::bulks(server.sessions.access.users.names())), "USERS",
+    sub("users", 2, flags!(ADMIN | ANYTIME | NOSCRIPT), users, "USERS",
         "List all the registered usernames.",
         "server 6.0.0 O(N)"),
-    sub("whoami", 2, flags!(ANYTIME | NOSCRIPT),
-        |server, _, caller, _| Ok(Value::bulk(server.client(caller.conn).ok_or(NoReply)?.user.as_deref().unwrap_or(DEFAULT))), "WHOAMI",
+    sub("whoami", 2, flags!(ANYTIME | NOSCRIPT), whoami, "WHOAMI",
         "Return the current connection username.",
         "server 6.0.0 O(1)"),
     help_sub(flags!(ANYTIME), "server 6.0.0 O(1)"),
 ];
+
+/// ACL GETUSER name
+fn getuser(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    Ok(server.sessions.access.users.describe(&arg_text(&args[2]), &server.conf, cx.release()))
+}
+
+fn users(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    Ok(Value::bulks(server.sessions.access.users.names()))
+}
+
+fn whoami(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    let client = server.client(caller.conn).ok_or(NoReply)?;
+    Ok(Value::bulk(client.user.as_deref().unwrap_or(DEFAULT)))
+}
 
 /// ACL SETUSER name \[rule...\] Also disconnects subscribers that lose a channel.
 fn setuser(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {

@@ -5,11 +5,11 @@ pub mod tracking;
 
 use super::super::command::flags;
 use super::{
-    super::Client, Bytes, Caller, Command, ConnId, Cx, NoReply, NoResult, Reply, SYNTAX, Server,
-    Spec, Value, arg_text, error, fail, help_sub, integer, refuse, sub,
+    Bytes, Caller, Command, ConnId, Cx, NoReply, NoResult, Reply, SYNTAX, Server, Spec, Value,
+    arg_text, error, fail, help_sub, integer, refuse, sub,
 };
-use crate::redis::Addr;
-use crate::redis::{access::HELLO_NOAUTH, users::DEFAULT};
+use crate::redis::server::Client;
+use crate::redis::{Addr, access::HELLO_NOAUTH, users::DEFAULT};
 use crate::resp::Protocol;
 
 /// The subcommands, in the order of CLIENT HELP. redis: clientCommand @7.0.15
@@ -24,8 +24,7 @@ pub const SUBS: &[Spec] = &[
     sub("getname", 2, flags!(ANYTIME | NOSCRIPT), getname, "GETNAME",
         "Return the name of the current connection.",
         "connection 2.6.9 O(1)"),
-    sub("id", 2, flags!(ANYTIME | NOSCRIPT),
-        |server, _, caller, _| Ok(Value::Int(server.client(caller.conn).ok_or(NoReply)?.id as i64)), "ID",
+    sub("id", 2, flags!(ANYTIME | NOSCRIPT), id, "ID",
         "Return the ID of the current connection.",
         "connection 5.0.0 O(1)"),
     sub("info", 2, flags!(ANYTIME | NOSCRIPT), info, "INFO",
@@ -81,6 +80,10 @@ pub const SUBS: &[Spec] = &[
     help_sub(flags!(ANYTIME), "connection 5.0.0 O(1)"),
 ];
 
+fn id(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
+    Ok(Value::Int(server.client(caller.conn).ok_or(NoReply)?.id as i64))
+}
+
 pub fn getname(server: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
     let client = server.client(caller.conn).ok_or(NoReply)?;
     Ok(if client.name.is_empty() { Value::Nil } else { Value::bulk(&client.name) })
@@ -105,24 +108,34 @@ fn set_name(server: &mut Server, caller: Caller, name: &[u8]) -> Result<(), NoRe
 
 /// CLIENT SETINFO LIB-NAME name | LIB-VER version
 pub fn setinfo(server: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let place = library_attribute(&args[2], &args[3])?;
-    server.client_mut(caller.conn).ok_or(NoReply)?.library[place] = arg_text(&args[3]);
+    let attribute = library_attribute(&args[2], &args[3])?;
+    let client = server.client_mut(caller.conn).ok_or(NoReply)?;
+    match attribute {
+        LibraryAttribute::Name => client.lib_name = arg_text(&args[3]),
+        LibraryAttribute::Version => client.lib_version = arg_text(&args[3]),
+    }
     Ok(Value::ok())
 }
 
-/// Checks the arguments of CLIENT SETINFO. Returns 0 for the library's name, and 1 for its version.
-pub(crate) fn library_attribute(option: &[u8], value: &[u8]) -> Result<usize, Value> {
+pub(crate) enum LibraryAttribute {
+    Name,
+    Version,
+}
+
+/// Checks the arguments of CLIENT SETINFO, and returns the attribute that they set.
+pub(crate) fn library_attribute(option: &[u8], value: &[u8]) -> Result<LibraryAttribute, Value> {
     let option = arg_text(option);
-    let names = ["lib-name", "lib-ver"];
-    let Some(place) = names.iter().position(|name| option.eq_ignore_ascii_case(name)) else {
-        return Err(error(&format!("Unrecognized option '{option}'")));
+    let attribute = match option.to_ascii_lowercase().as_str() {
+        "lib-name" => LibraryAttribute::Name,
+        "lib-ver" => LibraryAttribute::Version,
+        _ => return Err(error(&format!("Unrecognized option '{option}'"))),
     };
     if !value.iter().all(u8::is_ascii_graphic) {
         return Err(error(&format!(
             "{option} cannot contain spaces, newlines or special characters."
         )));
     }
-    Ok(place)
+    Ok(attribute)
 }
 
 fn on_or_off(word: &[u8]) -> Option<bool> {
@@ -223,6 +236,42 @@ fn client_info_line(server: &Server, cx: &Cx<'_>, conn: ConnId, client: &Client)
     let texts = &cx.rules.texts;
     let [sub, psub, ssub] = server.sessions.pubsub.counts(conn);
     let tracked = server.sessions.tracking.tracker(conn);
+    let flags = client_flags(server, conn, client);
+    let resp = if client.protocol == Protocol::Resp3 { 3 } else { 2 };
+    let here = Addr { ip: server.ip, port: server.conf.port }.bracketed();
+    let id = client.id;
+    let peer = client.peer.bracketed();
+    let fd = conn.0;
+    let name = &client.name;
+    let db = client.db;
+    let age = now.saturating_sub(client.connected_at);
+    let idle = now.saturating_sub(client.last_io);
+    let multi = client.multi.as_ref().map_or(-1, |multi| multi.queue.len() as i64);
+    let watch = if texts.counts_watchers {
+        format!(" watch={}", client.watched.len())
+    } else {
+        String::new()
+    };
+    let cmd = client.last_command.map_or("NULL".into(), |f| f.full_name());
+    let user = client.user.as_deref().unwrap_or(DEFAULT);
+    let redir = tracked.map_or(-1, |tracker| tracker.redirect_id());
+    let Client { lib_name, lib_version, .. } = client;
+    let library = if texts.tells_library {
+        format!(" lib-name={lib_name} lib-ver={lib_version}")
+    } else {
+        String::new()
+    };
+    format!(
+        "id={id} addr={peer} laddr={here} fd={fd} name={name} age={age} idle={idle} flags={flags} \
+         db={db} sub={sub} psub={psub} ssub={ssub} multi={multi}{watch} qbuf=0 qbuf-free=0 \
+         argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd={cmd} \
+         user={user} redir={redir} resp={resp}{library}\n"
+    )
+}
+
+/// Returns the letters for a client's state in CLIENT LIST, or `N` if none applies.
+fn client_flags(server: &Server, conn: ConnId, client: &Client) -> String {
+    let tracked = server.sessions.tracking.tracker(conn);
     let marks = [
         (server.sessions.monitors.contains(&conn), 'O'),
         (is_replica(server, conn), 'S'),
@@ -238,35 +287,7 @@ fn client_info_line(server: &Server, cx: &Cx<'_>, conn: ConnId, client: &Client)
     ];
     let on = marks.into_iter().filter_map(|(on, mark)| on.then_some(mark));
     let flags: String = on.chain(server.slot_migrations.client_flag(conn)).collect();
-    let flags = if flags.is_empty() { "N" } else { &flags };
-    let resp = if client.protocol == Protocol::Resp3 { 3 } else { 2 };
-    let here = Addr { ip: server.ip, port: server.conf.port };
-    let id = client.id;
-    let peer = client.peer.bracketed();
-    let here = here.bracketed();
-    let fd = conn.0;
-    let name = &client.name;
-    let db = client.db;
-    let age = now.saturating_sub(client.connected_at);
-    let idle = now.saturating_sub(client.last_io);
-    let multi = client.multi.as_ref().map_or(-1, |multi| multi.queue.len() as i64);
-    let watch = if texts.counts_watchers {
-        format!(" watch={}", client.watched.len())
-    } else {
-        String::new()
-    };
-    let cmd = client.last_command.map_or("NULL".into(), |f| f.full_name());
-    let user = client.user.as_deref().unwrap_or(DEFAULT);
-    let redir = tracked.map_or(-1, |tracker| tracker.redirect_id());
-    let [lib, ver] = &client.library;
-    let library =
-        if texts.tells_library { format!(" lib-name={lib} lib-ver={ver}") } else { String::new() };
-    format!(
-        "id={id} addr={peer} laddr={here} fd={fd} name={name} age={age} idle={idle} flags={flags} \
-         db={db} sub={sub} psub={psub} ssub={ssub} multi={multi}{watch} qbuf=0 qbuf-free=0 \
-         argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd={cmd} \
-         user={user} redir={redir} resp={resp}{library}\n"
-    )
+    if flags.is_empty() { "N".to_string() } else { flags }
 }
 
 /// Describes a client for a log message. redis: catClientInfoString @7.0.15

@@ -37,30 +37,23 @@ pub fn debug(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
         }
         (b"close-cluster-link-on-packet-drop", [on]) if cx.release().includes(VALKEY_8_0) => {
             if let Some(bus) = &mut server.bus {
-                bus.closes_link_on_drop = arg_text(on).parse().unwrap_or(0) != 0;
+                bus.closes_link_on_drop = is_on(on);
             }
         }
         (b"log", [text]) => {
             cx.emit(Fact::DebugLog { text: arg_text(text).into() });
         }
         (b"object", [key]) => return object(server, cx, key),
-        (b"reload", []) if server.save(cx) => {}
-        (b"reload", []) => return refuse("Error trying to load the RDB dump, check server logs."),
-        (b"reload", _) => {
-            return refuse("the simulator only supports DEBUG RELOAD without options");
-        }
+        (b"reload", options) => return reload(server, cx, options),
         (b"replicate", words @ [_, ..]) => {
             server.repl.feed_without_db(words.iter().cloned().collect())
         }
-        (b"set-active-expire", [on]) => {
-            server.active_expire_disabled = arg_text(on).parse().unwrap_or(0) == 0
+        (b"set-active-expire", [on]) => server.active_expire_disabled = !is_on(on),
+        (b"slotmigration", [phase, on]) => {
+            if !server.set_migration_debug_option(cx, phase, is_on(on)) {
+                return subcommand_syntax_error(args);
+            }
         }
-        (b"slotmigration", [phase, on])
-            if server.set_migration_debug_option(
-                cx,
-                phase,
-                arg_text(on).parse().unwrap_or(0) != 0,
-            ) => {}
         (b"populate", [count, rest @ ..]) if rest.len() <= 2 => {
             populate(server, cx, caller, count, rest)?
         }
@@ -75,6 +68,22 @@ pub fn debug(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     Ok(Value::ok())
 }
 
+/// Reads a switch. Anything but a number other than zero means off.
+fn is_on(word: &[u8]) -> bool {
+    arg_text(word).parse::<i32>().is_ok_and(|n| n != 0)
+}
+
+/// DEBUG RELOAD. Only saves, because loading the dump would change nothing.
+fn reload(server: &mut Server, cx: &mut Cx<'_>, options: &[Bytes]) -> Reply {
+    if !options.is_empty() {
+        return refuse("the simulator only supports DEBUG RELOAD without options");
+    }
+    if !server.save(cx) {
+        return refuse("Error trying to load the RDB dump, check server logs.");
+    }
+    Ok(Value::ok())
+}
+
 /// DEBUG OBJECT key
 ///
 /// redis: debugCommand @7.0.15
@@ -85,8 +94,8 @@ fn object(server: &Server, cx: &Cx<'_>, key: &[u8]) -> Reply {
     stored.value(object);
     let encoding = object.encoding(server.db.string_encoding(key));
     let idle = idle_time(server, cx, key);
-    // Redis's LRU clock keeps only the low 24 bits of the time.
     let length = stored.bytes.len();
+    // Redis's LRU clock keeps only the low 24 bits of the time.
     let lru = (cx.now.unix() - idle) % (1 << 24);
     Ok(Value::status(format!(
         "Value at:0x0 refcount:1 encoding:{encoding} serializedlength:{length} lru:{lru} \

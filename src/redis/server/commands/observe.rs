@@ -75,9 +75,34 @@ struct SlowLogEntry {
 
 /// Latency samples, keyed by event name. redis: latency.h latencyTimeSeries @7.0.15
 pub type Latency = BTreeMap<&'static str, Samples>;
-/// Samples (Unix time in seconds, latency in ms) from oldest to newest, and the all-time maximum
-/// latency.
-type Samples = (VecDeque<(u64, u64)>, u64);
+
+/// The latencies of one kind of event.
+#[derive(Clone, Debug, Default)]
+pub struct Samples {
+    /// The oldest first.
+    recent: VecDeque<Sample>,
+    all_time_max_ms: u64,
+}
+
+/// The worst latency within one second.
+#[derive(Clone, Copy, Debug, Default)]
+struct Sample {
+    unix: u64,
+    ms: u64,
+}
+
+impl Samples {
+    fn add(&mut self, sample: Sample) {
+        self.all_time_max_ms = self.all_time_max_ms.max(sample.ms);
+        match self.recent.back_mut() {
+            Some(last) if last.unix == sample.unix => last.ms = last.ms.max(sample.ms),
+            _ => self.recent.push_back(sample),
+        }
+        if self.recent.len() > MAX_SAMPLES {
+            self.recent.pop_front();
+        }
+    }
+}
 
 /// redis: latency.h LATENCY_TS_LEN @7.0.15
 const MAX_SAMPLES: usize = 160;
@@ -117,15 +142,7 @@ impl Server {
         let threshold = self.conf.latency_monitor_threshold;
         if threshold > 0 && ms >= threshold {
             let event = if spec.has_any(CommandFlags::FAST) { "fast-command" } else { "command" };
-            let (samples, most) = self.sessions.latency.entry(event).or_default();
-            *most = ms.max(*most);
-            match samples.back_mut().filter(|(then, _)| *then == unix) {
-                Some((_, worst)) => *worst = ms.max(*worst),
-                None => samples.push_back((unix, ms)),
-            }
-            if samples.len() > MAX_SAMPLES {
-                samples.pop_front();
-            }
+            self.sessions.latency.entry(event).or_default().add(Sample { unix, ms });
         }
         let limit = self.conf.slowlog_log_slower_than;
         if limit >= 0 && us as i64 >= limit && !spec.has_any(CommandFlags::SKIP_SLOWLOG) {
@@ -191,28 +208,31 @@ impl Server {
 /// redis: redactClientCommandArgument in authCommand, helloCommand, migrateCommand, aclCommand,
 /// configSetCommand @7.0.15
 pub(in crate::redis::server) fn redacted_args(args: &Command) -> Vec<Bytes> {
-    let is = |at: usize, name: &str| {
-        args.get(at).is_some_and(|w| w.eq_ignore_ascii_case(name.as_bytes()))
-    };
-    let secret = |at: usize| {
-        let before = at - 1;
-        let two_before = at.wrapping_sub(2);
-        if is(0, "hello") {
-            is(before, "auth") || is(two_before, "auth")
-        } else if is(0, "migrate") {
-            is(before, "auth") || is(before, "auth2") || is(two_before, "auth2")
-        } else if is(0, "acl") {
-            is(1, "setuser") && at > 1
-        } else if is(0, "config") {
-            directive(&arg_text(&args[before])).is_some_and(|d| d.is_sensitive())
-        } else {
-            is(0, "auth")
+    let mut words = args.to_vec();
+    for (at, word) in words.iter_mut().enumerate() {
+        if is_secret(&args[..at]) {
+            *word = b"(redacted)".into();
         }
-    };
-    let word = |(at, w): (usize, &Bytes)| {
-        if at > 0 && secret(at) { b"(redacted)".into() } else { w.clone() }
-    };
-    args.iter().enumerate().map(word).collect()
+    }
+    words
+}
+
+/// Returns whether the argument after these words of a request must not be shown.
+fn is_secret(before: &[Bytes]) -> bool {
+    let (Some(command), Some(previous)) = (before.first(), before.last()) else { return false };
+    let is = |word: &Bytes, name: &str| word.eq_ignore_ascii_case(name.as_bytes());
+    let follows_pair = |option| matches!(before, [.., word, _user] if is(word, option));
+    if is(command, "hello") {
+        is(previous, "auth") || follows_pair("auth")
+    } else if is(command, "migrate") {
+        is(previous, "auth") || is(previous, "auth2") || follows_pair("auth2")
+    } else if is(command, "acl") {
+        before.get(1).is_some_and(|subcommand| is(subcommand, "setuser"))
+    } else if is(command, "config") {
+        directive(&arg_text(previous)).is_some_and(|directive| directive.is_sensitive())
+    } else {
+        is(command, "auth")
+    }
 }
 
 /// redis: monitorCommand @7.0.15
@@ -233,7 +253,7 @@ fn slowlog_get(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -
         Some(Some(n @ 0..)) => n as usize,
         Some(_) => return refuse("count should be greater than or equal to -1"),
     };
-    let one = |entry: &SlowLogEntry| {
+    let row = |entry: &SlowLogEntry| {
         Value::Array(vec![
             Value::Int(entry.id),
             Value::Int(entry.unix as i64),
@@ -243,26 +263,31 @@ fn slowlog_get(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -
             Value::bulk(&entry.name),
         ])
     };
-    Ok(Value::Array(server.sessions.slow_log.entries.iter().take(count).map(one).collect()))
+    Ok(Value::Array(server.sessions.slow_log.entries.iter().take(count).map(row).collect()))
 }
 
 fn latency_history(server: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let found = server.sessions.latency.iter().find(|(event, _)| args[2] == event.as_bytes());
-    let one =
-        |&(unix, ms): &(u64, u64)| Value::Array([unix as i64, ms as i64].map(Value::Int).into());
-    Ok(Value::Array(
-        found.map_or(Vec::new(), |(_, (samples, _))| samples.iter().map(one).collect()),
-    ))
+    let samples = found.into_iter().flat_map(|(_, samples)| &samples.recent);
+    let rows = samples.map(|&Sample { unix, ms }| {
+        Value::Array(vec![Value::Int(unix as i64), Value::Int(ms as i64)])
+    });
+    Ok(Value::Array(rows.collect()))
 }
 
 /// redis: latencyCommandReplyWithLatestEvents @7.0.15
 fn latency_latest(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    let one = |(event, (samples, most)): (&&str, &Samples)| {
-        let (unix, ms) = samples.back().copied().unwrap_or_default();
-        let numbers = [unix, ms, *most].map(|n| Value::Int(n as i64));
-        Value::Array([Value::bulk(event)].into_iter().chain(numbers).collect())
-    };
-    Ok(Value::Array(server.sessions.latency.iter().map(one).collect()))
+    let mut rows = Vec::new();
+    for (event, samples) in &server.sessions.latency {
+        let latest = samples.recent.back().copied().unwrap_or_default();
+        rows.push(Value::Array(vec![
+            Value::bulk(event),
+            Value::Int(latest.unix as i64),
+            Value::Int(latest.ms as i64),
+            Value::Int(samples.all_time_max_ms as i64),
+        ]));
+    }
+    Ok(Value::Array(rows))
 }
 
 /// LATENCY RESET [event...]. Returns the number of events that were reset.

@@ -43,7 +43,7 @@ pub fn bgrewriteaof(server: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command
     match server.persist.job() {
         Some(Job::Aof) => refuse("Background append only file rewriting already in progress"),
         job if job.is_some() || server.in_exec => {
-            server.persist.aof.rewrite_scheduled = true;
+            server.persist.aof.rewrite.is_scheduled = true;
             Ok(Value::status("Background append only file rewriting scheduled"))
         }
         _ => {

@@ -1,10 +1,10 @@
 //! REPLCONF, PSYNC, REPLICAOF and FAILOVER.
 
 use super::{
-    Caller, Command, Cx, Fact, NOT_AN_INTEGER, NoReply, Reply, SYNTAX, Server, Value, arg_text,
-    error, fail, int, integer, refuse,
+    Caller, Command, ConnId, Cx, Fact, NOT_AN_INTEGER, NoReply, NoResult, Reply, SYNTAX, Server,
+    Value, arg_text, error, fail, int, integer, refuse,
 };
-use crate::base::Address;
+use crate::base::{Address, Bytes};
 use crate::redis::Addr;
 use crate::redis::registry::NodeName;
 use crate::redis::repl::replica::{MAIN_ID, NODE_ID, RDB_CAPABLE, VERSION};
@@ -12,7 +12,7 @@ use crate::redis::repl::{
     Channel, Failover, Psync, ReplicaLink, ReplicaState, has_rdb_channel, master::Job, replid_text,
 };
 
-pub fn number<T: std::str::FromStr>(word: &[u8]) -> Option<T> {
+fn number<T: std::str::FromStr>(word: &[u8]) -> Option<T> {
     std::str::from_utf8(word).ok()?.parse().ok()
 }
 
@@ -21,74 +21,81 @@ pub fn replconf(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
     if args.len().is_multiple_of(2) {
         return refuse(SYNTAX);
     }
-    for pair in args[1..].chunks(2) {
-        if pair[0].eq_ignore_ascii_case(b"ack") {
-            if server.persist.job() == Some(Job::Sockets) {
-                // The first acknowledgement after a diskless transfer may arrive before the cron
-                // notices that the child has exited.
-                server.reap_child(cx);
-            }
-            let online = server.online_replicas();
-            server.repl.ack(cx, caller.conn, crate::resp::integer(&pair[1]).unwrap_or(0));
-            if server.online_replicas() > online {
-                server.refresh_good_replicas(cx.now.unix());
-            }
+    let (pairs, _) = args[1..].as_chunks();
+    for [option, value] in pairs {
+        if option.eq_ignore_ascii_case(b"ack") {
+            receive_ack(server, cx, caller, integer(value).unwrap_or(0));
             return Err(NoReply);
         }
-        let knows_rdb_channel =
-            cx.rules.replication.rdb_channel || has_rdb_channel(cx, &server.conf);
-        match pair[0].to_ascii_lowercase().as_slice() {
-            b"listening-port" => {
-                let Some(port) = number(&pair[1]) else { return refuse(NOT_AN_INTEGER) };
-                server.client_mut(caller.conn).ok_or(NoReply)?.listening_port = port;
-            }
-            b"capa"
-                if pair[1] == RDB_CAPABLE
-                    && server.conf.repl_diskless_sync
-                    && has_rdb_channel(cx, &server.conf) =>
-            {
-                let client = server.client_mut(caller.conn).ok_or(NoReply)?;
-                client.channel = Channel::Main { id: client.id };
-            }
-            MAIN_ID if knows_rdb_channel => {
-                let Some(id) = number(&pair[1]) else { return refuse(NOT_AN_INTEGER) };
-                let waits = |replica: &&ReplicaLink| {
-                    replica.channel == Channel::Main { id }
-                        && replica.state == ReplicaState::WaitRdbChannel
-                };
-                let Some(main) =
-                    server.repl.replicas.iter().find(waits).map(|replica| replica.conn)
-                else {
-                    return refuse(format!("Unrecognized RDB client id: {id}"));
-                };
-                server.client_mut(caller.conn).ok_or(NoReply)?.channel = Channel::Rdb { main };
-            }
-            b"rdb-channel" if knows_rdb_channel => {}
-            b"capa" => {
-                server.client_mut(caller.conn).ok_or(NoReply)?.eof_capable |=
-                    pair[1].eq_ignore_ascii_case(b"eof")
-            }
-            b"ip-address" => {
-                server.client_mut(caller.conn).ok_or(NoReply)?.announced_ip =
-                    Address::from_reply(&arg_text(&pair[1]))
-            }
-            NODE_ID if cx.rules.replication.hands_over => {
-                let node = NodeName::from_hex(&arg_text(&pair[1])).map(|name| cx.names.node(name));
-                server.client_mut(caller.conn).ok_or(NoReply)?.node = node;
-            }
-            VERSION if cx.rules.cluster.setslot_replicated => {
-                server.client_mut(caller.conn).ok_or(NoReply)?.supports_setslot = true
-            }
-            b"getack" | b"rdb-only" | b"rdb-filter-only" => {}
-            _ => {
-                return refuse(format!(
-                    "Unrecognized REPLCONF option: {}",
-                    String::from_utf8_lossy(&pair[0])
-                ));
-            }
-        }
+        set_option(server, cx, caller, option, value)?;
     }
     Ok(Value::ok())
+}
+
+fn receive_ack(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, offset: i64) {
+    if server.persist.job() == Some(Job::Sockets) {
+        // The first acknowledgement after a diskless transfer may arrive before the cron notices
+        // that the child has exited.
+        server.reap_child(cx);
+    }
+    let online = server.online_replicas();
+    server.repl.ack(cx, caller.conn, offset);
+    if server.online_replicas() > online {
+        server.refresh_good_replicas(cx.now.unix());
+    }
+}
+
+/// Stores what a replica says about itself before it asks for a synchronisation.
+fn set_option(
+    server: &mut Server,
+    cx: &mut Cx<'_>,
+    caller: Caller,
+    option: &[u8],
+    value: &Bytes,
+) -> Result<(), NoResult> {
+    let knows_rdb_channel = cx.rules.replication.rdb_channel || has_rdb_channel(cx, &server.conf);
+    let offers_rdb_channel = server.conf.repl_diskless_sync && has_rdb_channel(cx, &server.conf);
+    let client = server.sessions.clients.get_mut(&caller.conn).ok_or(NoReply);
+    match option.to_ascii_lowercase().as_slice() {
+        b"listening-port" => {
+            let Some(port) = number(value) else { return refuse(NOT_AN_INTEGER) };
+            client?.handshake.listening_port = port;
+        }
+        b"capa" if *value == RDB_CAPABLE && offers_rdb_channel => {
+            let client = client?;
+            client.handshake.channel = Channel::Main { id: client.id };
+        }
+        b"capa" => client?.handshake.eof_capable |= value.eq_ignore_ascii_case(b"eof"),
+        MAIN_ID if knows_rdb_channel => {
+            let main = waiting_main_channel(&server.repl.replicas, value)?;
+            client?.handshake.channel = Channel::Rdb { main };
+        }
+        b"rdb-channel" if knows_rdb_channel => {}
+        b"ip-address" => client?.handshake.announced_ip = Address::from_reply(&arg_text(value)),
+        NODE_ID if cx.rules.replication.hands_over => {
+            let node = NodeName::from_hex(&arg_text(value)).map(|name| cx.names.node(name));
+            client?.handshake.node = node;
+        }
+        VERSION if cx.rules.cluster.setslot_replicated => client?.handshake.supports_setslot = true,
+        b"getack" | b"rdb-only" | b"rdb-filter-only" => {}
+        _ => {
+            let option = String::from_utf8_lossy(option);
+            return refuse(format!("Unrecognized REPLCONF option: {option}"));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the connection of the replica with this client id that waits for its RDB channel.
+fn waiting_main_channel(replicas: &[ReplicaLink], id: &[u8]) -> Result<ConnId, NoResult> {
+    let Some(id) = number(id) else { return refuse(NOT_AN_INTEGER) };
+    let found = replicas.iter().find(|replica| {
+        replica.channel == Channel::Main { id } && replica.state == ReplicaState::WaitRdbChannel
+    });
+    match found {
+        Some(replica) => Ok(replica.conn),
+        None => refuse(format!("Unrecognized RDB client id: {id}")),
+    }
 }
 
 /// PSYNC replid offset, and SYNC. redis: syncCommand @7.0.15
@@ -105,13 +112,14 @@ pub fn sync(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         None => None,
     };
     let now = cx.now.unix();
-    let ip = client.announced_ip.unwrap_or(client.peer.ip);
+    let handshake = &client.handshake;
+    let ip = handshake.announced_ip.unwrap_or(client.peer.ip);
     let link = ReplicaLink {
-        eof_capable: client.eof_capable,
-        node: client.node,
-        supports_setslot: client.supports_setslot,
-        channel: client.channel,
-        ..ReplicaLink::new(caller.conn, Addr { ip, port: client.listening_port }, now)
+        eof_capable: handshake.eof_capable,
+        node: handshake.node,
+        supports_setslot: handshake.supports_setslot,
+        channel: handshake.channel,
+        ..ReplicaLink::new(caller.conn, Addr { ip, port: handshake.listening_port }, now)
     };
     let conf = server.conf.clone();
     let job = server.persist.job();
@@ -141,6 +149,40 @@ fn take_over(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, id: &[u8]) ->
     Ok(())
 }
 
+#[derive(Default)]
+struct FailoverOptions {
+    /// In ms.
+    timeout: Option<u64>,
+    force: bool,
+    /// The host and port of the target.
+    to: Option<(String, i64)>,
+}
+
+impl FailoverOptions {
+    fn parse(mut rest: &[Bytes]) -> Result<FailoverOptions, NoResult> {
+        let mut options = FailoverOptions::default();
+        while let Some(option) = rest.split_off_first() {
+            match (option.to_ascii_lowercase().as_slice(), rest) {
+                (b"timeout", [ms, more @ ..]) if options.timeout.is_none() => {
+                    let ms = int(ms)?;
+                    if ms <= 0 {
+                        return refuse("FAILOVER timeout must be greater than 0");
+                    }
+                    options.timeout = Some(ms as u64);
+                    rest = more;
+                }
+                (b"to", [host, port, more @ ..]) if options.to.is_none() => {
+                    options.to = Some((arg_text(host), int(port)?));
+                    rest = more;
+                }
+                (b"force", _) if !options.force => options.force = true,
+                _ => return refuse(SYNTAX),
+            }
+        }
+        Ok(options)
+    }
+}
+
 /// FAILOVER \[TO host port \[FORCE\]\] \[TIMEOUT milliseconds\], FAILOVER ABORT.
 ///
 /// redis: failoverCommand @7.0.15
@@ -157,28 +199,7 @@ pub fn failover(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command)
         server.abort_failover(cx, "Failover manually aborted");
         return Ok(Value::ok());
     }
-    let mut timeout = None;
-    let mut force = false;
-    let mut to = None;
-    let mut rest = &args[1..];
-    while let Some(option) = rest.split_off_first() {
-        match (option.to_ascii_lowercase().as_slice(), rest) {
-            (b"timeout", [ms, more @ ..]) if timeout.is_none() => {
-                let ms = int(ms)?;
-                if ms <= 0 {
-                    return refuse("FAILOVER timeout must be greater than 0");
-                }
-                timeout = Some(ms as u64);
-                rest = more;
-            }
-            (b"to", [host, port, more @ ..]) if to.is_none() => {
-                to = Some((arg_text(host), int(port)?));
-                rest = more;
-            }
-            (b"force", _) if !force => force = true,
-            _ => return refuse(SYNTAX),
-        }
-    }
+    let FailoverOptions { timeout, force, to } = FailoverOptions::parse(&args[1..])?;
     if server.repl.failover.is_some() {
         return refuse("FAILOVER already in progress.");
     }

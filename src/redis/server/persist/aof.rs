@@ -67,8 +67,10 @@ pub struct Aof {
     /// The sequence number in the name of the last incremental file.
     pub incremental_sequence: u64,
     has_incremental: bool,
-    /// See [`AofImage::offsets`].
-    offsets: (i64, Option<i64>),
+    /// The replication offset at the start of the incremental file.
+    start_offset: i64,
+    /// The replication offset at its end, if the server was shut down.
+    end_offset: Option<i64>,
     /// Whether `DiskWrite::AofWritten` has reported data that the kernel has not yet written back.
     /// Further writes are not reported while this flag is set.
     dirty: bool,
@@ -79,14 +81,7 @@ pub struct Aof {
     postponed_since: Option<u64>,
     pub delayed_fsyncs: u64,
     pub write_ok: bool,
-    pub rewrite_scheduled: bool,
-    pub rewrite_ok: bool,
-    pub rewrites: u64,
-    pub failures: u64,
-    pub last_rewrite_s: Option<u64>,
-    pub cow_bytes: u64,
-    next_try: Option<u64>,
-    pause_minutes: u64,
+    pub rewrite: Rewrites,
     /// The file size at startup or after the last rewrite, used as the baseline for growth.
     ///
     /// redis: aof_rewrite_base_size @7.0.15
@@ -94,9 +89,40 @@ pub struct Aof {
     commands: Option<CommandLog>,
 }
 
+/// The schedule and the statistics of rewrites.
+#[derive(Clone, Debug, Default)]
+pub struct Rewrites {
+    pub is_scheduled: bool,
+    pub last_ok: bool,
+    pub count: u64,
+    /// The number of consecutive failures.
+    pub failures: u64,
+    /// How long the last one took.
+    pub last_seconds: Option<u64>,
+    pub cow_bytes: u64,
+    /// When the pause after repeated failures ends, in Unix seconds.
+    next_try: Option<u64>,
+    pause_minutes: u64,
+}
+
+impl Rewrites {
+    fn record_failure(&mut self, now: u64) {
+        self.failures += 1;
+        if self.failures >= FAILURES_BEFORE_PAUSE {
+            self.pause_minutes = (self.pause_minutes * 2).clamp(1, MAX_PAUSE_MINUTES);
+            self.next_try = Some(now + self.pause_minutes * 60);
+        }
+    }
+
+    fn is_paused(&self, now: u64) -> bool {
+        self.failures >= FAILURES_BEFORE_PAUSE && self.next_try.is_some_and(|at| now < at)
+    }
+}
+
 impl Aof {
     pub fn new(unix: u64) -> Aof {
-        Aof { last_fsync: unix * 1000, write_ok: true, rewrite_ok: true, ..Aof::default() }
+        let rewrite = Rewrites { last_ok: true, ..Rewrites::default() };
+        Aof { last_fsync: unix * 1000, write_ok: true, rewrite, ..Aof::default() }
     }
 
     /// Enables reporting of the written commands themselves, as [`DiskWrite::AofCommands`].
@@ -155,7 +181,8 @@ impl Aof {
     /// Trims journal entries that the AOF no longer needs. If the journal has grown too long,
     /// replaces it with snapshots of the dataset.
     fn trim_journal(&mut self, db: &mut Databases) {
-        if db.journal_len() > db.stored_keys_and_bytes().0.max(MAX_JOURNAL) {
+        let (keys, _) = db.stored_keys_and_bytes();
+        if db.journal_len() > keys.max(MAX_JOURNAL) {
             let now = Some(db.mark_moment());
             for held in self.held_states().filter(|held| held.moment() != now) {
                 held.materialize(db);
@@ -168,6 +195,54 @@ impl Aof {
         }
     }
 
+    /// Returns whether a write has to wait for the fsync in progress. Reports a wait that has
+    /// become too long.
+    fn postpones_write(&mut self, cx: &mut Cx<'_>, now_ms: u64) -> bool {
+        if self.syncing.is_none() {
+            return false;
+        }
+        let since = *self.postponed_since.get_or_insert(now_ms);
+        if now_ms.saturating_sub(since) < MAX_POSTPONE_SECS * 1000 {
+            return true;
+        }
+        self.delayed_fsyncs += 1;
+        cx.emit(Fact::AofFsyncSlow);
+        false
+    }
+
+    /// Handles a full disk. With `appendfsync always`, the process exits.
+    fn fail_write(&mut self, cx: &mut Cx<'_>, policy: AppendFsync) {
+        let always = policy == AppendFsync::Always;
+        if self.write_ok {
+            cx.emit(Fact::AofWriteFailed { always });
+        }
+        self.write_ok = false;
+        if always {
+            cx.out.push(Effect::Exit(1));
+        }
+    }
+
+    fn sync_if_due(&mut self, cx: &mut Cx<'_>, policy: AppendFsync, now_ms: u64) {
+        match policy {
+            AppendFsync::Always => {
+                self.synced = self.written.clone();
+                self.synced_bytes = self.bytes;
+                self.fsynced_bytes = self.bytes;
+                self.last_fsync = now_ms;
+                cx.persist(self.synced_write());
+                cx.out.push(Effect::FsyncNow);
+            }
+            AppendFsync::EverySec if now_ms >= self.last_fsync + 1000 => {
+                if self.syncing.is_none() {
+                    self.syncing = Some((self.written.clone(), self.bytes));
+                    cx.out.push(Effect::Fsync(Timer::FsyncDone));
+                }
+                self.last_fsync = now_ms;
+            }
+            _ => {}
+        }
+    }
+
     fn image(&self) -> DiskWrite {
         DiskWrite::Aof(Box::new(AofImage {
             written: self.written.clone(),
@@ -177,9 +252,10 @@ impl Aof {
             synced_bytes: self.synced_bytes,
             sequence: self.sequence,
             incremental: if self.has_incremental { self.incremental_sequence } else { 0 },
-            offsets: self.offsets,
+            offsets: (self.start_offset, self.end_offset),
         }))
     }
+
     fn synced_write(&self) -> DiskWrite {
         DiskWrite::AofSynced(self.synced.clone(), self.synced_bytes)
     }
@@ -223,7 +299,8 @@ impl Server {
             }
         }
         let (start, end) = found.map_or((0, None), |image| image.offsets);
-        aof.offsets = (start, None);
+        aof.start_offset = start;
+        aof.end_offset = None;
         if cx.rules.replication.aof_keeps_offset {
             self.repl.offset = end.unwrap_or(start + (aof.bytes - aof.base_bytes) as i64);
         }
@@ -247,7 +324,7 @@ impl Server {
     /// Stores the replication offset with the AOF before a shutdown, in versions that support this.
     pub(crate) fn close_aof(&mut self, cx: &mut Cx<'_>) {
         if self.persist.aof.enabled && cx.rules.replication.aof_keeps_offset {
-            self.persist.aof.offsets.1 = Some(self.repl.offset);
+            self.persist.aof.end_offset = Some(self.repl.offset);
             cx.persist(self.persist.aof.image());
         }
     }
@@ -278,30 +355,19 @@ impl Server {
         let is_exact = cx.rules.replication.times_fsync_exactly;
         let now = if is_exact { cx.now.ms() } else { cx.now.unix() * 1000 };
         let policy = self.conf.appendfsync;
-        let child = self.persist.child.is_some();
+        let may_sync = !(self.conf.no_appendfsync_on_rewrite && self.persist.child.is_some());
         let aof = &mut self.persist.aof;
         if !aof.enabled || aof.is_flushed() {
             return;
         }
         let everysec = policy == AppendFsync::EverySec;
         if aof.buffered_bytes > 0 {
-            if everysec && !forced && aof.syncing.is_some() {
-                let since = *aof.postponed_since.get_or_insert(now);
-                if now.saturating_sub(since) < MAX_POSTPONE_SECS * 1000 {
-                    return;
-                }
-                aof.delayed_fsyncs += 1;
-                cx.emit(Fact::AofFsyncSlow);
+            if everysec && !forced && aof.postpones_write(cx, now) {
+                return;
             }
             aof.postponed_since = None;
             if cx.disk_full {
-                if aof.write_ok {
-                    cx.emit(Fact::AofWriteFailed { always: policy == AppendFsync::Always });
-                }
-                aof.write_ok = false;
-                if policy == AppendFsync::Always {
-                    cx.out.push(Effect::Exit(1));
-                }
+                aof.fail_write(cx, policy);
                 return;
             }
             if !aof.write_ok {
@@ -313,25 +379,8 @@ impl Server {
                 cx.persist(log.take());
             }
         }
-        if !(self.conf.no_appendfsync_on_rewrite && child) {
-            match policy {
-                AppendFsync::Always => {
-                    aof.synced = aof.written.clone();
-                    aof.synced_bytes = aof.bytes;
-                    aof.fsynced_bytes = aof.bytes;
-                    aof.last_fsync = now;
-                    cx.persist(aof.synced_write());
-                    cx.out.push(Effect::FsyncNow);
-                }
-                AppendFsync::EverySec if now >= aof.last_fsync + 1000 => {
-                    if aof.syncing.is_none() {
-                        aof.syncing = Some((aof.written.clone(), aof.bytes));
-                        cx.out.push(Effect::Fsync(Timer::FsyncDone));
-                    }
-                    aof.last_fsync = now;
-                }
-                _ => {}
-            }
+        if may_sync {
+            aof.sync_if_due(cx, policy, now);
         }
         if !everysec || self.db.journal_len() > MAX_JOURNAL {
             aof.trim_journal(&mut self.db);
@@ -368,17 +417,15 @@ impl Server {
         }
         let base = aof.base_size.max(1);
         let growth = (aof.bytes * 100 / base).saturating_sub(100);
-        let limited =
-            aof.failures >= FAILURES_BEFORE_PAUSE && aof.next_try.is_some_and(|at| now < at);
-        (growth >= percent && !limited).then_some(growth)
+        (growth >= percent && !aof.rewrite.is_paused(now)).then_some(growth)
     }
 
     /// redis: rewriteAppendOnlyFileBackground @7.0.15
     pub(crate) fn rewrite_aof(&mut self, cx: &mut Cx<'_>) {
         // The new base replaces everything up to here. Later commands go to a new incremental file.
         self.flush_aof(cx, true);
-        self.persist.aof.rewrite_scheduled = false;
-        self.persist.aof.rewrites += 1;
+        self.persist.aof.rewrite.is_scheduled = false;
+        self.persist.aof.rewrite.count += 1;
         self.persist.aof.selected_db = None;
         self.fork(cx, Job::Aof);
     }
@@ -388,20 +435,16 @@ impl Server {
         let now = cx.now.unix();
         let cow = self.cow_bytes(child);
         let aof = &mut self.persist.aof;
-        aof.cow_bytes = cow;
-        aof.last_rewrite_s = Some(now.saturating_sub(child.since));
-        aof.rewrite_ok = worked || child.killed;
+        aof.rewrite.cow_bytes = cow;
+        aof.rewrite.last_seconds = Some(now.saturating_sub(child.since));
+        aof.rewrite.last_ok = worked || child.killed;
         cx.emit(Fact::AofRewritten { ok: worked });
         if !worked {
-            aof.failures += 1;
-            if aof.failures >= FAILURES_BEFORE_PAUSE {
-                aof.pause_minutes = (aof.pause_minutes * 2).clamp(1, MAX_PAUSE_MINUTES);
-                aof.next_try = Some(now + aof.pause_minutes * 60);
-            }
+            aof.rewrite.record_failure(now);
             return;
         }
-        aof.failures = 0;
-        aof.pause_minutes = 0;
+        aof.rewrite.failures = 0;
+        aof.rewrite.pause_minutes = 0;
         if !aof.enabled {
             // BGREWRITEAOF creates a file even without `appendonly`, but nothing is appended to it.
             aof.enabled = self.conf.appendonly;
@@ -411,11 +454,12 @@ impl Server {
             }
         }
         let since = aof.bytes.saturating_sub(child.aof_bytes);
-        aof.base_bytes = if child.data.keys_and_bytes().0 == 0 { EMPTY_BASE } else { child.bytes };
+        aof.base_bytes = if child.data.total_keys() == 0 { EMPTY_BASE } else { child.bytes };
         aof.bytes = aof.base_bytes + since;
         aof.base_size = aof.bytes;
         aof.sequence += 1;
-        aof.offsets = (child.history.map_or(self.repl.offset, |(_, offset, _)| offset), None);
+        aof.start_offset = child.history.map_or(self.repl.offset, |(_, offset, _)| offset);
+        aof.end_offset = None;
         if let Some(log) = &mut aof.commands {
             // Subsequent commands go to a new file.
             log.feed = AofWriter::default();
@@ -479,7 +523,7 @@ impl Server {
 
     fn rewrite_aof_soon(&mut self, cx: &mut Cx<'_>) {
         if self.persist.child.is_some() {
-            self.persist.aof.rewrite_scheduled = true;
+            self.persist.aof.rewrite.is_scheduled = true;
         } else {
             self.rewrite_aof(cx);
         }

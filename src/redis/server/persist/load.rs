@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Cx, Databases, Dur, Effect, Fact, Message, Rdb, Server, Timer, key_delay};
+use super::{Cx, Databases, Dur, Effect, Fact, Job, Message, Rdb, Server, Timer, key_delay};
 use crate::redis::bus::{links::LinkTag, packet::Packet};
 use crate::redis::repl::{History, stream::Backlog};
 use crate::redis::{Disk, DiskWrite, StoredData, server::FIRST_CRON};
@@ -91,7 +91,7 @@ impl Loading {
             return;
         }
         let Some(data) = &self.data else { return };
-        let keys = data.keys_and_bytes().0;
+        let keys = data.total_keys();
         let time = self.time.saturating_sub(key_delay(self.delay, keys)) + key_delay(delay, keys);
         let left = u128::from(self.left.0) * u128::from(time.0) / u128::from(self.time.0.max(1));
         self.time = time;
@@ -144,7 +144,8 @@ impl Server {
                 self.repl.backlog = Some(Backlog::new(offset));
             }
         }
-        self.begin_loading(cx, rdb.data.clone(), rdb.data.keys_and_bytes().1, LoadSource::Rdb);
+        let (_, bytes) = rdb.data.keys_and_bytes();
+        self.begin_loading(cx, rdb.data.clone(), bytes, LoadSource::Rdb);
     }
 
     fn begin_loading(
@@ -154,7 +155,7 @@ impl Server {
         bytes: u64,
         from: LoadSource,
     ) {
-        let time = cx.machine.load_at(cx.declared.load_rate, data.keys_and_bytes().0, bytes);
+        let time = cx.machine.load_at(cx.declared.load_rate, data.total_keys(), bytes);
         let data = Some(data);
         let mut loading =
             Loading { bytes, time, left: time, data, ..Loading::new(from, cx.now.unix()) };
@@ -203,7 +204,7 @@ impl Server {
         let Some(loading) = self.persist.loading.take() else { return };
         let Some(data) = loading.data else { return };
         self.loading = false;
-        let moves = !self.slot_migrations.is_idle() || !data.imports.is_empty();
+        let has_migrations = !self.slot_migrations.is_idle() || !data.imports.is_empty();
         self.signal_replaced_data(Some(&data), cx.now.ms());
         if loading.source == LoadSource::Master {
             self.stop_aof(cx);
@@ -214,18 +215,27 @@ impl Server {
         if loading.source == LoadSource::Rdb && self.is_master() {
             self.keys_expired_on_load = self.drop_expired_keys_of_dump(cx.now.ms());
         }
-        let (keys, _) = self.db.keys_and_bytes();
-        self.keys_loaded = keys;
+        self.keys_loaded = self.db.total_keys();
         if let (Some(open), Some(bus)) = (self.db.open_slots.take(), &mut self.bus)
             && loading.source == LoadSource::Master
         {
             bus.take_open_slots(&open);
         }
-        if moves {
+        if has_migrations {
             self.slot_migrations_after_load(cx);
         }
-        let ms = loading.time.as_ms();
-        match loading.source {
+        self.resume_after_loading(cx, loading.source, loading.time);
+        for UnreadPacket { conn, packet, cause } in loading.unread {
+            cx.cause = cause;
+            self.receive_packet(cx, conn, LinkTag::Stranger.pack(), &packet);
+        }
+    }
+
+    /// Reports the end of a load that took `time`, and goes on with what it has interrupted.
+    fn resume_after_loading(&mut self, cx: &mut Cx<'_>, source: LoadSource, time: Dur) {
+        let keys = self.keys_loaded;
+        let ms = time.as_ms();
+        match source {
             LoadSource::Master => {
                 self.repl.finish_full_sync(cx);
                 self.restart_aof(cx);
@@ -245,10 +255,6 @@ impl Server {
                 self.persist.aof.mark_written(&mut self.db);
                 self.start_serving(cx);
             }
-        }
-        for UnreadPacket { conn, packet, cause } in loading.unread {
-            cx.cause = cause;
-            self.receive_packet(cx, conn, LinkTag::Stranger.pack(), &packet);
         }
     }
 
@@ -335,29 +341,10 @@ impl Server {
     ///
     /// redis: readSyncBulkPayload @7.0.15
     /// deviates: does not wait for a slow disk to sync the received file.
-    pub(crate) fn load_from_master(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, parsed: bool) {
+    pub(crate) fn load_from_master(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>) {
         let (_, bytes) = data.keys_and_bytes();
-        if parsed {
-            // The data was parsed as it arrived, so the only remaining time is `key-load-delay`.
-            if let Some(loading) = &mut self.persist.loading {
-                loading.data = Some(data);
-                loading.is_blocked = false;
-                loading.bytes = bytes;
-                loading.time = Dur::us(1);
-                loading.left = Dur::us(1);
-                loading.set_delay(self.conf.key_load_delay);
-                if loading.delay > 0 {
-                    cx.arm(Timer::Load, loading.left.min(Dur::secs(1)));
-                    return;
-                }
-            }
-            cx.out.push(Effect::Disarm(Timer::Load));
-            self.end_loading(cx);
-            cx.arm(Timer::Cron, Dur::ZERO);
-            return;
-        }
         self.stop_aof(cx);
-        self.kill_child(crate::redis::repl::master::Job::Disk);
+        self.kill_child(Job::Disk);
         if let Some(history) = self.repl.incoming_history
             && !(self.conf.rdb_del_sync_files && self.conf.save.is_empty() && !self.conf.appendonly)
         {
@@ -370,6 +357,26 @@ impl Server {
         self.flush_old_data(cx);
         cx.emit(Fact::SyncLoading);
         self.begin_loading(cx, data, bytes, LoadSource::Master);
+    }
+
+    /// Ends a diskless load. The data was parsed as it arrived, so the only remaining time is
+    /// `key-load-delay`.
+    pub(crate) fn finish_diskless_load(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>) {
+        if let Some(loading) = &mut self.persist.loading {
+            (_, loading.bytes) = data.keys_and_bytes();
+            loading.data = Some(data);
+            loading.is_blocked = false;
+            loading.time = Dur::us(1);
+            loading.left = Dur::us(1);
+            loading.set_delay(self.conf.key_load_delay);
+            if loading.delay > 0 {
+                cx.arm(Timer::Load, loading.left.min(Dur::secs(1)));
+                return;
+            }
+        }
+        cx.out.push(Effect::Disarm(Timer::Load));
+        self.end_loading(cx);
+        cx.arm(Timer::Cron, Dur::ZERO);
     }
 
     /// Discards the data of a diskless transfer that was interrupted.
@@ -386,7 +393,7 @@ impl Server {
     fn flush_old_data(&mut self, cx: &mut Cx<'_>) {
         cx.emit(Fact::SyncFlushing);
         if !self.conf.replica_lazy_flush {
-            cx.block_for(cx.machine.flush(self.db.keys_and_bytes().0));
+            cx.block_for(cx.machine.flush(self.db.total_keys()));
         }
     }
 }

@@ -13,8 +13,8 @@ use std::sync::Arc;
 pub use self::{aof::Aof, load::Loading};
 use super::Server;
 use crate::base::Dur;
-use crate::params::Declared;
-use crate::redis::repl::{master::Job, part_len};
+use crate::params::{Config, Declared};
+use crate::redis::repl::{LinkState, ReplicaState, master::Job, part_len};
 use crate::redis::{ABORTED, Cx, Databases, Effect, Message, Rdb, ReplId, Timer, request::Command};
 use crate::redis::{DiskWrite, data::keyspace::Ballast};
 use crate::trace::Fact;
@@ -78,6 +78,10 @@ impl Persist {
 
     pub fn job(&self) -> Option<Job> {
         self.child.as_ref().map(|child| child.job)
+    }
+
+    fn running_child(&mut self) -> Option<&mut Child> {
+        self.child.as_mut().filter(|child| child.succeeded.is_none())
     }
 }
 
@@ -160,45 +164,33 @@ impl Server {
     /// a diskless transfer is due.
     /// redis: rdbSaveRio, rdbPipeReadHandler @7.0.15
     pub(super) fn child_step(&mut self, cx: &mut Cx<'_>) {
-        let now = cx.now.unix();
-        let Some(child) = self.persist.child.as_mut().filter(|child| child.succeeded.is_none())
-        else {
-            return;
-        };
-        if child.job == Job::Slots {
-            self.slot_copy_step(cx);
-            return;
+        let Some(child) = self.persist.running_child() else { return };
+        match child.job {
+            Job::Slots => self.slot_copy_step(cx),
+            Job::Sockets => self.send_next_chunk(cx),
+            Job::Disk => child.succeeded = Some(!cx.disk_full && !cx.refused.dump),
+            Job::Aof => child.succeeded = Some(!cx.disk_full),
         }
-        if child.job != Job::Sockets {
-            let fails = cx.disk_full || (child.job == Job::Disk && cx.refused.dump);
-            child.succeeded = Some(!fails);
-            return;
-        }
-        child.last_write = now;
+    }
+
+    /// Sends the next chunk of a diskless transfer, or ends the child after the last one.
+    fn send_next_chunk(&mut self, cx: &mut Cx<'_>) {
+        let Some(child) = &mut self.persist.child else { return };
+        child.last_write = cx.now.unix();
         let total = child.bytes;
-        if child.sent > total || (child.sent == total && total > 0) {
+        // Even an empty dataset takes one chunk, which counts as one byte.
+        if child.sent >= total.max(1) {
             child.succeeded = Some(true);
             cx.emit(Fact::PipeDone { up: self.repl.replicas_awaiting_dump().len() as u32 });
             return;
         }
         let len = part_len(total).min(total - child.sent);
         child.sent += len + u64::from(total == 0);
-        let sent = child.sent;
-        let last = sent >= total;
-        let keys = child.data.keys_and_bytes().0;
-        let file = last.then(|| file_of(child));
-        let last_chunk_delay = last_chunk_delay(&self.conf, child);
-        self.repl.relay(cx, len.max(1), file);
+        let is_last = child.sent >= total;
+        self.repl.relay(cx, len.max(1), is_last.then(|| file_of(child)));
         // Send the next chunk once the child has produced it and the slowest replica has read this
         // one.
-        let share = |n: u64| (u128::from(n) * u128::from(len) / u128::from(total.max(1))) as u64;
-        let dump_time =
-            cx.dump_time(share(keys), len, false).saturating_sub(cx.dump_time(0, 0, false));
-        let keys_in = |bytes: u64| u128::from(keys) * u128::from(bytes) / u128::from(total.max(1));
-        let whole_keys = (keys_in(sent) - keys_in(sent - len)) as u64;
-        let dump_time = dump_time + key_delay(self.conf.rdb_key_save_delay, whole_keys);
-        let time =
-            if last { Dur::ZERO } else { dump_time.max(cx.machine.copy(len)) + last_chunk_delay };
+        let time = if is_last { Dur::ZERO } else { chunk_time(cx, &self.conf, child, len) };
         cx.out.push(Effect::ArmWhenSent(Timer::Child, time, self.repl.replicas_awaiting_dump()));
     }
 
@@ -218,7 +210,7 @@ impl Server {
                 if worked {
                     self.repl.finish_diskless_transfer(cx);
                 } else {
-                    self.repl.abort_full_sync(cx, crate::redis::repl::ReplicaState::WaitBgsaveEnd);
+                    self.repl.abort_full_sync(cx, ReplicaState::WaitBgsaveEnd);
                 }
             }
             Job::Aof => self.rewrite_done(cx, &child, worked),
@@ -249,11 +241,8 @@ impl Server {
 
     /// Kills the child process if it is running `job`.
     pub(super) fn kill_child(&mut self, job: Job) {
-        if let Some(child) = self
-            .persist
-            .child
-            .as_mut()
-            .filter(|child| child.job == job && child.succeeded.is_none())
+        if let Some(child) = self.persist.running_child()
+            && child.job == job
         {
             child.succeeded = Some(false);
             child.killed = true;
@@ -275,7 +264,7 @@ impl Server {
             self.rewrite_aof(cx);
         }
         if self.persist.child.is_none() {
-            if self.persist.aof.rewrite_scheduled {
+            if self.persist.aof.rewrite.is_scheduled {
                 self.rewrite_aof(cx);
             } else if self.persist.bgsave_scheduled {
                 self.persist.bgsave_scheduled = false;
@@ -290,7 +279,7 @@ impl Server {
     pub(super) fn persist_due(&self) -> u64 {
         let Persist { child, bgsave_scheduled: scheduled, aof, .. } = &self.persist;
         let flushes = aof.enabled && !aof.is_flushed();
-        let is_scheduled = *scheduled || aof.rewrite_scheduled;
+        let is_scheduled = *scheduled || aof.rewrite.is_scheduled;
         if child.is_some() || is_scheduled || flushes || self.rewrite_due(u64::MAX).is_some() {
             return 0;
         }
@@ -355,18 +344,15 @@ impl Server {
     ///
     /// redis: rdbPopulateSaveInfo @7.0.15
     pub(super) fn replication_history(&self) -> Option<(ReplId, i64, u32)> {
-        use crate::redis::repl::LinkState;
         let repl = &self.repl;
-        match (repl.is_replica(), repl.backlog.is_some()) {
-            (true, _) if repl.state == LinkState::Connected => {
-                Some((repl.replid, repl.reploff, repl.master_db))
-            }
-            (true, _) => {
-                repl.cached_master.map(|cached| (cached.replid, cached.offset, repl.master_db))
-            }
-            (false, true) => Some((repl.replid, repl.offset, repl.selected_db.unwrap_or(0))),
-            (false, false) => None,
+        if !repl.is_replica() {
+            let db = repl.selected_db.unwrap_or(0);
+            return repl.backlog.is_some().then_some((repl.replid, repl.offset, db));
         }
+        if repl.state == LinkState::Connected {
+            return Some((repl.replid, repl.reploff, repl.master_db));
+        }
+        repl.cached_master.map(|cached| (cached.replid, cached.offset, repl.master_db))
     }
 
     /// redis: refreshGoodSlavesCount @7.0.15
@@ -429,14 +415,25 @@ pub(super) fn key_delay(delay: i64, keys: u64) -> Dur {
     }
 }
 
+/// Returns how long the child takes until its next chunk, after it has sent one of `len` bytes.
+fn chunk_time(cx: &Cx<'_>, conf: &Config, child: &Child, len: u64) -> Dur {
+    let keys = u128::from(child.data.total_keys());
+    let keys_in = |bytes: u64| (keys * u128::from(bytes) / u128::from(child.bytes.max(1))) as u64;
+    let dump_time =
+        cx.dump_time(keys_in(len), len, false).saturating_sub(cx.dump_time(0, 0, false));
+    let whole_keys = keys_in(child.sent) - keys_in(child.sent - len);
+    let production = dump_time + key_delay(conf.rdb_key_save_delay, whole_keys);
+    production.max(cx.machine.copy(len)) + last_chunk_delay(conf, child)
+}
+
 /// Returns the `rdb-key-save-delay` for the keys of the next chunk, if that ends the transfer. The
 /// delay of any other chunk passes after it has been sent.
-fn last_chunk_delay(conf: &crate::params::Config, child: &Child) -> Dur {
+fn last_chunk_delay(conf: &Config, child: &Child) -> Dur {
     let left = child.bytes.saturating_sub(child.sent);
     if left > part_len(child.bytes) {
         return Dur::ZERO;
     }
-    let keys = u128::from(child.data.keys_and_bytes().0);
+    let keys = u128::from(child.data.total_keys());
     let share = (keys * u128::from(left)).div_ceil(u128::from(child.bytes.max(1)));
     key_delay(conf.rdb_key_save_delay, share as u64)
 }

@@ -4,6 +4,7 @@
 use super::{Bytes, Caller, Command, ConnId, Cx, Message, Server, Value, key_waits::KeyWait};
 use crate::redis::data::commands::blocking::{self, Pop};
 use crate::redis::server::command::value_to_send;
+use crate::redis::server::dispatch::NOREPLICAS;
 use crate::redis::{data::keyspace::Kind, server::commands::cluster::setslot};
 use crate::slot::key_slot;
 
@@ -16,6 +17,13 @@ pub struct ReplicaWait {
     pub offset: i64,
     /// The CLUSTER SETSLOT to execute once the replicas have acknowledged it. `None` for WAIT.
     pub setslot: Option<Command>,
+}
+
+/// How a client is answered that is unblocked before its wait has succeeded.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum UnblockReason {
+    Timeout,
+    Error,
 }
 
 impl Server {
@@ -163,35 +171,37 @@ impl Server {
     /// redis: handleBlockedClientsTimeout @7.0.15
     pub(crate) fn time_out_blocked(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.ms();
-        let late = self
-            .sessions
-            .replica_waits
-            .iter()
-            .filter(|wait| wait.deadline_ms.is_some_and(|deadline| deadline < now));
+        let waits = self.sessions.replica_waits.iter();
+        let late = waits.filter(|wait| wait.deadline_ms.is_some_and(|deadline| deadline < now));
         for conn in late.map(|wait| wait.conn).collect::<Vec<_>>() {
-            self.unblock_early(cx, conn, false);
+            self.unblock_early(cx, conn, UnblockReason::Timeout);
         }
         while let Some(conn) = self.sessions.key_waits.next_timed_out(now) {
-            self.unblock_early(cx, conn, false);
+            self.unblock_early(cx, conn, UnblockReason::Timeout);
         }
     }
 
-    /// Unblocks a client with a timeout reply or, if `error` is set, an error. Returns false if the
-    /// client is not waiting for replicas or keys.
+    /// Unblocks a client. Returns false if it is not waiting for replicas or keys.
     ///
     /// redis: replyToBlockedClientTimedOut @7.0.15
-    pub(crate) fn unblock_early(&mut self, cx: &mut Cx<'_>, conn: ConnId, error: bool) -> bool {
-        let answer = match self.sessions.replica_waits.iter().find(|wait| wait.conn == conn) {
+    pub(crate) fn unblock_early(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        reason: UnblockReason,
+    ) -> bool {
+        let on_timeout = match self.sessions.replica_waits.iter().find(|wait| wait.conn == conn) {
             // Some replicas may have received CLUSTER SETSLOT despite this error.
-            Some(wait) if wait.setslot.is_some() => {
-                Value::error("NOREPLICAS Not enough good replicas to write.")
-            }
+            Some(wait) if wait.setslot.is_some() => Value::error(NOREPLICAS),
             Some(wait) => Value::Int(self.count_acks(wait.offset)),
             None if self.sessions.key_waits.get(conn).is_some() => Value::NilArray,
             None => return false,
         };
-        let why = || Value::error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
-        self.end_wait(cx, conn, if error { why() } else { answer });
+        let answer = match reason {
+            UnblockReason::Timeout => on_timeout,
+            UnblockReason::Error => Value::error("UNBLOCKED client unblocked via CLIENT UNBLOCK"),
+        };
+        self.end_wait(cx, conn, answer);
         true
     }
 
@@ -246,13 +256,10 @@ impl Server {
             self.redirect_key_waits(cx);
             return;
         }
-        let all = self
-            .sessions
-            .replica_waits
-            .iter()
-            .map(|wait| wait.conn)
-            .chain(self.sessions.key_waits.conns());
-        for conn in all.collect::<Vec<_>>() {
+        let mut blocked: Vec<ConnId> =
+            self.sessions.replica_waits.iter().map(|wait| wait.conn).collect();
+        blocked.extend(self.sessions.key_waits.conns());
+        for conn in blocked {
             let why = "UNBLOCKED force unblock from blocking operation, instance state changed \
                        (master -> replica?)";
             self.stats.count_error(why);

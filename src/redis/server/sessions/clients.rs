@@ -1,11 +1,12 @@
 //! Client connections.
 
-use super::{Command, ConnId, Cx, Server};
 use std::{collections::VecDeque, sync::Arc};
 
 use super::transaction::{Transaction, WatchedKey};
+use super::{Command, ConnId, Cx, Server};
 use crate::base::Address;
 use crate::redis::Addr;
+use crate::redis::repl::Channel;
 use crate::redis::server::{CLIENT_TAG, command::ResolvedCommand};
 use crate::resp::Protocol;
 use crate::trace::NodeId;
@@ -18,8 +19,9 @@ pub struct Client {
     pub peer: Addr,
     /// Set by CLIENT SETNAME. Empty if unset.
     pub name: String,
-    /// Name and version of the client library, set by CLIENT SETINFO.
-    pub library: [String; 2],
+    /// Set by CLIENT SETINFO, like `lib_version`.
+    pub lib_name: String,
+    pub lib_version: String,
     /// The selected database.
     pub db: u32,
     /// The protocol version, set by HELLO.
@@ -50,14 +52,18 @@ pub struct Client {
     pub blocked: bool,
     /// Requests received while the client is blocked.
     pub pending: VecDeque<Command>,
-    /// The port that a replica announced with REPLCONF. The following fields also come from
-    /// REPLCONF.
+    pub handshake: Handshake,
+}
+
+/// What a replica has announced with REPLCONF.
+#[derive(Clone, Debug, Default)]
+pub struct Handshake {
     pub listening_port: u16,
     pub announced_ip: Option<Address>,
     pub eof_capable: bool,
     pub node: Option<NodeId>,
     pub supports_setslot: bool,
-    pub channel: crate::redis::repl::Channel,
+    pub channel: Channel,
 }
 
 /// All clients, sorted by connection id.
@@ -83,19 +89,23 @@ impl Clients {
     }
 
     pub fn get(&self, conn: &ConnId) -> Option<&Client> {
-        Some(&self.all[self.position(*conn).ok()?].1)
+        let (_, client) = &self.all[self.position(*conn).ok()?];
+        Some(client)
     }
+
     pub fn get_mut(&mut self, conn: &ConnId) -> Option<&mut Client> {
         self.last_lookup = self.position(*conn).ok()?;
-        Some(&mut self.all[self.last_lookup].1)
+        let (_, client) = &mut self.all[self.last_lookup];
+        Some(client)
     }
 
     pub fn insert(&mut self, conn: ConnId, client: Client) {
         match self.position(conn) {
-            Ok(at) => *self.all[at].1 = client,
+            Ok(at) => self.all[at] = (conn, Box::new(client)),
             Err(at) => self.all.insert(at, (conn, Box::new(client))),
         }
     }
+
     pub fn remove(&mut self, conn: &ConnId) {
         if let Ok(at) = self.position(*conn) {
             self.all.remove(at);

@@ -11,8 +11,8 @@ mod transaction;
 
 use std::collections::BTreeMap;
 
-pub(super) use self::transaction::Transaction;
 pub use self::{blocked::ReplicaWait, clients::Client};
+pub(super) use self::{blocked::UnblockReason, transaction::Transaction};
 use self::{clients::Clients, key_waits::KeyWaits, transaction::SuspendedExec};
 use super::commands::client::control::{Mute, Pause};
 use super::commands::observe::{Latency, SlowLog};

@@ -1,8 +1,8 @@
 //! Transactions and watched keys.
 
-use super::{Bytes, Caller, Command, ConnId, Cx, Server, Value};
 use std::collections::VecDeque;
 
+use super::{Bytes, Caller, Command, ConnId, Cx, Server, Value};
 use crate::redis::data::keyspace::{Databases, Keyspace};
 use crate::redis::server::command::{CommandFlags, ResolvedCommand};
 
@@ -178,7 +178,7 @@ impl Server {
         let Some(watchers) = self.sessions.watchers.get(&(db, Bytes::from(key))).cloned() else {
             return;
         };
-        let here = self.db.contains(key);
+        let exists = self.db.contains(key);
         for conn in watchers {
             let Some(client) = self.client_mut(conn) else { continue };
             if let Some(watch) = client
@@ -186,7 +186,7 @@ impl Server {
                 .iter_mut()
                 .find(|watch| watch.db == db && watch.key == key && watch.expired)
             {
-                if !here {
+                if !exists {
                     // The key had already expired at the time of WATCH, so deleting it does not
                     // count as a change.
                     watch.expired = false;
@@ -215,12 +215,13 @@ impl Server {
     /// redis: touchAllWatchedKeysInDb @7.0.15
     pub(crate) fn touch_all_watched_keys(&mut self, new: Option<&Keyspace>, now_ms: u64) {
         let number = self.db.selected_number();
-        for ((_, key), conns) in
-            self.sessions.watchers.clone().into_iter().filter(|((db, _), _)| *db == number)
-        {
-            let was = self.db.contains(&key);
-            let comes = new.is_some_and(|new| new.contains(&key));
-            if !was && !comes {
+        for ((db, key), conns) in self.sessions.watchers.clone() {
+            if db != number {
+                continue;
+            }
+            let exists_now = self.db.contains(&key);
+            let exists_later = new.is_some_and(|new| new.contains(&key));
+            if !exists_now && !exists_later {
                 continue;
             }
             let is_over = new.and_then(|new| new.expire_at(&key)).is_some_and(|at| now_ms > at);
@@ -231,12 +232,12 @@ impl Server {
                     .iter_mut()
                     .filter(|watch| watch.db == number && watch.key == key);
                 if let Some(watch) = watched.next()
-                    && (watch.expired || !was)
-                    && (is_over || !comes)
+                    && (watch.expired || !exists_now)
+                    && (is_over || !exists_later)
                 {
                     // The key is missing or expired both before and after, so clients see no change
                     // and the transaction can proceed.
-                    watch.expired = comes;
+                    watch.expired = exists_later;
                 } else {
                     client.watched_key_changed = true;
                 }
@@ -250,7 +251,7 @@ impl Server {
             self.sessions.tracking.record_change(None);
         }
         let here = self.db.selected_number();
-        let mut numbers: Vec<u32> = self.sessions.watchers.iter().map(|((db, _), _)| *db).collect();
+        let mut numbers: Vec<u32> = self.sessions.watchers.keys().map(|(db, _)| *db).collect();
         numbers.dedup();
         for number in numbers {
             self.db.select(number);

@@ -51,16 +51,11 @@ impl Server {
             return None;
         }
         if cx.release().valkey {
-            let only_exports = moves
-                .jobs
-                .iter()
-                .filter(|job| !job.state.is_finished())
-                .map(|job| job.is_export)
-                .min()?;
-            return Some(format!(
-                "Slot {} in progress.",
-                if only_exports { "export" } else { "import" }
-            ));
+            let unfinished = || moves.jobs.iter().filter(|job| !job.state.is_finished());
+            if unfinished().any(|job| !job.is_export) {
+                return Some("Slot import in progress.".to_string());
+            }
+            return unfinished().next().map(|_| "Slot export in progress.".to_string());
         }
         if moves.task.as_ref().is_some_and(|task| task.covers(slot)) {
             return Some(format!(

@@ -1,9 +1,9 @@
 //! The child process that sends a snapshot of the keys to the target.
 
-use super::{Command, ConnId, Cx, Message, Server};
 use std::sync::Arc;
 
 use super::keys::rewrite_commands;
+use super::{Command, ConnId, Cx, Message, Server};
 use crate::base::Dur;
 use crate::redis::repl::{part_len, stream::StreamChunk};
 use crate::redis::{Effect, Timer, server::persist::key_delay};
@@ -19,15 +19,23 @@ pub(super) struct SlotCopy {
     keys: u64,
     /// The total size of the snapshot's commands, in bytes.
     bytes: u64,
-    /// The declared keys and bytes in the slots, and how many of these bytes are left.
-    declared: (u64, u64),
+    /// The declared data in the slots, and how many of its bytes are left to send.
+    declared_keys: u64,
+    declared_bytes: u64,
     declared_left: u64,
+    /// The command that follows the snapshot.
     end: Command,
 }
 
+/// What the child sends in one step.
+struct Part {
+    commands: StreamChunk,
+    keys: u64,
+    bytes: u64,
+}
+
 impl SlotCopy {
-    /// Returns the next commands, with their number of keys and bytes.
-    fn next_part(&mut self) -> Option<(StreamChunk, u64, u64)> {
+    fn next_part(&mut self) -> Option<Part> {
         let rest = self.commands.get(self.next..).filter(|rest| !rest.is_empty())?;
         let most = part_len(self.bytes);
         let mut part = StreamChunk::new();
@@ -40,15 +48,18 @@ impl SlotCopy {
             part.push(((*db).into(), command.clone()));
         }
         self.next += part.len();
-        Some((part, self.keys * len / self.bytes.max(1), len))
+        Some(Part { commands: part, keys: self.keys * len / self.bytes.max(1), bytes: len })
     }
 
-    /// The same for declared data, which takes time but has no commands.
-    fn next_declared_part(&mut self) -> Option<(StreamChunk, u64, u64)> {
-        let (keys, bytes) = self.declared;
-        let len = part_len(bytes).min(self.declared_left);
-        self.declared_left -= len;
-        (len > 0).then(|| (StreamChunk::new(), keys * len / bytes, len))
+    /// Returns the next part of the declared data, which takes time but has no commands.
+    fn next_declared_part(&mut self) -> Option<Part> {
+        let bytes = part_len(self.declared_bytes).min(self.declared_left);
+        if bytes == 0 {
+            return None;
+        }
+        self.declared_left -= bytes;
+        let keys = self.declared_keys * bytes / self.declared_bytes;
+        Some(Part { commands: StreamChunk::new(), keys, bytes })
     }
 }
 
@@ -65,15 +76,16 @@ impl Server {
         let (keys, commands) = rewrite_commands(&self.db, slots);
         let bytes = commands.iter().map(|(_, command)| command.wire_len()).sum();
         let count = if self.db.ballast.is_whole { slots.len() as u64 } else { 0 };
-        let declared = cx.declared.in_slots(count);
+        let (declared_keys, declared_bytes) = cx.declared.in_slots(count);
         self.slot_migrations.copy = Some(SlotCopy {
             conn,
             commands: commands.into(),
             next: 0,
             keys,
             bytes,
-            declared,
-            declared_left: declared.1,
+            declared_keys,
+            declared_bytes,
+            declared_left: declared_bytes,
             end,
         });
         self.fork(cx, Job::Slots);
@@ -88,15 +100,17 @@ impl Server {
             child.succeeded = Some(true);
             return;
         };
-        let Some((part, keys, len)) = copy.next_declared_part().or_else(|| copy.next_part()) else {
+        let Some(Part { commands, keys, bytes }) =
+            copy.next_declared_part().or_else(|| copy.next_part())
+        else {
             cx.send(copy.conn, Message::Request(copy.end.clone()));
             self.slot_migrations.copy = None;
             child.succeeded = Some(true);
             return;
         };
-        let made = cx.dump_time(keys, len, false).saturating_sub(cx.dump_time(0, 0, false));
-        cx.send(copy.conn, Message::Stream(part));
-        let time = made.max(cx.machine.copy(len)).max(Dur::us(1))
+        let dump_time = cx.dump_time(keys, bytes, false).saturating_sub(cx.dump_time(0, 0, false));
+        cx.send(copy.conn, Message::Stream(commands));
+        let time = dump_time.max(cx.machine.copy(bytes)).max(Dur::us(1))
             + key_delay(self.conf.rdb_key_save_delay, keys);
         cx.out.push(Effect::ArmWhenSent(Timer::Child, time, vec![copy.conn]));
     }

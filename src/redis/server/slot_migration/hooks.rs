@@ -37,7 +37,7 @@ impl Server {
     }
 
     pub(crate) fn migration_closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
-        self.slot_migrations.internal_conns.retain(|(node, _)| *node != conn);
+        self.slot_migrations.internal_conns.retain(|internal| internal.conn != conn);
         let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.uses_conn(conn))
         else {
             self.job_disconnected(cx, conn);
@@ -101,9 +101,11 @@ impl Server {
         let slots =
             self.db.used_slots().filter(|slot| is_foreign(slot) && !arriving.contains(*slot));
         for slot in slots.collect::<Vec<u16>>() {
-            let found =
-                format!("I have keys for slot {slot}, but the slot is assigned to another node");
-            notice!(cx, "{found}. Deleting keys in the slot.");
+            notice!(
+                cx,
+                "I have keys for slot {slot}, but the slot is assigned to another node. Deleting \
+                 keys in the slot."
+            );
             self.delete_slot_keys(slot, true);
         }
     }

@@ -36,21 +36,24 @@ pub(super) fn rewrite_commands(db: &Databases, slots: &SlotSet) -> (u64, Vec<(u3
 /// redis: aof.c rewriteListObject, rewriteSetObject, rewriteSortedSetObject,
 /// rewriteHashObject @7.0.15
 fn rewrite_object(key: &Bytes, object: &Object, out: &mut Vec<Command>) {
-    let (verb, words, width): (&[u8], Vec<Bytes>, usize) = match object {
-        Object::String(value) => (b"SET", vec![value.clone()], 1),
-        Object::List(list) => (b"RPUSH", list.iter().cloned().collect(), 1),
-        Object::Set(set) => (b"SADD", set.iter().map(Bytes::from).collect(), 1),
-        Object::ZSet(set) => (
-            b"ZADD",
-            set.iter().flat_map(|(score, m)| [Bytes::from(score.text()), m.clone()]).collect(),
-            2,
-        ),
-        Object::Hash(hash) => {
-            (b"HMSET", hash.iter().flat_map(|(k, v)| [k.clone(), v.clone()]).collect(), 2)
+    let mut emit = |verb: &str, words: Vec<Bytes>, words_per_item: usize| {
+        for part in words.chunks(ITEMS_PER_COMMAND * words_per_item) {
+            let head = [Bytes::from(verb), key.clone()];
+            out.push(head.into_iter().chain(part.iter().cloned()).collect());
         }
     };
-    for part in words.chunks(ITEMS_PER_COMMAND * width) {
-        let head = [Bytes::from(verb), key.clone()];
-        out.push(head.into_iter().chain(part.iter().cloned()).collect());
+    match object {
+        Object::String(value) => emit("SET", vec![value.clone()], 1),
+        Object::List(list) => emit("RPUSH", list.iter().cloned().collect(), 1),
+        Object::Set(set) => emit("SADD", set.iter().map(Bytes::from).collect(), 1),
+        Object::ZSet(set) => {
+            let pairs =
+                set.iter().map(|(score, member)| [Bytes::from(score.text()), member.clone()]);
+            emit("ZADD", pairs.flatten().collect(), 2);
+        }
+        Object::Hash(hash) => {
+            let pairs = hash.iter().map(|(field, value)| [field.clone(), value.clone()]);
+            emit("HMSET", pairs.flatten().collect(), 2);
+        }
     }
 }

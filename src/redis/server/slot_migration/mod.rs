@@ -91,13 +91,20 @@ pub(super) struct SlotMigrations {
     /// On a replica: the slots of its master's latest export, unless that export failed.
     exported_by_master: Option<Ranges>,
     /// Connections from other nodes, authenticated by the cluster secret.
-    internal_conns: Vec<(ConnId, NodeId)>,
+    internal_conns: Vec<InternalConn>,
     /// Set by DEBUG SLOTMIGRATION PREVENT-PAUSE. While it is set, migrations wait instead of
     /// pausing writes.
     prevents_pause: bool,
     /// Set by DEBUG SLOTMIGRATION PREVENT-FAILOVER: migrations stop before the target claims the
     /// slots.
     prevents_takeover: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct InternalConn {
+    conn: ConnId,
+    /// [`NodeId::NONE`] until the other node has sent its id.
+    node: NodeId,
 }
 
 /// Writes waiting to be sent to the target. Here each command is paired with its database instead
@@ -113,12 +120,14 @@ impl PendingWrites {
         self.bytes += command.wire_len();
         self.commands.push((db.into(), command));
     }
+
     /// The reported size of the output buffer, in bytes.
     ///
     /// redis: getClientOutputBufferMemoryUsage @7.0.15
     fn buffer_memory(&self) -> u64 {
         self.bytes.saturating_sub(STATIC_REPLY_BUFFER).next_multiple_of(STATIC_REPLY_BUFFER)
     }
+
     fn flush(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
         if !self.commands.is_empty() {
             self.bytes = 0;

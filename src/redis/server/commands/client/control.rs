@@ -1,12 +1,12 @@
 //! CLIENT KILL, PAUSE, UNPAUSE, UNBLOCK and REPLY.
 
-use super::super::super::Client;
 use super::super::{
     Caller, Command, ConnId, Cx, NoReply, NoResult, Reply, SYNTAX, Server, Value, arg_text, int,
     integer, refuse,
 };
 use super::{ClientType, type_named, type_of};
 use crate::redis::repl::{LinkState, replica::MASTER_TAG};
+use crate::redis::server::sessions::{Client, UnblockReason};
 use crate::redis::{Addr, users::DEFAULT};
 
 /// The filter options of CLIENT KILL.
@@ -106,10 +106,13 @@ pub fn kill(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
             }
         }
     }
-    let fits = |(conn, client): &(&ConnId, &Client)| {
-        filter.matches(server, **conn, client) && !(skip_me && **conn == caller.conn)
-    };
-    let gone: Vec<ConnId> = server.clients().filter(fits).map(|(&conn, _)| conn).collect();
+    let mut gone = Vec::new();
+    for (&conn, client) in server.clients() {
+        let is_skipped = skip_me && conn == caller.conn;
+        if !is_skipped && filter.matches(server, conn, client) {
+            gone.push(conn);
+        }
+    }
     let mut count = gone.len();
     if filter.matches_master(server) {
         count += 1;
@@ -118,9 +121,10 @@ pub fn kill(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         server.handle_closed(cx, master, MASTER_TAG);
     }
     close_clients(server, cx, caller, gone);
-    match args.len() {
-        3 if count == 0 => refuse("No such client"),
-        3 => Ok(Value::ok()),
+    // The old form, with only an address, does not reply with a count.
+    match &args[..] {
+        [_, _, _] if count == 0 => refuse("No such client"),
+        [_, _, _] => Ok(Value::ok()),
         _ => Ok(Value::Int(count as i64)),
     }
 }
@@ -166,14 +170,14 @@ pub fn unpause(server: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> R
 /// redis: clientCommand @7.0.15
 /// deviates: ignores clients that are blocked by a pause; Redis crashes.
 pub fn unblock(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let error = match args.get(3).map(|w| w.to_ascii_lowercase()).as_deref() {
-        None | Some(b"timeout") => false,
-        Some(b"error") => true,
+    let reason = match args.get(3).map(|w| w.to_ascii_lowercase()).as_deref() {
+        None | Some(b"timeout") => UnblockReason::Timeout,
+        Some(b"error") => UnblockReason::Error,
         Some(_) => return refuse("CLIENT UNBLOCK reason should be TIMEOUT or ERROR"),
     };
     let id = int(&args[2])?;
     let conn = u64::try_from(id).ok().and_then(|id| server.client_with_id(id));
-    Ok(Value::Int(conn.is_some_and(|conn| server.unblock_early(cx, conn, error)).into()))
+    Ok(Value::Int(conn.is_some_and(|conn| server.unblock_early(cx, conn, reason)).into()))
 }
 
 /// Which replies to a client are suppressed by CLIENT REPLY.

@@ -1,14 +1,15 @@
 //! CLIENT TRACKING: invalidation messages for clients that cache keys.
 
-use super::super::super::command::{CommandFlags, NoResult};
+use std::collections::BTreeMap;
+
 use super::super::{
     Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, arg_text, error, int,
     refuse,
 };
 use super::on_or_off;
+use crate::redis::server::command::{CommandFlags, NoResult};
 use crate::redis::{Message, data::keyspace::Trie};
 use crate::resp::Protocol;
-use std::collections::BTreeMap;
 
 /// The channel for invalidation messages to RESP2 clients.
 ///
@@ -66,6 +67,17 @@ impl Tracker {
     pub fn is_broadcast(&self) -> bool {
         !self.prefixes.is_empty()
     }
+
+    fn tracks_next_read(&self) -> bool {
+        if self.is_broadcast() {
+            return false;
+        }
+        match self.mode {
+            TrackingMode::All => true,
+            TrackingMode::OptIn => self.caching,
+            TrackingMode::OptOut => !self.caching,
+        }
+    }
 }
 
 impl Tracking {
@@ -99,13 +111,9 @@ impl Tracking {
 
     /// Records the keys that a client has read. redis: trackingRememberKeys @7.0.15
     pub fn record_reads(&mut self, conn: ConnId, spec: &Spec, args: &Command) {
-        let counts = |tracker: &Tracker| match tracker.mode {
-            _ if tracker.is_broadcast() => false,
-            TrackingMode::All => true,
-            TrackingMode::OptIn => tracker.caching,
-            TrackingMode::OptOut => !tracker.caching,
-        };
-        if !spec.has_any(CommandFlags::READONLY) || !self.tracker(conn).is_some_and(counts) {
+        if !spec.has_any(CommandFlags::READONLY)
+            || !self.tracker(conn).is_some_and(Tracker::tracks_next_read)
+        {
             return;
         }
         for key in spec.keys_of(args) {
@@ -174,14 +182,15 @@ impl Server {
                 }
             }
         }
-        let most = self.conf.tracking_table_max_keys;
-        while most > 0 && self.sessions.tracking.readers.len() > most {
-            let Some(key) =
-                self.sessions.tracking.readers.iter().next().map(|(key, _)| key.clone())
-            else {
-                break;
-            };
-            for conn in self.sessions.tracking.readers.remove(&key).unwrap_or_default() {
+        self.evict_tracked_keys(cx);
+    }
+
+    fn evict_tracked_keys(&mut self, cx: &mut Cx<'_>) {
+        let limit = self.conf.tracking_table_max_keys;
+        while limit > 0 && self.sessions.tracking.readers.len() > limit {
+            let readers = &mut self.sessions.tracking.readers;
+            let Some(key) = readers.iter().next().map(|(key, _)| key.clone()) else { break };
+            for conn in readers.remove(&key).unwrap_or_default() {
                 self.send_invalidation(cx, conn, Value::bulks([&key]));
             }
         }
@@ -189,29 +198,16 @@ impl Server {
 
     /// redis: sendTrackingMessage @7.0.15
     fn send_invalidation(&mut self, cx: &mut Cx<'_>, conn: ConnId, keys: Value) {
-        let speaks_resp3 = |server: &Server, conn| {
-            server.client(conn).is_some_and(|client| client.protocol == Protocol::Resp3)
-        };
-        let Some(redirect) = self.sessions.tracking.tracker(conn).map(|tracker| tracker.redirect)
-        else {
-            return;
-        };
+        let Some(tracker) = self.sessions.tracking.tracker(conn) else { return };
         let mut to = conn;
-        if let Some(redirect) = redirect {
-            let Some(other) = self.client_with_id(redirect) else {
-                if let Some(tracker) = self.sessions.tracking.clients.get_mut(&conn) {
-                    tracker.redirect_broken = true;
-                }
-                if speaks_resp3(self, conn) {
-                    let words =
-                        vec![Value::bulk("tracking-redir-broken"), Value::Int(redirect as i64)];
-                    cx.send(conn, Message::Reply(Value::Push(words)));
-                }
+        if let Some(id) = tracker.redirect {
+            let Some(other) = self.client_with_id(id) else {
+                self.report_broken_redirect(cx, conn, id);
                 return;
             };
             to = other;
         }
-        let words = if speaks_resp3(self, to) {
+        let words = if self.speaks_resp3(to) {
             vec![Value::bulk("invalidate"), keys]
         } else if to != conn && self.sessions.pubsub.is_subscribed(to) {
             vec![Value::bulk("message"), Value::bulk(CHANNEL), keys]
@@ -219,6 +215,21 @@ impl Server {
             return;
         };
         cx.send(to, Message::Reply(Value::Push(words)));
+    }
+
+    /// Tells a client that the client with this `id`, which got its messages, has disconnected.
+    fn report_broken_redirect(&mut self, cx: &mut Cx<'_>, conn: ConnId, id: u64) {
+        if let Some(tracker) = self.sessions.tracking.clients.get_mut(&conn) {
+            tracker.redirect_broken = true;
+        }
+        if self.speaks_resp3(conn) {
+            let words = vec![Value::bulk("tracking-redir-broken"), Value::Int(id as i64)];
+            cx.send(conn, Message::Reply(Value::Push(words)));
+        }
+    }
+
+    fn speaks_resp3(&self, conn: ConnId) -> bool {
+        self.client(conn).is_some_and(|client| client.protocol == Protocol::Resp3)
     }
 }
 
@@ -344,19 +355,21 @@ impl TrackingOptions {
 ///
 /// redis: checkPrefixCollisionsOrReply @7.0.15
 fn prefix_collision(own: &[Bytes], new: &[Bytes]) -> Option<String> {
-    let overlap = |a: &[u8], b: &[u8]| a.starts_with(b) || b.starts_with(a);
-    new.iter().enumerate().find_map(|(i, prefix)| {
-        let known = own.iter().find(|o| overlap(o, prefix)).map(|o| ("an existing", o));
-        let (which, other) = known.or_else(|| {
-            new[i + 1..].iter().find(|o| overlap(o, prefix)).map(|o| ("another provided", o))
-        })?;
-        Some(format!(
-            "Prefix '{}' overlaps with {which} prefix '{}'. Prefixes for a single client must not \
-             overlap.",
-            arg_text(prefix),
-            arg_text(other)
-        ))
-    })
+    for (i, prefix) in new.iter().enumerate() {
+        for (which, others) in [("an existing", own), ("another provided", &new[i + 1..])] {
+            let overlapping =
+                others.iter().find(|other| other.starts_with(prefix) || prefix.starts_with(other));
+            if let Some(other) = overlapping {
+                return Some(format!(
+                    "Prefix '{}' overlaps with {which} prefix '{}'. Prefixes for a single client \
+                     must not overlap.",
+                    arg_text(prefix),
+                    arg_text(other)
+                ));
+            }
+        }
+    }
+    None
 }
 
 /// CLIENT CACHING YES|NO. Sets whether the keys that the next command reads are tracked.

@@ -23,7 +23,7 @@ fn ok() -> Reply {
 ///
 /// redis: clusterStartHandshake @7.0.15
 /// deviates: IPv6 addresses are rejected.
-pub fn meet(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn meet(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     if args.len() > 5 {
         return subcommand_syntax_error(args);
     }
@@ -44,54 +44,54 @@ pub fn meet(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply
             arg_text(&args[3])
         ));
     };
-    s.with_bus(cx, |bus, cx, _| bus.start_handshake(cx, ip, port, cport));
+    server.with_bus(cx, |bus, cx, _| bus.start_handshake(cx, ip, port, cport));
     ok()
 }
 
 /// CLUSTER FORGET id
-pub fn forget(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    on_bus(s, cx, |bus, cx, host| {
-        let Some(r) = lookup_node(bus, cx, &args[2]) else {
+pub fn forget(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    on_bus(server, cx, |bus, cx, host| {
+        let Some(node) = lookup_node(bus, cx, &args[2]) else {
             // The node may have been removed already, through gossip from another node.
             let forgotten =
                 cx.rules.cluster.forget_gossiped && bus.has_forgotten(cx, host, &args[2]);
             return if forgotten { ok() } else { unknown_node(&args[2]) };
         };
-        if r == ME {
+        if node == ME {
             return refuse("I tried hard but I can't forget myself...");
         }
-        if bus.me().is_replica() && bus.me().slaveof == Some(r) {
+        if bus.me().is_replica() && bus.me().slaveof == Some(node) {
             return refuse("Can't forget my master!");
         }
-        bus.forget(cx, r);
+        bus.forget(cx, node);
         ok()
     })
 }
 
 /// CLUSTER REPLICATE id | NO ONE. Since Valkey 9.0, NO ONE makes the node an empty master.
-pub fn replicate(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn replicate(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     if args.len() > 3 {
         let is = |i: usize, word: &[u8]| args[i].eq_ignore_ascii_case(word);
         if args.len() > 4 || !is(2, b"no") || !is(3, b"one") {
             return subcommand_syntax_error(args);
         }
-        s.with_bus(cx, |bus, cx, _| bus.follow_nobody(cx));
+        server.with_bus(cx, |bus, cx, _| bus.follow_nobody(cx));
         return ok();
     }
-    let has_keys = s.db.has_keys();
-    on_bus(s, cx, |bus, cx, _| {
-        let Some(r) = lookup_node(bus, cx, &args[2]) else { return unknown_node(&args[2]) };
-        if r == ME {
+    let has_keys = server.db.has_keys();
+    on_bus(server, cx, |bus, cx, _| {
+        let Some(node) = lookup_node(bus, cx, &args[2]) else { return unknown_node(&args[2]) };
+        if node == ME {
             return refuse("Can't replicate myself");
         }
-        if bus.row(r).is_replica() {
+        if bus.row(node).is_replica() {
             return refuse("I can only replicate a master, not a replica.");
         }
         if bus.me().is_master() && (bus.me().numslots > 0 || has_keys) {
             return refuse("To set a master the node must be empty and without assigned slots.");
         }
         // Redis crashes here if this node is a replica that owns slots, so there is no reply.
-        if !bus.set_my_master(cx, r) {
+        if !bus.set_my_master(cx, node) {
             return Err(NoReply);
         }
         bus.todo |= Todo::UPDATE_STATE | Todo::SAVE_CONFIG;
@@ -100,15 +100,15 @@ pub fn replicate(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> 
 }
 
 /// CLUSTER FAILOVER [FORCE|TAKEOVER]
-pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let how = match args.get(2).map(|w| w.to_ascii_lowercase()) {
-        _ if args.len() > 3 => return subcommand_syntax_error(args),
-        None => FailoverOption::Plain,
-        Some(w) if w == b"force" => FailoverOption::Force,
-        Some(w) if w == b"takeover" => FailoverOption::Takeover,
-        Some(_) => return refuse(SYNTAX),
+pub fn failover(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    let how = match &args[2..] {
+        [] => FailoverOption::Plain,
+        [option] if option.eq_ignore_ascii_case(b"force") => FailoverOption::Force,
+        [option] if option.eq_ignore_ascii_case(b"takeover") => FailoverOption::Takeover,
+        [_] => return refuse(SYNTAX),
+        _ => return subcommand_syntax_error(args),
     };
-    on_bus(s, cx, |bus, cx, host| {
+    on_bus(server, cx, |bus, cx, host| {
         if bus.me().is_master() {
             return refuse("You should send CLUSTER FAILOVER to a replica");
         }
@@ -124,19 +124,19 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
     })
 }
 
-pub fn bumpepoch(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    on_bus(s, cx, |bus, cx, _| {
+pub fn bumpepoch(server: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    on_bus(server, cx, |bus, cx, _| {
         let what = if bus.bump_epoch(cx) { "BUMPED" } else { "STILL" };
         Ok(Value::status(format!("{what} {}", bus.me().config_epoch)))
     })
 }
 
-pub fn set_config_epoch(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+pub fn set_config_epoch(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let Some(epoch) = integer(&args[2]) else { return refuse(NOT_AN_INTEGER) };
     let Ok(epoch) = u64::try_from(epoch) else {
         return refuse(format!("Invalid config epoch specified: {epoch}"));
     };
-    on_bus(s, cx, |bus, cx, _| {
+    on_bus(server, cx, |bus, cx, _| {
         if bus.nodes.len() > 1 {
             return refuse(
                 "The user can assign a config epoch only when the node does not know any other \
@@ -154,21 +154,22 @@ pub fn set_config_epoch(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Comma
     })
 }
 
-pub fn saveconfig(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    s.with_bus(cx, |bus, cx, _| bus.save(cx, true));
+pub fn saveconfig(server: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
+    server.with_bus(cx, |bus, cx, _| bus.save(cx, true));
     ok()
 }
 
 /// CLUSTER RESET [HARD|SOFT]
-pub fn reset(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let hard = match args.get(2).map(|w| w.to_ascii_lowercase()) {
-        _ if args.len() > 3 => return subcommand_syntax_error(args),
-        Some(w) if w == b"hard" => true,
-        Some(w) if w != b"soft" => return refuse(SYNTAX),
-        _ => false,
+pub fn reset(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    let hard = match &args[2..] {
+        [] => false,
+        [mode] if mode.eq_ignore_ascii_case(b"soft") => false,
+        [mode] if mode.eq_ignore_ascii_case(b"hard") => true,
+        [_] => return refuse(SYNTAX),
+        _ => return subcommand_syntax_error(args),
     };
-    let has_keys = s.db.has_keys();
-    on_bus(s, cx, |bus, cx, _| {
+    let has_keys = server.db.has_keys();
+    on_bus(server, cx, |bus, cx, _| {
         if bus.me().is_master() && has_keys {
             return refuse("CLUSTER RESET can't be called with master nodes containing keys");
         }

@@ -9,7 +9,7 @@ pub use replication::role;
 use std::fmt::Write;
 
 use super::{Caller, Command, Cx, Reply, Server, Value, arg_text};
-use crate::base::Address;
+use crate::base::{Address, Hex};
 
 struct Section {
     /// The INFO argument that selects this section.
@@ -47,6 +47,25 @@ impl InfoText {
         value.show(&mut self.0);
         self.0.push_str("\r\n");
     }
+
+    /// Writes a section's heading, after an empty line unless it is the first.
+    fn begin_section(&mut self, title: &str) {
+        if !self.0.is_empty() {
+            self.0.push_str("\r\n");
+        }
+        self.0.extend(["# ", title, "\r\n"]);
+    }
+
+    /// Appends `label` and `value` to the current line.
+    fn append(&mut self, label: &str, value: impl InfoValue) {
+        self.0.push_str(label);
+        value.show(&mut self.0);
+    }
+
+    fn end_line(&mut self) {
+        self.0.push_str("\r\n");
+    }
+
     fn put_all<const N: usize>(&mut self, fields: [(&str, u64); N]) {
         for (name, value) in fields {
             self.put(name, value);
@@ -59,26 +78,47 @@ pub(crate) trait InfoValue {
     fn show(&self, out: &mut String);
 }
 
-macro_rules! shown {
-    ($value:ident, $out:ident; $($type:ty)* => $write:expr) => {$(
-        impl InfoValue for $type {
-            fn show(&$value, $out: &mut String) {
-                $write;
+macro_rules! impl_for_integers {
+    ($($integer:ty),*) => {$(
+        impl InfoValue for $integer {
+            fn show(&self, out: &mut String) {
+                out.push_str(itoa::Buffer::new().format(*self));
             }
         }
     )*};
 }
-shown!(self, out; u8 u16 u32 u64 usize i32 i64 => out.push_str(itoa::Buffer::new().format(*self)));
-shown!(self, out; str String => out.push_str(self));
-shown!(self, out; std::fmt::Arguments<'_> => {
-    let _ = out.write_fmt(*self);
-});
-shown!(self, out; Address => out.push_str(&self.to_string()));
-impl InfoValue for crate::base::Hex<'_> {
+impl_for_integers!(u8, u16, u32, u64, usize, i32, i64);
+
+impl InfoValue for str {
+    fn show(&self, out: &mut String) {
+        out.push_str(self);
+    }
+}
+
+impl InfoValue for String {
+    fn show(&self, out: &mut String) {
+        out.push_str(self);
+    }
+}
+
+impl InfoValue for std::fmt::Arguments<'_> {
+    fn show(&self, out: &mut String) {
+        let _ = out.write_fmt(*self);
+    }
+}
+
+impl InfoValue for Address {
+    fn show(&self, out: &mut String) {
+        out.push_str(&self.to_string());
+    }
+}
+
+impl InfoValue for Hex<'_> {
     fn show(&self, out: &mut String) {
         out.push_str(str::from_utf8(&self.digits()).unwrap_or_default());
     }
 }
+
 impl<T: InfoValue + ?Sized> InfoValue for &T {
     fn show(&self, out: &mut String) {
         (*self).show(out);
@@ -99,10 +139,7 @@ pub fn run(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
         if !(all || is_default || is_named) {
             continue;
         }
-        if !text.0.is_empty() {
-            text.0.push_str("\r\n");
-        }
-        text.0.extend(["# ", section.title, "\r\n"]);
+        text.begin_section(section.title);
         (section.write)(server, cx, &mut text);
     }
     Ok(Value::Verbatim { format: *b"txt", text: text.0.into_bytes() })

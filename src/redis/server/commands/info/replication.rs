@@ -1,9 +1,10 @@
 //! INFO replication, and ROLE.
 
 use super::super::{Caller, Command, Cx, Reply, Server, Value};
-use super::{InfoText, InfoValue};
+use super::InfoText;
 use crate::base::Hex;
-use crate::redis::{Addr, repl::LinkState};
+use crate::redis::Addr;
+use crate::redis::repl::{LinkState, ReplicaLink};
 
 pub fn replication(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     let repl = &server.repl;
@@ -11,34 +12,14 @@ pub fn replication(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     if let Some(master) = repl.masterhost {
         write_replica_fields(server, cx, master, out);
     }
-    let two_channels = cx.rules.texts.two_channels;
     out.put("connected_slaves", repl.listed_replicas().count());
     if server.conf.min_replicas_to_write > 0 && server.conf.min_replicas_max_lag > 0 {
         out.put("min_slaves_good_slaves", server.good_replicas);
     }
     for (i, replica) in repl.listed_replicas().enumerate() {
-        let lag = if replica.state.is_online() {
-            cx.now.unix().saturating_sub(replica.ack_time)
-        } else {
-            0
-        };
-        // Sentinels poll these lines constantly, so avoid the overhead of `std::fmt`.
-        out.0.push_str("slave");
-        i.show(&mut out.0);
-        let line = &mut out.0;
-        for (name, value) in [
-            (":ip=", &replica.ip as &dyn InfoValue),
-            (",port=", &replica.port),
-            (",state=", &replica.state.text()),
-            (",offset=", &replica.ack_offset),
-            (",lag=", &lag),
-        ] {
-            line.push_str(name);
-            value.show(line);
-        }
-        line.push_str(if two_channels { ",type=replica\r\n" } else { "\r\n" });
+        write_replica_line(cx, i, replica, out);
     }
-    if two_channels {
+    if cx.rules.texts.two_channels {
         out.put("replicas_waiting_psync", 0);
     }
     let (first, histlen) =
@@ -59,6 +40,24 @@ pub fn replication(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     out.put("repl_backlog_histlen", histlen);
 }
 
+/// Writes a master's line about one replica. Sentinels poll these lines constantly, so this avoids
+/// `std::fmt`.
+fn write_replica_line(cx: &Cx<'_>, index: usize, replica: &ReplicaLink, out: &mut InfoText) {
+    let lag =
+        if replica.state.is_online() { cx.now.unix().saturating_sub(replica.ack_time) } else { 0 };
+    out.append("slave", index);
+    out.append(":ip=", replica.ip);
+    out.append(",port=", replica.port);
+    out.append(",state=", replica.state.text());
+    out.append(",offset=", replica.ack_offset);
+    out.append(",lag=", lag);
+    if cx.rules.texts.two_channels {
+        out.append(",type=", "replica");
+    }
+    out.end_line();
+}
+
+/// Writes the fields that only a replica has.
 fn write_replica_fields(server: &Server, cx: &Cx<'_>, master: Addr, out: &mut InfoText) {
     let repl = &server.repl;
     let up = repl.state == LinkState::Connected;

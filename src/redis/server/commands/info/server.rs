@@ -1,9 +1,11 @@
 //! INFO server, clients, stats, commandstats, errorstats and cluster.
 
-use super::super::{super::command::full_name, Cx, Server};
+use super::super::{Cx, Server};
 use super::{InfoText, InfoValue};
 use crate::base::Hex;
 use crate::redis::repl::LinkState;
+use crate::redis::server::command::full_name;
+use crate::redis::server::pause::PauseInfo;
 
 const DAY: u64 = 86_400;
 /// redis: LRU_BITS @7.0.15
@@ -105,24 +107,15 @@ pub fn clients(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     let clients =
         (server.sessions.clients.len() + masters).saturating_sub(server.repl.replicas.len());
     let bus_links = server.bus.as_ref().map_or(0, |b| 2 * (b.nodes.len() - 1));
+    let pubsub = &server.sessions.pubsub;
     let counts = ClientCounts {
         blocked: server.blocked_clients(),
-        subscribed: server
-            .sessions
-            .clients
-            .iter()
-            .filter(|(conn, _)| server.sessions.pubsub.is_subscribed(**conn))
-            .count(),
-        watching: server
-            .sessions
-            .clients
-            .iter()
-            .filter(|(_, client)| !client.watched.is_empty())
-            .count(),
+        subscribed: server.clients().filter(|&(&conn, _)| pubsub.is_subscribed(conn)).count(),
+        watching: server.clients().filter(|(_, client)| !client.watched.is_empty()).count(),
         watched_keys: server.sessions.watchers.len(),
         blocking_keys: server.sessions.key_waits.key_count(),
         tracking: server.sessions.tracking.client_count(),
-        pause: server.pause_left(cx.now.ms()),
+        pause: server.pause_info(cx.now.ms()),
     };
     write_clients(cx, out, clients, bus_links, server.conf.maxclients, &counts);
 }
@@ -137,8 +130,7 @@ pub(crate) struct ClientCounts {
     pub watched_keys: usize,
     pub blocking_keys: usize,
     pub tracking: usize,
-    /// The current pause: its reason, the kind of commands it delays, and the ms remaining.
-    pub pause: Option<(&'static str, &'static str, u64)>,
+    pub pause: Option<PauseInfo>,
 }
 
 /// Writes the `Clients` section of INFO.
@@ -171,10 +163,10 @@ pub(crate) fn write_clients(
         out.put("total_blocking_keys_on_nokey", 0);
     }
     if texts.tells_pause {
-        let (why, what, left) = counts.pause.unwrap_or(("none", "none", 0));
-        out.put("paused_reason", why);
-        out.put("paused_actions", what);
-        out.put("paused_timeout_milliseconds", left);
+        let pause = counts.pause.unwrap_or(PauseInfo::NONE);
+        out.put("paused_reason", pause.reason);
+        out.put("paused_actions", pause.actions);
+        out.put("paused_timeout_milliseconds", pause.left_ms);
     }
 }
 
@@ -202,7 +194,7 @@ pub fn stats(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
 pub fn commandstats(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
     let mut lines: Vec<_> =
         server.stats.by_command().iter().map(|(spec, calls)| (full_name(spec), calls)).collect();
-    lines.sort_by(|a, b| a.0.cmp(&b.0));
+    lines.sort_by(|(a, _), (b, _)| a.cmp(b));
     for (name, calls) in lines {
         let value = format!(
             "calls={},usec=0,usec_per_call=0.00,rejected_calls={},failed_calls={}",

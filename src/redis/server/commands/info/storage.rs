@@ -3,7 +3,8 @@
 use super::super::{Cx, Server};
 use super::{InfoText, InfoValue};
 use crate::base::release::VALKEY_9_0;
-use crate::redis::{repl::master::Job, server::persist::Child};
+use crate::redis::repl::master::Job;
+use crate::redis::server::persist::{Child, Loading};
 
 /// A byte count in human-readable form, such as `1.50K`. redis: server.c bytesToHuman @7.0.15
 struct HumanBytes(u64);
@@ -51,15 +52,7 @@ pub fn memory(server: &Server, _: &Cx<'_>, out: &mut InfoText) {
 /// AOF count as loaded, not only the keys in its base file.
 pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     let persist = &server.persist;
-    let aof = &server.persist.aof;
-    let now = cx.now.unix();
     let child = persist.child.as_ref();
-    let dump = child.filter(|child| matches!(child.job, Job::Disk | Job::Sockets));
-    let rewrite = child.filter(|child| child.job == Job::Aof);
-    let seconds = |time: Option<u64>| time.map_or(-1, |time| time as i64);
-    let running =
-        |child: Option<&Child>| seconds(child.map(|child| now.saturating_sub(child.since)));
-    let ok = |yes: bool| if yes { "ok" } else { "err" };
     let cow = child.map_or(0, |child| server.cow_bytes(child));
     out.put_all([
         ("loading", u64::from(server.loading)),
@@ -71,14 +64,26 @@ pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
     out.put("current_fork_perc", "0.00");
     out.put_all([
         ("current_save_keys_processed", 0),
-        ("current_save_keys_total", child.map_or(0, |child| child.data.keys_and_bytes().0)),
+        ("current_save_keys_total", child.map_or(0, |child| child.data.total_keys())),
+    ]);
+    write_rdb_fields(server, cx, out);
+    write_aof_fields(server, cx, out);
+    if let Some(loading) = &persist.loading {
+        write_loading_fields(loading, cx.now.unix(), out);
+    }
+}
+
+fn write_rdb_fields(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
+    let persist = &server.persist;
+    let dump = persist.child.as_ref().filter(|child| matches!(child.job, Job::Disk | Job::Sockets));
+    out.put_all([
         ("rdb_changes_since_last_save", server.dirty),
         ("rdb_bgsave_in_progress", u64::from(dump.is_some())),
         ("rdb_last_save_time", server.last_save),
     ]);
-    out.put("rdb_last_bgsave_status", ok(persist.bgsave_ok));
+    out.put("rdb_last_bgsave_status", status(persist.bgsave_ok));
     out.put("rdb_last_bgsave_time_sec", seconds(persist.last_bgsave_s));
-    out.put("rdb_current_bgsave_time_sec", running(dump));
+    out.put("rdb_current_bgsave_time_sec", running_seconds(cx, dump));
     out.put("rdb_saves", server.stats.rdb_saves);
     if cx.rules.texts.counts_failed_saves {
         out.put("rdb_saves_consecutive_failures", persist.failed_bgsaves);
@@ -87,51 +92,72 @@ pub fn persistence(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
         ("rdb_last_cow_size", persist.rdb_cow),
         ("rdb_last_load_keys_expired", server.keys_expired_on_load),
         ("rdb_last_load_keys_loaded", server.keys_loaded),
+    ]);
+}
+
+fn write_aof_fields(server: &Server, cx: &Cx<'_>, out: &mut InfoText) {
+    let aof = &server.persist.aof;
+    let rewrite = server.persist.child.as_ref().filter(|child| child.job == Job::Aof);
+    out.put_all([
         ("aof_enabled", u64::from(aof.enabled)),
         ("aof_rewrite_in_progress", u64::from(rewrite.is_some())),
-        ("aof_rewrite_scheduled", u64::from(aof.rewrite_scheduled)),
+        ("aof_rewrite_scheduled", u64::from(aof.rewrite.is_scheduled)),
     ]);
-    out.put("aof_last_rewrite_time_sec", seconds(aof.last_rewrite_s));
-    out.put("aof_current_rewrite_time_sec", running(rewrite));
-    out.put("aof_last_bgrewrite_status", ok(aof.rewrite_ok));
+    out.put("aof_last_rewrite_time_sec", seconds(aof.rewrite.last_seconds));
+    out.put("aof_current_rewrite_time_sec", running_seconds(cx, rewrite));
+    out.put("aof_last_bgrewrite_status", status(aof.rewrite.last_ok));
     out.put_all([
-        ("aof_rewrites", aof.rewrites),
-        ("aof_rewrites_consecutive_failures", aof.failures),
+        ("aof_rewrites", aof.rewrite.count),
+        ("aof_rewrites_consecutive_failures", aof.rewrite.failures),
     ]);
-    out.put("aof_last_write_status", ok(aof.write_ok));
+    out.put("aof_last_write_status", status(aof.write_ok));
     out.put_all([
-        ("aof_last_cow_size", aof.cow_bytes),
+        ("aof_last_cow_size", aof.rewrite.cow_bytes),
         ("module_fork_in_progress", 0),
         ("module_fork_last_cow_size", 0),
     ]);
     if cx.release().includes(VALKEY_9_0) {
-        let copies = child.is_some_and(|child| child.job == Job::Slots);
+        let copies = server.persist.job() == Some(Job::Slots);
         out.put("slot_migration_fork_in_progress", u8::from(copies));
     }
     if aof.enabled {
         out.put_all([
             ("aof_current_size", aof.bytes),
             ("aof_base_size", aof.base_size),
-            ("aof_pending_rewrite", u64::from(aof.rewrite_scheduled)),
+            ("aof_pending_rewrite", u64::from(aof.rewrite.is_scheduled)),
             ("aof_buffer_length", aof.buffered_bytes),
             ("aof_pending_bio_fsync", u64::from(aof.syncing.is_some())),
             ("aof_delayed_fsync", aof.delayed_fsyncs),
         ]);
     }
-    if let Some(loading) = &persist.loading {
-        let read = loading.bytes_read();
-        let total = loading.bytes;
-        out.put_all([
-            ("loading_start_time", loading.since),
-            ("loading_total_bytes", total),
-            ("loading_rdb_used_mem", 0),
-            ("loading_loaded_bytes", read),
-        ]);
-        out.put("loading_loaded_perc", percentage(read, total));
-        let passed = now.saturating_sub(loading.since);
-        let eta = (passed * total.saturating_sub(read)).checked_div(read).unwrap_or(1);
-        out.put("loading_eta_seconds", eta);
-    }
+}
+
+fn write_loading_fields(loading: &Loading, now: u64, out: &mut InfoText) {
+    let read = loading.bytes_read();
+    let total = loading.bytes;
+    out.put_all([
+        ("loading_start_time", loading.since),
+        ("loading_total_bytes", total),
+        ("loading_rdb_used_mem", 0),
+        ("loading_loaded_bytes", read),
+    ]);
+    out.put("loading_loaded_perc", percentage(read, total));
+    let passed = now.saturating_sub(loading.since);
+    let eta = (passed * total.saturating_sub(read)).checked_div(read).unwrap_or(1);
+    out.put("loading_eta_seconds", eta);
+}
+
+fn status(is_ok: bool) -> &'static str {
+    if is_ok { "ok" } else { "err" }
+}
+
+/// INFO shows a missing duration as -1.
+fn seconds(time: Option<u64>) -> i64 {
+    time.map_or(-1, |time| time as i64)
+}
+
+fn running_seconds(cx: &Cx<'_>, child: Option<&Child>) -> i64 {
+    seconds(child.map(|child| cx.now.unix().saturating_sub(child.since)))
 }
 
 /// Formats `part / whole` as a percentage with two decimal places.

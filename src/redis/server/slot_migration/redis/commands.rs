@@ -11,7 +11,8 @@ use crate::base::release::REDIS_8_0;
 use crate::redis::server::command::{Caller, NoReply, Reply};
 use crate::redis::server::commands::cluster::{BAD_SLOT, parse_slot};
 use crate::redis::server::commands::{SYNTAX, error, refuse, wrong_arity};
-use crate::redis::{registry::NodeName, repl::random_replid};
+use crate::redis::server::slot_migration::InternalConn;
+use crate::redis::{bus::Bus, registry::NodeName, repl::random_replid};
 use crate::resp::integer;
 use crate::slot::SlotSet;
 
@@ -38,11 +39,15 @@ fn parse_ranges(words: &[Bytes]) -> Result<Ranges, Value> {
     Ok(Ranges::new(list))
 }
 
-/// Returns the owner of the slots, or an error if they cannot be imported. If `retry` is set, the
-/// slots are allowed to overlap the current import task.
+/// Returns the owner of the slots, or an error if they cannot be imported. They must not overlap
+/// those of `other_task`, if that is an import.
 ///
 /// redis: validateImportSlotRanges @8.4
-pub(super) fn source_of(server: &Server, ranges: &Ranges, retry: bool) -> Result<NodeId, String> {
+pub(super) fn source_of(
+    server: &Server,
+    ranges: &Ranges,
+    other_task: Option<&Task>,
+) -> Result<NodeId, String> {
     let bus = server.bus.as_ref().ok_or("no cluster")?;
     if !bus.me().is_master() {
         return Err("slot migration not allowed on replica.".into());
@@ -52,7 +57,7 @@ pub(super) fn source_of(server: &Server, ranges: &Ranges, retry: bool) -> Result
     }
     let mut source = NodeId::NONE;
     for &(first, last) in ranges.list.iter() {
-        let task = server.slot_migrations.task.as_ref().filter(|task| !retry && task.is_import);
+        let task = other_task.filter(|task| task.is_import);
         if task.is_some_and(|task| task.ranges.overlaps(&Ranges::new(vec![(first, last)]))) {
             return Err(format!("overlapping import exists for slot range: {first}-{last}"));
         }
@@ -73,34 +78,29 @@ pub(super) fn source_of(server: &Server, ranges: &Ranges, retry: bool) -> Result
 ///
 /// redis: clusterMigrationCommand @8.4
 pub fn migration(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let is =
-        |at: usize, word: &[u8]| args.get(at).is_some_and(|arg| arg.eq_ignore_ascii_case(word));
-    if is(2, b"import") {
+    let action = args[2].to_ascii_lowercase();
+    if action == b"import" {
         return import(server, cx, args);
     }
-    if !is(2, b"status") && !is(2, b"cancel") {
+    if action != b"status" && action != b"cancel" {
         return refuse("unknown argument");
     }
-    let id = match (is(3, b"id"), is(3, b"all"), args.len()) {
-        (_, _, 6..) | (true, _, 4) | (_, true, 5) => return wrong_arity("cluster|migration"),
-        (true, ..) => Some(String::from_utf8_lossy(&args[4]).into_owned()),
-        (_, true, _) => None,
+    let id = match (args[3].to_ascii_lowercase().as_slice(), &args[4..]) {
+        (b"id", [id]) => Some(String::from_utf8_lossy(id).into_owned()),
+        (b"all", []) => None,
+        (b"id" | b"all", _) | (_, [_, _, ..]) => return wrong_arity("cluster|migration"),
         _ => return refuse("unknown argument"),
     };
     let is_meant = |task: &Task| id.as_ref().is_none_or(|id| *id == *task.id);
-    if is(2, b"cancel") {
+    if action == b"cancel" {
         let cancels = server.slot_migrations.task.as_deref().is_some_and(is_meant);
         if cancels {
             server.cancel_task(cx, "user request");
         }
         return Ok(Value::Int(cancels.into()));
     }
-    let all = server
-        .slot_migrations
-        .task
-        .as_deref()
-        .into_iter()
-        .chain(&server.slot_migrations.finished_tasks);
+    let migrations = &server.slot_migrations;
+    let all = migrations.task.as_deref().into_iter().chain(&migrations.finished_tasks);
     Ok(Value::Array(all.filter(|task| is_meant(task)).map(|task| task.status(cx)).collect()))
 }
 
@@ -111,7 +111,8 @@ fn import(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
         return wrong_arity("cluster|migration");
     }
     let ranges = parse_ranges(&args[3..])?;
-    let source = source_of(server, &ranges, false).map_err(|why| error(&why))?;
+    let current = server.slot_migrations.task.as_deref();
+    let source = source_of(server, &ranges, current).map_err(|why| error(&why))?;
     let me = server.bus.as_ref().ok_or(NoReply)?.me().id;
     if source == me {
         return refuse("this node is already the owner of the slot range");
@@ -128,8 +129,8 @@ fn import(server: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     let to = cx.names.node_name(me);
     let slots = ranges.text.clone();
     notice!(cx, "Import task {id} created: src={from}, dest={to}, slots={slots}");
-    server.slot_migrations.task =
-        Some(Box::new(Task::new(id.clone(), true, ranges, (source, me), now_ms(cx))));
+    let task = Task { is_import: true, ..Task::new(id.clone(), ranges, source, me, now_ms(cx)) };
+    server.slot_migrations.task = Some(Box::new(task));
     server.slot_migrations.in_progress = true;
     Ok(Value::bulk(&*id))
 }
@@ -176,7 +177,7 @@ impl Server {
         }
         let Some(client) = self.client_mut(conn) else { return Ok(false) };
         client.authenticated = true;
-        self.slot_migrations.internal_conns.push((conn, NodeId::NONE));
+        self.slot_migrations.internal_conns.push(InternalConn { conn, node: NodeId::NONE });
         Ok(true)
     }
 }
@@ -191,7 +192,7 @@ pub fn syncslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Co
         return Err(NoReply);
     }
     let Some(i) =
-        server.slot_migrations.internal_conns.iter().position(|(conn, _)| *conn == caller.conn)
+        server.slot_migrations.internal_conns.iter().position(|known| known.conn == caller.conn)
     else {
         server.sessions.close_after_reply = Some(caller.conn);
         return refuse("CLUSTER SYNCSLOTS subcommands are only allowed for internal clients");
@@ -205,11 +206,11 @@ pub fn syncslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Co
             else {
                 return refuse(format!("Node {id} not found in cluster"));
             };
-            server.slot_migrations.internal_conns[i].1 = node;
+            server.slot_migrations.internal_conns[i].node = node;
             Ok(Value::ok())
         }
         (b"sync", [id, slots @ ..]) if slots.len() >= 2 && slots.len().is_multiple_of(2) => {
-            let dest = server.slot_migrations.internal_conns[i].1;
+            let dest = server.slot_migrations.internal_conns[i].node;
             sync(server, cx, caller.conn, dest, id, slots)
         }
         (b"rdbchannel", [id]) => {
@@ -245,11 +246,11 @@ fn sync(
 ) -> Reply {
     let ranges = parse_ranges(slots)?;
     let me = server.bus.as_ref().ok_or(NoReply)?.me().id;
-    if source_of(server, &ranges, false).map_err(|why| error(&why))? != me {
+    let current = server.slot_migrations.task.as_deref();
+    if source_of(server, &ranges, current).map_err(|why| error(&why))? != me {
         return refuse("This node is not the owner of the slots");
     }
-    let is_master =
-        |bus: &crate::redis::bus::Bus| bus.find(dest).is_some_and(|row| bus.row(row).is_master());
+    let is_master = |bus: &Bus| bus.find(dest).is_some_and(|row| bus.row(row).is_master());
     if !server.bus.as_ref().is_some_and(is_master) {
         return refuse(format!("Destination node {} is not a master", cx.names.node_name(dest)));
     }
@@ -265,10 +266,8 @@ fn sync(
         }
     };
     let now = now_ms(cx);
-    let new = || Task {
-        started: Some(now),
-        ..Task::new(id.clone(), false, ranges.clone(), (me, dest), now)
-    };
+    let new =
+        || Task { started: Some(now), ..Task::new(id.clone(), ranges.clone(), me, dest, now) };
     let task = Task {
         main_conn: conn,
         state: TaskState::WaitRdbchannel,
@@ -277,9 +276,8 @@ fn sync(
     };
     let from = cx.names.node_name(me);
     let to = cx.names.node_name(dest);
-    let text = ranges.text.clone();
-    notice!(cx, "Migrate task {id} created: src={from}, dest={to}, slots={text}");
     let text = &ranges.text;
+    notice!(cx, "Migrate task {id} created: src={from}, dest={to}, slots={text}");
     let keys = ranges.slots.iter().map(|slot| server.db.total_in_slot(slot)).sum::<u64>();
     notice!(cx, "Migrate task {id} started for slots: {text} (number of keys at start: {keys})");
     cx.emit(Fact::SlotMoveBegun { slots: ranges.text, to: dest });

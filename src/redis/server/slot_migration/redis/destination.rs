@@ -26,7 +26,7 @@ impl Server {
         let id = task.id.clone();
         let slots = ranges.text.clone();
         self.delete_foreign_keys(&ranges.slots);
-        let source = match super::commands::source_of(self, &ranges, true) {
+        let source = match super::commands::source_of(self, &ranges, None) {
             Ok(source) => source,
             Err(why) => {
                 self.cancel_task(cx, &why);

@@ -84,16 +84,10 @@ pub(super) struct Task {
 }
 
 impl Task {
-    fn new(
-        id: Arc<str>,
-        imports: bool,
-        ranges: Ranges,
-        (source, dest): (NodeId, NodeId),
-        now: i64,
-    ) -> Task {
+    /// Returns an export that has not begun.
+    fn new(id: Arc<str>, ranges: Ranges, source: NodeId, dest: NodeId, now: i64) -> Task {
         Task {
             id,
-            is_import: imports,
             ranges,
             source,
             dest,
@@ -106,24 +100,30 @@ impl Task {
 
     /// Returns a fresh copy of this task for the next attempt.
     fn next_attempt(&self) -> Task {
-        let ends = (self.source, self.dest);
-        let new =
-            Task::new(self.id.clone(), self.is_import, self.ranges.clone(), ends, self.created);
-        Task { retries: self.retries + 1, started: self.started, error: self.error.clone(), ..new }
+        Task {
+            is_import: self.is_import,
+            retries: self.retries + 1,
+            started: self.started,
+            error: self.error.clone(),
+            ..Task::new(self.id.clone(), self.ranges.clone(), self.source, self.dest, self.created)
+        }
     }
 
-    pub(super) fn queue_write(&mut self, db: u32, command: crate::redis::request::Command) {
+    pub(super) fn queue_write(&mut self, db: u32, command: Command) {
         self.sent += command.wire_len();
         self.pending_writes.push(db, command);
     }
+
     pub(super) fn flush(&mut self, cx: &mut Cx<'_>) {
         if !self.is_import && self.main_conn.is_some() {
             self.pending_writes.flush(cx, self.main_conn);
         }
     }
+
     pub(super) fn uses_conn(&self, conn: ConnId) -> bool {
         self.main_conn == conn || self.rdb_conn == conn
     }
+
     /// Removes a closed connection from the task. Returns an error if the task cannot continue
     /// without it.
     pub(super) fn connection_lost(&mut self, conn: ConnId) -> Option<&'static str> {
@@ -133,13 +133,15 @@ impl Task {
         } else {
             self.rdb_conn = ConnId::NONE;
         }
-        match (self.is_import, is_main) {
-            (true, true) => Some("Main channel - Connection is closed"),
-            (true, false) => Some("RDB channel - Connection is closed"),
-            (false, true) => Some("Main and RDB channel clients are disconnected."),
+        if !self.is_import {
             // The destination normally closes the RDB channel after the snapshot. If it does so
             // early, the child process fails.
-            (false, false) => None,
+            return is_main.then_some("Main and RDB channel clients are disconnected.");
+        }
+        if is_main {
+            Some("Main channel - Connection is closed")
+        } else {
+            Some("RDB channel - Connection is closed")
         }
     }
 
@@ -159,6 +161,7 @@ impl Task {
     pub(super) fn covers(&self, slot: u16) -> bool {
         self.ranges.slots.contains(slot)
     }
+
     /// Returns whether this node has forwarded all writes for `slot` and is waiting for the
     /// destination to claim it.
     pub(super) fn has_handed_off(&self, slot: u16) -> bool {
@@ -200,9 +203,9 @@ impl Server {
     pub(crate) fn fail_task(&mut self, cx: &mut Cx<'_>, why: &str) {
         let Some(task) = &mut self.slot_migrations.task else { return };
         let state = task.state;
-        let keys_state = task.rdb_state;
+        let rdb_state = task.rdb_state;
         task.error =
-            format!("{why} (state: {}, rdb_channel_state: {})", state.text(), keys_state.text())
+            format!("{why} (state: {}, rdb_channel_state: {})", state.text(), rdb_state.text())
                 .into();
         let id = task.id.clone();
         let kind = task.kind();
@@ -302,19 +305,19 @@ impl Server {
             return;
         };
         let is_silent = self.unixtime.saturating_sub(task.last_io) > timeout;
-        match (task.is_import, task.state) {
-            (true, TaskState::Failed) if each_second => {
+        match task.state {
+            _ if !task.is_import => self.source_cron(cx, is_silent),
+            TaskState::Failed if each_second => {
                 **task = task.next_attempt();
                 self.start_import(cx);
             }
-            (true, TaskState::WaitStreamEof) if is_silent => {
+            TaskState::WaitStreamEof if is_silent => {
                 self.fail_task(cx, "Main channel - Connection timeout");
             }
-            (true, TaskState::WaitStreamEof) => self.send_import_ack(cx),
-            (true, TaskState::AccumulateBuf) if is_silent => {
+            TaskState::WaitStreamEof => self.send_import_ack(cx),
+            TaskState::AccumulateBuf if is_silent => {
                 self.fail_task(cx, "RDB channel - Connection timeout");
             }
-            (false, _) => self.source_cron(cx, is_silent),
             _ => {}
         }
         self.trim_task_archive();
@@ -328,14 +331,16 @@ impl Server {
     /// Advances the task at the end of a turn, before the cluster bus sends its packets.
     pub(crate) fn end_task_turn(&mut self, cx: &mut Cx<'_>) {
         self.trim_slots(cx);
-        if self.slot_migrations.task.is_some() && !self.is_master() {
+        let Some(task) = &self.slot_migrations.task else { return };
+        if !self.is_master() {
             self.cancel_task(cx, "switching to replica");
             return;
         }
-        match self.slot_migrations.task.as_ref().map(|task| (task.is_import, task.state)) {
-            Some((true, TaskState::None)) => self.start_import(cx),
-            Some((true, TaskState::ReadyToStream)) => self.apply_buffered_writes(cx),
-            Some((false, state)) if state != TaskState::Failed => self.end_source_turn(cx),
+        match task.state {
+            TaskState::Failed => {}
+            _ if !task.is_import => self.end_source_turn(cx),
+            TaskState::None => self.start_import(cx),
+            TaskState::ReadyToStream => self.apply_buffered_writes(cx),
             _ => {}
         }
     }

@@ -3,7 +3,7 @@
 
 use super::{Bytes, Command, Cx, Job, JobRole, JobState, NodeId, Ranges, SLOTS_TAG, Server, Value};
 use crate::base::Hex;
-use crate::redis::server::command::{Caller, NoReply, Reply};
+use crate::redis::server::command::{Caller, NoReply, NoResult, Reply};
 use crate::redis::server::commands::cluster::{BAD_SLOT, parse_slot};
 use crate::redis::server::commands::{SYNTAX, client::describe_client, error, refuse};
 use crate::redis::{ReplId, bus::node::ME, registry::NodeName, repl::random_replid};
@@ -26,52 +26,68 @@ fn check_start(server: &Server) -> Result<(), Value> {
     Ok(())
 }
 
-/// Parses slot ranges up to the first non-numeric argument. Returns the ranges, their owner and
-/// that argument's index.
+/// Parses slot ranges up to the first non-numeric argument, and removes them from `rest`. Returns
+/// the ranges and their owner.
 ///
 /// valkey: parseSlotRangesOrReply @9.1
-fn parse_ranges(
-    server: &Server,
-    args: &[Bytes],
-    from: usize,
-) -> Result<(Ranges, NodeId, usize), Value> {
-    let invalid = |text: String| Err(error(&text));
+fn parse_ranges(server: &Server, rest: &mut &[Bytes]) -> Result<(Ranges, NodeId), Value> {
     let mut list = Vec::<(u16, u16)>::new();
     let mut owner = NodeId::NONE;
-    let mut at = from;
-    while args.get(at).is_some_and(|word| integer(word).is_some()) {
-        let Some(first) = parse_slot(&args[at]) else { return invalid(BAD_SLOT.into()) };
-        let Some(word) = args.get(at + 1) else {
-            return invalid("No end slot for final slot range".into());
-        };
-        let Some(last) = parse_slot(word) else { return invalid(BAD_SLOT.into()) };
+    while let [first, more @ ..] = *rest
+        && integer(first).is_some()
+    {
+        let first = parse_slot(first).ok_or_else(|| error(BAD_SLOT))?;
+        let [last, more @ ..] = more else { return Err(error("No end slot for final slot range")) };
+        let last = parse_slot(last).ok_or_else(|| error(BAD_SLOT))?;
         if first > last {
-            return invalid(format!(
-                "Start slot number {first} is greater than end slot number {last}."
-            ));
+            let why = format!("Start slot number {first} is greater than end slot number {last}.");
+            return Err(error(&why));
         }
         for slot in first..=last {
             match server.bus.as_ref().and_then(|bus| bus.owners.get(slot)) {
-                None => return invalid(format!("Slot {slot} has no node served.")),
+                None => return Err(error(&format!("Slot {slot} has no node served."))),
                 Some(node) if owner.is_some() && node != owner => {
-                    return invalid("Requested slots span multiple shards".into());
+                    return Err(error("Requested slots span multiple shards"));
                 }
                 Some(node) => owner = node,
             }
         }
         if let Some((a, b)) = list.iter().find(|&&(a, b)| last >= a && first <= b) {
-            return invalid(format!(
-                "Slot range {first}-{last} overlaps with previous range {a}-{b}."
-            ));
+            let why = format!("Slot range {first}-{last} overlaps with previous range {a}-{b}.");
+            return Err(error(&why));
         }
         list.push((first, last));
-        at += 2;
+        *rest = more;
     }
     if list.is_empty() {
-        invalid("No slot ranges specified".into())
-    } else {
-        Ok((Ranges::new(list), owner, at))
+        return Err(error("No slot ranges specified"));
     }
+    Ok((Ranges::new(list), owner))
+}
+
+/// Parses `NODE id`, and removes it from `rest`.
+fn parse_target(server: &Server, cx: &Cx<'_>, rest: &mut &[Bytes]) -> Result<NodeId, NoResult> {
+    let [keyword, id, more @ ..] = *rest else { return refuse(SYNTAX) };
+    if !keyword.eq_ignore_ascii_case(b"node") {
+        return refuse(SYNTAX);
+    }
+    *rest = more;
+    let id = String::from_utf8_lossy(id);
+    if id.len() != 40 {
+        return refuse(format!("Invalid node name: {id}"));
+    }
+    let bus = server.bus.as_ref().ok_or(NoReply)?;
+    let known = NodeName::from_hex(&id).and_then(|name| cx.names.find_node(name));
+    match known.and_then(|id| bus.find(id)) {
+        None => refuse(format!("Unknown node name: {id}")),
+        Some(node) if node == ME => refuse("Target node can not be this node."),
+        Some(node) => Ok(bus.row(node).id),
+    }
+}
+
+fn is_exporting(server: &Server, slot: u16) -> bool {
+    let mut jobs = server.slot_migrations.jobs.iter();
+    jobs.any(|job| job.is_export && !job.state.is_finished() && job.ranges.slots.contains(slot))
 }
 
 /// CLUSTER MIGRATESLOTS SLOTSRANGE first last [first last ...] NODE id [SLOTSRANGE ...]
@@ -80,47 +96,25 @@ fn parse_ranges(
 pub fn migrateslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     check_start(server)?;
     let me = server.bus.as_ref().ok_or(NoReply)?.me().id;
-    let is =
-        |at: usize, word: &[u8]| args.get(at).is_some_and(|arg| arg.eq_ignore_ascii_case(word));
     let mut new = Vec::<Job>::new();
-    let mut at = 2;
-    while at < args.len() {
-        if !is(at, b"slotsrange") {
+    let mut rest = &args[2..];
+    while let Some(keyword) = rest.split_off_first() {
+        if !keyword.eq_ignore_ascii_case(b"slotsrange") {
             return refuse(SYNTAX);
         }
-        let (ranges, owner, next) = parse_ranges(server, args, at + 1)?;
+        let (ranges, owner) = parse_ranges(server, &mut rest)?;
         if owner != me {
             return refuse("Slots are not served by this node.");
         }
-        let exports = |slot: &u16| {
-            let mut jobs = server.slot_migrations.jobs.iter();
-            jobs.any(|job| {
-                job.is_export && !job.state.is_finished() && job.ranges.slots.contains(*slot)
-            })
-        };
-        if let Some(slot) = ranges.slots.iter().find(exports) {
+        if let Some(slot) = ranges.slots.iter().find(|&slot| is_exporting(server, slot)) {
             return refuse(format!("I am already migrating slot {slot}."));
         }
         if new.iter().any(|job| job.ranges.overlaps(&ranges)) {
             return refuse("Slot ranges in migrations overlap");
         }
-        if !is(next, b"node") || next + 1 >= args.len() {
-            return refuse(SYNTAX);
-        }
-        let word = String::from_utf8_lossy(&args[next + 1]).into_owned();
-        if word.len() != 40 {
-            return refuse(format!("Invalid node name: {word}"));
-        }
-        let known = NodeName::from_hex(&word).and_then(|name| cx.names.find_node(name));
-        let row = known.and_then(|id| server.bus.as_ref()?.find(id));
-        let Some(row) = row else { return refuse(format!("Unknown node name: {word}")) };
-        if row == ME {
-            return refuse("Target node can not be this node.");
-        }
-        let target = server.bus.as_ref().ok_or(NoReply)?.row(row).id;
+        let target = parse_target(server, cx, &mut rest)?;
         let name = random_replid(&mut server.random);
         new.push(Job::new(cx, name, ranges, JobRole::Export { source: me, target }));
-        at = next + 2;
     }
     let by = describe_client(server, cx, caller);
     // Start the migrations in reverse order, but keep the job list in request order.
@@ -177,9 +171,29 @@ pub fn syncslots(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Co
     }
 }
 
-/// Returns the argument after index `at`, or `None` if it is not 40 hex digits.
-fn name_after(args: &Command, at: usize) -> Option<NodeName> {
-    args.get(at + 1).and_then(|word| NodeName::from_hex(std::str::from_utf8(word).ok()?))
+/// Removes the next argument from `rest`. It must be 40 hex digits.
+fn parse_name(rest: &mut &[Bytes]) -> Result<NodeName, Value> {
+    let word = rest.split_off_first().and_then(|word| std::str::from_utf8(word).ok());
+    word.and_then(NodeName::from_hex).ok_or_else(|| error(SYNTAX))
+}
+
+/// Looks up the source of an import. A replica follows its master even if it does not know it.
+fn find_source(
+    server: &Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    name: NodeName,
+) -> Result<NodeId, NoResult> {
+    let bus = server.bus.as_ref().ok_or(NoReply)?;
+    let source = match cx.names.find_node(name).filter(|&id| bus.find(id).is_some()) {
+        Some(source) => source,
+        None if caller.is_master => NodeId::NONE,
+        None => return refuse("Target node does not know the source node"),
+    };
+    if source == bus.me().id {
+        return refuse("Source node is target node itself");
+    }
+    Ok(source)
 }
 
 /// SOURCE id NAME name SLOTSRANGE first last ..., in any order.
@@ -193,31 +207,18 @@ fn establish(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     let mut source = None;
     let mut name = None::<ReplId>;
     let mut found = None;
-    let mut at = 3;
-    while at < args.len() {
-        match args[at].to_ascii_lowercase().as_slice() {
+    let mut rest = &args[3..];
+    while let Some(keyword) = rest.split_off_first() {
+        match keyword.to_ascii_lowercase().as_slice() {
             b"source" if source.is_none() => {
-                let Some(id) = name_after(args, at) else { return refuse(SYNTAX) };
-                let node = cx
-                    .names
-                    .find_node(id)
-                    .filter(|&id| server.bus.as_ref().is_some_and(|b| b.find(id).is_some()));
-                let Some(node) = node.or(caller.is_master.then_some(NodeId::NONE)) else {
-                    return refuse("Target node does not know the source node");
-                };
-                if node == me {
-                    return refuse("Source node is target node itself");
-                }
-                source = Some(node);
-                at += 2;
+                source = Some(find_source(server, cx, caller, parse_name(&mut rest)?)?);
             }
             b"name" if name.is_none() => {
-                let Some(id) = name_after(args, at) else { return refuse(SYNTAX) };
-                name = Some(id.0);
-                at += 2;
+                let NodeName(id) = parse_name(&mut rest)?;
+                name = Some(id);
             }
             b"slotsrange" if found.is_none() => {
-                let (ranges, owner, next) = parse_ranges(server, args, at + 1)?;
+                let (ranges, owner) = parse_ranges(server, &mut rest)?;
                 let arriving = server.db.importing_slots();
                 if ranges.slots.iter().any(|slot| arriving.contains(slot)) {
                     return refuse(
@@ -225,7 +226,6 @@ fn establish(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
                     );
                 }
                 found = Some((ranges, owner));
-                at = next;
             }
             _ => return refuse(SYNTAX),
         }

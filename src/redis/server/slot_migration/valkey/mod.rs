@@ -219,8 +219,9 @@ impl Server {
         let job = &mut self.slot_migrations.jobs[i];
         job.message = message.map(Into::into);
         job.paused_until = None;
-        let is_dirty = !job.is_export && is_master && job.state != JobState::CleaningUp && !loads;
-        if is_dirty && state != JobState::Success {
+        let has_imported_keys =
+            !job.is_export && is_master && job.state != JobState::CleaningUp && !loads;
+        if has_imported_keys && state != JobState::Success {
             job.state_after_cleanup = state;
             job.set_state(cx, JobState::CleaningUp);
             self.disconnect_job(cx, i);
@@ -229,31 +230,27 @@ impl Server {
         job.set_state(cx, state);
         self.disconnect_job(cx, i);
         let job = &self.slot_migrations.jobs[i];
-        let exports = job.is_export;
-        let name = job.name;
-        let slots = job.ranges.text.clone();
-        let about = job.description.clone();
-        let name_of_state = state.text();
-        let reason = job.message.clone().unwrap_or_default();
-        let failed = state == JobState::Failed;
         log!(
             cx,
-            failed,
-            "Slot migration {about} finished. State: {name_of_state}, Message: {reason}"
+            state == JobState::Failed,
+            "Slot migration {} finished. State: {}, Message: {}",
+            job.description,
+            state.text(),
+            message.unwrap_or_default()
         );
-        if exports {
+        if job.is_export {
             self.emit_export_end(cx, i);
             self.unpause_after_exports();
-        } else {
-            // Only the master traces the failure, to avoid duplicates from its replicas.
-            if state != JobState::Success && is_master {
-                let why = job.message.clone().unwrap_or_else(|| "cancelled".into());
-                cx.emit(Fact::SlotMoveFailed { slots, why });
-            }
-            self.db.imports.retain(|(arriving, _)| *arriving != name);
-            if is_master {
-                self.replicate_job_end(i);
-            }
+            return;
+        }
+        // Only the master traces the failure, to avoid duplicates from its replicas.
+        if state != JobState::Success && is_master {
+            let why = message.unwrap_or("cancelled").into();
+            cx.emit(Fact::SlotMoveFailed { slots: job.ranges.text.clone(), why });
+        }
+        self.db.imports.retain(|(arriving, _)| *arriving != job.name);
+        if is_master {
+            self.replicate_job_end(i);
         }
     }
 
@@ -283,13 +280,15 @@ impl Server {
             return;
         }
         notice!(cx, "Slot migration {about} connection lost");
-        // If the failover was keep writes paused, because the target may have claimed the
-        // slots already.
+        // Once the failover has been granted, writes stay paused, because the target may have
+        // claimed the slots already.
         if state != JobState::ExportGranted {
             let end = if exports { "target" } else { "source" };
-            let help =
-                format!("Check CLUSTER GETSLOTMIGRATIONS on the {end} node for more information");
-            self.fail_job(cx, i, &format!("Connection lost to {end}. {help}."));
+            let why = format!(
+                "Connection lost to {end}. Check CLUSTER GETSLOTMIGRATIONS on the {end} node for \
+                 more information."
+            );
+            self.fail_job(cx, i, &why);
         }
     }
 

@@ -45,13 +45,16 @@ impl Server {
     }
 
     /// Runs at the end of each event loop iteration. Checks the ownership of migrating slots,
-    /// claims slots that the source has and cleans up after failed imports.
+    /// claims slots that the source has granted, and cleans up after failed imports.
     pub(crate) fn end_jobs_turn(&mut self, cx: &mut Cx<'_>) {
         for i in 0..self.slot_migrations.jobs.len() {
-            match self.slot_migrations.jobs[i].state {
-                state if !state.is_in_progress() => {}
-                _ if self.slot_migrations.jobs[i].is_export => self.check_export_ownership(cx, i),
-                _ => self.check_import_ownership(cx, i),
+            let job = &self.slot_migrations.jobs[i];
+            if job.state.is_in_progress() {
+                if job.is_export {
+                    self.check_export_ownership(cx, i);
+                } else {
+                    self.check_import_ownership(cx, i);
+                }
             }
             // Exports advance only in the cron, because they may fork a child, and all messages to
             // the target must have been sent before the fork.
