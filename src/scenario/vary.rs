@@ -17,11 +17,12 @@ use std::{path::Path, str::FromStr};
 
 use toml::{Table, Value};
 
-use self::keys::{directive_at, find_directive, path_of, siblings, unknown_setting_error};
+use self::edit::KeyEdit;
+use self::keys::{directive_at, path_of, siblings, unknown_setting_error};
 use super::faults::{FAULT, StandardFault};
 use super::{Directives, Scenario, lesson::staging::Staging, parse_staged};
 use crate::base::{Dur, Error, error, text, tr};
-use crate::params::{Kind, Number, Unit};
+use crate::params::{Kind, Number, Unit, any_directive};
 use crate::redis::rules::Rules;
 
 /// The value that turns a setting off.
@@ -60,14 +61,14 @@ impl Setting {
     /// Returns whether the key is a directive of redis.conf for all nodes, and so suits any
     /// deployment.
     pub(crate) fn is_directive(&self) -> bool {
-        find_directive(&self.key).is_some()
+        any_directive(&self.key).is_some()
     }
 
     /// Returns the value as a duration, if the setting is one.
     pub(crate) fn duration(&self) -> Option<Dur> {
         let mut path: Vec<&str> = self.key.split('.').collect();
         if let [name] = path[..] {
-            path.insert(0, if find_directive(name).is_some() { "config" } else { "sentinel" });
+            path.insert(0, if any_directive(name).is_some() { "config" } else { "sentinel" });
         }
         match (time_unit(&path), self.value.parse::<u64>()) {
             (Some(unit), Ok(count)) => count.checked_mul(unit.0).map(Dur),
@@ -83,7 +84,8 @@ impl Setting {
 /// # Errors
 /// Returns a message if a setting or the resulting scenario is invalid.
 pub fn vary(name: &str, text: &str, dir: &Path, settings: &[Setting]) -> Result<Scenario, String> {
-    Ok(vary_staged(name, text, dir, settings, Directives::Known)?.0)
+    let (scenario, _) = vary_staged(name, text, dir, settings, Directives::Known)?;
+    Ok(scenario)
 }
 
 /// Like [`vary`], but also returns the staging.
@@ -140,20 +142,9 @@ pub(crate) fn try_varied_text(
     toml::to_string(&file).map_err(|e| Error::new(e.to_string()).at(name))
 }
 
-/// Checks that a deployment has the key, without reading its scenario.
-pub(super) fn check_key(
-    key: &str,
-    is_standalone: bool,
-    has_sentinels: bool,
-    directives: Directives,
-) -> Result<(), Error> {
-    let mut file = Table::new();
-    if is_standalone {
-        file.insert("replication".into(), Table::new().into());
-    }
-    if has_sentinels {
-        file.insert("sentinel".into(), Table::new().into());
-    }
+/// Checks that a scenario with these tables has the key, without reading the scenario.
+pub(super) fn check_key(key: &str, tables: &[&str], directives: Directives) -> Result<(), Error> {
+    let file = tables.iter().map(|name| (name.to_string(), Table::new().into())).collect();
     path_of(key, &file, directives).map(drop)
 }
 
@@ -166,13 +157,7 @@ fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<
         return Ok(());
     }
     let mut path = path_of(&setting.key, file, directives)?;
-    // `client.wait=1` is short for `client.wait.replicas=1`, and WAIT is nothing without it.
-    if path.ends_with(&["wait", "replicas"]) {
-        path.pop();
-    }
-    if matches!(path[..], ["client", .., "wait"]) && setting.value != OFF {
-        path.push("replicas");
-    }
+    expand_wait(&mut path, &setting.value);
     let text = if setting.value == OFF {
         off_value(&path).map_err(explain)?
     } else {
@@ -180,7 +165,8 @@ fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<
     };
     let value = text.map(value_of);
     let Some((last, tables)) = path.split_last() else { return Ok(()) };
-    let was_there = edit::set(file, tables, last, value.as_ref()).map_err(explain)?;
+    let was_there =
+        edit::set(file, tables, KeyEdit { key: last, value: value.as_ref() }).map_err(explain)?;
     // The parser rejects other unknown keys, but it never sees one that is removed.
     let siblings = siblings(tables);
     if value.is_none() && !was_there && !siblings.contains(last) {
@@ -189,6 +175,17 @@ fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<
         return Err(unknown_setting_error(&setting.key, &known));
     }
     Ok(())
+}
+
+/// `client.wait=1` is short for `client.wait.replicas=1`. To turn either off is to remove the whole
+/// `wait` table, which is invalid without `replicas`.
+fn expand_wait(path: &mut Vec<&str>, value: &str) {
+    if path.ends_with(&["wait", "replicas"]) {
+        path.pop();
+    }
+    if matches!(path[..], ["client", .., "wait"]) && value != OFF {
+        path.push("replicas");
+    }
 }
 
 /// Returns the unit of the key at this path, if it is a time that is written as a plain number.

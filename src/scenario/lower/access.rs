@@ -2,13 +2,13 @@
 
 use serde_spanned::Spanned;
 
-use super::super::schema::Setting;
 use super::{Lower, Problem};
 use crate::base::tr;
 use crate::params::{ConfFile, Config, Unmodelled, parse_conf, without_effect};
 use crate::redis::access::{Access, RENAME_COMMAND, USER};
 use crate::redis::users::DEFAULT;
 use crate::report::reported_by;
+use crate::scenario::schema::Setting;
 
 impl Lower {
     /// Returns the access control of a configuration file, and notes its directives that have no
@@ -25,7 +25,7 @@ impl Lower {
             Err((line, why)) => {
                 let why = reported_by("Redis", &why);
                 let message = format!("{shown}: `{} {}`: {why}", line.name, line.words[0]);
-                return self.reject(name.span(), message, "");
+                return self.reject(name.span(), message, None);
             }
         };
         let ignored = unmodelled(read, &access, &read.config);
@@ -57,8 +57,9 @@ pub(super) fn set(
         );
         Problem::new(value.span(), why, Some(help))
     };
-    let lines = value.get_ref().0.trim().split('\n');
-    let text: String = lines.flat_map(|line| [&name, " ", line, "\n"]).collect();
+    let Setting(arguments) = value.get_ref();
+    let text: String =
+        arguments.trim().split('\n').map(|line| format!("{name} {line}\n")).collect();
     let read = parse_conf("", text).map_err(|errors| refused(errors[0].message.clone()))?;
     for line in &read.settings {
         access.apply(&name, &line.words).map_err(|why| refused(reported_by("Redis", &why)))?;
@@ -69,15 +70,22 @@ pub(super) fn set(
 /// Returns the directives of a file that have no effect. `user` is among them only if one of its
 /// lines is not applied in full.
 fn unmodelled(read: &ConfFile, access: &Access, conf: &Config) -> Vec<Unmodelled> {
-    let is_applied = |words: &[String]| {
-        let has = |rule: &str| words.iter().any(|word| word.eq_ignore_ascii_case(rule));
-        let is_usable = has("on") && (has("nopass") || !conf.requirepass.is_empty());
-        access.lines.iter().any(|line| line[1..] == *words) && (words[0] != DEFAULT || is_usable)
-    };
     let mut users = read.settings.iter().filter(|line| line.name == USER);
     let mut all = read.unmodelled.clone();
-    if users.all(|line| is_applied(&line.words)) {
+    if users.all(|line| is_applied(&line.words, access, conf)) {
         all.retain(|directive| directive.name != USER);
     }
     all
+}
+
+/// Returns whether the simulator applies a `user` line in full. It cannot disable the default user,
+/// or give it a password other than `requirepass`.
+fn is_applied(arguments: &[String], access: &Access, conf: &Config) -> bool {
+    let mut accepted = access.lines.iter().filter_map(|line| line.split_first());
+    if !accepted.any(|(_directive, words)| words == arguments) {
+        return false;
+    }
+    let has = |rule: &str| arguments.iter().any(|word| word.eq_ignore_ascii_case(rule));
+    let is_default_user = arguments.first().is_some_and(|user| user == DEFAULT);
+    !is_default_user || (has("on") && (has("nopass") || !conf.requirepass.is_empty()))
 }

@@ -5,11 +5,11 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::schema::{self, Named};
 use super::{Lower, span};
 use crate::base::tr;
 use crate::check::Cause;
 use crate::redis::tools::clients::ClientSpec;
+use crate::scenario::schema::{self, Named};
 use crate::trace::happening::{Happening, HostKind, happening};
 use crate::world::plan::NodeSpec;
 

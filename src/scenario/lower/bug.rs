@@ -4,11 +4,11 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::lesson::staging::{Bug, ScriptLine, Variant};
-use super::super::schema::{self, Do, Words};
 use super::{Lower, groups::Naming};
 use crate::base::{Dur, tr};
 use crate::params::choices;
+use crate::scenario::lesson::staging::{Bug, ScriptLine, Variant};
+use crate::scenario::schema::{self, Do, Words};
 use crate::world::plan::Step;
 
 /// The time between two actions of a script.
@@ -112,7 +112,7 @@ impl Lower {
                 "`{key}` 必须有 1 到 {MAX_LINES} 行，实际有 {} 行",
                 lines.len()
             );
-            return self.reject(code.span(), message, "");
+            return self.reject(code.span(), message, None);
         }
         Some(lines)
     }

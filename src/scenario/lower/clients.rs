@@ -6,8 +6,6 @@ use std::{net::Ipv4Addr, ops::Range, path::Path, sync::Arc};
 
 use serde_spanned::Spanned;
 
-use super::super::schema;
-use super::super::table::Name;
 use super::errors::too_many;
 use super::{Lower, NODE_EXAMPLE, span};
 use crate::base::{Dur, Error, Localized, localized, tr};
@@ -15,6 +13,8 @@ use crate::files;
 use crate::params::unknown;
 use crate::redis::tools::clients::sentinel::{Preset, SentinelClientSpec};
 use crate::redis::tools::clients::{ClientSpec, session::Session};
+use crate::scenario::schema;
+use crate::scenario::table::Name;
 use crate::slot::key_slot;
 use crate::world::plan::{ClientPlan, NodeSpec, Place};
 
@@ -30,6 +30,8 @@ const SENTINEL_TIMEOUT: Dur = Dur::ms(500);
 /// Default numbers of commands per second.
 pub(super) const DEFAULT_RATE: u64 = 100;
 const PROBER_RATE: u64 = 500;
+/// The value of `AppSpec::reads` at which all commands read.
+pub(super) const PERMILLE: u32 = 1000;
 /// Default number of commands that an `app` has in flight.
 const APP_IN_FLIGHT: i64 = 64;
 
@@ -67,7 +69,7 @@ impl Lower {
     pub(super) fn clients(&mut self, list: &[Spanned<schema::Client>]) {
         for (i, client) in list.iter().enumerate() {
             if self.clients.len() >= MAX_CLIENTS {
-                self.report(client.span(), too_many(CLIENTS, MAX_CLIENTS), "");
+                self.report(client.span(), too_many(CLIENTS, MAX_CLIENTS), None);
                 return;
             }
             self.client(i, client);
@@ -88,7 +90,7 @@ impl Lower {
             "outside" => self.recorded_client(client, table.span()),
             _ => {
                 let what = localized("kind of client", "客户端类型");
-                self.reject(kind.span(), unknown(what, kind.get_ref(), &CLIENT_KINDS), "")
+                self.reject(kind.span(), unknown(what, kind.get_ref(), &CLIENT_KINDS), None)
             }
         };
         if kind.get_ref() != "outside" {
@@ -114,10 +116,10 @@ impl Lower {
     fn client_names(&mut self, i: usize, table: &Spanned<schema::Client>) -> Vec<String> {
         let client = table.get_ref();
         let count = self.number(&client.count, 1..=MAX_CLIENTS as i64, "count");
-        let name = client
-            .name
-            .as_ref()
-            .map_or_else(|| format!("client{}", i + 1), |name| self.new_name(name));
+        let name = match &client.name {
+            Some(name) => self.new_name(name),
+            None => format!("client{}", i + 1),
+        };
         let names: Vec<String> = match count {
             None | Some(1) => vec![name],
             Some(n) => (1..=n).map(|k| format!("{name}-{k}")).collect(),
@@ -130,7 +132,7 @@ impl Lower {
                 self.report(
                     place,
                     tr!("the name `{name}` is already in use", "名字 `{name}` 已被占用"),
-                    "",
+                    None,
                 );
             }
         }
@@ -149,10 +151,11 @@ impl Lower {
             Some(name) => self.look_up(name, LIBRARY, Preset::ASKING)?,
             None => Preset::RedisPy,
         };
-        let watching = self.nodes.iter().filter(|n| n.sentinel.is_some());
-        let sentinels = watching.clone().map(NodeSpec::addr).collect::<Vec<_>>();
-        let group = watching.flat_map(|n| n.sentinel.iter().flat_map(|s| &s.masters)).next();
-        let Some(group) = group.map(|m| m.name.clone()) else {
+        let sentinels = self.nodes.iter().filter(|node| node.sentinel.is_some());
+        let sentinels = sentinels.map(NodeSpec::addr).collect();
+        let first_master =
+            self.nodes.iter().find_map(|node| node.sentinel.as_ref()?.masters.first());
+        let Some(group) = first_master.map(|master| master.name.clone()) else {
             let help = tr!(
                 "add a [sentinel] table, or use `kind = \"app\"`, which needs no sentinels",
                 "请添加 [sentinel] 表，或改用不需要哨兵的 `kind = \"app\"`"
@@ -189,7 +192,7 @@ impl Lower {
         let file = self.require(&client.session, place, "session = \"FILE\"")?;
         match read_session(&self.input.dir.join(file.get_ref())) {
             Ok(session) => Some(ClientSpec::Outside(Arc::new(session))),
-            Err(wrong) => self.reject(file.span(), format!("{}: {wrong}", file.get_ref()), ""),
+            Err(wrong) => self.reject(file.span(), format!("{}: {wrong}", file.get_ref()), None),
         }
     }
 
@@ -220,10 +223,10 @@ impl Lower {
                  的客户端才会向哨兵询问主节点"
             ));
         }
-        let key = client
-            .key
-            .as_ref()
-            .map_or_else(|| self.key_owned_by(index), |key| key.get_ref().clone());
+        let key = match &client.key {
+            Some(key) => key.get_ref().clone(),
+            None => self.key_owned_by(index),
+        };
         let node = self.nodes[index].addr();
         Some(match kind {
             SingleNodeKind::Writer => ClientSpec::Writer { node, key, interval, reconnects: true },

@@ -4,13 +4,14 @@ use std::{ops::RangeInclusive, sync::Arc};
 
 use serde_spanned::Spanned;
 
-use super::super::schema::{self, Size};
-use super::{Lower, clients::DEFAULT_RATE, span};
+use super::clients::{DEFAULT_RATE, PERMILLE};
+use super::{Lower, span};
 use crate::base::{Dur, tr};
 use crate::params::Declared;
 use crate::redis::machine::Machine;
 use crate::redis::tools::clients::{AppSpec, workload::Load};
 use crate::report::bytes;
+use crate::scenario::schema::{self, Size, Time};
 
 /// Maximum declared size of one server's data, in bytes.
 pub(crate) const MAX_DECLARED_BYTES: u64 = 1 << 40;
@@ -29,15 +30,7 @@ impl Lower {
         let mut machine = Machine::default();
         let Some(data) = data.as_ref().map(Spanned::get_ref) else { return machine };
         let size = self.size(&data.size, 0..=MAX_DECLARED_BYTES, "size").unwrap_or(0);
-        if let Some(place) = span(&data.size)
-            && (1..SMALLEST_PLAUSIBLE_BYTES).contains(&size)
-            && self.input.text.get(place).is_some_and(|text| !text.contains(char::is_alphabetic))
-        {
-            self.notes.push(tr!(
-                "`size` in [data] has no unit, so it is {size} bytes. For more, write \"{size}mb\" or \"{size}gb\"",
-                "[data] 中的 `size` 没有单位，表示 {size} 字节。如果想要更大，请写成 \"{size}mb\" 或 \"{size}gb\""
-            ));
-        }
+        self.note_missing_unit(data, size);
         let keys = self.number(&data.keys, 1..=4_000_000_000, "keys");
         if let (Some(keys), None) = (&data.keys, &data.size) {
             self.report_missing_key(keys.span(), "size = \"20gb\"");
@@ -57,14 +50,31 @@ impl Lower {
             machine.copy_rate = rate;
         }
         if let Some(fork) = &data.fork_per_gb {
-            machine.fork_per_gb = fork.get_ref().0;
-            if machine.fork_per_gb > Dur::secs(10) {
-                let message =
-                    tr!("`fork-per-gb` must be at most 10 s", "`fork-per-gb` 最长为 10 秒");
-                self.report(fork.span(), message, "");
-            }
+            machine.fork_per_gb = self.fork_time(fork);
         }
         machine
+    }
+
+    fn note_missing_unit(&mut self, data: &schema::Data, size: u64) {
+        let written = span(&data.size).and_then(|place| self.input.text.get(place));
+        let is_plain_number = written.is_some_and(|text| !text.contains(char::is_alphabetic));
+        if is_plain_number && (1..SMALLEST_PLAUSIBLE_BYTES).contains(&size) {
+            self.notes.push(tr!(
+                "`size` in [data] has no unit, so it is {size} bytes. For more, write \"{size}mb\" \
+                 or \"{size}gb\"",
+                "[data] 中的 `size` 没有单位，表示 {size} 字节。如果想要更大，请写成 \"{size}mb\" \
+                 或 \"{size}gb\""
+            ));
+        }
+    }
+
+    fn fork_time(&mut self, given: &Spanned<Time>) -> Dur {
+        let Time(time) = *given.get_ref();
+        if time > Dur::secs(10) {
+            let message = tr!("`fork-per-gb` must be at most 10 s", "`fork-per-gb` 最长为 10 秒");
+            self.report(given.span(), message, None);
+        }
+        time
     }
 
     /// Sets the `throughput` of an application.
@@ -73,7 +83,7 @@ impl Lower {
         app.throughput = self.size(&client.throughput, RATES, "throughput");
         if matches!(app.load, Load::Closed { .. }) {
             self.report_conflict(place, "throughput", "workers");
-        } else if app.reads == 1000 {
+        } else if app.reads == PERMILLE {
             self.report_conflict(place, "throughput", "reads = 100");
         } else if let Some(size) =
             app.declared_write_size().filter(|&size| size > MAX_DECLARED_WRITE)
@@ -101,8 +111,9 @@ impl Lower {
         key: &str,
     ) -> Option<u64> {
         let size = size.as_ref()?;
-        if range.contains(&size.get_ref().0) {
-            return Some(size.get_ref().0);
+        let Size(value) = *size.get_ref();
+        if range.contains(&value) {
+            return Some(value);
         }
         let least = bytes(*range.start());
         let most = bytes(*range.end());
@@ -110,6 +121,6 @@ impl Lower {
             "`{key}` must be between {least} and {most}",
             "`{key}` 必须在 {least} 到 {most} 之间"
         );
-        self.reject(size.span(), message, "")
+        self.reject(size.span(), message, None)
     }
 }

@@ -10,16 +10,15 @@ use crate::params::unknown;
 use crate::scenario::diagnostics::{MAX_PROBLEMS, Problem};
 
 impl Lower {
-    /// Reports an error. `help` suggests how to fix it, and may be empty.
+    /// Reports an error. `help` suggests how to fix it.
     pub(super) fn report(
         &mut self,
         span: Range<usize>,
         message: impl Into<Error>,
-        help: impl Into<String>,
+        help: impl Into<Option<String>>,
     ) {
         if self.problems.len() < MAX_PROBLEMS {
-            let help = Some(help.into()).filter(|help| !help.is_empty());
-            self.problems.push(Problem::new(span, message, help));
+            self.problems.push(Problem::new(span, message, help.into()));
         }
     }
 
@@ -28,7 +27,7 @@ impl Lower {
         &mut self,
         span: Range<usize>,
         message: impl Into<Error>,
-        help: impl Into<String>,
+        help: impl Into<Option<String>>,
     ) -> Option<T> {
         self.report(span, message, help);
         None
@@ -39,7 +38,7 @@ impl Lower {
         &mut self,
         span: Range<usize>,
         message: impl Into<Error>,
-        help: impl Into<String>,
+        help: impl Into<Option<String>>,
     ) {
         if !self.gaps.has_skipped_parts {
             self.report(span, message, help);
@@ -84,7 +83,7 @@ impl Lower {
         if range.contains(number.get_ref()) {
             return Some(*number.get_ref());
         }
-        self.reject(number.span(), out_of_range(key, &range), "")
+        self.reject(number.span(), out_of_range(key, &range), None)
     }
 
     /// Checks the number of entries in the list `key` of the table at `place`.
@@ -101,7 +100,7 @@ impl Lower {
                 "`{key}` must have {least} to {most} entries, not {count}",
                 "`{key}` 必须有 {least} 到 {most} 项，实际有 {count} 项"
             );
-            self.report_missing(place, message, "");
+            self.report_missing(place, message, None);
         }
     }
 
@@ -115,7 +114,7 @@ impl Lower {
         let (known, values): (Vec<&str>, Vec<T>) = table.into_iter().unzip();
         let found = known.iter().position(|name| name == word.get_ref());
         if found.is_none() {
-            self.report(word.span(), unknown(what, word.get_ref(), &known), "");
+            self.report(word.span(), unknown(what, word.get_ref(), &known), None);
         }
         values.into_iter().nth(found?)
     }

@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::schema::{self, LinkWord, Number, SlotsWord, StateWord};
 use super::{Lower, NODE_EXAMPLE, groups::NODE_OR_CLIENT};
 use crate::base::{Dur, localized, tr};
 use crate::check::expect::{REFUSALS, ReplyWanted, SlotsWanted, WritesWanted};
@@ -12,6 +11,7 @@ use crate::check::happening::{HAPPENINGS, happening};
 use crate::check::ledger::has_name_or_group;
 use crate::check::{Cause, Count, Expect, Expectation, Pattern, Role};
 use crate::params::{choices, unknown};
+use crate::scenario::schema::{self, LinkWord, Number, SlotsWord, StateWord};
 use crate::slot::{SLOTS, SlotSet};
 use crate::world::plan::ClientPlan;
 use crate::world::probe::health::Overall;
@@ -25,12 +25,9 @@ impl Lower {
         line: u32,
     ) {
         self.check_applicable(wanted);
-        let found = self.conditions(wanted, place);
-        self.timeline.expectations.extend(found.into_iter().map(|expect| Expectation {
-            at,
-            line,
-            expect,
-        }));
+        for expect in self.conditions(wanted, place) {
+            self.timeline.expectations.push(Expectation { at, line, expect });
+        }
     }
 
     /// Converts the expectations of an answer in a lesson. A wrong answer may claim that an event
@@ -47,8 +44,24 @@ impl Lower {
         wanted: &schema::Expect,
         place: Range<usize>,
     ) -> Vec<Expect> {
-        let mut found: Vec<Expect> = Vec::new();
         let problems_before = self.problems.len();
+        let mut found = Vec::new();
+        self.add_node_states(wanted, &mut found);
+        self.add_topology_changes(wanted, &mut found);
+        self.add_data_and_health(wanted, &mut found);
+        self.add_replies_and_events(wanted, &mut found);
+        found.extend(wanted.agreement.as_ref().map(|value| self.agreement(value)));
+        if found.is_empty() && self.problems.len() == problems_before {
+            let help = tr!(
+                "add an expectation, such as `expect.cluster-state = {{ all = \"ok\" }}`",
+                "请写出一项预期，例如 `expect.cluster-state = {{ all = \"ok\" }}`"
+            );
+            self.report_missing(place, tr!("`expect` is empty", "`expect` 是空的"), help);
+        }
+        found
+    }
+
+    fn add_node_states(&mut self, wanted: &schema::Expect, found: &mut Vec<Expect>) {
         for (who, state) in &wanted.cluster_state {
             let ok = *state.get_ref() == StateWord::Ok;
             found.push(Expect::ClusterState { node: self.node_or_all(who), ok });
@@ -61,15 +74,19 @@ impl Lower {
             let node = self.node(node);
             found.extend(self.slots(want).map(|want| Expect::Slots { node, want }));
         }
-        for (who, Number(want)) in wanted.epoch.iter().map(|(k, v)| (k, v.get_ref())) {
-            found.push(Expect::Epoch { node: self.node_or_all(who), want: *want });
+        for (who, epoch) in &wanted.epoch {
+            let Number(want) = *epoch.get_ref();
+            found.push(Expect::Epoch { node: self.node_or_all(who), want });
         }
-        found.extend(wanted.failover.as_ref().and_then(|f| self.failover(f)));
+    }
+
+    fn add_topology_changes(&mut self, wanted: &schema::Expect, found: &mut Vec<Expect>) {
+        found.extend(wanted.failover.as_ref().and_then(|table| self.failover(table)));
         if let Some(of) = &wanted.no_failover {
             let of = if of.get_ref() == "any" { None } else { Some(self.node(of)) };
             found.push(Expect::NoFailover { of });
         }
-        found.extend(wanted.refused.as_ref().and_then(|r| self.refused(r)));
+        found.extend(wanted.refused.as_ref().and_then(|table| self.refused(table)));
         found.extend(wanted.migrated.as_ref().and_then(|table| self.migrated(table)));
         for (table, knows) in [(&wanted.known, true), (&wanted.forgotten, false)] {
             for (who, names) in table {
@@ -79,7 +96,10 @@ impl Lower {
                 }
             }
         }
-        found.extend(wanted.writes.as_ref().and_then(|w| self.writes(w)));
+    }
+
+    fn add_data_and_health(&mut self, wanted: &schema::Expect, found: &mut Vec<Expect>) {
+        found.extend(wanted.writes.as_ref().and_then(|table| self.writes(table)));
         for (node, link) in &wanted.link {
             found.push(Expect::Link { node: self.node(node), up: *link.get_ref() == LinkWord::Up });
         }
@@ -88,25 +108,21 @@ impl Lower {
             let node = self.node_or_all(who);
             found.extend(self.health(word).map(|overall| Expect::Health { node, overall }));
         }
+    }
+
+    fn add_replies_and_events(&mut self, wanted: &schema::Expect, found: &mut Vec<Expect>) {
         found.extend(wanted.redis_cli.as_ref().map(|table| self.redis_cli_result(table)));
-        found.extend(wanted.reply.as_ref().and_then(|r| self.reply(r)));
+        found.extend(wanted.reply.as_ref().and_then(|table| self.reply(table)));
         found.extend(wanted.happened.as_ref().and_then(|table| self.happened(table)));
         found.extend(wanted.order.as_ref().and_then(|list| self.order(list)));
-        if let Some(agreement) = &wanted.agreement {
-            found.push(Expect::Agreement);
-            if !agreement.get_ref() {
-                let message = tr!("`agreement` can only be `true`", "`agreement` 只能是 `true`");
-                self.report(agreement.span(), message, tr!("remove the key", "请删除这个键"));
-            }
+    }
+
+    fn agreement(&mut self, value: &Spanned<bool>) -> Expect {
+        if !value.get_ref() {
+            let message = tr!("`agreement` can only be `true`", "`agreement` 只能是 `true`");
+            self.report(value.span(), message, tr!("remove the key", "请删除这个键"));
         }
-        if found.is_empty() && self.problems.len() == problems_before {
-            let help = tr!(
-                "add an expectation, such as `expect.cluster-state = {{ all = \"ok\" }}`",
-                "请写出一项预期，例如 `expect.cluster-state = {{ all = \"ok\" }}`"
-            );
-            self.report_missing(place, tr!("`expect` is empty", "`expect` 是空的"), help);
-        }
-        found
+        Expect::Agreement
     }
 
     fn node_or_all(&mut self, who: &Spanned<String>) -> Option<String> {
@@ -135,18 +151,14 @@ impl Lower {
             "master" => Some(Role::Master),
             "replica" => Some(Role::Replica),
             "down" => Some(Role::Down),
+            other if let Some(master) = other.strip_prefix("replica of ") => {
+                let master = Spanned::new(text.span(), master.trim().to_string());
+                Some(Role::ReplicaOf(self.node(&master)))
+            }
             other => {
+                let message = tr!("`{other}` is not a role", "`{other}` 不是有效的角色");
                 let help = choices(&["master", "replica", "replica of n1", "down"]);
-                let Some(master) = other.strip_prefix("replica of ") else {
-                    return self.reject(
-                        text.span(),
-                        tr!("`{other}` is not a role", "`{other}` 不是有效的角色"),
-                        help,
-                    );
-                };
-                Some(Role::ReplicaOf(
-                    self.node(&Spanned::new(text.span(), master.trim().to_string())),
-                ))
+                self.reject(text.span(), message, help)
             }
         }
     }
@@ -154,19 +166,16 @@ impl Lower {
     fn slots(&mut self, want: &Spanned<SlotsWord>) -> Option<SlotsWanted> {
         match want.get_ref() {
             SlotsWord::Number(n) => Some(SlotsWanted::Count(*n)),
+            SlotsWord::Text(text) if let Some(set) = slot_set(text) => {
+                Some(SlotsWanted::These(Box::new(set)))
+            }
             SlotsWord::Text(text) => {
+                let message = tr!("`{text}` is not a list of slots", "`{text}` 不是有效的槽列表");
                 let help = tr!(
                     "write slots from 0 to 16383, such as \"0-5460 5462\"",
                     "槽的范围是 0 到 16383，写法如 \"0-5460 5462\""
                 );
-                let set = slot_set(text).map(|set| SlotsWanted::These(Box::new(set)));
-                set.or_else(|| {
-                    self.reject(
-                        want.span(),
-                        tr!("`{text}` is not a list of slots", "`{text}` 不是有效的槽列表"),
-                        help,
-                    )
-                })
+                self.reject(want.span(), message, help)
             }
         }
     }
@@ -262,7 +271,11 @@ impl Lower {
             lost_by.extend(cause.map(|cause| (cause, count.get_ref().0)));
         }
         let client = table.client.as_ref().map(|c| c.get_ref().clone());
-        let want = WritesWanted { client, counts: counts.map(|n| n.map(|n| n.0)), lost_by };
+        let want = WritesWanted {
+            client,
+            counts: counts.map(|given| given.map(|Number(count)| count)),
+            lost_by,
+        };
         if counts.iter().all(Option::is_none) && table.lost_by.is_empty() {
             self.report_missing(
                 spanned.span(),
@@ -302,7 +315,7 @@ impl Lower {
             self.report_missing(
                 list.span(),
                 tr!("`order` needs at least two events", "`order` 至少需要两个事件"),
-                "",
+                None,
             );
             return None;
         }
@@ -325,7 +338,7 @@ impl Lower {
             self.report(
                 what.span(),
                 unknown(localized("event", "事件"), what.get_ref(), &names),
-                "",
+                None,
             );
         }
         Some(Pattern::new(known?, on, about))

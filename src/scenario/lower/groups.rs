@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::{Lower, NODE_EXAMPLE, routine};
+use super::{Lower, NODE_EXAMPLE, selectors::is_selector};
 use crate::base::{Error, Localized, localized, tr};
 use crate::params::{nearest, unknown};
 use crate::scenario::schema::Words;
@@ -39,7 +39,7 @@ impl Lower {
         known: &[String],
     ) {
         if !self.gaps.may_lack_names {
-            self.report(name.span(), unknown_name(name.get_ref(), what, known), "");
+            self.report(name.span(), unknown_name(name.get_ref(), what, known), None);
         }
     }
 
@@ -53,9 +53,13 @@ impl Lower {
         self.nodes.iter().map(|n| &n.name).chain(clients).cloned().collect()
     }
 
+    pub(super) fn position_of(&self, name: &str) -> Option<usize> {
+        self.nodes.iter().position(|node| node.name == name)
+    }
+
     /// Returns the index of a node, or reports that it does not exist.
     pub(super) fn node_index(&mut self, name: &Spanned<String>) -> Option<usize> {
-        let found = self.nodes.iter().position(|n| n.name == *name.get_ref());
+        let found = self.position_of(name.get_ref());
         if found.is_none() {
             self.report_unknown_name(name, NODE, &self.node_names());
         }
@@ -86,7 +90,7 @@ impl Lower {
             Some([_, second, ..]) => self.reject(
                 second.span(),
                 tr!("`{what}` takes only one node", "`{what}` 只能指定一个节点"),
-                "",
+                None,
             ),
         }
     }
@@ -110,7 +114,7 @@ impl Lower {
             words.0.iter().flat_map(|word| self.expand_name(word, among, naming)).collect();
         let mut known = self.names();
         known.retain(|name| picked.contains(name));
-        known.extend(picked.into_iter().filter(|word| routine::is_selector(word)));
+        known.extend(picked.into_iter().filter(|word| is_selector(word)));
         known
     }
 
@@ -130,13 +134,8 @@ impl Lower {
         if let Some(names) = self.expand_place(word, among) {
             return names;
         }
-        if let Some((first, last)) = text.split_once("..") {
-            let place = |name: &str| self.nodes.iter().position(|n| n.name == name);
-            if let (Some(first), Some(last)) = (place(first), place(last))
-                && first <= last
-            {
-                return self.nodes[first..=last].iter().map(|n| n.name.clone()).collect();
-            }
+        if let Some(names) = self.expand_range(text) {
+            return names;
         }
         let (known, what) = match among {
             Among::Nodes => (self.node_names(), NODE),
@@ -147,6 +146,14 @@ impl Lower {
             return Vec::new();
         }
         vec![text.to_string()]
+    }
+
+    /// Expands `n1..n9`. `None` for any other word.
+    fn expand_range(&self, word: &str) -> Option<Vec<String>> {
+        let (first, last) = word.split_once("..")?;
+        let first = self.position_of(first)?;
+        let last = self.position_of(last).filter(|&last| first <= last)?;
+        Some(self.nodes[first..=last].iter().map(|node| node.name.clone()).collect())
     }
 
     /// Expands `host:h1`, `rack:r1` or `zone:a`. `None` for any other word.

@@ -2,11 +2,11 @@
 
 use serde_spanned::Spanned;
 
-use super::super::lesson::Exercise;
-use super::super::lesson::incident::{Fault, Pool, groups};
-use super::super::schema::{self, PlacedFaults};
 use super::Lower;
 use crate::base::{Dur, tr};
+use crate::scenario::lesson::Exercise;
+use crate::scenario::lesson::incident::{Fault, Pool, groups};
+use crate::scenario::schema::{self, PlacedFaults};
 
 /// The maximum number of an incident's places, of its faults, and of a lesson's variants.
 const MAX_PLACES: usize = 20;
@@ -39,12 +39,12 @@ impl Lower {
                 "{group_count} 组故障需要 {group_count} 个位置，实际只有 {} 个",
                 places.len()
             );
-            return self.reject(incident.span(), message, "");
+            return self.reject(incident.span(), message, None);
         }
         if places.iter().any(|faults| groups(faults) != groups(&places[0])) {
             let message =
                 tr!("`group` must be the same at every place", "`group` 在每个位置上都必须相同");
-            return self.reject(incident.span(), message, "");
+            return self.reject(incident.span(), message, None);
         }
         let pool = Pool { deployment: None, exercise, task: self.staging.exercise.clone(), places };
         let example = pool.exercise_with(&pool.draw(1));
@@ -63,14 +63,14 @@ impl Lower {
                 "a fault needs `step`, `check` and `solution`",
                 "每个故障都需要 `step`、`check` 和 `solution`"
             );
-            self.report_missing(place.clone(), message, "");
+            self.report_missing(place.clone(), message, None);
         }
         if steps.iter().chain(&solution).any(|step| step.at > end) {
             let message = tr!(
                 "the exercise ends before the last step of this fault",
                 "练习在这个故障的最后一个步骤之前就结束了"
             );
-            self.report(place.clone(), message, "");
+            self.report(place.clone(), message, None);
         }
         self.reject_steps_before(self.staging.exercise.pause, &table.solution);
         Fault {

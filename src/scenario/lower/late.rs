@@ -43,17 +43,19 @@ impl Lower {
     /// Makes a new node a sentinel like the first one, or a server without a master. It gets the
     /// port after those of its kind.
     fn copy_kind(&mut self, index: usize, table: &Spanned<schema::Node>) {
-        let (others, new) = self.nodes.split_at_mut(index);
+        let (others, [new]) = self.nodes.split_at_mut(index) else { return };
         let is_sentinel = is_sentinel(table) && others.iter().any(|other| other.sentinel.is_some());
-        let peers = || others.iter().filter(|other| other.sentinel.is_some() == is_sentinel);
-        let (Some(first), [new]) = (peers().next(), new) else { return };
-        let NodeSpec { conf, sentinel, access, rules, .. } = first.clone();
-        *new = NodeSpec { conf, sentinel, access, rules, ..new.clone() };
+        let peers = Vec::from_iter(others.iter().filter(|it| it.sentinel.is_some() == is_sentinel));
+        let Some(first) = peers.first() else { return };
+        new.conf = first.conf.clone();
+        new.sentinel = first.sentinel.clone();
+        new.access = first.access.clone();
+        new.rules = first.rules.clone();
         if let Some(sentinel) = &mut new.sentinel {
             Arc::make_mut(sentinel).myid = None;
         }
         let conf = Arc::make_mut(&mut new.conf);
-        conf.port = peers().map(|peer| peer.conf.port).max().unwrap_or(0).wrapping_add(1);
+        conf.port = peers.iter().map(|peer| peer.conf.port).max().unwrap_or(0).wrapping_add(1);
         conf.replicaof = None;
         conf.is_late = true;
     }
@@ -63,7 +65,7 @@ impl Lower {
         let name = &new.name;
         if let Err(why) = new.conf.check_start() {
             let message = tr!("{name} would not start: `{why}`", "{name} 无法启动：`{why}`");
-            self.report(table.span(), message, "");
+            self.report(table.span(), message, None);
         } else if let Some(other) = self.nodes[..index].iter().find(|it| share_a_port(it, new)) {
             let message = tr!(
                 "{name} needs a port that {} uses",

@@ -1,64 +1,78 @@
 //! Converts the roles and slots of a cluster's nodes: `slots` and `replica-of` in `[[node]]`.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::schema;
-use super::{Lower, expect::slot_set, span};
+use super::{Lower, expect::slot_set, first_given, span};
 use crate::base::tr;
 use crate::redis::tools::cli::master_range;
+use crate::scenario::schema;
 use crate::slot::{SLOTS, SlotSet};
 use crate::world::plan::NodeLayout;
 
 /// Returns the key of a `[[node]]` table that sets the node's role, if there is one.
 pub(super) fn role_key(node: &schema::Node) -> Option<(&'static str, Range<usize>)> {
-    let slots = span(&node.slots).map(|place| ("slots", place));
-    slots.or(span(&node.replica_of).map(|place| ("replica-of", place)))
+    first_given([("slots", span(&node.slots)), ("replica-of", span(&node.replica_of))])
+}
+
+/// What the `[[node]]` tables have decided so far. Nodes are given by their index.
+struct CustomRoles {
+    free_slots: SlotSet,
+    masters_with_own_slots: BTreeSet<usize>,
+    /// Where the role of each node is set.
+    keys: BTreeMap<usize, Range<usize>>,
 }
 
 impl Lower {
     /// Applies `slots` and `replica-of` to the regular layout. Errors about the whole cluster are
     /// reported at `place`.
     pub(super) fn custom_layout(&mut self, tables: &[Spanned<schema::Node>], place: Range<usize>) {
-        let problems = self.problems.len();
-        let mut free = SlotSet::from_range(0..=SLOTS - 1);
-        let mut has_own_slots = vec![false; self.layout.len()];
-        let mut places = vec![place.clone(); self.layout.len()];
-        for node in tables.iter().map(Spanned::get_ref) {
-            let (Some(name), Some((key, at))) = (&node.name, role_key(node)) else { continue };
-            let Some(index) = self.nodes.iter().position(|n| n.name == *name.get_ref()) else {
-                continue;
-            };
-            if index >= self.layout.len() {
-                self.report_conflict(at, key, "extra");
-                continue;
-            }
-            places[index] = at.clone();
-            match (&node.slots, &node.replica_of) {
-                (Some(_), Some(_)) => self.report_conflict(at, "slots", "replica-of"),
-                (Some(text), None) => {
-                    let slots = self.own_slots(text, &mut free);
-                    self.layout[index] = NodeLayout { slots, master: None };
-                    has_own_slots[index] = true;
-                }
-                (None, Some(master)) => {
-                    let master = self.node_index(master).map(|master| master as u32);
-                    self.layout[index] = NodeLayout { slots: SlotSet::EMPTY, master };
-                }
-                (None, None) => {}
-            }
+        let problems_before = self.problems.len();
+        let mut roles = CustomRoles {
+            free_slots: SlotSet::from_range(0..=SLOTS - 1),
+            masters_with_own_slots: BTreeSet::new(),
+            keys: BTreeMap::new(),
+        };
+        for table in tables {
+            self.apply_role(table.get_ref(), &mut roles);
         }
-        for (index, place) in places.into_iter().enumerate() {
-            self.check_master_of(index, place);
+        for index in 0..self.layout.len() {
+            self.check_master_of(index, roles.keys.get(&index).unwrap_or(&place).clone());
         }
-        let shares = |&i: &usize| self.layout[i].master.is_none() && !has_own_slots[i];
-        let sharing: Vec<usize> = (0..self.layout.len()).filter(shares).collect();
+
+        let mut sharing = Vec::from_iter(0..self.layout.len());
+        sharing.retain(|&index| self.layout[index].master.is_none());
+        sharing.retain(|index| !roles.masters_with_own_slots.contains(index));
         for (turn, &index) in sharing.iter().enumerate() {
-            self.layout[index].slots = share(&free, turn, sharing.len());
+            self.layout[index].slots = share(&roles.free_slots, turn, sharing.len());
         }
-        if sharing.is_empty() && self.problems.len() == problems {
-            self.check_coverage(&free, place);
+        if sharing.is_empty() && self.problems.len() == problems_before {
+            self.check_coverage(&roles.free_slots, place);
+        }
+    }
+
+    fn apply_role(&mut self, node: &schema::Node, roles: &mut CustomRoles) {
+        let (Some(name), Some((key, place))) = (&node.name, role_key(node)) else { return };
+        let Some(index) = self.position_of(name.get_ref()) else { return };
+        if index >= self.layout.len() {
+            self.report_conflict(place, key, "extra");
+            return;
+        }
+        roles.keys.insert(index, place.clone());
+        match (&node.slots, &node.replica_of) {
+            (Some(_), Some(_)) => self.report_conflict(place, "slots", "replica-of"),
+            (Some(text), None) => {
+                let slots = self.own_slots(text, &mut roles.free_slots);
+                self.layout[index] = NodeLayout { slots, master: None };
+                roles.masters_with_own_slots.insert(index);
+            }
+            (None, Some(master)) => {
+                let master = self.node_index(master).map(|master| master as u32);
+                self.layout[index] = NodeLayout { slots: SlotSet::EMPTY, master };
+            }
+            (None, None) => {}
         }
     }
 

@@ -10,7 +10,7 @@ use super::Lower;
 use crate::base::{Address, listed, tr};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::Addr;
-use crate::world::{net::NetModel, plan::NodeSpec};
+use crate::world::plan::NodeSpec;
 
 #[derive(PartialEq, Eq)]
 enum Leftover<'a> {
@@ -35,19 +35,9 @@ impl Lower {
     pub(super) fn leave_out_masters(&mut self) {
         let sentinels = self.nodes.iter().filter_map(|node| node.sentinel.as_ref());
         let monitors: Vec<MonitorConf> = sentinels.flat_map(|conf| conf.masters.clone()).collect();
-        let mut kept: Vec<&str> = Vec::new();
-        for MonitorConf { name, host, port, .. } in &monitors {
-            if self.server_index(host, *port).is_some() {
-                kept.push(name);
-            }
-        }
+        let kept = self.masters_in_scenario(&monitors);
         if kept.is_empty() {
-            // Fall back to matching an unknown host name by port, if exactly one master uses that
-            // port.
-            let found =
-                monitors.iter().find(|m| self.guess_server_index(&m.host, m.port).is_some());
-            let Some(monitor) = found else { return };
-            kept.push(&monitor.name);
+            return;
         }
         let mut left_out: Vec<&str> = Vec::new();
         for MonitorConf { name, host, port, .. } in &monitors {
@@ -65,6 +55,19 @@ impl Lower {
         for conf in self.nodes.iter_mut().filter_map(|n| n.sentinel.as_mut()) {
             Arc::make_mut(conf).masters.retain(|m| kept.contains(&m.name.as_str()));
         }
+    }
+
+    /// Returns the names of the monitored masters whose address has a server. If there is none,
+    /// falls back to the first one whose unknown host name can be matched by its port.
+    fn masters_in_scenario<'a>(&mut self, monitors: &'a [MonitorConf]) -> Vec<&'a str> {
+        let mut found = Vec::from_iter(monitors);
+        found.retain(|it| self.server_index(&it.host, it.port).is_some());
+        if found.is_empty() {
+            let guessed =
+                monitors.iter().find(|it| self.guess_server_index(&it.host, it.port).is_some());
+            found.extend(guessed);
+        }
+        found.into_iter().map(|monitor| monitor.name.as_str()).collect()
     }
 
     /// Adds a note for each stale entry in the sentinel.conf files, such as a replica that is not
@@ -153,23 +156,6 @@ impl Lower {
                 "{who} 记得 {host}:{port} 上有一个哨兵，但它不在场景中。执行 `SENTINEL RESET {group}` \
                  之前，计算多数时都会把它算在内"
             ),
-        }
-    }
-
-    /// Adds a note if sentinels resolve host names and `lost-names` is not set, because names then
-    /// resolve even while their node is down.
-    pub(super) fn note_lost_names(&mut self, network: &NetModel) {
-        let mut sentinels = self.nodes.iter().filter_map(|n| n.sentinel.as_ref());
-        if network.lost_names.is_none() && sentinels.any(|conf| conf.resolve_hostnames) {
-            let note = tr!(
-                "host names resolve here even while their node is down. In Kubernetes they do not, \
-                 which can prevent a failover. `[network] lost-names = \"5s\"` simulates this, \
-                 with lookups that take 5 s to fail",
-                "在模拟中，节点宕机后它的主机名仍能解析。在 Kubernetes 中则不能，\
-                 这可能阻止故障转移。`[network] lost-names = \"5s\"` 可以模拟这种情况，每次解析在 \
-                 5 秒后失败"
-            );
-            self.notes.push(note);
         }
     }
 

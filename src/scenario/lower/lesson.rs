@@ -4,15 +4,15 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::lesson::staging::{QuestionPointers, implied_pointers};
-use super::super::lesson::{
-    Answer, Choice, Exercise, Lesson, Measure, Note, Picture, Prediction, Say, Shown, Text,
-    TimeUnit, panel::Panel, shown,
-};
-use super::super::schema;
 use super::Lower;
 use crate::base::{Dur, localized, tr};
 use crate::check::{Pattern, expect::WriteCount};
+use crate::scenario::lesson::staging::{QuestionPointers, implied_pointers};
+use crate::scenario::lesson::{
+    Answer, Choice, Exercise, Lesson, Measure, Note, Picture, Prediction, Say, Shown, Text,
+    TimeUnit, panel::Panel, shown,
+};
+use crate::scenario::schema;
 use crate::world::plan::{Action, Step};
 use crate::world::steps::{DraftStep, encode};
 
@@ -141,7 +141,7 @@ impl Lower {
             self.report(
                 place.clone(),
                 tr!("`until` must not be earlier than `at`", "`until` 不能早于 `at`"),
-                "",
+                None,
             );
         }
         let question = self.text(table.question.as_ref(), &place, "question");
@@ -272,7 +272,7 @@ impl Lower {
             self.report(
                 place,
                 tr!("the exercise ends before its last step", "练习在最后一个步骤之前就结束了"),
-                "",
+                None,
             );
         }
         let check = self.staging.exercise.goals.iter().flat_map(|g| g.expect.clone()).collect();

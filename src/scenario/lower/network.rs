@@ -2,11 +2,13 @@
 
 use serde_spanned::Spanned;
 
-use super::Lower;
+use super::{Lower, groups::Naming};
 use crate::base::{Dur, Error, Quantiles, localized, tr};
-use crate::scenario::schema::{self, Latency};
+use crate::scenario::schema::{self, Latency, Time};
 use crate::scenario::units;
 use crate::world::net::NetModel;
+use crate::world::plan::Step;
+use crate::world::steps::{DraftStep, encode};
 
 impl Lower {
     pub(super) fn network(&mut self, network: &schema::Network) -> NetModel {
@@ -33,6 +35,33 @@ impl Lower {
         model
     }
 
+    /// Adds a step for each link that is slow from the start, and returns these steps.
+    pub(super) fn slow_links(&mut self, network: &schema::Network) -> Vec<Step> {
+        for link in &network.slow {
+            if let Some(action) = self.slow(link.get_ref(), link.span(), Naming::Fixed) {
+                self.timeline.steps.push(DraftStep::plain(Dur::ZERO, action));
+            }
+        }
+        encode(self.timeline.steps.clone())
+    }
+
+    /// Adds a note if sentinels resolve host names and `lost-names` is not set, because names then
+    /// resolve even while their node is down.
+    pub(super) fn note_lost_names(&mut self, network: &NetModel) {
+        let mut sentinels = self.nodes.iter().filter_map(|n| n.sentinel.as_ref());
+        if network.lost_names.is_none() && sentinels.any(|conf| conf.resolve_hostnames) {
+            let note = tr!(
+                "host names resolve here even while their node is down. In Kubernetes they do not, \
+                 which can prevent a failover. `[network] lost-names = \"5s\"` simulates this, \
+                 with lookups that take 5 s to fail",
+                "在模拟中，节点宕机后它的主机名仍能解析。在 Kubernetes 中则不能，\
+                 这可能阻止故障转移。`[network] lost-names = \"5s\"` 可以模拟这种情况，每次解析在 \
+                 5 秒后失败"
+            );
+            self.notes.push(note);
+        }
+    }
+
     /// Parses an optional value, reporting any parse error.
     fn parse_optional<T>(
         &mut self,
@@ -42,7 +71,7 @@ impl Lower {
         let text = text.as_ref()?;
         match parse(text.get_ref()) {
             Ok(value) => Some(value),
-            Err(why) => self.reject(text.span(), why, ""),
+            Err(why) => self.reject(text.span(), why, None),
         }
     }
 
@@ -51,11 +80,14 @@ impl Lower {
             Latency::Constant(d) => Quantiles::constant(*d),
             Latency::Quantiles(quantiles) => {
                 let p50 = self.require(&quantiles.p50, latency.span(), "p50 = \"1ms\"");
-                let Some(&schema::Time(p50)) = p50 else { return Quantiles::default() };
-                let p90 = quantiles.p90.map_or(p50, |t| t.0);
-                let p99 = quantiles.p99.map_or(p90, |t| t.0);
-                let max = quantiles.max.map_or(p99, |t| t.0);
-                Quantiles::from([quantiles.min.map_or(p50, |t| t.0), p50, p90, p99, max])
+                let Some(&Time(p50)) = p50 else { return Quantiles::default() };
+                let given_or =
+                    |given: Option<Time>, default| given.map_or(default, |Time(time)| time);
+                let min = given_or(quantiles.min, p50);
+                let p90 = given_or(quantiles.p90, p50);
+                let p99 = given_or(quantiles.p99, p90);
+                let max = given_or(quantiles.max, p99);
+                Quantiles::from([min, p50, p90, p99, max])
             }
         };
         if !quantiles.is_ordered() {
@@ -65,11 +97,15 @@ impl Lower {
                     "the latencies must be in order: min <= p50 <= p90 <= p99 <= max",
                     "延迟必须满足 min <= p50 <= p90 <= p99 <= max"
                 ),
-                "",
+                None,
             );
         }
         if quantiles.max() > Dur::secs(60) {
-            self.report(latency.span(), tr!("a latency must be at most 60s", "延迟最长为 60s"), "");
+            self.report(
+                latency.span(),
+                tr!("a latency must be at most 60s", "延迟最长为 60s"),
+                None,
+            );
         }
         quantiles
     }

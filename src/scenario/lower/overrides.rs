@@ -27,7 +27,7 @@ impl Lower {
                 continue;
             };
             self.check_unique_table(name, &mut seen);
-            match self.nodes.iter().position(|n| n.name == *name.get_ref()) {
+            match self.position_of(name.get_ref()) {
                 Some(_) if node.extra => self.report_taken_extra_name(name),
                 Some(index) => self.change_node(index, node),
                 None if node.extra => {
@@ -86,7 +86,7 @@ impl Lower {
     pub(super) fn extra_node(&mut self, name: &Spanned<String>) -> usize {
         let own_name = self.new_name(name);
         if self.nodes.len() >= MAX_NODES {
-            self.report(name.span(), too_many(NODES, MAX_NODES), "");
+            self.report(name.span(), too_many(NODES, MAX_NODES), None);
         }
         let mut conf = self.nodes.first().map_or_else(Config::default, |n| (*n.conf).clone());
         let last_port = self.nodes.iter().map(|n| n.conf.port).max();

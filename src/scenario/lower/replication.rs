@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use serde_spanned::Spanned;
 
-use super::super::schema::{self, Follow};
 use super::{Lower, MAX_NODES, deploy::file_count_mismatch};
 use crate::base::{Address, tr};
 use crate::params::ReplicaOf;
+use crate::scenario::schema::{self, Follow};
 use crate::world::plan::Formation;
 
 impl Lower {

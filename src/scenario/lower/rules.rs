@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use serde_spanned::Spanned;
 
-use super::super::schema::{Named, Setting};
 use super::Lower;
 use crate::base::tr;
 use crate::redis::rules::{Rules, Version};
+use crate::scenario::schema::{Named, Setting};
 use crate::world::plan::NodeSpec;
 
 impl Lower {
@@ -27,7 +27,7 @@ impl Lower {
         }
         for (key, value) in own {
             if let Err(why) = rules.try_set(key.get_ref(), &value.get_ref().0) {
-                self.report(key.span(), why, "");
+                self.report(key.span(), why, None);
             }
         }
         Arc::new(rules)

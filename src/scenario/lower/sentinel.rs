@@ -1,23 +1,21 @@
 //! Converts `[sentinel]`, which configures the sentinels either inline or through sentinel.conf
 //! files.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde_spanned::Spanned;
 
-use super::super::schema::{self, Milliseconds};
 use super::conf::{ConfKind, NodeConfig};
 use super::deploy::{START_WINDOW, in_turn};
 use super::{Lower, MAX_NODES};
-use crate::base::{Address, Error, error, text, tr};
-use crate::explain::sentinel::watched_replicas;
+use crate::base::{Address, tr};
 use crate::params::{MonitorConf, SENTINEL_PORT, SentinelConf, ignored_sentinel_option};
 use crate::redis::Addr;
 use crate::redis::rules::majority;
 use crate::report::reported_by;
 use crate::resp::split_args;
 use crate::scenario::DEFAULT_MASTER_NAME;
+use crate::scenario::schema::{self, Milliseconds};
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 
 /// The upper limit of a master's numeric settings: a day in milliseconds.
@@ -36,11 +34,6 @@ enum ListedFile {
     Valid(Box<SentinelFile>),
     /// Its errors have been reported.
     Invalid,
-}
-
-enum AddressProblem {
-    Shared { other: String, sentinel: String, addr: Addr },
-    NoServer { sentinel: String, host: String, port: u16 },
 }
 
 impl Lower {
@@ -156,7 +149,7 @@ impl Lower {
             let node = table.get_ref();
             let Some(name) = &node.name else { continue };
             self.check_unique_table(name, &mut seen);
-            let Some(index) = self.nodes.iter().position(|n| n.name == *name.get_ref()) else {
+            let Some(index) = self.position_of(name.get_ref()) else {
                 self.node(name);
                 continue;
             };
@@ -180,7 +173,7 @@ impl Lower {
             Some(conf) if is_for_sentinel => match Arc::make_mut(conf).amend(&words[1..]) {
                 Ok(()) => self.confs.ignored.extend(ignored_sentinel_option(&words[1])),
                 Err((why, help)) => {
-                    self.report(line.span(), reported_by("Redis", why), help.unwrap_or_default());
+                    self.report(line.span(), reported_by("Redis", why), help);
                 }
             },
             _ => self.report(
@@ -240,93 +233,6 @@ impl Lower {
         let access = self.file_access(name, &shown, &read, noted)?;
         let node = NodeConfig { conf: read.config, access };
         Some(SentinelFile { node, sentinel: read.sentinel.unwrap_or_default() })
-    }
-
-    /// Checks that sentinels have unique addresses and that their masters exist.
-    fn check_sentinels(&mut self, table: &Spanned<schema::Sentinel>) {
-        let knows_all_servers = self.gaps.unreadable_nodes.is_empty();
-        let mut missing_masters = BTreeMap::new();
-        if knows_all_servers {
-            self.leave_out_masters();
-            missing_masters = self.match_monitors();
-        }
-        self.note_watched_replicas();
-        if let Some(problem) = self.first_address_problem(&missing_masters) {
-            self.report(table.span(), problem.error(), "");
-        } else if knows_all_servers {
-            self.note_leftovers();
-        }
-    }
-
-    /// Matches monitored addresses with servers, which may give a server a host name. Returns each
-    /// sentinel's first master that has no match, by node index.
-    fn match_monitors(&mut self) -> BTreeMap<usize, MonitorConf> {
-        let mut missing = BTreeMap::new();
-        for i in 0..self.nodes.len() {
-            let Some(conf) = self.nodes[i].sentinel.clone() else { continue };
-            for monitor in &conf.masters {
-                if self.guess_server_index(&monitor.host, monitor.port).is_none() {
-                    missing.entry(i).or_insert_with(|| monitor.clone());
-                }
-            }
-        }
-        missing
-    }
-
-    fn first_address_problem(
-        &self,
-        missing_masters: &BTreeMap<usize, MonitorConf>,
-    ) -> Option<AddressProblem> {
-        for (i, node) in self.nodes.iter().enumerate().filter(|(_, n)| n.sentinel.is_some()) {
-            let addr = node.addr();
-            let mut earlier = self.nodes[..i].iter().filter(|other| self.has_valid_conf(other));
-            if let Some(other) = earlier.find(|other| other.addr() == addr) {
-                let other = other.name.clone();
-                return Some(AddressProblem::Shared { other, sentinel: node.name.clone(), addr });
-            }
-            if let Some(MonitorConf { host, port, .. }) = missing_masters.get(&i).cloned() {
-                return Some(AddressProblem::NoServer { sentinel: node.name.clone(), host, port });
-            }
-        }
-        None
-    }
-
-    fn note_watched_replicas(&mut self) {
-        for [sentinel, watched, master] in watched_replicas(&self.nodes) {
-            let sentinel = &sentinel.name;
-            let watched = &watched.name;
-            let of = &master.name;
-            let at = format!("{} {}", master.address(), master.conf.port);
-            self.notes.push(tr!(
-                "{sentinel} monitors {watched}, which is a replica of {of}. It should monitor the \
-                 master, {of} at {at}",
-                "{sentinel} 监控的 {watched} 是 {of} 的从节点。哨兵应监控主节点 {of}（{at}）"
-            ));
-        }
-    }
-}
-
-impl AddressProblem {
-    fn error(&self) -> Error {
-        match self {
-            AddressProblem::Shared { other, sentinel, addr } => error!(
-                "{other} and {sentinel} have the same address, {addr}",
-                "{other} 和 {sentinel} 的地址相同，都是 {addr}"
-            )
-            .with_help(text!(
-                "give each its own, for example with `ips = \"10.0.1.N\"` in [sentinel]",
-                "请给它们不同的地址，例如在 [sentinel] 中写 `ips = \"10.0.1.N\"`"
-            )),
-            AddressProblem::NoServer { sentinel, host, port } => error!(
-                "{sentinel} monitors {host}:{port}, but the scenario has no server there",
-                "{sentinel} 监控 {host}:{port}，但场景中这个地址上没有服务器"
-            )
-            .with_help(text!(
-                "give the master this address in [replication]: `ips` sets IP addresses, and \
-                 `hosts` sets host names",
-                "请在 [replication] 中把这个地址给主节点：`ips` 设置 IP 地址，`hosts` 设置主机名"
-            )),
-        }
     }
 }
 

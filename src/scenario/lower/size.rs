@@ -1,14 +1,16 @@
 //! Limits on what all clients and steps of a scenario ask for together. Each number has a range of
 //! its own, but their products can still exceed any machine's memory, or anybody's patience.
 
-use std::ops::Range;
+use serde_spanned::Spanned;
 
-use super::{Lower, MAX_CLIENTS, clients::CLIENTS, errors::too_many};
+use super::clients::{CLIENTS, PERMILLE};
+use super::{Lower, MAX_CLIENTS, errors::too_many};
 use crate::base::halt::{KEY_BYTES, MAX_DATA_BYTES};
 use crate::base::{Dur, tr};
 use crate::check::recovery::{ATTEMPTS, MAX_RUN_DAYS, MAX_RUN_TIME, sync_time};
 use crate::files::size;
 use crate::redis::tools::clients::{AppSpec, ClientSpec, workload::Load};
+use crate::scenario::schema;
 use crate::world::plan::{Action, Plan};
 use crate::world::routine::{Extreme, Group, Routine, SEPARATOR, Selector};
 use crate::world::steps::StepKind;
@@ -29,10 +31,12 @@ impl SelectionSize {
 }
 
 impl Lower {
-    /// Checks the totals of a run that lasts until `end`. Errors point at `place`.
-    pub(super) fn check_size(&mut self, end: Dur, place: Range<usize>) {
+    /// Checks the totals of a run that lasts until `end`.
+    pub(super) fn check_size(&mut self, file: &schema::File, end: Dur) {
+        let first_client = file.client.first().map(Spanned::span);
+        let place = first_client.or(file.step.first().map(Spanned::span)).unwrap_or(0..0);
         if self.clients.len() > MAX_CLIENTS && self.problems.is_empty() {
-            self.report(place.clone(), too_many(CLIENTS, MAX_CLIENTS), "");
+            self.report(place.clone(), too_many(CLIENTS, MAX_CLIENTS), None);
         }
         let workers = self.worker_count();
         if workers > MAX_WORKERS {
@@ -127,25 +131,44 @@ impl Lower {
         }
     }
 
-    /// Checks how long a run without an `end` can take. Errors point at `place`.
-    pub(super) fn check_length(&mut self, plan: &Plan, place: Range<usize>) {
+    /// Checks how long a run without an `end` can take.
+    pub(super) fn check_length(&mut self, file: &schema::File, plan: &Plan) {
         let steps = self.end_of_steps(Extreme::Longest).unwrap_or_default();
-        let help = if steps > MAX_RUN_TIME {
-            tr!("lower `times`, `every` or the pauses", "请调低 `times`、`every` 或间隔时间")
+        let cause = if steps > MAX_RUN_TIME {
+            LongRun::Steps
         } else if sync_time(plan).0 > (MAX_RUN_TIME - steps).0 / ATTEMPTS {
-            tr!(
-                "it waits for up to {ATTEMPTS} full synchronisations. Raise the rates in [data], \
-                 or set `end`",
-                "运行最多要等待 {ATTEMPTS} 次全量同步。请调高 [data] 中的速率，或设置 `end`"
-            )
+            LongRun::Synchronisations
         } else {
             return;
         };
+        let repeated = file.step.iter().find(|step| step.get_ref().times.is_some());
+        let place = repeated.or(file.step.first()).map_or(0..0, Spanned::span);
         let message = tr!(
             "the run could last more than {MAX_RUN_DAYS} simulated days",
             "这次运行的模拟时间可能超过 {MAX_RUN_DAYS} 天"
         );
-        self.report(place, message, help);
+        self.report(place, message, cause.help());
+    }
+}
+
+/// What makes a run too long.
+enum LongRun {
+    Steps,
+    Synchronisations,
+}
+
+impl LongRun {
+    fn help(self) -> String {
+        match self {
+            LongRun::Steps => {
+                tr!("lower `times`, `every` or the pauses", "请调低 `times`、`every` 或间隔时间")
+            }
+            LongRun::Synchronisations => tr!(
+                "it waits for up to {ATTEMPTS} full synchronisations. Raise the rates in [data], \
+                 or set `end`",
+                "运行最多要等待 {ATTEMPTS} 次全量同步。请调高 [data] 中的速率，或设置 `end`"
+            ),
+        }
     }
 }
 
@@ -156,7 +179,7 @@ fn keys_written(app: &AppSpec, end: Dur) -> u64 {
         Load::Open { interval, .. } => end.0 / interval.0.max(1),
         Load::Closed { workers, .. } => u64::from(workers),
     };
-    let writes = commands.saturating_mul(u64::from(1000 - app.reads)) / 1000;
+    let writes = commands.saturating_mul(u64::from(PERMILLE - app.reads)) / u64::from(PERMILLE);
     writes.min(u64::from(app.keys.count))
 }
 
@@ -166,6 +189,9 @@ fn populated_bytes(action: &Action) -> Option<u64> {
     if !command.eq_ignore_ascii_case("debug") || !subcommand.eq_ignore_ascii_case("populate") {
         return None;
     }
-    let value_bytes: u64 = rest.get(1).map_or(Some(0), |word| word.parse().ok())?;
+    let value_bytes: u64 = match rest {
+        [_prefix, size, ..] => size.parse().ok()?,
+        _ => 0,
+    };
     Some(value_bytes.saturating_add(KEY_BYTES).saturating_mul(count.parse().ok()?))
 }

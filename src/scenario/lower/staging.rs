@@ -4,15 +4,15 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::lesson::Text;
-use super::super::lesson::goal::{Asks, Goal, Sent};
-use super::super::lesson::pointer::Pointer;
-use super::super::lesson::staging::{Dial, Keys, Mistake, Notch, Quantity, Reading, Task};
-use super::super::schema::{self, Words};
-use super::super::vary::{Setting, check_key};
 use super::Lower;
 use super::groups::Naming;
 use crate::base::{Dur, localized, tr};
+use crate::scenario::lesson::Text;
+use crate::scenario::lesson::goal::{Asks, Goal, Sent};
+use crate::scenario::lesson::pointer::Pointer;
+use crate::scenario::lesson::staging::{Dial, Keys, Mistake, Notch, Quantity, Reading, Task};
+use crate::scenario::schema::{self, Words};
+use crate::scenario::vary::{Setting, check_key};
 
 /// The maximum number of a dial's values and of its measures.
 const MAX_NOTCHES: usize = 7;
@@ -27,7 +27,7 @@ impl Lower {
             match Pointer::parse(text.get_ref(), &nodes, &clients) {
                 Ok(pointer) => pointers.push(pointer),
                 Err(_) if self.gaps.may_lack_names => {}
-                Err(why) => self.report(text.span(), why, ""),
+                Err(why) => self.report(text.span(), why, None),
             }
         }
         pointers
@@ -66,11 +66,12 @@ impl Lower {
         let mut notches = Vec::new();
         let mut values = Vec::new();
         for notch in &table.values {
-            let n = &notch.get_ref().0;
-            let value = &self.require(&n.value, notch.span(), "value = 5000")?.0;
+            let schema::DialValue(given) = notch.get_ref();
+            let schema::Setting(value) =
+                self.require(&given.value, notch.span(), "value = 5000")?;
             let mut settings = also.clone();
             settings.push(Setting { key: key.get_ref().clone(), value: value.clone() });
-            notches.push(Notch { label: self.label(&n.label, value), settings });
+            notches.push(Notch { label: self.label(&given.label, value), settings });
             values.push(value.as_str());
         }
         let start = self.require(&table.start, place, "start = 5000")?;
@@ -97,14 +98,20 @@ impl Lower {
                 self.setting_key(&setting.key, text.span());
                 Some(setting)
             }
-            Err(why) => self.reject(text.span(), why, ""),
+            Err(why) => self.reject(text.span(), why, None),
         }
     }
 
     fn setting_key(&mut self, key: &str, place: Range<usize>) {
-        let has_sentinels = self.nodes.iter().any(|node| node.sentinel.is_some());
-        if let Err(why) = check_key(key, self.is_standalone, has_sentinels, self.input.directives) {
-            self.report(place, why, "");
+        let mut tables = Vec::new();
+        if self.is_standalone {
+            tables.push("replication");
+        }
+        if self.nodes.iter().any(|node| node.sentinel.is_some()) {
+            tables.push("sentinel");
+        }
+        if let Err(why) = check_key(key, &tables, self.input.directives) {
+            self.report(place, why, None);
         }
     }
 
@@ -119,7 +126,7 @@ impl Lower {
                     "a measure has `outage` or `number`, not both",
                     "`outage` 和 `number` 只能二选一"
                 );
-                self.report(number.span(), problem, "");
+                self.report(number.span(), problem, None);
             }
             return Some(Reading { label, quantity: Quantity::Outage, none, steps });
         }
@@ -134,7 +141,7 @@ impl Lower {
             self.report(
                 pause.span(),
                 tr!("the exercise ends before it pauses", "练习在暂停之前就结束了"),
-                "",
+                None,
             );
         }
         self.reject_prints(&exercise.check);
@@ -204,7 +211,7 @@ impl Lower {
                     "the exercise ends before the last step of this mistake",
                     "练习在这个错误做法的最后一个步骤之前就结束了"
                 ),
-                "",
+                None,
             );
         }
         Mistake {

@@ -4,12 +4,12 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::Question;
-use super::super::schema::{self, Do};
 use super::groups::{Among, Naming};
 use super::{Lower, MAX_STEPS, errors::too_many};
 use crate::base::{Dur, localized, tr};
 use crate::check::happening::happening;
+use crate::scenario::Question;
+use crate::scenario::schema::{self, Do};
 use crate::world::plan::Action;
 use crate::world::steps::{DraftStep, StepKind};
 use crate::world::trigger::Trigger;
@@ -17,7 +17,7 @@ use crate::world::trigger::Trigger;
 impl Lower {
     pub(super) fn steps(&mut self, list: &[Spanned<schema::Step>]) {
         if let Some(first) = list.get(MAX_STEPS) {
-            self.report(first.span(), too_many(localized("steps", "步骤"), MAX_STEPS), "");
+            self.report(first.span(), too_many(localized("steps", "步骤"), MAX_STEPS), None);
         }
         self.note_moves(list);
         let mut last = Dur::ZERO;

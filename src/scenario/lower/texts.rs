@@ -32,7 +32,7 @@ impl Lower {
             }
             schema::Translatable::One(one) => {
                 if one.trim().is_empty() {
-                    self.report(given.span(), tr!("`{what}` is empty", "`{what}` 是空的"), "");
+                    self.report(given.span(), tr!("`{what}` is empty", "`{what}` 是空的"), None);
                 }
                 one.trim().to_string()
             }

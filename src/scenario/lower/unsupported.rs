@@ -3,12 +3,12 @@
 //! A real server would refuse to start. The simulator only adds a note, so that
 //! `--sweep version=...` can run one scenario against every version, and old scenarios still open.
 
-use super::super::diagnostics::line_of;
-use super::super::schema::{Named, Setting};
 use super::Lower;
 use crate::base::tr;
 use crate::params::{ConfFile, is_of_versions, strange_to};
 use crate::redis::rules::Version;
+use crate::scenario::diagnostics::line_of;
+use crate::scenario::schema::{Named, Setting};
 use crate::world::plan::NodeSpec;
 
 /// A version-specific directive set by the scenario or a configuration file. Directives that have

@@ -5,18 +5,20 @@ use toml::{Table, Value};
 use super::keys::{TABLE_LISTS, keys_of};
 use crate::base::{Error, error};
 
-/// Sets the key `last` in the table at `path`, or removes it if there is no value. Returns whether
-/// it was there before.
-pub(super) fn set(
-    table: &mut Table,
-    path: &[&str],
-    last: &str,
-    value: Option<&Value>,
-) -> Result<bool, Error> {
+/// A change to one key.
+#[derive(Clone, Copy)]
+pub(super) struct KeyEdit<'a> {
+    pub key: &'a str,
+    /// `None` removes the key.
+    pub value: Option<&'a Value>,
+}
+
+/// Applies an edit to the table at `path`. Returns whether the key was there before.
+pub(super) fn set(table: &mut Table, path: &[&str], edit: KeyEdit<'_>) -> Result<bool, Error> {
     let Some((first, rest)) = path.split_first() else {
-        let before = match value {
-            Some(value) => table.insert(last.into(), value.clone()),
-            None => table.remove(last),
+        let before = match edit.value {
+            Some(value) => table.insert(edit.key.into(), value.clone()),
+            None => table.remove(edit.key),
         };
         return Ok(before.is_some());
     };
@@ -26,12 +28,12 @@ pub(super) fn set(
     if TABLE_LISTS.contains(first) && !table.contains_key(*first) {
         return Err(missing_list_error(first));
     }
-    if value.is_none() && !table.contains_key(*first) {
+    if edit.value.is_none() && !table.contains_key(*first) {
         return Ok(false);
     }
     match table.entry(*first).or_insert_with(|| Value::Table(Table::new())) {
-        Value::Table(inner) => set(inner, rest, last, value),
-        Value::Array(items) => set_in_list(items, first, rest, last, value),
+        Value::Table(inner) => set(inner, rest, edit),
+        Value::Array(items) => set_in_list(items, first, rest, edit),
         _ => Err(error!("`{first}` is a value, not a table", "`{first}` 是一个值，不是表")),
     }
 }
@@ -44,34 +46,28 @@ fn missing_list_error(list: &str) -> Error {
 fn ensure_node_table(file: &mut Table, name: &str) {
     let nodes = file.entry("node").or_insert_with(|| Value::Array(Vec::new()));
     let Value::Array(nodes) = nodes else { return };
-    let known = name.parse::<usize>().is_ok()
-        || keys_of("node").any(|key| key == name)
-        || nodes.iter().any(|node| node.get("name").and_then(Value::as_str) == Some(name));
-    if !known {
-        nodes.push(Value::Table(Table::from_iter([(
-            "name".to_string(),
-            Value::String(name.into()),
-        )])));
+    let is_index_or_key = name.parse::<usize>().is_ok() || keys_of("node").any(|key| key == name);
+    if !is_index_or_key && !nodes.iter().any(|node| has_name(node, name)) {
+        let mut node = Table::new();
+        node.insert("name".into(), name.into());
+        nodes.push(node.into());
     }
 }
 
+/// Applies an edit to the item that `path` begins with or, if it names none, to all items.
 fn set_in_list(
     items: &mut Vec<Value>,
     list: &str,
     path: &[&str],
-    last: &str,
-    value: Option<&Value>,
+    edit: KeyEdit<'_>,
 ) -> Result<bool, Error> {
-    let find = |word: &str| {
-        let named = items.iter().position(|item| item.get("name") == Some(&word.into()));
-        named.or(word.parse().ok().filter(|&index| index < items.len()))
-    };
-    if let ([], None, Some(index)) = (path, value, find(last)) {
+    let removes_item = path.is_empty() && edit.value.is_none();
+    if removes_item && let Some(index) = find_item(items, edit.key) {
         items.remove(index);
         return Ok(true);
     }
     let (chosen, rest) = match path.split_first() {
-        Some((word, rest)) if let Some(index) = find(word) => (index..index + 1, rest),
+        Some((word, rest)) if let Some(index) = find_item(items, word) => (index..index + 1, rest),
         Some((word, _)) if TABLE_LISTS.contains(&list) && keys_of(list).all(|key| key != *word) => {
             return Err(error!(
                 "the scenario has no {list} `{word}`",
@@ -88,7 +84,17 @@ fn set_in_list(
         let Value::Table(inner) = item else {
             return Err(error!("`{list}` is not a list of tables", "`{list}` 不是由表组成的列表"));
         };
-        was_there |= set(inner, rest, last, value)?;
+        was_there |= set(inner, rest, edit)?;
     }
     Ok(was_there)
+}
+
+/// Finds an item by its `name`, or else by its index.
+fn find_item(items: &[Value], word: &str) -> Option<usize> {
+    let named = items.iter().position(|item| has_name(item, word));
+    named.or(word.parse().ok().filter(|&index| index < items.len()))
+}
+
+fn has_name(item: &Value, name: &str) -> bool {
+    item.get("name").and_then(Value::as_str) == Some(name)
 }

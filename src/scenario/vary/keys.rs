@@ -3,8 +3,8 @@
 use toml::Table;
 
 use crate::base::{Error, error, tr};
-use crate::params::{DIRECTIVES, Directive, LATER, did_you_mean, directive, later, nearest};
-use crate::redis::rules::{Rule, all, rule};
+use crate::params::{DIRECTIVES, Directive, LATER, any_directive, did_you_mean, nearest};
+use crate::redis::rules::{all, rule};
 use crate::scenario::Directives;
 use crate::scenario::schema::{File, TABLES};
 
@@ -30,46 +30,60 @@ pub(super) fn path_of<'a>(
     directives: Directives,
 ) -> Result<Vec<&'a str>, Error> {
     let deployment = if file.contains_key("replication") { "replication" } else { "cluster" };
-    if rule(key).is_some() {
-        return Ok(vec![deployment, "rules", key]);
-    }
     // Rule names contain dots, so match them before splitting the key.
-    let of_table = |rule: &Rule| Some((key.strip_suffix(rule.key)?.strip_suffix('.')?, rule.key));
-    if let Some((table, rule)) = all().find_map(of_table) {
-        let table = table.strip_suffix(".rules").unwrap_or(table);
-        return Ok(table.split('.').chain(["rules", rule]).collect());
+    if let Some(path) = path_of_rule(key, deployment) {
+        return Ok(path);
     }
-    let parts: Vec<&str> = key.split('.').collect();
-    let [one] = parts[..] else {
-        let known = keys_of(parts[0]).next().is_some() || file.contains_key(parts[0]);
-        return if known {
-            Ok(parts)
-        } else if directives == Directives::Any {
-            // The settings of modules have a dot.
-            Ok(vec![deployment, "config", key])
-        } else {
-            Err(unknown_setting_error(key, &known_keys(&[deployment])))
-        };
+    let mut tables = Vec::new();
+    let found = if let Some((table, _)) = key.split_once('.') {
+        tables.push(deployment);
+        let is_table = keys_of(table).next().is_some() || file.contains_key(table);
+        is_table.then(|| key.split('.').collect())
+    } else {
+        if file.contains_key("sentinel") {
+            tables.push("sentinel");
+        }
+        tables.extend([deployment, "network"]);
+        path_of_plain_key(key, deployment, &tables)
     };
-    if keys_of(TOP_LEVEL).any(|key| key == one) {
-        return Ok(parts);
+    match (found, directives) {
+        (Some(path), _) => Ok(path),
+        // It may be a directive of a real server or, with a dot, a setting of one of its modules.
+        (None, Directives::Any) => Ok(vec![deployment, "config", key]),
+        (None, Directives::Known) => Err(unknown_setting_error(key, &known_keys(&tables))),
     }
-    if one == "version" {
-        // Set `version` on the deployment, since it applies to the sentinels too.
-        return Ok(vec![deployment, one]);
+}
+
+/// Resolves `RULE`, `TABLE.RULE` and `TABLE.rules.RULE`.
+fn path_of_rule<'a>(key: &'a str, deployment: &'a str) -> Option<Vec<&'a str>> {
+    if rule(key).is_some() {
+        return Some(vec![deployment, "rules", key]);
     }
-    if find_directive(one).is_some() {
-        return Ok(vec![deployment, "config", one]);
+    all().find_map(|rule| {
+        let table = key.strip_suffix(rule.key)?.strip_suffix('.')?;
+        let table = table.strip_suffix(".rules").unwrap_or(table);
+        Some(table.split('.').chain(["rules", rule.key]).collect())
+    })
+}
+
+/// Resolves a key without dots. `tables` are searched last, in their order.
+fn path_of_plain_key<'a>(
+    key: &'a str,
+    deployment: &'a str,
+    tables: &[&'a str],
+) -> Option<Vec<&'a str>> {
+    let has_key = |table: &str| keys_of(table).any(|known| known == key);
+    if has_key(TOP_LEVEL) {
+        return Some(vec![key]);
     }
-    let tables = ["sentinel", deployment, "network"].into_iter();
-    let tables: Vec<&str> = tables.filter(|t| *t != "sentinel" || file.contains_key(*t)).collect();
-    if let Some(table) = tables.iter().find(|t| keys_of(t).any(|k| k == one)) {
-        return Ok(vec![*table, one]);
+    if key == "version" {
+        // The version of the deployment applies to the sentinels too.
+        return Some(vec![deployment, key]);
     }
-    if directives == Directives::Any {
-        return Ok(vec![deployment, "config", one]);
+    if any_directive(key).is_some() {
+        return Some(vec![deployment, "config", key]);
     }
-    Err(unknown_setting_error(key, &known_keys(&tables)))
+    tables.iter().find(|table| has_key(table)).map(|&table| vec![table, key])
 }
 
 /// Returns the names of settings, the most common first.
@@ -111,10 +125,6 @@ pub(super) fn keys_of(table: &str) -> impl Iterator<Item = &'static str> {
     of.into_iter().flat_map(|t| t.keys.iter().map(|k| k.name.as_str()))
 }
 
-pub(super) fn find_directive(name: &str) -> Option<&'static Directive> {
-    directive(name).or_else(|| later(name).map(|later| &**later))
-}
-
 pub(super) fn directive_at(path: &[&str]) -> Option<&'static Directive> {
-    if let [.., "config", name] = path { find_directive(name) } else { None }
+    if let [.., "config", name] = path { any_directive(name) } else { None }
 }
