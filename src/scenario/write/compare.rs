@@ -3,7 +3,7 @@
 
 use std::fmt::Debug;
 
-use super::{deploy, expect};
+use super::{expect, node};
 use crate::check::Script;
 use crate::scenario::Scenario;
 use crate::world::plan::{NodeSpec, Plan};
@@ -85,7 +85,7 @@ fn first_node_difference(a: &NodeSpec, b: &NodeSpec) -> Option<String> {
         ("start", *start == b.start),
         ("clock", *clock == b.clock),
         ("sentinel.conf", *sentinel == b.sentinel),
-        ("redis.conf", deploy::same_conf(a, b)),
+        ("redis.conf", node::same_conf(a, b)),
         ("version", *rules == b.rules),
     ];
     first_unequal(&parts).map(|part| format!("the {part} of {name}"))

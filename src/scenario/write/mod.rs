@@ -5,7 +5,11 @@
 mod clients;
 mod compare;
 mod deploy;
+mod environment;
 mod expect;
+mod node;
+mod places;
+mod sentinel;
 mod steps;
 
 use std::fmt::Write as _;
@@ -71,8 +75,6 @@ fn write_top_level_keys(out: &mut String, scenario: &Scenario) {
     put_if(out, plan.forms_like_real_programs(), "begin-like-real", true);
 }
 
-// ---- TOML formatting ----
-
 fn put(out: &mut String, key: &str, value: impl std::fmt::Display) {
     let _ = writeln!(out, "{key} = {value}");
 }
@@ -105,6 +107,14 @@ pub(super) fn quoted(text: &str) -> String {
         }
     }
     out + "\""
+}
+
+/// Formats the value of a directive. Only numbers need no quotes.
+pub(super) fn directive_value(value: &str) -> String {
+    match value.parse::<i64>() {
+        Ok(number) if number.to_string() == value => value.into(),
+        _ => quoted(value),
+    }
 }
 
 /// Formats one of the plan's strings, with its translation if there is one.
