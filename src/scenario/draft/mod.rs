@@ -1,21 +1,26 @@
 //! The first scenario for a deployment, as `slotscope new` writes it: a client writes, and a master
 //! is killed. A [`Draft`] describes the deployment, and `text` writes it with comments.
 
+mod obstacle;
 mod remarks;
+mod sentinels;
 mod settings;
 mod text;
+mod toml;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use super::{DEFAULT_MASTER_NAME, MAX_NODES};
+use self::obstacle::FailoverObstacle;
+use super::MAX_NODES;
 use crate::base::{Dur, Error, error, tr};
-use crate::files::lookalike;
-use crate::params::{Config, MonitorConf};
-use crate::redis::rules::{Version, majority};
+use crate::params::Config;
+use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
 use crate::slot::SlotSet;
+
 pub(crate) use remarks::Remarks;
+pub(crate) use sentinels::Sentinels;
 pub(crate) use settings::Settings;
 
 pub(crate) const NODE_TIMEOUT: &str = "cluster-node-timeout";
@@ -64,54 +69,6 @@ pub(crate) struct Places {
     pub zones: Vec<String>,
 }
 
-#[derive(Clone, Debug)]
-pub(crate) struct Sentinels {
-    pub count: usize,
-    pub monitor: MonitorConf,
-    pub version: Option<Version>,
-    pub places: Places,
-}
-
-impl Sentinels {
-    /// The numeric settings for a master, by their names in a sentinel's replies.
-    pub const NUMBERS: [&str; 4] =
-        ["quorum", "down-after-milliseconds", "failover-timeout", "parallel-syncs"];
-
-    /// Returns sentinels with the default settings, whose quorum is a majority.
-    pub fn new(count: usize) -> Sentinels {
-        let monitor =
-            MonitorConf::new(DEFAULT_MASTER_NAME, String::new(), 0, majority(count as i64));
-        Sentinels { count, monitor, version: None, places: Places::default() }
-    }
-
-    /// Sets one of [`Sentinels::NUMBERS`]. Returns false if a scenario cannot have this value.
-    pub fn set_number(&mut self, setting: &str, number: i64) -> bool {
-        const DAY_MS: i64 = 86_400_000;
-        let monitor = &mut self.monitor;
-        match (setting, number) {
-            ("quorum", 1..=99) => monitor.quorum = number,
-            ("down-after-milliseconds", 1..=DAY_MS) => monitor.down_after_ms = number,
-            ("failover-timeout", 1..=DAY_MS) => monitor.failover_timeout_ms = number,
-            ("parallel-syncs", 1..=DAY_MS) => monitor.parallel_syncs = number,
-            _ => return false,
-        }
-        true
-    }
-
-    /// Sets the master's name, or says in `remarks` that a scenario cannot have it.
-    pub fn set_name(&mut self, name: &str, remarks: &mut Remarks) {
-        let is_plain = |c: char| c.is_ascii_graphic() || c.is_alphanumeric();
-        if !name.is_empty() && name.chars().all(is_plain) && lookalike::first(name).is_none() {
-            self.monitor.name = name.into();
-            return;
-        }
-        remarks.assume(tr!(
-            "The master is called `{DEFAULT_MASTER_NAME}`, because its name cannot be read.",
-            "无法读取主节点的名称，因此使用 `{DEFAULT_MASTER_NAME}`。"
-        ));
-    }
-}
-
 /// The nodes of a draft that have the same role.
 pub(crate) struct NodeGroup<'a> {
     /// The range of their names.
@@ -119,6 +76,30 @@ pub(crate) struct NodeGroup<'a> {
     /// A word for them, in the current language.
     pub role: String,
     pub hosts: &'a [String],
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum GroupRole {
+    Master,
+    Replica,
+    Sentinel,
+}
+
+impl<'a> NodeGroup<'a> {
+    /// `first` is the number in the name of its first node. Returns `None` without hosts.
+    fn new(role: GroupRole, first: usize, hosts: &'a [String]) -> Option<NodeGroup<'a>> {
+        let letter = if role == GroupRole::Sentinel { 's' } else { 'n' };
+        let names = text::range(letter, first, first + hosts.len() - 1)?;
+        let role = match (role, hosts.len()) {
+            (GroupRole::Master, 1) => tr!("master", "主节点"),
+            (GroupRole::Master, _) => tr!("masters", "主节点"),
+            (GroupRole::Replica, 1) => tr!("replica", "从节点"),
+            (GroupRole::Replica, _) => tr!("replicas", "从节点"),
+            (GroupRole::Sentinel, 1) => tr!("sentinel", "哨兵"),
+            (GroupRole::Sentinel, _) => tr!("sentinels", "哨兵"),
+        };
+        Some(NodeGroup { names, role, hosts })
+    }
 }
 
 impl Draft {
@@ -129,22 +110,11 @@ impl Draft {
     }
 
     /// Returns a deployment with these nodes. The masters must come first.
-    pub fn of_nodes(mut nodes: Vec<DraftNode>, is_cluster: bool) -> Draft {
+    pub fn of_nodes(nodes: Vec<DraftNode>, is_cluster: bool) -> Draft {
         let masters = nodes.iter().filter(|node| node.master.is_none()).count();
-        // Replicas are sorted by their rank among those of their master.
-        let mut counts = vec![0; masters];
-        let mut ranked = Vec::new();
-        for node in nodes {
-            let rank = node.master.map(|master| {
-                counts[master] += 1;
-                (counts[master], master)
-            });
-            ranked.push((rank, node));
-        }
-        ranked.sort_by_key(|(rank, _)| *rank);
-        nodes = ranked.into_iter().map(|(_, node)| node).collect();
-
-        let replicas = counts.into_iter().min().unwrap_or(0);
+        let replicas_of = |master| nodes.iter().filter(|node| node.master == Some(master)).count();
+        let replicas = (0..masters).map(replicas_of).min().unwrap_or(0);
+        let nodes = in_scenario_order(nodes, masters);
         let mut draft = Draft::regular(is_cluster.then_some(masters), replicas);
         draft.extra_replicas =
             nodes.iter().skip(draft.node_count()).filter_map(|n| n.master).collect();
@@ -246,19 +216,12 @@ impl Draft {
         let hosts = &self.places.hosts;
         let (masters, replicas) = hosts.split_at(self.master_count().min(hosts.len()));
         let sentinels = self.sentinels.as_ref().map_or(&[][..], |s| &s.places.hosts);
-        let mut groups = Vec::new();
-        for (letter, before, hosts, one, several) in [
-            ('n', 0, masters, tr!("master", "主节点"), tr!("masters", "主节点")),
-            ('n', masters.len(), replicas, tr!("replica", "从节点"), tr!("replicas", "从节点")),
-            ('s', 0, sentinels, tr!("sentinel", "哨兵"), tr!("sentinels", "哨兵")),
-        ] {
-            if !hosts.is_empty() {
-                let names = text::range(letter, before + 1, before + hosts.len());
-                let role = if hosts.len() == 1 { one } else { several };
-                groups.push(NodeGroup { names, role, hosts });
-            }
-        }
-        groups
+        let groups = [
+            NodeGroup::new(GroupRole::Master, 1, masters),
+            NodeGroup::new(GroupRole::Replica, masters.len() + 1, replicas),
+            NodeGroup::new(GroupRole::Sentinel, 1, sentinels),
+        ];
+        groups.into_iter().flatten().collect()
     }
 
     /// Adds a warning if a master needs more replicas to accept writes than it has.
@@ -288,31 +251,7 @@ impl Draft {
 
     /// Says why n1 will not be replaced, if its deployment is the reason.
     pub fn obstacle(&self) -> Option<String> {
-        if self.replicas == 0 && !self.extra_replicas.contains(&0) {
-            return Some(tr!(
-                "n1 has no replica, so nothing can replace it",
-                "n1 没有从节点，无法被接替"
-            ));
-        }
-        match (self.masters, &self.sentinels) {
-            (Some(..3), _) => Some(tr!(
-                "a failover needs a majority of the masters, so a cluster needs at least 3",
-                "故障转移需要过半数的主节点同意，所以集群至少要有 3 个主节点"
-            )),
-            (None, None) => Some(tr!(
-                "there are no sentinels, so no replica will replace n1",
-                "没有哨兵，所以不会有从节点接替 n1"
-            )),
-            (_, Some(sentinels)) if sentinels.monitor.quorum > sentinels.count as i64 => {
-                let quorum = sentinels.monitor.quorum;
-                let all = counted(sentinels.count, "sentinel", "个哨兵");
-                Some(tr!(
-                    "{all} cannot reach a quorum of {quorum}, so n1 will not be replaced",
-                    "{all}达不到 quorum {quorum}，所以 n1 不会被接替"
-                ))
-            }
-            _ => None,
-        }
+        FailoverObstacle::of(self).map(FailoverObstacle::describe)
     }
 
     /// Returns the text of the scenario, with comments in the current language.
@@ -325,6 +264,22 @@ impl Draft {
         super::parse(name, &text, Path::new(""))?;
         Ok(text)
     }
+}
+
+/// Sorts nodes like those of a [`Draft`]: the masters, the first replica of each, and so on.
+fn in_scenario_order(nodes: Vec<DraftNode>, masters: usize) -> Vec<DraftNode> {
+    let mut replica_counts = vec![0; masters];
+    let mut ranked = Vec::new();
+    for node in nodes {
+        let mut rank = 0;
+        if let Some(master) = node.master {
+            replica_counts[master] += 1;
+            rank = replica_counts[master];
+        }
+        ranked.push((rank, node));
+    }
+    ranked.sort_by_key(|(rank, node)| (*rank, node.master));
+    ranked.into_iter().map(|(_, node)| node).collect()
 }
 
 impl Places {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Directives;
-use crate::params::{Config, Directive, Kind, Source, directive, ignored_setting, later};
+use crate::params::{Config, Directive, Kind, Source, any_directive, ignored_setting};
 
 /// Words in the names of directives that only say where a server runs and who may connect.
 const ABOUT_ACCESS: [&str; 6] = ["port", "bind", "announce", "protected", "endpoint", "enable"];
@@ -21,7 +21,7 @@ impl Settings {
     /// Applies a line of redis.conf. Returns false if it would have an effect, but its value cannot
     /// be read.
     pub fn set(&mut self, name: &str, words: &[&str]) -> bool {
-        let Some(known) = directive(name).or(later(name).map(|later| &**later)) else {
+        let Some(known) = any_directive(name) else {
             if name == "loadmodule" {
                 self.without_effect.insert(name.into());
             }

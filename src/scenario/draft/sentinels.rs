@@ -1,0 +1,56 @@
+//! The sentinels of a draft.
+
+use super::{Places, Remarks};
+use crate::base::tr;
+use crate::files::lookalike;
+use crate::params::MonitorConf;
+use crate::redis::rules::{Version, majority};
+use crate::scenario::DEFAULT_MASTER_NAME;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Sentinels {
+    pub count: usize,
+    pub monitor: MonitorConf,
+    pub version: Option<Version>,
+    pub places: Places,
+}
+
+impl Sentinels {
+    /// The numeric settings for a master, by their names in a sentinel's replies.
+    pub const NUMBERS: [&str; 4] =
+        ["quorum", "down-after-milliseconds", "failover-timeout", "parallel-syncs"];
+
+    /// Returns sentinels with the default settings, whose quorum is a majority.
+    pub fn new(count: usize) -> Sentinels {
+        let monitor =
+            MonitorConf::new(DEFAULT_MASTER_NAME, String::new(), 0, majority(count as i64));
+        Sentinels { count, monitor, version: None, places: Places::default() }
+    }
+
+    /// Sets one of [`Sentinels::NUMBERS`]. Returns false if a scenario cannot have this value.
+    pub fn set_number(&mut self, setting: &str, number: i64) -> bool {
+        const DAY_MS: i64 = 86_400_000;
+        let monitor = &mut self.monitor;
+        match (setting, number) {
+            ("quorum", 1..=99) => monitor.quorum = number,
+            ("down-after-milliseconds", 1..=DAY_MS) => monitor.down_after_ms = number,
+            ("failover-timeout", 1..=DAY_MS) => monitor.failover_timeout_ms = number,
+            ("parallel-syncs", 1..=DAY_MS) => monitor.parallel_syncs = number,
+            _ => return false,
+        }
+        true
+    }
+
+    /// Sets the master's name, or says in `remarks` that a scenario cannot have it.
+    pub fn set_name(&mut self, name: &str, remarks: &mut Remarks) {
+        let is_plain = |c: char| c.is_ascii_graphic() || c.is_alphanumeric();
+        if !name.is_empty() && name.chars().all(is_plain) && lookalike::first(name).is_none() {
+            self.monitor.name = name.into();
+            return;
+        }
+        remarks.assume(tr!(
+            "The master is called `{DEFAULT_MASTER_NAME}`, because its name cannot be read.",
+            "无法读取主节点的名称，因此使用 `{DEFAULT_MASTER_NAME}`。"
+        ));
+    }
+}
