@@ -7,7 +7,7 @@ use crate::base::{Error, Lang, tr};
 use crate::cli::exit::Exit;
 use crate::cli::output::{self, result_cell};
 use crate::report::{Column, Report, Table, Tone, counted};
-use crate::scenario::lesson::check::{Checks, verify, verify_completeness};
+use crate::scenario::lesson::check::{CheckLine, Checks, verify, verify_completeness};
 
 /// The sizes in which `--check` looks at every screen.
 const CHECKED_SIZES: [(u16, u16); 2] = [MIN_SIZE, (120, 36)];
@@ -63,7 +63,7 @@ fn check_report(lessons: &[LoadedLesson], checks: &[Checks]) -> Report {
     let lines = || checks.iter().flat_map(|checks| &checks.lines);
     let all = counted(lines().count(), "check", "项检查");
     let of = counted(lessons.len(), "lesson", "节课");
-    match lines().filter(|(ok, _)| !ok).count() {
+    match lines().filter(|line| !line.ok).count() {
         0 => {
             report.answer(Tone::Good, tr!("ok: {of} passed {all}.", "通过：{of}的 {all}全部通过。"))
         }
@@ -79,7 +79,7 @@ fn check_report(lessons: &[LoadedLesson], checks: &[Checks]) -> Report {
         let title = loaded.lesson.title.get(Lang::current());
         report.heading(tr!("{}: {title}", "{}：{title}", loaded.content.scenario.name));
         let mut table = Table::new([Column::left(""), Column::left("")]);
-        for (ok, text) in &checks.lines {
+        for CheckLine { ok, text } in &checks.lines {
             if !ok || report.is_verbose() {
                 table.row([result_cell(*ok), text.into()]);
             }

@@ -127,7 +127,7 @@ pub(crate) struct CardChoice {
 pub(super) fn pieces(text: &str) -> Vec<TextPiece> {
     code_parts(text)
         .into_iter()
-        .map(|(text, is_code)| TextPiece { text: text.into(), is_code })
+        .map(|part| TextPiece { text: part.text.into(), is_code: part.is_code })
         .collect()
 }
 

@@ -1,11 +1,12 @@
 //! Verifies that a lesson's run bears out what its file says.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use super::assignment::Assignment;
 use super::goal::{GoalResult, all_met, repaired_faults};
 use super::page::answer;
-use super::staging::{Bug, Dial, Staging};
+use super::staging::{Bug, Dial, Reading, Staging};
 use super::{Lang, Lesson};
 use crate::base::{Dur, tr};
 use crate::check::{CheckedRun, run_for_people};
@@ -16,19 +17,24 @@ use crate::trace::Level;
 /// The number of seeds among which an incident with each fault is looked for.
 const SEEDS_TO_SEARCH: u64 = 1000;
 
-/// The results of checks, each with whether it passed.
+/// The results of checking one lesson.
 #[derive(Default)]
 pub(crate) struct Checks {
-    pub lines: Vec<(bool, String)>,
+    pub lines: Vec<CheckLine>,
+}
+
+pub(crate) struct CheckLine {
+    pub ok: bool,
+    pub text: String,
 }
 
 impl Checks {
     pub fn add(&mut self, ok: bool, text: String) {
-        self.lines.push((ok, text));
+        self.lines.push(CheckLine { ok, text });
     }
 
     pub fn is_ok(&self) -> bool {
-        self.lines.iter().all(|(ok, _)| *ok)
+        self.lines.iter().all(|line| line.ok)
     }
 }
 
@@ -37,9 +43,8 @@ pub(crate) fn verify(loaded: &Loaded, lesson: &Lesson, lang: Lang) -> Checks {
     let Loaded { scenario, staging, .. } = loaded;
     let mut checks = Checks::default();
     verify_run(&mut checks, scenario);
-    for (prediction, truth) in
-        lesson.predictions.iter().zip(lesson.truths(&scenario.plan, scenario.seed))
-    {
+    let truths = lesson.truths(&scenario.plan, scenario.seed);
+    for (prediction, truth) in lesson.predictions.iter().zip(truths) {
         let text =
             format!("{} -> {}", prediction.question.get(lang), answer(prediction, truth, lang));
         checks.add(truth.is_some(), text);
@@ -74,8 +79,8 @@ fn verify_run(checks: &mut Checks, scenario: &Scenario) {
 fn verify_bug(checks: &mut Checks, scenario: &Scenario, bug: &Bug, number: usize) {
     let run = |variant| bug.run(variant, &scenario.plan, scenario.seed);
     let unfixed = run(Bug::ORIGINAL);
-    checks
-        .add(!all_met(&unfixed), tr!("bug {number}: {}", "缺陷 {number}：{}", failures(&unfixed)));
+    let text = tr!("bug {number}: {}", "缺陷 {number}：{}", failures(&unfixed));
+    checks.add(!all_met(&unfixed), text);
     let passing = Vec::from_iter((1..bug.variants.len()).filter(|&fix| all_met(&run(fix))));
     let text = tr!(
         "bug {number}: exactly one fix must pass, and these do: {passing:?}",
@@ -90,28 +95,29 @@ fn verify_faults(checks: &mut Checks, loaded: &Loaded, lesson: &Lesson, lang: La
     let mut seen = BTreeSet::new();
     for seed in 1..=SEEDS_TO_SEARCH {
         let assignment = Assignment::new(lesson, &loaded.staging, &loaded.scenario.plan, seed);
-        let solution = &assignment.exercise.solution;
-        let mut is_solved = None;
-        for (i, fault) in assignment.faults.iter().enumerate() {
+        let is_solved =
+            LazyCell::new(|| all_met(&assignment.check(&assignment.exercise.solution, Dur::ZERO)));
+        for (index, fault) in assignment.faults.iter().enumerate() {
             if !seen.insert(fault.id) {
                 continue;
             }
             let what = fault.cause.get(lang);
-            let is_solved =
-                *is_solved.get_or_insert_with(|| all_met(&assignment.check(solution, Dur::ZERO)));
             checks.add(
-                is_solved,
+                *is_solved,
                 tr!("seed {seed} is solved: {what}", "种子 {seed} 可以解决：{what}"),
             );
-            let mut others = solution.clone();
-            others.retain(|step| !fault.solution.iter().any(|own| own.action == step.action));
-            let repaired = repaired_faults(&assignment.check_goals(&others, Dur::ZERO));
-            checks.add(
-                !repaired.contains(&i),
-                tr!("seed {seed} needs the repair: {what}", "种子 {seed} 必须修复：{what}"),
-            );
+            let text = tr!("seed {seed} needs the repair: {what}", "种子 {seed} 必须修复：{what}");
+            checks.add(needs_own_repair(&assignment, index), text);
         }
     }
+}
+
+/// Returns whether the fault with this index stays if the solution leaves out its steps.
+fn needs_own_repair(assignment: &Assignment, fault: usize) -> bool {
+    let repair = &assignment.faults[fault].solution;
+    let mut others = assignment.exercise.solution.clone();
+    others.retain(|step| !repair.iter().any(|own| own.action == step.action));
+    !repaired_faults(&assignment.check_goals(&others, Dur::ZERO)).contains(&fault)
 }
 
 fn verify_assignment(checks: &mut Checks, assignment: &Assignment, lang: Lang) {
@@ -128,8 +134,8 @@ fn verify_assignment(checks: &mut Checks, assignment: &Assignment, lang: Lang) {
         );
     }
     for met in assignment.check(&assignment.exercise.solution, Dur::ZERO) {
-        checks
-            .add(met.ok, tr!("exercise solved: {}", "按参考答案完成练习：{}", met.text.get(lang)));
+        let text = tr!("exercise solved: {}", "按参考答案完成练习：{}", met.text.get(lang));
+        checks.add(met.ok, text);
     }
 }
 
@@ -154,21 +160,9 @@ fn verify_dial(checks: &mut Checks, loaded: &Loaded, dial: &Dial) {
             }
         }
     }
-    for (i, reading) in dial.readings.iter().enumerate() {
-        let mut all = Vec::new();
-        for (notch, run) in dial.notches.iter().zip(&runs) {
-            let number = run[i].map_or(tr!("none", "无"), |n| n.to_string());
-            all.push(format!("{} -> {number}", notch.label.get(Lang::current())));
-        }
-        let changes = runs.iter().any(|run| run[i] != runs[dial.start][i]);
-        let label = reading.label.get(Lang::current());
-        let all = all.join(", ");
-        let text = if changes {
-            tr!("dial changes {label}: {all}", "旋钮会改变“{label}”：{all}")
-        } else {
-            tr!("dial does not change {label}: {all}", "旋钮不会改变“{label}”：{all}")
-        };
-        checks.add(changes, text);
+    for (index, reading) in dial.readings.iter().enumerate() {
+        let values = Vec::from_iter(runs.iter().map(|numbers| numbers[index]));
+        verify_reading(checks, dial, reading, &values);
     }
     // A start such as "off" is no valid setting, and one with `also` describes another run.
     let start = &dial.notches[dial.start];
@@ -185,38 +179,76 @@ fn verify_dial(checks: &mut Checks, loaded: &Loaded, dial: &Dial) {
     }
 }
 
+/// Checks that the dial changes a reading. `values` has the reading's value at each notch.
+fn verify_reading(checks: &mut Checks, dial: &Dial, reading: &Reading, values: &[Option<u64>]) {
+    let mut all = Vec::new();
+    for (notch, value) in dial.notches.iter().zip(values) {
+        let number = value.map_or(tr!("none", "无"), |number| number.to_string());
+        all.push(format!("{} -> {number}", notch.label.get(Lang::current())));
+    }
+    let all = all.join(", ");
+    let label = reading.label.get(Lang::current());
+    let changes = values.iter().any(|value| *value != values[dial.start]);
+    let text = if changes {
+        tr!("dial changes {label}: {all}", "旋钮会改变“{label}”：{all}")
+    } else {
+        tr!("dial does not change {label}: {all}", "旋钮不会改变“{label}”：{all}")
+    };
+    checks.add(changes, text);
+}
+
 /// Adds what built-in lessons must have, although other lessons play without it.
 pub(crate) fn verify_completeness(checks: &mut Checks, lesson: &Lesson, staging: &Staging) {
-    let mut need = |ok: bool, what: String| {
-        if !ok {
-            checks.add(false, tr!("incomplete: {what}", "不完整：{what}"));
+    for requirement in Requirement::ALL {
+        if !requirement.is_met(lesson, staging) {
+            checks.add(false, tr!("incomplete: {}", "不完整：{}", requirement.describe()));
         }
-    };
-    need(
-        staging.texts_with_pointers == lesson.says.len(),
-        tr!("every text needs `points`", "每段文字都需要 `points`"),
-    );
-    need(
-        !staging.picture.is_empty(),
-        tr!("the lesson needs a picture with `points`", "课程需要一张带 `points` 的图"),
-    );
-    let goals = staging.exercise.goals.iter().chain(staging.bugs.iter().flat_map(|bug| &bug.goals));
-    need(
-        goals.clone().all(|goal| goal.text.is_some()),
-        tr!("every check needs a `goal`", "每项检查都需要 `goal`"),
-    );
-    need(
-        !staging.exercise.mistakes.is_empty(),
-        tr!("the exercise needs a mistake", "练习需要至少一种错误做法"),
-    );
-    let mut questions = Vec::from_iter(&lesson.predictions);
-    questions.sort_by_key(|question| (question.at, question.until));
-    let overlap = questions.windows(2).any(|pair| pair[1].at < pair[0].until);
-    need(
-        !overlap,
-        tr!(
-            "each question must be answered before the next one is asked",
-            "每个问题都必须在下一个问题提出之前揭晓"
-        ),
-    );
+    }
+}
+
+/// Something that a complete lesson has.
+#[derive(Clone, Copy)]
+enum Requirement {
+    Pointers,
+    Picture,
+    GoalTexts,
+    Mistake,
+    OneQuestionAtATime,
+}
+
+impl Requirement {
+    const ALL: [Requirement; 5] =
+        [Self::Pointers, Self::Picture, Self::GoalTexts, Self::Mistake, Self::OneQuestionAtATime];
+
+    fn is_met(self, lesson: &Lesson, staging: &Staging) -> bool {
+        match self {
+            Self::Pointers => staging.texts_with_pointers == lesson.says.len(),
+            Self::Picture => !staging.picture.is_empty(),
+            Self::GoalTexts => {
+                let of_bugs = staging.bugs.iter().flat_map(|bug| &bug.goals);
+                staging.exercise.goals.iter().chain(of_bugs).all(|goal| goal.text.is_some())
+            }
+            Self::Mistake => !staging.exercise.mistakes.is_empty(),
+            Self::OneQuestionAtATime => {
+                let mut questions = Vec::from_iter(&lesson.predictions);
+                questions.sort_by_key(|question| (question.at, question.until));
+                questions.is_sorted_by(|earlier, later| earlier.until <= later.at)
+            }
+        }
+    }
+
+    fn describe(self) -> String {
+        match self {
+            Self::Pointers => tr!("every text needs `points`", "每段文字都需要 `points`"),
+            Self::Picture => {
+                tr!("the lesson needs a picture with `points`", "课程需要一张带 `points` 的图")
+            }
+            Self::GoalTexts => tr!("every check needs a `goal`", "每项检查都需要 `goal`"),
+            Self::Mistake => tr!("the exercise needs a mistake", "练习需要至少一种错误做法"),
+            Self::OneQuestionAtATime => tr!(
+                "each question must be answered before the next one is asked",
+                "每个问题都必须在下一个问题提出之前揭晓"
+            ),
+        }
+    }
 }

@@ -101,28 +101,27 @@ impl Prediction {
 
     /// Returns the correct answer, or `None` if there is none or it is ambiguous. The world must
     /// have been run up to `until`.
-    pub fn truth(&self, w: &World, book: &Book) -> Option<Truth> {
+    pub fn truth(&self, world: &World, book: &Book) -> Option<Truth> {
         match &self.answer {
             Answer::Choice(choices) => {
-                let is_right = |i: &usize| {
-                    choices[*i].expect.iter().all(|e| holds(w, book, self.until, e, Lang::En).ok)
-                };
-                let mut right = (0..choices.len()).filter(is_right);
+                let is_true = |expect| holds(world, book, self.until, expect, Lang::En).ok;
+                let mut right =
+                    (0..choices.len()).filter(|&i| choices[i].expect.iter().all(is_true));
                 let first = right.next()?;
                 right.next().is_none().then_some(Truth::Choice(first))
             }
-            Answer::Number { measure, .. } => measure.value(w, book).map(Truth::Number),
+            Answer::Number { measure, .. } => measure.value(world, book).map(Truth::Number),
         }
     }
 
     /// Checks the expectations behind the correct choice and returns the results. Empty if the
     /// answer is a number.
-    pub fn proof(&self, w: &World, book: &Book, truth: Truth, lang: Lang) -> Vec<Found> {
+    pub fn proof(&self, world: &World, book: &Book, truth: Truth, lang: Lang) -> Vec<Found> {
         let (Answer::Choice(choices), Truth::Choice(i)) = (&self.answer, truth) else {
             return Vec::new();
         };
         let expected = choices.get(i).map_or(&[][..], |c| &c.expect);
-        expected.iter().map(|e| check_with_evidence(w, book, self.until, e, lang)).collect()
+        expected.iter().map(|e| check_with_evidence(world, book, self.until, e, lang)).collect()
     }
 
     /// Returns whether a wrong numeric answer is a near miss. Always false when the answer is a
@@ -130,8 +129,10 @@ impl Prediction {
     pub fn is_close(&self, given: Truth, truth: Truth) -> bool {
         match (&self.answer, given, truth) {
             (Answer::Number { measure: Measure::Slot(_), .. }, ..) => false,
-            (Answer::Number { near, .. }, Truth::Number(a), Truth::Number(b)) => {
-                !self.is_right(given, truth) && a.abs_diff(b) <= (2 * near).max(b / 10).max(1)
+            (Answer::Number { near, .. }, Truth::Number(guess), Truth::Number(actual)) => {
+                // Twice the accepted error, or a tenth of the answer if that is more.
+                let margin = (2 * near).max(actual / 10).max(1);
+                !self.is_right(given, truth) && guess.abs_diff(actual) <= margin
             }
             _ => false,
         }
@@ -140,8 +141,8 @@ impl Prediction {
     /// Returns whether an answer is accepted.
     pub fn is_right(&self, given: Truth, truth: Truth) -> bool {
         match (&self.answer, given, truth) {
-            (Answer::Number { near, .. }, Truth::Number(a), Truth::Number(b)) => {
-                a.abs_diff(b) <= *near
+            (Answer::Number { near, .. }, Truth::Number(guess), Truth::Number(actual)) => {
+                guess.abs_diff(actual) <= *near
             }
             (Answer::Choice(_), given, truth) => given == truth,
             _ => false,
@@ -212,20 +213,20 @@ impl Exercise {
         now: Dur,
         lang: Lang,
     ) -> Vec<Found> {
-        let (w, book) = replay(plan, seed, actions, self.end.max(now));
-        self.check_expectations(&w, &book, lang)
+        let (world, book) = replay(plan, seed, actions, self.end.max(now));
+        self.check_expectations(&world, &book, lang)
     }
 
     /// Checks the exercise's expectations. The world must have been run to the end of the exercise.
-    pub(crate) fn check_expectations(&self, w: &World, book: &Book, lang: Lang) -> Vec<Found> {
-        let at = w.now().since(w.formed_at.unwrap_or_default());
-        self.check.iter().map(|e| check_with_evidence(w, book, at, e, lang)).collect()
+    pub(crate) fn check_expectations(&self, world: &World, book: &Book, lang: Lang) -> Vec<Found> {
+        let at = world.now().since(world.formed_at.unwrap_or_default());
+        self.check.iter().map(|e| check_with_evidence(world, book, at, e, lang)).collect()
     }
 
     /// Runs [`Exercise::plan`] with the model solution's actions and checks the result.
     pub fn solved(&self, plan: &Arc<Plan>, seed: u64) -> Vec<Verdict> {
-        let (w, book) = replay_steps(plan, seed, &self.solution, self.end);
-        self.check_expectations(&w, &book, Lang::En)
+        let (world, book) = replay_steps(plan, seed, &self.solution, self.end);
+        self.check_expectations(&world, &book, Lang::En)
             .into_iter()
             .map(|found| found.verdict)
             .collect()
@@ -242,8 +243,9 @@ impl Found {
     fn changes_from(&self, earlier: &Found, lang: Lang) -> Vec<Change> {
         let mut changes = Vec::new();
         for (what, after) in &self.numbers {
-            if let Some((_, before)) = earlier.numbers.iter().find(|(m, n)| m == what && n != after)
-            {
+            let changed =
+                earlier.numbers.iter().find(|(measure, before)| measure == what && before != after);
+            if let Some((_, before)) = changed {
                 changes.push(Change::Number { what: what.clone(), before: *before, after: *after });
             }
         }
@@ -271,21 +273,29 @@ pub(super) fn yes_or_no(ok: bool, lang: Lang) -> String {
     if ok { localized("yes", "是") } else { localized("no", "否") }.get(lang).into()
 }
 
-fn check_with_evidence(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Found {
-    let numbers = Measure::of(expect).into_iter().filter_map(|m| m.value(w, book).map(|n| (m, n)));
-    let verdict = holds(w, book, at, expect, lang);
+fn check_with_evidence(world: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Found {
+    let mut numbers = Vec::new();
+    for measure in Measure::of(expect) {
+        numbers.extend(measure.value(world, book).map(|value| (measure, value)));
+    }
+    let verdict = holds(world, book, at, expect, lang);
     let evidence = match expect {
         Expect::Failover { .. } => verdict.seen.clone(),
         Expect::Reply { node, .. } if verdict.ok => {
             let reply =
-                last_reply(w, node).unwrap_or_default().chars().take(MAX_REPLY_CHARS).collect();
+                last_reply(world, node).unwrap_or_default().chars().take(MAX_REPLY_CHARS).collect();
             Expect::Reply { node: node.clone(), want: ReplyWanted::Is(reply) }.text(lang)
         }
         _ => verdict.text.clone(),
     };
-    Found { verdict, numbers: numbers.collect(), evidence }
+    Found { verdict, numbers, evidence }
 }
 
-pub(super) fn holds(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Verdict {
-    judge_in(w, book, &Expectation { at, line: 0, expect: expect.clone() }, Wording::People(lang))
+pub(super) fn holds(world: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Verdict {
+    judge_in(
+        world,
+        book,
+        &Expectation { at, line: 0, expect: expect.clone() },
+        Wording::People(lang),
+    )
 }

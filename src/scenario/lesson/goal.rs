@@ -62,14 +62,14 @@ pub(crate) struct GoalResult {
     pub repaired: Vec<usize>,
 }
 
-/// Checks goals in the current state of `w`. `printed` is the output of a script.
+/// Checks goals in the current state of `world`. `printed` is the output of a script.
 pub(crate) fn check_all(
     goals: &[Goal],
-    w: &World,
+    world: &World,
     book: &Book,
     printed: &[String],
 ) -> Vec<GoalResult> {
-    goals.iter().map(|goal| goal.check(w, book, printed)).collect()
+    goals.iter().map(|goal| goal.check(world, book, printed)).collect()
 }
 
 pub(crate) fn all_met(results: &[GoalResult]) -> bool {
@@ -123,19 +123,19 @@ impl Goal {
         Goal { expect: vec![expect], ..Goal::default() }
     }
 
-    fn check(&self, w: &World, book: &Book, printed: &[String]) -> GoalResult {
-        let at = w.now().since(w.formed_at.unwrap_or_default());
-        let number = self.measure().and_then(|m| m.value(w, book).map(|n| (m, n)));
+    fn check(&self, world: &World, book: &Book, printed: &[String]) -> GoalResult {
+        let at = world.now().since(world.formed_at.unwrap_or_default());
+        let number = self.measure().and_then(|m| m.value(world, book).map(|n| (m, n)));
         let was_printed = |part: &String| printed.iter().any(|line| line.contains(part));
-        let ok = self.expect.iter().all(|expect| holds(w, book, at, expect, Lang::En).ok)
+        let ok = self.expect.iter().all(|expect| holds(world, book, at, expect, Lang::En).ok)
             && self.is.is_none_or(|is| number.as_ref().is_some_and(|(_, n)| is.holds(*n)))
-            && self.sent.as_ref().is_none_or(|sent| sent.was_sent(w))
-            && self.asks.as_ref().is_none_or(|asks| asks.holds(w))
+            && self.sent.as_ref().is_none_or(|sent| sent.was_sent(world))
+            && self.asks.as_ref().is_none_or(|asks| asks.holds(world))
             && self.prints.as_ref().is_none_or(was_printed);
         let (text, seen) = match (&self.text, self.expect.first()) {
             (None, Some(expect)) => {
-                let en = holds(w, book, at, expect, Lang::En);
-                let zh = holds(w, book, at, expect, Lang::Zh);
+                let en = holds(world, book, at, expect, Lang::En);
+                let zh = holds(world, book, at, expect, Lang::Zh);
                 (Text { en: en.text, zh: zh.text }, Text { en: en.seen, zh: zh.seen })
             }
             (own, _) => (own.clone().unwrap_or_default(), Text::default()),
@@ -155,8 +155,8 @@ impl Goal {
 }
 
 impl Asks {
-    fn holds(&self, w: &World) -> bool {
-        let reply = self.reply(w.clone());
+    fn holds(&self, world: &World) -> bool {
+        let reply = self.reply(world.clone());
         self.contains.as_ref().is_none_or(|part| reply.contains(part))
             && self.lacks.as_ref().is_none_or(|part| !reply.contains(part))
     }
@@ -175,9 +175,9 @@ impl Asks {
 }
 
 impl Sent {
-    fn was_sent(&self, w: &World) -> bool {
-        let formed = w.formed_at.unwrap_or_default();
-        w.trace.events.iter().any(|e| match &e.fact {
+    fn was_sent(&self, world: &World) -> bool {
+        let formed = world.formed_at.unwrap_or_default();
+        world.trace.events.iter().any(|e| match &e.fact {
             Fact::Command { text, reply } => e.at >= formed && self.matches(text, reply),
             _ => false,
         })
@@ -186,7 +186,9 @@ impl Sent {
     fn matches(&self, text: &str, reply: &str) -> bool {
         let words: Vec<&str> = text.split(' ').collect();
         let mut wanted = self.command.split_whitespace().enumerate();
-        if !wanted.all(|(i, word)| words.get(i).is_some_and(|w| w.eq_ignore_ascii_case(word))) {
+        if !wanted
+            .all(|(i, word)| words.get(i).is_some_and(|given| given.eq_ignore_ascii_case(word)))
+        {
             return false;
         }
         let words = request(&words);

@@ -21,6 +21,8 @@ use crate::world::journal::{Entry, FaultKind};
 const TOLERANCE: u64 = 2;
 /// The downtime that an answer may add to that, for example by a handover.
 const SPARE_DOWNTIME: Dur = Dur::secs(2);
+/// By how much an answer may exceed the slots that the solution leaves down.
+const SPARE_SLOTS_PERCENT: u64 = 10;
 /// The writes that any failover may lose by chance, because they were on their way to the replica.
 const WRITES_IN_FLIGHT: u64 = 2;
 /// The time that failovers and synchronisations get to finish before readiness is compared.
@@ -97,13 +99,14 @@ impl EndedRun {
     /// Returns the faults that are in force at the end, and the answer's own faults that it has not
     /// undone itself.
     fn troubles(&self) -> BTreeSet<Trouble> {
-        let w = &self.world;
-        let down = w.node_hosts().filter(|&node| w.process(node).is_down());
+        let world = &self.world;
+        let down = world.node_hosts().filter(|&node| world.process(node).is_down());
         let mut troubles = BTreeSet::from_iter(down.map(Trouble::Down));
-        for entry in &w.journal.entries {
+        for entry in &world.journal.entries {
             let mut caused = Trouble::all_of(entry);
-            if entry.until > w.now() {
-                caused.retain(|it| !matches!(*it, Trouble::Cut(a, b) if !w.is_cut_between(a, b)));
+            if entry.until > world.now() {
+                caused
+                    .retain(|it| !matches!(*it, Trouble::Cut(a, b) if !world.is_cut_between(a, b)));
                 troubles.extend(caused);
             } else if self.is_own(entry) && !self.acted_at.contains(&entry.until) {
                 troubles.extend(caused);
@@ -147,41 +150,43 @@ fn needless_cost(
     let caused = answer.harm();
     let needed = solution.harm();
     let idle = LazyCell::new(|| idle().harm());
-    let value = |harm: &Harm, kind| harm.amount(kind).value;
-    let slots_left_down = |harm: &Harm| {
-        if harm.amount(HarmKind::NoRecovery).is_open { value(harm, HarmKind::Slots) } else { 0 }
-    };
     // Shards differ a little in size, and the task may leave the choice of one to the learner.
-    if slots_left_down(&caused) * 10 > slots_left_down(&needed) * 11 {
+    if slots_left_down(&caused) * 100 > slots_left_down(&needed) * (100 + SPARE_SLOTS_PERCENT) {
         return Some(NeedlessHarm::NoRecovery);
     }
-    let exceeds = |kind, spare: u64| {
-        value(&caused, kind) > value(&needed, kind) * TOLERANCE + spare
-            && value(&caused, kind) > value(&idle, kind) + spare
+    let is_excessive = |kind, spare: u64| {
+        let amount = caused.amount(kind).value;
+        amount > needed.amount(kind).value * TOLERANCE + spare
+            && amount > idle.amount(kind).value + spare
     };
     let has_failover = !solution.world.promotions().is_empty();
-    if exceeds(HarmKind::LostWrites, if has_failover { WRITES_IN_FLIGHT } else { 0 }) {
+    if is_excessive(HarmKind::LostWrites, if has_failover { WRITES_IN_FLIGHT } else { 0 }) {
         return Some(NeedlessHarm::LostWrites {
-            lost: value(&caused, HarmKind::LostWrites),
-            needed: value(&needed, HarmKind::LostWrites),
+            lost: caused.amount(HarmKind::LostWrites).value,
+            needed: needed.amount(HarmKind::LostWrites).value,
         });
     }
-    if exceeds(HarmKind::Downtime, SPARE_DOWNTIME.0) {
+    if is_excessive(HarmKind::Downtime, SPARE_DOWNTIME.0) {
         return Some(NeedlessHarm::Downtime {
-            down: Dur(value(&caused, HarmKind::Downtime)),
-            needed: Dur(value(&needed, HarmKind::Downtime)),
+            down: Dur::us(caused.amount(HarmKind::Downtime).value),
+            needed: Dur::us(needed.amount(HarmKind::Downtime).value),
         });
     }
     None
 }
 
+/// Returns the number of slots that were down, if the run never recovered.
+fn slots_left_down(harm: &Harm) -> u64 {
+    if harm.amount(HarmKind::NoRecovery).is_open { harm.amount(HarmKind::Slots).value } else { 0 }
+}
+
 fn settled(ended: &World) -> World {
-    let mut w = ended.clone();
-    for host in w.hosts.ids() {
-        w.stop_client(host);
+    let mut world = ended.clone();
+    for host in world.hosts.ids() {
+        world.stop_client(host);
     }
-    w.run_for(TIME_TO_SETTLE);
-    w
+    world.run_for(TIME_TO_SETTLE);
+    world
 }
 
 /// Compares numbers, not names, because an answer may leave other nodes as masters.
@@ -199,13 +204,16 @@ fn lost_protection(answer: &World, solution: &World) -> Option<NeedlessHarm> {
 }
 
 /// Returns the masters whose death would end the service or lose data.
-fn unprotected_masters(w: &World) -> BTreeSet<HostId> {
+fn unprotected_masters(world: &World) -> BTreeSet<HostId> {
     let mut unprotected = BTreeSet::new();
-    for victim in Victim::all(w) {
+    for victim in Victim::all(world) {
         let Victim::Master(master) = victim else { continue };
-        let mut budget = Budget::new(EVENTS_PER_MASTER + 2 * w.dispatched(), &OneByOne);
-        let is_ready = !w.followers(master).is_empty()
-            && matches!(readiness(w, &[victim], &mut budget)[..], [Some(Readiness::Ready { .. })]);
+        let mut budget = Budget::new(EVENTS_PER_MASTER + 2 * world.dispatched(), &OneByOne);
+        let is_ready = !world.followers(master).is_empty()
+            && matches!(
+                readiness(world, &[victim], &mut budget)[..],
+                [Some(Readiness::Ready { .. })]
+            );
         if !is_ready {
             unprotected.insert(master);
         }
@@ -213,17 +221,17 @@ fn unprotected_masters(w: &World) -> BTreeSet<HostId> {
     unprotected
 }
 
-fn replicas_in_sync(w: &World) -> usize {
-    let links = w.servers().map(|(_, server)| &server.repl);
+fn replicas_in_sync(world: &World) -> usize {
+    let links = world.servers().map(|(_, server)| &server.repl);
     links.filter(|repl| repl.is_replica() && repl.state == LinkState::Connected).count()
 }
 
 impl NeedlessHarm {
     /// Tells the learner what they have harmed.
-    pub fn sentence(&self, w: &World, lang: Lang) -> String {
+    pub fn sentence(&self, world: &World, lang: Lang) -> String {
         match *self {
             NeedlessHarm::Fault(trouble) => {
-                let what = trouble.clause(w, lang);
+                let what = trouble.clause(world, lang);
                 tr!(lang, "{what}, which the task does not ask for.", "{what}，题目没有这样要求。")
             }
             NeedlessHarm::TooManyFaults { caused, needed } => tr!(
@@ -251,7 +259,7 @@ impl NeedlessHarm {
                 )
             }
             NeedlessHarm::Unprotected(master) => {
-                let master = w.names.host_name(master);
+                let master = world.names.host_name(master);
                 tr!(
                     lang,
                     "If {master} died now, no replica could take over its writes.",
@@ -268,8 +276,8 @@ impl NeedlessHarm {
 }
 
 impl Trouble {
-    fn clause(self, w: &World, lang: Lang) -> String {
-        let name = |host| w.names.host_name(host);
+    fn clause(self, world: &World, lang: Lang) -> String {
+        let name = |host| world.names.host_name(host);
         match self {
             Trouble::Down(node) => tr!(lang, "You left {} down", "你让 {} 停机了", name(node)),
             Trouble::Frozen(node) => tr!(lang, "You left {} frozen", "你让 {} 卡住了", name(node)),

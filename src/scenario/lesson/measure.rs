@@ -3,7 +3,7 @@
 use super::{Measure, TimeUnit};
 use crate::base::{Dur, SimTime};
 use crate::check::expect::{SlotsWanted, WriteCount};
-use crate::check::ledger::{self, Book, ledger as count_writes};
+use crate::check::ledger::{self, Book};
 use crate::check::{Expect, Pattern, last_reply};
 use crate::redis::bus::Bus;
 use crate::slot::key_slot;
@@ -29,72 +29,79 @@ impl Measure {
 
     /// Returns the events up to `until` from which the measurement is derived. Empty if it is not
     /// based on events.
-    pub fn events<'a>(&self, w: &World, record: &'a [Event], until: SimTime) -> Vec<&'a Event> {
-        let from = w.formed_at.unwrap_or_default();
+    pub fn events<'a>(&self, world: &World, record: &'a [Event], until: SimTime) -> Vec<&'a Event> {
+        let from = world.formed_at.unwrap_or_default();
         let record = &record[..record.partition_point(|e| e.at <= until)];
         match self {
             Measure::Times(what) => {
-                record.iter().filter(|e| e.at >= from && what.matches(w, e)).collect()
+                record.iter().filter(|e| e.at >= from && what.matches(world, e)).collect()
             }
             Measure::Between { from: begin, to, .. } => {
-                let Some(begin) = first_event(w, record, begin, from) else { return Vec::new() };
-                first_event(w, record, to, begin.at).map_or(Vec::new(), |end| vec![begin, end])
+                let Some(begin) = first_event(world, record, begin, from) else {
+                    return Vec::new();
+                };
+                first_event(world, record, to, begin.at).map_or(Vec::new(), |end| vec![begin, end])
             }
             _ => Vec::new(),
         }
     }
 
-    /// Returns the measured value in the current state of `w`, or `None` if it cannot be measured.
-    pub fn value(&self, w: &World, book: &Book) -> Option<u64> {
+    /// Returns the value in the current state of `world`, or `None` if it cannot be measured.
+    pub fn value(&self, world: &World, book: &Book) -> Option<u64> {
         match self {
             Measure::Slot(key) => Some(key_slot(key.as_bytes()).into()),
-            Measure::Slots(node) => bus(w, node).map(|b| w.names.claim_len(b.me().slots).into()),
-            Measure::Epoch(node) => bus(w, node).map(|b| b.current_epoch),
+            Measure::Slots(node) => {
+                bus(world, node).map(|bus| world.names.claim_len(bus.me().slots).into())
+            }
+            Measure::Epoch(node) => bus(world, node).map(|bus| bus.current_epoch),
             Measure::Times(what) => {
-                let from = w.formed_at?;
-                let found = w.trace.events.iter().filter(|e| e.at >= from && what.matches(w, e));
+                let from = world.formed_at?;
+                let found =
+                    world.trace.events.iter().filter(|e| e.at >= from && what.matches(world, e));
                 Some(found.count() as u64)
             }
             Measure::Between { from, to, unit } => {
-                let formed = w.formed_at?;
-                let begin = first_event(w, &w.trace.events, from, formed)?;
-                let end = first_event(w, &w.trace.events, to, begin.at)?;
+                let formed = world.formed_at?;
+                let begin = first_event(world, &world.trace.events, from, formed)?;
+                let end = first_event(world, &world.trace.events, to, begin.at)?;
                 Some(rounded(end.at.since(begin.at), *unit))
             }
             Measure::Gap(client) => {
-                let host = w.host(client)?;
-                let (_, client) = ledger::clients(w).find(|(h, _)| *h == host)?;
-                let now = w.hosts[host].clock.read(w.now());
+                let host = world.host(client)?;
+                let (_, client) = ledger::clients(world).find(|(id, _)| *id == host)?;
+                let now = world.hosts[host].clock.read(world.now());
                 Some(rounded(client.app()?.history.outages.longest(now), TimeUnit::Seconds))
             }
             Measure::Writes { client, count } => {
                 let what = *WriteCount::ALL.get(*count)?;
-                Some(count_writes(w, book, client.as_deref()).count(what))
+                Some(ledger::ledger(world, book, client.as_deref()).count(what))
             }
-            Measure::Reply { node, field } => number_in(last_reply(w, node)?, field.as_deref()),
+            Measure::Reply { node, field } => number_in(last_reply(world, node)?, field.as_deref()),
         }
     }
 }
 
-fn rounded(Dur(us): Dur, unit: TimeUnit) -> u64 {
-    match unit {
-        TimeUnit::Seconds => (us + 500_000) / 1_000_000,
-        TimeUnit::Milliseconds => (us + 500) / 1000,
-    }
+/// Returns a duration in the nearest whole number of units.
+fn rounded(Dur(micros): Dur, unit: TimeUnit) -> u64 {
+    let Dur(step) = match unit {
+        TimeUnit::Seconds => Dur::secs(1),
+        TimeUnit::Milliseconds => Dur::ms(1),
+    };
+    (micros + step / 2) / step
 }
 
-fn bus<'a>(w: &'a World, node: &str) -> Option<&'a Bus> {
-    w.bus(w.host(node)?)
+fn bus<'a>(world: &'a World, node: &str) -> Option<&'a Bus> {
+    world.bus(world.host(node)?)
 }
 
 fn first_event<'a>(
-    w: &World,
+    world: &World,
     record: &'a [Event],
     what: &Pattern,
     from: SimTime,
 ) -> Option<&'a Event> {
     let i = record.partition_point(|e| e.at < from);
-    record[i..].iter().find(|e| what.matches(w, e))
+    record[i..].iter().find(|e| what.matches(world, e))
 }
 
 /// Parses a reply as a number. If `field` is given, parses the number that follows `field:`

@@ -14,6 +14,7 @@ pub mod glossary;
 pub(crate) mod goal;
 mod harm;
 pub(crate) mod incident;
+mod markdown;
 mod measure;
 pub mod page;
 pub mod panel;

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use super::course::{self, CORE_SIGN};
 use super::goal::all_met;
+use super::markdown::{add_collapsed, block_quote, code_block, escape, table_row};
 use super::staging::{Bug, Dial};
-use super::text::code_parts;
 use super::{
     Answer, Exercise, Lang, Lesson, Prediction, Text, exam::Truth, glossary::Term, with_section,
 };
@@ -179,50 +179,58 @@ fn built_in(name: &str, lesson: &Lesson) -> Option<Loaded> {
 fn dial_section(loaded: &Loaded, dial: &Dial, lang: Lang) -> String {
     let Loaded { scenario, source, .. } = loaded;
     let mut out = format!("## {}\n\n{}\n\n", DIAL.get(lang), escape(dial.text.get(lang)));
-    let mut row = |cells: Vec<String>| _ = writeln!(out, "| {} |", cells.join(" | "));
-    let labels = [&dial.label].into_iter().chain(dial.readings.iter().map(|r| &r.label));
-    row(labels.map(|label| escape(label.get(lang))).collect());
-    row(vec!["---".into(); 1 + dial.readings.len()]);
+    let mut header = vec![escape(dial.label.get(lang))];
+    header.extend(dial.readings.iter().map(|reading| escape(reading.label.get(lang))));
+    out += &table_row(&header);
+    out += &table_row(&vec!["---".into(); header.len()]);
     for (i, notch) in dial.notches.iter().enumerate() {
         let Ok(turned) = dial.run(i, source, &scenario.plan, scenario.seed) else { continue };
         let mut cells = vec![escape(notch.label.get(lang))];
         for (reading, number) in dial.readings.iter().zip(turned.numbers) {
             cells.push(escape(&reading.text(number, lang)));
         }
-        row(cells);
+        out += &table_row(&cells);
     }
     out + "\n"
 }
 
 /// Formats a script with what it does, its fixes, and a collapsed answer.
 fn bug_section(scenario: &Scenario, bug: &Bug, lang: Lang) -> String {
-    let block = |kind: &str, text: String| format!("```{kind}\n{text}\n```\n\n");
     let title = with_section(BUG.get(lang), &bug.section, lang);
     let mut out = format!("## {title}\n\n{}\n\n", escape(bug.text.get(lang)));
     let script = &bug.variants[Bug::ORIGINAL];
-    out += &block("python", bug.code(script).cloned().collect::<Vec<_>>().join("\n"));
+    out += &code_block("python", &Vec::from_iter(bug.code(script).cloned()).join("\n"));
     if !script.prints.is_empty() {
-        out += &format!("{}\n\n{}", PRINTS.get(lang), block("text", script.prints.join("\n")));
+        out += &format!("{}\n\n", PRINTS.get(lang));
+        out += &code_block("text", &script.prints.join("\n"));
     }
-    for met in bug.run(Bug::ORIGINAL, &scenario.plan, scenario.seed) {
-        let _ =
-            writeln!(out, "- {} {}", if met.ok { '✓' } else { '✗' }, escape(met.text.get(lang)));
+    for goal in bug.run(Bug::ORIGINAL, &scenario.plan, scenario.seed) {
+        out += &format!("- {} {}\n", sign(goal.ok), escape(goal.text.get(lang)));
     }
-    out += &format!("\n{}\n\n{}", PICK.get(lang), block("python", script.snippet()));
+    out += &format!("\n{}\n\n", PICK.get(lang));
+    out += &code_block("python", &script.snippet());
+    add_fixes(&mut out, scenario, bug, lang);
+    out
+}
+
+/// Adds the fixes of a script, and a collapsed answer that says which of them passes.
+fn add_fixes(out: &mut String, scenario: &Scenario, bug: &Bug, lang: Lang) {
     let mut answers = String::new();
     for (position, version) in bug.order(scenario.seed).into_iter().enumerate() {
         let fix = &bug.variants[version];
         let name = tr!(lang, "Fix {}", "改法 {}", position + 1);
-        out += &format!("**{name}**\n\n{}", block("python", fix.snippet()));
+        *out += &format!("**{name}**\n\n{}", code_block("python", &fix.snippet()));
         let passes = all_met(&bug.run(version, &scenario.plan, scenario.seed));
-        let (sign, why) =
-            if passes { ('✓', Some(&bug.because)) } else { ('✗', fix.why.as_ref()) };
+        let why = if passes { Some(&bug.because) } else { fix.why.as_ref() };
         let why = why.map_or(String::new(), |why| escape(why.get(lang)));
-        answers += format!("- {sign} **{name}** {why}").trim_end();
+        answers += format!("- {} **{name}** {why}", sign(passes)).trim_end();
         answers.push('\n');
     }
-    add_collapsed(&mut out, ANSWER.get(lang), &answers);
-    out
+    add_collapsed(out, ANSWER.get(lang), &answers);
+}
+
+fn sign(is_ok: bool) -> char {
+    if is_ok { '✓' } else { '✗' }
 }
 
 /// Formats terms with their definitions as a list.
@@ -274,14 +282,7 @@ fn question(prediction: &Prediction, truth: Option<Truth>, seed: u64, lang: Lang
     let answer = escape(&answer(prediction, truth, lang));
     let because = escape(prediction.because.get(lang));
     add_collapsed(&mut out, ANSWER.get(lang), &format!("**{answer}**\n\n{because}\n"));
-    let quoted =
-        out.trim_end().lines().map(|line| format!("> {line}").trim_end().to_string() + "\n");
-    quoted.collect::<String>() + "\n"
-}
-
-/// Adds a collapsed section that opens when its title is clicked.
-fn add_collapsed(out: &mut String, title: &str, text: &str) {
-    let _ = writeln!(out, "<details><summary>{title}</summary>\n\n{text}\n</details>\n");
+    block_quote(&out)
 }
 
 /// Formats the correct answer to a prediction.
@@ -293,22 +294,4 @@ pub fn answer(prediction: &Prediction, truth: Option<Truth>, lang: Lang) -> Stri
         (Answer::Number { .. }, Some(Truth::Number(n))) => n.to_string(),
         _ => "?".into(),
     }
-}
-
-/// Escapes Markdown special characters, except in code.
-fn escape(text: &str) -> String {
-    let mut out = String::new();
-    for (part, is_code) in code_parts(text) {
-        if is_code {
-            out += &format!("`{part}`");
-            continue;
-        }
-        for c in part.chars() {
-            if matches!(c, '*' | '<' | '>' | '[' | ']' | '|' | '_' | '\\') {
-                out.push('\\');
-            }
-            out.push(c);
-        }
-    }
-    out
 }

@@ -24,13 +24,13 @@ pub(crate) fn with_replies(loaded: &Loaded) -> Vec<Json> {
             replay(&bug.variants[Bug::ORIGINAL].plan(&scenario.plan), scenario.seed, &[], bug.at);
         let owners = owners(&at_start);
         for (version, variant) in bug.variants.iter().enumerate() {
-            let (w, _) = replay(&variant.plan(&scenario.plan), scenario.seed, &[], bug.end);
+            let (world, _) = replay(&variant.plan(&scenario.plan), scenario.seed, &[], bug.end);
             let mut name = format!("{}, bug {}", scenario.name, i + 1);
             if version != Bug::ORIGINAL {
                 name += &format!(", fix {version}");
             }
             let does: Vec<&String> = variant.does.iter().map(|line| &line.text).collect();
-            let replies: Vec<Json> = variant.does.iter().map(|line| reply(&w, line)).collect();
+            let replies: Vec<Json> = variant.does.iter().map(|line| reply(&world, line)).collect();
             let code = bug.code(variant).cloned().collect::<Vec<_>>().join("\n");
             all.push(json!({
                 "name": name, "code": code, "does": does, "replies": replies, "owners": owners
@@ -41,31 +41,31 @@ pub(crate) fn with_replies(loaded: &Loaded) -> Vec<Json> {
 }
 
 /// Returns the first slot, the last slot and the name of each range that a running master claims.
-fn owners(w: &World) -> Vec<Json> {
+fn owners(world: &World) -> Vec<Json> {
     let mut all = Vec::new();
-    for (host, _) in running_nodes(w).filter(|(_, bus)| bus.me().is_master()) {
-        for range in w.claimed(host).map(SlotSet::ranges).unwrap_or_default() {
-            all.push(json!([range.start(), range.end(), w.names.host_name(host)]));
+    for (host, _) in running_nodes(world).filter(|(_, bus)| bus.me().is_master()) {
+        for range in world.claimed(host).map(SlotSet::ranges).unwrap_or_default() {
+            all.push(json!([range.start(), range.end(), world.names.host_name(host)]));
         }
     }
     all
 }
 
-fn reply(w: &World, line: &ScriptLine) -> Json {
-    let at = w.formed_at.unwrap_or_default() + line.at;
+fn reply(world: &World, line: &ScriptLine) -> Json {
+    let at = world.formed_at.unwrap_or_default() + line.at;
     match &line.actions[..] {
-        [Action::RedisCli { .. }] => json!({"value": tool_output(w, at)}),
+        [Action::RedisCli { .. }] => json!({"value": tool_output(world, at)}),
         [Action::Command { node, .. }] => {
-            w.host(node).map_or(Json::Null, |host| command_reply(w, at, host))
+            world.host(node).map_or(Json::Null, |host| command_reply(world, at, host))
         }
         _ => Json::Null,
     }
 }
 
 /// Returns what the redis-cli that started at this time has printed.
-fn tool_output(w: &World, at: SimTime) -> String {
+fn tool_output(world: &World, at: SimTime) -> String {
     let mut lines = Vec::new();
-    for event in w.trace.events.iter().filter(|e| e.at >= at) {
+    for event in world.trace.events.iter().filter(|e| e.at >= at) {
         match &event.fact {
             Fact::Printed { text, .. } => lines.push(text.to_string()),
             Fact::ToolEnded { .. } => break,
@@ -75,13 +75,13 @@ fn tool_output(w: &World, at: SimTime) -> String {
     lines.join("\n")
 }
 
-fn command_reply(w: &World, at: SimTime, host: HostId) -> Json {
+fn command_reply(world: &World, at: SimTime, host: HostId) -> Json {
     // If the node did not get this command, its next reply belongs to a later one.
-    let mut events = w.trace.events.iter();
+    let mut events = world.trace.events.iter();
     if !events.any(|e| e.at == at && e.host == host && matches!(e.fact, Fact::Command { .. })) {
         return Json::Null;
     }
-    match w.replies.iter().find(|(time, from, ..)| *time >= at && *from == host) {
+    match world.replies.iter().find(|(time, from, ..)| *time >= at && *from == host) {
         None => Json::Null,
         Some((.., Value::Error(error))) => json!({"error": error}),
         Some((.., value)) => json!({"value": to_json(value)}),

@@ -3,7 +3,7 @@
 
 use super::panel::Panel;
 
-/// Playback speeds relative to real time, as fractions.
+/// Playback speeds as fractions: the simulated time, and the real time that it takes.
 pub const SPEEDS: [(u64, u64); 25] = [
     (1, 1000),
     (2, 1000),
@@ -45,25 +45,24 @@ pub struct Shown {
 
 /// Returns the index in [`SPEEDS`] of a speed such as `1/100` or `20`.
 pub fn speed(text: &str) -> Option<usize> {
-    let (by, of) = text.split_once('/').unwrap_or((text, "1"));
-    let by: u64 = by.trim().parse().ok()?;
-    let of: u64 = of.trim().parse().ok()?;
-    if of == 0 {
+    let (numerator, denominator) = text.split_once('/').unwrap_or((text, "1"));
+    let numerator: u64 = numerator.trim().parse().ok()?;
+    let denominator: u64 = denominator.trim().parse().ok()?;
+    if denominator == 0 {
         return None;
     }
-    let same = |&(mul, div): &(u64, u64)| {
-        u128::from(by) * u128::from(div) == u128::from(of) * u128::from(mul)
-    };
-    SPEEDS.iter().position(same)
+    SPEEDS.iter().position(|&(simulated, real)| {
+        u128::from(numerator) * u128::from(real) == u128::from(denominator) * u128::from(simulated)
+    })
 }
 
 /// Lists all speeds, in the notation that [`speed`] parses.
 pub fn speeds() -> String {
-    let one = |&(mul, div): &(u64, u64)| match div {
-        1 => mul.to_string(),
-        div => format!("1/{}", div / mul),
-    };
-    SPEEDS.iter().map(one).collect::<Vec<_>>().join(", ")
+    let names = SPEEDS.map(|(simulated, real)| match real {
+        1 => simulated.to_string(),
+        _ => format!("1/{}", real / simulated),
+    });
+    names.join(", ")
 }
 
 #[cfg(test)]

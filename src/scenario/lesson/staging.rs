@@ -195,15 +195,15 @@ impl Dial {
 
     /// Returns the value of each reading for the plan of a notch.
     pub(super) fn measure(&self, plan: &Arc<Plan>, seed: u64) -> Vec<Option<u64>> {
-        let (w, book) = replay(plan, seed, &[], self.until);
+        let (world, book) = replay(plan, seed, &[], self.until);
         let mut numbers = Vec::new();
         for reading in &self.readings {
             if reading.steps.is_empty() {
-                numbers.push(reading.value(&w, &book));
+                numbers.push(reading.value(&world, &book));
             } else {
                 let own = Arc::new(Plan { steps: reading.steps.clone(), ..Plan::clone(plan) });
-                let (w, book) = replay(&own, seed, &[], self.until);
-                numbers.push(reading.value(&w, &book));
+                let (world, book) = replay(&own, seed, &[], self.until);
+                numbers.push(reading.value(&world, &book));
             }
         }
         numbers
@@ -244,8 +244,8 @@ impl Bug {
     /// Runs one version of the script, and checks the goals.
     pub fn run(&self, variant: usize, lesson: &Plan, seed: u64) -> Vec<GoalResult> {
         let variant = &self.variants[variant];
-        let (w, book) = replay(&variant.plan(lesson), seed, &[], self.end);
-        check_all(&self.goals, &w, &book, &variant.prints)
+        let (world, book) = replay(&variant.plan(lesson), seed, &[], self.end);
+        check_all(&self.goals, &world, &book, &variant.prints)
     }
 
     /// Returns the lines of one version of the script.
@@ -256,10 +256,10 @@ impl Bug {
 
 impl Reading {
     /// Returns the result of a run, if it has one.
-    fn value(&self, w: &World, book: &Book) -> Option<u64> {
+    fn value(&self, world: &World, book: &Book) -> Option<u64> {
         match &self.quantity {
-            Quantity::Number(measure) => measure.value(w, book),
-            Quantity::Outage => Some(Account::of(w).longest_outage()?.span.length().0),
+            Quantity::Number(measure) => measure.value(world, book),
+            Quantity::Outage => Some(Account::of(world).longest_outage()?.span.length().0),
         }
     }
 

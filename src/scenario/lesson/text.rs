@@ -33,37 +33,43 @@ impl Text {
 /// character.
 pub(crate) fn unfold(text: &str) -> String {
     let mut out = String::new();
-    let mut gap = false;
+    let mut starts_paragraph = false;
     for line in text.trim().lines().map(str::trim) {
         if line.is_empty() {
-            gap = true;
+            starts_paragraph = true;
             continue;
         }
-        if gap {
+        if starts_paragraph {
             out.push_str("\n\n");
-        } else if let (Some(a), Some(b)) = (out.chars().last(), line.chars().next())
-            && !(is_wide(a) || is_wide(b))
+        } else if let (Some(last), Some(next)) = (out.chars().last(), line.chars().next())
+            && !(is_wide(last) || is_wide(next))
         {
             out.push(' ');
         }
-        gap = false;
+        starts_paragraph = false;
         out.push_str(line);
     }
     out
 }
 
-/// Splits a text at its backquotes, and says for each part whether it is code. A backquote without
-/// a partner stays in the text.
-pub(crate) fn code_parts(mut text: &str) -> Vec<(&str, bool)> {
+/// A part of a text that is either prose or was between backquotes.
+pub(crate) struct TextPart<'a> {
+    pub text: &'a str,
+    pub is_code: bool,
+}
+
+/// Splits a text at its backquotes. A backquote without a partner stays in the text.
+pub(crate) fn code_parts(mut text: &str) -> Vec<TextPart<'_>> {
     let mut parts = Vec::new();
     while let Some((before, rest)) = text.split_once('`')
         && let Some((code, after)) = rest.split_once('`')
     {
-        parts.extend([(before, false), (code, true)]);
+        parts.push(TextPart { text: before, is_code: false });
+        parts.push(TextPart { text: code, is_code: true });
         text = after;
     }
-    parts.push((text, false));
-    parts.retain(|(part, _)| !part.is_empty());
+    parts.push(TextPart { text, is_code: false });
+    parts.retain(|part| !part.text.is_empty());
     parts
 }
 
@@ -71,9 +77,8 @@ pub(crate) fn code_parts(mut text: &str) -> Vec<(&str, bool)> {
 pub fn reading_time(text: &str) -> Dur {
     const MINUTE: u64 = 60_000;
     let wide = text.chars().filter(|&c| is_wide(c)).count() as u64;
-    let words =
-        text.split(|c: char| c.is_whitespace() || is_wide(c)).filter(|w| !w.is_empty()).count()
-            as u64;
+    let words = text.split(|c: char| c.is_whitespace() || is_wide(c));
+    let words = words.filter(|word| !word.is_empty()).count() as u64;
     Dur::ms(wide * MINUTE / 400 + words * MINUTE / 200)
 }
 
