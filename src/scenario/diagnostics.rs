@@ -83,12 +83,13 @@ impl Diagnostics {
         let mut message = one_line(&problem.message);
         if !text.is_empty() && problem.span != (0..0) {
             let start = text.floor_char_boundary(problem.span.start);
-            let from = text[..start].rfind('\n').map_or(0, |end| end + 1);
-            let line = text[from..].split('\n').next().unwrap_or_default();
-            let column = text[from..start].chars().count();
-            let length = text[start..text.floor_char_boundary(problem.span.end).max(start)].chars();
+            let end = text.floor_char_boundary(problem.span.end).max(start);
+            let line_start = text[..start].rfind('\n').map_or(0, |at| at + 1);
+            let line = text[line_start..].split('\n').next().unwrap_or_default();
+            let column = text[line_start..start].chars().count();
+            let width = text[start..end].chars().count();
             place = format!("{place}:{}:{}", line_of(text, start), column + 1);
-            message = format!("{message}\n{}", excerpt(line, column, length.count()));
+            message = format!("{message}\n{}", excerpt(line, column, width));
         }
         Error::new(message).at(place).with_optional_help(problem.help.as_deref().map(one_line))
     }

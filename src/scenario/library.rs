@@ -214,24 +214,30 @@ pub fn has(path: &str) -> bool {
 /// alias or a lesson number.
 pub fn find(name: &str) -> Option<String> {
     let is_number = name.bytes().all(|b| b.is_ascii_digit());
-    let number: Option<u32> = if is_number { name.parse().ok() } else { None };
+    let lesson: Option<u32> = name.parse().ok().filter(|_| is_number);
     let name = name.strip_suffix(".toml").unwrap_or(name);
     let name = ALIASES.iter().find(|(alias, _)| *alias == name).map_or(name, |(_, path)| path);
     all_paths().find(|path| {
-        let inside = inside(path);
-        let file = inside.rsplit('/').next().unwrap_or(inside);
-        let order = inside.strip_prefix("lessons/").and_then(|f| f.split('-').next()?.parse().ok());
-        inside == name || file == name || (number.is_some() && number == order)
+        let is_lesson = lesson.is_some() && lesson_number(path) == lesson;
+        is_lesson || inside(path) == name || stem(path) == name
     })
+}
+
+/// Returns 6 for `@/lessons/06-hash-slots.toml`.
+fn lesson_number(path: &str) -> Option<u32> {
+    inside(path).strip_prefix("lessons/")?.split('-').next()?.parse().ok()
+}
+
+/// Returns the last part of a path, without the extension of a scenario.
+fn stem(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path).trim_end_matches(".toml")
 }
 
 /// Returns the name of the built-in scenario that is most similar to `name`.
 pub(crate) fn nearest(name: &str) -> Option<String> {
-    let file =
-        |path: &str| path.rsplit('/').next().unwrap_or(path).trim_end_matches(".toml").to_string();
-    let mut names: Vec<String> = all_paths().map(|path| file(&path)).collect();
-    names.extend(ALIASES.map(|(alias, _)| alias.to_string()));
-    crate::params::nearest(&file(name), names.iter().map(String::as_str)).map(str::to_string)
+    let paths = Vec::from_iter(all_paths());
+    let names = paths.iter().map(|path| stem(path)).chain(ALIASES.map(|(alias, _)| alias));
+    crate::params::nearest(stem(name), names).map(str::to_string)
 }
 
 /// Returns the number of lessons.
@@ -276,11 +282,12 @@ pub fn inside(path: &str) -> &str {
 
 /// Returns the text of a built-in file.
 pub(super) fn text(path: &Path) -> Option<&'static str> {
-    let inside = path.strip_prefix("@").ok()?;
-    let parts = inside
-        .components()
-        .map(|c| if let Component::Normal(part) = c { part.to_str() } else { None });
-    let wanted = parts.collect::<Option<Vec<&str>>>()?.join("/");
+    let mut parts = Vec::new();
+    for component in path.strip_prefix("@").ok()?.components() {
+        let Component::Normal(part) = component else { return None };
+        parts.push(part.to_str()?);
+    }
+    let wanted = parts.join("/");
     FILES.iter().chain(COMPARISONS).find(|(path, _)| *path == wanted).map(|(_, text)| *text)
 }
 

@@ -40,6 +40,7 @@ mod deprecated;
 mod diagnostics;
 pub(crate) mod draft;
 pub(crate) mod faults;
+mod file;
 mod json_schema;
 #[doc(hidden)]
 pub mod lesson;
@@ -60,21 +61,22 @@ mod units;
 pub mod vary;
 mod write;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
+use self::file::{encoding_note, read_source, read_text};
 use self::lesson::staging::Staging;
-use crate::base::{Dur, Error, Lang, localized, tr};
+use crate::base::{Dur, Lang, localized, tr};
 use crate::check::{self, Outcome, Script};
 use crate::files;
-use crate::params::did_you_mean;
 use crate::trace::{Level, MODEL};
 use crate::world::plan::Plan;
 
-#[doc(hidden)]
 pub(crate) use amend::{CaptionMark, amended_with_mark};
 pub use amend::{Remarks, amended};
 pub use diagnostics::{Diagnostics, Problem};
+pub(crate) use file::source_of_text;
+pub use file::{Source, source};
 pub(crate) use json_schema::json_schema;
 pub use lesson::Lesson;
 pub(crate) use loaded::Loaded;
@@ -205,111 +207,14 @@ pub fn read(source: &Source) -> Result<Scenario, Box<Diagnostics>> {
     Ok(Loaded::read(source.clone(), Directives::Known)?.scenario)
 }
 
-/// The text of a scenario file before parsing.
-#[derive(Clone, Debug)]
-pub struct Source {
-    /// The file name without its extension.
-    pub name: String,
-    /// The path as shown in messages.
-    pub shown: String,
-    pub text: String,
-    /// The directory against which relative paths are resolved.
-    pub dir: PathBuf,
-}
-
-/// Reads a scenario file, falling back to the built-in scenario of that name if the file does not
-/// exist.
-///
-/// # Errors
-/// Fails if the file cannot be read, is too large, or is not text.
-pub fn source(path: &Path) -> Result<Source, Box<Diagnostics>> {
-    Ok(read_source(path)?.0)
-}
-
-/// Like [`source`], but also returns notes about the file, such as its encoding.
-fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
-    let name = if path.exists() { None } else { path.to_str() };
-    let known = name.and_then(library::find).map(PathBuf::from);
-    let path = known.as_deref().unwrap_or(path);
-    let shown = path.display().to_string();
-    if let Some(name) = name.filter(|name| known.is_none() && !library::has(name)) {
-        let message = tr!(
-            "no file or built-in scenario has this name",
-            "没有这个文件，也没有叫这个名字的内置场景"
-        );
-        return Err(Diagnostics::whole_file(&shown, message, Some(unknown_name_help(name))));
-    }
-    let text = read_text(path, MAX_BYTES)
-        .map_err(|message| Diagnostics::whole_file(&shown, message, None))?;
-    source_of_text(path, text)
-}
-
-fn unknown_name_help(name: &str) -> String {
-    if name.bytes().all(|b| b.is_ascii_digit()) {
-        return tr!("the lessons are numbered 1 to {}", "课程的编号是 1 到 {}", library::count());
-    }
-    match nearest_file(Path::new(name)).or_else(|| library::nearest(name)) {
-        Some(near) => did_you_mean(&near),
-        None => tr!(
-            "`slotscope scenarios` lists the built-in ones",
-            "用 `slotscope scenarios` 可以列出内置场景"
-        ),
-    }
-}
-
-/// Like [`read_source`], for a text that has already been read from `path`.
-pub(crate) fn source_of_text(
-    path: &Path,
-    files::Text { text, encoding }: files::Text,
-) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
-    let shown = path.display().to_string();
-    if text.len() as u64 > MAX_BYTES {
-        return Err(Diagnostics::whole_file(&shown, files::too_large(MAX_BYTES), None));
-    }
-    let name = path.file_stem().map_or("scenario".into(), |s| s.to_string_lossy().into_owned());
-    let (text, note) = read::without_paste(text);
-    let notes = encoding.map(|e| encoding_note(&shown, e)).into_iter();
-    let notes = notes.chain(note.map(|note| format!("{shown}: {note}"))).collect();
-    Ok((Source { name, shown, text, dir: folder_of(path).into() }, notes))
-}
-
-/// Returns the folder in which a scenario's relative paths begin. Standard input and the pipes of a
-/// shell are in no folder, so they get the current one.
-fn folder_of(path: &Path) -> &Path {
-    const DESCRIPTORS: [&str; 3] = ["/dev", "/dev/fd", "/proc/self/fd"];
-    match path.parent() {
-        Some(folder) if !DESCRIPTORS.map(Path::new).contains(&folder) => folder,
-        _ => Path::new(""),
-    }
-}
-
-/// Looks for a similarly named file in the same folder and returns its path.
-fn nearest_file(path: &Path) -> Option<String> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-    let entries = std::fs::read_dir(folder.unwrap_or(Path::new("."))).ok()?.flatten();
-    let files = entries.filter(|entry| entry.path().is_file());
-    let names: Vec<String> =
-        files.filter_map(|entry| entry.file_name().into_string().ok()).collect();
-    let near =
-        crate::params::nearest(path.file_name()?.to_str()?, names.iter().map(String::as_str))?;
-    Some(path.with_file_name(near).display().to_string())
-}
-
-/// Returns a note saying that a file was decoded as `encoding` rather than UTF-8.
-fn encoding_note(shown: &str, encoding: &str) -> String {
-    tr!(
-        "{shown}: read as {encoding}; if its words look wrong, save it as UTF-8",
-        "{shown}: 已按 {encoding} 编码读取；如果出现乱码，请另存为 UTF-8"
-    )
-}
-
 /// Parses the text of a scenario. `name` is used in messages, and relative paths are resolved
 /// against `dir`.
 ///
 /// # Errors
 /// Returns all errors with their positions.
 pub fn parse(name: &str, text: &str, dir: &Path) -> Result<Scenario, Box<Diagnostics>> {
-    Ok(parse_staged(name, text, dir, Directives::Known)?.0)
+    let (scenario, _) = parse_staged(name, text, dir, Directives::Known)?;
+    Ok(scenario)
 }
 
 /// Like [`parse`], but also returns the staging.
@@ -332,15 +237,6 @@ pub(crate) fn parse_staged(
 pub(crate) fn has_key(text: &str, key: &str) -> bool {
     let (text, _) = read::without_paste(text.into());
     text.parse().is_ok_and(|file: toml::Table| file.contains_key(key))
-}
-
-/// Reads a text file from the disk or from [`library`]. The error message does not contain the
-/// path.
-fn read_text(path: &Path, limit: u64) -> Result<files::Text, Error> {
-    match library::text(path) {
-        Some(text) => Ok(files::Text { text: text.into(), encoding: None }),
-        None => files::load_text(path, limit),
-    }
 }
 
 #[cfg(test)]

@@ -77,6 +77,7 @@ fn is_toml(line: &str) -> bool {
 /// Returns whether most lines are `key: value` or entries of a list.
 fn is_yaml(text: &str) -> bool {
     let is_content = |line: &&str| !line.is_empty() && !line.starts_with('#');
+    // `M:` and `S:` begin the lines of `redis-cli --cluster check`.
     let is_key = |word: &str| word.ends_with(':') && !matches!(word, "M:" | "S:");
     let first_words = text.lines().map(str::trim).filter(is_content);
     let first_words: Vec<&str> = first_words.filter_map(|line| line.split(' ').next()).collect();
@@ -93,57 +94,81 @@ pub(super) fn problems(text: &str, errors: &[toml::de::Error]) -> Vec<Problem> {
         let span = error.span().unwrap_or(0..0);
         // `0..0` would mean the whole file.
         let span = span.start..span.end.max(1);
-        let (message, help) = reword(&error.message().trim().replace('\n', "; "));
-        problems.push(Problem::new(span, message, help));
+        let message = error.message().trim().replace('\n', "; ");
+        problems.push(match SyntaxSlip::of(&message) {
+            Some(slip) => Problem::new(span, slip.message(), slip.help()),
+            None => Problem::new(span, reported_by("TOML", &message), None),
+        });
     }
     problems.sort_by_key(|problem| problem.span.start);
     problems.dedup_by_key(|problem| line_of(text, problem.span.start));
     problems
 }
 
-/// Rewords the parser's most common messages, and returns help for them.
-fn reword(message: &str) -> (String, Option<String>) {
-    let what = message.split(", expected ").next().unwrap_or_default();
-    let is_unclosed_string = what.starts_with("invalid") && what.ends_with(" string");
-    let (message, help) = match what {
-        // The parser takes an unquoted `n1` for the start of `nan`.
-        "string values must be quoted" | "missing opening quote" | "invalid float" => (
-            tr!("this value needs quotes", "这个值需要加引号"),
-            tr!(
+/// A common mistake, for which the parser's own message is replaced.
+#[derive(Clone, Copy)]
+enum SyntaxSlip {
+    MissingQuotes,
+    UnclosedString,
+    DuplicateKey,
+    MissingValue,
+    UnclosedBracket,
+    UnclosedBrace,
+    MissingComma,
+}
+
+impl SyntaxSlip {
+    /// Classifies a message of the TOML parser, whose errors have no codes.
+    fn of(message: &str) -> Option<SyntaxSlip> {
+        let what = message.split(", expected ").next().unwrap_or_default();
+        let is_invalid_string = what.starts_with("invalid") && what.ends_with(" string");
+        Some(match what {
+            // The parser takes an unquoted `n1` for the start of `nan`.
+            "string values must be quoted" | "missing opening quote" | "invalid float" => {
+                Self::MissingQuotes
+            }
+            _ if is_invalid_string && message.ends_with('`') => Self::UnclosedString,
+            "duplicate key" => Self::DuplicateKey,
+            "key with no value" | "missing value for key" => Self::MissingValue,
+            "unclosed table" | "unclosed array table" | "unclosed array" => Self::UnclosedBracket,
+            "unclosed inline table" => Self::UnclosedBrace,
+            "missing comma between array elements" | "missing comma between key-value pairs" => {
+                Self::MissingComma
+            }
+            _ => return None,
+        })
+    }
+
+    fn message(self) -> String {
+        match self {
+            Self::MissingQuotes => tr!("this value needs quotes", "这个值需要加引号"),
+            Self::UnclosedString => tr!("this string is not closed", "字符串没有闭合"),
+            Self::DuplicateKey => tr!("duplicate key", "键重复了"),
+            Self::MissingValue => tr!("this key has no value", "这个键没有值"),
+            Self::UnclosedBracket => tr!("a bracket is not closed", "方括号没有闭合"),
+            Self::UnclosedBrace => tr!("a brace is not closed", "花括号没有闭合"),
+            Self::MissingComma => tr!("a comma is missing", "缺少逗号"),
+        }
+    }
+
+    fn help(self) -> Option<String> {
+        Some(match self {
+            Self::MissingQuotes => tr!(
                 "names, durations and other text go in quotes: `at = \"5s\"`",
                 "名字、时长和其他文本都要加引号，例如 `at = \"5s\"`"
             ),
-        ),
-        _ if is_unclosed_string && message.ends_with('`') => (
-            tr!("this string is not closed", "字符串没有闭合"),
-            tr!("add the closing quote", "请补上结尾的引号"),
-        ),
-        "duplicate key" => (
-            tr!("duplicate key", "键重复了"),
-            tr!(
+            Self::UnclosedString => tr!("add the closing quote", "请补上结尾的引号"),
+            Self::DuplicateKey => tr!(
                 "a table has each key once; start another `[[step]]` for another action",
                 "同一个表中每个键只能出现一次；另一个动作要另起一个 `[[step]]`"
             ),
-        ),
-        "key with no value" | "missing value for key" => (
-            tr!("this key has no value", "这个键没有值"),
-            tr!(
+            Self::MissingValue => tr!(
                 "write `key = value`, or start a comment with `#`",
                 "请写成 `key = value`；注释要以 `#` 开头"
             ),
-        ),
-        "unclosed table" | "unclosed array table" | "unclosed array" => (
-            tr!("a bracket is not closed", "方括号没有闭合"),
-            tr!("add the missing `]`", "请补上 `]`"),
-        ),
-        "unclosed inline table" => (
-            tr!("a brace is not closed", "花括号没有闭合"),
-            tr!("add the missing `}}`", "请补上 `}}`"),
-        ),
-        "missing comma between array elements" | "missing comma between key-value pairs" => {
-            return (tr!("a comma is missing", "缺少逗号"), None);
-        }
-        _ => return (reported_by("TOML", message), None),
-    };
-    (message, Some(help))
+            Self::UnclosedBracket => tr!("add the missing `]`", "请补上 `]`"),
+            Self::UnclosedBrace => tr!("add the missing `}}`", "请补上 `}}`"),
+            Self::MissingComma => return None,
+        })
+    }
 }

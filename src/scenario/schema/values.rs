@@ -156,21 +156,22 @@ impl FromValue for SignedTime {
 
     fn from_value(value: &Value<'_>, reader: &mut Reader) -> Option<Self> {
         let text = time(value, reader, "\"-250ms\"")?;
-        let negative = text.trim().strip_prefix('-');
-        let time = reader.ok_or_report(
-            value,
-            Dur::parse(negative.unwrap_or(text.trim().trim_start_matches('+'))),
-        )?;
-        if time > Dur::secs(100 * 366 * 86_400) {
-            return reader.ok_or_report(
-                value,
-                Err(error!(
-                    "`{text}` is too long: the maximum is 100 years",
-                    "`{text}` 太长，最长为 100 年"
-                )),
-            );
-        }
-        Some(SignedTime(if negative.is_some() { -(time.0 as i64) } else { time.0 as i64 }))
+        reader.ok_or_report(value, signed_micros(text).map(SignedTime))
+    }
+}
+
+fn signed_micros(text: &str) -> Result<i64, Error> {
+    const MAX_OFFSET: Dur = Dur::secs(100 * 366 * 86_400);
+    let (sign, magnitude) = match text.trim().strip_prefix('-') {
+        Some(magnitude) => (-1, magnitude),
+        None => (1, text.trim().trim_start_matches('+')),
+    };
+    match Dur::parse(magnitude)? {
+        found if found > MAX_OFFSET => Err(error!(
+            "`{text}` is too long: the maximum is 100 years",
+            "`{text}` 太长，最长为 100 年"
+        )),
+        Dur(micros) => Ok(sign * micros as i64),
     }
 }
 

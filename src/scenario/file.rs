@@ -1,0 +1,119 @@
+//! Finds a scenario on the disk or in the library, and reads its text.
+
+use std::path::{Path, PathBuf};
+
+use super::{Diagnostics, MAX_BYTES, library, read};
+use crate::base::{Error, tr};
+use crate::files;
+use crate::params::{did_you_mean, nearest};
+
+/// The text of a scenario file before parsing.
+#[derive(Clone, Debug)]
+pub struct Source {
+    /// The file name without its extension.
+    pub name: String,
+    /// The path as shown in messages.
+    pub shown: String,
+    pub text: String,
+    /// The directory against which relative paths are resolved.
+    pub dir: PathBuf,
+}
+
+/// Reads a scenario file, falling back to the built-in scenario of that name if the file does not
+/// exist.
+///
+/// # Errors
+/// Fails if the file cannot be read, is too large, or is not text.
+pub fn source(path: &Path) -> Result<Source, Box<Diagnostics>> {
+    let (source, _notes) = read_source(path)?;
+    Ok(source)
+}
+
+/// Like [`source`], but also returns notes about the file, such as its encoding.
+pub(super) fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
+    let missing = if path.exists() { None } else { path.to_str() };
+    let built_in = missing.and_then(library::find).map(PathBuf::from);
+    let path = built_in.as_deref().unwrap_or(path);
+    let shown = path.display().to_string();
+    if let Some(name) = missing
+        && built_in.is_none()
+        && !library::has(name)
+    {
+        let message = tr!(
+            "no file or built-in scenario has this name",
+            "没有这个文件，也没有叫这个名字的内置场景"
+        );
+        return Err(Diagnostics::whole_file(&shown, message, Some(unknown_name_help(name))));
+    }
+    let text = read_text(path, MAX_BYTES)
+        .map_err(|message| Diagnostics::whole_file(&shown, message, None))?;
+    source_of_text(path, text)
+}
+
+fn unknown_name_help(name: &str) -> String {
+    if name.bytes().all(|b| b.is_ascii_digit()) {
+        return tr!("the lessons are numbered 1 to {}", "课程的编号是 1 到 {}", library::count());
+    }
+    match nearest_file(Path::new(name)).or_else(|| library::nearest(name)) {
+        Some(near) => did_you_mean(&near),
+        None => tr!(
+            "`slotscope scenarios` lists the built-in ones",
+            "用 `slotscope scenarios` 可以列出内置场景"
+        ),
+    }
+}
+
+/// Like [`read_source`], for a text that has already been read from `path`.
+pub(crate) fn source_of_text(
+    path: &Path,
+    files::Text { text, encoding }: files::Text,
+) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
+    let shown = path.display().to_string();
+    if text.len() as u64 > MAX_BYTES {
+        return Err(Diagnostics::whole_file(&shown, files::too_large(MAX_BYTES), None));
+    }
+    let name = path.file_stem().map_or("scenario".into(), |s| s.to_string_lossy().into_owned());
+    let (text, note) = read::without_paste(text);
+    let mut notes = Vec::new();
+    notes.extend(encoding.map(|encoding| encoding_note(&shown, encoding)));
+    notes.extend(note.map(|note| format!("{shown}: {note}")));
+    Ok((Source { name, shown, text, dir: folder_of(path).into() }, notes))
+}
+
+/// Returns the folder in which a scenario's relative paths begin. Standard input and the pipes of a
+/// shell are in no folder, so they get the current one.
+fn folder_of(path: &Path) -> &Path {
+    const DESCRIPTORS: [&str; 3] = ["/dev", "/dev/fd", "/proc/self/fd"];
+    match path.parent() {
+        Some(folder) if !DESCRIPTORS.map(Path::new).contains(&folder) => folder,
+        _ => Path::new(""),
+    }
+}
+
+/// Looks for a similarly named file in the same folder and returns its path.
+fn nearest_file(path: &Path) -> Option<String> {
+    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
+    let entries = std::fs::read_dir(folder.unwrap_or(Path::new("."))).ok()?.flatten();
+    let files = entries.filter(|entry| entry.path().is_file());
+    let names: Vec<String> =
+        files.filter_map(|entry| entry.file_name().into_string().ok()).collect();
+    let near = nearest(path.file_name()?.to_str()?, names.iter().map(String::as_str))?;
+    Some(path.with_file_name(near).display().to_string())
+}
+
+/// Returns a note saying that a file was decoded as `encoding` rather than UTF-8.
+pub(super) fn encoding_note(shown: &str, encoding: &str) -> String {
+    tr!(
+        "{shown}: read as {encoding}; if its words look wrong, save it as UTF-8",
+        "{shown}: 已按 {encoding} 编码读取；如果出现乱码，请另存为 UTF-8"
+    )
+}
+
+/// Reads a text file from the disk or from [`library`]. The error message does not contain the
+/// path.
+pub(super) fn read_text(path: &Path, limit: u64) -> Result<files::Text, Error> {
+    match library::text(path) {
+        Some(text) => Ok(files::Text { text: text.into(), encoding: None }),
+        None => files::load_text(path, limit),
+    }
+}
