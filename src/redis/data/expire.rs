@@ -190,7 +190,7 @@ impl Server {
             let from = self.expire_cursors.get(&number).copied().unwrap_or(0);
             let walk = self.db.expires_from(from).map(|(place, key, at)| (place, key.clone(), at));
             let mut sample: Vec<_> = walk.take(count + 1).collect();
-            let next = if sample.len() > count { sample[count].0 } else { 0 };
+            let next = sample.get(count).map_or(0, |&(cursor, ..)| cursor);
             self.expire_cursors.insert(number, next);
             sample.truncate(count);
             let mut expired = 0;

@@ -1,5 +1,6 @@
 //! Commands on databases: SELECT, COPY, MOVE, SWAPDB, FLUSHDB and FLUSHALL.
 
+use super::Overwrite;
 use super::keys::add_key;
 use crate::params::CLUSTER_DATABASES;
 use crate::redis::Cx;
@@ -23,6 +24,7 @@ impl Server {
     pub(crate) fn parse_database(&self, word: &[u8]) -> Result<u32, Value> {
         self.check_database(parse_i32(word)?)
     }
+
     /// Returns the number of databases. Redis 7.0 allocates all of them even in cluster mode, where
     /// only database 0 is usable.
     ///
@@ -31,6 +33,7 @@ impl Server {
         let own = if self.cluster_enabled { self.conf.value(CLUSTER_DATABASES) } else { None };
         own.and_then(|number| number.parse().ok()).unwrap_or(self.conf.databases)
     }
+
     /// redis: selectDb @7.0.15
     fn check_database(&self, number: i32) -> Result<u32, Value> {
         let valid = u32::try_from(number).ok().filter(|&n| n < self.database_count());
@@ -56,41 +59,48 @@ pub fn select(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comma
     Ok(Value::ok())
 }
 
-/// Copies a value and its expiry to a key in database `db`. Returns false if the source is missing,
-/// or if the target exists and `replace` is false.
+/// Where COPY or MOVE puts a value.
+struct Destination<'a> {
+    db: u32,
+    key: &'a [u8],
+    overwrite: Overwrite,
+}
+
+/// Copies `object`, the value of `key`, with its expiry. Returns false if the destination exists
+/// and must not be overwritten.
 fn copy_to(
     server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
-    (key, found): (&[u8], Option<Object>),
-    (db, name): (u32, &[u8]),
-    replace: bool,
+    key: &[u8],
+    object: Object,
+    to: Destination<'_>,
 ) -> bool {
-    let Some(object) = found else { return false };
     let here = server.db.selected_number();
     let encoding = server.db.string_encoding(key);
     let expiry = server.db.expire_at(key);
-    server.db.select(db);
-    let free = server.lookup_write(cx, caller, name).is_none();
-    if free || replace {
-        server.db.remove(name);
-        add_key(server, name, object, encoding, expiry);
+    server.db.select(to.db);
+    let is_free = server.lookup_write(cx, caller, to.key).is_none();
+    let copies = is_free || to.overwrite == Overwrite::Allowed;
+    if copies {
+        server.db.remove(to.key);
+        add_key(server, to.key, object, encoding, expiry);
         server.dirty += 1;
     }
     server.db.select(here);
-    free || replace
+    copies
 }
 
 /// COPY source destination \[DB destination-db\] \[REPLACE\]. redis: copyCommand @7.0.15
 pub fn copy(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let from = &args[1];
     let to = &args[2];
-    let mut replace = false;
+    let mut overwrite = Overwrite::Never;
     let mut db = server.db.selected_number();
     let mut rest = &args[3..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
-            (b"replace", _) => replace = true,
+            (b"replace", _) => overwrite = Overwrite::Allowed,
             (b"db", [word, more @ ..]) => {
                 db = server.parse_database(word)?;
                 rest = more;
@@ -104,8 +114,11 @@ pub fn copy(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
     if db == server.db.selected_number() && from == to {
         return refuse(SAME);
     }
-    let found = server.lookup_read(cx, caller, from).cloned();
-    Ok(Value::Int(copy_to(server, cx, caller, (from, found), (db, to), replace).into()))
+    let Some(object) = server.lookup_read(cx, caller, from).cloned() else {
+        return Ok(Value::Int(0));
+    };
+    let copied = copy_to(server, cx, caller, from, object, Destination { db, key: to, overwrite });
+    Ok(Value::Int(copied.into()))
 }
 
 /// MOVE key db. redis: moveCommand @7.0.15
@@ -118,8 +131,11 @@ pub fn move_key(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
     if db == server.db.selected_number() {
         return refuse(SAME);
     }
-    let found = server.lookup_write(cx, caller, key).cloned();
-    let moved = copy_to(server, cx, caller, (key, found), (db, key), false);
+    let Some(object) = server.lookup_write(cx, caller, key).cloned() else {
+        return Ok(Value::Int(0));
+    };
+    let to = Destination { db, key, overwrite: Overwrite::Never };
+    let moved = copy_to(server, cx, caller, key, object, to);
     if moved {
         server.db.remove(key);
         server.signal_modified_key(key);
@@ -183,7 +199,7 @@ pub fn flushdb(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) 
 pub fn flushall(server: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     check_flush_options(args)?;
     server.signal_replaced_data(None, cx.now.ms());
-    server.dirty += server.db.keys_and_bytes().0;
+    server.dirty += server.db.total_keys();
     server.db.clear_all();
     server.cancel_slot_migrations(cx, &args[0]);
     server.force_propagation = true;

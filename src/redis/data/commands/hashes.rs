@@ -58,9 +58,15 @@ pub fn hdel(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
 reads! { Object::hash;
     hlen = |hash, args| Value::Int(hash.map_or(0, |h| h.len() as i64));
     hexists = |hash, args| Value::Int(hash.is_some_and(|h| h.get(&args[2]).is_some()).into());
-    hstrlen = |hash, args| Value::Int(hash.and_then(|h| h.get(&args[2])).map_or(0, |v| v.len() as i64));
+    hstrlen = |hash, args| {
+        let value = hash.and_then(|h| h.get(&args[2]));
+        Value::Int(value.map_or(0, |value| value.len() as i64))
+    };
     hget = |hash, args| bulk(hash.and_then(|h| h.get(&args[2])));
-    hmget = |hash, args| Value::Array(args[2..].iter().map(|field| bulk(hash.and_then(|h| h.get(field)))).collect());
+    hmget = |hash, args| {
+        let values = args[2..].iter().map(|field| hash.and_then(|h| h.get(field)));
+        Value::Array(values.map(bulk).collect())
+    };
     hkeys = |hash, args| Value::bulks(hash.into_iter().flat_map(Hash::iter).map(|(k, _)| k));
     hvals = |hash, args| Value::bulks(hash.into_iter().flat_map(Hash::iter).map(|(_, v)| v));
 }
@@ -123,8 +129,8 @@ pub fn hrandfield(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &C
     let fields: Vec<(Bytes, Bytes)> =
         hash.into_iter().flat_map(Hash::iter).map(|(k, v)| (k.clone(), v.clone())).collect();
     let Some(count) = count else {
-        let chosen = server.random_indexes(fields.len(), -1);
-        return Ok(chosen.first().map_or(Value::Nil, |&i| Value::bulk(&*fields[i].0)));
+        let chosen = server.random_index(fields.len()).map(|i| &fields[i]);
+        return Ok(bulk(chosen.map(|(field, _)| field)));
     };
     let nested = server.uses_resp3(caller);
     let mut items = Vec::new();

@@ -1,15 +1,14 @@
 //! Commands on keys of any type: deletion, expiry, renaming, and listing.
 
 use super::strings::{EX, EXAT, ExpiryUnit, PX, PXAT, invalid_expiry_error};
-use super::{signal_modified, variants};
+use super::{Overwrite, signal_modified, variants};
 use crate::base::Bytes;
 use crate::redis::Cx;
 use crate::redis::data::keyspace::{Object, StringEncoding};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
-use crate::redis::server::command::flags;
 use crate::redis::server::command::keys::key;
-use crate::redis::server::command::{Caller, Reply, Spec, sub};
+use crate::redis::server::command::{Caller, Reply, Spec, flags, sub};
 use crate::redis::server::commands::{arg_text, fail, help_sub, int, refuse};
 use crate::resp::{Value, glob_match};
 
@@ -19,15 +18,11 @@ pub const OBJECT: &[Spec] = &[
     sub("encoding", 3, flags!(READONLY), encoding, "ENCODING <key>",
         "Return the kind of internal representation used in order to store the value\nassociated with a <key>.",
         "generic 2.2.3 O(1) ~output | key").keys(&[key(2, "r")]),
-    sub("freq", 3, flags!(READONLY),
-        |server, cx, caller, args| freq_or_idletime(server, cx, caller, args, true),
-        "FREQ <key>",
+    sub("freq", 3, flags!(READONLY), freq, "FREQ <key>",
         "Return the access frequency index of the <key>. The returned integer is\n\
          proportional to the logarithm of the recent access frequency of the key.",
         "generic 4.0.0 O(1) ~output | key").keys(&[key(2, "r")]),
-    sub("idletime", 3, flags!(READONLY),
-        |server, cx, caller, args| freq_or_idletime(server, cx, caller, args, false),
-        "IDLETIME <key>",
+    sub("idletime", 3, flags!(READONLY), idletime, "IDLETIME <key>",
         "Return the idle time of the <key>, that is the approximated number of\n\
          seconds elapsed since the last access to the key.",
         "generic 2.2.3 O(1) ~output | key").keys(&[key(2, "r")]),
@@ -36,6 +31,10 @@ pub const OBJECT: &[Spec] = &[
         "generic 2.2.3 O(1) ~output | key").keys(&[key(2, "r")]),
     help_sub(flags!(STALE | LOADING), "generic 6.2.0 O(1)"),
 ];
+
+/// Ends the errors of OBJECT FREQ and OBJECT IDLETIME.
+const NOTE: &str = "Please note that when switching between policies at runtime LRU and LFU data \
+                    will take some time to adjust.";
 
 /// OBJECT ENCODING key. redis: objectCommand @7.0.15
 pub fn encoding(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
@@ -51,32 +50,38 @@ pub fn refcount(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Com
     Ok(server.peek(cx, caller, &args[2]).map_or(Value::Nil, |_| Value::Int(1)))
 }
 
-/// OBJECT FREQ key, OBJECT IDLETIME key
+/// OBJECT FREQ key
 ///
 /// redis: objectCommand @7.0.15
-/// deviates: frequencies are not counted, so FREQ always fails. Loading a simulated dump does not
-/// reset idle times.
-fn freq_or_idletime(
-    server: &mut Server,
-    cx: &mut Cx<'_>,
-    caller: Caller,
-    args: &Command,
-    frequency: bool,
-) -> Reply {
+/// deviates: frequencies are not counted, so FREQ always fails.
+fn freq(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     if server.peek(cx, caller, &args[2]).is_none() {
         return Ok(Value::Nil);
     }
-    let by_frequency = server.conf.maxmemory_policy.as_str().ends_with("lfu");
-    match (frequency, by_frequency) {
-        (false, false) => return Ok(Value::Int(idle_time(server, cx, &args[2]) as i64)),
-        (true, true) => return refuse("the simulator does not count how often keys are used"),
-        _ => {}
+    if has_lfu_policy(server) {
+        return refuse("the simulator does not count how often keys are used");
     }
-    let (is, what) = if frequency { ("is not", "access frequency") } else { ("is", "idle time") };
-    refuse(format!(
-        "An LFU maxmemory policy {is} selected, {what} not tracked. Please note that when \
-         switching between policies at runtime LRU and LFU data will take some time to adjust."
-    ))
+    refuse(format!("An LFU maxmemory policy is not selected, access frequency not tracked. {NOTE}"))
+}
+
+/// OBJECT IDLETIME key
+///
+/// redis: objectCommand @7.0.15
+/// deviates: loading a simulated dump does not reset idle times.
+fn idletime(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    if server.peek(cx, caller, &args[2]).is_none() {
+        return Ok(Value::Nil);
+    }
+    if has_lfu_policy(server) {
+        return refuse(format!(
+            "An LFU maxmemory policy is selected, idle time not tracked. {NOTE}"
+        ));
+    }
+    Ok(Value::Int(idle_time(server, cx, &args[2]) as i64))
+}
+
+fn has_lfu_policy(server: &Server) -> bool {
+    server.conf.maxmemory_policy.as_str().ends_with("lfu")
 }
 
 /// Returns the number of seconds since the key was last accessed.
@@ -177,10 +182,10 @@ fn expire_generic(
 }
 
 variants! {
-expire = expire_generic(EX);
-pexpire = expire_generic(PX);
-expireat = expire_generic(EXAT);
-pexpireat = expire_generic(PXAT);
+    expire = expire_generic(EX);
+    pexpire = expire_generic(PX);
+    expireat = expire_generic(EXAT);
+    pexpireat = expire_generic(PXAT);
 }
 
 /// Computes a reply from a key's expiry time and the current time, both in ms.
@@ -246,7 +251,8 @@ pub fn randomkey(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Comma
     // A replica cannot delete expired keys and may have no live ones, so after 100 tries it returns
     // an expired key.
     for tries in 0.. {
-        if server.visible_keys(&server.db).0 == 0 {
+        let (visible, _) = server.visible_keys(&server.db);
+        if visible == 0 {
             break;
         }
         let n = server.random.below64(server.db.len());
@@ -285,22 +291,23 @@ fn rename_generic(
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
-    nx: bool,
+    overwrite: Overwrite,
 ) -> Reply {
+    let nx = overwrite == Overwrite::Never;
     let from = &args[1];
     let to = &args[2];
     let Some(object) = server.lookup_write(cx, caller, from).cloned() else {
         return refuse("no such key");
     };
-    let done = |done: bool| Ok(if nx { Value::Int(done.into()) } else { Value::ok() });
+    let reply = |renamed: bool| Ok(if nx { Value::Int(renamed.into()) } else { Value::ok() });
     if from == to {
-        return done(false);
+        return reply(false);
     }
     let encoding = server.db.string_encoding(from);
     let expiry = server.db.expire_at(from);
     if server.lookup_write(cx, caller, to).is_some() {
         if nx {
-            return done(false);
+            return reply(false);
         }
         server.db.remove(to);
     }
@@ -308,10 +315,10 @@ fn rename_generic(
     server.signal_modified_key(from);
     add_key(server, to, object, encoding, expiry);
     server.dirty += 1;
-    done(true)
+    reply(true)
 }
 
 variants! {
-    rename = rename_generic(false);
-    renamenx = rename_generic(true);
+    rename = rename_generic(Overwrite::Allowed);
+    renamenx = rename_generic(Overwrite::Never);
 }

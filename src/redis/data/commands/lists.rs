@@ -1,8 +1,8 @@
 //! List commands.
 
 use super::{
-    CollectionType, check_type, index_range, modify_existing, modify_or_create, remove_elements,
-    signal_modified, variants,
+    CollectionType, End, check_type, index_range, modify_existing, modify_or_create,
+    remove_elements, signal_modified, variants,
 };
 use crate::base::Bytes;
 use crate::redis::Cx;
@@ -18,22 +18,10 @@ use crate::resp::Value;
 const LIST: CollectionType<List> = (Kind::List, Object::list_mut);
 
 /// redis: pushGenericCommand @7.0.15
-fn push(
-    server: &mut Server,
-    cx: &Cx<'_>,
-    caller: Caller,
-    args: &Command,
-    front: bool,
-    only_if_exists: bool,
-) -> Reply {
-    if only_if_exists
-        && check_type(server.lookup_write(cx, caller, &args[1]), Object::list)?.is_none()
-    {
-        return Ok(Value::Int(0));
-    }
+fn push(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, end: End) -> Reply {
     let len = modify_or_create(server, cx, caller, &args[1], LIST, |list| {
         for item in &args[2..] {
-            list.push(Bytes::from(&item[..]), front);
+            list.push(Bytes::from(&item[..]), end.is_front());
         }
         list.len()
     })?;
@@ -41,11 +29,24 @@ fn push(
     Ok(Value::Int(len as i64))
 }
 
+fn push_if_exists(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    end: End,
+) -> Reply {
+    if check_type(server.lookup_write(cx, caller, &args[1]), Object::list)?.is_none() {
+        return Ok(Value::Int(0));
+    }
+    push(server, cx, caller, args, end)
+}
+
 variants! {
-    lpush = push(true, false);
-    rpush = push(false, false);
-    lpushx = push(true, true);
-    rpushx = push(false, true);
+    lpush = push(End::Front);
+    rpush = push(End::Back);
+    lpushx = push_if_exists(End::Front);
+    rpushx = push_if_exists(End::Back);
 }
 
 /// Removes and returns up to `count` elements from one end of a list.
@@ -54,11 +55,11 @@ pub(super) fn pop_elements(
     cx: &Cx<'_>,
     caller: Caller,
     key: &[u8],
-    front: bool,
+    end: End,
     count: usize,
 ) -> Result<Vec<Bytes>, Value> {
     let popped = modify_existing(server, cx, caller, key, LIST, |list| {
-        (0..count).map_while(|_| list.pop(front)).collect::<Vec<_>>()
+        (0..count).map_while(|_| list.pop(end.is_front())).collect::<Vec<_>>()
     })?;
     let popped = popped.unwrap_or_default();
     signal_modified(server, key, popped.len() as u64);
@@ -66,7 +67,7 @@ pub(super) fn pop_elements(
 }
 
 /// redis: popGenericCommand @7.0.15
-fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, front: bool) -> Reply {
+fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, end: End) -> Reply {
     if args.len() > 3 {
         return wrong_arity(&arg_text(&args[0]));
     }
@@ -78,7 +79,7 @@ fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, front: 
     if count == Some(0) {
         return Ok(Value::Array(Vec::new()));
     }
-    let popped = pop_elements(server, cx, caller, &args[1], front, count.unwrap_or(1))?;
+    let popped = pop_elements(server, cx, caller, &args[1], end, count.unwrap_or(1))?;
     Ok(match (count, popped.first()) {
         (None, Some(item)) => Value::bulk(&**item),
         _ => Value::bulks(popped),
@@ -86,8 +87,8 @@ fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, front: 
 }
 
 variants! {
-    lpop = pop(true);
-    rpop = pop(false);
+    lpop = pop(End::Front);
+    rpop = pop(End::Back);
 }
 
 pub fn lrange(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
@@ -192,25 +193,24 @@ pub fn linsert(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
     Ok(Value::Int(inserted.map_or(0, |len| len.unwrap_or(-1))))
 }
 
-/// Parses LEFT as true and RIGHT as false. redis: getListPositionFromObjectOrReply @7.0.15
-pub(super) fn parse_is_left(word: &[u8]) -> Result<bool, Value> {
+/// Parses LEFT or RIGHT. redis: getListPositionFromObjectOrReply @7.0.15
+pub(super) fn parse_end(word: &[u8]) -> Result<End, Value> {
     match word.to_ascii_lowercase().as_slice() {
-        b"left" => Ok(true),
-        b"right" => Ok(false),
+        b"left" => Ok(End::Front),
+        b"right" => Ok(End::Back),
         _ => Err(error(SYNTAX)),
     }
 }
 
-/// Moves an element between two lists. `left` gives the end to use for the source and for the
-/// destination: true for the head, false for the tail.
+/// Moves an element from an end of one list to an end of another.
 ///
 /// redis: lmoveGenericCommand @7.0.15
 pub(super) fn move_element(
     server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
-    [from, to]: [&[u8]; 2],
-    left: [bool; 2],
+    (from, from_end): (&[u8], End),
+    (to, to_end): (&[u8], End),
 ) -> Result<Value, Value> {
     if check_type(server.lookup_write(cx, caller, from), Object::list)?.is_none() {
         return Ok(Value::Nil);
@@ -220,15 +220,18 @@ pub(super) fn move_element(
         // Rotate in place, so that a single-element list is not deleted between the pop and the
         // push.
         modify_existing(server, cx, caller, from, LIST, |list| {
-            let item = list.pop(left[0])?;
-            list.push(item.clone(), left[1]);
+            let item = list.pop(from_end.is_front())?;
+            list.push(item.clone(), to_end.is_front());
             Some(item)
         })?
     } else {
         let item =
-            modify_existing(server, cx, caller, from, LIST, |list| list.pop(left[0]))?.flatten();
+            modify_existing(server, cx, caller, from, LIST, |list| list.pop(from_end.is_front()))?
+                .flatten();
         if let Some(item) = item.clone() {
-            modify_or_create(server, cx, caller, to, LIST, |list| list.push(item, left[1]))?;
+            modify_or_create(server, cx, caller, to, LIST, |list| {
+                list.push(item, to_end.is_front())
+            })?;
         }
         Some(item)
     };
@@ -240,11 +243,13 @@ pub(super) fn move_element(
 
 /// LMOVE source destination LEFT | RIGHT LEFT | RIGHT
 pub fn lmove(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let left = [parse_is_left(&args[3])?, parse_is_left(&args[4])?];
-    Ok(move_element(server, cx, caller, [&args[1], &args[2]], left)?)
+    let from_end = parse_end(&args[3])?;
+    let to_end = parse_end(&args[4])?;
+    Ok(move_element(server, cx, caller, (&args[1], from_end), (&args[2], to_end))?)
 }
+
 pub fn rpoplpush(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    Ok(move_element(server, cx, caller, [&args[1], &args[2]], [false, true])?)
+    Ok(move_element(server, cx, caller, (&args[1], End::Back), (&args[2], End::Front))?)
 }
 
 /// LPOS key element [RANK rank] [COUNT count] [MAXLEN length]. redis: lposCommand @7.0.15

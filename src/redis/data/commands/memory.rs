@@ -6,9 +6,8 @@ use crate::redis::data::keyspace::{Object, StringEncoding};
 use crate::redis::repl::stream::jemalloc_size;
 use crate::redis::request::Command;
 use crate::redis::server::Server;
-use crate::redis::server::command::flags;
 use crate::redis::server::command::keys::key;
-use crate::redis::server::command::{Caller, Reply, Spec, sub};
+use crate::redis::server::command::{Caller, Reply, Spec, flags, sub};
 use crate::redis::server::commands::{SYNTAX, help_sub, int, refuse};
 use crate::resp::Value;
 
@@ -164,49 +163,43 @@ fn listpack_size<'a>(words: impl Iterator<Item = &'a [u8]>) -> u64 {
 /// redis: objectComputeSize @7.0.15
 /// deviates: measures all elements, not a sample, and ignores rehashing.
 fn object_size(object: &Object, encoding: StringEncoding) -> u64 {
-    OBJECT
-        + match object {
-            Object::String(string) => match object.encoding(encoding) {
-                "int" => 0,
-                "embstr" => jemalloc_size(OBJECT + 3 + string.len() as u64 + 1) - OBJECT,
-                _ => sds_size(string),
-            },
-            Object::List(list) => {
-                let bytes = Listpack::of(list.iter().map(|item| &**item)).len() as u64;
-                let full = bytes / LIST_NODE_BYTES;
-                let last = bytes % LIST_NODE_BYTES;
-                LIST + full * (LIST_NODE + LIST_NODE_BYTES) + LIST_NODE + jemalloc_size(last)
-            }
-            Object::Hash(hash) if hash.is_listpack() => {
-                listpack_size(hash.iter().flat_map(|(field, value)| [&**field, &**value]))
-            }
-            Object::Hash(hash) => {
-                dict_size(hash.len())
-                    + hash
-                        .iter()
-                        .map(|(field, value)| sds_size(field) + sds_size(value))
-                        .sum::<u64>()
-            }
-            Object::Set(set) => match set.integers() {
-                Some(numbers) => {
-                    jemalloc_size(8 + u64::from(intset_width(numbers)) * numbers.len() as u64)
-                }
-                None => {
-                    dict_size(set.len()) + set.iter().map(|member| sds_size(&member)).sum::<u64>()
-                }
-            },
-            Object::ZSet(zset) if zset.is_listpack() => {
-                let scores: Vec<String> = zset.iter().map(|(score, _)| score.text()).collect();
-                listpack_size(
-                    zset.iter()
-                        .zip(&scores)
-                        .flat_map(|((_, member), score)| [&**member, score.as_bytes()]),
-                )
-            }
-            Object::ZSet(zset) => {
-                let nodes: u64 =
-                    zset.iter().map(|(_, member)| sds_size(member) + SKIPLIST_NODE).sum();
-                SKIPLIST + dict_size(zset.len()) + nodes
-            }
+    let contents = match object {
+        Object::String(string) => match object.encoding(encoding) {
+            "int" => 0,
+            "embstr" => jemalloc_size(OBJECT + 3 + string.len() as u64 + 1) - OBJECT,
+            _ => sds_size(string),
+        },
+        Object::List(list) => {
+            let bytes = Listpack::of(list.iter().map(|item| &**item)).len() as u64;
+            let full = bytes / LIST_NODE_BYTES;
+            let last = bytes % LIST_NODE_BYTES;
+            LIST + full * (LIST_NODE + LIST_NODE_BYTES) + LIST_NODE + jemalloc_size(last)
         }
+        Object::Hash(hash) if hash.is_listpack() => {
+            listpack_size(hash.iter().flat_map(|(field, value)| [&**field, &**value]))
+        }
+        Object::Hash(hash) => {
+            let strings = hash.iter().map(|(field, value)| sds_size(field) + sds_size(value));
+            dict_size(hash.len()) + strings.sum::<u64>()
+        }
+        Object::Set(set) => match set.integers() {
+            Some(numbers) => {
+                jemalloc_size(8 + u64::from(intset_width(numbers)) * numbers.len() as u64)
+            }
+            None => dict_size(set.len()) + set.iter().map(|member| sds_size(&member)).sum::<u64>(),
+        },
+        Object::ZSet(zset) if zset.is_listpack() => {
+            let scores: Vec<String> = zset.iter().map(|(score, _)| score.text()).collect();
+            listpack_size(
+                zset.iter()
+                    .zip(&scores)
+                    .flat_map(|((_, member), score)| [&**member, score.as_bytes()]),
+            )
+        }
+        Object::ZSet(zset) => {
+            let nodes: u64 = zset.iter().map(|(_, member)| sds_size(member) + SKIPLIST_NODE).sum();
+            SKIPLIST + dict_size(zset.len()) + nodes
+        }
+    };
+    OBJECT + contents
 }

@@ -61,6 +61,26 @@ macro_rules! reads {
 }
 use reads;
 
+/// An end of a list. In a sorted set, the lowest scores are at the front.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum End {
+    Front,
+    Back,
+}
+
+impl End {
+    fn is_front(self) -> bool {
+        self == End::Front
+    }
+}
+
+/// Whether a command may overwrite a key that exists.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Overwrite {
+    Allowed,
+    Never,
+}
+
 /// A collection type, paired with the accessor for its contents.
 type CollectionType<T> = (Kind, fn(&mut Object) -> Option<&mut T>);
 
@@ -108,11 +128,17 @@ pub(super) fn parse_random_options(
     }
 }
 
+/// A negative count yields at most this many elements.
 const MAX_REPEATED: u64 = 1 << 20;
 
 impl Server {
     pub(super) fn uses_resp3(&self, caller: Caller) -> bool {
         self.client(caller.conn).is_some_and(|c| c.protocol == Protocol::Resp3)
+    }
+
+    /// Returns a random index below `len`, or `None` if that is zero.
+    pub(super) fn random_index(&mut self, len: usize) -> Option<usize> {
+        (len > 0).then(|| self.random.below64(len as u64) as usize)
     }
 
     /// Returns up to `count` distinct random indexes below `len`, in ascending order. If `count` is

@@ -39,15 +39,27 @@ pub const SUBS: &[Spec] = &[
     help_sub(flags!(LOADING | STALE), "scripting 5.0.0 O(1)"),
 ];
 
-variants! {
-    eval = run(false, false);
-    eval_ro = run(false, true);
-    evalsha = run(true, false);
-    evalsha_ro = run(true, true);
+/// What the first argument of a command is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Given {
+    Source,
+    Sha1,
 }
 
-/// `script numkeys key... arg...`. If `by_sha` is true, the first argument is the SHA-1 of the
-/// script.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    ReadWrite,
+    ReadOnly,
+}
+
+variants! {
+    eval = run(Given::Source, Mode::ReadWrite);
+    eval_ro = run(Given::Source, Mode::ReadOnly);
+    evalsha = run(Given::Sha1, Mode::ReadWrite);
+    evalsha_ro = run(Given::Sha1, Mode::ReadOnly);
+}
+
+/// `script numkeys key... arg...`
 ///
 /// redis: evalCommand, evalShaCommand, evalGenericCommand @7.0.15
 fn run(
@@ -55,8 +67,8 @@ fn run(
     cx: &mut Cx<'_>,
     caller: Caller,
     args: &Command,
-    by_sha: bool,
-    read_only: bool,
+    given: Given,
+    mode: Mode,
 ) -> Reply {
     // MONITOR clients must see EVAL before the commands that the script calls.
     if !server.sessions.monitors.is_empty() {
@@ -66,7 +78,7 @@ fn run(
         return refuse("This simulator has no debugger for scripts");
     }
     let rest = &args[3..];
-    if by_sha && args[1].len() != 40 {
+    if given == Given::Sha1 && args[1].len() != 40 {
         return fail(Value::error(NOSCRIPT));
     }
     let keys = match int(&args[2])? {
@@ -76,15 +88,16 @@ fn run(
         }
         n => n as usize,
     };
-    let sha = if by_sha { parse_sha1(&args[1]) } else { Some(sha1(&args[1])) };
-    let cached = sha.and_then(|sha| Some((sha, server.scripts.get(&sha)?.clone())));
-    let (sha, script) = match (cached, sha) {
-        (Some(cached), _) => cached,
-        (None, Some(sha)) if !by_sha => {
-            (sha, server.scripts.add(sha, &args[1]).map_err(|e| error(&e))?)
-        }
-        _ => return fail(Value::error(NOSCRIPT)),
+    let sha = match given {
+        Given::Source => sha1(&args[1]),
+        Given::Sha1 => parse_sha1(&args[1]).ok_or_else(|| Value::error(NOSCRIPT))?,
     };
+    let script = match (server.scripts.get(&sha).cloned(), given) {
+        (Some(cached), _) => cached,
+        (None, Given::Source) => server.scripts.add(sha, &args[1]).map_err(|why| error(&why))?,
+        (None, Given::Sha1) => return fail(Value::error(NOSCRIPT)),
+    };
+    let read_only = mode == Mode::ReadOnly;
     let (keys, args) = rest.split_at(keys);
     let sha1 = Hex(&sha).to_string();
     Ok(server.run_script(

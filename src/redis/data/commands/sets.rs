@@ -62,6 +62,7 @@ pub fn smove(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     if from == to || !set.contains(member) {
         return Ok(Value::Int(set.contains(member).into()));
     }
+    // While these copies exist, a change would copy the whole set.
     drop((found, target));
     modify_existing(server, cx, caller, from, SET, |set| set.remove(member))?;
     let added = modify_or_create(server, cx, caller, to, SET, |set| set.add(member))?;
@@ -85,8 +86,10 @@ pub fn spop(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
     if members.is_empty() || count == Some(0) {
         return Ok(if count.is_some() { Value::Set(Vec::new()) } else { Value::Nil });
     }
-    let chosen =
-        server.random_indexes(members.len(), count.map_or(-1, |n| n.min(members.len()) as i64));
+    let chosen = match count {
+        Some(count) => server.random_indexes(members.len(), count.min(members.len()) as i64),
+        None => Vec::from_iter(server.random_index(members.len())),
+    };
     let chosen: Vec<&Vec<u8>> = chosen.into_iter().map(|i| &members[i]).collect();
     modify_existing(server, cx, caller, key, SET, |set| {
         for member in &chosen {
@@ -124,10 +127,11 @@ pub fn srandmember(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &
     };
     let set = check_type(server.lookup_read(cx, caller, &args[1]), Object::set)?;
     let members: Vec<Vec<u8>> = set.into_iter().flat_map(Set::iter).collect();
-    let chosen = server.random_indexes(members.len(), count.unwrap_or(-1));
-    let mut chosen = chosen.into_iter().map(|i| Value::bulk(&*members[i]));
+    let member = |i: usize| Value::bulk(&*members[i]);
     Ok(match count {
-        None => chosen.next().unwrap_or(Value::Nil),
-        Some(_) => Value::Array(chosen.collect()),
+        None => server.random_index(members.len()).map_or(Value::Nil, member),
+        Some(count) => Value::Array(
+            server.random_indexes(members.len(), count).into_iter().map(member).collect(),
+        ),
     })
 }

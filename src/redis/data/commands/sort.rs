@@ -9,7 +9,7 @@ use crate::redis::data::keyspace::{List, Object, Score};
 use crate::redis::request::Command;
 use crate::redis::server::Server;
 use crate::redis::server::command::{Caller, Reply};
-use crate::redis::server::commands::{SYNTAX, error, fail, int, refuse};
+use crate::redis::server::commands::{SYNTAX, error, fail, int};
 use crate::resp::Value;
 
 #[derive(Debug, Default)]
@@ -23,11 +23,18 @@ struct Options<'a> {
     store: Option<&'a Bytes>,
 }
 
+/// Whether a command has the STORE option.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Store {
+    Allowed,
+    Refused,
+}
+
 /// redis: sortCommandGeneric @7.0.15
 fn parse_options<'a>(
     server: &Server,
     mut rest: &'a [Bytes],
-    can_store: bool,
+    store: Store,
 ) -> Result<Options<'a>, Value> {
     let mut options = Options::default();
     let denied = |what: &str| Err(error(&format!("{what} option of SORT denied in Cluster mode.")));
@@ -41,7 +48,7 @@ fn parse_options<'a>(
                 options.take = usize::try_from(int(count)?).ok();
                 rest = more;
             }
-            (b"store", [key, more @ ..]) if can_store => {
+            (b"store", [key, more @ ..]) if store == Store::Allowed => {
                 options.store = Some(key);
                 rest = more;
             }
@@ -94,6 +101,37 @@ fn parse_weight(text: &[u8]) -> Option<Score> {
     if text.is_empty() { Some(Score::ZERO) } else { Score::parse(text.trim_ascii_start()) }
 }
 
+/// Sorts elements in ascending order, by themselves or by the values that BY names.
+fn sorted(
+    server: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    elements: Vec<Bytes>,
+    options: &Options<'_>,
+) -> Result<Vec<Bytes>, Value> {
+    let mut by_text = Vec::with_capacity(elements.len());
+    for element in elements {
+        let text = match options.by {
+            Some(pattern) => lookup_by_pattern(server, cx, caller, pattern, &element),
+            None => Some(element.clone()),
+        };
+        by_text.push((text, element));
+    }
+    if options.alpha {
+        by_text.sort_by(|(a, _), (b, _)| a.cmp(b));
+        return Ok(by_text.into_iter().map(|(_, element)| element).collect());
+    }
+    let mut by_score = Vec::with_capacity(by_text.len());
+    for (text, element) in by_text {
+        let Some(score) = parse_weight(text.as_deref().unwrap_or_default()) else {
+            return Err(error("One or more scores can't be converted into double"));
+        };
+        by_score.push((score, element));
+    }
+    by_score.sort();
+    Ok(by_score.into_iter().map(|(_, element)| element).collect())
+}
+
 /// `key [BY pattern] [LIMIT offset count] [GET pattern...] [ASC | DESC] [ALPHA] [STORE
 /// destination]`
 ///
@@ -104,9 +142,9 @@ fn sort_generic(
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
-    can_store: bool,
+    store: Store,
 ) -> Reply {
-    let mut options = parse_options(server, &args[2..], can_store)?;
+    let mut options = parse_options(server, &args[2..], store)?;
     let mut sorts = options.by.is_none_or(|pattern| pattern.contains(&b'*'));
     let found = server.lookup_read(cx, caller, &args[1]);
     let is_set = matches!(found, Some(Object::Set(_)));
@@ -127,28 +165,7 @@ fn sort_generic(
         Some(_) => return fail(wrong_type()),
     };
     if sorts {
-        let mut weighted = Vec::with_capacity(elements.len());
-        for element in elements {
-            let weight_text = match options.by {
-                Some(pattern) => lookup_by_pattern(server, cx, caller, pattern, &element),
-                None => Some(element.clone()),
-            };
-            weighted.push((weight_text, Score::ZERO, element));
-        }
-        if options.alpha {
-            weighted.sort_by(|a, b| a.0.cmp(&b.0));
-        } else {
-            for (text, score, _) in &mut weighted {
-                let Some(number) =
-                    text.as_ref().map_or(Some(Score::ZERO), |text| parse_weight(text))
-                else {
-                    return refuse("One or more scores can't be converted into double");
-                };
-                *score = number;
-            }
-            weighted.sort_by(|a, b| (a.1, &a.2).cmp(&(b.1, &b.2)));
-        }
-        elements = weighted.into_iter().map(|(.., element)| element).collect();
+        elements = sorted(server, cx, caller, elements, &options)?;
     }
     if options.descending && (sorts || !is_set) {
         elements.reverse();
@@ -156,12 +173,9 @@ fn sort_generic(
     let chosen = elements.into_iter().skip(options.skip).take(options.take.unwrap_or(usize::MAX));
     let mut out: Vec<Option<Bytes>> = Vec::new();
     for element in chosen {
-        out.extend(
-            options
-                .get
-                .iter()
-                .map(|pattern| lookup_by_pattern(server, cx, caller, pattern, &element)),
-        );
+        for pattern in &options.get {
+            out.push(lookup_by_pattern(server, cx, caller, pattern, &element));
+        }
         if options.get.is_empty() {
             out.push(Some(element));
         }
@@ -182,8 +196,8 @@ fn sort_generic(
 }
 
 variants! {
-    sort = sort_generic(true);
-    sort_ro = sort_generic(false);
+    sort = sort_generic(Store::Allowed);
+    sort_ro = sort_generic(Store::Refused);
 }
 
 /// Returns the argument positions of the source key and of the last STORE destination.

@@ -1,6 +1,6 @@
 //! String and counter commands.
 
-use super::{check_type, signal_modified, variants, wrong_type};
+use super::{Overwrite, check_type, signal_modified, variants, wrong_type};
 use crate::base::Bytes;
 use crate::redis::Cx;
 use crate::redis::data::keyspace::{LongDouble, Object, StringEncoding};
@@ -60,8 +60,15 @@ struct Options<'a> {
     expire: Option<(ExpiryUnit, &'a [u8])>,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OptionsOf {
+    Set,
+    Getex,
+}
+
 /// redis: parseExtendedStringArgumentsOrReply @7.0.15
-fn parse_options(mut rest: &[Bytes], set: bool) -> Result<Options<'_>, Value> {
+fn parse_options(mut rest: &[Bytes], command: OptionsOf) -> Result<Options<'_>, Value> {
+    let is_set = command == OptionsOf::Set;
     let mut options = Options::default();
     while let Some(word) = rest.split_off_first() {
         let timed = options.expire.is_some();
@@ -73,11 +80,11 @@ fn parse_options(mut rest: &[Bytes], set: bool) -> Result<Options<'_>, Value> {
             _ => None,
         };
         match (word.to_ascii_lowercase().as_slice(), unit, rest) {
-            (b"nx", ..) if set && !options.xx => options.nx = true,
-            (b"xx", ..) if set && !options.nx => options.xx = true,
-            (b"get", ..) if set => options.get = true,
-            (b"keepttl", ..) if set && !timed => options.keep_ttl = true,
-            (b"persist", ..) if !set && !timed => options.persist = true,
+            (b"nx", ..) if is_set && !options.xx => options.nx = true,
+            (b"xx", ..) if is_set && !options.nx => options.xx = true,
+            (b"get", ..) if is_set => options.get = true,
+            (b"keepttl", ..) if is_set && !timed => options.keep_ttl = true,
+            (b"persist", ..) if !is_set && !timed => options.persist = true,
             (_, Some(unit), [time, more @ ..])
                 if !options.keep_ttl
                     && !options.persist
@@ -115,22 +122,31 @@ pub fn get(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     Ok(get_generic(server, cx, caller, &args[1])?)
 }
 
+/// The result of a SET.
+struct SetOutcome {
+    was_set: bool,
+    /// The previous value, if the GET option has asked for it.
+    old: Option<Value>,
+}
+
+/// Sets the key `args[1]` to `value`, if the options allow that.
+///
 /// redis: setGenericCommand @7.0.15
 fn set_generic(
     server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
-    (key, value): (&Bytes, &Bytes),
+    value: &Bytes,
     options: &Options<'_>,
-    (done, not_done): (Value, Value),
-) -> Reply {
+) -> Result<SetOutcome, Value> {
+    let key = &args[1];
     let at = options.expire.map(|(unit, time)| parse_expiry(cx, args, time, unit)).transpose()?;
     let old = if options.get { Some(get_generic(server, cx, caller, key)?) } else { None };
     if options.nx || options.xx {
         let found = server.lookup_write(cx, caller, key).is_some();
-        if options.nx == found {
-            return Ok(old.unwrap_or(not_done));
+        if (options.nx && found) || (options.xx && !found) {
+            return Ok(SetOutcome { was_set: false, old });
         }
     } else {
         server.expire_if_needed(cx, caller, key, true);
@@ -143,12 +159,11 @@ fn set_generic(
             ["SET".into(), key.clone(), value.clone(), "PXAT".into(), at.to_string().into()];
         server.rewritten = Some(words.into());
     } else if options.get {
-        let is_get = |(i, w): &(usize, &Bytes)| *i >= 3 && w.eq_ignore_ascii_case(b"get");
-        let words: Vec<_> =
-            args.iter().enumerate().filter(|w| !is_get(w)).map(|(_, w)| w.clone()).collect();
-        server.rewritten = Some(words.into());
+        let (head, rest) = args.split_at(3);
+        let other_options = rest.iter().filter(|word| !word.eq_ignore_ascii_case(b"get"));
+        server.rewritten = Some(head.iter().chain(other_options).cloned().collect());
     }
-    Ok(old.unwrap_or(done))
+    Ok(SetOutcome { was_set: true, old })
 }
 
 /// SET key value \[NX | XX\] \[GET\] \[EX s | PX ms | EXAT s | PXAT ms | KEEPTTL\]
@@ -160,21 +175,15 @@ pub fn set(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
         server.dirty += 1;
         return Ok(Value::ok());
     }
-    let options = parse_options(&args[3..], true)?;
-    set_generic(server, cx, caller, args, (&args[1], &args[2]), &options, (Value::ok(), Value::Nil))
+    let options = parse_options(&args[3..], OptionsOf::Set)?;
+    let SetOutcome { was_set, old } = set_generic(server, cx, caller, args, &args[2], &options)?;
+    Ok(old.unwrap_or_else(|| if was_set { Value::ok() } else { Value::Nil }))
 }
 
 pub fn setnx(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let options = Options { nx: true, ..Options::default() };
-    set_generic(
-        server,
-        cx,
-        caller,
-        args,
-        (&args[1], &args[2]),
-        &options,
-        (Value::Int(1), Value::Int(0)),
-    )
+    let outcome = set_generic(server, cx, caller, args, &args[2], &options)?;
+    Ok(Value::Int(outcome.was_set.into()))
 }
 
 fn set_expiring(
@@ -185,7 +194,8 @@ fn set_expiring(
     unit: ExpiryUnit,
 ) -> Reply {
     let options = Options { expire: Some((unit, &args[2])), ..Options::default() };
-    set_generic(server, cx, caller, args, (&args[1], &args[3]), &options, (Value::ok(), Value::Nil))
+    set_generic(server, cx, caller, args, &args[3], &options)?;
+    Ok(Value::ok())
 }
 
 variants! {
@@ -195,7 +205,7 @@ variants! {
 
 /// GETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST]. redis: getexCommand @7.0.15
 pub fn getex(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let options = parse_options(&args[2..], false)?;
+    let options = parse_options(&args[2..], OptionsOf::Getex)?;
     let key = &args[1];
     let value = get_generic(server, cx, caller, key)?;
     if value == Value::Nil {
@@ -252,8 +262,9 @@ fn mset_generic(
     cx: &Cx<'_>,
     caller: Caller,
     args: &Command,
-    nx: bool,
+    overwrite: Overwrite,
 ) -> Reply {
+    let nx = overwrite == Overwrite::Never;
     if args.len().is_multiple_of(2) {
         return wrong_arity(&arg_text(&args[0]));
     }
@@ -269,8 +280,8 @@ fn mset_generic(
 }
 
 variants! {
-    mset = mset_generic(false);
-    msetnx = mset_generic(true);
+    mset = mset_generic(Overwrite::Allowed);
+    msetnx = mset_generic(Overwrite::Never);
 }
 
 pub fn strlen(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {

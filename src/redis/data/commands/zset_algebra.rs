@@ -46,6 +46,7 @@ impl Source {
     fn len(&self) -> usize {
         self.set.as_ref().map_or(0, Object::len)
     }
+
     fn score(&self, member: &[u8]) -> Option<Score> {
         let score = match self.set.as_ref()? {
             Object::ZSet(set) => set.score(member)?,
@@ -54,6 +55,7 @@ impl Source {
         };
         Some(score.times(self.weight))
     }
+
     fn members(&self) -> Vec<(Score, Bytes)> {
         let all: Vec<(Score, Bytes)> = match &self.set {
             Some(Object::ZSet(set)) => set.iter().cloned().collect(),
@@ -88,13 +90,14 @@ fn parse(
     server: &mut Server,
     cx: &Cx<'_>,
     caller: Caller,
-    (name, words): (&[u8], &[Bytes]),
+    args: &Command,
     op: Op,
     purpose: Purpose,
 ) -> Result<Request, Value> {
+    let words = if purpose == Purpose::Store { &args[2..] } else { &args[1..] };
     let count = int(&words[0])?;
     if count < 1 {
-        let name = lookup(name).map_or(String::new(), |spec| spec.name.into());
+        let name = lookup(&args[0]).map_or(String::new(), |spec| spec.name.into());
         return Err(error(&format!("at least 1 input key is needed for '{name}' command")));
     }
     let split = usize::try_from(count).ok().and_then(|count| words[1..].split_at_checked(count));
@@ -185,7 +188,7 @@ fn combine_and_reply(
     args: &Command,
     op: Op,
 ) -> Reply {
-    let request = parse(server, cx, caller, (&args[0], &args[1..]), op, Purpose::Reply)?;
+    let request = parse(server, cx, caller, args, op, Purpose::Reply)?;
     let with_scores = request.with_scores;
     let nested = server.uses_resp3(caller);
     let result = combine(request, op);
@@ -199,7 +202,7 @@ fn combine_and_store(
     args: &Command,
     op: Op,
 ) -> Reply {
-    let request = parse(server, cx, caller, (&args[0], &args[2..]), op, Purpose::Store)?;
+    let request = parse(server, cx, caller, args, op, Purpose::Store)?;
     let result = Object::ZSet(Arc::new(combine(request, op)));
     Ok(Value::Int(super::store_or_delete(server, cx, caller, &args[1], result) as i64))
 }
@@ -207,7 +210,7 @@ fn combine_and_store(
 variants! {
     zinter = combine_and_reply(Op::Inter);
     zunion = combine_and_reply(Op::Union);
-zdiff = combine_and_reply(Op::Diff);
+    zdiff = combine_and_reply(Op::Diff);
     zinterstore = combine_and_store(Op::Inter);
     zunionstore = combine_and_store(Op::Union);
     zdiffstore = combine_and_store(Op::Diff);
@@ -215,7 +218,7 @@ zdiff = combine_and_reply(Op::Diff);
 
 /// ZINTERCARD numkeys key [key ...] [LIMIT limit]
 pub fn zintercard(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let request = parse(server, cx, caller, (&args[0], &args[1..]), Op::Inter, Purpose::Count)?;
+    let request = parse(server, cx, caller, args, Op::Inter, Purpose::Count)?;
     let limit = request.limit.unwrap_or(usize::MAX);
     Ok(Value::Int(combine(request, Op::Inter).len().min(limit) as i64))
 }

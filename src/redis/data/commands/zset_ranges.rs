@@ -21,6 +21,24 @@ enum By {
     Lex,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Order {
+    Ascending,
+    Descending,
+}
+
+/// Which of the members in a range to return.
+#[derive(Clone, Copy, Debug)]
+struct Window {
+    order: Order,
+    skip: usize,
+    take: usize,
+}
+
+impl Window {
+    const ALL: Window = Window { order: Order::Ascending, skip: 0, take: usize::MAX };
+}
+
 #[derive(Clone, Debug)]
 enum Range<'a> {
     /// Start and stop ranks. Negative ranks count from the end.
@@ -64,6 +82,7 @@ impl<'a> LexBound<'a> {
             _ => None,
         }
     }
+
     /// Returns whether `member` satisfies this bound when it is used as the lower bound.
     fn admits_as_min(self, member: &[u8]) -> bool {
         match self {
@@ -73,6 +92,7 @@ impl<'a> LexBound<'a> {
             LexBound::Exclusive(end) => member > end,
         }
     }
+
     /// Returns whether `member` satisfies this bound when it is used as the upper bound.
     fn admits_as_max(self, member: &[u8]) -> bool {
         match self {
@@ -98,25 +118,19 @@ impl<'a> Range<'a> {
         })
     }
 
-    /// Returns up to `take` members in this range, after skipping the first `skip`. Rank ranges
-    /// ignore `skip` and `take`.
-    fn select<'z>(
-        &self,
-        set: &'z ZSet,
-        reverse: bool,
-        skip: usize,
-        take: usize,
-    ) -> Vec<&'z (Score, Bytes)> {
+    /// Returns the members in this range. Rank ranges only use the order of `window`.
+    fn select<'z>(&self, set: &'z ZSet, window: Window) -> Vec<&'z (Score, Bytes)> {
+        let Window { order, skip, take } = window;
         let part = |from, to| {
             let all = set.between(from, to);
-            if reverse {
+            if order == Order::Descending {
                 all.rev().skip(skip).take(take).collect()
             } else {
                 all.skip(skip).take(take).collect()
             }
         };
         match *self {
-            Range::Rank(from, to) => by_rank(set, index_range(set.len(), from, to), reverse),
+            Range::Rank(from, to) => by_rank(set, index_range(set.len(), from, to), order),
             Range::Score(min, max) => {
                 // The set is ordered by score, then by member, and the empty string sorts first. So
                 // `(score, "")` is a bound just before all members with that score.
@@ -134,7 +148,7 @@ impl<'a> Range<'a> {
                     return Vec::new();
                 }
                 if lowest != highest {
-                    return lex_with_different_scores(set, (min, max), reverse, skip, take);
+                    return lex_with_different_scores(set, min, max, window);
                 }
                 let bound = |end| match end {
                     LexBound::Exclusive(member) => Bound::Excluded((*lowest, Bytes::from(member))),
@@ -147,14 +161,14 @@ impl<'a> Range<'a> {
     }
 }
 
-/// Returns the members at `ranks`, counted from the end if `reverse` is set. Iterates from
+/// Returns the members at `ranks`, counted in this order. Iterates from
 /// whichever end is closer.
-fn by_rank(set: &ZSet, ranks: std::ops::Range<usize>, reverse: bool) -> Vec<&(Score, Bytes)> {
+fn by_rank(set: &ZSet, ranks: std::ops::Range<usize>, order: Order) -> Vec<&(Score, Bytes)> {
     let before = ranks.start;
     let after = set.len() - ranks.end;
     let take = ranks.len();
     let from_start = before <= after;
-    let mut chosen: Vec<&(Score, Bytes)> = if from_start != reverse {
+    let mut chosen: Vec<&(Score, Bytes)> = if from_start == (order == Order::Ascending) {
         set.iter().skip(before.min(after)).take(take).collect()
     } else {
         set.iter().rev().skip(before.min(after)).take(take).collect()
@@ -172,12 +186,11 @@ fn by_rank(set: &ZSet, ranks: std::ops::Range<usize>, reverse: bool) -> Vec<&(Sc
 /// redis: zzlFirstInLexRange, zzlLastInLexRange, genericZrangebylexCommand @7.0.15
 fn lex_with_different_scores<'z>(
     set: &'z ZSet,
-    (min, max): (LexBound<'_>, LexBound<'_>),
-    reverse: bool,
-    skip: usize,
-    take: usize,
+    min: LexBound<'_>,
+    max: LexBound<'_>,
+    Window { order, skip, take }: Window,
 ) -> Vec<&'z (Score, Bytes)> {
-    if reverse {
+    if order == Order::Descending {
         let from = set.iter().rev().skip_while(|(_, m)| !max.admits_as_max(m)).skip(skip);
         from.take_while(|(_, m)| min.admits_as_min(m)).take(take).collect()
     } else {
@@ -186,21 +199,25 @@ fn lex_with_different_scores<'z>(
     }
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Reply,
+    Store,
+}
+
 struct Query<'a> {
     range: Range<'a>,
-    reverse: bool,
+    window: Window,
     with_scores: bool,
-    skip: usize,
-    take: usize,
 }
 
 /// Parses `min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]`. Commands like
-/// ZREVRANGE imply `by` and `reverse`. redis: zrangeGenericCommand @7.0.15
+/// ZREVRANGE imply `by` and `order`. redis: zrangeGenericCommand @7.0.15
 fn parse(
     words: &[Bytes],
     mut by: Option<By>,
-    mut reverse: Option<bool>,
-    stores: bool,
+    mut order: Option<Order>,
+    purpose: Purpose,
 ) -> Result<Query<'_>, Value> {
     let mut with_scores = false;
     let mut offset = 0;
@@ -208,20 +225,20 @@ fn parse(
     let mut rest = &words[2..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
-            (b"withscores", _) if !stores => with_scores = true,
+            (b"withscores", _) if purpose == Purpose::Reply => with_scores = true,
             (b"limit", [first, count, more @ ..]) => {
                 offset = int(first)?;
                 limit = int(count)?;
                 rest = more;
             }
-            (b"rev", _) if reverse.is_none() => reverse = Some(true),
+            (b"rev", _) if order.is_none() => order = Some(Order::Descending),
             (b"bylex", _) if by.is_none() => by = Some(By::Lex),
             (b"byscore", _) if by.is_none() => by = Some(By::Score),
             _ => return Err(error(SYNTAX)),
         }
     }
     let by = by.unwrap_or(By::Rank);
-    let reverse = reverse.unwrap_or(false);
+    let order = order.unwrap_or(Order::Ascending);
     if limit != -1 && by == By::Rank {
         return Err(error(
             "syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX",
@@ -230,10 +247,14 @@ fn parse(
     if with_scores && by == By::Lex {
         return Err(error("syntax error, WITHSCORES not supported in combination with BYLEX"));
     }
-    let (min, max) = if reverse && by != By::Rank { (1, 0) } else { (0, 1) };
-    let range = Range::parse(by, &words[min], &words[max])?;
+    let range = if order == Order::Descending && by != By::Rank {
+        Range::parse(by, &words[1], &words[0])?
+    } else {
+        Range::parse(by, &words[0], &words[1])?
+    };
     let or_max = |n: i64| usize::try_from(n).unwrap_or(usize::MAX);
-    Ok(Query { range, reverse, with_scores, skip: or_max(offset), take: or_max(limit) })
+    let window = Window { order, skip: or_max(offset), take: or_max(limit) };
+    Ok(Query { range, window, with_scores })
 }
 
 fn zrange_generic(
@@ -242,13 +263,12 @@ fn zrange_generic(
     caller: Caller,
     args: &Command,
     by: Option<By>,
-    reverse: Option<bool>,
+    order: Option<Order>,
 ) -> Reply {
-    let query = parse(&args[2..], by, reverse, false)?;
+    let query = parse(&args[2..], by, order, Purpose::Reply)?;
     let nested = server.uses_resp3(caller);
     let set = check_type(server.lookup_read(cx, caller, &args[1]), Object::zset)?;
-    let chosen = set
-        .map_or(Vec::new(), |set| query.range.select(set, query.reverse, query.skip, query.take));
+    let chosen = set.map_or(Vec::new(), |set| query.range.select(set, query.window));
     Ok(members_reply(
         chosen.into_iter().map(|(score, member)| (*score, &**member)),
         query.with_scores,
@@ -258,21 +278,19 @@ fn zrange_generic(
 
 variants! {
     zrange = zrange_generic(None, None);
-    zrevrange = zrange_generic(Some(By::Rank), Some(true));
-    zrangebyscore = zrange_generic(Some(By::Score), Some(false));
-    zrevrangebyscore = zrange_generic(Some(By::Score), Some(true));
-    zrangebylex = zrange_generic(Some(By::Lex), Some(false));
-    zrevrangebylex = zrange_generic(Some(By::Lex), Some(true));
+    zrevrange = zrange_generic(Some(By::Rank), Some(Order::Descending));
+    zrangebyscore = zrange_generic(Some(By::Score), Some(Order::Ascending));
+    zrevrangebyscore = zrange_generic(Some(By::Score), Some(Order::Descending));
+    zrangebylex = zrange_generic(Some(By::Lex), Some(Order::Ascending));
+    zrevrangebylex = zrange_generic(Some(By::Lex), Some(Order::Descending));
 }
 
 /// ZRANGESTORE destination source min max \[BYSCORE | BYLEX\] \[REV\] \[LIMIT offset count\]
 pub fn zrangestore(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let query = parse(&args[3..], None, None, true)?;
+    let query = parse(&args[3..], None, None, Purpose::Store)?;
     let set = check_type(server.lookup_read(cx, caller, &args[2]), Object::zset)?;
     let mut result = ZSet::default();
-    for (score, member) in
-        set.map_or(Vec::new(), |set| query.range.select(set, query.reverse, query.skip, query.take))
-    {
+    for (score, member) in set.map_or(Vec::new(), |set| query.range.select(set, query.window)) {
         result.set(member, *score);
     }
     Ok(Value::Int(
@@ -289,7 +307,7 @@ fn count_generic(
 ) -> Reply {
     let range = Range::parse(by, &args[2], &args[3])?;
     let set = check_type(server.lookup_read(cx, caller, &args[1]), Object::zset)?;
-    Ok(Value::Int(set.map_or(0, |set| range.select(set, false, 0, usize::MAX).len() as i64)))
+    Ok(Value::Int(set.map_or(0, |set| range.select(set, Window::ALL).len() as i64)))
 }
 
 variants! {
@@ -307,8 +325,7 @@ fn zremrange_generic(
 ) -> Reply {
     let range = Range::parse(by, &args[2], &args[3])?;
     remove_elements(server, cx, caller, &args[1], ZSET, |set| {
-        let chosen =
-            range.select(set, false, 0, usize::MAX).into_iter().map(|(_, member)| member.clone());
+        let chosen = range.select(set, Window::ALL).into_iter().map(|(_, member)| member.clone());
         let chosen: Vec<Bytes> = chosen.collect();
         chosen.iter().filter(|member| set.remove(member)).count()
     })

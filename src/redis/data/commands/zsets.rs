@@ -1,8 +1,8 @@
 //! Sorted set commands.
 
 use super::{
-    CollectionType, check_type, modify_existing, modify_or_create, parse_random_options, reads,
-    remove_elements, signal_modified, variants,
+    CollectionType, End, check_type, modify_existing, modify_or_create, parse_random_options,
+    reads, remove_elements, signal_modified, variants,
 };
 use crate::base::Bytes;
 use crate::redis::Cx;
@@ -48,6 +48,27 @@ struct AddOptions {
     gt: bool,
     lt: bool,
     incr: bool,
+    /// Whether the reply also counts the members whose score has changed.
+    ch: bool,
+}
+
+impl AddOptions {
+    /// Adds the options at the start of `words`, and returns the remaining words.
+    fn parse<'a>(&mut self, mut words: &'a [Bytes]) -> &'a [Bytes] {
+        while let [word, rest @ ..] = words {
+            match word.to_ascii_lowercase().as_slice() {
+                b"nx" => self.nx = true,
+                b"xx" => self.xx = true,
+                b"ch" => self.ch = true,
+                b"incr" => self.incr = true,
+                b"gt" => self.gt = true,
+                b"lt" => self.lt = true,
+                _ => break,
+            }
+            words = rest;
+        }
+        words
+    }
 }
 
 /// The effect of ZADD on one member.
@@ -58,6 +79,17 @@ enum AddOutcome {
     Unchanged(Score),
     /// Skipped because of an option such as NX.
     Skipped,
+}
+
+impl AddOutcome {
+    fn score(self) -> Option<Score> {
+        match self {
+            AddOutcome::New(score) | AddOutcome::Updated(score) | AddOutcome::Unchanged(score) => {
+                Some(score)
+            }
+            AddOutcome::Skipped => None,
+        }
+    }
 }
 
 /// redis: zsetAdd @7.0.15
@@ -102,22 +134,7 @@ fn add_generic(
     args: &Command,
     mut options: AddOptions,
 ) -> Reply {
-    let mut count_updates = false;
-    let mut at = 2;
-    while let Some(word) = args.get(at) {
-        let flag = match word.to_ascii_lowercase().as_slice() {
-            b"nx" => &mut options.nx,
-            b"xx" => &mut options.xx,
-            b"ch" => &mut count_updates,
-            b"incr" => &mut options.incr,
-            b"gt" => &mut options.gt,
-            b"lt" => &mut options.lt,
-            _ => break,
-        };
-        *flag = true;
-        at += 1;
-    }
-    let pairs = &args[at..];
+    let pairs = options.parse(&args[2..]);
     if pairs.is_empty() || !pairs.len().is_multiple_of(2) {
         return refuse(SYNTAX);
     }
@@ -144,16 +161,14 @@ fn add_generic(
     let added = done.iter().filter(|a| matches!(a, AddOutcome::New(_))).count();
     let updated = done.iter().filter(|a| matches!(a, AddOutcome::Updated(_))).count();
     signal_modified(server, &args[1], (added + updated) as u64);
-    Ok(match (options.incr, done.first()) {
-        (
-            true,
-            Some(
-                AddOutcome::New(score) | AddOutcome::Updated(score) | AddOutcome::Unchanged(score),
-            ),
-        ) => score_reply(*score),
-        (true, _) => Value::Nil,
-        (false, _) => Value::Int(if count_updates { added + updated } else { added } as i64),
-    })
+    if options.incr {
+        return Ok(done
+            .first()
+            .and_then(|outcome| outcome.score())
+            .map_or(Value::Nil, score_reply));
+    }
+    let count = if options.ch { added + updated } else { added };
+    Ok(Value::Int(count as i64))
 }
 
 variants! {
@@ -213,11 +228,11 @@ pub(super) fn pop_members(
     cx: &Cx<'_>,
     caller: Caller,
     key: &[u8],
-    lowest: bool,
+    end: End,
     count: usize,
 ) -> Result<Vec<(Score, Bytes)>, Value> {
     let popped = modify_existing(server, cx, caller, key, ZSET, |set| {
-        let chosen: Vec<(Score, Bytes)> = if lowest {
+        let chosen: Vec<(Score, Bytes)> = if end.is_front() {
             set.iter().take(count).cloned().collect()
         } else {
             set.iter().rev().take(count).cloned().collect()
@@ -233,19 +248,19 @@ pub(super) fn pop_members(
 }
 
 /// ZPOPMIN and ZPOPMAX key [count]. redis: zpopMinMaxCommand @7.0.15
-fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, lowest: bool) -> Reply {
+fn pop(server: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, end: End) -> Reply {
     if args.len() > 3 {
         return refuse(SYNTAX);
     }
     let count = args.get(2).map(|word| parse_non_negative(word, NOT_POSITIVE)).transpose()?;
-    let popped = pop_members(server, cx, caller, &args[1], lowest, count.unwrap_or(1))?;
+    let popped = pop_members(server, cx, caller, &args[1], end, count.unwrap_or(1))?;
     let nested = count.is_some() && server.uses_resp3(caller);
     Ok(members_reply(popped.iter().map(|(score, member)| (*score, &**member)), true, nested))
 }
 
 variants! {
-    zpopmin = pop(true);
-    zpopmax = pop(false);
+    zpopmin = pop(End::Front);
+    zpopmax = pop(End::Back);
 }
 
 /// ZRANDMEMBER key \[count \[WITHSCORES\]\]
@@ -258,10 +273,10 @@ pub fn zrandmember(server: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &
     let set = check_type(server.lookup_read(cx, caller, &args[1]), Object::zset)?;
     let members: Vec<(Score, Bytes)> =
         set.into_iter().flat_map(|z| z.iter().rev()).cloned().collect();
-    let chosen = server.random_indexes(members.len(), count.unwrap_or(-1));
-    let mut chosen = chosen.into_iter().map(|i| (members[i].0, &*members[i].1));
-    Ok(match count {
-        None => chosen.next().map_or(Value::Nil, |(_, member)| Value::bulk(member)),
-        Some(_) => members_reply(chosen, with_scores, nested),
-    })
+    let Some(count) = count else {
+        let chosen = server.random_index(members.len()).map(|i| &members[i]);
+        return Ok(chosen.map_or(Value::Nil, |(_, member)| Value::bulk(member)));
+    };
+    let chosen = server.random_indexes(members.len(), count).into_iter().map(|i| &members[i]);
+    Ok(members_reply(chosen.map(|(score, member)| (*score, &**member)), with_scores, nested))
 }
