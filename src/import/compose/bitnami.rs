@@ -1,7 +1,7 @@
 //! What Bitnami's images start. Their scripts make the configuration from variables.
 
 use super::container::{Container, file_name};
-use super::images::owned;
+use super::entrypoint::owned;
 use super::server::{ComposeAddress, Creation};
 
 /// The values of `REDIS_REPLICATION_MODE` in Bitnami's images.
@@ -11,12 +11,17 @@ const MASTER_MODES: [&str; 2] = ["master", "primary"];
 impl Container<'_> {
     /// Returns the path of a file that replaces or extends the configuration of a Bitnami image.
     fn bitnami_file(&self, names: &[&str]) -> Option<String> {
-        let mounts = &self.service.mounts;
-        let mut paths = mounts.iter().map(|(target, _)| target.trim_end_matches('/'));
-        let exact = paths.clone().find(|p| p.contains("bitnami") && names.contains(&file_name(p)));
-        let folder = paths.find(|path| path.ends_with("/mounted-etc"));
-        let mut inside = names.iter().filter_map(|name| Some(format!("{}/{name}", folder?)));
-        exact.map(String::from).or(inside.find(|path| self.read(path).is_some()))
+        let mounts = self.service.mounts.iter();
+        let targets = Vec::from_iter(mounts.map(|(target, _)| target.trim_end_matches('/')));
+        let in_folder = self.file_in_mounted_folder(&targets, names);
+        let is_wanted = |path: &&str| path.contains("bitnami") && names.contains(&file_name(path));
+        targets.into_iter().find(is_wanted).map(String::from).or(in_folder)
+    }
+
+    /// Looks for a file with one of these names in the mounted folder of configuration files.
+    fn file_in_mounted_folder(&self, targets: &[&str], names: &[&str]) -> Option<String> {
+        let folder = targets.iter().find(|path| path.ends_with("/mounted-etc"))?;
+        names.iter().map(|name| format!("{folder}/{name}")).find(|path| self.read(path).is_some())
     }
 
     fn bitnami_master(&self, default: &str) -> [String; 2] {
@@ -82,32 +87,33 @@ impl Container<'_> {
     }
 
     pub fn start_bitnami_sentinel(&mut self, options: &[String]) {
-        let mut words = Vec::new();
-        if let Some(file) = self.bitnami_file(&["sentinel.conf"]) {
-            words.extend([file, "--sentinel".into()]);
-        } else {
-            let name = self.setting_or(&["MASTER_SET", "PRIMARY_SET"], "mymaster");
-            let [host, port] = self.bitnami_master("redis");
-            let quorum = self.setting_or(&["SENTINEL_QUORUM"], "2");
-            words.extend(owned(&["--sentinel", "monitor", &name, &host, &port, &quorum]));
-            let resolves = self.setting_or(&["SENTINEL_RESOLVE_HOSTNAMES"], "yes");
-            words.extend(owned(&["--sentinel", "resolve-hostnames", &resolves]));
-            let reboot_period = self.setting(&[
-                "SENTINEL_MASTER_REBOOT_DOWN_AFTER_PERIOD",
-                "SENTINEL_PRIMARY_REBOOT_DOWN_AFTER_PERIOD",
-            ]);
-            if let Some(period) = reboot_period {
-                let option = "master-reboot-down-after-period";
-                words.extend(owned(&["--sentinel", option, &name, &period]));
-            }
-            for (option, variable, default) in [
-                ("down-after-milliseconds", "SENTINEL_DOWN_AFTER_MILLISECONDS", "60000"),
-                ("failover-timeout", "SENTINEL_FAILOVER_TIMEOUT", "180000"),
-            ] {
-                let value = self.setting_or(&[variable], default);
-                words.extend(owned(&["--sentinel", option, &name, &value]));
-            }
+        let words = match self.bitnami_file(&["sentinel.conf"]) {
+            Some(file) => vec![file, "--sentinel".into()],
+            None => self.bitnami_sentinel_options(),
+        };
+        self.start_server(&[&words, options].concat());
+    }
+
+    /// Returns, as options, the lines that the image writes into sentinel.conf.
+    fn bitnami_sentinel_options(&self) -> Vec<String> {
+        let name = self.setting_or(&["MASTER_SET", "PRIMARY_SET"], "mymaster");
+        let [host, port] = self.bitnami_master("redis");
+        let quorum = self.setting_or(&["SENTINEL_QUORUM"], "2");
+        let resolves = self.setting_or(&["SENTINEL_RESOLVE_HOSTNAMES"], "yes");
+        let reboot_period = self.setting(&[
+            "SENTINEL_MASTER_REBOOT_DOWN_AFTER_PERIOD",
+            "SENTINEL_PRIMARY_REBOOT_DOWN_AFTER_PERIOD",
+        ]);
+        let down_after = self.setting_or(&["SENTINEL_DOWN_AFTER_MILLISECONDS"], "60000");
+        let failover_timeout = self.setting_or(&["SENTINEL_FAILOVER_TIMEOUT"], "180000");
+
+        let mut words = owned(&["--sentinel", "monitor", &name, &host, &port, &quorum]);
+        words.extend(owned(&["--sentinel", "resolve-hostnames", &resolves]));
+        if let Some(period) = reboot_period {
+            words.extend(owned(&["--sentinel", "master-reboot-down-after-period", &name, &period]));
         }
-        self.start_server(&[words, options.to_vec()].concat());
+        words.extend(owned(&["--sentinel", "down-after-milliseconds", &name, &down_after]));
+        words.extend(owned(&["--sentinel", "failover-timeout", &name, &failover_timeout]));
+        words
     }
 }

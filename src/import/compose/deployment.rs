@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::ComposeFile;
 use super::container::Container;
-use super::finder::Finder;
+use super::finder::{Finder, MIN_MASTERS};
 use super::process::{ServerCopy, processes};
 use super::reasons::nothing_found;
 use super::server::is_loopback;
@@ -35,13 +35,14 @@ impl<'a> ComposeDeployment<'a> {
         let standalone = self.nodes.iter().filter(|node| node.server.is_standalone());
         let mut hosts: Vec<&str> = standalone.map(|node| node.host.as_str()).collect();
         hosts.dedup();
-        let reason = if !hosts.is_empty() {
+        if hosts.is_empty() && self.masters? >= MIN_MASTERS {
+            return None;
+        }
+        let reason = if hosts.is_empty() {
+            tr!("at least {MIN_MASTERS} masters", "至少有 {MIN_MASTERS} 个主节点")
+        } else {
             let hosts = abbreviated_names(&hosts);
             tr!("`cluster-enabled yes` on {hosts}", "在 {hosts} 上设置 `cluster-enabled yes`")
-        } else if self.masters? < 3 {
-            tr!("at least 3 masters", "至少有 3 个主节点")
-        } else {
-            return None;
         };
         Some(tr!(
             "The cluster would not start. To create it, redis-cli needs {reason}.",

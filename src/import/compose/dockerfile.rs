@@ -14,48 +14,70 @@ pub(super) fn apply(container: &mut Container<'_>, build: &Build) {
         }
         return;
     };
-    let lines: Vec<&str> = text.lines().filter(|line| !line.trim().starts_with('#')).collect();
-    let mut stages: Vec<String> = Vec::new();
-    for line in lines.join("\n").replace("\\\n", " ").lines() {
-        let Some((instruction, rest)) = line.trim().split_once(char::is_whitespace) else {
-            continue;
-        };
-        let rest = rest.trim();
-        let replaced = container.variables.interpolate(rest, &container.project.budget);
-        let mut words = list(&replaced).or(shlex::split(&replaced)).unwrap_or_default();
-        words.retain(|word| !word.starts_with("--") || word.starts_with("--from"));
-        match (instruction.to_ascii_uppercase().as_str(), words.as_slice()) {
-            ("FROM", [image, names @ ..]) => {
-                if !stages.contains(image) {
-                    container.image = Image::named(image);
-                }
-                stages.extend(names.last().cloned());
-            }
-            ("ARG", _) => {
-                for word in &words {
-                    declare_argument(container, build, word);
-                }
-            }
-            ("ENV", [name, value @ ..]) if !name.contains('=') => {
-                container.variables.set(name, value.join(" "));
-            }
-            ("ENV", _) => {
-                for (name, value) in words.iter().filter_map(|word| word.split_once('=')) {
-                    container.variables.set(name, value);
-                }
-            }
-            ("WORKDIR", [dir]) => container.dir = container.absolute(dir),
-            ("COPY" | "ADD", [sources @ .., target]) if !words[0].starts_with("--from") => {
-                for source in sources {
-                    copy(container, &build.context, source, target);
-                }
-            }
-            ("RUN", _) => shell::prepare(container, rest),
-            ("CMD", _) => container.command = command(rest),
-            ("ENTRYPOINT", _) => container.entrypoint = command(rest),
-            _ => {}
+    let mut stages = Vec::new();
+    for line in without_comments(&text).replace("\\\n", " ").lines() {
+        if let Some((instruction, rest)) = line.trim().split_once(char::is_whitespace) {
+            apply_instruction(container, build, &mut stages, instruction, rest.trim());
         }
     }
+}
+
+fn without_comments(text: &str) -> String {
+    let lines: Vec<&str> = text.lines().filter(|line| !line.trim().starts_with('#')).collect();
+    lines.join("\n")
+}
+
+/// `stages` collects the names of the stages so far, which are no images.
+fn apply_instruction(
+    container: &mut Container<'_>,
+    build: &Build,
+    stages: &mut Vec<String>,
+    instruction: &str,
+    rest: &str,
+) {
+    let words = arguments(container, rest);
+    match (instruction.to_ascii_uppercase().as_str(), words.as_slice()) {
+        ("FROM", [image, names @ ..]) => {
+            if !stages.contains(image) {
+                container.image = Image::named(image);
+            }
+            stages.extend(names.last().cloned());
+        }
+        ("ARG", _) => {
+            for word in &words {
+                declare_argument(container, build, word);
+            }
+        }
+        ("ENV", [name, value @ ..]) if !name.contains('=') => {
+            container.variables.set(name, value.join(" "));
+        }
+        ("ENV", _) => {
+            for (name, value) in words.iter().filter_map(|word| word.split_once('=')) {
+                container.variables.set(name, value);
+            }
+        }
+        ("WORKDIR", [dir]) => container.dir = container.absolute(dir),
+        // The files of another stage or image are not known.
+        ("COPY" | "ADD", [option, ..]) if option.starts_with("--from") => {}
+        ("COPY" | "ADD", [sources @ .., target]) => {
+            for source in sources {
+                copy(container, &build.context, source, target);
+            }
+        }
+        ("RUN", _) => shell::prepare(container, rest),
+        ("CMD", _) => container.command = command(rest),
+        ("ENTRYPOINT", _) => container.entrypoint = command(rest),
+        _ => {}
+    }
+}
+
+/// Returns the words of an instruction with their variables replaced. Of its options, only `--from`
+/// is kept.
+fn arguments(container: &Container<'_>, text: &str) -> Vec<String> {
+    let text = container.variables.interpolate(text, &container.project.budget);
+    let mut words = json_list(&text).or(shlex::split(&text)).unwrap_or_default();
+    words.retain(|word| !word.starts_with("--") || word.starts_with("--from"));
+    words
 }
 
 /// Applies `NAME` or `NAME=default` of an `ARG` instruction.
@@ -84,10 +106,10 @@ fn copy(container: &mut Container<'_>, context: &Path, source: &str, target: &st
 }
 
 /// Reads the JSON form of an instruction.
-fn list(text: &str) -> Option<Vec<String>> {
+fn json_list(text: &str) -> Option<Vec<String>> {
     serde_json::from_str(text).ok()
 }
 
 fn command(text: &str) -> Vec<String> {
-    list(text).unwrap_or_else(|| vec!["sh".into(), "-c".into(), text.into()])
+    json_list(text).unwrap_or_else(|| vec!["sh".into(), "-c".into(), text.into()])
 }

@@ -10,7 +10,7 @@ use crate::base::tr;
 use crate::report::counted;
 
 /// `redis-cli --cluster create` refuses fewer masters.
-const MIN_MASTERS: usize = 3;
+pub(super) const MIN_MASTERS: usize = 3;
 /// The budget that it takes to compare an address with one server.
 const MATCH_COST: usize = 8;
 
@@ -30,7 +30,7 @@ struct MasterReference<'p, 'a> {
     name: Option<&'a str>,
 }
 
-/// Its methods identify a server by its index in `servers`.
+/// Groups servers and sentinels into deployments. A server is identified by its index in `servers`.
 pub(super) struct Finder<'a> {
     servers: Vec<ServerCopy<'a>>,
     sentinels: Vec<ServerCopy<'a>>,
@@ -162,13 +162,13 @@ impl<'a> Finder<'a> {
         for MasterReference { process, address, name } in self.references(&replicas) {
             let exact = address.as_ref().and_then(|at| self.resolve(at, process.container));
             let top = exact.and_then(|server| self.top_master(server));
-            let (master, source) = match (top, likely) {
-                (Some(master), _) | (None, Some(master)) if exact == Some(master) => {
-                    (master, MasterSource::Address)
-                }
-                (Some(master), _) => (master, MasterSource::Chain),
-                (None, Some(master)) => (master, MasterSource::Guess),
-                (None, None) => continue,
+            let Some(master) = top.or(likely) else { continue };
+            let source = if exact == Some(master) {
+                MasterSource::Address
+            } else if top.is_some() {
+                MasterSource::Chain
+            } else {
+                MasterSource::Guess
             };
             let deployment = found.entry(master).or_insert_with(|| ComposeDeployment {
                 nodes: vec![self.servers[master].clone()],

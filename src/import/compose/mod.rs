@@ -2,7 +2,7 @@
 //! file is ever executed.
 //!
 //! `yaml` and `variables` read the file, and `service` its services. For each of them, `container`
-//! works out which servers it would start, from its Dockerfile, its image (`images`) and its
+//! works out which servers it would start, from its Dockerfile, its image (`entrypoint`) and its
 //! scripts (`shell`). `startup` checks that they would start. `finder` finds out which servers
 //! form a `deployment`, and `translate` makes the draft. Start with [`read`].
 
@@ -10,6 +10,7 @@ mod bitnami;
 mod container;
 mod deployment;
 mod dockerfile;
+mod entrypoint;
 mod finder;
 mod images;
 mod placeholders;
@@ -18,6 +19,7 @@ mod reasons;
 mod reference;
 mod server;
 mod service;
+mod settings;
 mod shell;
 mod startup;
 mod translate;

@@ -6,8 +6,20 @@ use super::{ExpansionBudget, MAX_DEPTH};
 use crate::params::{Config, SENTINEL_PORT, directive};
 use crate::resp::split_args;
 
-/// The words of a line of redis.conf. The first one is in lower case.
-pub(super) type ConfigLine = Vec<String>;
+/// A line of redis.conf, or an option of the server.
+#[derive(Clone, Debug)]
+pub(super) struct ConfigLine {
+    /// In lower case.
+    pub name: String,
+    pub arguments: Vec<String>,
+}
+
+impl ConfigLine {
+    /// Returns whether it is this directive without any argument.
+    fn is_bare(&self, name: &str) -> bool {
+        self.name == name && self.arguments.is_empty()
+    }
+}
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ServerConfig {
@@ -96,17 +108,17 @@ impl ServerConfig {
             self.unbalanced_lines.push(text.replace('\n', " "));
             return None;
         };
-        let mut words: ConfigLine =
-            words.iter().map(|word| String::from_utf8_lossy(word).into()).collect();
-        words.first_mut()?.make_ascii_lowercase();
-        Some(words)
+        let mut words = words.iter().map(|word| String::from_utf8_lossy(word).into_owned());
+        let name = words.next()?.to_ascii_lowercase();
+        Some(ConfigLine { name, arguments: words.collect() })
     }
 
     /// Returns the arguments of the last line with this directive, or with its alias.
     pub fn value(&self, name: &str) -> Option<&[String]> {
         let alias = directive(name).and_then(|directive| directive.alias);
-        let line = self.lines.iter().rfind(|line| line[0] == name || Some(&*line[0]) == alias)?;
-        Some(&line[1..])
+        let line =
+            self.lines.iter().rfind(|line| line.name == name || Some(&*line.name) == alias)?;
+        Some(&line.arguments)
     }
 
     /// Returns the port for clients, if it is known.
@@ -145,11 +157,9 @@ impl ServerConfig {
 
     /// Returns the arguments of its lines `sentinel OPTION ...`.
     pub fn sentinel_lines<'a>(&'a self, option: &'a str) -> impl Iterator<Item = &'a [String]> {
-        self.lines.iter().filter_map(move |line| match line.as_slice() {
-            [first, second, rest @ ..] if first == "sentinel" => {
-                second.eq_ignore_ascii_case(option).then_some(rest)
-            }
-            _ => None,
+        self.lines.iter().filter_map(move |line| {
+            let (first, rest) = line.arguments.split_first()?;
+            (line.name == "sentinel" && first.eq_ignore_ascii_case(option)).then_some(rest)
         })
     }
 }
@@ -159,17 +169,17 @@ impl Container<'_> {
     pub fn start_server(&mut self, arguments: &[String]) {
         let mut server = ServerConfig::default();
         let (file, mut options) = self.read_arguments(arguments, &mut server);
-        if options.iter().any(|line| matches!(&*line[0], "version" | "help" | "test-memory")) {
+        if options.iter().any(|line| matches!(&*line.name, "version" | "help" | "test-memory")) {
             return;
         }
-        server.is_sentinel = options.iter().any(|line| line[0] == "sentinel");
+        server.is_sentinel = options.iter().any(|line| line.name == "sentinel");
         server.has_file = file.is_some();
         // As an option, `--save` needs no value.
-        for line in options.iter_mut().filter(|line| **line == ["save"]) {
-            line.push(String::new());
+        for line in options.iter_mut().filter(|line| line.is_bare("save")) {
+            line.arguments.push(String::new());
         }
         if let Some(path) = file {
-            options.insert(0, vec!["include".into(), path.clone()]);
+            options.insert(0, ConfigLine { name: "include".into(), arguments: vec![path.clone()] });
         }
         self.add_lines(&mut server, options);
         self.project.budget.spend(server.cost());
@@ -188,14 +198,14 @@ impl Container<'_> {
         let mut file = None;
         for word in arguments {
             self.project.budget.spend(word.len());
-            let follows_sentinel = options.last().is_some_and(|line| *line == ["sentinel"]);
+            let follows_sentinel = options.last().is_some_and(|line| line.is_bare("sentinel"));
             if let Some(option) = word.strip_prefix("--") {
                 // In a list, an option and its value are often one item.
                 options.extend(server.split(option));
             } else if follows_sentinel && word.contains(['/', '.']) {
                 file = Some(word);
             } else if let Some(line) = options.last_mut() {
-                line.push(word.clone());
+                line.arguments.push(word.clone());
             } else if file.is_none() && !is_empty(word) {
                 file = Some(word);
             }
@@ -208,8 +218,8 @@ impl Container<'_> {
         pending.reverse();
         let mut files = 0;
         while let Some(next) = pending.pop() {
-            match next.as_slice() {
-                [include, path] if include == "include" && files < MAX_DEPTH => {
+            match next.arguments.as_slice() {
+                [path] if next.name == "include" && files < MAX_DEPTH => {
                     files += 1;
                     let text = self.read_required(path);
                     server.is_incomplete |= text.is_none();
@@ -217,7 +227,7 @@ impl Container<'_> {
                         pending.extend(server.split(line));
                     }
                 }
-                [first, ..] if is_unknown(first) => server.is_incomplete |= !is_empty(first),
+                _ if is_unknown(&next.name) => server.is_incomplete |= !is_empty(&next.name),
                 _ => server.lines.push(next),
             }
         }

@@ -9,8 +9,8 @@ use super::server::{ConfigLine, ServerConfig};
 use crate::base::tr;
 use crate::explain::summary::abbreviated_names;
 use crate::params::sentinel::is_subdirective;
-use crate::params::{ConfError, directive, later, parse_conf, parse_sentinel_conf, strange_to};
-use crate::redis::{access::RENAME_COMMAND, renamed::Renamed};
+use crate::params::{ConfError, any_directive, parse_conf, parse_sentinel_conf, strange_to};
+use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
 use crate::report::reported_by;
 use crate::resp::quote_if_needed;
 use crate::scenario::draft::Remarks;
@@ -30,7 +30,9 @@ pub(super) fn check(containers: &[Container<'_>], remarks: &mut Remarks) {
             let is_guess =
                 container.is_uncertain || server.is_incomplete || !container.image.is_known();
             let certainty = if is_guess { StartCertainty::MayFail } else { StartCertainty::Fails };
-            for reason in reasons(container, server) {
+            let mut reasons = parse_errors(container, server);
+            reasons.extend(failures(container, server).iter().map(StartFailure::describe));
+            for reason in reasons {
                 found.entry((certainty, reason)).or_default().push(&container.service.name);
             }
         }
@@ -53,36 +55,58 @@ pub(super) fn check(containers: &[Container<'_>], remarks: &mut Remarks) {
     }
 }
 
-fn reasons(container: &Container<'_>, server: &ServerConfig) -> Vec<String> {
-    let mut reasons = parse_errors(container, server);
-    let ImageVersion { version, is_named } = container.image.version();
-    let mut renamed = Renamed::default();
-    for line in &server.lines {
-        let name = &line[0];
-        if is_named && let Some(why) = strange_to(version.release(), name) {
-            reasons.push(tr!(
+/// A reason for which a server would not start, although its configuration may parse.
+enum StartFailure<'a> {
+    UnknownDirective {
+        version: Version,
+        name: &'a str,
+        why: String,
+    },
+    /// Has the message of Redis.
+    BadRename(&'static str),
+    NoSentinelFile,
+}
+
+impl StartFailure<'_> {
+    fn describe(&self) -> String {
+        match self {
+            StartFailure::UnknownDirective { version, name, why } => tr!(
                 "{version} does not know `{name}`: {why}.",
                 "{version} 不认识 `{name}`：{why}。"
-            ));
+            ),
+            StartFailure::BadRename(message) => reported_by("Redis", message),
+            StartFailure::NoSentinelFile => tr!(
+                "A sentinel needs a configuration file, in which it saves its state.",
+                "哨兵需要一个配置文件来保存状态。"
+            ),
+        }
+    }
+}
+
+fn failures<'a>(container: &Container<'_>, server: &'a ServerConfig) -> Vec<StartFailure<'a>> {
+    let mut failures = Vec::new();
+    let ImageVersion { version, is_named } = container.image.version();
+    let mut renamed = Renamed::default();
+    for ConfigLine { name, arguments } in &server.lines {
+        if is_named && let Some(why) = strange_to(version.release(), name) {
+            failures.push(StartFailure::UnknownDirective { version, name, why });
         }
         if name == RENAME_COMMAND
-            && let [_, old, new] = line.as_slice()
+            && let [old, new] = arguments.as_slice()
             && !is_unknown(old)
             && !is_unknown(new)
             && let Err(message) = renamed.rename(old, new)
         {
-            reasons.push(reported_by("Redis", message));
+            failures.push(StartFailure::BadRename(message));
         }
     }
     if server.is_sentinel && !server.has_file && !container.image.writes_sentinel_conf() {
-        reasons.push(tr!(
-            "A sentinel needs a configuration file, in which it saves its state.",
-            "哨兵需要一个配置文件来保存状态。"
-        ));
+        failures.push(StartFailure::NoSentinelFile);
     }
-    reasons
+    failures
 }
 
+/// Describes the lines that the parser of configuration files rejects.
 fn parse_errors(container: &Container<'_>, server: &ServerConfig) -> Vec<String> {
     let mut lines = Vec::new();
     if server.is_sentinel && container.image.is_before_6_2() {
@@ -109,7 +133,8 @@ fn checkable(
     has_unknown_master: bool,
 ) -> Option<String> {
     const ANY_IP: &str = "127.0.0.1";
-    let mut words: Vec<&str> = line.iter().map(String::as_str).collect();
+    let mut words = vec![line.name.as_str()];
+    words.extend(line.arguments.iter().map(String::as_str));
     if let ["sentinel", option, arguments @ ..] = words.as_mut_slice() {
         match (option.to_lowercase().as_str(), arguments) {
             ("monitor", [name, host, numbers @ ..]) if !is_unknown(name) => {
@@ -172,5 +197,5 @@ fn known_name(line: &str) -> Option<String> {
         let option = words.next().filter(|option| is_subdirective(option))?;
         return Some(format!("sentinel {option}"));
     }
-    (directive(name).is_some() || later(name).is_some()).then(|| name.into())
+    any_directive(name).map(|_| name.into())
 }

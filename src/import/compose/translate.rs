@@ -125,8 +125,8 @@ fn directives(
     let mut renamed = Renamed::default();
     let mut disabled = Vec::new();
     for line in &server.lines {
-        let name = line[0].as_str();
-        let words: Vec<&str> = line[1..].iter().map(String::as_str).collect();
+        let name = line.name.as_str();
+        let words: Vec<&str> = line.arguments.iter().map(String::as_str).collect();
         if name == RENAME_COMMAND {
             match words[..] {
                 [command, ""] if renamed.rename(command, "").is_ok() => {
@@ -229,10 +229,7 @@ fn configured_like(
         sentinels.set_name(name, remarks);
     }
     for setting in Sentinels::NUMBERS {
-        let (option, position) = if setting == "quorum" { ("monitor", 3) } else { (setting, 1) };
-        let lines = server.sentinel_lines(option);
-        let own = lines.filter(|line| line.first().map(String::as_str) == master).last();
-        let Some(value) = own.and_then(|line| line.get(position)) else { continue };
+        let Some(value) = master_setting(server, master, setting) else { continue };
         let number = atoi(value);
         if is_unknown(value) || !sentinels.set_number(setting, number) {
             remarks.leave_out(unusable_value_note(setting, value));
@@ -244,4 +241,19 @@ fn configured_like(
         }
     }
     sentinels
+}
+
+/// Returns the value in a sentinel's last line with this setting for the master.
+fn master_setting<'a>(
+    server: &'a ServerConfig,
+    master: Option<&str>,
+    setting: &'a str,
+) -> Option<&'a String> {
+    let is_quorum = setting == "quorum";
+    let lines = server.sentinel_lines(if is_quorum { "monitor" } else { setting });
+    match lines.filter(|line| line.first().map(String::as_str) == master).last()? {
+        [_master, _host, _port, quorum, ..] if is_quorum => Some(quorum),
+        [_master, value, ..] if !is_quorum => Some(value),
+        _ => None,
+    }
 }

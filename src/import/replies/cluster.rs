@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{NO_FAILOVER, Translator};
+use super::{ListedSetting, NO_FAILOVER, Translator};
 use crate::base::tr;
 use crate::explain::summary::abbreviated_names;
 use crate::scenario::draft::{Draft, DraftNode, Remarks};
@@ -24,8 +24,8 @@ pub(super) fn draft(layout: &Layout, translator: &mut Translator<'_>) -> Draft {
     let mut node = |index: usize, master| {
         let member = &members[index];
         let witness = by_id.get(&*member.id).copied().or(translator.witness_at(&member.addr));
-        let no_failover = if member.no_failover { "yes" } else { "no" };
-        translator.node(&member.host, master, witness, (NO_FAILOVER, no_failover))
+        let value = if member.no_failover { "yes" } else { "no" };
+        translator.node(&member.host, master, witness, ListedSetting { name: NO_FAILOVER, value })
     };
     let mut nodes: Vec<DraftNode> = masters.iter().map(|&master| node(master, None)).collect();
     let mut left_out = Vec::new();

@@ -7,8 +7,8 @@ mod sentinel;
 use std::collections::BTreeSet;
 
 use crate::advice::clauses::sentence;
-use crate::base::{Error, Lang, tr};
-use crate::params::{directive, later};
+use crate::base::{Dur, Error, Lang, tr};
+use crate::params::{any_directive, sentinel::RUN_ID_LEN};
 use crate::redis::rules::Version;
 use crate::scenario::draft::{Draft, DraftNode, NODE_TIMEOUT, Remarks, Settings};
 use crate::what_if::Layout;
@@ -26,7 +26,7 @@ const INFO_SETTINGS: [(&str, &str); 3] = [
 
 /// Returns whether the text is meant to be such replies, even if it has errors.
 pub(crate) fn are_replies(text: &str) -> bool {
-    let is_node_id = |word: &str| word.len() >= 40;
+    let is_node_id = |word: &str| word.len() >= RUN_ID_LEN;
     let has_table = |evidence: Evidence| evidence.witnesses.iter().any(|w| w.table.is_some());
     text.split(|c: char| !c.is_ascii_hexdigit()).any(is_node_id)
         || is_sentinel(text)
@@ -50,50 +50,19 @@ pub(crate) fn read(
     has_timeout: bool,
 ) -> Result<Draft, Vec<Error>> {
     let reading = Reading::of(name, text)?;
-    let evidence = &reading.evidence;
-    let shown_version = evidence.witnesses.iter().find_map(version_of);
-    let version = shown_version.or_else(|| Version::detect(text)).unwrap_or(Version::NEWEST_REDIS);
-    let mut translator = Translator {
-        evidence,
-        wanted,
-        usual_version: version,
-        usual_settings: usual_settings(evidence),
-        without_effect: BTreeSet::new(),
-        remarks: Remarks::default(),
-    };
+    let mut translator = Translator::new(&reading.evidence, text, wanted);
     let mut draft = if is_sentinel(text) {
         let (watch, asked) = Watch::of(&reading, Lang::current())?;
         sentinel::draft(&watch, asked.as_ref(), &mut translator)
     } else {
         cluster::draft(&Layout::of(&reading, Lang::current())?, &mut translator)
     };
-    let Translator { mut remarks, usual_settings, without_effect, .. } = translator;
-    remarks.leave_out_directives(&without_effect);
-    if let Some(gap) = &evidence.gap {
-        remarks.warn(sentence(&gap.describe()));
+    translator.note_omissions();
+    if draft.masters.is_some() && !has_timeout {
+        translator.note_default_timeout(draft.timeout());
     }
-    remarks.assume(tr!(
-        "Nodes with the same IP address share a host.",
-        "IP 地址相同的节点位于同一台主机。"
-    ));
-    if draft.masters.is_some() && !has_timeout && !usual_settings.contains_key(NODE_TIMEOUT) {
-        let timeout = draft.timeout().rounded();
-        remarks.assume(tr!(
-            "cluster-node-timeout is {timeout}. --timeout changes it.",
-            "cluster-node-timeout 为 {timeout}，可用 --timeout 修改。"
-        ));
-    }
-    if wanted.is_none() && shown_version.is_none() {
-        remarks.assume(tr!(
-            "The version is {version}. --version changes it.",
-            "版本为 {version}，可用 --version 修改。"
-        ));
-    }
-    remarks.assume(tr!(
-        "Settings that the replies do not show have their defaults.",
-        "回复中没有给出的设置均为默认值。"
-    ));
-    draft.remarks.append(remarks);
+    translator.note_defaults();
+    draft.remarks.append(translator.remarks);
     draft.warn_about_min_replicas();
     Ok(draft)
 }
@@ -108,7 +77,25 @@ struct Translator<'a> {
     remarks: Remarks,
 }
 
+/// A setting that a list of nodes shows for each of them.
+struct ListedSetting<'a> {
+    name: &'static str,
+    value: &'a str,
+}
+
 impl<'a> Translator<'a> {
+    fn new(evidence: &'a Evidence, text: &str, wanted: Option<Version>) -> Translator<'a> {
+        let version = shown_version(evidence).or_else(|| Version::detect(text));
+        Translator {
+            evidence,
+            wanted,
+            usual_version: version.unwrap_or(Version::NEWEST_REDIS),
+            usual_settings: usual_settings(evidence),
+            without_effect: BTreeSet::new(),
+            remarks: Remarks::default(),
+        }
+    }
+
     fn witness_at(&self, address: &str) -> Option<&'a Witness> {
         let address = Address::parse(address)?;
         self.evidence.witnesses.iter().find(|witness| witness.address.as_ref() == Some(&address))
@@ -118,13 +105,12 @@ impl<'a> Translator<'a> {
         self.wanted.or(witness.and_then(version_of)).unwrap_or(self.usual_version)
     }
 
-    /// The last argument is a setting that the list of nodes shows.
     fn node(
         &mut self,
         host: &str,
         master: Option<usize>,
         witness: Option<&Witness>,
-        (listed_name, listed_value): (&str, &str),
+        listed: ListedSetting<'_>,
     ) -> DraftNode {
         let own = witness.map(settings_of).unwrap_or_default();
         if self.usual_settings.keys().any(|name| !own.contains_key(name)) {
@@ -134,7 +120,7 @@ impl<'a> Translator<'a> {
             ));
         }
         let mut values = self.usual_settings.clone();
-        values.insert(listed_name.into(), listed_value.into());
+        values.insert(listed.name.into(), listed.value.into());
         values.extend(own);
         let mut settings = Settings::default();
         for (name, value) in &values {
@@ -147,12 +133,52 @@ impl<'a> Translator<'a> {
         DraftNode { host: host.into(), master, version: self.version(witness), config }
     }
 
+    /// Says what the replies lack, and which of their settings are left out.
+    fn note_omissions(&mut self) {
+        self.remarks.leave_out_directives(&self.without_effect);
+        if let Some(gap) = &self.evidence.gap {
+            self.remarks.warn(sentence(&gap.describe()));
+        }
+        self.remarks.assume(tr!(
+            "Nodes with the same IP address share a host.",
+            "IP 地址相同的节点位于同一台主机。"
+        ));
+    }
+
+    fn note_default_timeout(&mut self, timeout: Dur) {
+        if !self.usual_settings.contains_key(NODE_TIMEOUT) {
+            let timeout = timeout.rounded();
+            self.remarks.assume(tr!(
+                "cluster-node-timeout is {timeout}. --timeout changes it.",
+                "cluster-node-timeout 为 {timeout}，可用 --timeout 修改。"
+            ));
+        }
+    }
+
+    fn note_defaults(&mut self) {
+        if self.wanted.is_none() && shown_version(self.evidence).is_none() {
+            let version = self.usual_version;
+            self.remarks.assume(tr!(
+                "The version is {version}. --version changes it.",
+                "版本为 {version}，可用 --version 修改。"
+            ));
+        }
+        self.remarks.assume(tr!(
+            "Settings that the replies do not show have their defaults.",
+            "回复中没有给出的设置均为默认值。"
+        ));
+    }
+
     fn assume_default(&mut self, name: &str) {
         self.remarks.assume(tr!(
             "`{name}` has its default, because the replies show no usable value.",
             "回复中没有 `{name}` 的可用取值，因此使用默认值。"
         ));
     }
+}
+
+fn shown_version(evidence: &Evidence) -> Option<Version> {
+    evidence.witnesses.iter().find_map(version_of)
 }
 
 fn version_of(witness: &Witness) -> Option<Version> {
@@ -165,7 +191,7 @@ fn version_of(witness: &Witness) -> Option<Version> {
 fn settings_of(witness: &Witness) -> Fields {
     let mut settings = Fields::new();
     for (name, value) in &witness.fields {
-        if let Some(known) = directive(name).or(later(name).map(|later| &**later)) {
+        if let Some(known) = any_directive(name) {
             settings.insert(known.name.into(), value.clone());
         }
     }

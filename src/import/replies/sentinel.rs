@@ -1,6 +1,6 @@
 //! Translates the replies of sentinels.
 
-use super::{PRIORITY, Translator};
+use super::{ListedSetting, PRIORITY, Translator};
 use crate::base::tr;
 use crate::explain::summary::abbreviated_names;
 use crate::scenario::draft::{Draft, Sentinels};
@@ -34,7 +34,8 @@ pub(super) fn draft(
             let master = (process.part == Part::Replica).then_some(0);
             let witness = translator.witness_at(&process.addr);
             let priority = process.priority.to_string();
-            nodes.push(translator.node(&process.host, master, witness, (PRIORITY, &priority)));
+            let listed = ListedSetting { name: PRIORITY, value: &priority };
+            nodes.push(translator.node(&process.host, master, witness, listed));
         }
     }
     nodes.sort_by_key(|node| node.master);

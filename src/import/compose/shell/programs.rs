@@ -1,7 +1,7 @@
 //! Follows the programs of Redis, and those that start other programs.
 
 use super::super::container::file_name;
-use super::super::images::{ENTRYPOINT, is_for_the_image};
+use super::super::entrypoint::{ENTRYPOINT, is_for_the_image};
 use super::super::placeholders::{is_empty, is_unknown};
 use super::super::reference::is_name;
 use super::super::server::{ComposeAddress, Creation};
@@ -80,12 +80,7 @@ impl Shell<'_, '_> {
             return self.run_in_subshell(arguments, &script);
         }
         let name = file_name(program);
-        let is_of_the_image = self.container.image.is_known()
-            && (program.starts_with("/opt/bitnami/")
-                || [ENTRYPOINT, file_name(ENTRYPOINT), "/entrypoint.sh", "/run.sh"]
-                    .contains(&program))
-            && !self.container.has_file(program);
-        if is_of_the_image {
+        if self.is_script_of_the_image(program) {
             let arguments = &self.container.with_extra_flags(arguments);
             match arguments.first() {
                 Some(first) if !is_for_the_image(first) => return self.program(arguments, ""),
@@ -100,15 +95,22 @@ impl Shell<'_, '_> {
         CommandResult::unknown()
     }
 
+    /// Returns whether a well-known image starts its server with this program, and the project has
+    /// not replaced it.
+    fn is_script_of_the_image(&self, program: &str) -> bool {
+        let scripts = [ENTRYPOINT, file_name(ENTRYPOINT), "/entrypoint.sh", "/run.sh"];
+        let is_start_script = program.starts_with("/opt/bitnami/") || scripts.contains(&program);
+        self.container.image.is_known() && is_start_script && !self.container.has_file(program)
+    }
+
     /// Follows `sh -c SCRIPT`, `sh FILE`, or a script on standard input.
     fn interpreter(&mut self, arguments: &[String], input: &str) -> CommandResult {
         let is_option = |word: &&String| word.starts_with('-') || *word == "pipefail";
         let (options, rest) = arguments.split_at(arguments.iter().take_while(is_option).count());
         let has_script = options.iter().any(|word| !word.starts_with("--") && word.contains('c'));
         match rest {
-            [script, rest @ ..] if has_script => {
-                self.run_in_subshell(rest.get(1..).unwrap_or(&[]), script)
-            }
+            [script] if has_script => self.run_in_subshell(&[], script),
+            [script, _name, rest @ ..] if has_script => self.run_in_subshell(rest, script),
             [path, rest @ ..] => self.script_file(path, rest),
             [] => self.run_in_subshell(&[], input),
         }

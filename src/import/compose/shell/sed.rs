@@ -2,42 +2,69 @@
 
 use super::super::MAX_BYTES;
 
-/// Applies `s/old/new/`. Returns `None` for any other command, and for patterns that need more than
-/// literal text, `^` at the start, and `.*` or `$` at the end.
+/// A command `s/old/new/` whose pattern is literal text, except for `^` at the start, and `.*` or
+/// `$` at the end.
+struct Substitution<'a> {
+    old: String,
+    new: &'a str,
+    is_at_start: bool,
+    is_at_end: bool,
+    /// Whether the pattern ends with `.*`.
+    takes_rest: bool,
+    is_global: bool,
+}
+
+/// Applies a command to each line. Returns `None` if the command is no [`Substitution`], or if the
+/// result would be too large.
 pub(super) fn substitute(command: &str, text: &str) -> Option<String> {
-    let mut characters = command.trim().strip_prefix('s')?.chars();
-    let separator = characters.next()?;
-    let parts: Vec<&str> = characters.as_str().split(separator).collect();
-    let [pattern, new, flags @ ("" | "g")] = parts[..] else { return None };
-    let is_at_start = pattern.starts_with('^');
-    let pattern = pattern.trim_start_matches('^');
-    let is_at_end = pattern.ends_with('$');
-    let pattern = pattern.trim_end_matches('$');
-    let takes_rest = pattern.ends_with(".*");
-    let pattern = pattern.trim_end_matches(".*");
-    if pattern.is_empty() || pattern.contains(['*', '[', '(']) || new.contains(['&', '\\']) {
-        return None;
-    }
-    let old = pattern.replace('\\', "");
+    let substitution = Substitution::parse(command)?;
     let mut out = String::new();
     for line in text.lines() {
-        match line.split_once(&old) {
-            Some((before, _)) if is_at_start && !before.is_empty() => out += line,
-            Some((before, _)) if takes_rest => out += &format!("{before}{new}"),
-            Some((_, after)) if is_at_end && !after.is_empty() => out += line,
-            Some(_) if flags == "g" && !is_at_start => {
-                let growth = line.matches(&old).count().saturating_mul(new.len());
-                if growth as u64 > MAX_BYTES {
-                    return None;
-                }
-                out += &line.replace(&old, new);
-            }
-            _ => out += &line.replacen(&old, new, 1),
-        }
+        out += &substitution.apply(line)?;
         out.push('\n');
         if out.len() as u64 > MAX_BYTES {
             return None;
         }
     }
     Some(out)
+}
+
+impl<'a> Substitution<'a> {
+    fn parse(command: &'a str) -> Option<Substitution<'a>> {
+        let mut characters = command.trim().strip_prefix('s')?.chars();
+        let separator = characters.next()?;
+        let parts: Vec<&str> = characters.as_str().split(separator).collect();
+        let [pattern, new, flags @ ("" | "g")] = parts[..] else { return None };
+        let is_at_start = pattern.starts_with('^');
+        let pattern = pattern.trim_start_matches('^');
+        let is_at_end = pattern.ends_with('$');
+        let pattern = pattern.trim_end_matches('$');
+        let takes_rest = pattern.ends_with(".*");
+        let pattern = pattern.trim_end_matches(".*");
+        if pattern.is_empty() || pattern.contains(['*', '[', '(']) || new.contains(['&', '\\']) {
+            return None;
+        }
+        let old = pattern.replace('\\', "");
+        Some(Substitution { old, new, is_at_start, is_at_end, takes_rest, is_global: flags == "g" })
+    }
+
+    /// Returns `None` if the line would grow too much.
+    fn apply(&self, line: &str) -> Option<String> {
+        let Substitution { old, new, .. } = self;
+        let Some((before, after)) = line.split_once(old) else { return Some(line.into()) };
+        if self.is_at_start && !before.is_empty() {
+            return Some(line.into());
+        }
+        if self.takes_rest {
+            return Some(format!("{before}{new}"));
+        }
+        if self.is_at_end && !after.is_empty() {
+            return Some(line.into());
+        }
+        if !self.is_global || self.is_at_start {
+            return Some(format!("{before}{new}{after}"));
+        }
+        let growth = line.matches(old).count().saturating_mul(new.len());
+        (growth as u64 <= MAX_BYTES).then(|| line.replace(old, new))
+    }
 }

@@ -5,10 +5,25 @@ use super::super::reference::{Reference, enclosed_len};
 use super::super::variables::Replacement;
 use super::Shell;
 
+/// The budget that each number of a range takes.
+const NUMBER_COST: usize = 8;
+
 /// A part of a word, and whether it is protected from being split at spaces.
 struct WordPiece {
     text: String,
     is_quoted: bool,
+}
+
+/// The text that replaces the first `source_len` bytes of what is left of a word.
+struct Expansion {
+    text: String,
+    source_len: usize,
+}
+
+impl Expansion {
+    fn new(text: impl Into<String>, source_len: usize) -> Expansion {
+        Expansion { text: text.into(), source_len }
+    }
 }
 
 /// What is being expanded.
@@ -57,7 +72,7 @@ impl Shell<'_, '_> {
 
     pub(super) fn numbers(&self, first: &str, last: &str) -> Option<Vec<u16>> {
         let numbers: Vec<u16> = (first.parse::<u16>().ok()?..=last.parse().ok()?).collect();
-        self.spend(numbers.len() * 8).then_some(numbers)
+        self.spend(numbers.len() * NUMBER_COST).then_some(numbers)
     }
 
     fn pieces(&mut self, word: &str, what: Expanding) -> Vec<WordPiece> {
@@ -65,81 +80,80 @@ impl Shell<'_, '_> {
         let mut is_quoted = what == Expanding::Document;
         let mut rest = word;
         while let Some(c) = rest.chars().next() {
-            let after = &rest[c.len_utf8()..];
-            let mut splits = false;
-            let (text, len) = match c {
+            let Expansion { text, source_len } = match c {
                 '"' if what == Expanding::Word => {
                     is_quoted = !is_quoted;
-                    (String::new(), 1)
+                    Expansion::new("", 1)
                 }
-                '\'' if !is_quoted => {
-                    let len = enclosed_len(rest, c, c);
-                    (rest[..len].trim_matches(c).into(), len)
-                }
-                '\\' => match after.chars().next() {
-                    Some('\n') => (String::new(), 2),
+                '\'' if !is_quoted => single_quoted(rest),
+                '\\' => match rest.chars().nth(1) {
+                    Some('\n') => Expansion::new("", 2),
                     Some(next) if !is_quoted || "$`\"\\".contains(next) => {
-                        (next.into(), 1 + next.len_utf8())
+                        Expansion::new(next, 1 + next.len_utf8())
                     }
-                    _ => (c.into(), 1),
+                    _ => Expansion::new(c, 1),
                 },
                 '`' | '$' => {
-                    splits = !is_quoted;
-                    self.nested(|shell| shell.substitute(rest)).unwrap_or((c.into(), 1))
+                    self.nested(|shell| shell.substitute(rest)).unwrap_or(Expansion::new(c, 1))
                 }
-                _ => {
-                    let len = after.find(['"', '\'', '\\', '`', '$']).unwrap_or(after.len());
-                    let len = len + c.len_utf8();
-                    (rest[..len].into(), len)
-                }
+                _ => literal(rest),
             };
-            if !self.spend(len + text.len()) {
+            if !self.spend(source_len + text.len()) {
                 break;
             }
-            pieces.push(WordPiece { text, is_quoted: !splits });
-            rest = &rest[len..];
+            // Only the values of substitutions are split.
+            pieces.push(WordPiece { text, is_quoted: is_quoted || !matches!(c, '`' | '$') });
+            rest = &rest[source_len..];
         }
         pieces
     }
 
-    /// Replaces the `$` or backtick at the start. Returns the value, and the length of its source.
-    fn substitute(&mut self, text: &str) -> Option<(String, usize)> {
-        let after = &text[1..];
-        if text.starts_with('`') {
+    /// Replaces the `$` or backtick at the start of a text. `None` if it is an ordinary character.
+    fn substitute(&mut self, text: &str) -> Option<Expansion> {
+        let Some(after) = text.strip_prefix('$') else {
             let len = enclosed_len(text, '`', '`');
-            return Some((self.output_of(text[..len].trim_matches('`')), len));
-        }
-        if after.starts_with('(') {
-            let len = enclosed_len(after, '(', ')');
-            let inner = after[1..len].strip_suffix(')').unwrap_or_default();
-            let value = match inner.strip_prefix('(').and_then(|sum| sum.strip_suffix(')')) {
-                Some(sum) => self.calculate(sum).map_or(UNKNOWN.into(), |n| n.to_string()),
-                None => self.output_of(inner),
-            };
-            return Some((value, 1 + len));
-        }
-        match after.chars().next()? {
-            '@' | '*' => return Some((self.arguments.join(" "), 2)),
-            '?' | '!' | '$' | '#' => return Some((UNKNOWN.into(), 2)),
-            _ => {}
-        }
-        let Some(reference) = Reference::read(after) else {
-            // An unclosed brace was searched to the end of the text.
-            self.spend(after.len());
-            return None;
+            return Some(Expansion::new(self.output_of(text[..len].trim_matches('`')), len));
         };
-        if let Ok(number) = reference.name.parse::<usize>() {
-            let argument = self.arguments.get(number.wrapping_sub(1)).cloned();
-            self.container.variables.set(reference.name, argument.unwrap_or_default());
+        let (value, len) = match after.chars().next()? {
+            '(' => {
+                let len = enclosed_len(after, '(', ')');
+                (self.parenthesized(after[1..len].strip_suffix(')').unwrap_or_default()), len)
+            }
+            '@' | '*' => (self.arguments.join(" "), 1),
+            '?' | '!' | '$' | '#' => (UNKNOWN.into(), 1),
+            _ if let Some(reference) = Reference::read(after) => {
+                (self.value_of(&reference), reference.len)
+            }
+            _ => {
+                // An unclosed brace was searched to the end of the text.
+                self.spend(after.len());
+                return None;
+            }
+        };
+        Some(Expansion::new(value, "$".len() + len))
+    }
+
+    /// Evaluates what is inside `$(...)`: a script, or arithmetic in another pair of parentheses.
+    fn parenthesized(&mut self, inner: &str) -> String {
+        match inner.strip_prefix('(').and_then(|sum| sum.strip_suffix(')')) {
+            Some(sum) => self.calculate(sum).map_or(UNKNOWN.into(), |n| n.to_string()),
+            None => self.output_of(inner),
         }
-        let value = match self.container.variables.replacement(&reference) {
+    }
+
+    fn value_of(&mut self, reference: &Reference<'_>) -> String {
+        if let Ok(number) = reference.name.parse::<usize>() {
+            let argument = number.checked_sub(1).and_then(|index| self.arguments.get(index));
+            self.container.variables.set(reference.name, argument.cloned().unwrap_or_default());
+        }
+        let value = match self.container.variables.replacement(reference) {
             Replacement::Value(value) => value,
             Replacement::Word(default) => self.expand_word(default),
         };
         if reference.assigns() {
             self.container.variables.set(reference.name, value.clone());
         }
-        Some((value, 1 + reference.len))
+        value
     }
 
     fn output_of(&mut self, script: &str) -> String {
@@ -163,6 +177,7 @@ impl Shell<'_, '_> {
     /// Calculates a sum of products, such as `7000 + i * 2`.
     fn sum(&self, text: &str) -> Option<i64> {
         let mut total: i64 = 0;
+        // `a - b` is read as `a + -1 * b`.
         for term in text.replace('-', "+-1*").split('+') {
             let mut product: i64 = 1;
             for factor in term.split('*').map(str::trim) {
@@ -173,6 +188,18 @@ impl Shell<'_, '_> {
         }
         Some(total)
     }
+}
+
+fn single_quoted(text: &str) -> Expansion {
+    let len = enclosed_len(text, '\'', '\'');
+    Expansion::new(text[..len].trim_matches('\''), len)
+}
+
+/// Takes the first character, and all others up to the next special one.
+fn literal(text: &str) -> Expansion {
+    let special = text.char_indices().skip(1).find(|(_, c)| "\"'\\`$".contains(*c));
+    let len = special.map_or(text.len(), |(at, _)| at);
+    Expansion::new(&text[..len], len)
 }
 
 /// Joins the pieces of a word, and splits them at spaces that are not quoted.
