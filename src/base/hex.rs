@@ -36,10 +36,15 @@ impl fmt::Display for Hex<'_> {
     }
 }
 
-#[test]
-fn pads_each_byte_to_two_digits() {
-    let mut id = [0; 20];
-    id[1] = 0xa7;
-    id[19] = 0xff;
-    assert_eq!(Hex(&id).to_string(), format!("00a7{}ff", "0".repeat(34)));
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pads_each_byte_to_two_digits() {
+        let mut id = [0; 20];
+        id[1] = 0xa7;
+        id[19] = 0xff;
+        assert_eq!(Hex(&id).to_string(), format!("00a7{}ff", "0".repeat(34)));
+    }
 }
