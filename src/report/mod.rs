@@ -18,7 +18,9 @@ use crate::files::printable;
 pub(crate) use errors::{first_few, reported_by};
 pub(crate) use excerpt::excerpt;
 pub(crate) use notice::{Severity, notice};
-pub(crate) use number::{ascii, bar, bytes, counted, fine_percent, grouped, percent};
+pub(crate) use number::{
+    ProgressTrack, ascii, bar, bytes, counted, fine_percent, grouped, percent,
+};
 pub(crate) use table::{Cell, Column, Table};
 
 /// The width of a report that is not printed to a terminal.

@@ -56,7 +56,8 @@ pub(crate) fn fine_percent(part: u64, whole: u64) -> String {
         if part > 0 && share < 100 {
             let sign = if share == 0 { "<" } else { "" };
             let fraction = share.max(1) % unit;
-            return format!("{sign}{}.{fraction:01$}%", share / unit, places as usize);
+            let width = places as usize;
+            return format!("{sign}{}.{fraction:0width$}%", share / unit);
         }
     }
     percent(part, whole)
@@ -64,15 +65,18 @@ pub(crate) fn fine_percent(part: u64, whole: u64) -> String {
 
 /// Writes a size with three digits, in the units of redis.conf: `512 B`, `1.50 GiB`.
 pub(crate) fn bytes(count: u64) -> String {
-    for (unit, shift) in [("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10)] {
-        let hundredths = scaled(count, 1 << shift, 100);
-        match hundredths {
-            0..100 => {}
-            _ if hundredths.is_multiple_of(100) => return format!("{} {unit}", hundredths / 100),
-            100..1000 => return format!("{}.{:02} {unit}", hundredths / 100, hundredths % 100),
-            1000..10_000 => return format!("{}.{} {unit}", hundredths / 100, hundredths / 10 % 10),
-            _ => return format!("{} {unit}", scaled(count, 1 << shift, 1)),
-        }
+    for (unit, size) in [("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)] {
+        let hundredths = scaled(count, size, 100);
+        let whole = hundredths / 100;
+        let fraction = hundredths % 100;
+        let number = match whole {
+            0 => continue,
+            _ if fraction == 0 => whole.to_string(),
+            1..10 => format!("{whole}.{fraction:02}"),
+            10..100 => format!("{whole}.{}", fraction / 10),
+            _ => scaled(count, size, 1).to_string(),
+        };
+        return format!("{number} {unit}");
     }
     format!("{count} B")
 }
@@ -81,6 +85,20 @@ pub(crate) fn bytes(count: u64) -> String {
 pub(crate) fn bar(part: u64, whole: u64, columns: usize) -> String {
     let eighths = scaled(part.min(whole), whole, columns as u64 * 8) as usize;
     "█".repeat(eighths / 8) + EIGHTHS[eighths % 8]
+}
+
+/// A bar on a track of a fixed width. It has two parts, so that each can get its own colour.
+pub(crate) struct ProgressTrack {
+    pub filled: String,
+    pub empty: String,
+}
+
+impl ProgressTrack {
+    /// Rounds up to whole columns, so that even the smallest share is visible.
+    pub fn new(part: u64, whole: u64, columns: usize) -> ProgressTrack {
+        let filled = (part.min(whole) * columns as u64).div_ceil(whole.max(1)) as usize;
+        ProgressTrack { filled: "█".repeat(filled), empty: "░".repeat(columns - filled) }
+    }
 }
 
 /// Replaces bars and the micro sign, for a terminal that has only ASCII.

@@ -4,6 +4,7 @@ use super::{Ink, PanelContext, PanelLine};
 use crate::base::{Localized, localized, tr};
 use crate::check::Ledger;
 use crate::player::text::padded;
+use crate::report::ProgressTrack;
 
 /// Width of the bars.
 const BAR_WIDTH: usize = 16;
@@ -81,12 +82,11 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
 fn outcome_row(cx: &PanelContext<'_>, outcome: &WriteOutcome, ledger: &Ledger) -> PanelLine {
     let count = (outcome.count)(ledger);
     let ink = if count == 0 { Ink::Faint } else { outcome.ink };
-    let full =
-        (count * BAR_WIDTH as u64).div_ceil(ledger.sent.max(1)).min(BAR_WIDTH as u64) as usize;
+    let bar = ProgressTrack::new(count, ledger.sent.max(1), BAR_WIDTH);
     vec![
         (format!("   {}{count:>8} ", padded(&cx.localize(outcome.name), 11)), ink),
-        ("█".repeat(full), ink),
-        ("░".repeat(BAR_WIDTH - full), Ink::Faint),
+        (bar.filled, ink),
+        (bar.empty, Ink::Faint),
         (format!(" {}", cx.localize(outcome.meaning)), Ink::Faint),
     ]
 }

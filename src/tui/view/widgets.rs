@@ -6,6 +6,7 @@ use ratatui::widgets::{Block, Clear};
 use ratatui::{Frame, layout::Rect};
 
 use crate::base::tr;
+use crate::report::ProgressTrack;
 use crate::tui::theme::{Ink, Theme};
 use crate::tui::{lesson::wrap::width, model::Model};
 use crate::world::probe::view::HealthLevel;
@@ -46,12 +47,8 @@ pub fn head<'a>(m: &Model, name: &str, more: &str) -> Line<'a> {
 
 /// Returns a progress bar `cells` wide, filled to `part / whole`.
 pub fn bar(m: &Model, part: u64, whole: u64, cells: u16, ink: Ink) -> Vec<Span<'static>> {
-    let full =
-        if whole == 0 { 0 } else { (part.min(whole) * u64::from(cells)).div_ceil(whole) as usize };
-    vec![
-        m.theme.span("█".repeat(full), ink),
-        m.theme.span("░".repeat(usize::from(cells) - full), Ink::Faint),
-    ]
+    let ProgressTrack { filled, empty } = ProgressTrack::new(part, whole, cells.into());
+    vec![m.theme.span(filled, ink), m.theme.span(empty, Ink::Faint)]
 }
 
 /// Returns the part of a row from column `x` on.
