@@ -97,22 +97,27 @@ fn split(
 fn may_break(before: &str, after: &str) -> bool {
     let is_between_words =
         before.ends_with(' ') || before.ends_with(is_wide) || after.starts_with(is_wide);
-    let is_unit = |unit: &&str| {
-        after
-            .strip_prefix(unit)
-            .is_some_and(|rest| !rest.starts_with(|c: char| c.is_ascii_alphabetic()))
-    };
-    let splits_a_quantity = before.trim_end().ends_with(|c: char| c.is_ascii_digit())
-        && ["s", "ms", "µs", "min", "B", "kB", "MB"].iter().any(is_unit);
-    let is_last_character =
-        after.starts_with(is_wide) && !after.chars().skip(1).any(char::is_alphanumeric);
-    let splits_a_label = before.trim_end_matches(is_wide).ends_with('[') && !before.ends_with('：');
     let splits_a_name = before.ends_with('-');
     is_between_words
-        && !splits_a_quantity
-        && !splits_a_label
         && !splits_a_name
-        && !is_last_character
+        && !splits_a_quantity(before, after)
+        && !splits_a_label(before)
+        && !is_last_character(after)
+}
+
+fn splits_a_quantity(before: &str, after: &str) -> bool {
+    const UNITS: [&str; 7] = ["s", "ms", "µs", "min", "B", "kB", "MB"];
+    let mut after_units = UNITS.iter().filter_map(|unit| after.strip_prefix(unit));
+    before.trim_end().ends_with(|c: char| c.is_ascii_digit())
+        && after_units.any(|rest| !rest.starts_with(|c: char| c.is_ascii_alphabetic()))
+}
+
+fn splits_a_label(before: &str) -> bool {
+    before.trim_end_matches(is_wide).ends_with('[') && !before.ends_with('：')
+}
+
+fn is_last_character(after: &str) -> bool {
+    after.starts_with(is_wide) && !after.chars().skip(1).any(char::is_alphanumeric)
 }
 
 #[cfg(test)]
