@@ -7,10 +7,9 @@ use crate::base::tr;
 use crate::check::{Book, Outcome};
 use crate::explain::blame::Blame;
 use crate::explain::outage::names;
-use crate::explain::summary::{Lost, Summary, abbreviated_names};
+use crate::explain::summary::{Lost, MAX_NAMES, Summary, abbreviated_names};
 use crate::report::{Report, Tone, counted};
 use crate::service::Account;
-use crate::trace::HostId;
 use crate::world::World;
 use crate::world::journal::{Entry, FaultKind};
 
@@ -77,7 +76,7 @@ impl<'a> Ending<'a> {
             return false;
         }
         let about_stopped_nodes = usize::from(!diagnosis.nodes(ProblemKind::Stopped).is_empty());
-        self.is_alarming() || diagnosis.findings(&self.directory, true).len() > about_stopped_nodes
+        self.is_alarming() || diagnosis.root_causes().len() > about_stopped_nodes
     }
 
     /// Returns the answer of a report: `history`, followed by the verdict if that is alarming.
@@ -100,11 +99,6 @@ impl<'a> Ending<'a> {
     pub fn add_state(&self, report: &mut Report, lost: &[Lost]) {
         let Some(diagnosis) = &self.diagnosis else { return };
         let mut findings = self.new_findings(diagnosis, lost);
-        let explained: Vec<&Lost> = lost.iter().filter(|lost| !lost.causes.is_empty()).collect();
-        // Causes come from another analysis, and may begin with the very words of a finding.
-        for cause in explained.iter().flat_map(|lost| &lost.causes) {
-            findings.retain(|finding| !cause.starts_with(finding));
-        }
         if !report.is_verbose() {
             findings.truncate(MAX_FINDINGS);
         }
@@ -112,8 +106,9 @@ impl<'a> Ending<'a> {
             report.text(one_line_verdict(self.final_verdict(diagnosis), &findings));
             return;
         }
+        let explained: Vec<&Lost> = lost.iter().filter(|lost| !lost.causes.is_empty()).collect();
         // The step at which a failover is stuck is only a symptom, so a cause replaces it.
-        let has_cause = !explained.is_empty() || lost.is_empty() && !findings.is_empty();
+        let has_cause = !explained.is_empty() || (lost.is_empty() && !findings.is_empty());
         if !has_cause || report.is_verbose() {
             findings.extend(diagnosis.stall_text(self.world, &self.directory));
         }
@@ -149,25 +144,37 @@ impl<'a> Ending<'a> {
 
     /// Describes the problems that do not follow from others, and that the answer leaves out.
     fn new_findings(&self, diagnosis: &Diagnosis, lost: &[Lost]) -> Vec<String> {
-        let problems = diagnosis.root_causes();
-        problems.into_iter().filter_map(|problem| self.finding(diagnosis, problem, lost)).collect()
+        let mut problems = diagnosis.root_causes();
+        problems.retain(|problem| !self.is_covered(diagnosis, problem, lost));
+        problems.into_iter().map(|problem| self.describe(diagnosis, problem)).collect()
     }
 
-    /// Describes a problem, unless the answer or another finding covers it.
-    fn finding(&self, diagnosis: &Diagnosis, problem: &Problem, lost: &[Lost]) -> Option<String> {
-        let is_named = |node: &HostId| {
-            lost.iter().any(|lost| lost.masters.contains(&self.directory.entry(*node).name))
-        };
+    /// Returns whether the answer, a cause or another finding already reports the problem.
+    fn is_covered(&self, diagnosis: &Diagnosis, problem: &Problem, lost: &[Lost]) -> bool {
         match problem.kind {
-            ProblemKind::LostMaster if problem.nodes.iter().all(is_named) => None,
+            ProblemKind::LostMaster => problem.nodes.iter().all(|&node| {
+                let name = &self.directory.entry(node).name;
+                lost.iter().any(|lost| lost.masters.contains(name))
+            }),
+            // A finding that abbreviates its list of sentinels stays beside the cause.
+            ProblemKind::Tilt if problem.nodes.len() <= MAX_NAMES => {
+                let sentinels: Vec<String> =
+                    problem.nodes.iter().map(|&node| self.directory.names(&[node])).collect();
+                lost.iter().any(|lost| lost.in_tilt == sentinels)
+            }
+            // The finding about a fenced master already says that it is cut off.
+            ProblemKind::CutOff => is_fenced(diagnosis) && !lasting_faults(self.world).is_empty(),
+            _ => false,
+        }
+    }
+
+    fn describe(&self, diagnosis: &Diagnosis, problem: &Problem) -> String {
+        match problem.kind {
             ProblemKind::TwoMasters if is_fenced(diagnosis) => {
-                Some(describe_fenced(self.world, diagnosis))
+                describe_fenced(self.world, diagnosis)
             }
-            ProblemKind::CutOff if let Some(faults) = lasting_faults(self.world) => {
-                // The finding about a fenced master already says that it is cut off.
-                if is_fenced(diagnosis) { None } else { Some(faults) }
-            }
-            _ => Some(problem.describe(&self.directory)),
+            ProblemKind::CutOff if let Some(faults) = describe_lasting_faults(self.world) => faults,
+            _ => problem.describe(&self.directory),
         }
     }
 
@@ -183,10 +190,14 @@ fn is_fenced(diagnosis: &Diagnosis) -> bool {
     service.has_two_masters() && service.is_up() && !service.is_split()
 }
 
-/// Names the faults of the network that are in force.
-fn lasting_faults(w: &World) -> Option<String> {
+/// Returns the faults of the network that are in force.
+fn lasting_faults(w: &World) -> Blame {
     let is_of_network = |it: &&Entry| matches!(it.kind, FaultKind::Cut | FaultKind::Delay);
-    let blame = Blame::of(w.journal.in_force(w.now()).filter(is_of_network));
+    Blame::of(w.journal.in_force(w.now()).filter(is_of_network))
+}
+
+fn describe_lasting_faults(w: &World) -> Option<String> {
+    let blame = lasting_faults(w);
     let faults = blame.describe(w);
     let has = if blame.faults(w).count() == 1 { "has" } else { "have" };
     (!blame.is_empty()).then(|| tr!("{faults} {has} not ended", "{faults}还没有结束"))

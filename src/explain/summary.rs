@@ -29,7 +29,7 @@ use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
 /// The number of names from which on a list ends with "and N more".
-const MAX_NAMES: usize = 4;
+pub(crate) const MAX_NAMES: usize = 4;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Summary {
@@ -62,6 +62,8 @@ pub(crate) struct Lost {
     pub since: Option<SimTime>,
     /// Why no replica takes over. Empty if no obstacle was found.
     pub causes: Vec<String>,
+    /// The sentinels whose TILT is among the causes.
+    pub in_tilt: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -299,7 +301,7 @@ impl Lost {
     ) -> Option<Lost> {
         let lost = lost_master(w, host, node)?;
         let causes = lost.obstacles().iter().map(Obstacle::describe).collect();
-        Some(Lost { masters: vec![lost.name], since, causes })
+        Some(Lost { masters: vec![lost.name], since, causes, in_tilt: Vec::new() })
     }
 
     /// Adds these masters to those with the same causes, or else as a new group.

@@ -2,7 +2,7 @@
 
 use super::attempt::monitors_group;
 use super::known::{Horizon, monitored_masters};
-use super::obstacle::obstacles;
+use super::obstacle::{SentinelObstacle, obstacles};
 use crate::base::{Id as _, listed, tr};
 use crate::explain::reach::NodeReach;
 use crate::explain::summary::{Lost, stopped_at};
@@ -17,12 +17,18 @@ pub(crate) fn lost_masters(w: &World) -> Vec<Lost> {
         let is_forced = watch.sentinels.iter().any(|s| s.is_forcing && reach.is_running(&s.name));
         let obstacles = obstacles(watch, reach);
         let mut causes = Vec::new();
+        let mut in_tilt = Vec::new();
         if !is_forced && !obstacles.is_empty() {
             causes.extend(decisive_leavers(w, watch).map(|names| describe_leavers(&names, watch)));
-            causes.extend(obstacles.iter().map(|obstacle| obstacle.describe(watch)));
+            for obstacle in &obstacles {
+                causes.push(obstacle.describe(watch));
+                if let SentinelObstacle::Tilt(sentinels) = obstacle {
+                    in_tilt.extend(sentinels.iter().map(|sentinel| sentinel.name.clone()));
+                }
+            }
         }
         let since = w.host(&watch.master).and_then(|host| stopped_at(w, host));
-        all.push(Lost { masters: vec![watch.master.clone()], since, causes });
+        all.push(Lost { masters: vec![watch.master.clone()], since, causes, in_tilt });
     }
     all
 }
