@@ -28,6 +28,20 @@ struct OutageRow {
     cause: String,
 }
 
+impl OutageRow {
+    fn cells(self, w: &World) -> Vec<Cell> {
+        let from = self.span.from.since(w.formed_at.unwrap_or_default()).readable();
+        let length = self.span.length().readable();
+        let length = if self.span.is_over { length } else { format!("≥{length}") };
+        let mut cells = vec![Cell::new(Tone::Dim, from), length.into()];
+        if w.is_cluster() {
+            cells.push(self.slots.into());
+        }
+        cells.push(self.cause.into());
+        cells
+    }
+}
+
 /// Adds a row for each of the longest outages and times with two masters.
 pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
     let most = if report.is_verbose() { MAX_VERBOSE_ROWS } else { MAX_ROWS };
@@ -37,24 +51,17 @@ pub(super) fn add_table(report: &mut Report, w: &World, summary: &Summary) {
     if w.is_cluster() {
         columns.push(Column::right(tr!("slots", "槽")));
     }
+    let last_column = columns.len();
     columns.push(Column::left(tr!("cause", "原因")));
     let mut table = Table::new(columns);
-    let mut add_row = |from: String, length: String, slots: String, text: Cell| {
-        let mut cells = vec![Cell::new(Tone::Dim, from), length.into()];
-        cells.extend(w.is_cluster().then(|| slots.into()));
-        cells.push(text);
-        table.row(cells);
-    };
-    for OutageRow { span, slots, cause } in longest_rows(w, summary, most) {
-        let from = span.from.since(w.formed_at.unwrap_or_default()).readable();
-        let length = span.length().readable();
-        let length = if span.is_over { length } else { format!("≥{length}") };
-        add_row(from, length, slots, cause.into());
+    for row in longest_rows(w, summary, most) {
+        table.row(row.cells(w));
     }
     if all > most {
         let others = counted(all - most, "shorter one", "次较短的");
-        let text = Cell::new(Tone::Dim, tr!("and {others}", "另有 {others}"));
-        add_row(String::new(), String::new(), String::new(), text);
+        let mut cells = vec![Cell::default(); last_column];
+        cells.push(Cell::new(Tone::Dim, tr!("and {others}", "另有 {others}")));
+        table.row(cells);
     }
     report.blank();
     report.table(table);

@@ -122,26 +122,27 @@ fn add_success(report: &mut Report, run: &CheckedRun) {
     for finding in known.iter().take(MAX_FAILURES) {
         report.text(finding.to_string());
     }
-    let invariants = match known.len() {
+    let expectations = run.outcome.verdicts.iter().filter(|v| is_expectation(v)).count();
+    let mut text = describe_success(expectations, known.len());
+    let unchecked = unchecked(report, run).join(&tr!(", ", "、"));
+    if !unchecked.is_empty() {
+        text = tr!("{text} (not checked: {unchecked})", "{text}（未检查：{unchecked}）");
+    }
+    report.paragraph(Tone::Good, text);
+}
+
+fn describe_success(expectations: usize, expected_violations: usize) -> String {
+    let invariants = match expected_violations {
         0 => tr!("no invariant violated", "没有违反不变量"),
         n => tr!("{} violated as expected", "按预期违反了 {}", counted(n, "invariant", "个不变量")),
     };
-    let text = match run.outcome.verdicts.iter().filter(|v| is_expectation(v)).count() {
+    match expectations {
         0 => tr!("ok: {invariants}", "通过：{invariants}"),
         n => tr!(
             "ok: {} met, {invariants}",
             "通过：满足 {}，{invariants}",
             counted(n, "expectation", "项预期")
         ),
-    };
-    let unchecked = unchecked(report, run).join(&tr!(", ", "、"));
-    if unchecked.is_empty() {
-        report.paragraph(Tone::Good, text);
-    } else {
-        report.paragraph(
-            Tone::Good,
-            tr!("{text} (not checked: {unchecked})", "{text}（未检查：{unchecked}）"),
-        );
     }
 }
 

@@ -39,9 +39,17 @@ enum RequestChart {
     Omitted,
 }
 
+/// What the last line of a report suggests.
+enum NextCommand {
+    Plan,
+    Watch,
+    Causes,
+}
+
 struct RunReport<'a> {
     scenario: &'a Scenario,
     checked: &'a CheckedRun,
+    world: &'a World,
     /// The arguments with which another command repeats the run.
     arguments: &'a str,
     summary: Summary,
@@ -53,36 +61,18 @@ struct RunReport<'a> {
 /// Builds the report of a run. Without `-v`, shortens it to fit on one screen if possible.
 pub(super) fn describe(scenario: &Scenario, checked: &CheckedRun, arguments: &str) -> Report {
     let outcome = &checked.outcome;
+    let world = &outcome.world;
     let ending = Ending::of_run(outcome);
     let summary = ending.summary();
     let writes = Writes::of(outcome);
-    let experience = Experience::of(&outcome.world);
-    let run = RunReport { scenario, checked, arguments, summary, ending, writes, experience };
+    let experience = Experience::of(world);
+    let run =
+        RunReport { scenario, checked, world, arguments, summary, ending, writes, experience };
     if output::report().is_verbose() {
         return run.full_report();
     }
-    let story = RunStory::of(&outcome.world, &run.summary, scenario);
-    // Shorten the story somewhat before dropping the chart of requests.
-    for (chart, fewest) in
-        [(RequestChart::Shown, MOMENTS_BESIDE_CHART), (RequestChart::Omitted, MIN_MOMENTS)]
-    {
-        for moments in (fewest..=MAX_MOMENTS).rev() {
-            let report = run.short_report(story.table(moments, MAX_FAULT_LINES), chart);
-            if report.fits_screen() {
-                return report;
-            }
-        }
-    }
-    // Nothing fits on one screen, so aim for `MAX_LINES`, at the cost of faults if necessary.
-    let mut report =
-        run.short_report(story.table(MOMENTS_BESIDE_CHART, MAX_FAULT_LINES), RequestChart::Shown);
-    for faults in (MIN_FAULT_LINES..=MAX_FAULT_LINES).rev() {
-        if report.height() <= MAX_LINES {
-            break;
-        }
-        report = run.short_report(story.table(MIN_MOMENTS, faults), RequestChart::Omitted);
-    }
-    report
+    let story = RunStory::of(world, &run.summary, scenario);
+    run.one_screen_report(&story).unwrap_or_else(|| run.overlong_report(&story))
 }
 
 /// Says in a few sentences what happened.
@@ -98,29 +88,51 @@ fn join_verdict(w: &World, ending: &Ending<'_>, summary: &Summary, writes: &Writ
 }
 
 impl RunReport<'_> {
+    /// Returns the longest report that fits on one screen. The story is shortened somewhat before
+    /// the chart of requests is dropped.
+    fn one_screen_report(&self, story: &RunStory) -> Option<Report> {
+        for (chart, fewest) in
+            [(RequestChart::Shown, MOMENTS_BESIDE_CHART), (RequestChart::Omitted, MIN_MOMENTS)]
+        {
+            for moments in (fewest..=MAX_MOMENTS).rev() {
+                let report = self.short_report(story.table(moments, MAX_FAULT_LINES), chart);
+                if report.fits_screen() {
+                    return Some(report);
+                }
+            }
+        }
+        None
+    }
+
+    /// Aims for [`MAX_LINES`], at the cost of faults if necessary.
+    fn overlong_report(&self, story: &RunStory) -> Report {
+        let table = story.table(MOMENTS_BESIDE_CHART, MAX_FAULT_LINES);
+        let mut report = self.short_report(table, RequestChart::Shown);
+        for faults in (MIN_FAULT_LINES..=MAX_FAULT_LINES).rev() {
+            if report.height() <= MAX_LINES {
+                break;
+            }
+            report = self.short_report(story.table(MIN_MOMENTS, faults), RequestChart::Omitted);
+        }
+        report
+    }
+
     fn short_report(&self, story: Table, chart: RequestChart) -> Report {
         let mut report = self.start_report();
         if let Some(conditions) = &self.summary.unformed {
-            report.text(tr!("It is waiting for:", "它还在等待："));
-            for condition in conditions.iter().take(MAX_CONDITIONS) {
-                report.item(condition);
-            }
-            if conditions.len() > MAX_CONDITIONS {
-                let more = conditions.len() - MAX_CONDITIONS;
-                report.item(tr!("and {more} more", "另有 {more} 项"));
-            }
+            add_conditions(&mut report, conditions);
         }
         report.table(story);
         if self.needs_table_of_outages() {
-            outages::add_table(&mut report, &self.checked.outcome.world, &self.summary);
+            outages::add_table(&mut report, self.world, &self.summary);
         }
         if chart == RequestChart::Shown {
             self.add_requests(&mut report);
         }
         self.writes.add_clients(&mut report);
         self.add_replication(&mut report);
-        outages::add_clients(&mut report, &self.checked.outcome.world, &self.summary);
-        causes::add_losses(&mut report, &self.checked.outcome.world, &self.summary);
+        outages::add_clients(&mut report, self.world, &self.summary);
+        causes::add_losses(&mut report, self.world, &self.summary);
         self.ending.add_state(&mut report, &self.summary.lost);
         checks::add_result(&mut report, self.checked);
         self.add_next_command(&mut report);
@@ -131,11 +143,11 @@ impl RunReport<'_> {
     fn needs_table_of_outages(&self) -> bool {
         let Summary { account, failovers, .. } = &self.summary;
         let is_unrelated = !failovers.is_empty() && failovers.iter().all(|it| it.outage.is_none());
-        account.outages.len() > 1 || account.outages.len() == 1 && is_unrelated
+        account.outages.len() > 1 || (account.outages.len() == 1 && is_unrelated)
     }
 
     fn full_report(&self) -> Report {
-        let w = &self.checked.outcome.world;
+        let w = self.world;
         let mut report = self.start_report();
         timeline::add(&mut report, w);
         outages::add_table(&mut report, w, &self.summary);
@@ -147,7 +159,7 @@ impl RunReport<'_> {
         self.writes.add_clients(&mut report);
         self.add_replication(&mut report);
         outages::add_clients(&mut report, w, &self.summary);
-        causes::add_losses(&mut report, &self.checked.outcome.world, &self.summary);
+        causes::add_losses(&mut report, w, &self.summary);
         add_health(&mut report, w);
         checks::add_all(&mut report, self.checked);
         let digest = w.trace.digest.value();
@@ -168,7 +180,7 @@ impl RunReport<'_> {
     /// Adds a chart of the requests if any failed, and their latency otherwise. `-v` shows both.
     fn add_requests(&self, report: &mut Report) {
         report.blank();
-        let course = Course::of(&self.checked.outcome.world).filter(Course::has_failures);
+        let course = Course::of(self.world).filter(Course::has_failures);
         let has_room = course.is_none() || report.is_verbose();
         if let Some(course) = course {
             course::add_to(report, &[course]);
@@ -180,7 +192,7 @@ impl RunReport<'_> {
 
     /// Adds the sentences about replication that are not already in the verdict.
     fn add_replication(&self, report: &mut Report) {
-        let w = &self.checked.outcome.world;
+        let w = self.world;
         let in_verdict = self.summary.headline(w).map(|headline| headline.topic);
         if in_verdict.is_none() && !self.experience.syncs.is_notable() && !report.is_verbose() {
             return;
@@ -194,10 +206,9 @@ impl RunReport<'_> {
     /// Starts a report with the title, the verdict and the scenario's notes.
     fn start_report(&self) -> Report {
         let mut report = output::report();
-        let title = title(self.scenario, self.checked.outcome.world.seed);
+        let title = title(self.scenario, self.world.seed);
         let failure = checks::failure(&self.checked.outcome);
-        let verdict =
-            join_verdict(&self.checked.outcome.world, &self.ending, &self.summary, &self.writes);
+        let verdict = join_verdict(self.world, &self.ending, &self.summary, &self.writes);
         let height = |text: &str| wrap::wrap(text, DEFAULT_WIDTH).len();
         let lines = height(&title) + usize::from(failure.is_some()) + height(&verdict);
         // The title moves below the verdict if it would push the verdict too far down.
@@ -220,7 +231,7 @@ impl RunReport<'_> {
         }
         add_notes(&mut report, self.scenario);
         report.blank();
-        add_mishaps(&mut report, &self.checked.outcome.world);
+        add_mishaps(&mut report, self.world);
         report
     }
 
@@ -244,10 +255,10 @@ impl RunReport<'_> {
 
     /// Only the model can be branched to rehearse a plan.
     fn can_rehearse(&self) -> bool {
-        self.ending.needs_plan() && !self.checked.outcome.world.is_real()
+        self.ending.needs_plan() && !self.world.is_real()
     }
 
-    fn add_next_command(&self, report: &mut Report) {
+    fn next_command(&self) -> NextCommand {
         let Summary { unformed, failovers, attempts, lost, remarks, .. } = &self.summary;
         let is_calm = unformed.is_none()
             && failovers.is_empty()
@@ -255,15 +266,27 @@ impl RunReport<'_> {
             && lost.is_empty()
             && self.summary.account.outages.is_empty()
             && remarks.is_empty();
-        let (lead, command) = if self.can_rehearse() {
-            (
+        if self.can_rehearse() {
+            NextCommand::Plan
+        } else if is_calm && !self.world.is_real() {
+            NextCommand::Watch
+        } else {
+            NextCommand::Causes
+        }
+    }
+
+    fn add_next_command(&self, report: &mut Report) {
+        let (lead, command) = match self.next_command() {
+            NextCommand::Plan => (
                 tr!("All events: -v. A rehearsed plan: ", "全部事件：-v。演练过的恢复方案："),
                 "explain",
-            )
-        } else if is_calm && !self.checked.outcome.world.is_real() {
-            (tr!("All events: -v. Watch the run: ", "全部事件：-v。观看这次运行："), "play")
-        } else {
-            (tr!("All events: -v. Causes: ", "全部事件：-v。原因分析："), "explain")
+            ),
+            NextCommand::Watch => {
+                (tr!("All events: -v. Watch the run: ", "全部事件：-v。观看这次运行："), "play")
+            }
+            NextCommand::Causes => {
+                (tr!("All events: -v. Causes: ", "全部事件：-v。原因分析："), "explain")
+            }
         };
         let command = format!("slotscope {command} {}", self.arguments);
         if wrap::width(&lead) + wrap::width(&command) <= DEFAULT_WIDTH {
@@ -272,6 +295,18 @@ impl RunReport<'_> {
             report.aside(lead);
             report.command(command);
         }
+    }
+}
+
+/// Adds what a deployment that has not formed is waiting for.
+fn add_conditions(report: &mut Report, conditions: &[String]) {
+    report.text(tr!("It is waiting for:", "它还在等待："));
+    for condition in conditions.iter().take(MAX_CONDITIONS) {
+        report.item(condition);
+    }
+    if conditions.len() > MAX_CONDITIONS {
+        let more = conditions.len() - MAX_CONDITIONS;
+        report.item(tr!("and {more} more", "另有 {more} 项"));
     }
 }
 

@@ -71,21 +71,25 @@ pub(super) fn condense<'a>(w: &World, operations: &'a [Operation]) -> Vec<Series
 /// Returns the time in the plan of the rolling restart to which an operation belongs. Another fault
 /// must not vanish in its line.
 fn rolling_restart_of(w: &World, operation: &Operation) -> Option<Dur> {
-    let steps = w.routines.all.iter().map(|routine| routine.step);
-    let mut rolling =
-        steps.filter(|&it| matches!(w.plan.routine_at(it), Some(Routine::Rolling(_))));
+    let at = origin_of(w, operation)?.step?;
+    let is_rolling = |step: usize| matches!(w.plan.routine_at(step), Some(Routine::Rolling(_)));
+    let mut steps = w.routines.all.iter().map(|routine| routine.step);
+    steps.any(|step| is_rolling(step) && w.plan.steps[step].at == at).then_some(at)
+}
+
+/// Returns the entry of the journal that an operation comes from. A start or a shutdown follows the
+/// latest fault that stops the process.
+fn origin_of<'a>(w: &'a World, operation: &Operation) -> Option<&'a Entry> {
     let host = *operation.hosts.first()?;
     let entries = &w.journal.entries;
     let earlier = &entries[..entries.partition_point(|entry| entry.from <= operation.at)];
-    let is_origin = |entry: &&Entry| match operation.kind {
+    let mut of_host = earlier.iter().filter(|entry| entry.node == Some(host));
+    match operation.kind {
         OperationKind::Process(ProcessOperation::Start | ProcessOperation::Shutdown) => {
-            entry.kind.stops_process()
+            of_host.rfind(|entry| entry.kind.stops_process())
         }
-        _ => entry.from == operation.at,
-    };
-    let step =
-        earlier.iter().rev().filter(|entry| entry.node == Some(host)).find(is_origin)?.step?;
-    rolling.any(|it| w.plan.steps[it].at == step).then_some(step)
+        _ => of_host.rfind(|entry| entry.from == operation.at),
+    }
 }
 
 fn condense_groups<'a>(w: &World, mut groups: Vec<SameKind<'a>>) -> Vec<Series<'a>> {
@@ -203,5 +207,5 @@ fn with_count(w: &World, text: &str, count: usize, end: SimTime) -> String {
 }
 
 fn time_since_formed(w: &World, at: SimTime) -> String {
-    at.since(w.formed_at.unwrap_or_default()).readable().to_string()
+    at.since(w.formed_at.unwrap_or_default()).readable()
 }

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use crate::base::{Dur, Localized, localized, tr};
 use crate::check::{self, Ledger, Outcome};
-use crate::report::{Cell, Column, Report, Table, counted, grouped};
+use crate::report::{Column, Report, Table, counted, grouped};
 
 /// The number of clients that get a row without `-v`.
 const MAX_CLIENTS: usize = 3;
@@ -48,21 +48,35 @@ impl CommandFates {
     }
 }
 
-type Count = fn(&CommandFates) -> u64;
+struct CountColumn {
+    title: Localized,
+    visibility: Visibility,
+    count: fn(&CommandFates) -> u64,
+}
 
-const COLUMNS: [(Localized, Visibility, Count); 12] = [
-    (localized("sent", "发送"), Visibility::Always, |c| c.ledger.sent),
-    (localized("acknowledged", "已确认"), Visibility::Always, |c| c.ledger.acked),
-    (localized("kept", "保留"), Visibility::Verbose, |c| c.ledger.kept),
-    (localized("lost", "丢失"), Visibility::Always, |c| c.ledger.lost),
-    (localized("unavailable", "无法访问"), Visibility::UnlessZero, |c| c.ledger.unserved),
-    (localized("refused", "被拒绝"), Visibility::Always, |c| c.ledger.refused),
-    (localized("unknown", "结果不明"), Visibility::UnlessZero, |c| c.ledger.unknown),
-    (localized("pending", "等待中"), Visibility::UnlessZero, CommandFates::pending),
-    (localized("dropped", "未发出"), Visibility::UnlessZero, |c| c.dropped),
-    (localized("reads", "读取"), Visibility::UnlessZero, |c| c.ledger.reads),
-    (localized("failed reads", "读取失败"), Visibility::UnlessZero, |c| c.failed_reads),
-    (localized("stale reads", "读到旧值"), Visibility::UnlessZero, |c| c.ledger.stale_reads),
+const fn column(
+    title: Localized,
+    visibility: Visibility,
+    count: fn(&CommandFates) -> u64,
+) -> CountColumn {
+    CountColumn { title, visibility, count }
+}
+
+static COLUMNS: [CountColumn; 12] = [
+    column(localized("sent", "发送"), Visibility::Always, |c| c.ledger.sent),
+    column(localized("acknowledged", "已确认"), Visibility::Always, |c| c.ledger.acked),
+    column(localized("kept", "保留"), Visibility::Verbose, |c| c.ledger.kept),
+    column(localized("lost", "丢失"), Visibility::Always, |c| c.ledger.lost),
+    column(localized("unavailable", "无法访问"), Visibility::UnlessZero, |c| c.ledger.unserved),
+    column(localized("refused", "被拒绝"), Visibility::Always, |c| c.ledger.refused),
+    column(localized("unknown", "结果不明"), Visibility::UnlessZero, |c| c.ledger.unknown),
+    column(localized("pending", "等待中"), Visibility::UnlessZero, CommandFates::pending),
+    column(localized("dropped", "未发出"), Visibility::UnlessZero, |c| c.dropped),
+    column(localized("reads", "读取"), Visibility::UnlessZero, |c| c.ledger.reads),
+    column(localized("failed reads", "读取失败"), Visibility::UnlessZero, |c| c.failed_reads),
+    column(localized("stale reads", "读到旧值"), Visibility::UnlessZero, |c| {
+        c.ledger.stale_reads
+    }),
 ];
 
 struct ClientWrites {
@@ -70,6 +84,16 @@ struct ClientWrites {
     commands: CommandFates,
     /// `None` if no write has succeeded.
     longest_gap: Option<Dur>,
+}
+
+impl ClientWrites {
+    fn gap_text(&self) -> String {
+        match self.longest_gap {
+            Some(gap) => gap.readable(),
+            None if self.commands.ledger.sent > 0 => tr!("whole run", "全程"),
+            None => String::new(),
+        }
+    }
 }
 
 pub(super) struct Writes {
@@ -99,7 +123,6 @@ impl Writes {
     /// Says what became of the writes. `None` if no client writes, or if the verdict has losses.
     pub fn sentence(&self) -> Option<String> {
         let Ledger { sent, acked, lost, unserved, .. } = self.all.ledger;
-        let writes = |n: u64| counted(n, "acknowledged write", "次已确认的写入");
         if sent == 0 || lost > 0 {
             return None;
         }
@@ -107,7 +130,8 @@ impl Writes {
             tr!("No write was acknowledged.", "没有写入得到确认。")
         } else if unserved > 0 {
             let are = if unserved == 1 { "is" } else { "are" };
-            tr!("{} {are} unavailable.", "有 {}无法访问。", writes(unserved))
+            let writes = counted(unserved, "acknowledged write", "次已确认的写入");
+            tr!("{writes} {are} unavailable.", "有 {writes}无法访问。")
         } else {
             tr!("No acknowledged write was lost.", "已确认的写入没有丢失。")
         })
@@ -123,39 +147,38 @@ impl Writes {
             });
             clients.truncate(MAX_CLIENTS);
         }
-        let mut counts = COLUMNS.to_vec();
-        counts.retain(|(_, shown, count)| match shown {
-            Visibility::Always => true,
-            Visibility::UnlessZero => count(&self.all) > 0,
-            Visibility::Verbose => report.is_verbose(),
-        });
+        let counts = self.shown_columns(report);
         let mut columns = vec![Column::left(tr!("client", "客户端"))];
-        columns.extend(counts.iter().map(|(title, ..)| Column::right(title.to_string())));
+        columns.extend(counts.iter().map(|column| Column::right(column.title.to_string())));
         columns.push(Column::right(tr!("longest gap", "最长中断")));
         let mut table = Table::new(columns);
-        let mut add = |name: &str, commands: &CommandFates, gap: String| {
-            let mut row = vec![Cell::from(name)];
-            row.extend(counts.iter().map(|(.., count)| Cell::from(grouped(count(commands)))));
-            row.push(gap.into());
+        for client in clients {
+            let mut row = count_cells(&client.name, &client.commands, &counts);
+            row.push(client.gap_text());
             table.row(row);
-        };
-        for ClientWrites { name, commands, longest_gap } in clients {
-            let gap = match longest_gap {
-                Some(gap) => gap.readable(),
-                None if commands.ledger.sent > 0 => tr!("whole run", "全程"),
-                None => String::new(),
-            };
-            add(name, commands, gap);
         }
-        if is_capped || report.is_verbose() && self.clients.len() > 1 {
-            add(
-                &tr!("all {}", "全部 {} 个", grouped(self.clients.len())),
-                &self.all,
-                String::new(),
-            );
+        if is_capped || (report.is_verbose() && self.clients.len() > 1) {
+            let name = tr!("all {}", "全部 {} 个", grouped(self.clients.len()));
+            table.row(count_cells(&name, &self.all, &counts));
         }
         report.blank();
         report.table(table);
         report.blank();
     }
+
+    fn shown_columns(&self, report: &Report) -> Vec<&'static CountColumn> {
+        let is_shown = |column: &&CountColumn| match column.visibility {
+            Visibility::Always => true,
+            Visibility::UnlessZero => (column.count)(&self.all) > 0,
+            Visibility::Verbose => report.is_verbose(),
+        };
+        COLUMNS.iter().filter(is_shown).collect()
+    }
+}
+
+/// Returns the name of a row, followed by its counts.
+fn count_cells(name: &str, commands: &CommandFates, columns: &[&CountColumn]) -> Vec<String> {
+    let mut cells = vec![name.to_string()];
+    cells.extend(columns.iter().map(|column| grouped((column.count)(commands))));
+    cells
 }
