@@ -9,7 +9,7 @@ use crate::cli::{causes, ending::Ending, outages};
 use crate::explain::blame::just_before;
 use crate::explain::experience::Experience;
 use crate::explain::recap::Recap;
-use crate::explain::summary::{Lost, Restart, Summary, abbreviated_names};
+use crate::explain::summary::{Restart, Summary, abbreviated_names};
 use crate::report::{Column, Report, Table, Tone};
 use crate::service::MIN_OUTAGE;
 use crate::trace::Fact;
@@ -38,21 +38,14 @@ pub(super) fn add(
     ending: &Ending<'_>,
     phases: PhaseTable,
 ) {
-    let mut history = summary.verdict(w);
-    if let Some(share) = summary.clean_failover().and_then(share_sentence)
-        && summary.stuck.is_empty()
-    {
-        history = tr!("{history} {share}", "{history}{share}");
-    }
-    report.answer(ending.tone(Tone::Strong), ending.append_verdict(history));
+    report.answer(ending.tone(Tone::Strong), ending.append_verdict(history(w, summary)));
     report.caveat(unsimulated::caveat([&*w.plan]));
     report.blank();
-    if needs_table_of_outages(summary)
-        || report.is_verbose() && summary.account.splits().count() > 0
-    {
+    let shows_splits = report.is_verbose() && summary.account.splits().count() > 0;
+    if needs_table_of_outages(summary) || shows_splits {
         outages::add_table(report, w, summary);
     }
-    let has_room = phases == PhaseTable::Shown && !ending.is_alarming() || report.is_verbose();
+    let has_room = report.is_verbose() || (phases == PhaseTable::Shown && !ending.is_alarming());
     match summary.slowest() {
         Some(slowest) if has_room => {
             add_failovers(report, w, summary, slowest);
@@ -63,6 +56,20 @@ pub(super) fn add(
         _ => {}
     }
     report.blank();
+    add_consequences(report, w, summary);
+}
+
+/// Says what happened and, after a single clean failover, what took the longest.
+fn history(w: &World, summary: &Summary) -> String {
+    let history = summary.verdict(w);
+    match summary.clean_failover().and_then(share_sentence) {
+        Some(share) if summary.stuck.is_empty() => tr!("{history} {share}", "{history}{share}"),
+        _ => history,
+    }
+}
+
+/// Adds what the run meant for the clients and their data.
+fn add_consequences(report: &mut Report, w: &World, summary: &Summary) {
     outages::add_clients(report, w, summary);
     if let Some(headline) = summary.headline(w) {
         for sentence in Experience::of(w).sentences_except(w, Some(headline.topic)) {
@@ -76,12 +83,11 @@ pub(super) fn add(
 
 /// Returns whether the headline and the story leave open when and why writes were down.
 fn needs_table_of_outages(summary: &Summary) -> bool {
-    if summary.account.outages.len() != 1 {
-        return !summary.account.outages.is_empty();
-    }
+    let outages = &summary.account.outages;
+    let [outage] = &outages[..] else { return !outages.is_empty() };
     match &summary.failovers[..] {
         [] => {
-            let began = summary.account.outages[0].span.from + MIN_OUTAGE;
+            let began = outage.span.from + MIN_OUTAGE;
             summary.lost.iter().all(|lost| lost.since.is_some_and(|since| since > began))
         }
         [only] if only.milestones.is_planned() => {
@@ -152,19 +158,21 @@ fn add_obstacles(report: &mut Report, w: &World, recap: &Recap) {
     if !has_waited {
         return;
     }
-    add_obstacles_at(report, w, &recap.master, longest.from + Dur(longest.length().0 / 4));
+    let quarter = Dur(longest.length().0 / 4);
+    add_obstacles_at(report, w, &recap.master, longest.from + quarter);
 }
 
-fn add_obstacles_at(report: &mut Report, w: &World, master: &String, moment: SimTime) {
+fn add_obstacles_at(report: &mut Report, w: &World, master: &str, moment: SimTime) {
     let mut earlier = World::new(w.plan.clone(), w.seed, w.trace.level);
     if unless_interrupted(|| earlier.run_until(moment)).is_none() {
         return;
     }
-    let mut lost = Summary::of(&earlier).lost;
-    lost.retain(|lost| lost.masters.contains(master));
-    let Some(Lost { causes, .. }) = lost.first().filter(|lost| !lost.causes.is_empty()) else {
+    let mut all = Summary::of(&earlier).lost.into_iter();
+    let lost = all.find(|lost| lost.masters.iter().any(|name| name == master));
+    let causes = lost.map(|lost| lost.causes).unwrap_or_default();
+    if causes.is_empty() {
         return;
-    };
+    }
     let time = time_since_formed(w, moment);
     report.heading(tr!("What holds up the failover at {time}:", "{time} 时阻碍故障转移的原因："));
     for cause in causes {
@@ -190,8 +198,8 @@ fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
     // The obstacles explain the masters that are still lost, and the details have all remarks.
     if summary.lost.is_empty() && !report.is_verbose() {
         report.blank();
-        for remark in summary.attempts.iter().flat_map(|attempt| &attempt.remarks).take(MAX_REMARKS)
-        {
+        let remarks = summary.attempts.iter().flat_map(|attempt| &attempt.remarks);
+        for remark in remarks.take(MAX_REMARKS) {
             report.text(remark);
         }
     }
@@ -210,12 +218,17 @@ fn add_empty_restarts(report: &mut Report, w: &World, summary: &Summary) {
     }
 }
 
+/// Returns whether the master became ready without loading anything first.
 fn loaded_no_file(w: &World, restart: &Restart) -> bool {
     let later = &w.trace.events[w.trace.events.partition_point(|e| e.at < restart.to)..];
-    let own = later.iter().filter(|e| w.names.host_name(e.host) == restart.master);
-    let mut facts = own.map(|e| &e.fact);
-    let first = facts.find(|fact| matches!(fact, Fact::Loaded { .. } | Fact::Ready { .. }));
-    matches!(first, Some(Fact::Ready { .. }))
+    for event in later.iter().filter(|e| w.names.host_name(e.host) == restart.master) {
+        match event.fact {
+            Fact::Loaded { .. } => return false,
+            Fact::Ready { .. } => return true,
+            _ => {}
+        }
+    }
+    false
 }
 
 /// Returns the time since the deployment formed.

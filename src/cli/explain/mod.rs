@@ -1,13 +1,14 @@
 //! `slotscope explain`: why writes were down or lost, and what would have helped.
 //!
 //! `report` lays the text out, beginning with the `answer`. `cluster` and `sentinel` add the
-//! details of `-v`, and `json` has the same details for programs. `reruns` tries what would have
-//! helped, and `plan` rehearses the way out if the run ends in trouble.
+//! details of `-v`, and `json` has the same details for programs. `investigation` starts further
+//! runs: `reruns` tries what would have helped, and `plan` rehearses the way out of any trouble.
 
 mod answer;
 mod bug_report;
 mod cluster;
 mod details;
+mod investigation;
 mod json;
 mod phases;
 mod plan;
@@ -26,14 +27,11 @@ use super::output;
 use super::overrides::Overrides;
 use super::progress::{Threads, run_to_end};
 use super::servers::{self, ServerOptions, log_name};
-use crate::base::halt::unless_interrupted;
 use crate::base::{Error, Lang, tr};
-use crate::check::Outcome;
-use crate::hindsight::{self, Original};
-use crate::rerun::readiness::Victim;
-use crate::scenario::{Directives, Loaded, Scenario, Source};
+use crate::scenario::{Loaded, Scenario};
 use crate::servers::defect_folder;
 use crate::world::World;
+use investigation::{Investigation, investigate};
 use json::ExplanationJson;
 use plan::Rehearsed;
 use reruns::{DEFAULT_BUDGET, Reruns};
@@ -137,7 +135,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     let Investigation { reruns, rehearsed, is_complete } = if has_ended {
         investigate(args, source, &scenario, &outcome, &ending)?
     } else {
-        Investigation::stopped_with(None)
+        Investigation::default()
     };
     if has_ended && !is_complete {
         output::warn(tr!("stopped before all reruns were done", "已中止，重跑没有全部完成"));
@@ -147,44 +145,6 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
         ExplainedRun { scenario: &scenario, world: &outcome.world, ending, reruns, rehearsed };
     explained.save_and_print(args, save_to)?;
     Ok(Exit::Interrupted.when(!is_complete))
-}
-
-/// The reruns and the plan, as far as the output needs them and Ctrl-C has let them finish.
-struct Investigation {
-    reruns: Option<Reruns>,
-    rehearsed: Option<Rehearsed>,
-    is_complete: bool,
-}
-
-impl Investigation {
-    fn stopped_with(reruns: Option<Reruns>) -> Investigation {
-        Investigation { reruns, rehearsed: None, is_complete: false }
-    }
-}
-
-fn investigate(
-    args: &ExplainArgs,
-    source: Source,
-    scenario: &Scenario,
-    outcome: &Outcome,
-    ending: &Ending<'_>,
-) -> Result<Investigation, Error> {
-    let reruns = if args.wants_reruns(&outcome.world) {
-        let rerun = || args.rerun(source, scenario, outcome, ending);
-        let Some(reruns) = unless_interrupted(rerun).transpose()?.flatten() else {
-            return Ok(Investigation::stopped_with(None));
-        };
-        Some(reruns)
-    } else {
-        None
-    };
-    if !args.wants_plan(ending) {
-        return Ok(Investigation { reruns, rehearsed: None, is_complete: true });
-    }
-    Ok(match unless_interrupted(|| Rehearsed::rehearse(outcome)).flatten() {
-        Some(plan) => Investigation { reruns, rehearsed: Some(plan), is_complete: true },
-        None => Investigation::stopped_with(reruns),
-    })
 }
 
 /// A run, and what further runs have found out about it.
@@ -231,46 +191,5 @@ impl ExplainArgs {
                 .map_err(|why| Error::new(why).at(self.file.display()))?;
         }
         Ok(())
-    }
-
-    fn wants_reruns(&self, w: &World) -> bool {
-        let is_shown = matches!(self.format, Format::Json) || !output::report().is_quiet();
-        is_shown && self.budget > 0 && w.formed_at.is_some() && !w.is_real()
-    }
-
-    /// Returns `None` after Ctrl-C.
-    fn rerun(
-        &self,
-        source: Source,
-        scenario: &Scenario,
-        outcome: &Outcome,
-        ending: &Ending<'_>,
-    ) -> Result<Option<Reruns>, Error> {
-        let length = self.overrides.run_length(&source);
-        let source = self.overrides.apply(source, Directives::Known)?;
-        let mut changes = hindsight::changes(&source.text, &scenario.plan);
-        if self.overrides.version.is_some() {
-            // That option would override the setting that repeats such a change.
-            changes.retain(|change| change.settings.iter().all(|it| it.key != "version"));
-        }
-        let mut victims = Victim::all(&outcome.world);
-        let wants_all = matches!(self.format, Format::Json) || output::report().is_verbose();
-        if !wants_all {
-            victims.retain(|victim| ending.has_problems() && matches!(victim, Victim::Master(_)));
-        }
-        if ending.is_alarming() {
-            victims.clear();
-        }
-        let original = Original { source: &source, scenario, outcome, length };
-        Ok(Reruns::run(&original, changes, victims, self.budget))
-    }
-
-    fn wants_plan(&self, ending: &Ending<'_>) -> bool {
-        // Only the model can be branched to rehearse a plan.
-        if self.no_plan || !self.servers.paths.is_empty() || !ending.has_problems() {
-            return false;
-        }
-        let is_for_program = self.save.is_some() || matches!(self.format, Format::Json);
-        is_for_program || output::report().is_verbose() || ending.needs_plan()
     }
 }

@@ -1,7 +1,7 @@
 //! The details of failovers by sentinels: phases, votes, the choice of a replica and timers.
 
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
-use crate::base::{SimTime, tr};
+use crate::base::{Dur, SimTime, tr};
 use crate::explain::recap::Recap;
 use crate::explain::sentinel::{Attempt, Clock, Outcome, analyse};
 use crate::redis::Addr;
@@ -15,8 +15,11 @@ const MAX_ALIKE: usize = 3;
 
 pub(super) fn add(report: &mut Report, w: &World) {
     let all = analyse(&w.trace, &w.names, &w.plan);
-    let rounds = all.chunk_by(|(a, _), (b, _)| has_failed_alike(a, b));
-    let shown = Vec::from_iter(rounds.flat_map(|r| r.iter().take(MAX_ALIKE)).take(MAX_IN_DETAIL));
+    let mut shown = Vec::new();
+    for alike in all.chunk_by(|(a, _), (b, _)| has_failed_alike(a, b)) {
+        shown.extend(alike.iter().take(MAX_ALIKE));
+    }
+    shown.truncate(MAX_IN_DETAIL);
     for (attempt, recap) in &shown {
         add_heading(report, w, attempt, recap);
         add_reasons(report, recap);
@@ -134,11 +137,7 @@ fn add_timers(report: &mut Report, w: &World, attempt: &Attempt) {
     if attempt.clocks.is_empty() {
         return;
     }
-    let from =
-        attempt.clocks.iter().map(|clock| clock.from).fold(attempt.injected_at, SimTime::min);
-    let to = attempt.clocks.iter().map(|clock| clock.ended).fold(attempt.ended, SimTime::max);
-    let span = to.since(from);
-    let column = |at: SimTime| at.since(from).0 * BAR_WIDTH / span.0.max(1);
+    let axis = TimerAxis::of(attempt);
     let mut effects: Vec<&str> = Vec::new();
     let mut table = Table::new([
         Column::left(""),
@@ -149,24 +148,25 @@ fn add_timers(report: &mut Report, w: &World, attempt: &Attempt) {
         Column::right(""),
     ]);
     for clock in &attempt.clocks {
-        if !effects.contains(&clock.what.as_str()) {
+        let known = effects.iter().position(|effect| *effect == clock.what);
+        let index = known.unwrap_or(effects.len());
+        if known.is_none() {
             effects.push(&clock.what);
         }
-        let number = effects.iter().take_while(|effect| **effect != clock.what).count() + 1;
         table.row([
             Cell::from(w.names.host_name(clock.host)),
             Cell::from(clock.name),
-            Cell::new(Tone::Accent, timer_bar(clock, column)),
+            Cell::new(Tone::Accent, axis.bar(clock)),
             Cell::from(clock.due.since(clock.from).readable()),
             Cell::from(clock.ended.since(clock.from).readable()),
-            Cell::new(Tone::Dim, format!("({number})")),
+            Cell::new(Tone::Dim, format!("({})", index + 1)),
         ]);
     }
     report.blank();
     report.text(tr!(
         "Timers over {} (# elapsed, . remaining, ! expired):",
         "{} 内的计时器（# 已走，. 剩余，! 到期）：",
-        span.readable()
+        axis.length.readable()
     ));
     report.table(table);
     for (i, effect) in effects.iter().enumerate() {
@@ -174,20 +174,44 @@ fn add_timers(report: &mut Report, w: &World, attempt: &Attempt) {
     }
 }
 
-fn timer_bar(clock: &Clock, column: impl Fn(SimTime) -> u64) -> String {
-    let from = column(clock.from).min(BAR_WIDTH - 1);
-    let end = column(clock.ended).max(from);
-    let due = column(clock.due).min(BAR_WIDTH);
-    let cell = |i: u64| {
-        if clock.struck() && i == end.min(BAR_WIDTH - 1) {
-            '!'
-        } else if (from..=end).contains(&i) {
-            '#'
-        } else if i > end && i < due {
-            '.'
-        } else {
-            ' '
+/// The time that the bars of an attempt's timers cover.
+struct TimerAxis {
+    from: SimTime,
+    length: Dur,
+}
+
+impl TimerAxis {
+    fn of(attempt: &Attempt) -> TimerAxis {
+        let mut from = attempt.injected_at;
+        let mut to = attempt.ended;
+        for clock in &attempt.clocks {
+            from = from.min(clock.from);
+            to = to.max(clock.ended);
         }
-    };
-    (0..BAR_WIDTH).map(cell).collect()
+        TimerAxis { from, length: to.since(from) }
+    }
+
+    fn column(&self, at: SimTime) -> u64 {
+        at.since(self.from).0 * BAR_WIDTH / self.length.0.max(1)
+    }
+
+    fn bar(&self, clock: &Clock) -> String {
+        let last = BAR_WIDTH - 1;
+        let from = self.column(clock.from).min(last);
+        let end = self.column(clock.ended).max(from);
+        let due = self.column(clock.due);
+        let mut bar = String::new();
+        for column in 0..BAR_WIDTH {
+            bar.push(if clock.struck() && column == end.min(last) {
+                '!'
+            } else if (from..=end).contains(&column) {
+                '#'
+            } else if end < column && column < due {
+                '.'
+            } else {
+                ' '
+            });
+        }
+        bar
+    }
 }
