@@ -1,46 +1,51 @@
 //! `slotscope hunt`: searches for fault sequences that violate an invariant, and shrinks them.
+//!
+//! `search` examines one `target`, and `summary` and `reduced` report on it. `duel` compares two,
+//! and `planted` measures what such comparisons notice.
 
 mod catalogue;
 mod duel;
+mod duel_report;
 mod planted;
+mod reduced;
+mod search;
 mod summary;
+mod target;
 
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::process::ExitCode;
+use std::str::FromStr;
 use std::time::{Duration, Instant};
-use std::{process::ExitCode, str::FromStr};
-
-use indicatif::ProgressBar;
 
 use super::destinations::Destinations;
-use super::exit::{Exit, finish};
-use super::interrupt::stop_on_ctrl_c;
+use super::exit::finish;
 use super::options::parse_version;
 use super::output;
 use super::overrides::Overrides;
-use super::progress::{format_progress, progress_bar};
-use super::servers::{ServerOptions, describe_server_as, witnesses};
-use crate::base::halt::unless_interrupted;
-use crate::base::{Dur, Error, Lang, error, text, tr};
-use crate::check::Invariant;
+use super::progress::format_progress;
+use super::servers::{ServerOptions, describe_server_as};
+use crate::base::{Dur, Error, error, text, tr};
 use crate::check::invariant::violable;
-use crate::files::{load_text, lookalike, replace_file};
-use crate::hunt::search::{Driver, Search, SearchOptions, prepare_for_saving};
-use crate::hunt::shrink::shrink;
-use crate::hunt::{
-    Known,
-    duel::{Both, Side},
-    results::Written,
-    run_checked,
-};
+use crate::files::{load_text, lookalike};
+use crate::hunt::Known;
+use crate::hunt::duel::{Both, Side};
+use crate::hunt::search::SearchOptions;
 use crate::lab::parallel::set_threads;
 use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
 use crate::scenario::{self, Loaded, Scenario};
-use crate::servers::defect_folder::{self, Witnesses};
-use crate::trace::Level;
-use crate::world::World;
-use summary::{Reduced, SearchSummary};
+use target::HuntTarget;
+
+/// The deployments of a comparison that names none.
+const USUAL_BASES: [&str; 2] = ["@/hunt/cluster.toml", "@/hunt/sentinel.toml"];
+
+/// Maximum number of seeds.
+const MAX_SEEDS: u64 = 10_000_000;
+
+/// The number of seeds without `--seeds`: usually, with `--orders`, and with `--server`.
+const DEFAULT_SEEDS: u64 = 200;
+const DEFAULT_SEEDS_FOR_ORDERS: u64 = 10;
+const DEFAULT_SEEDS_FOR_SERVERS: u64 = 20;
 
 #[derive(clap::Args, Debug)]
 #[command(
@@ -181,45 +186,15 @@ impl Seeds {
     }
 }
 
-/// What the faults are given to.
-enum HuntTarget {
-    Model,
-    Program(Side),
-    Comparison(Both<Side>),
-}
-
-impl HuntTarget {
-    /// Checks that each real program can start the scenario.
-    fn check_start(&self, scenario: &Scenario) -> Result<(), Error> {
-        let check = |side: &Side| match side {
-            Side::Real(program) => {
-                check_start(&side.apply(scenario)?).map_err(|e| e.at(program.path.display()))
-            }
-            _ => Ok(()),
-        };
-        match self {
-            HuntTarget::Model => Ok(()),
-            HuntTarget::Program(side) => check(side),
-            HuntTarget::Comparison(Both { old, new }) => check(old).and_then(|()| check(new)),
-        }
-    }
-}
-
-/// The deployments of a comparison that names none.
-const USUAL_BASES: [&str; 2] = ["@/hunt/cluster.toml", "@/hunt/sentinel.toml"];
-
-/// Maximum number of seeds.
-const MAX_SEEDS: u64 = 10_000_000;
-
 impl FromStr for Seeds {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Seeds, Error> {
-        let bad = || tr!("expected a range of seeds such as 1..1000", "应为种子范围，例如 1..1000");
-        let (a, b) = text.split_once("..").ok_or_else(bad)?;
-        let number = |t: &str| t.trim().parse::<u64>().map_err(|_| bad());
-        let first = number(a)?;
-        let last = number(b.trim_start_matches('='))?;
+        let malformed =
+            || tr!("expected a range of seeds such as 1..1000", "应为种子范围，例如 1..1000");
+        let (first, last) = text.split_once("..").ok_or_else(malformed)?;
+        let first: u64 = first.trim().parse().map_err(|_| malformed())?;
+        let last: u64 = last.trim_start_matches('=').trim().parse().map_err(|_| malformed())?;
         if first > last {
             return Err(error!("the first seed is larger than the last", "第一个种子比最后一个大"));
         }
@@ -240,13 +215,33 @@ pub fn run(args: &HuntArgs) -> ExitCode {
     finish(try_run(args))
 }
 
+fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
+    let options = args.options()?;
+    if let Some(n) = args.threads {
+        set_threads(n);
+    }
+    let target = args.target()?;
+    if let Some(rules) = &args.plant {
+        return planted::run(args, rules, &args.bases(&target)?);
+    }
+    if let HuntTarget::Comparison(sides) = &target {
+        let end = args.end();
+        let bases = args.bases(&target)?;
+        return duel::run(args, &bases, sides.clone(), end);
+    }
+    search::run(args, options, &target)
+}
+
 impl HuntArgs {
     fn seeds(&self) -> Seeds {
-        let last = match (self.time, self.orders) {
-            (Some(_), _) => MAX_SEEDS,
-            (None, true) => 10,
-            (None, false) if !self.servers.paths.is_empty() => 20,
-            (None, false) => 200,
+        let last = if self.time.is_some() {
+            MAX_SEEDS
+        } else if self.orders {
+            DEFAULT_SEEDS_FOR_ORDERS
+        } else if self.servers.paths.is_empty() {
+            DEFAULT_SEEDS
+        } else {
+            DEFAULT_SEEDS_FOR_SERVERS
         };
         self.seeds.unwrap_or(Seeds { first: 1, last })
     }
@@ -330,211 +325,6 @@ impl HuntArgs {
             known,
         })
     }
-}
-
-fn try_run(args: &HuntArgs) -> Result<ExitCode, Error> {
-    let options = args.options()?;
-    if let Some(n) = args.threads {
-        set_threads(n);
-    }
-    let target = args.target()?;
-    if let Some(rules) = &args.plant {
-        return planted::run(args, rules, &args.bases(&target)?);
-    }
-    if let HuntTarget::Comparison(sides) = &target {
-        let end = args.end();
-        let bases = args.bases(&target)?;
-        return duel::run(args, &bases, sides.clone(), end);
-    }
-    run_search(args, options, &target)
-}
-
-/// Searches the model or a real program.
-fn run_search(
-    args: &HuntArgs,
-    options: SearchOptions,
-    target: &HuntTarget,
-) -> Result<ExitCode, Error> {
-    let Some(file) = args.file.as_deref() else {
-        return Err(error!(
-            "hunt needs a scenario to inject faults into",
-            "hunt 需要一个用来注入故障的场景"
-        )
-        .with_help(text!(
-            "name a file, or try `slotscope hunt hunt/cluster`",
-            "请指定一个文件，或试试 `slotscope hunt hunt/cluster`"
-        )));
-    };
-    let Loaded { scenario: mut base, source, .. } = args.load(file, target)?;
-    if let HuntTarget::Program(side) = target {
-        base = side.apply(&base)?;
-    }
-    args.servers.note_unused_settings(&base);
-    if args.fail_on_regression {
-        return Err(error!(
-            "--fail-on-regression needs a comparison",
-            "--fail-on-regression 只能用于比较"
-        )
-        .with_help(text!(
-            "add --versions OLD,NEW or --server OLD --server NEW",
-            "请加上 --versions OLD,NEW 或 --server OLD --server NEW"
-        )));
-    }
-    let mut search = Search::new(&base, options)?;
-    let seeds = args.seeds();
-    if args.save.is_some() || args.report.is_some() {
-        search.check_savable(seeds.last)?;
-    }
-    let witnesses = witnesses(&base, &args.verify, args.trials)?;
-    if let Some(dir) = &args.report {
-        let servers = witnesses.by_script.iter().map(|p| format!("{p} (--trials {})", args.trials));
-        let source = args.overrides.apply(source, args.servers.directives())?;
-        for note in search.open_store(dir, &source, servers.collect())? {
-            output::note(note);
-        }
-    }
-
-    let stop = stop_on_ctrl_c();
-    // If the simulator panics, the search continues without that seed.
-    std::panic::set_hook(Box::new(|panic| output::error(panic.to_string())));
-    let driver = Terminal {
-        bar: progress_bar(seeds.count(), &tr!("seeds", "个种子"))
-            .with_position(search.finished_seeds()),
-        end: args.end(),
-        witnesses,
-        stop: &stop,
-        lang: Lang::current(),
-    };
-    let searched = search.run(seeds.count(), &driver, &stop);
-    driver.bar.finish_and_clear();
-    searched?;
-    conclude(args, &base, &search, &stop)
-}
-
-/// Checks that real servers form the deployment. Otherwise no seed would check anything.
-fn check_start(scenario: &Scenario) -> Result<(), Error> {
-    let mut world = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
-    if world.run_until_formed() {
-        return Ok(());
-    }
-    let name = &scenario.name;
-    if let Some(why) = world.first_mishap() {
-        return Err(error!(
-            "real servers do not form the deployment of {name}: {why}",
-            "真实服务器没能组建 {name} 的部署：{why}"
-        ));
-    }
-    Err(error!(
-        "real servers do not form the deployment of {name}",
-        "真实服务器没能组建 {name} 的部署"
-    )
-    .with_help(text!(
-        "`slotscope run` with the same --server says why",
-        "用相同的 --server 执行 `slotscope run`，可以看到原因"
-    )))
-}
-
-/// Prints the results, and returns the exit code.
-fn conclude(
-    args: &HuntArgs,
-    base: &Scenario,
-    search: &Search,
-    stop: &AtomicBool,
-) -> Result<ExitCode, Error> {
-    let (results, unreported) = search.summary();
-    let mut reduced = None;
-    if let Some((seed, broken)) = unreported.clone()
-        && args.report.is_none()
-        && let Some(original) = unless_interrupted(|| search.scenario_of(seed))
-    {
-        reduced = Some(reduce(original, broken, stop));
-    }
-    // The finding is printed even if it cannot be saved, and saved even if it cannot be printed.
-    let saved = args.save.as_deref().zip(reduced.as_ref()).map(|(path, run)| save(path, run));
-    let is_saved = matches!(saved, Some(Ok(())));
-    let is_stopped = stop.load(Ordering::Relaxed);
-    let summary =
-        SearchSummary { args, base, search, results, unreported, reduced, is_saved, is_stopped };
-    let mut report = output::report();
-    summary.write(&mut report);
-    let shown = output::show(&report);
-    if is_stopped {
-        let seeds = args.progress_text(summary.results.seeds());
-        output::warn(tr!("stopped after {seeds}", "已中止，运行了 {seeds}"));
-    }
-    saved.transpose().and(shown)?;
-    if is_stopped {
-        return Ok(Exit::Interrupted.into());
-    }
-    Ok(Exit::Found.when(summary.has_found()))
-}
-
-/// Keeps the original run if the reduction is halted.
-fn reduce(original: Scenario, broken: Vec<&'static Invariant>, stop: &AtomicBool) -> Reduced {
-    let shrunk = unless_interrupted(|| shrink_with_progress(&original, &broken, stop));
-    let (reduced_scenario, runs) = shrunk.unwrap_or_else(|| (original.clone(), 0));
-    let findings =
-        unless_interrupted(|| run_checked(&reduced_scenario).invariants).unwrap_or_default();
-    Reduced { original, reduced_scenario, broken, runs, findings }
-}
-
-fn save(path: &Path, reduced: &Reduced) -> Result<(), Error> {
-    let scenario = prepare_for_saving(reduced.reduced_scenario.clone(), &reduced.broken);
-    replace_file(path, scenario::write(&scenario.on_the_model())?.as_bytes())
-}
-
-/// Shows the progress of a search, ends it on time, and verifies its reports on real servers.
-struct Terminal<'a> {
-    bar: ProgressBar,
-    end: Option<Instant>,
-    witnesses: Witnesses,
-    stop: &'a AtomicBool,
-    /// The user's language. The search itself runs in English.
-    lang: Lang,
-}
-
-impl Driver for Terminal<'_> {
-    fn has_time(&self) -> bool {
-        self.end.is_none_or(|end| Instant::now() < end)
-    }
-
-    fn seed_finished(&self) {
-        self.bar.inc(1);
-    }
-
-    fn shrink(&self, scenario: &Scenario, broken: &[&'static Invariant]) -> Scenario {
-        self.bar.suspend(|| self.lang.scope(|| shrink_with_progress(scenario, broken, self.stop).0))
-    }
-
-    fn write_report(
-        &self,
-        dir: &Path,
-        scenario: &Scenario,
-        broken: &[&'static Invariant],
-    ) -> Result<Written, Error> {
-        defect_folder::write(dir, scenario, broken, &self.witnesses, self.stop)
-    }
-}
-
-/// Shrinks the run, showing progress on a terminal. Returns the reduced scenario and the number of
-/// runs needed.
-fn shrink_with_progress(
-    found: &Scenario,
-    broken: &[&'static Invariant],
-    stop: &AtomicBool,
-) -> (Scenario, u64) {
-    // It draws nothing unless stderr is a terminal.
-    let spinner = ProgressBar::new_spinner();
-    let result = shrink(found, broken, &|best, _| {
-        let steps = counted(best.plan.scheduled().count(), "step", "个步骤");
-        let nodes = counted(best.plan.nodes.len(), "node", "个节点");
-        spinner
-            .set_message(tr!("Reducing the run: {steps}, {nodes}", "正在精简：{steps}，{nodes}"));
-        spinner.tick();
-        !stop.load(Ordering::Relaxed)
-    });
-    spinner.finish_and_clear();
-    result
 }
 
 #[cfg(test)]

@@ -25,7 +25,7 @@ use crate::scenario::Scenario;
 const EFFORT: Effort = Effort { seeds: 3, simulated: None };
 
 /// What the checks have made of one mistake.
-struct Trial {
+struct PlantedTrial {
     mistake: Mistake,
     by_hunt: HuntResult,
     /// The first scenario in which `verify` says "differs".
@@ -82,11 +82,13 @@ pub(super) fn run(
         if !job.advance(1) {
             break;
         }
-        trials.push(Trial { mistake, by_hunt, by_verify });
+        trials.push(PlantedTrial { mistake, by_hunt, by_verify });
     }
     job.bar.finish_and_clear();
     let mut report = output::report();
-    describe(&trials, verifier.map(|it| it.program.title()), &mut report);
+    let program = verifier.map(|it| it.program.title());
+    add_answer(&mut report, &trials, program.as_deref());
+    add_table(&mut report, &trials, program.as_deref());
     output::show(&report)?;
     if job.is_stopped() {
         let done = format_progress(trials.len() as u64, rules.len() as u64);
@@ -203,15 +205,18 @@ impl Referee for UntilNoticed<'_> {
 }
 
 /// `program` is the one that `verify` has compared the model with, if any.
-fn describe(trials: &[Trial], program: Option<String>, report: &mut Report) {
+fn add_answer(report: &mut Report, trials: &[PlantedTrial], program: Option<&str>) {
     let harmful = Vec::from_iter(trials.iter().filter(|t| t.mistake.can_cost_time_or_writes()));
     let all = harmful.len();
-    let by_hunt =
-        harmful.iter().filter(|trial| matches!(trial.by_hunt, HuntResult::Noticed(_))).count();
-    let unfinished = harmful
-        .iter()
-        .filter(|trial| matches!(trial.by_hunt, HuntResult::OutOfTime { .. }))
-        .count();
+    let mut by_hunt = 0_usize;
+    let mut unfinished = 0_usize;
+    for trial in &harmful {
+        match trial.by_hunt {
+            HuntResult::Noticed(_) => by_hunt += 1,
+            HuntResult::OutOfTime { .. } => unfinished += 1,
+            HuntResult::NotNoticed => {}
+        }
+    }
     let answer = if unfinished == 0 {
         tr!(
             "hunt notices {by_hunt} of {all} changed rules that can cost time or writes.",
@@ -225,17 +230,20 @@ fn describe(trials: &[Trial], program: Option<String>, report: &mut Report) {
         )
     };
     report.answer(if by_hunt == all { Tone::Good } else { Tone::Warning }, answer);
-    let mut columns = vec![Column::fixed(tr!("change", "改动")), Column::left("hunt")];
-    if let Some(program) = &program {
+    if let Some(program) = program {
         let by_verify = harmful.iter().filter(|trial| trial.by_verify.is_some()).count();
         report.text(tr!(
             "verify notices {by_verify} of them beside {program}.",
             "与 {program} 对照，verify 发现了其中的 {by_verify} 条。"
         ));
-        columns.push(Column::left("verify"));
     }
+}
+
+fn add_table(report: &mut Report, trials: &[PlantedTrial], program: Option<&str>) {
+    let mut columns = vec![Column::fixed(tr!("change", "改动")), Column::left("hunt")];
+    columns.extend(program.map(|_| Column::left("verify")));
     let mut table = Table::new(columns);
-    for Trial { mistake, by_hunt, by_verify } in trials {
+    for PlantedTrial { mistake, by_hunt, by_verify } in trials {
         let mark = if mistake.can_cost_time_or_writes() { "" } else { " *" };
         let mut row = vec![Cell::from(format!("{mistake}{mark}"))];
         row.push(match by_hunt {
@@ -253,7 +261,7 @@ fn describe(trials: &[Trial], program: Option<String>, report: &mut Report) {
     }
     report.blank();
     report.table(table);
-    if harmful.len() < trials.len() {
+    if trials.iter().any(|trial| !trial.mistake.can_cost_time_or_writes()) {
         report.aside(tr!(
             "* Costs neither time nor writes, and is not counted.",
             "* 既不损失时间也不损失写入，未计入。"

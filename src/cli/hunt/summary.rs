@@ -1,18 +1,20 @@
-//! The reports of `slotscope hunt`.
+//! The report of `slotscope hunt` on a search: its verdict, the causes, and what to do next.
 
-use std::{cmp::Reverse, collections::BTreeSet, path::Path};
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 use super::HuntArgs;
+use super::reduced::Reduced;
 use crate::base::halt::unless_interrupted;
 use crate::base::{Lang, listed, tr};
+use crate::check::Invariant;
 use crate::check::invariant::Kind;
-use crate::check::{Invariant, InvariantResult};
 use crate::files::shell_quote;
 use crate::hunt::WINDOW;
 use crate::hunt::results::{RootCause, SearchResults, Way};
 use crate::hunt::search::{Hit, Search};
 use crate::hunt::upstream::Precedent;
-use crate::lab::steps::step_in_words;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::scenario::Scenario;
 use crate::world::plan::Plan;
@@ -26,9 +28,19 @@ const LISTED_CAUSES: usize = 8;
 type ViolatedWay = (&'static str, Way);
 
 /// A cause, and the known defect that it is like.
-struct CauseRow {
-    cause: RootCause,
+pub(super) struct CauseRow {
+    pub cause: RootCause,
     precedent: Option<Precedent>,
+}
+
+/// The reasons to list a cause after others, the weightiest first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct NoveltyRank {
+    /// `--check` does not name its invariant.
+    is_unwanted: bool,
+    is_stray: bool,
+    is_expected: bool,
+    has_precedent: bool,
 }
 
 enum SearchVerdict {
@@ -42,6 +54,15 @@ enum SearchVerdict {
     Violated {
         invariants: usize,
     },
+}
+
+/// What the end of the report suggests.
+enum SearchFollowUp<'a> {
+    WatchReport(PathBuf),
+    WatchSaved(&'a Path),
+    Save,
+    Reduce(&'a Hit),
+    SearchFurther,
 }
 
 /// The result of a search.
@@ -58,44 +79,33 @@ pub(super) struct SearchSummary<'a> {
     pub is_stopped: bool,
 }
 
-/// A run that violates invariants, before and after it was reduced.
-pub(super) struct Reduced {
-    pub original: Scenario,
-    pub reduced_scenario: Scenario,
-    pub broken: Vec<&'static Invariant>,
-    /// The number of runs that the reduction took.
-    pub runs: u64,
-    /// The results of the reduced run, unless it was halted.
-    pub findings: Vec<InvariantResult>,
-}
-
 impl SearchSummary<'_> {
     /// Returns whether a seed is what the search looks for.
     pub fn has_found(&self) -> bool {
         self.unreported.is_some() || !self.results.defects.is_empty()
     }
 
-    pub fn write(&self, report: &mut Report) {
+    pub fn add_to(&self, report: &mut Report) {
         let violated = self.results.violations();
         let causes = self.ordered_causes();
-        self.answer(report, self.verdict(&violated));
-        self.scope(report);
-        self.omitted_seeds(report);
+        self.add_answer(report, self.verdict(&violated));
+        self.add_scope(report);
+        self.add_omitted_seeds(report);
         report.blank();
-        self.causes(report, &causes);
-        self.expected_violations(report, &violated);
+        self.add_causes(report, &causes);
+        self.add_expected_violations(report, &violated);
         if report.is_verbose() {
-            self.details(report, &violated);
+            self.add_details(report, &violated);
         }
         report.blank();
         if let Some(reduced) = &self.reduced {
-            reduced.write(report, listed_causes(report, &causes));
+            reduced.add_to(report, listed_causes(report, &causes));
         }
         if let Some(dir) = &self.args.report {
-            self.bug_reports(report, dir);
+            self.add_bug_reports(report, dir);
         }
         report.blank();
-        self.next_step(report);
+        self.add_follow_up(report);
     }
 
     /// Returns what is new first, and the most harmful first among equals.
@@ -104,17 +114,21 @@ impl SearchSummary<'_> {
         for cause in self.results.causes(&self.search.options.targets) {
             rows.push(CauseRow { precedent: self.precedent(&cause.way), cause });
         }
-        rows.sort_by_key(|CauseRow { cause: RootCause { invariant, way, .. }, precedent }| {
-            (
-                !self.args.check.iter().any(|name| name == invariant),
-                way.is_stray,
-                self.is_expected(invariant),
-                precedent.is_some(),
-                Reverse(way.damage),
-                Reverse(way.seeds),
-            )
+        rows.sort_by_key(|row| {
+            let way = &row.cause.way;
+            (self.novelty_rank(row), Reverse(way.damage), Reverse(way.seeds))
         });
         rows
+    }
+
+    fn novelty_rank(&self, row: &CauseRow) -> NoveltyRank {
+        let RootCause { invariant, way, .. } = &row.cause;
+        NoveltyRank {
+            is_unwanted: !self.args.check.iter().any(|name| name == invariant),
+            is_stray: way.is_stray,
+            is_expected: self.is_expected(invariant),
+            has_precedent: row.precedent.is_some(),
+        }
     }
 
     /// Returns the known defect that a way is like, unless its rerun refutes that or is halted.
@@ -150,7 +164,7 @@ impl SearchSummary<'_> {
         }
     }
 
-    fn answer(&self, report: &mut Report, verdict: SearchVerdict) {
+    fn add_answer(&self, report: &mut Report, verdict: SearchVerdict) {
         let seeds = counted(self.results.run, "seed", "个种子");
         let targets = listed(&self.args.check);
         let text = match verdict {
@@ -190,7 +204,7 @@ impl SearchSummary<'_> {
 
     /// Says what was searched. The seeds are those in the results, which may be fewer than were
     /// asked for, or more if the folder already had them.
-    fn scope(&self, report: &mut Report) {
+    fn add_scope(&self, report: &mut Report) {
         let first = self.search.options.first_seed;
         let done = self.results.seeds();
         let seeds = match done {
@@ -198,13 +212,7 @@ impl SearchSummary<'_> {
             1 => tr!("seed {first}", "种子 {first}"),
             _ => tr!("seeds {first} to {}", "种子 {first} 到 {}", first + (done - 1)),
         };
-        let mut versions: Vec<_> = self.base.plan.nodes.iter().map(|n| n.rules.version).collect();
-        versions.sort();
-        versions.dedup();
-        let versions = match self.base.plan.real_program() {
-            Some(program) => tr!("real {}", "真实的 {}", program.title()),
-            None => listed(&versions.iter().map(|v| v.name()).collect::<Vec<_>>()),
-        };
+        let versions = version_names(&self.base.plan);
         let title = self.base.title_in(Lang::current());
         report.aside(tr!("{title} ({versions}, {seeds})", "{title}（{versions}，{seeds}）"));
         if self.search.options.orders {
@@ -217,7 +225,7 @@ impl SearchSummary<'_> {
         }
     }
 
-    fn omitted_seeds(&self, report: &mut Report) {
+    fn add_omitted_seeds(&self, report: &mut Report) {
         let done = self.results.seeds();
         if self.results.known > 0 {
             let known = counted(self.results.known, "seed", "个种子");
@@ -241,21 +249,11 @@ impl SearchSummary<'_> {
             report.text(tr!("The time was up after {seeds}.", "时间已到，运行了 {seeds}。"));
         }
         if !self.results.panicked.is_empty() {
-            let count = counted(self.results.panicked.len(), "seed", "个种子");
-            let shown = listed_entries(report, &self.results.panicked);
-            let mut seeds: Vec<String> = shown.iter().map(u64::to_string).collect();
-            if seeds.len() < self.results.panicked.len() {
-                seeds.push(tr!("more (-v)", "其他（-v）"));
-            }
-            report.warning(tr!(
-                "left out {count} in which the simulator panicked: {}",
-                "有 {count}使模拟器崩溃，未计入结果：{}",
-                listed(&seeds)
-            ));
+            add_panics(report, &self.results.panicked);
         }
     }
 
-    fn causes(&self, report: &mut Report, causes: &[CauseRow]) {
+    fn add_causes(&self, report: &mut Report, causes: &[CauseRow]) {
         let mut table = Table::new([
             Column::left(tr!("invariant", "不变量")),
             Column::right(tr!("seeds", "种子数")),
@@ -308,7 +306,7 @@ impl SearchSummary<'_> {
         }
     }
 
-    fn expected_violations(&self, report: &mut Report, violated: &[ViolatedWay]) {
+    fn add_expected_violations(&self, report: &mut Report, violated: &[ViolatedWay]) {
         let mut expected = BTreeSet::from_iter(violated.iter().map(|&(invariant, _)| invariant));
         expected.retain(|invariant| self.is_expected(invariant));
         let expected = Vec::from_iter(expected);
@@ -321,7 +319,7 @@ impl SearchSummary<'_> {
         }
     }
 
-    fn details(&self, report: &mut Report, violated: &[ViolatedWay]) {
+    fn add_details(&self, report: &mut Report, violated: &[ViolatedWay]) {
         let faults: Vec<&str> = self.search.hunt.faults().iter().map(|f| f.name).collect();
         if !faults.is_empty() {
             report.blank();
@@ -332,7 +330,7 @@ impl SearchSummary<'_> {
                 listed(&faults)
             ));
         }
-        self.tallies(report);
+        self.add_tallies(report);
         if !violated.is_empty() {
             report.heading(tr!("Lines for a --known file", "可写入 --known 文件的行"));
         }
@@ -341,7 +339,7 @@ impl SearchSummary<'_> {
         }
     }
 
-    fn tallies(&self, report: &mut Report) {
+    fn add_tallies(&self, report: &mut Report) {
         let mut invariants = Table::new([
             Column::left(tr!("invariant", "不变量")),
             Column::right(tr!("seeds checked", "已检查的种子")),
@@ -374,7 +372,7 @@ impl SearchSummary<'_> {
         }
     }
 
-    fn bug_reports(&self, report: &mut Report, dir: &Path) {
+    fn add_bug_reports(&self, report: &mut Report, dir: &Path) {
         if !self.results.defects.is_empty() {
             report.text(tr!("Reports:", "报告："));
         }
@@ -404,126 +402,103 @@ impl SearchSummary<'_> {
             report.text(tr!(
                 "Seed {seed} violates {}. Run the command again to write its report.",
                 "种子 {seed} 违反了 {}。再运行一次这条命令，即可写出它的报告。",
-                names(broken)
+                invariant_names(broken)
             ));
         }
     }
 
-    fn next_step(&self, report: &mut Report) {
-        let servers = self.args.servers.command_words();
-        let verb = if servers.is_empty() { "play" } else { "run" };
-        let watch = |path: &Path| {
-            format!("slotscope {verb} {}{servers}", shell_quote(&path.to_string_lossy()))
-        };
+    fn follow_up(&self) -> Option<SearchFollowUp<'_>> {
         if let (Some(dir), Some(defect)) = (&self.args.report, self.results.defects.first()) {
-            report.text(tr!("Watch the first one:", "观看第一个："));
-            report.command(watch(&dir.join(&defect.name).join("scenario.toml")));
-        } else if let Some(path) = &self.args.save
-            && self.is_saved
+            return Some(SearchFollowUp::WatchReport(dir.join(&defect.name).join("scenario.toml")));
+        }
+        if self.is_saved
+            && let Some(path) = &self.args.save
         {
-            report.text(tr!("Saved as {}. Watch it:", "已保存为 {}。观看它：", path.display()));
-            report.command(watch(path));
-        } else if self.reduced.is_some() {
-            report.aside(tr!(
+            return Some(SearchFollowUp::WatchSaved(path));
+        }
+        if self.reduced.is_some() {
+            return Some(SearchFollowUp::Save);
+        }
+        if self.args.report.is_none()
+            && let Some(hit) = &self.unreported
+        {
+            return Some(SearchFollowUp::Reduce(hit));
+        }
+        (!self.has_found()).then_some(SearchFollowUp::SearchFurther)
+    }
+
+    fn add_follow_up(&self, report: &mut Report) {
+        match self.follow_up() {
+            Some(SearchFollowUp::WatchReport(path)) => {
+                report.text(tr!("Watch the first one:", "观看第一个："));
+                report.command(self.watch_command(&path));
+            }
+            Some(SearchFollowUp::WatchSaved(path)) => {
+                report.text(tr!("Saved as {}. Watch it:", "已保存为 {}。观看它：", path.display()));
+                report.command(self.watch_command(path));
+            }
+            Some(SearchFollowUp::Save) => report.aside(tr!(
                 "Save it with --save found.toml, or write bug reports with --report DIR.",
                 "用 --save found.toml 保存它，或用 --report DIR 写出缺陷报告。"
-            ));
-        } else if let Some((seed, broken)) = &self.unreported
-            && self.args.report.is_none()
-        {
-            report.text(tr!(
+            )),
+            Some(SearchFollowUp::Reduce((seed, broken))) => report.text(tr!(
                 "Seed {seed} violates {}. To reduce or save it, use --seeds {seed}..{seed}.",
                 "种子 {seed} 违反了 {}。要精简或保存它，请使用 --seeds {seed}..{seed}。",
-                names(broken)
-            ));
-        } else if !self.has_found() {
-            report.aside(tr!(
+                invariant_names(broken)
+            )),
+            Some(SearchFollowUp::SearchFurther) => report.aside(tr!(
                 "Search further with --seeds or --for 10m. What was checked: -v",
                 "用 --seeds 或 --for 10m 继续搜索。检查了什么：-v"
-            ));
+            )),
+            None => {}
         }
+    }
+
+    /// The player cannot show real servers, so their scenarios are only run.
+    fn watch_command(&self, scenario: &Path) -> String {
+        let servers = self.args.servers.command_words();
+        let verb = if servers.is_empty() { "play" } else { "run" };
+        format!("slotscope {verb} {}{servers}", shell_quote(&scenario.to_string_lossy()))
     }
 }
 
-impl Reduced {
-    /// Describes the reduced run. `examples` are the violations that the report has shown already.
-    fn write(&self, report: &mut Report, examples: &[CauseRow]) {
-        let seed = self.original.seed;
-        let broken = names(&self.broken);
-        let plan = &self.reduced_scenario.plan;
-        let original = self.original.plan.scheduled().count();
-        let before = counted(original, "step", "个步骤");
-        let after = plan.scheduled().count();
-        let nodes = counted(plan.nodes.len(), "node", "个节点");
-        report.text(if after == 0 {
-            tr!(
-                "Seed {seed} violates {broken}, even without any fault, on {nodes}:",
-                "种子 {seed} 违反了 {broken}，在 {nodes}上即使没有任何故障也是如此："
-            )
-        } else if after >= original {
-            tr!(
-                "Seed {seed} violates {broken}, on {nodes}:",
-                "种子 {seed} 违反了 {broken}，只用 {nodes}："
-            )
-        } else {
-            tr!(
-                "Seed {seed} violates {broken}. Reduced from {before} to {after}, on {nodes}:",
-                "种子 {seed} 违反了 {broken}。已从 {before}精简到 {after} 个，只用 {nodes}："
-            )
-        });
-        steps_table(report, plan);
-        let mut findings = Vec::from_iter(&self.findings);
-        if !report.is_verbose() {
-            findings.retain(|f| self.broken.iter().any(|i| i.name == f.invariant.name));
-            findings.retain(|f| !examples.iter().any(|row| is_example(&row.cause.way, f)));
-        }
-        for finding in findings.iter().filter(|f| f.is_violated()) {
-            report.text(finding.to_string());
-            if report.is_verbose() {
-                report.item(finding.invariant.meaning().to_string());
-            }
-        }
-        if report.is_verbose() {
-            let runs = counted(self.runs, "run", "次运行");
-            let clients = counted(plan.clients.len(), "client", "个客户端");
-            report.aside(tr!(
-                "The reduction took {runs} and left {clients}.",
-                "精简用了 {runs}，保留了 {clients}。"
-            ));
-        }
+fn version_names(plan: &Plan) -> String {
+    if let Some(program) = plan.real_program() {
+        return tr!("real {}", "真实的 {}", program.title());
     }
+    let versions = BTreeSet::from_iter(plan.nodes.iter().map(|node| node.rules.version));
+    listed(&Vec::from_iter(versions.into_iter().map(|version| version.name())))
 }
 
-pub(super) fn steps_table(report: &mut Report, plan: &Plan) {
-    let steps: Vec<_> = plan.scheduled().collect();
-    let mut table = Table::new([Column::right(""), Column::left("")]);
-    for (_, step, trigger) in listed_entries(report, &steps) {
-        table.row([step.at.readable(), step_in_words(plan, &step.action, trigger.as_ref())]);
+fn add_panics(report: &mut Report, panicked: &[u64]) {
+    let count = counted(panicked.len(), "seed", "个种子");
+    let mut seeds: Vec<String> =
+        listed_entries(report, panicked).iter().map(u64::to_string).collect();
+    if seeds.len() < panicked.len() {
+        seeds.push(tr!("more (-v)", "其他（-v）"));
     }
-    report.table(table);
-    add_omitted_count(report, steps.len());
-}
-
-fn is_example(way: &Way, result: &InvariantResult) -> bool {
-    let (_, example) = &way.first;
-    result.violation().is_some_and(|(_, violation)| violation.stored() == example.stored())
+    report.warning(tr!(
+        "left out {count} in which the simulator panicked: {}",
+        "有 {count}使模拟器崩溃，未计入结果：{}",
+        listed(&seeds)
+    ));
 }
 
 fn listed_causes<'a>(report: &Report, all: &'a [CauseRow]) -> &'a [CauseRow] {
     if report.is_verbose() { all } else { &all[..all.len().min(LISTED_CAUSES)] }
 }
 
-fn names(invariants: &[&'static Invariant]) -> String {
+pub(super) fn invariant_names(invariants: &[&'static Invariant]) -> String {
     listed(&invariants.iter().map(|i| i.name).collect::<Vec<_>>())
 }
 
 /// Returns the entries of a list that the report has room for. A single further entry takes no
 /// more room than the line that would replace it.
-fn listed_entries<'a, T>(report: &Report, all: &'a [T]) -> &'a [T] {
+pub(super) fn listed_entries<'a, T>(report: &Report, all: &'a [T]) -> &'a [T] {
     if report.is_verbose() || all.len() <= LISTED + 1 { all } else { &all[..LISTED] }
 }
 
-fn add_omitted_count(report: &mut Report, count: usize) {
+pub(super) fn add_omitted_count(report: &mut Report, count: usize) {
     if !report.is_verbose() && count > LISTED + 1 {
         report.item(tr!("and {} more (-v)", "还有 {} 个（-v）", count - LISTED));
     }
