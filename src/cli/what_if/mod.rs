@@ -30,6 +30,7 @@ mod gate;
 mod json;
 mod partial;
 mod present;
+mod repair;
 mod report;
 mod rows;
 mod scenario;

@@ -4,20 +4,17 @@ use serde::Serialize;
 
 use super::WhatIfArgs;
 use super::present::CurrentState;
+use super::repair::Repair;
 use super::rows::{ClassCounts, FailureRow, detailed_table, grouped_singles_table};
-use crate::advice::clauses::sentence;
 use crate::base::tr;
 use crate::cli::output;
 use crate::cli::progress::format_progress;
 use crate::report::{Report, Tone, counted, grouped};
 use crate::what_if::Class;
-use crate::what_if::procedure::{RehearsedProcedure, Rejection};
 
 /// The default of `--show`, without and with `-v`.
 const DEFAULT_ROWS: usize = 4;
 const VERBOSE_ROWS: usize = 10;
-/// The number of changes that a report names without its steps.
-const MAX_CHANGES: usize = 4;
 
 pub(super) struct SurveySummary<'a> {
     /// The noun for the deployment in sentences, without an article.
@@ -43,25 +40,6 @@ pub(super) struct Interruption {
     pub losses_tried: u64,
 }
 
-/// The result of simulating failures again with the suggested changes. This is also its JSON.
-#[derive(Clone, Copy, Default, Serialize)]
-pub(super) struct Proof {
-    pub losses: usize,
-    pub served_again: usize,
-}
-
-impl From<(usize, usize)> for Proof {
-    fn from((losses, served_again): (usize, usize)) -> Proof {
-        Proof { losses, served_again }
-    }
-}
-
-impl Proof {
-    pub fn is_complete(self) -> bool {
-        self.served_again == self.losses
-    }
-}
-
 /// The double failures, of which there may be millions.
 pub(super) struct Doubles<'a> {
     pub counts: ClassCounts,
@@ -73,29 +51,6 @@ impl Doubles<'_> {
     pub fn max_rows(show: Option<usize>) -> usize {
         show.unwrap_or(VERBOSE_ROWS)
     }
-}
-
-/// The number of single points of failure before and after the changes.
-#[derive(Clone, Copy, Default)]
-pub(super) struct FatalCounts {
-    pub before: usize,
-    pub after: usize,
-}
-
-/// The changes that remove single points of failure.
-pub(super) struct Repair<'a> {
-    /// Sentences that say what the deployment lacks.
-    pub requirements: Vec<String>,
-    pub plan: Option<&'a RehearsedProcedure>,
-    pub rejection: Option<&'a Rejection>,
-    pub fatal_counts: FatalCounts,
-    /// About the failures that are fatal without the changes.
-    pub confirmed: Proof,
-    pub holds_after_failover: bool,
-    /// The risk that remains once a failover has changed the roles.
-    pub after_failover: Option<String>,
-    /// The message to show if no change helps.
-    pub no_repair_message: String,
 }
 
 /// Whether the deployment survives every single failure.
@@ -126,11 +81,7 @@ impl SurveySummary<'_> {
             report.aside(&self.deployment);
             self.add_all_failures(&mut report, Doubles::max_rows(show));
         } else if present.has_trouble() {
-            if let Some(worst) = self.worst_row() {
-                report.item(&worst.reason.specific);
-            }
-            report.notes(&self.notes);
-            report.aside(tr!("Each failure: -v", "逐项查看：-v"));
+            self.add_brief_outlook(&mut report);
             return report;
         } else {
             report.aside(&self.deployment);
@@ -156,7 +107,16 @@ impl SurveySummary<'_> {
         report
     }
 
-    fn fatal_rows(&self) -> Vec<&FailureRow<'_>> {
+    /// Beside the report on present trouble, further failures only get a few lines.
+    fn add_brief_outlook(&self, report: &mut Report) {
+        if let Some(worst) = self.worst_row() {
+            report.item(&worst.reason.specific);
+        }
+        report.notes(&self.notes);
+        report.aside(tr!("Each failure: -v", "逐项查看：-v"));
+    }
+
+    pub fn fatal_rows(&self) -> Vec<&FailureRow<'_>> {
         self.singles.iter().filter(|row| row.class == Class::Fatal).collect()
     }
 
@@ -225,129 +185,18 @@ impl SurveySummary<'_> {
 
     fn add_all_failures(&self, report: &mut Report, most: usize) {
         let singles = ClassCounts::of(self.singles.iter().map(|row| row.class));
-        for (rows, counts, en, zh) in [
-            (&self.singles, singles, "single failure", "种单个故障"),
-            (&self.doubles.worst, self.doubles.counts, "double failure", "种双重故障"),
-        ] {
-            let all = counts.total();
-            if all == 0 {
-                continue;
-            }
-            let fatal = grouped(counts.fatal);
-            let outage = grouped(counts.degraded);
-            let harmless = grouped(counts.survivable);
-            report.heading(tr!(
-                "{}: {fatal} fatal, {outage} with an outage, {harmless} harmless",
-                "{}：{fatal} 种致命，{outage} 种短暂不可用，{harmless} 种无害",
-                counted(all, en, zh)
-            ));
-            report.table(detailed_table(rows, counts, most));
+        if singles.total() > 0 {
+            let title = counted(singles.total(), "single failure", "种单个故障");
+            report.heading(class_heading(&title, singles));
+            report.table(detailed_table(&self.singles, singles, most));
+        }
+        let doubles = self.doubles.counts;
+        if doubles.total() > 0 {
+            let title = counted(doubles.total(), "double failure", "种双重故障");
+            report.heading(class_heading(&title, doubles));
+            report.table(detailed_table(&self.doubles.worst, doubles, most));
         }
         report.blank();
-    }
-
-    fn add_repair(&self, report: &mut Report, args: &WhatIfArgs) {
-        let repair = &self.repair;
-        if self.fatal_rows().is_empty() && repair.requirements.is_empty() {
-            return;
-        }
-        for sentence in &repair.requirements {
-            report.text(sentence);
-        }
-        let Some(plan) = repair.plan else {
-            report.text(self.why_no_plan());
-            return;
-        };
-        report.paragraph(Tone::Strong, repair.heading(plan.changes.len()));
-        if args.shows_steps() {
-            plan.add_steps(report);
-            add_script_hint(report, args);
-            report.blank();
-            report.text(plan.remarks.join(&tr!(" ", "")));
-        } else {
-            add_changes(report, &plan.changes);
-        }
-        if self.stopped.is_some() {
-            return;
-        }
-        report.blank();
-        let mut sentences = Vec::from_iter(self.confirmation());
-        if repair.holds_after_failover && repair.confirmed.is_complete() {
-            sentences.push(tr!(
-                "No new single point of failure appears after a failover.",
-                "故障转移之后也不会出现新的单点。"
-            ));
-        }
-        sentences.extend(repair.after_failover.clone());
-        report.text(sentences.join(&tr!(" ", "")));
-    }
-
-    fn why_no_plan(&self) -> String {
-        if self.stopped.is_some() {
-            tr!("The search for changes that help was interrupted.", "寻找改进方案的过程被中断了。")
-        } else if let Some(Rejection::Withheld(reason)) = self.repair.rejection {
-            reason.clone()
-        } else if self.repair.rejection.is_some() {
-            tr!(
-                "Some changes would help, but their script failed its rehearsal and is not shown.",
-                "有些改动会有帮助，但对应的脚本没有通过演练，因此不予显示。"
-            )
-        } else {
-            self.repair.no_repair_message.clone()
-        }
-    }
-
-    fn confirmation(&self) -> Option<String> {
-        let subject = &self.subject;
-        let Proof { losses: tried, served_again: survived } = self.repair.confirmed;
-        let failures = match self.fatal_rows()[..] {
-            _ if tried == 0 => return None,
-            [only] if survived == 1 => tr!("the failure of {}", "{} 的故障", only.title()),
-            ref fatal if survived == fatal.len() => tr!("each of these failures", "上述每一种故障"),
-            ref fatal => tr!(
-                "{survived} of these {} failures",
-                "上述 {} 种故障中的 {survived} 种",
-                fatal.len()
-            ),
-        };
-        Some(tr!(
-            "In a simulation of that layout, the {subject} survives {failures}.",
-            "在新布局的模拟中，{subject}承受住了{failures}。"
-        ))
-    }
-}
-
-impl Repair<'_> {
-    fn heading(&self, changes: usize) -> String {
-        let (changes, s) = match changes {
-            1 => (tr!("This change", "这项改动"), "s"),
-            count => (tr!("These {count} changes", "这 {count} 项改动"), ""),
-        };
-        match (self.fatal_counts.before, self.fatal_counts.after) {
-            (0, 0) => tr!("{changes} reduce{s} that risk:", "{changes}可以降低这种风险："),
-            (1, 0) => tr!(
-                "{changes} remove{s} the only single point of failure:",
-                "{changes}可以消除唯一的单点："
-            ),
-            (_, 0) => tr!(
-                "{changes} remove{s} every single point of failure:",
-                "{changes}可以消除所有单点："
-            ),
-            (_, left) => tr!(
-                "{changes} help{s}, but leave{s} {} of failure:",
-                "{changes}有所帮助，但仍会留下 {}：",
-                counted(left, "single point", "个单点")
-            ),
-        }
-    }
-}
-
-pub(super) fn add_script_hint(report: &mut Report, args: &WhatIfArgs) {
-    if args.script.is_none() {
-        report.aside(tr!(
-            "For a script that takes these steps and checks each one: --script FILE",
-            "生成逐步执行并检查的脚本：--script FILE"
-        ));
     }
 }
 
@@ -369,15 +218,14 @@ fn fatal_verdict(subject: &str, worst: &str, certain: usize) -> String {
     }
 }
 
-fn add_changes(report: &mut Report, changes: &[String]) {
-    let shown = if changes.len() > MAX_CHANGES { MAX_CHANGES - 1 } else { changes.len() };
-    for change in &changes[..shown] {
-        report.item(sentence(change));
-    }
-    if shown < changes.len() {
-        report.item(tr!("And {} more.", "另有 {} 项。", changes.len() - shown));
-    }
-    report.aside(tr!("The steps: -v, or --script FILE", "具体步骤：-v 或 --script FILE"));
+fn class_heading(title: &str, counts: ClassCounts) -> String {
+    let fatal = grouped(counts.fatal);
+    let outage = grouped(counts.degraded);
+    let harmless = grouped(counts.survivable);
+    tr!(
+        "{title}: {fatal} fatal, {outage} with an outage, {harmless} harmless",
+        "{title}：{fatal} 种致命，{outage} 种短暂不可用，{harmless} 种无害"
+    )
 }
 
 fn doubles_sentence(counts: ClassCounts) -> Option<String> {

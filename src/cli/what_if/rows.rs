@@ -126,16 +126,27 @@ impl FailureRow<'_> {
         } else if !reason.is_empty() {
             parts.push(reason.into());
         }
-        match (self.class, self.staggered) {
-            (Class::Fatal, Some(Class::Fatal)) | (_, None) => {}
-            (Class::Fatal, Some(_)) => parts
-                .push(tr!("fatal only if both fail at the same time", "只有两者同时故障才致命")),
-            (_, Some(Class::Fatal)) => {
-                parts.push(tr!("fatal if they fail one after the other", "两者先后故障则是致命的"))
-            }
-            _ => {}
-        }
+        parts.extend(self.timing_remark());
         parts.join(&tr!("; ", "；"))
+    }
+
+    /// Says whether the timing of a double failure decides if it is fatal.
+    fn timing_remark(&self) -> Option<String> {
+        let is_fatal_together = self.class == Class::Fatal;
+        let is_fatal_in_turn = self.staggered? == Class::Fatal;
+        if is_fatal_together == is_fatal_in_turn {
+            return None;
+        }
+        Some(if is_fatal_together {
+            tr!("fatal only if both fail at the same time", "只有两者同时故障才致命")
+        } else {
+            tr!("fatal if they fail one after the other", "两者先后故障则是致命的")
+        })
+    }
+
+    /// Returns what fails in a single failure.
+    fn target(&self) -> &FailedUnit {
+        &self.targets[0]
     }
 }
 
@@ -210,7 +221,7 @@ struct FailureGroup<'a> {
 fn group_by_effect<'a>(rows: &'a [FailureRow<'a>], class: Class) -> Vec<FailureGroup<'a>> {
     let mut groups: Vec<FailureGroup<'a>> = Vec::new();
     for row in rows.iter().filter(|row| row.class == class) {
-        let noun = row.targets[0].noun;
+        let noun = row.target().noun;
         let effect = row.effect(&row.reason.general);
         match groups.iter_mut().find(|group| group.noun == noun && group.effect == effect) {
             Some(group) => group.members.push(row),
@@ -229,7 +240,7 @@ pub(super) fn grouped_singles_table(rows: &[FailureRow<'_>], hosts: usize, most:
         for FailureGroup { noun, effect, members } in groups.iter().take(most) {
             let all = match noun {
                 UnitNoun::Host => hosts,
-                _ => rows.iter().filter(|row| row.targets[0].noun == *noun).count(),
+                _ => rows.iter().filter(|row| row.target().noun == *noun).count(),
             };
             let effect = match members[..] {
                 [only] if class == Class::Fatal => only.effect(&only.reason.specific),
@@ -237,11 +248,8 @@ pub(super) fn grouped_singles_table(rows: &[FailureRow<'_>], hosts: usize, most:
             };
             table.row([label(class), group_title(*noun, members, all).into(), effect.into()]);
         }
-        add_overflow_row(
-            &mut table,
-            class,
-            groups.iter().skip(most).map(|group| group.members.len()).sum(),
-        );
+        let omitted = groups.iter().skip(most).map(|group| group.members.len()).sum();
+        add_overflow_row(&mut table, class, omitted);
     }
     table
 }
@@ -249,7 +257,7 @@ pub(super) fn grouped_singles_table(rows: &[FailureRow<'_>], hosts: usize, most:
 /// Names the failures of a group. `all` is the number of targets with this noun.
 fn group_title(noun: UnitNoun, members: &[&FailureRow<'_>], all: usize) -> String {
     let noun = noun.name();
-    let mut names: Vec<&str> = members.iter().map(|row| row.targets[0].name.as_str()).collect();
+    let mut names: Vec<&str> = members.iter().map(|row| row.target().name.as_str()).collect();
     names.sort_unstable();
     match names[..] {
         [_, _, ..] if names.len() == all => tr!("any one {noun}", "任意一个{noun}"),

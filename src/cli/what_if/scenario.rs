@@ -10,7 +10,7 @@ use crate::redis::rules::Version;
 use crate::scenario::{self, Scenario};
 use crate::trace::HostId;
 use crate::what_if::sentinels::ASKED;
-use crate::world::World;
+use crate::world::{World, plan::NodeSpec};
 
 /// A scenario's deployment, once it is formed.
 pub(super) struct ScenarioDeployment {
@@ -53,7 +53,7 @@ fn is_scenario(path: &Path, text: &str) -> bool {
     for line in text.split(['\n', '\r']).map(str::trim_start) {
         if line.starts_with("[cluster]")
             || line.starts_with("[replication]")
-            || is_toml && line.starts_with('[')
+            || (is_toml && line.starts_with('['))
         {
             return true;
         }
@@ -70,7 +70,7 @@ impl ScenarioDeployment {
         let is_formed = w.formed_at.is_some();
         let asked =
             w.node_hosts().find(|&host| w.bus(host).is_some() || w.sentinel(host).is_some());
-        let (Some(asked), true) = (asked, is_formed) else {
+        let Some(asked) = asked.filter(|_| is_formed) else {
             return Err(error!(
                 "{name} has no cluster and no sentinels that are ready when its steps begin",
                 "{name} 的步骤开始时，没有已就绪的集群或哨兵"
@@ -92,40 +92,62 @@ impl ScenarioDeployment {
 }
 
 fn replies(w: &mut World, asked: HostId) -> String {
-    let group =
-        w.sentinel(asked).and_then(|s| Some(s.groups[*s.group_order.first()?].name.clone()));
-    let Some(group) = group else {
-        let reply = w.ask(asked, &["CLUSTER", "NODES"]).map(|reply| reply.to_raw());
-        return String::from_utf8_lossy(&reply.unwrap_or_default()).into_owned();
-    };
+    match first_group(w, asked) {
+        Some(group) => sentinel_replies(w, asked, &group),
+        None => cluster_nodes(w, asked),
+    }
+}
+
+/// Returns the name of the first master that a sentinel monitors. `None` for other nodes.
+fn first_group(w: &World, host: HostId) -> Option<String> {
+    let sentinel = w.sentinel(host)?;
+    let first = *sentinel.group_order.first()?;
+    Some(sentinel.groups[first].name.to_string())
+}
+
+fn cluster_nodes(w: &mut World, asked: HostId) -> String {
+    let reply = w.ask(asked, &["CLUSTER", "NODES"]).map(|reply| reply.to_raw());
+    String::from_utf8_lossy(&reply.unwrap_or_default()).into_owned()
+}
+
+fn sentinel_replies(w: &mut World, asked: HostId, group: &str) -> String {
     let mut text = String::new();
     for question in ["MASTER", "REPLICAS", "SENTINELS"] {
-        if let Some(reply) = w.ask(asked, &["SENTINEL", question, &group]) {
+        if let Some(reply) = w.ask(asked, &["SENTINEL", question, group]) {
             text += &format!("{reply}\n");
         }
     }
     text
 }
 
-/// A node without a `host` shares its machine with those that have its address, except on loopback.
+/// Returns where each running node is, as CSV.
 fn places(w: &World, asked: HostId) -> String {
     let mut table = String::from("node,host,rack,zone\n");
     for host in w.node_hosts().filter(|&host| w.hosts[host].is_up()) {
         let node = &w.plan.nodes[host.index()];
-        let shares_address = w.plan.nodes.iter().filter(|other| other.ip == node.ip).count() > 1;
-        let machine = match &node.place.host {
-            Some(machine) => machine.clone(),
-            None if shares_address && !node.address().is_loopback() => node.address().to_string(),
-            None => node.name.clone(),
-        };
         let is_asked = host == asked && node.sentinel.is_some();
         let address = if is_asked { ASKED.into() } else { node.addr().to_string() };
-        let cells =
-            [Some(&address), Some(&machine), node.place.rack.as_ref(), node.place.zone.as_ref()];
-        let quoted = cells.map(|cell| {
-            cell.map_or(String::new(), |text| format!("\"{}\"", text.replace('"', "\"\"")))
-        });
-        table += &(quoted.join(",") + "\n");
+        let cells = [
+            csv_cell(&address),
+            csv_cell(&machine_of(w, node)),
+            node.place.rack.as_deref().map(csv_cell).unwrap_or_default(),
+            node.place.zone.as_deref().map(csv_cell).unwrap_or_default(),
+        ];
+        table += &(cells.join(",") + "\n");
     }
     table
+}
+
+/// A node without a `host` shares its machine with those that have its address, except on loopback.
+fn machine_of(w: &World, node: &NodeSpec) -> String {
+    let shares_address = w.plan.nodes.iter().filter(|other| other.ip == node.ip).count() > 1;
+    match &node.place.host {
+        Some(machine) => machine.clone(),
+        None if shares_address && !node.address().is_loopback() => node.address().to_string(),
+        None => node.name.clone(),
+    }
+}
+
+fn csv_cell(text: &str) -> String {
+    format!("\"{}\"", text.replace('"', "\"\""))
 }

@@ -4,7 +4,7 @@ use std::io::Write as _;
 
 use super::WhatIfArgs;
 use super::present::CurrentState;
-use super::report::add_script_hint;
+use super::repair::add_script_hint;
 use crate::base::Error;
 use crate::cli::options::Format;
 use crate::cli::output;
