@@ -1,17 +1,21 @@
 //! The faults, repairs, commands and takeovers of a run in one line each, for `run` and `serve`.
 
-use std::collections::BTreeSet;
-use std::mem::{Discriminant, discriminant, swap};
+mod links;
+mod targets;
+
+use std::mem::{Discriminant, discriminant};
 
 use crate::base::{Dur, Id as _, Lang, SimTime, tr};
 use crate::explain::recap::{KeyMoment, Recap};
-use crate::explain::summary::abbreviated_names;
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, HostId, Names as _};
 use crate::world::World;
 use crate::world::plan::Action;
 use crate::world::probe::stances::Role;
-use crate::world::routine::{Group, Selector};
+use links::describe_links;
+use targets::target_names;
+
+pub(super) use targets::{host_names, with_places};
 
 /// Longer lines, such as commands with many arguments, are cut to this many characters.
 const MAX_LINE_CHARS: usize = 120;
@@ -165,18 +169,21 @@ pub(super) fn faults(w: &World, events: &[Event]) -> Vec<KeyMoment> {
 }
 
 fn fault_operations(w: &World, events: &[Event]) -> Vec<Operation> {
-    let is_fault = |e: &&Event| match e.fact {
+    let faults: Vec<&Event> = events.iter().filter(|event| is_fault(w, event)).collect();
+    let is_alike =
+        |a: &&Event, b: &&Event| a.at == b.at && discriminant(&a.fact) == discriminant(&b.fact);
+    faults.chunk_by(is_alike).map(|group| describe_fault(w, group)).collect()
+}
+
+fn is_fault(w: &World, event: &Event) -> bool {
+    match event.fact {
         Fact::Formed | Fact::Begun | Fact::Say { .. } => false,
         Fact::Command { .. } | Fact::ToolStarted { .. } | Fact::FileCopied { .. } => false,
         // A sentinel's echo of a command.
         Fact::Sentinel(_) | Fact::SentinelNote(_) => false,
-        Fact::Started { .. } | Fact::Exited { .. } => e.host.index() < w.plan.nodes.len(),
-        _ => Topic::of(&e.fact) == Topic::Action,
-    };
-    let faults: Vec<&Event> = events.iter().filter(is_fault).collect();
-    let is_alike =
-        |a: &&Event, b: &&Event| a.at == b.at && discriminant(&a.fact) == discriminant(&b.fact);
-    faults.chunk_by(is_alike).map(|group| describe_fault(w, group)).collect()
+        Fact::Started { .. } | Fact::Exited { .. } => event.host.index() < w.plan.nodes.len(),
+        _ => Topic::of(&event.fact) == Topic::Action,
+    }
 }
 
 fn describe_fault(w: &World, group: &[&Event]) -> Operation {
@@ -237,68 +244,6 @@ fn slow_shutdowns(w: &World, events: &[Event]) -> Vec<Operation> {
     operations
 }
 
-/// Links from each host of one group to each host of another.
-struct LinkBundle {
-    senders: Vec<HostId>,
-    receivers: Vec<HostId>,
-    /// Whether it includes the links back. Then `senders` is the smaller group.
-    is_both_ways: bool,
-}
-
-impl LinkBundle {
-    /// Returns `None` if the links of these events have no such pattern.
-    fn of(events: &[&Event]) -> Option<LinkBundle> {
-        let mut links = BTreeSet::new();
-        for event in events {
-            if let Fact::LinkCut { from, to } | Fact::LinkHealed { from, to } = event.fact {
-                links.insert((from, to));
-            }
-        }
-        let &(first_sender, first_receiver) = links.first()?;
-        let mut senders = Vec::new();
-        let mut receivers = Vec::new();
-        for &(from, to) in &links {
-            if to == first_receiver {
-                senders.push(from);
-            }
-            if from == first_sender {
-                receivers.push(to);
-            }
-        }
-        let has_all = |from: &[HostId], to: &[HostId]| {
-            from.iter().all(|&a| to.iter().all(|&b| links.contains(&(a, b))))
-        };
-        let pairs = senders.len() * receivers.len();
-        let is_both_ways = links.len() == 2 * pairs && has_all(&receivers, &senders);
-        if !has_all(&senders, &receivers) || links.len() != pairs && !is_both_ways {
-            return None;
-        }
-        if is_both_ways && receivers.len() < senders.len() {
-            swap(&mut senders, &mut receivers);
-        }
-        Some(LinkBundle { senders, receivers, is_both_ways })
-    }
-}
-
-/// Describes links that were cut or healed together.
-fn describe_links(w: &World, group: &[&Event]) -> String {
-    let is_cut = matches!(group[0].fact, Fact::LinkCut { .. });
-    let bundle = match LinkBundle::of(group) {
-        Some(bundle) => bundle,
-        None if is_cut => return tr!("the network is cut in several places", "网络在多处被切断"),
-        None => return tr!("several network links are restored", "多处网络恢复"),
-    };
-    let first = target_names(w, group[0].at, &bundle.senders);
-    let second = target_names(w, group[0].at, &bundle.receivers);
-    if !is_cut {
-        tr!("{first} can reach {second} again", "{first} 与 {second} 之间的网络恢复")
-    } else if bundle.is_both_ways {
-        tr!("a partition separates {first} from {second}", "网络分区把 {first} 与 {second} 隔开")
-    } else {
-        tr!("packets from {first} to {second} are dropped", "{first} 发给 {second} 的报文开始丢失")
-    }
-}
-
 /// Describes the delays that have been set so far. The trace has no events for them.
 pub(super) fn delays(w: &World) -> Vec<KeyMoment> {
     delay_operations(w).into_iter().map(key_moment).collect()
@@ -328,26 +273,28 @@ fn delay_operations(w: &World) -> Vec<Operation> {
 fn commands(w: &World, events: &[Event]) -> Vec<Operation> {
     let mut operations = Vec::new();
     for event in events {
-        let text = match &event.fact {
-            Fact::Command { text, reply } => {
-                operations.push(describe_command(w, event, text, reply));
-                continue;
-            }
-            Fact::ToolStarted { line } => format!("`redis-cli {}`", shorten_command(w, line)),
-            Fact::ToolEnded { code } => {
-                tr!("redis-cli ends with exit code {code}", "redis-cli 结束，退出码 {code}")
-            }
-            Fact::FileCopied { .. } => {
-                let copies = headline_in(&event.fact, &w.names, Lang::current());
-                tr!("the operator {copies}", "运维人员 {copies}")
-            }
-            _ => continue,
-        };
-        let kind = OperationKind::Tool(text.clone());
-        let hosts = vec![event.host];
-        operations.push(Operation { at: event.at, text, hosts, kind });
+        if let Fact::Command { text, reply } = &event.fact {
+            operations.push(describe_command(w, event, text, reply));
+        } else if let Some(text) = describe_tool(w, &event.fact) {
+            let kind = OperationKind::Tool(text.clone());
+            operations.push(Operation { at: event.at, text, hosts: vec![event.host], kind });
+        }
     }
     operations
+}
+
+fn describe_tool(w: &World, fact: &Fact) -> Option<String> {
+    Some(match fact {
+        Fact::ToolStarted { line } => format!("`redis-cli {}`", shorten_command(w, line)),
+        Fact::ToolEnded { code } => {
+            tr!("redis-cli ends with exit code {code}", "redis-cli 结束，退出码 {code}")
+        }
+        Fact::FileCopied { .. } => {
+            let copies = headline_in(fact, &w.names, Lang::current());
+            tr!("the operator {copies}", "运维人员 {copies}")
+        }
+        _ => return None,
+    })
 }
 
 fn describe_command(w: &World, event: &Event, command: &str, reply: &str) -> Operation {
@@ -386,51 +333,4 @@ fn sentence(w: &World, event: &Event) -> String {
         w.names.host_name(event.host),
         headline_in(&event.fact, &w.names, Lang::current())
     )
-}
-
-pub(super) fn host_names(w: &World, hosts: impl IntoIterator<Item = HostId>) -> String {
-    abbreviated_names(&hosts.into_iter().map(|host| w.names.host_name(host)).collect::<Vec<_>>())
-}
-
-/// Names the hosts of a fault, with their place if a selector such as `any zone` chose it.
-fn target_names(w: &World, at: SimTime, hosts: &[HostId]) -> String {
-    with_places(w, host_names(w, hosts.iter().copied()), [(at, hosts)])
-}
-
-/// Appends the places that selectors chose for these faults, each given by its time and hosts.
-pub(super) fn with_places<'a>(
-    w: &World,
-    names: String,
-    faults: impl IntoIterator<Item = (SimTime, &'a [HostId])>,
-) -> String {
-    let mut places = BTreeSet::new();
-    for (at, hosts) in faults {
-        let Some(group) = chosen_group(w, at, hosts) else { continue };
-        for name in hosts.iter().filter_map(|&host| group.name_in(&w.hosts[host].place)) {
-            places.insert(match group {
-                Group::Zone => tr!("zone {name}", "可用区 {name}"),
-                Group::Rack => tr!("rack {name}", "机架 {name}"),
-                _ => tr!("host {name}", "主机 {name}"),
-            });
-        }
-    }
-    if places.is_empty() {
-        return names;
-    }
-    tr!("{names} ({})", "{names}（{}）", abbreviated_names(&Vec::from_iter(places)))
-}
-
-/// Returns the group from which the latest selectors before a fault chose its hosts, if they did.
-fn chosen_group(w: &World, at: SimTime, hosts: &[HostId]) -> Option<Group> {
-    let choices = &w.routines.choices;
-    let earlier = &choices[..choices.partition_point(|choice| choice.at <= at)];
-    let latest = earlier.last()?.at;
-    for choice in earlier.iter().rev().take_while(|choice| choice.at == latest) {
-        if let Selector::Any(_, group) = choice.selector
-            && hosts.iter().all(|host| choice.hosts.contains(host))
-        {
-            return Some(group);
-        }
-    }
-    None
 }

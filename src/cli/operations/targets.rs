@@ -1,0 +1,56 @@
+//! Names the hosts that an operation affects.
+
+use std::collections::BTreeSet;
+
+use crate::base::{SimTime, tr};
+use crate::explain::summary::abbreviated_names;
+use crate::trace::HostId;
+use crate::world::World;
+use crate::world::routine::{Group, Selector};
+
+pub(in crate::cli) fn host_names(w: &World, hosts: impl IntoIterator<Item = HostId>) -> String {
+    abbreviated_names(&hosts.into_iter().map(|host| w.names.host_name(host)).collect::<Vec<_>>())
+}
+
+/// Names the hosts of a fault, with their place if a selector such as `any zone` chose it.
+pub(super) fn target_names(w: &World, at: SimTime, hosts: &[HostId]) -> String {
+    with_places(w, host_names(w, hosts.iter().copied()), [(at, hosts)])
+}
+
+/// Appends the places that selectors chose for these faults, each given by its time and hosts.
+pub(in crate::cli) fn with_places<'a>(
+    w: &World,
+    names: String,
+    faults: impl IntoIterator<Item = (SimTime, &'a [HostId])>,
+) -> String {
+    let mut places = BTreeSet::new();
+    for (at, hosts) in faults {
+        let Some(group) = chosen_group(w, at, hosts) else { continue };
+        for name in hosts.iter().filter_map(|&host| group.name_in(&w.hosts[host].place)) {
+            places.insert(match group {
+                Group::Zone => tr!("zone {name}", "可用区 {name}"),
+                Group::Rack => tr!("rack {name}", "机架 {name}"),
+                _ => tr!("host {name}", "主机 {name}"),
+            });
+        }
+    }
+    if places.is_empty() {
+        return names;
+    }
+    tr!("{names} ({})", "{names}（{}）", abbreviated_names(&Vec::from_iter(places)))
+}
+
+/// Returns the group from which the latest selectors before a fault chose its hosts, if they did.
+fn chosen_group(w: &World, at: SimTime, hosts: &[HostId]) -> Option<Group> {
+    let choices = &w.routines.choices;
+    let earlier = &choices[..choices.partition_point(|choice| choice.at <= at)];
+    let latest = earlier.last()?.at;
+    for choice in earlier.iter().rev().take_while(|choice| choice.at == latest) {
+        if let Selector::Any(_, group) = choice.selector
+            && hosts.iter().all(|host| choice.hosts.contains(host))
+        {
+            return Some(group);
+        }
+    }
+    None
+}
