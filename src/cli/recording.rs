@@ -1,8 +1,12 @@
 //! Reproduces a recording of real Redis in the simulator and compares the results, for `verify` and
 //! `lab`.
 
+mod trials;
+
 use std::io::Write as _;
-use std::{path::Path, process::ExitCode, sync::Arc};
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::Arc;
 
 use super::destinations::Destinations;
 use super::exit::Exit;
@@ -11,22 +15,16 @@ use super::output;
 use super::progress::{Job, format_progress};
 use crate::base::{Error, Lang, error, tr};
 use crate::fidelity::agreement::short_times;
-use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
 use crate::fidelity::compare::{Comparison, Exceptions, Options, compare_recording_except};
+use crate::fidelity::recording::Recording;
 use crate::fidelity::report::{text, write_comparison};
-use crate::fidelity::{recording::Recording, replication, sentinel};
-use crate::lab::parallel::{par_filter_map, par_map};
+use crate::lab::experiment::samples;
 use crate::lab::report::rows::{self, TrialRow};
 use crate::lab::samples::Samples;
-use crate::lab::{experiment::samples, stats::Bootstrap};
+use crate::lab::stats::Bootstrap;
 use crate::real_server::Executable;
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
-
-/// Number of trials per cluster. Each node's cron phase is fixed when its cluster forms, so using
-/// only a few clusters would cover only a few phases. Recordings have more trials per cluster,
-/// because real clusters are slow to form.
-const TRIALS_PER_CLUSTER: u64 = 5;
 
 /// Options for repeating the trials of a recording in the simulator.
 pub(super) struct Replay<'a> {
@@ -67,119 +65,6 @@ impl Replay<'_> {
             return Ok(Exit::Interrupted.into());
         }
         self.conclude(&rows, recording.as_ref(), scenario.plan.real_program())
-    }
-
-    /// Runs the trials of the recorder's scenario `name`.
-    pub(super) fn run_trials(
-        &self,
-        scenario: &Scenario,
-        name: &str,
-        recording: Option<&Recording>,
-        job: &Job,
-    ) -> Result<Vec<TrialRow>, Error> {
-        let of_sentinel = sentinel::variants(name).is_some();
-        let of_replication = replication::variants(name).is_some();
-        if !of_sentinel && !of_replication && !SCENARIOS.contains(&name) {
-            return Err(error!(
-                "cannot repeat `{name}`; known are {}",
-                "无法重现 `{name}`；已知的有 {}",
-                SCENARIOS.join(", ")
-            ));
-        }
-        if let Some(recording) = recording.filter(|recording| recording.scenario != name) {
-            return Err(error!(
-                "the recording is of {}, but the scenario repeats {name}",
-                "录制的是 {}，但场景重现的是 {name}", recording.scenario
-            ));
-        }
-        if of_sentinel {
-            let mut setup = sentinel::Setup::new(name, scenario.plan.clone());
-            if let Some(recording) = recording {
-                setup.adopt(recording);
-            }
-            return self.run_separate_trials(job, |k, seed| setup.trial(k, seed));
-        }
-        if of_replication {
-            let mut setup = replication::Setup::new(name, scenario.plan.clone());
-            if let Some(recording) = recording {
-                setup.adopt(recording);
-            }
-            return self.run_separate_trials(job, |k, seed| setup.trial(k, seed));
-        }
-        self.run_cluster_trials(Setup::new(name, scenario.plan.clone()), recording, job)
-    }
-
-    /// Several trials share a cluster, as they do in a recorder job.
-    fn run_cluster_trials(
-        &self,
-        mut setup: Setup,
-        recording: Option<&Recording>,
-        job: &Job,
-    ) -> Result<Vec<TrialRow>, Error> {
-        let mut jobs = 1;
-        if let Some(recording) = recording {
-            setup.adopt(&recording.params);
-            setup.adopt_reader(recording);
-            setup.adopt_machine(&recording.samples());
-            jobs = recording.params.jobs.unwrap_or(1).max(1);
-            setup.numbers = (recording.trials.len() as u64).next_multiple_of(jobs).max(1);
-        }
-        // In each round, every job runs a series of trials. Series `i` belongs to job `i mod jobs`
-        // in round `i / jobs`, and its trials have the same numbers as in the recorder.
-        let per_round = jobs * TRIALS_PER_CLUSTER;
-        let mut trials: Vec<Trial> = Vec::new();
-        let mut next = 0;
-        // Like the recorder, replace clusters that do not become stable. Give up if a whole batch
-        // of clusters fails.
-        while (trials.len() as u64) < self.trials && !job.is_stopped() {
-            let missing = (self.trials - trials.len() as u64).div_ceil(TRIALS_PER_CLUSTER);
-            let series = |k: usize| {
-                if job.is_stopped() {
-                    return Vec::new();
-                }
-                let i = next + k as u64;
-                let first = i / jobs * per_round + i % jobs;
-                let done = setup.series(first, jobs, TRIALS_PER_CLUSTER, self.seed.wrapping_add(i));
-                job.bar.inc(done.len() as u64);
-                done
-            };
-            let more: Vec<Trial> =
-                par_map(missing as usize, series).into_iter().flatten().collect();
-            next += missing;
-            if more.is_empty() && !job.is_stopped() {
-                return Err(error!(
-                    "no cluster became stable under these parameters",
-                    "在这些参数下没有集群达到稳定"
-                ));
-            }
-            trials.extend(more);
-        }
-        trials.truncate(self.trials as usize);
-        Ok(trials.into_iter().map(trial_row).collect())
-    }
-
-    /// Runs each trial on its own deployment. `trial` receives the index and the seed of a trial,
-    /// and returns `None` if the deployment did not start.
-    fn run_separate_trials(
-        &self,
-        job: &Job,
-        trial: impl Fn(u64, u64) -> Option<Trial> + Sync,
-    ) -> Result<Vec<TrialRow>, Error> {
-        let trials: Vec<Trial> = par_filter_map(self.trials as usize, |k| {
-            if job.is_stopped() {
-                return None;
-            }
-            let done = trial(k as u64, self.seed.wrapping_add(k as u64));
-            job.bar.inc(1);
-            done
-        });
-        if trials.is_empty() && !job.is_stopped() {
-            return Err(error!(
-                "no deployment came up under these parameters",
-                "在这些参数下没有部署启动成功"
-            ));
-        }
-        Ok(trials.into_iter().map(trial_row).collect())
     }
 
     fn compare(
@@ -279,15 +164,4 @@ fn show_comparison(comparison: &Comparison, program: Option<&Executable>) -> Res
         text::describe(comparison, None, &mut report);
     }
     output::show(&report)
-}
-
-fn trial_row(trial: Trial) -> TrialRow {
-    TrialRow {
-        trial: trial.number,
-        seed: trial.seed,
-        variant: trial.variant,
-        ok: true,
-        digest: trial.digest,
-        metrics: trial.metrics,
-    }
 }
