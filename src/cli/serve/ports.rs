@@ -24,14 +24,19 @@ const SPARE_PORTS: usize = 100;
 /// Returns the first of `count` consecutive ports that are free on 127.0.0.1 and on all `ips`.
 pub(super) fn find_free(count: usize, ips: &[IpAddr]) -> Result<u16, Error> {
     let count = count.clamp(1, MAX_PORTS);
-    let ports = Ports::free(2 * count + SPARE_PORTS)?;
-    for row in ports.0.windows(count) {
-        let is_consecutive = usize::from(row[0]) + count - 1 == usize::from(row[count - 1]);
-        if is_consecutive && !row.iter().any(|&port| is_in_use(port, ips)) {
-            return Ok(row[0]);
+    let Ports(candidates) = &Ports::free(2 * count + SPARE_PORTS)?;
+    for ports in candidates.windows(count) {
+        if are_consecutive(ports) && !ports.iter().any(|&port| is_in_use(port, ips)) {
+            return Ok(ports[0]);
         }
     }
     Err(error!("cannot find {count} consecutive free ports", "找不到 {count} 个连续的空闲端口"))
+}
+
+/// Expects ports in ascending order.
+fn are_consecutive(ports: &[u16]) -> bool {
+    let (Some(&first), Some(&last)) = (ports.first(), ports.last()) else { return false };
+    usize::from(first) + ports.len() - 1 == usize::from(last)
 }
 
 fn is_in_use(port: u16, ips: &[IpAddr]) -> bool {
@@ -69,12 +74,11 @@ fn set_ports(file: &mut Table, nodes: &[NodeSpec], first: u16) -> Result<(), Err
     // The files of a cluster do not refer to each other, so each node can override its own port.
     let has_cluster_files = file.get("cluster").is_some_and(|it| it.get("conf-files").is_some());
     let is_moved_by_node = has_cluster_files && !announces_ports(nodes);
+    let first_sentinel = i64::from(first) + server_count(nodes) as i64;
     for (name, table) in tables(file) {
         match name.as_str() {
             "cluster" if is_moved_by_node => {}
-            "sentinel" => {
-                set_base_port(&name, table, i64::from(first) + server_count(nodes) as i64)?;
-            }
+            "sentinel" => set_base_port(&name, table, first_sentinel)?,
             _ if name == deployment => set_base_port(&name, table, first.into())?,
             _ => refuse_files(&name, table)?,
         }
