@@ -157,7 +157,7 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
     if servers.paths.is_empty() && (args.all || args.is_virtual) {
         servers.paths.push("redis-server".into());
     }
-    let Some(file) = &args.file else { return survey::all(args, &servers.programs()?) };
+    let Some(file) = &args.file else { return survey::run(args, &servers.programs()?) };
     if servers.paths.len() > 1 {
         return Err(error!("--server is given twice", "--server 给出了两次").with_help(text!(
             "`slotscope lab` compares two programs with each other",
@@ -189,9 +189,9 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, Error> {
     }
     if args.is_virtual {
         note_overrides(&scenario);
-        return virtual_time::one(args, &scenario, &servers.programs()?[0]);
+        return virtual_time::run(args, &scenario, &servers.programs()?[0]);
     }
-    wall_clock::one(args, &scenario, &source)
+    wall_clock::run(args, &scenario, &source)
 }
 
 /// Opens the folder for the real trials of a scenario, and returns those that it has. `server` is

@@ -41,6 +41,12 @@ impl Subject {
         }
     }
 
+    /// Returns whether a value of `--only` names this scenario or its folder.
+    fn is_in(&self, part: &str) -> bool {
+        let name = Path::new(&self.name()).with_extension("");
+        name.starts_with(Path::new(part).with_extension(""))
+    }
+
     fn scenario(&self, args: &VerifyArgs, version: Version) -> Result<Scenario, Error> {
         match self {
             Subject::BuiltIn(path) => {
@@ -51,7 +57,7 @@ impl Subject {
     }
 }
 
-pub(super) fn all(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<ExitCode, Error> {
+pub(super) fn run(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<ExitCode, Error> {
     check_trials(args)?;
     Destinations::default()
         .file("--table", args.table.as_deref())
@@ -136,12 +142,7 @@ fn subjects(args: &VerifyArgs) -> Result<Vec<Subject>, Error> {
     paths.sort();
     let mut subjects = Vec::from_iter(paths.into_iter().map(Subject::BuiltIn));
     subjects.extend((1..=RANDOM_SCENARIOS).map(Subject::Random));
-    let is_in = |subject: &Subject, part: &String| {
-        Path::new(&subject.name())
-            .with_extension("")
-            .starts_with(Path::new(part).with_extension(""))
-    };
-    if let Some(part) = args.only.iter().find(|part| !subjects.iter().any(|it| is_in(it, part))) {
+    if let Some(part) = args.only.iter().find(|part| !subjects.iter().any(|it| it.is_in(part))) {
         let error =
             error!("there is no scenario or folder `{part}`", "没有名为 `{part}` 的场景或目录");
         return Err(error.with_help(text!(
@@ -150,7 +151,7 @@ fn subjects(args: &VerifyArgs) -> Result<Vec<Subject>, Error> {
         )));
     }
     if !args.only.is_empty() {
-        subjects.retain(|subject| args.only.iter().any(|part| is_in(subject, part)));
+        subjects.retain(|subject| args.only.iter().any(|part| subject.is_in(part)));
     }
     Ok(subjects)
 }
@@ -165,13 +166,7 @@ fn compare(
     let own_version = program.release.version().unwrap_or_default();
     let scenario = subject.scenario(args, own_version)?;
     let mut plain = real_side(args, &scenario);
-    let mut obstacles = obstacles(&plain, program);
-    if scenario.plan.nodes.len() > MAX_NODES {
-        obstacles.push(tr!(
-            "more than {MAX_NODES} servers take minutes for each trial, so only `--virtual` runs them",
-            "超过 {MAX_NODES} 个服务器时每次试验要几分钟，所以只有 `--virtual` 会运行它们"
-        ));
-    }
+    let obstacles = survey_obstacles(&plain, program);
     if !obstacles.is_empty() {
         return Ok(Judgement::CannotRun(obstacles));
     }
@@ -180,11 +175,35 @@ fn compare(
         return judge_recording(args, path, &scenario, program, &trials);
     }
     plain.seed = args.seed;
-    let case = Case::new(plain, Origin::Aimed(subject.name()));
+    compare_runs(args, subject, plain, program, judge, job)
+}
+
+/// Returns the reasons why the survey does not run a scenario on a program.
+fn survey_obstacles(scenario: &Scenario, program: &Executable) -> Vec<String> {
+    let mut obstacles = obstacles(scenario, program);
+    if scenario.plan.nodes.len() > MAX_NODES {
+        obstacles.push(tr!(
+            "more than {MAX_NODES} servers take minutes for each trial, so only `--virtual` runs them",
+            "超过 {MAX_NODES} 个服务器时每次试验要几分钟，所以只有 `--virtual` 会运行它们"
+        ));
+    }
+    obstacles
+}
+
+/// Has the judge compare the model with the program, and saves a difference for `--out`.
+fn compare_runs(
+    args: &VerifyArgs,
+    subject: &Subject,
+    scenario: Scenario,
+    program: &Executable,
+    judge: &mut Judge,
+    job: &Job,
+) -> Result<Judgement, Error> {
+    let case = Case::new(scenario, Origin::Aimed(subject.name()));
     // The runs of aimed scenarios are short enough to test every suspicion.
     let is_aimed = subject.name().starts_with(library::AIMED);
     let effort = Effort { seeds: args.trials, simulated: (!is_aimed).then_some(args.simulated) };
-    let model = model(args, args.version.unwrap_or(own_version));
+    let model = model(args, args.version.or(program.release.version()).unwrap_or_default());
     let found = Lang::En.scope(|| judge.compare(&model, &case, effort, &|| job.is_stopped()));
     let difference = match found? {
         Ruling::Same => return Ok(Judgement::Agrees),
@@ -215,7 +234,9 @@ fn model(args: &VerifyArgs, version: Version) -> Side {
 /// Writes a scenario that shows a difference to a folder, if a file can express it.
 fn save(difference: &Difference, model: &Side, dir: &Path) -> Result<(), Error> {
     let Difference { case, evidence, .. } = difference;
-    let mut scenario = Scenario { seed: evidence[0].shown_by[0], ..model.apply(&case.scenario)? };
+    let main_evidence = &evidence[0];
+    let seed = main_evidence.shown_by[0];
+    let mut scenario = Scenario { seed, ..model.apply(&case.scenario)? };
     Arc::make_mut(&mut scenario.plan).form_like_real_programs();
     let Ok(text) = scenario::write(&scenario) else { return Ok(()) };
     std::fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;

@@ -25,7 +25,7 @@ const MIN_REAL: u64 = 3;
 const MIN_SIMULATED: u64 = 40;
 
 /// Compares one scenario.
-pub(super) fn one(
+pub(super) fn run(
     args: &VerifyArgs,
     scenario: &Scenario,
     program: &Arc<Executable>,

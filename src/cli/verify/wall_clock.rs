@@ -15,7 +15,7 @@ use crate::cli::interrupt::stop_on_ctrl_c;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::progress::{format_progress, progress_bar};
-use crate::fidelity::compare::{Options, compare};
+use crate::fidelity::compare::{Comparison, Options, compare};
 use crate::fidelity::report::text;
 use crate::fidelity::wall_clock::{Subject, trial};
 use crate::lab::experiment::samples;
@@ -29,7 +29,7 @@ use crate::servers::processes::{Ports, Program};
 const MIN_FAILURES: usize = 3;
 
 /// Compares one scenario.
-pub(super) fn one(
+pub(super) fn run(
     args: &VerifyArgs,
     scenario: &Scenario,
     source: &Source,
@@ -53,30 +53,41 @@ pub(super) fn one(
     let simulated = run_simulated_trials(args, &subject, &stop)?;
     let real = run_real_trials(args, &subject, done, store.as_ref(), &stop)?;
     if stop.load(Ordering::Relaxed) {
-        let done = format_progress(real.len() as u64, args.trials);
-        let message = error!(
-            "stopped after {done} real trials, without a verdict",
-            "已停止，完成了 {done} 次真实试验，没有结论"
-        );
-        let help =
-            args.out.is_some().then(|| text!("continue with --resume", "可以用 --resume 继续"));
-        output::warn(message.with_optional_help(help));
+        warn_of_interruption(args, real.len());
         return Ok(Exit::Interrupted.into());
     }
     let lang = args.format.lang();
     let comparison =
         lang.scope(|| compare(&samples(&simulated), &samples(&real), Options::default()));
-    if args.format == Format::Json {
-        output::json(&comparison)?;
-    } else {
-        let mut report = output::report();
-        text::describe(&comparison, Some(program.to_string()), &mut report);
-        for what in &subject.left_out {
-            report.aside(tr!("Left out on both sides: {what}", "两侧都未包含：{what}"));
-        }
-        output::show(&report)?;
-    }
+    print(&comparison, args.format, &program, &subject)?;
     Ok(Exit::Found.when(!comparison.passes))
+}
+
+fn warn_of_interruption(args: &VerifyArgs, done: usize) {
+    let done = format_progress(done as u64, args.trials);
+    let message = error!(
+        "stopped after {done} real trials, without a verdict",
+        "已停止，完成了 {done} 次真实试验，没有结论"
+    );
+    let help = args.out.is_some().then(|| text!("continue with --resume", "可以用 --resume 继续"));
+    output::warn(message.with_optional_help(help));
+}
+
+fn print(
+    comparison: &Comparison,
+    format: Format,
+    program: &Program,
+    subject: &Subject,
+) -> Result<(), Error> {
+    if format == Format::Json {
+        return output::json(comparison);
+    }
+    let mut report = output::report();
+    text::describe(comparison, Some(program.to_string()), &mut report);
+    for what in &subject.left_out {
+        report.aside(tr!("Left out on both sides: {what}", "两侧都未包含：{what}"));
+    }
+    output::show(&report)
 }
 
 fn restrict_ports(
