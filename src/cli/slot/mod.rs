@@ -1,29 +1,27 @@
 //! `slotscope slot`: the hash slots of keys, and reports on lists of keys.
 //!
 //! `lookup` reports on keys that are given as arguments, `groups` on commands that cross slots,
-//! `summary` and `heat` on a list, and `speed` on the benchmark. The work is done in `crate::keys`.
+//! `list` on a list, with `summary` and `heat`, and `speed` on the benchmark. The work is done in
+//! `crate::keys`.
 
-use std::io::{self, IsTerminal, Read};
+use std::ffi::OsString;
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::{ffi::OsString, num::NonZeroUsize, process::ExitCode, time::Duration};
+use std::process::ExitCode;
 
-use super::destinations::Destinations;
 use super::exit::{Exit, finish};
 use super::input::read_paste;
 use super::options::Format;
 use super::output;
-use crate::base::{Error, Lang, error, text, tr};
-use crate::files;
-use crate::keys::distribution::{Distribution, DistributionOptions};
-use crate::keys::read::delimited::{Delimiter, count_delimited};
-use crate::keys::read::source::{self, Input, KeyList};
-use crate::keys::read::{InputError, KeyCounts, decorated, format, resp};
-use crate::keys::{groups::Groups, layout::SlotOwners};
-use crate::slot::Measure;
+use crate::base::{Error, error, text, tr};
+use crate::keys::groups::Groups;
+use crate::keys::layout::SlotOwners;
+use crate::keys::read::decorated;
+use crate::keys::read::source::{self, KeyList};
 
 mod groups;
 mod heat;
+mod list;
 mod lookup;
 mod speed;
 mod summary;
@@ -168,20 +166,12 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
         return Ok(ExitCode::SUCCESS);
     }
     check_options(args)?;
-    let layout = match &args.nodes {
-        Some(path) => {
-            let (layout, note) =
-                SlotOwners::parse(&path.display().to_string(), &read_paste(path)?)?;
-            print_notes(path, note.as_slice());
-            layout
-        }
-        None => args.format.lang().scope(|| SlotOwners::even(args.masters)),
-    };
+    let layout = read_layout(args)?;
     if let Some(path) = &args.groups {
         return check_groups(path, &layout, args.format);
     }
     if let Some(path) = &args.keys {
-        report_on_list(path, args, &layout)?;
+        list::run(path, args, &layout)?;
     } else if args.key.is_empty() {
         let help = text!(
             "pass keys, --keys FILE or --groups FILE",
@@ -214,12 +204,21 @@ fn check_options(args: &SlotArgs) -> Result<(), Error> {
     Ok(())
 }
 
+fn read_layout(args: &SlotArgs) -> Result<SlotOwners, Error> {
+    let Some(path) = &args.nodes else {
+        return Ok(args.format.lang().scope(|| SlotOwners::even(args.masters)));
+    };
+    let (layout, note) = SlotOwners::parse(&path.display().to_string(), &read_paste(path)?)?;
+    print_notes(path, note.as_slice());
+    Ok(layout)
+}
+
 fn check_groups(path: &Path, layout: &SlotOwners, format: Format) -> Result<ExitCode, Error> {
     let (input, _) = source::open(path)?;
     let mut list = KeyList::new(input).map_err(|e| Error::new(e.to_string()).at(path.display()))?;
     list.normalize_line_endings();
     print_notes(path, &list.notes);
-    print_notes(path, decorated::decoration_note(list.sample().0).as_slice());
+    print_notes(path, decorated::decoration_note(&list.start).as_slice());
     let mut groups = Groups::new(list.into_reader());
     let printed = match format {
         Format::Json => groups::print_json(&mut groups, layout),
@@ -238,93 +237,4 @@ fn print_notes(path: &Path, notes: &[String]) {
     for note in notes {
         output::note(format!("{}: {note}", path.display()));
     }
-}
-
-fn report_on_list(path: &Path, args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
-    let (input, len) = source::open(path)?;
-    Destinations::default().file("--svg", args.svg.as_deref()).check()?;
-    let read = AtomicU64::new(0);
-    let input = CountingReader { input, bytes_read: &read };
-    let counted = with_progress(&read, len, || count(input, args))
-        .map_err(|error| Error::new(error.to_string()).at(path.display()))?;
-    print_notes(path, &counted.notes);
-    print_notes(path, counted.odd_keys.lookalike_note().as_slice());
-    let measure = match args.by {
-        LoadUnit::Keys => Measure::Keys,
-        LoadUnit::Bytes => Measure::Bytes,
-    };
-    if let Some(svg) = &args.svg {
-        files::replace_file(svg, heat::svg(&counted.tally, measure).as_bytes())?;
-    }
-    let address = layout.masters.first().filter(|m| m.id.is_some()).map(|m| m.name.clone());
-    let options = DistributionOptions {
-        measure,
-        permille: (args.threshold * 10.0).round() as u64,
-        top: args.top,
-        address: address.unwrap_or_else(|| "<host:port>".into()),
-    };
-    let distribution = args.format.lang().scope(|| Distribution::of(&counted, layout, &options));
-    if args.format == Format::Json {
-        return output::json(&distribution);
-    }
-    let mut report = output::report();
-    summary::describe(&distribution, measure, &mut report);
-    output::show(&report)
-}
-
-fn count(input: CountingReader<'_>, args: &SlotArgs) -> Result<KeyCounts, InputError> {
-    let threads = args
-        .threads
-        .or_else(|| std::thread::available_parallelism().ok())
-        .unwrap_or(NonZeroUsize::MIN);
-    if args.resp {
-        resp::count(input)
-    } else if args.null {
-        count_delimited(input, Delimiter::Null, threads)
-    } else if args.raw {
-        count_delimited(input, Delimiter::Line, threads)
-    } else {
-        format::count(KeyList::new(input)?, args.csv, threads)
-    }
-}
-
-/// A reader that counts the bytes read, for a progress bar.
-struct CountingReader<'a> {
-    input: Input,
-    bytes_read: &'a AtomicU64,
-}
-
-impl Read for CountingReader<'_> {
-    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        let n = self.input.read(out)?;
-        self.bytes_read.fetch_add(n as u64, Ordering::Relaxed);
-        Ok(n)
-    }
-}
-
-/// Runs `work`, showing a progress bar if stderr is a terminal.
-fn with_progress<T: Send>(
-    done: &AtomicU64,
-    len: Option<u64>,
-    work: impl FnOnce() -> T + Send,
-) -> T {
-    if !io::stderr().is_terminal() {
-        return work();
-    }
-    let bar = len.map_or_else(indicatif::ProgressBar::new_spinner, indicatif::ProgressBar::new);
-    let style = "{spinner} {bar:40} {bytes} {bytes_per_sec} {eta}";
-    if let Ok(style) = indicatif::ProgressStyle::with_template(style) {
-        bar.set_style(style);
-    }
-    let result = std::thread::scope(|scope| {
-        let lang = Lang::current();
-        let working = scope.spawn(move || lang.scope(work));
-        while !working.is_finished() {
-            bar.set_position(done.load(Ordering::Relaxed));
-            std::thread::sleep(Duration::from_millis(20));
-        }
-        working.join().unwrap_or_else(|e| std::panic::resume_unwind(e))
-    });
-    bar.finish_and_clear();
-    result
 }

@@ -16,6 +16,8 @@ const ROUNDING_MARGIN: f64 = 0.05;
 const BAR_WIDTH: usize = 16;
 /// Below this p-value, the slots count as less even than with random keys.
 const SIGNIFICANCE: f64 = 0.001;
+/// With fewer keys per slot, the chi-square test is weak.
+const MIN_MEAN_KEYS: f64 = 5.0;
 
 /// Describes a list whose load was calculated by `measure`.
 pub fn describe(list: &Distribution, measure: Measure, report: &mut Report) {
@@ -123,13 +125,11 @@ impl KeyListSummary<'_> {
     }
 
     fn answer(&self, report: &mut Report) {
-        let keys = counted(self.list.keys, "key", "个键");
-        let list = tr!("{keys}, {}", "{keys}，共 {}", counted(self.list.bytes, "byte", "字节"));
-        let threshold = self.list.balance.threshold_percent;
         if self.list.keys == 0 {
             report.answer(Tone::Strong, tr!("The list has no keys.", "列表中没有键。"));
             return;
         }
+        let threshold = self.list.balance.threshold_percent;
         let verdict = self.verdict();
         let tone = match verdict {
             LoadVerdict::TooFewKeys => Tone::Strong,
@@ -157,51 +157,71 @@ impl KeyListSummary<'_> {
             ),
         };
         report.answer(tone, text);
-        report.aside(list);
+        let keys = counted(self.list.keys, "key", "个键");
+        let bytes = counted(self.list.bytes, "byte", "字节");
+        report.aside(tr!("{keys}, {bytes}", "{keys}，共 {bytes}"));
     }
 
     fn list_masters(&self, report: &mut Report) {
-        let mut columns = vec![Column::left(tr!("master", "主节点"))];
+        report.blank();
         if report.is_verbose() {
-            columns.push(Column::right(tr!("slots", "槽")));
-        }
-        columns.push(Column::right(tr!("keys", "键")));
-        columns.push(Column::right(tr!("bytes", "字节")));
-        columns.push(Column::right(tr!("vs. average", "相对平均值")));
-        if report.is_verbose() {
-            columns.push(Column::right(tr!("vs. its slots", "相对其槽数")));
-        } else {
-            columns.push(Column::fixed(""));
+            report.table(self.full_master_table());
+            return;
         }
         let mut listed: Vec<&MasterRow> = self.list.masters.iter().collect();
-        if !report.is_verbose() && listed.len() > MAX_MASTERS {
+        if listed.len() > MAX_MASTERS {
             listed = self.by_deviation();
             listed.truncate(MAX_MASTERS);
         }
-        let most = self.list.masters.iter().map(|master| self.load(master)).max().unwrap_or(0);
-        let mut table = Table::new(columns);
-        for master in &listed {
-            let mut row: Vec<Cell> = vec![master.name.as_str().into()];
-            if report.is_verbose() {
-                row.push(grouped(master.slots).into());
-            }
-            row.push(grouped(master.keys).into());
-            row.push(grouped(master.bytes).into());
-            row.push(format!("{:+.1}%", self.percent_above_average(master)).into());
-            if report.is_verbose() {
-                row.push(format!("{:.3}", master.against_share).into());
-            } else {
-                row.push(Cell::new(Tone::Accent, bar(self.load(master), most, BAR_WIDTH)));
-            }
-            table.row(row);
-        }
-        report.blank();
-        report.table(table);
+        report.table(self.short_master_table(&listed));
         let more = self.list.masters.len() - listed.len();
         if more > 0 {
-            report
-                .item(tr!("and {more} more, closer to the average", "其余 {more} 个更接近平均值"));
+            let text = tr!("and {more} more, closer to the average", "其余 {more} 个更接近平均值");
+            report.item(text);
         }
+    }
+
+    fn short_master_table(&self, masters: &[&MasterRow]) -> Table {
+        let mut table = Table::new([
+            Column::left(tr!("master", "主节点")),
+            Column::right(tr!("keys", "键")),
+            Column::right(tr!("bytes", "字节")),
+            Column::right(tr!("vs. average", "相对平均值")),
+            Column::fixed(""),
+        ]);
+        let most = self.list.masters.iter().map(|master| self.load(master)).max().unwrap_or(0);
+        for master in masters {
+            table.row([
+                Cell::from(&master.name),
+                Cell::from(grouped(master.keys)),
+                Cell::from(grouped(master.bytes)),
+                Cell::from(format!("{:+.1}%", self.percent_above_average(master))),
+                Cell::new(Tone::Accent, bar(self.load(master), most, BAR_WIDTH)),
+            ]);
+        }
+        table
+    }
+
+    fn full_master_table(&self) -> Table {
+        let mut table = Table::new([
+            Column::left(tr!("master", "主节点")),
+            Column::right(tr!("slots", "槽")),
+            Column::right(tr!("keys", "键")),
+            Column::right(tr!("bytes", "字节")),
+            Column::right(tr!("vs. average", "相对平均值")),
+            Column::right(tr!("vs. its slots", "相对其槽数")),
+        ]);
+        for master in &self.list.masters {
+            table.row([
+                master.name.clone(),
+                grouped(master.slots),
+                grouped(master.keys),
+                grouped(master.bytes),
+                format!("{:+.1}%", self.percent_above_average(master)),
+                format!("{:.3}", master.against_share),
+            ]);
+        }
+        table
     }
 
     fn list_tags(&self, report: &mut Report) {
@@ -253,16 +273,7 @@ impl KeyListSummary<'_> {
             slots.expected_max_keys
         ));
         if let (Some(chi_square), Some(p)) = (slots.chi_square, slots.p_value) {
-            let verdict = if p < SIGNIFICANCE {
-                tr!("The slots are less even than with random keys", "各槽的键数比随机分布更不均匀")
-            } else if slots.mean_keys < 5.0 {
-                tr!(
-                    "Nothing is unusual, but the test is weak with fewer than 5 keys per slot",
-                    "没有异常，但每槽不足 5 个键时检验效力很低"
-                )
-            } else {
-                tr!("The slots are as even as with random keys", "各槽的键数与随机分布一样均匀")
-            };
+            let verdict = describe_evenness(p, slots.mean_keys);
             report.text(tr!(
                 "{verdict} (chi-square {chi_square:.0}, 16,383 degrees of freedom, p {}).",
                 "{verdict}（卡方值 {chi_square:.0}，自由度 16,383，p {}）。",
@@ -289,6 +300,19 @@ impl KeyListSummary<'_> {
             table.row(row.map(grouped));
         }
         report.table(table);
+    }
+}
+
+fn describe_evenness(p: f64, mean_keys: f64) -> String {
+    if p < SIGNIFICANCE {
+        tr!("The slots are less even than with random keys", "各槽的键数比随机分布更不均匀")
+    } else if mean_keys < MIN_MEAN_KEYS {
+        tr!(
+            "Nothing is unusual, but the test is weak with fewer than 5 keys per slot",
+            "没有异常，但每槽不足 5 个键时检验效力很低"
+        )
+    } else {
+        tr!("The slots are as even as with random keys", "各槽的键数与随机分布一样均匀")
     }
 }
 

@@ -7,6 +7,12 @@ use super::{InputError, KeyCounts, quoted::unquote, terminal::MAX_LINE_BYTES};
 use crate::base::tr;
 use crate::slot::Load;
 
+struct ReportedKey<'a> {
+    key: Cow<'a, [u8]>,
+    /// `None` if the line gives a number of items or of accesses instead.
+    bytes: Option<u64>,
+}
+
 /// Returns whether the text is the output of --bigkeys, --memkeys or --hotkeys.
 pub fn is_bigkeys_output(sample: &[u8]) -> bool {
     sample.split(|&b| b == b'\n').any(|line| parse_bigkeys_line(line).is_some())
@@ -20,13 +26,10 @@ pub fn count_bigkeys(input: impl Read) -> Result<KeyCounts, InputError> {
     let mut line = Vec::new();
     let mut sampled = None;
     while input.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut line)? > 0 {
-        if let Some((key, bytes)) = parse_bigkeys_line(&line) {
+        if let Some(ReportedKey { key, bytes }) = parse_bigkeys_line(&line) {
             all.insert(key.into_owned(), bytes);
         }
-        let text = String::from_utf8_lossy(&line);
-        if let Some((_, after)) = text.split_once("Sampled ") {
-            sampled = after.split(' ').next().and_then(|n| n.parse::<u64>().ok()).or(sampled);
-        }
+        sampled = sampled_count(&line).or(sampled);
         line.clear();
     }
     // --bigkeys gives bytes for strings, but the number of items for lists.
@@ -55,7 +58,7 @@ fn selection_note(listed: usize, sampled: Option<u64>) -> String {
 
 /// Extracts the key and, if present, its size in bytes from a line such as `Biggest string found so
 /// far '"user:1"' with 5 bytes` or `Hot key '"a"' found so far with counter 3`.
-fn parse_bigkeys_line(line: &[u8]) -> Option<(Cow<'_, [u8]>, Option<u64>)> {
+fn parse_bigkeys_line(line: &[u8]) -> Option<ReportedKey<'_>> {
     let line = line.trim_ascii();
     let text = match line.strip_prefix(b"[") {
         Some(after) => after[memchr::memchr(b']', after)? + 1..].trim_ascii_start(),
@@ -70,6 +73,18 @@ fn parse_bigkeys_line(line: &[u8]) -> Option<(Cow<'_, [u8]>, Option<u64>)> {
     // Up to Redis 5, redis-cli prints the key only in single quotes. Newer versions add double
     // quotes inside them.
     let key = unquote(inner).unwrap_or(Cow::Borrowed(inner));
-    let size = std::str::from_utf8(&text[close + 1..]).ok()?.strip_suffix(" bytes");
-    Some((key, size.and_then(|s| s.rsplit(' ').next()?.parse().ok())))
+    let after = std::str::from_utf8(&text[close + 1..]).ok()?;
+    Some(ReportedKey { key, bytes: size_in_bytes(after) })
+}
+
+/// Reads the size from the end of a line, such as ` with 5 bytes`.
+fn size_in_bytes(text: &str) -> Option<u64> {
+    text.strip_suffix(" bytes")?.rsplit(' ').next()?.parse().ok()
+}
+
+/// Reads the number from `Sampled 1000 keys in the keyspace!`.
+fn sampled_count(line: &[u8]) -> Option<u64> {
+    let text = String::from_utf8_lossy(line);
+    let (_, after) = text.split_once("Sampled ")?;
+    after.split(' ').next()?.parse().ok()
 }

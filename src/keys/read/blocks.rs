@@ -75,7 +75,7 @@ impl<R: Read> BlockReader<R> {
         }
     }
 
-    /// Counts a key that is longer than `block`.
+    /// Counts a key that fills `block` and goes on. The rest of it is read through the same block.
     fn count_long_key(&mut self, block: &mut [u8]) -> Result<(), InputError> {
         let at = self.offset - block.len() as u64;
         let mut key = LongKey::new();
@@ -91,13 +91,16 @@ impl<R: Read> BlockReader<R> {
             block[0] = block[used - 1];
             used = 1 + self.read(&mut block[1..])?;
         };
-        self.leftover.extend_from_slice(block[..used].get(end + 1..).unwrap_or(&[]));
-        let tail = &block[..end];
+        let (tail, after) = block[..used].split_at(end);
+        let is_terminated = !after.is_empty();
+        if is_terminated {
+            self.leftover.extend_from_slice(&after[1..]);
+        }
         if self.delimiter == Delimiter::CrLf {
             let with_cr = &mut self.long_keys.with_cr;
             if tail.ends_with(b"\r") {
                 with_cr.ending_in_cr += 1;
-            } else if end == used {
+            } else if !is_terminated {
                 with_cr.unterminated += 1;
             }
             let mut untrimmed = key.clone();

@@ -35,18 +35,15 @@ enum KeyDecoration<'a> {
 
 impl<'a> KeyDecoration<'a> {
     fn detect(lines: &[&'a str]) -> Option<KeyDecoration<'a>> {
-        let matching =
-            |test: fn(&str) -> bool| lines.iter().copied().filter(|line| test(line)).collect();
-        let first_if_most =
-            |marked: Vec<&'a str>| (marked.len() * 2 > lines.len()).then(|| marked[0]);
-        if let Some(line) = first_if_most(numbered_lines(lines)) {
+        let all = || lines.iter().copied();
+        if let Some(line) = first_if_most(numbered_lines(lines), lines.len()) {
             Some(Self::LineNumbers(line))
-        } else if let Some(line) = first_if_most(matching(has_bullet)) {
+        } else if let Some(line) = first_if_most(all().filter(|it| has_bullet(it)), lines.len()) {
             Some(Self::Bullets(line))
-        } else if let Some(line) = first_if_most(matching(is_wrapped)) {
+        } else if let Some(line) = first_if_most(all().filter(|it| is_wrapped(it)), lines.len()) {
             Some(Self::Quotes(line))
         } else {
-            Some(Self::NumberBlock { last: find_line_number_block(lines)? })
+            find_line_number_block(lines).map(|last| Self::NumberBlock { last })
         }
     }
 
@@ -61,6 +58,12 @@ impl<'a> KeyDecoration<'a> {
             ),
         }
     }
+}
+
+/// Returns the first of the marked lines, if they are more than half of `total`.
+fn first_if_most<'a>(marked: impl IntoIterator<Item = &'a str>, total: usize) -> Option<&'a str> {
+    let marked = Vec::from_iter(marked);
+    if marked.len() * 2 > total { marked.first().copied() } else { None }
 }
 
 fn part_of_keys(what: &str, line: &str) -> String {
@@ -83,7 +86,7 @@ fn numbered_lines<'a>(lines: &[&'a str]) -> Vec<&'a str> {
         Some(&[Some(first), Some(second)]) => second.checked_sub(first) == Some(1),
         _ => false,
     };
-    let is_numbered = |&at: &usize| is_consecutive(at) || at > 0 && is_consecutive(at - 1);
+    let is_numbered = |&at: &usize| is_consecutive(at) || (at > 0 && is_consecutive(at - 1));
     (0..lines.len()).filter(is_numbered).map(|at| lines[at]).collect()
 }
 

@@ -11,6 +11,14 @@ use super::wrong_file::WrongFile;
 use super::{InputError, KeyCounts, bigkeys, decorated, quoted, rdb, resp, terminal};
 use crate::base::{listed, tr};
 
+/// What the user says that a list is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum ExpectedList {
+    Any,
+    /// A table, unless it is clearly an RDB file, RESP or output of redis-cli.
+    Table,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ListFormat {
     Bigkeys,
@@ -22,21 +30,22 @@ enum ListFormat {
 }
 
 impl ListFormat {
-    fn detect(list: &KeyList<'_>, csv: bool) -> ListFormat {
-        let (sample, whole) = list.sample();
+    fn detect(list: &KeyList<'_>, expected: ExpectedList) -> ListFormat {
+        let sample = &list.start;
         if bigkeys::is_bigkeys_output(sample) {
-            ListFormat::Bigkeys
-        } else if is_resp(sample) {
-            ListFormat::Resp
-        } else if !is_quoted_table(sample) && quoted::is_array(sample, whole) {
-            ListFormat::Array
-        } else {
-            match terminal::detect_terminal_output(sample, whole) {
-                Some(TerminalStyle::Numbered) => ListFormat::Terminal,
-                _ if csv => ListFormat::Table,
-                Some(TerminalStyle::OnlyQuoted) => ListFormat::Terminal,
-                None => ListFormat::Lines,
-            }
+            return ListFormat::Bigkeys;
+        }
+        if is_resp(sample) {
+            return ListFormat::Resp;
+        }
+        if !is_quoted_table(sample) && quoted::is_array(sample, list.extent) {
+            return ListFormat::Array;
+        }
+        match (terminal::detect_terminal_output(sample, list.extent), expected) {
+            (Some(TerminalStyle::Numbered), _) => ListFormat::Terminal,
+            (_, ExpectedList::Table) => ListFormat::Table,
+            (Some(TerminalStyle::OnlyQuoted), ExpectedList::Any) => ListFormat::Terminal,
+            (None, ExpectedList::Any) => ListFormat::Lines,
         }
     }
 
@@ -64,17 +73,16 @@ impl ListFormat {
     }
 }
 
-/// Counts the keys of a list in any format. With `csv`, the list is read as a table unless it is
-/// clearly an RDB file, RESP or output of redis-cli.
+/// Counts the keys of a list in any format.
 pub fn count(
     mut list: KeyList<'_>,
-    csv: bool,
+    expected: ExpectedList,
     threads: NonZeroUsize,
 ) -> Result<KeyCounts, InputError> {
     if rdb::is_rdb_file(&list.start) {
         return rdb::count(list.into_reader());
     }
-    if !csv {
+    if expected == ExpectedList::Any {
         list.normalize_line_endings();
     }
     let has_array = |line: &[u8]| line.starts_with(b"[\"") || line.trim_ascii_end() == b"[";
@@ -89,8 +97,8 @@ pub fn count(
             "{what}；--raw 会把每一行当作一个键"
         )));
     }
-    let format = ListFormat::detect(&list, csv);
-    if format == ListFormat::Lines || format == ListFormat::Table && list.is_pasted() {
+    let format = ListFormat::detect(&list, expected);
+    if format == ListFormat::Lines || (format == ListFormat::Table && list.is_pasted()) {
         list.strip_paste_noise();
     }
     let mut notes = list.notes.clone();
@@ -178,17 +186,20 @@ fn is_quoted_table(sample: &[u8]) -> bool {
 
 /// Returns whether the sample begins with a RESP array, set, map or string.
 fn is_resp(sample: &[u8]) -> bool {
-    let Some(end) = sample.windows(2).take(16).position(|two| two == b"\r\n") else { return false };
-    let head = &sample[..end];
-    let next = sample.get(end + 2).copied().unwrap_or(b'*');
-    let is_number = |number: &[u8]| !number.is_empty() && number.iter().all(u8::is_ascii_digit);
-    match head {
-        [b'*' | b'~' | b'%', number @ ..] => is_number(number) && b"*~%$:+_".contains(&next),
-        [b'$', number @ ..] => {
+    const MAX_HEADER_BYTES: usize = 16;
+    let header_end = sample.windows(2).take(MAX_HEADER_BYTES).position(|two| two == b"\r\n");
+    let Some(end) = header_end else { return false };
+    let Some((kind, digits)) = sample[..end].split_first() else { return false };
+    if digits.is_empty() || !digits.iter().all(u8::is_ascii_digit) {
+        return false;
+    }
+    let body = &sample[end + 2..];
+    match kind {
+        b'*' | b'~' | b'%' => body.first().is_none_or(|next| b"*~%$:+_".contains(next)),
+        b'$' => {
             // The string must end where its length prefix says it does.
-            let len = std::str::from_utf8(number).ok().and_then(|n| n.parse::<usize>().ok());
-            let after = len.and_then(|len| sample.get(end + 2 + len..)?.get(..2));
-            is_number(number) && after == Some(b"\r\n")
+            let len = String::from_utf8_lossy(digits).parse::<usize>().ok();
+            len.and_then(|len| body.get(len..)).is_some_and(|after| after.starts_with(b"\r\n"))
         }
         _ => false,
     }

@@ -5,6 +5,7 @@ use std::io::{BufRead, BufReader, Read};
 
 use memchr::memchr;
 
+use super::source::SampleExtent;
 use super::{BUFFER_BYTES, InputError, KeyCounts, check_length};
 use crate::base::tr;
 use crate::resp::decode_escape;
@@ -62,15 +63,14 @@ fn decode_json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
 
 /// Returns whether a key list is written as arrays of strings: the output of `redis-cli --csv` (all
 /// keys on one line) or `redis-cli --json`, or comma-separated string literals as in source code.
-/// `whole` means that `sample` is the whole list.
 ///
 /// A CSV table with every cell quoted does not match. It is recognised by having many lines of two
 /// or three cells.
-pub fn is_array(sample: &[u8], whole: bool) -> bool {
+pub fn is_array(sample: &[u8], extent: SampleExtent) -> bool {
     /// Key, count and bytes.
     const MAX_TABLE_WIDTH: usize = 3;
     let Some(layout) = StringLayout::of(sample) else { return false };
-    let has_keys = if layout.is_cut_off { !whole } else { layout.lines > 0 };
+    let has_keys = if layout.is_cut_off { extent == SampleExtent::Start } else { layout.lines > 0 };
     let is_row_or_column = layout.has_commas && (layout.lines <= 1 || layout.most_on_line == 1);
     has_keys && (layout.is_json || layout.most_on_line > MAX_TABLE_WIDTH || is_row_or_column)
 }
@@ -140,45 +140,58 @@ fn is_closed(inner: &[u8]) -> bool {
 /// of a SCAN reply is not a key.
 pub fn count_array(input: impl Read) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
-    let mut counted = KeyCounts::default();
+    let mut counter = ArrayCounter::default();
     let mut at = 0_u64;
     let mut text = Vec::new();
-    // The first element of the current array, if it is a number. If an array follows it, it is
-    // SCAN's cursor, not a key.
-    let mut cursor = None::<Vec<u8>>;
-    let mut is_at_array_start = false;
     while let Some(&first) = input.fill_buf()?.first() {
-        if first != b'"' {
-            match first {
-                b'[' => {
-                    cursor = None;
-                    is_at_array_start = true;
-                }
-                b']' => is_at_array_start = false,
-                _ if first == b',' || first.is_ascii_whitespace() => {}
-                _ => return Err(not_a_string(at)),
+        match first {
+            b'"' => {
+                read_string(&mut input, &mut text, at)?;
+                counter.add(unquote(&text).unwrap_or(Cow::Borrowed(&text)));
+                at += text.len() as u64;
+                continue;
             }
-            input.consume(1);
-            at += 1;
-            continue;
+            b'[' => counter.open_array(),
+            b']' => counter.is_at_array_start = false,
+            _ if first == b',' || first.is_ascii_whitespace() => {}
+            _ => return Err(not_a_string(at)),
         }
-        read_string(&mut input, &mut text, at)?;
-        if let Some(key) = cursor.take() {
-            counted.add_key(&key);
-        }
-        let key = unquote(&text).unwrap_or(Cow::Borrowed(&text));
-        if is_at_array_start && key.iter().all(u8::is_ascii_digit) {
-            cursor = Some(key.into_owned());
+        input.consume(1);
+        at += 1;
+    }
+    counter.release_held_number();
+    Ok(counter.counted)
+}
+
+#[derive(Default)]
+struct ArrayCounter {
+    counted: KeyCounts,
+    /// A number that begins an array. If an array follows it, it is SCAN's cursor, not a key.
+    held_number: Option<Vec<u8>>,
+    is_at_array_start: bool,
+}
+
+impl ArrayCounter {
+    fn open_array(&mut self) {
+        self.held_number = None;
+        self.is_at_array_start = true;
+    }
+
+    fn add(&mut self, string: Cow<'_, [u8]>) {
+        self.release_held_number();
+        if self.is_at_array_start && string.iter().all(u8::is_ascii_digit) {
+            self.held_number = Some(string.into_owned());
         } else {
-            counted.add_key(&key);
+            self.counted.add_key(&string);
         }
-        is_at_array_start = false;
-        at += text.len() as u64;
+        self.is_at_array_start = false;
     }
-    if let Some(key) = &cursor {
-        counted.add_key(key);
+
+    fn release_held_number(&mut self) {
+        if let Some(key) = self.held_number.take() {
+            self.counted.add_key(&key);
+        }
     }
-    Ok(counted)
 }
 
 fn not_a_string(at: u64) -> InputError {
@@ -239,7 +252,7 @@ mod tests {
             b"[\n  \"a\",\n  \"b\"\n]\n",
             b"\"a\",\n\"b\",\n\"c\"\n",
         ] {
-            assert!(is_array(text, true), "{}", text.escape_ascii());
+            assert!(is_array(text, SampleExtent::Whole), "{}", text.escape_ascii());
         }
         for text in [
             &b"\"a\",\"1\"\n\"b\",\"2\"\n"[..],
@@ -250,9 +263,9 @@ mod tests {
             b"\"a\",\"b",
             b"",
         ] {
-            assert!(!is_array(text, true), "{}", text.escape_ascii());
+            assert!(!is_array(text, SampleExtent::Whole), "{}", text.escape_ascii());
         }
-        assert!(is_array(b"\"a\",\"b", false));
+        assert!(is_array(b"\"a\",\"b", SampleExtent::Start));
     }
 
     #[test]

@@ -32,14 +32,26 @@ pub fn open(path: &Path) -> Result<(Input, Option<u64>), Error> {
     Ok((Box::new(file), meta.is_file().then_some(meta.len())))
 }
 
+/// How much of a list its sample has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum SampleExtent {
+    Whole,
+    Start,
+}
+
+impl SampleExtent {
+    fn of(sample: &[u8]) -> SampleExtent {
+        if sample.len() < SAMPLE_BYTES { SampleExtent::Whole } else { SampleExtent::Start }
+    }
+}
+
 /// A key list with any byte-order mark removed. Input with a UTF-16 byte-order mark is decoded.
 /// Anything else is kept byte for byte, because keys may contain arbitrary bytes.
 pub struct KeyList<'a> {
     /// The first [`SAMPLE_BYTES`] bytes, or the whole list if it is shorter.
     pub start: Vec<u8>,
     rest: Box<dyn Read + Send + 'a>,
-    /// Whether `start` is the whole list.
-    is_complete: bool,
+    pub extent: SampleExtent,
     /// Whether the list began with a UTF-8 byte-order mark.
     pub has_bom: bool,
     pub notes: Vec<String>,
@@ -48,30 +60,26 @@ pub struct KeyList<'a> {
 impl<'a> KeyList<'a> {
     pub fn new(input: impl Read + Send + 'a) -> io::Result<KeyList<'a>> {
         let (mut start, rest) = read_sample(input)?;
-        let is_complete = start.len() < SAMPLE_BYTES;
-        let Some(encoding) = detect_utf_16(&start) else {
-            let has_bom = start.starts_with(UTF8_BOM);
-            if has_bom {
-                start.drain(..UTF8_BOM.len());
-            }
-            return Ok(KeyList {
-                start,
-                rest: Box::new(rest),
-                is_complete,
-                has_bom,
-                notes: Vec::new(),
-            });
-        };
-        let text = Utf16::new(Cursor::new(start).chain(rest), encoding, true);
-        let (start, rest) = read_sample(text)?;
-        let is_complete = start.len() < SAMPLE_BYTES;
-        let notes = vec![tr!("read as {}", "按 {} 编码读取", encoding.name())];
-        Ok(KeyList { start, rest: Box::new(rest), is_complete, has_bom: false, notes })
+        if let Some(encoding) = detect_utf_16(&start) {
+            return KeyList::of_utf_16(Cursor::new(start).chain(rest), encoding);
+        }
+        let extent = SampleExtent::of(&start);
+        let has_bom = start.starts_with(UTF8_BOM);
+        if has_bom {
+            start.drain(..UTF8_BOM.len());
+        }
+        Ok(KeyList { start, rest: Box::new(rest), extent, has_bom, notes: Vec::new() })
     }
 
-    /// Returns the start of the list, and whether that is the whole list.
-    pub fn sample(&self) -> (&[u8], bool) {
-        (&self.start, self.is_complete)
+    fn of_utf_16(
+        input: impl Read + Send + 'a,
+        encoding: &'static Encoding,
+    ) -> io::Result<KeyList<'a>> {
+        let is_strict = true;
+        let (start, rest) = read_sample(Utf16::new(input, encoding, is_strict))?;
+        let extent = SampleExtent::of(&start);
+        let notes = vec![tr!("read as {}", "按 {} 编码读取", encoding.name())];
+        Ok(KeyList { start, rest: Box::new(rest), extent, has_bom: false, notes })
     }
 
     /// Returns [`Delimiter::CrLf`] if every line in the sample ends with CRLF.
@@ -86,7 +94,7 @@ impl<'a> KeyList<'a> {
     /// in the sample.
     pub fn normalize_line_endings(&mut self) {
         let inner = self.start.strip_suffix(b"\r").unwrap_or(&self.start);
-        let has_no_lf = self.is_complete && memchr::memchr(b'\n', &self.start).is_none();
+        let has_no_lf = self.extent == SampleExtent::Whole && !self.start.contains(&b'\n');
         if has_no_lf && memchr::memchr(b'\r', inner).is_some() {
             for b in self.start.iter_mut().filter(|b| **b == b'\r') {
                 *b = b'\n';
@@ -108,7 +116,7 @@ impl<'a> KeyList<'a> {
     /// Removes prompts, commands, code fences and quote marks that were pasted with the list. If
     /// the list is too long to fit in `start`, only lines above the first key are removed.
     pub fn strip_paste_noise(&mut self) {
-        if !self.is_complete {
+        if self.extent == SampleExtent::Start {
             self.strip_noise_above_keys();
             return;
         }
@@ -160,16 +168,16 @@ pub fn read_sample<R: Read>(mut input: R) -> io::Result<(Vec<u8>, R)> {
 /// Detects UTF-16 by its byte-order mark. A binary key may start with the same two bytes, so the
 /// rest of the sample must also be UTF-16 text with at least one ASCII character.
 fn detect_utf_16(start: &[u8]) -> Option<&'static Encoding> {
-    let (encoding, unit): (_, fn([u8; 2]) -> u16) = match start {
-        [0xff, 0xfe, ..] => (UTF_16LE, u16::from_le_bytes),
-        [0xfe, 0xff, ..] => (UTF_16BE, u16::from_be_bytes),
+    let (pairs, []) = start.as_chunks::<2>() else { return None };
+    let (encoding, units): (_, Vec<u16>) = match pairs.first()? {
+        [0xff, 0xfe] => (UTF_16LE, pairs.iter().copied().map(u16::from_le_bytes).collect()),
+        [0xfe, 0xff] => (UTF_16BE, pairs.iter().copied().map(u16::from_be_bytes).collect()),
         _ => return None,
     };
-    let (units, rest) = start.as_chunks::<2>();
-    let units = || units.iter().map(|&u| unit(u));
-    let is_binary = units().any(|unit| unit < 0x20 && !matches!(unit, 0x09 | 0x0a | 0x0d));
+    let ascii: Vec<u8> =
+        units.into_iter().filter_map(|unit| u8::try_from(unit).ok()).filter(u8::is_ascii).collect();
+    let is_binary = ascii.iter().any(|&byte| byte < b' ' && !b"\t\n\r".contains(&byte));
     // A line end in a high byte belongs to UTF-8 text that was appended.
     let is_mixed = encoding == UTF_16LE && start.len() < SAMPLE_BYTES && start.ends_with(b"\n");
-    (!is_binary && !is_mixed && units().any(|unit| unit < 0x80) && rest.is_empty())
-        .then_some(encoding)
+    (!ascii.is_empty() && !is_binary && !is_mixed).then_some(encoding)
 }

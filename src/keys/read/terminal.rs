@@ -1,10 +1,11 @@
 //! Counts keys in redis-cli's terminal output: numbered lists of quoted keys.
 
-use std::io::{BufRead, BufReader, Cursor, Read};
+use std::io::{BufRead, BufReader, Read};
 use std::{borrow::Cow, num::NonZeroUsize};
 
 use super::delimited::{Delimiter, count_delimited};
 use super::quoted::unquote;
+use super::source::SampleExtent;
 use super::{BUFFER_BYTES, InputError, KeyCounts};
 use crate::base::tr;
 use crate::redis_output::paste::is_shell_noise;
@@ -44,10 +45,12 @@ pub enum TerminalStyle {
     OnlyQuoted,
 }
 
-/// Returns `None` if the sample is not terminal output or has no keys. `whole` is true if the
-/// sample is the entire list.
-pub fn detect_terminal_output(sample: &[u8], whole: bool) -> Option<TerminalStyle> {
-    let end = if whole { sample.len() } else { memchr::memrchr(b'\n', sample)? };
+/// Returns `None` if the sample is not terminal output or has no keys.
+pub fn detect_terminal_output(sample: &[u8], extent: SampleExtent) -> Option<TerminalStyle> {
+    let end = match extent {
+        SampleExtent::Whole => sample.len(),
+        SampleExtent::Start => memchr::memrchr(b'\n', sample)?,
+    };
     let mut style = None;
     for line in sample[..end].split(|&b| b == b'\n') {
         match parse_line(line) {
@@ -68,11 +71,8 @@ pub fn count_terminal_output(
     threads: NonZeroUsize,
 ) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
-    let mut parsed = KeyCounts::default();
+    let mut parsed = TerminalCounter::default();
     let mut as_is = KeyCounts::default();
-    // The first item of a list, if it is a number. If the second item is a list, the number is a
-    // SCAN cursor.
-    let mut first = None::<Vec<u8>>;
     let mut line = Vec::new();
     for number in 1_u64.. {
         line.clear();
@@ -80,53 +80,67 @@ pub fn count_terminal_output(
             break;
         }
         let text = line.strip_suffix(b"\n").unwrap_or(&line);
-        let item = if line.len() as u64 == MAX_LINE_BYTES {
-            TerminalLine::Other
-        } else {
-            parse_line(text)
-        };
-        if let Some(key) = first.take()
-            && !item.follows_cursor()
-        {
-            parsed.add_key(&key);
+        let is_too_long = line.len() as u64 == MAX_LINE_BYTES;
+        let item = if is_too_long { TerminalLine::Other } else { parse_line(text) };
+        if matches!(item, TerminalLine::Other) {
+            let rest = line.as_slice().chain(input);
+            as_is.merge(count_delimited(rest, Delimiter::Line, threads)?);
+            as_is.notes.push(plain_list_note(number));
+            return Ok(as_is);
         }
-        match item {
-            TerminalLine::Key { key, number: 1, depth: 1 }
-                if key.iter().all(u8::is_ascii_digit) =>
-            {
-                first = Some(key.into_owned());
-            }
-            TerminalLine::Key { key, .. } => parsed.add_key(&key),
-            TerminalLine::Nothing { .. } => {}
-            TerminalLine::Other => {
-                let rest = Cursor::new(std::mem::take(&mut line)).chain(input);
-                as_is.merge(count_delimited(rest, Delimiter::Line, threads)?);
-                as_is.notes.push(tr!(
-                    "treated as one key per line: lines 1 to {} look like terminal output of \
-                     redis-cli, but line {number} does not",
-                    "按每行一个键处理：第 1 到 {} 行像是 redis-cli 的终端输出，但第 {number} \
-                     行不像",
-                    number - 1
-                ));
-                return Ok(as_is);
-            }
-        }
+        parsed.add(item);
         if text.is_empty() {
             as_is.empty_lines += 1;
         } else {
             as_is.add_key(text);
         }
     }
-    if let Some(key) = &first {
-        parsed.add_key(key);
+    Ok(parsed.finish())
+}
+
+/// `number` is that of the first line that is not terminal output.
+fn plain_list_note(number: u64) -> String {
+    tr!(
+        "treated as one key per line: lines 1 to {} look like terminal output of redis-cli, but \
+         line {number} does not",
+        "按每行一个键处理：第 1 到 {} 行像是 redis-cli 的终端输出，但第 {number} 行不像",
+        number - 1
+    )
+}
+
+#[derive(Default)]
+struct TerminalCounter {
+    counted: KeyCounts,
+    /// A number that begins a list. If the second item is a list, it is SCAN's cursor, not a key.
+    held_number: Option<Vec<u8>>,
+}
+
+impl TerminalCounter {
+    fn add(&mut self, line: TerminalLine<'_>) {
+        if let Some(key) = self.held_number.take()
+            && !line.follows_cursor()
+        {
+            self.counted.add_key(&key);
+        }
+        let TerminalLine::Key { key, number, depth } = line else { return };
+        if number == 1 && depth == 1 && key.iter().all(u8::is_ascii_digit) {
+            self.held_number = Some(key.into_owned());
+        } else {
+            self.counted.add_key(&key);
+        }
     }
-    let note = tr!(
-        "read as terminal output of redis-cli, without quotes and numbers; --raw treats each line \
-         as a key",
-        "按 redis-cli 的终端输出读取，去掉了引号和序号；--raw 会把每一行当作一个键"
-    );
-    parsed.notes.push(note);
-    Ok(parsed)
+
+    fn finish(mut self) -> KeyCounts {
+        if let Some(key) = &self.held_number {
+            self.counted.add_key(key);
+        }
+        self.counted.notes.push(tr!(
+            "read as terminal output of redis-cli, without quotes and numbers; --raw treats each \
+             line as a key",
+            "按 redis-cli 的终端输出读取，去掉了引号和序号；--raw 会把每一行当作一个键"
+        ));
+        self.counted
+    }
 }
 
 fn parse_line(line: &[u8]) -> TerminalLine<'_> {
