@@ -4,7 +4,8 @@
 use serde::Serialize;
 
 use super::layout::format_timestamp;
-use super::verdict::{log_names, problem_text};
+use super::verdict::problem_text;
+use super::warnings::log_names;
 use crate::cli::json::ms;
 use crate::ingest::incident::{FailoverOption, Incident};
 use crate::ingest::verdict::{LogProblem, Quote};

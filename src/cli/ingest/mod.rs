@@ -20,6 +20,7 @@ mod layout;
 mod report;
 mod timeline;
 mod verdict;
+mod warnings;
 
 const EXAMPLE: &str = "23 Nov 2026 09:48:33.119";
 

@@ -2,7 +2,7 @@
 
 use super::incidents::{add_incident, add_list, add_several, summary};
 use super::layout::{Room, format_span};
-use super::{IngestArgs, timeline, verdict};
+use super::{IngestArgs, timeline, verdict, warnings};
 use crate::base::{Error, tr};
 use crate::cli::output;
 use crate::ingest::incident::{Incident, unresolved};
@@ -48,7 +48,7 @@ fn overview(args: &IngestArgs, analysis: &Analysis, room: Room) -> Report {
         add_several(&mut report, incidents, &unresolved, room);
     }
     room.add_blank(&mut report);
-    verdict::add_warnings(&mut report, analysis, room);
+    warnings::add_warnings(&mut report, analysis, room);
     add_notes(&mut report, analysis, &args.fault, incidents);
     room.add_blank(&mut report);
     if has_problem {
@@ -73,7 +73,7 @@ fn add_answer(
         None if incidents.is_empty()
             && analysis.warnings.iter().any(LogWarning::needs_attention) =>
         {
-            let trouble = verdict::first_meaning(analysis)
+            let trouble = warnings::first_meaning(analysis)
                 .unwrap_or_else(|| tr!("Some lines report trouble.", "有些日志行报告了异常。"));
             report.answer(Tone::Warning, tr!("{trouble} {summary}", "{trouble}{summary}"));
         }

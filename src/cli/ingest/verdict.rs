@@ -1,22 +1,26 @@
-//! The parts of `ingest`'s report that say how the logs end, and what else went wrong in them.
+//! The part of `ingest`'s report that says how the logs end.
 
 use super::layout::{Room, format_timestamp};
-use crate::base::{listed, tr};
+use crate::base::tr;
+use crate::ingest::Analysis;
 use crate::ingest::incident::unresolved;
+use crate::ingest::outage::time_of_day;
 use crate::ingest::verdict::{Harm, LogProblem, LogVerdict, Quote};
-use crate::ingest::{Analysis, outage::time_of_day, warnings::LogWarning};
+use crate::ingest::warnings::LogWarning;
 use crate::report::{Report, Tone, counted};
 use crate::trace::read::is_id;
 
-/// Without `-v`, the maximum number of problems, and of kinds of warnings.
+/// Without `-v`, the maximum number of problems.
 const MAX_PROBLEMS: usize = 2;
-const MAX_WARNINGS: usize = 4;
 const DAY_US: u64 = 86_400_000_000;
+/// The number of digits to which a quote shortens an id.
+const ID_DIGITS: usize = 8;
 
-/// Adds the problems, each with its evidence, and the three answers.
+/// Adds the problems, each with its evidence, and whether clients can write, replicas follow and
+/// all agree.
 pub(super) fn add_verdict(report: &mut Report, analysis: &Analysis, room: Room) {
     let verdict = &analysis.verdict;
-    let writes = writes_sentence(analysis);
+    let writes = FinalWrites::of(analysis).describe();
     let has_other_answers = verdict.writable().is_some()
         || verdict.replicas_follow().is_some()
         || verdict.all_agree().is_some();
@@ -81,7 +85,7 @@ fn add_problems(report: &mut Report, analysis: &Analysis, room: Room) {
 }
 
 /// Returns how many entries of a list to show, if there is normally room for `most`.
-fn max_shown(report: &Report, room: Room, most: usize) -> usize {
+pub(super) fn max_shown(report: &Report, room: Room, most: usize) -> usize {
     match room {
         _ if report.is_verbose() => usize::MAX,
         Room::Enough => most,
@@ -89,31 +93,56 @@ fn max_shown(report: &Report, room: Room, most: usize) -> usize {
     }
 }
 
-/// One log is the view of one process, which may be the one that is cut off.
-fn writes_sentence(analysis: &Analysis) -> String {
-    let verdict = &analysis.verdict;
-    let is_outage = verdict.problems.iter().any(|problem| problem.harm == Harm::Outage);
-    match (verdict.writable(), is_outage) {
-        (Some(true), _) if analysis.logs == 1 => {
-            tr!(
+/// Whether clients can write when the logs end. One log is the view of one process, which may be
+/// the one that is cut off, so it only shows what is probable.
+enum FinalWrites {
+    Succeed,
+    ProbablySucceed,
+    Fail,
+    ProbablyFail,
+    TwoMasters,
+    Unknown,
+}
+
+impl FinalWrites {
+    fn of(analysis: &Analysis) -> FinalWrites {
+        let verdict = &analysis.verdict;
+        let is_outage = verdict.problems.iter().any(|problem| problem.harm == Harm::Outage);
+        let has_one_log = analysis.logs == 1;
+        match verdict.writable() {
+            Some(true) if has_one_log => FinalWrites::ProbablySucceed,
+            Some(true) => FinalWrites::Succeed,
+            Some(false) if !is_outage => FinalWrites::TwoMasters,
+            Some(false) if has_one_log => FinalWrites::ProbablyFail,
+            Some(false) => FinalWrites::Fail,
+            None => FinalWrites::Unknown,
+        }
+    }
+
+    fn describe(self) -> String {
+        match self {
+            FinalWrites::Succeed => {
+                tr!("Clients can write when the logs end.", "日志结束时，客户端可以写入。")
+            }
+            FinalWrites::ProbablySucceed => tr!(
                 "By this one log, clients can probably write.",
                 "仅从这一份日志看，客户端多半可以写入。"
-            )
+            ),
+            FinalWrites::Fail => tr!("Writes fail when the logs end.", "日志结束时，写入会失败。"),
+            FinalWrites::ProbablyFail => {
+                tr!("By this one log, writes probably fail.", "仅从这一份日志看，写入多半会失败。")
+            }
+            FinalWrites::TwoMasters => {
+                tr!(
+                    "There is more than one master when the logs end.",
+                    "日志结束时，主节点不止一个。"
+                )
+            }
+            FinalWrites::Unknown => tr!(
+                "The logs do not show whether clients can write in the end.",
+                "日志中看不出最终客户端能否写入。"
+            ),
         }
-        (Some(true), _) => {
-            tr!("Clients can write when the logs end.", "日志结束时，客户端可以写入。")
-        }
-        (Some(false), false) => {
-            tr!("There is more than one master when the logs end.", "日志结束时，主节点不止一个。")
-        }
-        (Some(false), true) if analysis.logs == 1 => {
-            tr!("By this one log, writes probably fail.", "仅从这一份日志看，写入多半会失败。")
-        }
-        (Some(false), true) => tr!("Writes fail when the logs end.", "日志结束时，写入会失败。"),
-        (None, _) => tr!(
-            "The logs do not show whether clients can write in the end.",
-            "日志中看不出最终客户端能否写入。"
-        ),
     }
 }
 
@@ -163,76 +192,12 @@ fn joined<'a>(sentences: impl IntoIterator<Item = &'a String>) -> String {
 }
 
 /// Formats a line with its log and its time. Ids are shortened.
-fn format_quote(line: &Quote, analysis: &Analysis) -> String {
-    let short = |word: &str| if is_id(word) { format!("{}~", &word[..8]) } else { word.into() };
+pub(super) fn format_quote(line: &Quote, analysis: &Analysis) -> String {
+    let short =
+        |word: &str| if is_id(word) { format!("{}~", &word[..ID_DIGITS]) } else { word.into() };
     let words: Vec<String> = line.text.split(' ').map(short).collect();
     let log = analysis.all.names.host_name(line.host);
     let is_one_day = analysis.span.is_some_and(|(first, last)| first / DAY_US == last / DAY_US);
     let time = if is_one_day { time_of_day(line.clock) } else { format_timestamp(line.clock) };
     format!("> {log} {time} {}", words.join(" "))
-}
-
-/// Says what the first known line of trouble means.
-pub(super) fn first_meaning(analysis: &Analysis) -> Option<String> {
-    analysis.warnings.iter().filter(|it| it.needs_attention()).find_map(LogWarning::meaning)
-}
-
-/// Adds one line of each kind that reports trouble. Symptoms and routine lines need `-v`.
-pub(super) fn add_warnings(report: &mut Report, analysis: &Analysis, room: Room) {
-    let mut warnings: Vec<&LogWarning> = analysis.warnings.iter().collect();
-    if !report.is_verbose() {
-        let quoted = analysis.verdict.problems.first().map(|worst| &worst.evidence);
-        warnings.retain(|warning| warning.needs_attention());
-        warnings.retain(|warning| Some(&warning.first) != quoted);
-    }
-    if warnings.is_empty() {
-        return;
-    }
-    let is_eventful = !analysis.verdict.problems.is_empty() || !analysis.incidents.is_empty();
-    // Otherwise the headline has the first meaning.
-    let mut shown_meanings = Vec::new();
-    if is_eventful {
-        report.text(tr!("Other lines that report trouble:", "其他报告异常的日志："));
-    } else {
-        report.text(tr!("The lines that report trouble:", "报告异常的日志："));
-        shown_meanings.extend(first_meaning(analysis));
-    }
-    let shown = max_shown(report, room, MAX_WARNINGS);
-    for warning in warnings.iter().take(shown) {
-        report.item(format_warning(warning, analysis));
-        if let Some(meaning) = warning.meaning().filter(|meaning| !shown_meanings.contains(meaning))
-        {
-            report.item(&meaning);
-            shown_meanings.push(meaning);
-        }
-    }
-    if let Some(rest) = warnings.get(shown..).filter(|rest| !rest.is_empty()) {
-        let lines = counted(rest.iter().map(|w| w.count).sum::<u64>(), "line", "行");
-        let kinds = counted(rest.len(), "other kind", "类");
-        report.aside(tr!("{lines} of {kinds}: -v", "另有 {kinds}，共 {lines}：-v"));
-    }
-    report.blank();
-}
-
-/// Quotes the first line of a kind, and says how many there are.
-fn format_warning(warning: &LogWarning, analysis: &Analysis) -> String {
-    let line = format_quote(&warning.first, analysis);
-    match (warning.count, warning.hosts.len()) {
-        (1, _) => line,
-        (count, 1) => tr!("{line} ({count} such lines)", "{line}（同类共 {count} 行）"),
-        (count, 2..=3) => {
-            let logs = listed(&log_names(warning, analysis));
-            tr!("{line} ({count} such lines in {logs})", "{line}（{logs} 中同类共 {count} 行）")
-        }
-        (count, logs) => {
-            tr!(
-                "{line} ({count} such lines in {logs} logs)",
-                "{line}（{logs} 份日志中同类共 {count} 行）"
-            )
-        }
-    }
-}
-
-pub(super) fn log_names<'a>(warning: &LogWarning, analysis: &'a Analysis) -> Vec<&'a str> {
-    warning.hosts.iter().map(|&host| analysis.all.names.host_name(host)).collect()
 }
