@@ -185,28 +185,28 @@ impl PictureArgs {
         let size = parse_size(&self.size)?;
         self.check_limits(scenario)?;
         let theme = Theme::new(Depth::True).with(self.palette.unwrap_or_default());
-        let player = || {
-            let mut m = new_model(scenario, seed, theme, size).with_coach(source);
-            m.lang = lang;
-            m.source = Some(source.clone());
-            settle(&mut m);
-            m
+        let new_player = || {
+            let mut model = new_model(scenario, seed, theme, size).with_coach(source);
+            model.lang = lang;
+            model.source = Some(source.clone());
+            settle(&mut model);
+            model
         };
         if let Some(out) = &self.animation {
-            let mut m = player();
-            m.navigation.offers = Offers::new(&Library::new(lang, theme, None).entries());
-            m.show_prompt(true);
-            write_output(out, &lang.scope(|| self.animate(m))?)?;
+            let mut model = new_player();
+            model.navigation.offers = Offers::new(&Library::new(lang, theme, None).entries());
+            model.show_prompt(true);
+            write_output(out, &lang.scope(|| self.animate(model))?)?;
             receipt.add_file(out, &tr!("It plays in any browser.", "可以在任意浏览器中播放。"));
         }
-        let mut m = player();
-        self.prepare(&mut m)?;
+        let mut model = new_player();
+        self.prepare(&mut model)?;
         if let Some(out) = &self.svg {
-            write_output(out, &lang.scope(|| picture::picture(&m)))?;
+            write_output(out, &lang.scope(|| picture::picture(&model)))?;
             receipt.add_file(out, &tr!("It shows the player's screen.", "内容是播放器的画面。"));
         }
         if let Some(out) = &self.cast {
-            self.record(&mut m, out)?;
+            self.record(&mut model, out)?;
             receipt.add_file(
                 out,
                 &tr!("Watch it with `asciinema play`.", "可以用 `asciinema play` 观看。"),
@@ -231,39 +231,46 @@ impl PictureArgs {
 
     /// Returns how long the run must last, counted from the formation of the deployment.
     fn run_length(&self, scenario: &Scenario) -> Result<Dur, Error> {
-        let time =
-            |option: &str, t: &str| text::parse_time(t).map_err(|e| format!("{option}: {e}"));
-        let at = time("--at", &self.at)?.saturating_add(time("--then", &self.then)?.max(0));
-        let until = match (self.cast.as_ref().or(self.animation.as_ref()), &self.until) {
-            (None, _) => 0,
-            (_, Some(t)) => time("--until", t)?,
-            (_, None) => scenario.script.end.0 as i64,
-        };
-        Ok(Dur(at.max(until).max(0) as u64))
+        let at = parse_offset("--at", &self.at)?;
+        let then = parse_offset("--then", &self.then)?;
+        let mut last = at.saturating_add(then.max(0));
+        if self.cast.is_some() || self.animation.is_some() {
+            let until = match &self.until {
+                Some(until) => parse_offset("--until", until)?,
+                None => scenario.script.end.0 as i64,
+            };
+            last = last.max(until);
+        }
+        Ok(Dur(last.max(0) as u64))
+    }
+
+    /// Returns the moment of the picture, or the start of the recording.
+    fn start(&self, model: &Model) -> Result<SimTime, Error> {
+        parse_moment(model, &self.at).map_err(|error| error.at("--at"))
     }
 
     /// Returns the end of the recording or the animation.
-    fn end(&self, m: &Model) -> Result<SimTime, Error> {
+    fn end(&self, model: &Model) -> Result<SimTime, Error> {
         match &self.until {
-            Some(t) => parse_moment(m, t).map_err(|error| error.at("--until")),
-            None => Ok(m.end()),
+            Some(until) => parse_moment(model, until).map_err(|error| error.at("--until")),
+            None => Ok(model.end()),
         }
     }
 
-    fn animate(&self, mut m: Model) -> Result<String, Error> {
-        let at = parse_moment(&m, &self.at).map_err(|error| error.at("--at"))?;
-        let end = self.end(&m)?;
+    fn animate(&self, mut model: Model) -> Result<String, Error> {
+        let start = self.start(&model)?;
+        let end = self.end(&model)?;
         let mut animation = Animation::new(self.frames);
-        animation.play(&mut m, at)?;
-        self.prepare(&mut m)?;
-        animation.play(&mut m, end)?;
-        Ok(animation.finish(&m))
+        animation.play(&mut model, start)?;
+        self.prepare(&mut model)?;
+        animation.play(&mut model, end)?;
+        Ok(animation.finish(&model))
     }
 
-    fn record(&self, m: &mut Model, out: &Path) -> Result<(), Error> {
-        let to = self.end(m)?;
+    fn record(&self, model: &mut Model, out: &Path) -> Result<(), Error> {
+        let to = self.end(model)?;
         let per_second = Dur((self.speed * 1e6) as u64);
-        let recording = Recording { from: m.now(), to, per_second, frames: self.frames };
+        let recording = Recording { from: model.now(), to, per_second, frames: self.frames };
         let frames = recording.pictures();
         let most = cast::MAX_FRAMES;
         if frames > most {
@@ -278,69 +285,74 @@ impl PictureArgs {
                 "提高 --speed，或缩短录制时间"
             )));
         }
-        let lang = m.lang;
+        let lang = model.lang;
         if out == Path::new("-") {
-            return output::print(|out| lang.scope(|| cast::record(m, recording, out)));
+            return output::print(|out| lang.scope(|| cast::record(model, recording, out)));
         }
-        files::replace_with(out, |out| lang.scope(|| cast::record(m, recording, out)))
+        files::replace_with(out, |out| lang.scope(|| cast::record(model, recording, out)))
     }
 
     /// Seeks the player to the requested time and sets up the requested view.
-    fn prepare(&self, m: &mut Model) -> Result<(), Error> {
-        let t = parse_moment(m, &self.at).map_err(|error| error.at("--at"))?;
-        m.seek(t);
-        settle(m);
-        self.run_commands(m)?;
-        self.select_view(m)?;
-        settle(m);
-        press_keys(m, &self.keys);
+    fn prepare(&self, model: &mut Model) -> Result<(), Error> {
+        let start = self.start(model)?;
+        model.seek(start);
+        settle(model);
+        self.run_commands(model)?;
+        self.select_view(model)?;
+        settle(model);
+        press_keys(model, &self.keys);
         Ok(())
     }
 
     /// Runs the lines of `--do`, and lets the time of `--then` pass.
-    fn run_commands(&self, m: &mut Model) -> Result<(), Error> {
+    fn run_commands(&self, model: &mut Model) -> Result<(), Error> {
         for line in &self.lines {
-            m.note = None;
-            if let Err(why) = m.try_run_line(line) {
-                return Err(Error::new(format!("--do `{line}`: {}", why.to_string_in(m.lang))));
+            model.note = None;
+            if let Err(why) = model.try_run_line(line) {
+                return Err(Error::new(format!("--do `{line}`: {}", why.to_string_in(model.lang))));
             }
-            settle(m);
-            if m.timeline().actions().is_empty()
-                && let Some(why) = &m.note
+            settle(model);
+            if model.timeline().actions().is_empty()
+                && let Some(why) = &model.note
             {
                 return Err(Error::new(format!("--do `{line}`: {why}")));
             }
         }
-        let later = text::parse_time(&self.then).map_err(|e| format!("--then: {e}"))?;
+        let later = parse_offset("--then", &self.then)?;
         if later != 0 {
-            m.seek(SimTime(m.now().0.saturating_add_signed(later)));
-            settle(m);
-            m.note = None;
+            model.seek(SimTime(model.now().0.saturating_add_signed(later)));
+            settle(model);
+            model.note = None;
         }
         Ok(())
     }
 
-    fn select_view(&self, m: &mut Model) -> Result<(), Error> {
+    fn select_view(&self, model: &mut Model) -> Result<(), Error> {
         if let Some(name) = &self.node {
-            m.node = find_node(m, name).map_err(|error| error.at("--node"))?;
+            model.node = find_node(model, name).map_err(|error| error.at("--node"))?;
         }
         if let Some(name) = &self.observer {
-            let clients = &m.timeline().world().plan.clients;
+            let clients = &model.timeline().world().plan.clients;
             let host = match clients.iter().position(|client| client.name == *name) {
-                Some(client) if self.view.is_none() => m.nodes() + client,
-                _ => find_node(m, name).map_err(|error| error.at("--as"))?,
+                Some(client) if self.view.is_none() => model.nodes() + client,
+                _ => find_node(model, name).map_err(|error| error.at("--as"))?,
             };
-            m.look_through(Some(host));
+            model.look_through(Some(host));
         }
         if let Some(view) = &self.view {
-            m.show_stage(false);
-            m.show_panel(find_panel(view)?);
+            model.show_stage(false);
+            model.show_panel(find_panel(view)?);
         } else {
-            m.show_panel(Panel::Events);
+            model.show_panel(Panel::Events);
         }
-        m.expanded = self.zoom;
+        model.expanded = self.zoom;
         Ok(())
     }
+}
+
+/// Parses the time of an option, in µs. It may be negative.
+fn parse_offset(option: &str, time: &str) -> Result<i64, String> {
+    text::parse_time(time).map_err(|e| format!("{option}: {e}"))
 }
 
 fn find_panel(view: &str) -> Result<Panel, String> {
@@ -355,10 +367,10 @@ fn find_panel(view: &str) -> Result<Panel, String> {
 }
 
 /// Returns the index of the node with this name.
-fn find_node(m: &Model, name: &str) -> Result<usize, Error> {
-    (0..m.nodes()).find(|&i| m.node_name(i) == name).ok_or_else(|| {
+fn find_node(model: &Model, name: &str) -> Result<usize, Error> {
+    (0..model.nodes()).find(|&i| model.node_name(i) == name).ok_or_else(|| {
         let names: Vec<&str> =
-            (0..m.nodes().min(MAX_LISTED_NODES)).map(|i| m.node_name(i)).collect();
+            (0..model.nodes().min(MAX_LISTED_NODES)).map(|i| model.node_name(i)).collect();
         error!(
             "no node is named `{name}`; the names are {}",
             "没有名为 `{name}` 的节点；现有的节点是 {}",
