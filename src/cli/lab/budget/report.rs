@@ -19,13 +19,27 @@ impl BudgetReport<'_> {
         report.answer(if choice.is_some() { Tone::Good } else { Tone::Bad }, self.verdict());
         if let Some(choice) = choice {
             self.write_cost(report, choice);
-            if choice.with_failover == 0 {
-                report.warning(tr!(
-                    "no replica took over with this timeout, so the result says nothing about a \
-                     master that stays down",
-                    "使用这个超时时间时没有从节点接替，所以结果不能说明主节点一直不恢复时的情况"
-                ));
+        }
+        self.write_warnings(report, choice);
+        report.blank();
+        self.write_table(report);
+        if report.is_verbose() {
+            for measured in self.sorted() {
+                self.write_details(report, measured);
             }
+        }
+        report.blank();
+        self.write_assumptions(report);
+    }
+
+    /// Warns of trials that say less than they seem to.
+    fn write_warnings(&self, report: &mut Report, choice: Option<&MeasuredCost>) {
+        if choice.is_some_and(|choice| choice.with_failover == 0) {
+            report.warning(tr!(
+                "no replica took over with this timeout, so the result says nothing about a \
+                 master that stays down",
+                "使用这个超时时间时没有从节点接替，所以结果不能说明主节点一直不恢复时的情况"
+            ));
         }
         let not_recovered: usize = self.measured.iter().map(|m| m.cost.unserved).sum();
         if not_recovered > 0 {
@@ -37,14 +51,9 @@ impl BudgetReport<'_> {
                 grouped(not_recovered)
             ));
         }
-        report.blank();
-        self.write_table(report);
-        if report.is_verbose() {
-            for measured in self.sorted() {
-                self.write_details(report, measured);
-            }
-        }
-        report.blank();
+    }
+
+    fn write_assumptions(&self, report: &mut Report) {
         if let Some(node) = &self.killed {
             report.aside(tr!(
                 "The scenario has no fault, so each trial kills the master {node}.",
@@ -159,30 +168,17 @@ impl BudgetReport<'_> {
             Column::right(tr!("max", "最大")),
             Column::left(""),
         ]);
-        let median = |times: &Sample| times.quantile(0.5).map_or(0, |ms| ms.low() as u64);
-        let mut add = |name: String, times: &Sample, remark: String| {
-            let [median, p90, max] =
-                [0.5, 0.9, 1.0].map(|q| Scale::Time.cell(times.supported_quantile(q)));
-            table.row([name, median, p90, max, remark]);
-        };
-        let trials = counted(measured.runs, "trial", "次试验");
+        let by_sentinels = self.detector == Detector::Sentinels;
         for (key, times) in &measured.phases {
-            let by_sentinels = self.detector == Detector::Sentinels;
             let Some(phase) = Phase::with_key(key, by_sentinels) else { continue };
-            let count = times.exact().len();
-            let remark = if 2 * count <= measured.cost.outage.len() {
-                tr!("in {count} of {trials}", "{trials}中出现 {count} 次")
-            } else if phase.is_part_of_outage() && phase != Phase::FirstWrite {
-                bar(median(times), median(&measured.outage), BAR_WIDTH)
-            } else {
-                tr!("after the outage", "不计入不可用时间")
-            };
-            add(phase.name().to_string(), times, remark);
+            let remark = phase_remark(measured, phase, times);
+            table.row(phase_row(phase.name().to_string(), times, remark));
         }
-        add(tr!("outage", "不可用时间"), &measured.outage, String::new());
+        table.row(phase_row(tr!("outage", "不可用时间"), &measured.outage, String::new()));
         report.table(table);
         if measured.with_failover < measured.runs {
             let count = measured.runs - measured.with_failover;
+            let trials = counted(measured.runs, "trial", "次试验");
             report.item(tr!(
                 "{count} of {trials} had no failover.",
                 "{trials}中有 {count} 次没有发生故障转移。"
@@ -190,6 +186,29 @@ impl BudgetReport<'_> {
         }
         report.item(describe_pauses(measured));
     }
+}
+
+fn phase_row(name: String, times: &Sample, remark: String) -> [String; 5] {
+    let [median, p90, max] = [0.5, 0.9, 1.0].map(|q| Scale::Time.cell(times.supported_quantile(q)));
+    [name, median, p90, max, remark]
+}
+
+/// Draws a phase's share of the median outage, or says why it has none.
+fn phase_remark(measured: &MeasuredCost, phase: Phase, times: &Sample) -> String {
+    let count = times.exact().len();
+    let is_rare = 2 * count <= measured.cost.outage.len();
+    if is_rare {
+        let trials = counted(measured.runs, "trial", "次试验");
+        return tr!("in {count} of {trials}", "{trials}中出现 {count} 次");
+    }
+    if !phase.is_part_of_outage() || phase == Phase::FirstWrite {
+        return tr!("after the outage", "不计入不可用时间");
+    }
+    bar(median_ms(times), median_ms(&measured.outage), BAR_WIDTH)
+}
+
+fn median_ms(times: &Sample) -> u64 {
+    times.quantile(0.5).map_or(0, |ms| ms.low() as u64)
 }
 
 fn describe_pauses(measured: &MeasuredCost) -> String {

@@ -34,6 +34,43 @@ impl NewTrial {
     }
 }
 
+/// Runs and stores single trials, on any thread.
+struct TrialRunner<'a> {
+    experiment: &'a Experiment,
+    store: Option<&'a Store>,
+    logs: Option<&'a Path>,
+    job: Job,
+    /// The first failure to store a trial, which stops all threads.
+    store_error: OnceLock<Error>,
+}
+
+impl TrialRunner<'_> {
+    fn is_stopped(&self) -> bool {
+        self.job.is_stopped() || self.store_error.get().is_some()
+    }
+
+    fn run(&self, point: usize, number: u64) -> Option<NewTrial> {
+        if self.is_stopped() {
+            return None;
+        }
+        let (row, outcome) = self.experiment.watched_trial(point, number, self.job.onlooker())?;
+        if let Err(error) = self.keep(&row, &outcome.world) {
+            self.store_error.get_or_init(|| error);
+            return None;
+        }
+        self.job.advance(1);
+        Some(NewTrial::of(point, number, row, &outcome.world))
+    }
+
+    /// Stores a trial and the logs of its servers, as far as the user has asked for that.
+    fn keep(&self, row: &TrialRow, world: &World) -> Result<(), Error> {
+        if let Some(dir) = self.logs {
+            write_logs(&dir.join(log_folder(&self.experiment.grid, row)), world)?;
+        }
+        self.store.map_or(Ok(()), |store| store.try_add(row))
+    }
+}
+
 /// Adds the remaining trials to `rows`. Stops early after Ctrl-C, or if a result cannot be stored.
 /// Returns, for each point, the lengths of the new trials that can be drawn.
 pub(super) fn run_trials(
@@ -48,28 +85,18 @@ pub(super) fn run_trials(
     job.advance(rows.len() as u64);
     let points = experiment.grid.points.len();
     let mut lengths = vec![Vec::new(); points];
-    let store_error = OnceLock::new();
     let mut mishaps = BTreeMap::new();
-    let should_stop = || job.is_stopped() || store_error.get().is_some();
-    let run = |(point, trial): (usize, u64)| {
-        if should_stop() {
-            return None;
-        }
-        let (row, outcome) = experiment.watched_trial(point, trial, job.onlooker())?;
-        if let Err(error) = keep_trial(&experiment.grid, &row, &outcome.world, store, logs) {
-            store_error.get_or_init(|| error);
-            return None;
-        }
-        job.advance(1);
-        Some(NewTrial::of(point, trial, row, &outcome.world))
-    };
+    let runner = TrialRunner { experiment, store, logs, job, store_error: OnceLock::new() };
     let mut remaining = Remaining::new(&experiment.grid, shard)?;
-    while !should_stop() {
+    while !runner.is_stopped() {
         let todo = remaining.next(rows);
         if todo.is_empty() {
             break;
         }
-        let finished = par_filter_map(todo.len(), |i| unless_interrupted(|| run(todo[i]))?);
+        let finished = par_filter_map(todo.len(), |i| {
+            let (point, number) = todo[i];
+            unless_interrupted(|| runner.run(point, number)).flatten()
+        });
         for NewTrial { point, number, seed, row, length, mishap } in finished {
             rows.push(row);
             if points <= course::MAX_VARIANTS && number < course::MAX_TRIALS {
@@ -81,28 +108,14 @@ pub(super) fn run_trials(
             }
         }
     }
-    job.bar.finish_and_clear();
+    runner.job.bar.finish_and_clear();
     if let Some(first) = mishaps.into_values().next() {
         output::note(first);
     }
-    match store_error.into_inner() {
+    match runner.store_error.into_inner() {
         Some(error) => Err(error.with_help(resume_help())),
         None => Ok(lengths),
     }
-}
-
-/// Stores a trial and the logs of its servers, as far as the user has asked for that.
-fn keep_trial(
-    grid: &Grid,
-    row: &TrialRow,
-    world: &World,
-    store: Option<&Store>,
-    logs: Option<&Path>,
-) -> Result<(), Error> {
-    if let Some(dir) = logs {
-        write_logs(&dir.join(log_folder(grid, row)), world)?;
-    }
-    store.map_or(Ok(()), |store| store.try_add(row))
 }
 
 /// Names the folder with a trial's logs: `seed-7`, inside one for its variant if there are several.

@@ -175,21 +175,22 @@ impl Odds<'_> {
             Column::left(""),
             Column::left(tr!("what happened", "发生了什么")),
         ]);
-        let mut shown = None;
+        // The number of branches that reach the outcome, in the latest row.
+        let mut last_count = None;
         for moment in &self.answer.moments {
             let leap = self.answer.leaps.iter().find(|leap| leap.after.at_us == moment.at_us);
             let is_certain = self.answer.certain_from_us == Some(moment.at_us);
-            let what = match (leap, shown) {
+            let what = match (leap, last_count) {
                 (Some(leap), _) => what_happened(leap),
                 (None, None) => String::new(),
-                (None, Some(so)) if is_certain && so != moment.so => {
+                (None, Some(count)) if is_certain && count != moment.so => {
                     tr!("no single jump was found", "没有发现明显的跳变")
                 }
                 _ => continue,
             };
             let [share, bar] = self.share_cells(moment);
             table.row([Dur(moment.at_us).readable().into(), share, bar, what.into()]);
-            shown = Some(moment.so);
+            last_count = Some(moment.so);
         }
         report.table(table);
     }
@@ -213,7 +214,6 @@ impl Odds<'_> {
     }
 
     fn write_all_points(&self, report: &mut Report) {
-        let moments = &self.answer.moments;
         let mut table = Table::new([
             Column::right(tr!("from", "时刻")),
             Column::right(tr!("chance", "概率")),
@@ -221,24 +221,24 @@ impl Odds<'_> {
             Column::right(tr!("95% interval", "95% 置信区间")),
         ]);
         // Of consecutive points with equal odds, only the first and the last are shown.
-        let shares = Vec::from_iter(moments.iter().map(|moment| self.share(moment)));
-        let is_inner =
-            |i: usize| i > 0 && shares[i - 1] == shares[i] && shares.get(i + 1) == Some(&shares[i]);
-        for (i, moment) in moments.iter().enumerate() {
-            if !is_inner(i) {
-                let [share, bar] = self.share_cells(moment);
-                table.row([
-                    format_precise_time(moment.at_us as i64).into(),
-                    share,
-                    bar,
-                    self.interval(moment).into(),
-                ]);
-            } else if !is_inner(i - 1) {
+        for equal in self.answer.moments.chunk_by(|a, b| self.share(a) == self.share(b)) {
+            if let [first, _, .., last] = equal {
+                table.row(self.point_cells(first));
                 table.row(["..."]);
+                table.row(self.point_cells(last));
+            } else {
+                for moment in equal {
+                    table.row(self.point_cells(moment));
+                }
             }
         }
         report.blank();
         report.table(table);
+    }
+
+    fn point_cells(&self, moment: &Moment) -> [Cell; 4] {
+        let [share, bar] = self.share_cells(moment);
+        [format_precise_time(moment.at_us as i64).into(), share, bar, self.interval(moment).into()]
     }
 
     fn interval(&self, moment: &Moment) -> String {
@@ -250,25 +250,7 @@ impl Odds<'_> {
 
     fn write_leaps(&self, report: &mut Report) {
         for leap in &self.answer.leaps {
-            let [from, to] = [&leap.before, &leap.after].map(|moment| self.share(moment));
-            let [began, ended] =
-                [&leap.before, &leap.after].map(|moment| format_precise_time(moment.at_us as i64));
-            report.heading(if !leap.is_sudden() {
-                tr!(
-                    "Between {began} and {ended}, the chance goes from {from} to {to}:",
-                    "在 {began} 到 {ended} 之间，概率从 {from} 变为 {to}："
-                )
-            } else if leap.after.so > leap.before.so {
-                tr!(
-                    "At {ended}, the chance rises from {from} to {to}:",
-                    "在 {ended}，概率从 {from} 升到 {to}："
-                )
-            } else {
-                tr!(
-                    "At {ended}, the chance falls from {from} to {to}:",
-                    "在 {ended}，概率从 {from} 降到 {to}："
-                )
-            });
+            report.heading(self.leap_heading(leap));
             let mut table = Table::new([Column::right(""), Column::left("")]);
             for event in &leap.events {
                 table.row([format_precise_time(event.at_us), event.sentence()]);
@@ -277,6 +259,28 @@ impl Odds<'_> {
             if leap.events.is_empty() {
                 report.item(what_happened(leap));
             }
+        }
+    }
+
+    fn leap_heading(&self, leap: &Leap) -> String {
+        let [from, to] = [&leap.before, &leap.after].map(|moment| self.share(moment));
+        let [began, ended] =
+            [&leap.before, &leap.after].map(|moment| format_precise_time(moment.at_us as i64));
+        if !leap.is_sudden() {
+            tr!(
+                "Between {began} and {ended}, the chance goes from {from} to {to}:",
+                "在 {began} 到 {ended} 之间，概率从 {from} 变为 {to}："
+            )
+        } else if leap.after.so > leap.before.so {
+            tr!(
+                "At {ended}, the chance rises from {from} to {to}:",
+                "在 {ended}，概率从 {from} 升到 {to}："
+            )
+        } else {
+            tr!(
+                "At {ended}, the chance falls from {from} to {to}:",
+                "在 {ended}，概率从 {from} 降到 {to}："
+            )
         }
     }
 }

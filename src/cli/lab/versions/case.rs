@@ -1,12 +1,11 @@
-//! The verdict and the tables for one value of `--killed`.
+//! The tables and the remarks for one value of `--killed`.
 
 use super::measure::{KilledCase, VersionRow};
 use crate::base::{Lang, listed, tr};
-use crate::explain::summary::abbreviated_names;
 use crate::lab::bounds;
 use crate::lab::report::Scale;
 use crate::lab::versions::{Cause, Figures, RuleEffect};
-use crate::redis::rules::{Version, rule};
+use crate::redis::rules::rule;
 use crate::report::{Column, Report, Table, counted, grouped};
 use crate::trace::phase::Phase;
 
@@ -14,8 +13,46 @@ use crate::trace::phase::Phase;
 const LISTED_VERSIONS: usize = 10;
 const LISTED_RULES: usize = 3;
 
-/// Returns the text of a column for a row.
-type CellFn = fn(&VersionRow) -> String;
+/// A column of the table of versions.
+#[derive(Clone, Copy)]
+enum FigureColumn {
+    Median,
+    P99,
+    Max,
+    Change,
+    NotRecovered,
+    LostWrites,
+    Elections,
+    Messages,
+}
+
+impl FigureColumn {
+    fn title(self) -> String {
+        match self {
+            Self::Median => tr!("median outage", "不可用时间中位数"),
+            Self::P99 => "p99".into(),
+            Self::Max => tr!("max", "最大"),
+            Self::Change => tr!("change", "变化"),
+            Self::NotRecovered => tr!("not recovered", "未恢复"),
+            Self::LostWrites => tr!("lost writes", "丢失的写入"),
+            Self::Elections => tr!("elections", "选举次数"),
+            Self::Messages => tr!("messages/s", "每秒消息数"),
+        }
+    }
+
+    fn cell(self, row: &VersionRow) -> String {
+        match self {
+            Self::Median => Scale::Time.cell(row.outage(0.5)),
+            Self::P99 => Scale::Time.cell(row.outage(0.99)),
+            Self::Max => Scale::Time.cell(row.outage(1.0)),
+            Self::Change => row.change.map(format_signed_time).unwrap_or_default(),
+            Self::NotRecovered => grouped(row.figures.not_recovered),
+            Self::LostWrites => Scale::Number.cell(row.figures.losses.mean()),
+            Self::Elections => Scale::Number.cell(row.elections().map(bounds::Value::Exact)),
+            Self::Messages => Scale::Number.exact(row.figures.messages),
+        }
+    }
+}
 
 impl KilledCase {
     pub(super) fn name(&self) -> Option<String> {
@@ -23,51 +60,6 @@ impl KilledCase {
             1 => tr!("One master dies", "一个主节点宕机"),
             n => tr!("{n} masters die together", "{n} 个主节点同时宕机"),
         })
-    }
-
-    pub(super) fn verdict(&self) -> String {
-        let down = self.rows.iter().filter(|row| row.figures.never_recovers());
-        let down: Vec<String> = down.map(|row| row.version.name()).collect();
-        if !down.is_empty() && down.len() == self.rows.len() {
-            return tr!("No trial recovers with any version.", "所有版本都没有一次试验恢复。");
-        } else if !down.is_empty() {
-            let versions = abbreviated_names(&down);
-            return tr!("No trial recovers with {versions}.", "{versions} 没有一次试验恢复。");
-        }
-        self.compare_medians()
-    }
-
-    fn compare_medians(&self) -> String {
-        let known = |row: &VersionRow| Some((row.outage(0.5)?.exact()?, row.version));
-        let medians: Option<Vec<(f64, Version)>> = self.rows.iter().map(known).collect();
-        let Some(mut medians) = medians else {
-            return tr!(
-                "The median outage is not known for every version.",
-                "有些版本的不可用时间中位数未知。"
-            );
-        };
-        medians.sort_by(|(a, _), (b, _)| a.total_cmp(b));
-        let (Some(&(low, fastest)), Some(&(high, slowest))) = (medians.first(), medians.last())
-        else {
-            return tr!("No version was measured.", "还没有测量任何版本。");
-        };
-        let [low, high] = [low, high].map(|ms| Scale::Time.exact(ms));
-        match &self.rows[..] {
-            [_] => tr!(
-                "The median outage is {low} with {fastest}.",
-                "{fastest} 的不可用时间中位数为 {low}。"
-            ),
-            [before, row] => pair_verdict(before.version, row),
-            rows if rows.iter().all(|row| row.change.is_none()) => tr!(
-                "No version differs significantly from the one before it. The median outage is \
-                 between {low} and {high}.",
-                "每个版本与前一个版本都没有显著差异。不可用时间中位数在 {low} 到 {high} 之间。"
-            ),
-            _ => tr!(
-                "The median outage ranges from {low} with {fastest} to {high} with {slowest}.",
-                "不可用时间中位数最短为 {low}（{fastest}），最长为 {high}（{slowest}）。"
-            ),
-        }
     }
 
     pub(super) fn write(&self, report: &mut Report, trials: u64) {
@@ -103,12 +95,12 @@ impl KilledCase {
 
     fn write_table(&self, report: &mut Report) {
         let columns = self.columns(report);
-        let titles = columns.iter().map(|(title, _)| Column::right(title));
+        let titles = columns.iter().map(|column| Column::right(column.title()));
         let mut table =
             Table::new([Column::left(tr!("version", "版本"))].into_iter().chain(titles));
         let count = if report.is_verbose() { self.rows.len() } else { LISTED_VERSIONS };
         for row in self.rows.iter().take(count) {
-            let cells = columns.iter().map(|(_, cell)| cell(row));
+            let cells = columns.iter().map(|column| column.cell(row));
             table.row([row.version.name()].into_iter().chain(cells));
         }
         report.table(table);
@@ -117,45 +109,31 @@ impl KilledCase {
         }
     }
 
-    /// Returns the title and the cells of each column that has something to show.
-    fn columns(&self, report: &Report) -> Vec<(String, CellFn)> {
-        let mut columns: Vec<(String, CellFn)> =
-            vec![(tr!("median outage", "不可用时间中位数"), |row| {
-                Scale::Time.cell(row.outage(0.5))
-            })];
+    /// Returns the columns that have something to show.
+    fn columns(&self, report: &Report) -> Vec<FigureColumn> {
+        let mut columns = vec![FigureColumn::Median];
         if self.rows.iter().all(|row| row.figures.outages().supports(0.99)) {
-            columns.push(("p99".into(), |row| Scale::Time.cell(row.outage(0.99))));
+            columns.push(FigureColumn::P99);
         }
-        columns.push((tr!("max", "最大"), |row| Scale::Time.cell(row.outage(1.0))));
+        columns.push(FigureColumn::Max);
         if self.rows.len() > 2 && self.rows.iter().any(|row| row.change.is_some()) {
-            columns.push((tr!("change", "变化"), |row| {
-                row.change.map(format_signed_time).unwrap_or_default()
-            }));
+            columns.push(FigureColumn::Change);
         }
-        columns.push((tr!("not recovered", "未恢复"), |row| grouped(row.figures.not_recovered)));
+        columns.push(FigureColumn::NotRecovered);
         if self.rows.iter().any(|row| !row.figures.lost.is_empty()) {
-            columns.push((tr!("lost writes", "丢失的写入"), |row| {
-                Scale::Number.cell(row.figures.losses.mean())
-            }));
+            columns.push(FigureColumn::LostWrites);
         }
         if report.is_verbose() {
-            columns.push((tr!("elections", "选举次数"), |row| {
-                Scale::Number.cell(row.elections().map(bounds::Value::Exact))
-            }));
-            columns.push((tr!("messages/s", "每秒消息数"), |row| {
-                Scale::Number.exact(row.figures.messages)
-            }));
+            columns.extend([FigureColumn::Elections, FigureColumn::Messages]);
         }
         columns
     }
 
     fn write_causes(&self, report: &mut Report) {
+        // Of two versions, only the second can have changed a rule.
+        let names_versions = self.rows.len() > 2;
         let mut table = Table::new([
-            Column::left(if self.rows.len() > 2 {
-                tr!("version", "版本")
-            } else {
-                String::new()
-            }),
+            Column::left(if names_versions { tr!("version", "版本") } else { String::new() }),
             Column::left(tr!("changed rule", "改变的规则")),
             Column::right(tr!("effect on the outage", "对不可用时间的影响")),
             Column::left(tr!("mostly in", "主要阶段")),
@@ -169,9 +147,9 @@ impl KilledCase {
         for (row, effect) in causes.iter().take(count) {
             let cause = &effect.cause;
             table.row([
-                if self.rows.len() > 2 { row.version.name() } else { String::new() },
+                if names_versions { row.version.name() } else { String::new() },
                 format!("{}={}", cause.key, cause.to),
-                format_signed_time(-cause.worth),
+                format_signed_time(outage_effect(cause)),
                 row.main_phase(effect).map(|phase| phase.name().to_string()).unwrap_or_default(),
             ]);
         }
@@ -211,34 +189,12 @@ pub(super) fn rule_doc(key: &str) -> &'static str {
     rule(key).map_or("", |rule| rule.doc)
 }
 
-fn pair_verdict(older: Version, row: &VersionRow) -> String {
-    let newer = row.version;
-    let Some(change) = row.change else {
-        return tr!(
-            "The outage does not differ significantly between {older} and {newer}.",
-            "{older} 与 {newer} 的不可用时间没有显著差异。"
-        );
-    };
-    let time = Scale::Time.exact(change.abs());
-    if change > 0.0 {
-        tr!(
-            "The median outage is {time} longer with {newer} than with {older}.",
-            "{newer} 的不可用时间中位数比 {older} 长 {time}。"
-        )
-    } else {
-        tr!(
-            "The median outage is {time} shorter with {newer} than with {older}.",
-            "{newer} 的不可用时间中位数比 {older} 短 {time}。"
-        )
-    }
-}
-
 impl VersionRow {
     /// Returns the phase that a rule changes most, in the direction of its whole effect.
     fn main_phase(&self, effect: &RuleEffect) -> Option<Phase> {
         let RuleEffect { cause, without, .. } = effect;
         let mut phases = self.figures.changed_phases(without);
-        phases.retain(|(_, ms)| -cause.worth * ms > 0.0);
+        phases.retain(|(_, ms)| have_same_sign(outage_effect(cause), *ms));
         let largest = phases.into_iter().max_by(|(_, a), (_, b)| a.abs().total_cmp(&b.abs()));
         largest.map(|(phase, _)| phase)
     }
@@ -254,7 +210,8 @@ impl VersionRow {
             ));
         }
         let Some(change) = self.change else { return };
-        if self.significant_effects().any(|effect| -effect.cause.worth * change > 0.0) {
+        let mut effects = self.significant_effects().map(|effect| outage_effect(&effect.cause));
+        if effects.any(|ms| have_same_sign(ms, change)) {
             return;
         }
         report.text(if change.abs() < self.figures.min_noticeable_change() {
@@ -269,6 +226,15 @@ impl VersionRow {
             )
         });
     }
+}
+
+/// Returns the ms that a changed rule adds to the outage. Its `worth` is the effect of undoing it.
+fn outage_effect(cause: &Cause) -> f64 {
+    -cause.worth
+}
+
+fn have_same_sign(a: f64, b: f64) -> bool {
+    a * b > 0.0
 }
 
 fn format_signed_time(ms: f64) -> String {

@@ -6,6 +6,7 @@ mod json;
 mod markdown;
 mod measure;
 mod report;
+mod verdict;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
