@@ -3,11 +3,12 @@
 use serde::Serialize;
 
 use super::layout::{Master, SlotOwners};
+use super::resize::resize;
 use super::statistics::{chi_square, expected_max};
 use super::tags::CountedTag;
 use super::{display_key, read::KeyCounts};
 use crate::base::tr;
-use crate::slot::{Choice, Measure, Move, MovePlan, SLOTS, SlotSet, Tally, even_split, plan_moves};
+use crate::slot::{Choice, Measure, Move, MovePlan, SLOTS, SlotSet, Tally, plan_moves};
 
 pub struct DistributionOptions {
     pub measure: Measure,
@@ -190,15 +191,6 @@ impl Distribution {
         }
         let unowned = tally.of(&unowned);
 
-        let sets = layout.slot_sets();
-        let plan = plan_moves(tally, &sets, measure, options.permille, Choice::Any);
-        let reshard = plan_moves(tally, &sets, measure, options.permille, Choice::Lowest);
-        let balance = Balance {
-            threshold_percent: options.permille as f64 / 10.0,
-            commands: reshard_commands(&reshard, layout, &options.address),
-            plan: moves_report(&plan, layout),
-            redis_cli: moves_report(&reshard, layout),
-        };
         Distribution {
             keys: total.keys,
             bytes: total.bytes,
@@ -208,10 +200,24 @@ impl Distribution {
             masters,
             unowned: Totals { keys: unowned.keys, bytes: unowned.bytes },
             tags: TagsReport::of(counted, options.top),
-            masters_more_or_less: resize_estimates(counted, &sets, measure),
-            balance,
+            masters_more_or_less: resize_estimates(counted, &layout.slot_sets(), measure),
+            balance: Balance::of(tally, layout, options),
             bytes_per_slot: tally.slots().iter().map(|l| l.bytes).collect(),
             keys_per_slot: keys,
+        }
+    }
+}
+
+impl Balance {
+    fn of(tally: &Tally, layout: &SlotOwners, options: &DistributionOptions) -> Balance {
+        let sets = layout.slot_sets();
+        let plan = plan_moves(tally, &sets, options.measure, options.permille, Choice::Any);
+        let reshard = plan_moves(tally, &sets, options.measure, options.permille, Choice::Lowest);
+        Balance {
+            threshold_percent: options.permille as f64 / 10.0,
+            commands: reshard_commands(&reshard, layout, &options.address),
+            plan: moves_report(&plan, layout),
+            redis_cli: moves_report(&reshard, layout),
         }
     }
 }
@@ -283,49 +289,19 @@ fn share(part: u64, all: u64) -> f64 {
 fn resize_estimates(counted: &KeyCounts, sets: &[SlotSet], measure: Measure) -> Vec<Resize> {
     let now = sets.len() as u16;
     let mut all = Vec::new();
-    for n in now.saturating_sub(2).max(1)..=(now + 3).min(SLOTS) {
-        let (after, moved_slots) = resize(sets, usize::from(n));
-        let loads: Vec<u64> = after.iter().map(|s| counted.tally.of(s).by(measure)).collect();
-        let moved = moved_slots.iter().map(|s| counted.tally.slot(s).by(measure)).sum();
+    for masters in now.saturating_sub(2).max(1)..=(now + 3).min(SLOTS) {
+        let resized = resize(sets, masters);
+        let loads: Vec<u64> =
+            resized.masters.iter().map(|slots| counted.tally.of(slots).by(measure)).collect();
         all.push(Resize {
-            masters: n,
-            mean: loads.iter().sum::<u64>() / u64::from(n),
+            masters,
+            mean: loads.iter().sum::<u64>() / u64::from(masters),
             max: loads.iter().copied().max().unwrap_or(0),
-            moved,
-            moved_slots: u64::from(moved_slots.len()),
+            moved: resized.moved.iter().map(|slot| counted.tally.slot(slot).by(measure)).sum(),
+            moved_slots: u64::from(resized.moved.len()),
         });
     }
     all
-}
-
-/// Returns each master's slots after resizing to `n` masters, and the slots that move. As in
-/// redis-cli, new masters take the lowest slots from the masters that have the most. When
-/// shrinking, the last masters are removed, and their slots go to the masters that have the fewest.
-fn resize(sets: &[SlotSet], n: usize) -> (Vec<SlotSet>, SlotSet) {
-    let mut after: Vec<(u16, SlotSet)> = sets.iter().map(|s| (s.len(), s.clone())).collect();
-    let mut moved = SlotSet::EMPTY;
-    if n < sets.len() {
-        let gone = after.split_off(n);
-        for slot in gone.iter().flat_map(|(_, slots)| slots.iter()) {
-            if let Some((len, to)) = after.iter_mut().min_by_key(|(len, _)| *len) {
-                *len += u16::from(to.insert(slot));
-                moved.insert(slot);
-            }
-        }
-    }
-    for share in even_split(n as u16).iter().skip(sets.len()) {
-        let mut new = SlotSet::EMPTY;
-        let wanted = share.len();
-        for _ in 0..wanted {
-            let Some((len, from)) = after.iter_mut().max_by_key(|(len, _)| *len) else { break };
-            let Some(slot) = from.iter().next() else { break };
-            *len -= u16::from(from.remove(slot));
-            new.insert(slot);
-            moved.insert(slot);
-        }
-        after.push((wanted, new));
-    }
-    (after.into_iter().map(|(_, slots)| slots).collect(), moved)
 }
 
 /// Slots that move together. `from` and `to` are indexes of masters.

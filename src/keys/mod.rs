@@ -1,9 +1,9 @@
 //! L5: lists of real keys, and how they spread over slots and masters.
 //!
 //! `read` counts the keys of a list in any format, with the most frequent hash tags from `tags`.
-//! `distribution` compares the counts with the masters of a `layout`, using `statistics`. `groups`
-//! finds commands whose keys cross slots, `braces` proposes hash tags for them, and `odd` notices
-//! keys that may have been garbled. `bench` measures the slot functions on typical keys.
+//! `distribution` compares the counts with the masters of a `layout`, using `statistics` and
+//! `resize`. `groups` finds commands whose keys cross slots, `braces` proposes hash tags for them,
+//! and `odd` notices keys that may have been garbled. `bench` measures the slot functions.
 
 pub mod bench;
 pub(crate) mod braces;
@@ -12,6 +12,7 @@ pub(crate) mod groups;
 pub(crate) mod layout;
 pub(crate) mod odd;
 pub(crate) mod read;
+mod resize;
 mod statistics;
 mod tags;
 

@@ -31,6 +31,7 @@ pub struct CountedTag<'a> {
     pub load: Load,
 }
 
+/// A few tags and their counts. Each field is an array, so that a search reads few cache lines.
 #[derive(Clone, Copy)]
 struct TagSet {
     hashes: [u64; WAYS],
@@ -62,6 +63,48 @@ impl Tag {
     }
 }
 
+impl TagSet {
+    fn find(&self, hash: u64, tag: &[u8], slot: u16) -> Option<usize> {
+        (0..WAYS).find(|&way| {
+            let known = &self.tags[way];
+            self.hashes[way] == hash
+                && self.keys[way] > 0
+                && known.slot == slot
+                && known.as_slice() == tag
+        })
+    }
+
+    fn increase(&mut self, way: usize, load: Load) {
+        self.keys[way] = self.keys[way].saturating_add(load.keys);
+        self.bytes[way] = self.bytes[way].saturating_add(load.bytes);
+    }
+
+    /// Subtracts the smallest count from all, and stores the new tag if some of its count is left.
+    fn admit(&mut self, hash: u64, tag: &[u8], slot: u16, load: Load) {
+        let smallest = self.keys.into_iter().fold(load.keys, u64::min);
+        for keys in &mut self.keys {
+            *keys -= smallest;
+        }
+        self.subtracted += smallest;
+        if load.keys > smallest
+            && let Some(way) = self.keys.iter().position(|&keys| keys == 0)
+        {
+            self.hashes[way] = hash;
+            self.keys[way] = load.keys - smallest;
+            self.bytes[way] = load.bytes;
+            self.tags[way] = Tag::new(tag, slot);
+        }
+    }
+
+    fn counted_tags(&self) -> impl Iterator<Item = CountedTag<'_>> {
+        (0..WAYS).filter(|&way| self.keys[way] > 0).map(|way| CountedTag {
+            tag: self.tags[way].as_slice(),
+            slot: self.tags[way].slot,
+            load: Load { keys: self.keys[way], bytes: self.bytes[way] },
+        })
+    }
+}
+
 impl Default for TopTags {
     fn default() -> TopTags {
         let tags = [Tag::new(&[], 0); WAYS];
@@ -84,30 +127,9 @@ impl TopTags {
         }
         let hash = hash(tag);
         let set = &mut self.sets[hash as usize % SETS];
-        for way in 0..WAYS {
-            let found = &set.tags[way];
-            if set.hashes[way] == hash
-                && set.keys[way] > 0
-                && found.slot == slot
-                && found.as_slice() == tag
-            {
-                set.keys[way] = set.keys[way].saturating_add(load.keys);
-                set.bytes[way] = set.bytes[way].saturating_add(load.bytes);
-                return;
-            }
-        }
-        let off = set.keys.iter().copied().min().unwrap_or(0).min(load.keys);
-        for keys in &mut set.keys {
-            *keys -= off;
-        }
-        set.subtracted += off;
-        if load.keys > off
-            && let Some(way) = set.keys.iter().position(|&k| k == 0)
-        {
-            set.hashes[way] = hash;
-            set.keys[way] = load.keys - off;
-            set.bytes[way] = load.bytes;
-            set.tags[way] = Tag::new(tag, slot);
+        match set.find(hash, tag, slot) {
+            Some(way) => set.increase(way, load),
+            None => set.admit(hash, tag, slot, load),
         }
     }
 
@@ -116,15 +138,8 @@ impl TopTags {
         for (mine, theirs) in self.sets.iter_mut().zip(&other.sets) {
             mine.subtracted += theirs.subtracted;
         }
-        for set in &other.sets {
-            for way in 0..WAYS {
-                let tag = &set.tags[way];
-                self.count(
-                    tag.as_slice(),
-                    tag.slot,
-                    Load { keys: set.keys[way], bytes: set.bytes[way] },
-                );
-            }
+        for CountedTag { tag, slot, load } in other.sets.iter().flat_map(TagSet::counted_tags) {
+            self.count(tag, slot, load);
         }
     }
 
@@ -141,14 +156,7 @@ impl TopTags {
     /// Returns the `n` tags with the most keys, and their slots. If a tag was evicted and later
     /// re-added, its byte count only covers the keys seen since.
     pub fn top(&self, n: usize) -> Vec<CountedTag<'_>> {
-        let mut all = Vec::new();
-        for set in &self.sets {
-            for way in (0..WAYS).filter(|&w| set.keys[w] > 0) {
-                let tag = &set.tags[way];
-                let load = Load { keys: set.keys[way], bytes: set.bytes[way] };
-                all.push(CountedTag { tag: tag.as_slice(), slot: tag.slot, load });
-            }
-        }
+        let mut all: Vec<_> = self.sets.iter().flat_map(TagSet::counted_tags).collect();
         all.sort_by_key(|counted| {
             (std::cmp::Reverse(counted.load.keys), counted.tag, counted.slot)
         });
