@@ -4,14 +4,18 @@
 //! Cells are bytes, and the caller decodes them. Unlike common CSV readers, this one reports an
 //! unclosed quote with its line instead of silently swallowing the lines up to the next quote.
 
+mod shape;
+
 use std::io::{self, BufRead};
 
-use memchr::{memchr, memchr_iter, memchr3, memrchr};
+use memchr::{memchr, memchr_iter, memchr3};
 
-use super::{decode_lossy, lookalike};
+use super::lookalike;
 use crate::base::{Localized, localized, tr};
 
 pub use super::number::whole_number;
+pub(crate) use shape::normalized_name;
+pub use shape::{Header, Shape};
 
 /// Maximum length of a row in bytes. A spreadsheet allows 32,767 characters per cell.
 pub const MAX_ROW_BYTES: usize = 16 << 20;
@@ -21,9 +25,6 @@ pub const MAX_CELLS: usize = 16_384;
 
 /// Number of bytes sampled to detect a table's [`Shape`].
 pub const SAMPLE_BYTES: usize = 64 << 10;
-
-/// Number of rows to search for the header, since an export may have titles and notes above it.
-const MAX_HEADER_ROW: usize = 10;
 
 /// Why reading a table stopped.
 #[derive(Debug, thiserror::Error)]
@@ -286,166 +287,6 @@ impl<R: BufRead> Rows<R> {
 
 fn line_error(line: u64, what: String) -> TableError {
     TableError::Line { line, what }
-}
-
-/// The layout of a table, detected from its first rows.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Shape {
-    pub separator: u8,
-    /// Whether a space follows each separator.
-    pub padded: bool,
-    /// The number of the last line before the data. Zero if the data begins on the first line.
-    pub above: u64,
-    /// Whether all sampled rows passed the caller's check, for tables without a header.
-    pub fits: bool,
-    pub header: Option<Header>,
-}
-
-/// The row that names the columns.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Header {
-    /// The index of each wanted column in a row. `None` if the header does not name the column.
-    pub columns: Vec<Option<usize>>,
-    /// Number of cells in the header.
-    pub width: usize,
-}
-
-const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
-
-impl Shape {
-    /// Detects the layout from the first [`SAMPLE_BYTES`] of a table.
-    ///
-    /// A row counts as the header if, with any separator, it contains a name from `wanted[0]` and
-    /// one other wanted name. On the first line or below a title, a name from `wanted[0]` is
-    /// enough. Case and text in brackets are ignored.
-    ///
-    /// Without a header, uses the first separator for which all sampled rows pass `fits`, falling
-    /// back to a comma. If the first line is `sep=;` or similar, only that separator is tried.
-    pub fn of(start: &[u8], wanted: &[&[&str]], fits: impl Fn(&Row<'_>) -> bool) -> Shape {
-        let start = &start[..start.len().min(SAMPLE_BYTES)];
-        let declared = declared_separator(start);
-        let separators: Vec<u8> = declared.map_or(SEPARATORS.to_vec(), |s| vec![s]);
-        let headers =
-            separators.iter().filter_map(|&separator| find_header(start, separator, wanted));
-        let named = |shape: &Shape| shape.header.iter().flat_map(|h| &h.columns).flatten().count();
-        // Choose the header with the most wanted names. If several have the same number, the first
-        // one wins.
-        if let Some(found) = headers.min_by_key(|shape| std::cmp::Reverse(named(shape))) {
-            return found;
-        }
-        let above = u64::from(declared.is_some());
-        let fallback =
-            Shape { separator: separators[0], padded: false, above, fits: false, header: None };
-        for separator in separators {
-            let shape = Shape { separator, fits: true, ..fallback.clone() };
-            if shape.all_fit(start, &fits) {
-                return shape;
-            }
-        }
-        fallback
-    }
-
-    /// Returns a reader for the rows below the header.
-    ///
-    /// # Errors
-    /// Same as [`Rows::next`].
-    pub fn rows<R: BufRead>(&self, input: R) -> Result<Rows<R>, TableError> {
-        let mut rows = Rows::new(input, self.separator, self.padded);
-        while rows.line <= self.above && rows.read_row()? {}
-        Ok(rows)
-    }
-
-    /// Returns the names of all columns as they are typed. Empty if there is no header.
-    pub(crate) fn column_names(&self, start: &[u8], wanted: &[&[&str]]) -> Vec<String> {
-        let mut rows = Rows::new(start, self.separator, false);
-        let mut names = Vec::new();
-        while self.header.is_some()
-            && rows.line <= self.above
-            && let Ok(Some(row)) = rows.next()
-        {
-            names = row.cells().flat_map(|cell| names_in(cell, wanted)).collect();
-        }
-        names
-    }
-
-    fn all_fit(&self, start: &[u8], fits: impl Fn(&Row<'_>) -> bool) -> bool {
-        // The last line of a full sample may be incomplete.
-        let whole = if start.len() < SAMPLE_BYTES {
-            start.len()
-        } else {
-            memrchr(b'\n', start).unwrap_or(0)
-        };
-        let Ok(mut rows) = self.rows(&start[..whole]) else { return false };
-        let mut any = false;
-        loop {
-            match rows.next() {
-                Ok(None) => return any,
-                Ok(Some(row)) if fits(&row) => any = true,
-                _ => return false,
-            }
-        }
-    }
-}
-
-/// Parses a first line such as `sep=;`, the spreadsheet convention for declaring the separator.
-fn declared_separator(start: &[u8]) -> Option<u8> {
-    let line = start.split(|b| matches!(b, b'\r' | b'\n')).next()?;
-    let line = line.strip_prefix(b"\"").and_then(|l| l.strip_suffix(b"\"")).unwrap_or(line);
-    match line {
-        [s, e, p, b'=', separator] if [s, e, p].map(u8::to_ascii_lowercase) == *b"sep" => {
-            Some(*separator)
-        }
-        _ => None,
-    }
-}
-
-fn find_header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
-    let mut rows = Rows::new(start, separator, false);
-    // A row with only one of the wanted names counts as the header only if it is the first row, or
-    // if all rows above it are titles. Such a row looks the same with every separator, so accept it
-    // only with the first separator, or with the one that a `sep=` line declares.
-    let mut one_name_suffices =
-        separator == SEPARATORS[0] || declared_separator(start) == Some(separator);
-    for _ in 0..MAX_HEADER_ROW {
-        let row = rows.next().ok()??;
-        let typed = row.cells().flat_map(|cell| names_in(cell, wanted));
-        let names: Vec<String> = typed.map(|name| normalized_name(&name)).collect();
-        let place = |known: &&[&str]| names.iter().position(|n| known.contains(&n.as_str()));
-        let columns: Vec<Option<usize>> = wanted.iter().map(place).collect();
-        if columns.first()?.is_some() && (one_name_suffices || columns.iter().flatten().count() > 1)
-        {
-            let padded = row.len() > 1 && row.cells().skip(1).all(|cell| cell.starts_with(b" "));
-            let trailing_empty_cells = row.width() - row.len();
-            let header = Some(Header { columns, width: names.len() + trailing_empty_cells });
-            return Some(Shape { separator, padded, above: rows.line - 1, fits: false, header });
-        }
-        one_name_suffices &= names
-            .first()
-            .is_some_and(|n| n.starts_with("sep=") || row.len() == 1 && n.contains(' '));
-    }
-    None
-}
-
-/// Returns the name in a cell of a header, or several if a full-width separator joins a wanted name
-/// to others.
-fn names_in(cell: &[u8], wanted: &[&[&str]]) -> Vec<String> {
-    let text = decode_lossy(cell);
-    let parts: Vec<String> =
-        text.split(lookalike::is_wide_separator).map(|part| part.trim().into()).collect();
-    let is_wanted =
-        |part: &String| wanted.iter().any(|names| names.contains(&normalized_name(part).as_str()));
-    if parts.iter().any(is_wanted) && !text.contains(['(', '（']) {
-        parts
-    } else {
-        vec![text.trim().into()]
-    }
-}
-
-/// Normalises a column name, so that `Size (bytes)` equals `size`, and `Size in bytes` equals
-/// `size_in_bytes`.
-pub(crate) fn normalized_name(cell: &str) -> String {
-    let text = lookalike::normalized(cell).to_lowercase().replace(['_', '-'], " ");
-    text.split(['(', '[']).next().unwrap_or("").trim().to_string()
 }
 
 #[cfg(test)]

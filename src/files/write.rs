@@ -28,6 +28,13 @@ enum OutputTarget {
     Stream(BufWriter<File>),
 }
 
+/// Whether a file is on the disk before it replaces the old one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Durability {
+    Synced,
+    Cached,
+}
+
 impl Output {
     /// Starts writing a file.
     ///
@@ -57,7 +64,7 @@ impl Output {
                 path.display()
             ));
         }
-        let to = match &old {
+        let target = match &old {
             Some(m) if !m.is_file() => OutputTarget::Stream(BufWriter::new(
                 File::options().write(true).open(&place).map_err(fail)?,
             )),
@@ -71,7 +78,7 @@ impl Output {
                 OutputTarget::File { file: BufWriter::new(file), place }
             }
         };
-        Ok(Output { shown: path.to_path_buf(), target: to })
+        Ok(Output { shown: path.to_path_buf(), target })
     }
 
     /// Completes the new file and replaces the old one with it.
@@ -79,24 +86,25 @@ impl Output {
     /// # Errors
     /// Returns a message with the path. The old file is unchanged.
     pub(crate) fn complete(self) -> Result<(), Error> {
-        self.commit(true)
+        self.commit(Durability::Synced)
     }
 
-    fn commit(self, synced: bool) -> Result<(), Error> {
+    fn commit(self, durability: Durability) -> Result<(), Error> {
         let done = match self.target {
             OutputTarget::Stream(mut file) => file.flush(),
-            OutputTarget::File { file, place } => {
-                file.into_inner().map_err(io::IntoInnerError::into_error).and_then(|f| {
-                    // Some file systems report a full disk only here.
-                    if synced {
-                        f.as_file().sync_all()?;
-                    }
-                    f.persist(place).map(drop).map_err(|e| e.error)
-                })
-            }
+            OutputTarget::File { file, place } => persist(file, &place, durability),
         };
         done.map_err(|e| write_error(&self.shown, e))
     }
+}
+
+fn persist(file: BufWriter<NamedTempFile>, place: &Path, durability: Durability) -> io::Result<()> {
+    let file = file.into_inner().map_err(io::IntoInnerError::into_error)?;
+    if durability == Durability::Synced {
+        // Some file systems report a full disk only here.
+        file.as_file().sync_all()?;
+    }
+    file.persist(place).map(drop).map_err(|e| e.error)
 }
 
 impl Write for Output {
@@ -137,7 +145,7 @@ pub(crate) fn update_state(path: &Path, bytes: &[u8]) -> Result<(), Error> {
 pub(crate) fn replace_without_sync(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     let mut out = Output::begin(path)?;
     out.write_all(bytes).map_err(|e| write_error(path, e))?;
-    out.commit(false)
+    out.commit(Durability::Cached)
 }
 
 /// Like [`replace_file`], but the contents are written by a closure.
