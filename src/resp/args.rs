@@ -10,9 +10,14 @@ use super::value::decimal_len;
 pub fn command_len<W: AsRef<[u8]>>(words: &[W]) -> usize {
     let bulk = |word: &W| {
         let len = word.as_ref().len();
-        1 + decimal_len(len as u64) + 2 + len + 2
+        header_len(len) + len + "\r\n".len()
     };
-    1 + decimal_len(words.len() as u64) + 2 + words.iter().map(bulk).sum::<usize>()
+    header_len(words.len()) + words.iter().map(bulk).sum::<usize>()
+}
+
+/// Returns the length of a line such as `*3` or `$12`, with its line end.
+fn header_len(number: usize) -> usize {
+    "*".len() + decimal_len(number as u64) + "\r\n".len()
 }
 
 /// Encodes a request as a RESP array of bulk strings, appending [`command_len`] bytes to `out`.
@@ -60,23 +65,20 @@ pub fn split_args(line: impl AsRef<[u8]>) -> Result<Vec<Vec<u8>>, Unbalanced> {
 /// Like [`split_args`], but also returns the position of each word.
 pub fn split_words(line: &[u8]) -> Result<Vec<Word>, Unbalanced> {
     let line = &line[..line.iter().position(|&b| b == 0).unwrap_or(line.len())];
-    let at = |i: usize| line.get(i).copied();
     let mut words = Vec::new();
-    let mut i = 0;
+    let mut at = 0;
     loop {
-        while at(i).is_some_and(is_space) {
-            i += 1;
-        }
-        let start = i;
-        if at(i).is_none() {
+        at += line[at..].iter().take_while(|&&byte| is_space(byte)).count();
+        if at == line.len() {
             return Ok(words);
         }
-        i += line[i..].iter().take_while(|b| !b" \n\r\t\"'".contains(b)).count();
-        let mut bytes = line[start..i].to_vec();
-        if let Some(quote @ (b'"' | b'\'')) = at(i) {
-            i = parse_quoted(line, i, quote, &mut bytes)?;
+        let start = at;
+        at += line[at..].iter().take_while(|byte| !b" \n\r\t\"'".contains(byte)).count();
+        let mut bytes = line[start..at].to_vec();
+        if let Some(&quote @ (b'"' | b'\'')) = line.get(at) {
+            at = parse_quoted(line, at, quote, &mut bytes)?;
         }
-        words.push(Word { bytes, start, len: i - start });
+        words.push(Word { bytes, start, len: at - start });
     }
 }
 
@@ -118,52 +120,6 @@ pub fn quote_if_needed(word: &str) -> Cow<'_, str> {
     } else {
         quote(word.as_bytes()).into()
     }
-}
-
-/// Returns whether `text` matches a glob pattern (`* ? [a-z] [^a] \x`). Runs in
-/// O(`pattern.len() * text.len()`) time.
-///
-/// redis: util.c stringmatchlen @7.0.15
-pub fn glob_match(pattern: &[u8], text: &[u8], ignore_case: bool) -> bool {
-    let fold = |byte: u8| if ignore_case { byte.to_ascii_lowercase() } else { byte };
-    let mut pattern_at = 0;
-    let mut text_at = 0;
-    // Backtracking point for the last `*`: the pattern position after the star, and the end of the
-    // text it has matched so far.
-    let mut star: Option<(usize, usize)> = None;
-    while text_at < text.len() {
-        let step = match pattern.get(pattern_at) {
-            None => None,
-            Some(b'*') => {
-                star = Some((pattern_at + 1, text_at));
-                pattern_at += 1;
-                continue;
-            }
-            Some(b'?') => Some(pattern_at + 1),
-            Some(b'[') => {
-                let (matched, next) =
-                    class_match(&pattern[pattern_at + 1..], text[text_at], ignore_case);
-                matched.then_some(pattern_at + 1 + next)
-            }
-            Some(b'\\') if pattern_at + 1 < pattern.len() => {
-                (fold(pattern[pattern_at + 1]) == fold(text[text_at])).then_some(pattern_at + 2)
-            }
-            Some(&byte) => (fold(byte) == fold(text[text_at])).then_some(pattern_at + 1),
-        };
-        match (step, star) {
-            (Some(next), _) => {
-                pattern_at = next;
-                text_at += 1;
-            }
-            (None, Some((resume, taken))) => {
-                star = Some((resume, taken + 1));
-                pattern_at = resume;
-                text_at = taken + 1;
-            }
-            (None, None) => return false,
-        }
-    }
-    pattern[pattern_at.min(pattern.len())..].iter().all(|&byte| byte == b'*')
 }
 
 /// Returns whether the byte is whitespace, like C's `isspace` in the C locale.
@@ -216,36 +172,6 @@ pub(crate) fn decode_escape(after: &[u8]) -> (u8, usize) {
     }
 }
 
-/// Matches one byte against a character class, given the text after `[`. Also returns the length of
-/// the class, including `]`.
-fn class_match(class: &[u8], byte: u8, ignore_case: bool) -> (bool, usize) {
-    let fold = |byte: u8| if ignore_case { byte.to_ascii_lowercase() } else { byte };
-    let negated = class.first() == Some(&b'^');
-    let mut i = usize::from(negated);
-    let mut matched = false;
-    let taken = loop {
-        match class.get(i) {
-            None => break i,
-            Some(b'\\') if i + 1 < class.len() => {
-                matched |= class[i + 1] == byte;
-                i += 2;
-            }
-            Some(b']') => break i + 1,
-            Some(&low) if class.len() - i >= 3 && class[i + 1] == b'-' => {
-                let high = class[i + 2];
-                let range = fold(low.min(high))..=fold(low.max(high));
-                matched |= range.contains(&fold(byte));
-                i += 3;
-            }
-            Some(&one) => {
-                matched |= fold(one) == fold(byte);
-                i += 1;
-            }
-        }
-    };
-    (matched != negated, taken)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -288,33 +214,5 @@ mod tests {
             assert_eq!(out.len(), command_len(&words));
         }
         assert_eq!(command_len(&["PING"]), 14);
-    }
-
-    #[test]
-    fn globs() {
-        let cases: &[(&str, &str, bool)] = &[
-            ("*", "", true),
-            ("a*", "ABC", true),
-            ("*c", "abc", true),
-            ("a?c", "abc", true),
-            ("a?c", "ac", false),
-            ("[a-c]x", "bx", true),
-            ("[^a-c]x", "bx", false),
-            ("[c-a]x", "bx", true),
-            ("\\*", "*", true),
-            ("\\*", "a", false),
-            ("**b**", "abc", true),
-            ("[ab", "b", true),
-            ("", "", true),
-            ("", "a", false),
-            ("*-replica-*", "cluster-replica-no-failover", true),
-        ];
-        for &(pattern, text, want) in cases {
-            assert_eq!(
-                glob_match(pattern.as_bytes(), text.as_bytes(), true),
-                want,
-                "{pattern} {text}"
-            );
-        }
     }
 }

@@ -19,15 +19,17 @@
 
 mod args;
 mod codec;
+mod glob;
 mod value;
 
 pub(crate) use args::decode_escape;
 pub use args::{
-    Unbalanced, Word, command_len, encode_command, glob_match, quote, quote_if_needed,
-    quote_if_odd, split_args, split_words,
+    Unbalanced, Word, command_len, encode_command, quote, quote_if_needed, quote_if_odd,
+    split_args, split_words,
 };
 pub(crate) use codec::integer;
 pub use codec::{ProtocolError, ReplyReader, RequestLimits, RequestReader};
+pub use glob::glob_match;
 pub use value::{Protocol, Value};
 
 /// Tests against recorded output of redis-server and redis-cli 7.0.15. Each character in the
