@@ -20,6 +20,12 @@ const SECONDS_PER_DAY: u64 = 86_400;
 /// The number of process ids that a server's children take in turn.
 const CHILD_PIDS: u32 = 50;
 
+// The letters of `LogLine::role`.
+pub(crate) const MASTER_ROLE: char = 'M';
+const REPLICA_ROLE: char = 'S';
+pub(crate) const SENTINEL_ROLE: char = 'X';
+pub(crate) const CHILD_ROLE: char = 'C';
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogLine {
     pub pid: u32,
@@ -98,11 +104,11 @@ struct LoggingProcess {
 impl LoggingProcess {
     /// Returns the letter of [`LogLine::role`].
     fn role(&self) -> char {
-        if self.is_sentinel { 'X' } else { self.server_role() }
+        if self.is_sentinel { SENTINEL_ROLE } else { self.server_role() }
     }
 
     fn server_role(&self) -> char {
-        if self.is_replica { 'S' } else { 'M' }
+        if self.is_replica { REPLICA_ROLE } else { MASTER_ROLE }
     }
 
     fn line(&self, event: &Event, level: LogLevel, text: String) -> LogLine {
@@ -133,7 +139,7 @@ impl LoggingProcess {
             self.line(event, Warning, version),
             self.line(event, Warning, "Configuration loaded".into()),
         ];
-        lines.map(|line| LogLine { role: 'C', ..line })
+        lines.map(|line| LogLine { role: CHILD_ROLE, ..line })
     }
 
     /// Appends the start-up lines that are due before `event`. `rest` is the trace from `event` on.

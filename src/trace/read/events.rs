@@ -2,7 +2,7 @@
 
 use std::{net::Ipv4Addr, sync::Arc};
 
-use super::{clock::clock, phrases::is_id};
+use super::{clock::clock, pattern::is_id};
 use crate::base::Address;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Subject, Watched};
 

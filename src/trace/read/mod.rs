@@ -6,13 +6,15 @@
 
 mod clock;
 mod events;
+mod pattern;
 mod phrases;
 
+use super::log::{CHILD_ROLE, MASTER_ROLE, SENTINEL_ROLE};
 use super::{Fact, LogLevel, NodeId};
 
 pub use clock::{Years, clock, is_without_year, year};
-pub(crate) use phrases::captures;
-pub use phrases::is_id;
+pub(crate) use pattern::captures;
+pub use pattern::is_id;
 
 /// The parts of a log line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -85,9 +87,9 @@ fn guess_role(text: &str) -> char {
     const CHILD_MESSAGES: [&str; 4] =
         ["DB saved on disk", "RDB: ", "AOF rewrite: ", "SYNC append only file"];
     match text {
-        _ if CHILD_MESSAGES.iter().any(|begin| text.starts_with(begin)) => 'C',
-        _ if text.starts_with("Sentinel ") || events::starts_with_event(text) => 'X',
-        _ => 'M',
+        _ if CHILD_MESSAGES.iter().any(|begin| text.starts_with(begin)) => CHILD_ROLE,
+        _ if text.starts_with("Sentinel ") || events::starts_with_event(text) => SENTINEL_ROLE,
+        _ => MASTER_ROLE,
     }
 }
 

@@ -1,37 +1,13 @@
-//! Patterns for server log messages.
-//!
-//! `%` matches a number, `@` a node id with an optional name in brackets, and `~` any text. One
-//! pattern covers all versions: `master` also matches `primary`, `replica` matches `slave`, `redis`
-//! matches `valkey`, and case is ignored. Trailing text is ignored unless the pattern ends with
-//! `$`.
+//! The facts that server log messages report. `pattern` explains the syntax of the table.
 //!
 //! redis: the `serverLog` calls of cluster.c, replication.c and server.c @7.0.15, their equivalents
 //! in 2.8 to 8.0, and those in Valkey 7.2 to 9.1
 
+use super::pattern::captures;
 use crate::base::{Address, Hex};
 use crate::trace::{
     CantFailover, DenyReason, EpochCause, Fact, FailClearReason, FailoverKind, NodeId,
 };
-
-/// The number of hex digits in the id of a node or a sentinel.
-const ID_LEN: usize = 40;
-
-/// The text captured by a pattern's placeholders, in order.
-#[derive(Default)]
-pub(crate) struct Captures<'a> {
-    ids: [&'a str; 2],
-    pub words: [&'a str; 2],
-    pub numbers: [i64; 3],
-    filled: Filled,
-}
-
-/// The number of captures of each kind so far.
-#[derive(Clone, Copy, Default)]
-struct Filled {
-    ids: usize,
-    words: usize,
-    numbers: usize,
-}
 
 /// A pattern's captures, with node ids resolved.
 struct Fields<'a> {
@@ -46,14 +22,17 @@ impl Fields<'_> {
     }
 }
 
-type Phrase = (&'static str, fn(&Fields<'_>) -> Option<Fact>);
+struct Phrase {
+    pattern: &'static str,
+    make: fn(&Fields<'_>) -> Option<Fact>,
+}
 
 /// Defines log line patterns as `"pattern" => fact;`. The `fact` expression can access the captures
 /// through `t`.
 macro_rules! phrases {
     ($t:ident; $($phrase:literal => $fact:expr;)*) => {
         #[allow(unused_variables)]
-        const PHRASES: &[Phrase] = &[$(($phrase, |$t| Some($fact)),)*];
+        const PHRASES: &[Phrase] = &[$(Phrase { pattern: $phrase, make: |$t| Some($fact) },)*];
     };
 }
 
@@ -217,106 +196,22 @@ fn replicaof_enabled(fields: &Fields<'_>) -> Option<Fact> {
 
 /// Parses the text of a log line. Returns `None` if it matches none of the patterns.
 pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> Option<Fact> {
-    let first = text.bytes().next()?.to_ascii_lowercase();
-    // The first letter rules out most patterns. Allow for synonyms too, such as `primary` for
-    // `master`.
-    let other = match first {
-        b'p' => b'm',
-        b's' | b'v' => b'r',
-        first => first,
-    };
-    let may_fit = |phrase: &str| {
-        let begin = phrase.as_bytes()[0].to_ascii_lowercase();
-        begin == first || begin == other
-    };
-    for (phrase, make) in PHRASES.iter().filter(|(phrase, _)| may_fit(phrase)) {
-        let mut captured = Captures::default();
-        if !matches_phrase(phrase.as_bytes(), text, &mut captured) {
-            continue;
-        }
+    let first_letter = text.bytes().next()?.to_ascii_lowercase();
+    for phrase in PHRASES.iter().filter(|phrase| may_begin_with(phrase.pattern, first_letter)) {
+        let Some(captured) = captures(phrase.pattern, text) else { continue };
         let mut nodes = [NodeId::NONE; 2];
-        for (to, id) in nodes.iter_mut().zip(captured.ids).take(captured.filled.ids) {
+        for (to, id) in nodes.iter_mut().zip(captured.ids()) {
             *to = node(id)?;
         }
-        return make(&Fields { nodes, words: captured.words, numbers: captured.numbers });
+        return (phrase.make)(&Fields { nodes, words: captured.words, numbers: captured.numbers });
     }
     None
 }
 
-/// Matches a text against one pattern, for lines that are not facts of a trace.
-pub(crate) fn captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
-    let mut captured = Captures::default();
-    matches_phrase(phrase.as_bytes(), text, &mut captured).then_some(captured)
-}
-
-/// Synonyms. If a pattern contains the first word of a pair, the second word also matches.
-const SYNONYMS: [(&[u8], &[u8]); 3] =
-    [(b"master", b"primary"), (b"replica", b"slave"), (b"redis", b"valkey")];
-
-fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captures<'a>) -> bool {
-    loop {
-        let Some((&first, rest)) = phrase.split_first() else { return true };
-        match first {
-            b'$' => return text.is_empty(),
-            b'%' => {
-                let sign = usize::from(text.starts_with('-'));
-                let digits = text[sign..].bytes().take_while(u8::is_ascii_digit).count();
-                let Ok(number) = text[..sign + digits].parse() else { return false };
-                captured.numbers[captured.filled.numbers] = number;
-                captured.filled.numbers += 1;
-                text = &text[sign + digits..];
-            }
-            b'@' => {
-                let Some(id) = text.get(..ID_LEN).filter(|id| is_id(id)) else { return false };
-                captured.ids[captured.filled.ids] = id;
-                captured.filled.ids += 1;
-                text = &text[ID_LEN..];
-                if text.starts_with(" (")
-                    && let Some((_, after_name)) = text.split_once(')')
-                {
-                    text = after_name;
-                }
-            }
-            b'~' => return matches_after_any_text(rest, text, captured),
-            _ => {
-                let synonym = SYNONYMS.iter().find(|(word, synonym)| {
-                    starts_with_word(phrase, word) && starts_with_word(text.as_bytes(), synonym)
-                });
-                if let Some((word, synonym)) = synonym {
-                    phrase = &phrase[word.len()..];
-                    text = &text[synonym.len()..];
-                    continue;
-                }
-                if !text.as_bytes().first().is_some_and(|b| b.eq_ignore_ascii_case(&first)) {
-                    return false;
-                }
-                text = &text[1..];
-            }
-        }
-        phrase = rest;
-    }
-}
-
-/// Matches `~`, which captures the shortest text that lets the `rest` of the pattern match.
-fn matches_after_any_text<'a>(rest: &[u8], text: &'a str, captured: &mut Captures<'a>) -> bool {
-    let before = captured.filled;
-    for end in text.char_indices().map(|(i, _)| i).chain([text.len()]) {
-        captured.filled = Filled { words: before.words + 1, ..before };
-        if matches_phrase(rest, &text[end..], captured) {
-            if let Some(word) = captured.words.get_mut(before.words) {
-                *word = &text[..end];
-            }
-            return true;
-        }
-    }
-    false
-}
-
-fn starts_with_word(text: &[u8], word: &[u8]) -> bool {
-    text.len() >= word.len() && text[..word.len()].eq_ignore_ascii_case(word)
-}
-
-/// Returns whether the word is a node or sentinel id: 40 hex digits.
-pub fn is_id(word: &str) -> bool {
-    word.len() == ID_LEN && word.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'))
+/// Returns whether a text with this first letter, in lower case, can match a pattern. That rules
+/// out most patterns at little cost.
+fn may_begin_with(pattern: &str, letter: u8) -> bool {
+    let own = pattern.as_bytes()[0].to_ascii_lowercase();
+    // The synonyms: master and primary, replica and slave, redis and valkey.
+    own == letter || matches!((own, letter), (b'm', b'p') | (b'r', b's' | b'v'))
 }
