@@ -6,6 +6,9 @@ use crate::trace::calendar::{CalendarDate, MONTHS, days_since_epoch};
 
 const SECOND: u64 = 1_000_000;
 const DAY: u64 = 86_400 * SECOND;
+const HALF_A_YEAR: u64 = 180 * DAY;
+/// A shorter number is not taken as milliseconds since the epoch.
+const MIN_MS_DIGITS: usize = 12;
 
 /// Placeholder year for timestamps that have none, as in logs up to Redis 4.0. It is a leap year
 /// and predates Redis.
@@ -22,6 +25,7 @@ pub fn clock(text: &str) -> Option<u64> {
     if let Some(clock) = parse_usual_format(text.as_bytes()) {
         return Some(clock);
     }
+    // No format has more words than this, and an array saves an allocation for each line.
     let mut words = [""; 6];
     let mut count = 0;
     for word in text.split_whitespace() {
@@ -29,7 +33,7 @@ pub fn clock(text: &str) -> Option<u64> {
         count += 1;
     }
     let (midnight, time) = match words[..count] {
-        [ms] if ms.len() >= 12 && ms.bytes().all(|b| b.is_ascii_digit()) => {
+        [ms] if ms.len() >= MIN_MS_DIGITS && ms.bytes().all(|b| b.is_ascii_digit()) => {
             let us = ms.parse::<u64>().ok()?.checked_mul(1000)?;
             return (us < days_since_epoch(10_000, 1, 1) * DAY).then_some(us);
         }
@@ -50,39 +54,48 @@ pub fn clock(text: &str) -> Option<u64> {
     midnight.checked_add(time_of_day(time)?)
 }
 
-/// Parses `23 Nov 2026 09:48:33.119`, by far the most common format.
+/// Parses `23 Nov 2026 09:48:33.119`. It is by far the most common format, so it has a fast path.
 fn parse_usual_format(text: &[u8]) -> Option<u64> {
-    const SEPARATORS: [(usize, u8); 6] =
-        [(2, b' '), (6, b' '), (11, b' '), (14, b':'), (17, b':'), (20, b'.')];
-    if text.len() != 24 || SEPARATORS.iter().any(|&(at, b)| text[at] != b) {
-        return None;
+    let mut rest = text;
+    let day = decimal(take_field(&mut rest, 2, b' ')?)?;
+    let month = month_number(take_field(&mut rest, 3, b' ')?)?;
+    let year = decimal(take_field(&mut rest, 4, b' ')?)?;
+    let hour = decimal(take_field(&mut rest, 2, b':')?)?;
+    let minute = decimal(take_field(&mut rest, 2, b':')?)?;
+    let second = decimal(take_field(&mut rest, 2, b'.')?)?;
+    let ms = if rest.len() == 3 { decimal(rest)? } else { return None };
+    Some(since_epoch(year, month, day)? + since_midnight(hour, minute, second)? + ms * 1000)
+}
+
+/// Removes `len` bytes and the separator after them, and returns those bytes.
+fn take_field<'a>(text: &mut &'a [u8], len: usize, separator: u8) -> Option<&'a [u8]> {
+    let (field, rest) = text.split_at_checked(len)?;
+    *text = rest.strip_prefix(&[separator])?;
+    Some(field)
+}
+
+/// Parses a few digits.
+fn decimal(digits: &[u8]) -> Option<u64> {
+    let mut number = 0;
+    for &digit in digits {
+        number = number * 10 + u64::from(char::from(digit).to_digit(10)?);
     }
-    let number = |digits: Range<usize>| {
-        text[digits]
-            .iter()
-            .try_fold(0, |n, d| d.is_ascii_digit().then(|| n * 10 + u64::from(d - b'0')))
-    };
-    let month = MONTHS.iter().position(|name| name.as_bytes() == &text[3..6])? as u64 + 1;
-    let day = since_epoch(number(7..11)?, month, number(0..2)?)?;
-    let hour = number(12..14)?;
-    let minute = number(15..17)?;
-    let second = number(18..20)?;
-    let of_day =
-        (hour < 24 && minute < 60 && second <= 60).then_some((hour * 60 + minute) * 60 + second)?;
-    Some(day + of_day * SECOND + number(21..24)? * 1000)
+    Some(number)
+}
+
+/// Returns 1 for `Jan`, and so on.
+fn month_number(name: &[u8]) -> Option<u64> {
+    Some(MONTHS.iter().position(|month| month.as_bytes() == name)? as u64 + 1)
 }
 
 fn named_month_date(year: u64, month: &str, day: &str) -> Option<u64> {
-    let month = MONTHS.iter().position(|m| *m == month)? as u64 + 1;
-    since_epoch(year, month, day.parse().ok()?)
+    since_epoch(year, month_number(month.as_bytes())?, day.parse().ok()?)
 }
 
 fn iso_date(text: &str) -> Option<u64> {
-    let mut parts = text.split('-').map(|p| p.parse::<u64>().ok());
-    let year = parts.next()??;
-    let month = parts.next()??;
-    let day = parts.next()??;
-    if parts.next().is_some() { None } else { since_epoch(year, month, day) }
+    let (year, rest) = text.split_once('-')?;
+    let (month, day) = rest.split_once('-')?;
+    since_epoch(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?)
 }
 
 fn since_epoch(year: u64, month: u64, day: u64) -> Option<u64> {
@@ -91,23 +104,33 @@ fn since_epoch(year: u64, month: u64, day: u64) -> Option<u64> {
     is_date.then(|| days_since_epoch(year, month, day) * DAY)
 }
 
+/// Allows for a leap second.
+fn since_midnight(hour: u64, minute: u64, second: u64) -> Option<u64> {
+    let is_time = hour < 24 && minute < 60 && second <= 60;
+    is_time.then(|| ((hour * 60 + minute) * 60 + second) * SECOND)
+}
+
 /// Parses a time such as `09:48:33`, optionally with a fraction and a time zone. Returns
 /// microseconds since midnight, and ignores the time zone.
 fn time_of_day(text: &str) -> Option<u64> {
-    let zone = text.find(['Z', '+', '-']).unwrap_or(text.len());
-    let (hms, part) = text[..zone].split_once(['.', ',']).unwrap_or((&text[..zone], "0"));
-    let mut parts = hms
-        .split(':')
-        .map(|digits| if digits.len() <= 2 { digits.parse::<u64>().ok() } else { None });
-    let hour = parts.next()??;
-    let minute = parts.next()??;
-    let second = parts.next()??;
-    let is_in_range = hour <= 23 && minute <= 59 && second <= 60;
-    if parts.next().is_some() || !is_in_range || !part.bytes().all(|b| b.is_ascii_digit()) {
+    let time = &text[..text.find(['Z', '+', '-']).unwrap_or(text.len())];
+    let (whole, fraction) = time.split_once(['.', ',']).unwrap_or((time, ""));
+    let (hour, rest) = whole.split_once(':')?;
+    let (minute, second) = rest.split_once(':')?;
+    let number = |digits: &str| if digits.len() <= 2 { digits.parse().ok() } else { None };
+    Some(since_midnight(number(hour)?, number(minute)?, number(second)?)? + microseconds(fraction)?)
+}
+
+/// Parses the digits after a decimal point.
+fn microseconds(fraction: &str) -> Option<u64> {
+    if !fraction.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
     }
-    let us = part.bytes().chain([b'0'; 6]).take(6).fold(0, |us, b| us * 10 + u64::from(b - b'0'));
-    Some(((hour * 60 + minute) * 60 + second) * SECOND + us)
+    let mut digits = [b'0'; 6];
+    for (to, digit) in digits.iter_mut().zip(fraction.bytes()) {
+        *to = digit;
+    }
+    decimal(&digits)
 }
 
 /// Returns whether the timestamp was logged without a year.
@@ -140,8 +163,7 @@ impl Years {
             return clock;
         }
         let of_year = clock - WITHOUT_YEAR.start;
-        let full = in_year(of_year, self.year);
-        if full + 180 * DAY < self.last {
+        if in_year(of_year, self.year) + HALF_A_YEAR < self.last {
             self.year += 1;
         }
         self.last = in_year(of_year, self.year);
@@ -152,11 +174,11 @@ impl Years {
 /// Returns the same date and time in the given year. `of_year` is the time since the start of a
 /// leap year, in microseconds.
 fn in_year(of_year: u64, year: u64) -> u64 {
-    const FEBRUARY: u64 = 31 + 29;
+    const DAYS_BEFORE_MARCH: u64 = 31 + 29;
     let begins = days_since_epoch(year, 1, 1);
     let is_leap = days_since_epoch(year + 1, 1, 1) - begins == 366;
-    let late = u64::from(!is_leap && of_year / DAY >= FEBRUARY);
-    (begins - late) * DAY + of_year
+    let missing_leap_day = u64::from(!is_leap && of_year / DAY >= DAYS_BEFORE_MARCH);
+    (begins - missing_leap_day) * DAY + of_year
 }
 
 #[cfg(test)]
