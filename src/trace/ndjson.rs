@@ -14,9 +14,9 @@
 use std::io::{self, Write};
 
 use serde::ser::{Serialize, SerializeMap, Serializer};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
-use super::{Event, FactId, HostId, NodeId, Trace, text::Names};
+use super::{Event, HostId, NodeId, Trace, text::Names};
 use crate::base::SimTime;
 
 /// Key of the temporary object that wraps an id until it is replaced with a name. No real field
@@ -24,9 +24,9 @@ use crate::base::SimTime;
 const NODE: &str = "$node";
 const HOST: &str = "$host";
 
-fn serialize_tagged<S: Serializer>(serializer: S, mark: &str, id: u32) -> Result<S::Ok, S::Error> {
+fn serialize_tagged<S: Serializer>(serializer: S, tag: &str, id: u32) -> Result<S::Ok, S::Error> {
     let mut map = serializer.serialize_map(Some(1))?;
-    map.serialize_entry(mark, &id)?;
+    map.serialize_entry(tag, &id)?;
     map.end()
 }
 
@@ -56,49 +56,61 @@ impl<N: Names> Serialize for Line<'_, N> {
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("time_us", &(e.at.0 as i64 - self.formed.0 as i64))?;
         map.serialize_entry("host", names.host(e.host))?;
-        let (fact, fields) =
-            match serde_json::to_value(&e.fact).map_err(serde::ser::Error::custom)? {
-                Value::Object(choice) => choice.into_iter().next().unwrap_or_default(),
-                Value::String(name) => (name, Value::Null),
-                other => (other.to_string(), Value::Null),
-            };
-        map.serialize_entry("fact", &fact)?;
-        if let Value::Object(fields) = fields {
-            for (key, value) in fields {
-                map.serialize_entry(&key, &with_names(value, names))?;
+        match serde_json::to_value(&e.fact).map_err(serde::ser::Error::custom)? {
+            // A variant with data is an object with one key, the variant's name.
+            Value::Object(variant) => {
+                let (name, data) = variant.into_iter().next().unwrap_or_default();
+                map.serialize_entry("fact", &name)?;
+                if let Value::Object(fields) = data {
+                    for (key, value) in fields {
+                        map.serialize_entry(&key, &with_names(value, names))?;
+                    }
+                }
             }
+            name => map.serialize_entry("fact", &name)?,
         }
-        if e.cause != FactId::NONE {
+        if e.cause.is_some() {
             map.serialize_entry("cause", &e.cause.0)?;
         }
         map.end()
     }
 }
 
-/// Replaces tagged ids with names, and 20-byte arrays with hex strings.
+/// Replaces tagged ids with names, and replication ids with hex strings.
 fn with_names(value: Value, names: &impl Names) -> Value {
     match value {
-        Value::Object(mut map) => {
-            let id = |mark: &str| map.get(mark).and_then(Value::as_u64).map(|n| n as u32);
-            if let Some(n) = id(NODE).map(NodeId) {
-                return if n.is_some() { names.called(n).into() } else { Value::Null };
+        Value::Object(mut object) => {
+            if let Some(node) = tagged_id(&object, NODE).map(NodeId) {
+                return if node.is_some() { names.called(node).into() } else { Value::Null };
             }
-            if let Some(n) = id(HOST) {
-                return names.host(HostId(n)).into();
+            if let Some(host) = tagged_id(&object, HOST).map(HostId) {
+                return names.host(host).into();
             }
-            for v in map.values_mut() {
-                *v = with_names(v.take(), names);
+            for field in object.values_mut() {
+                *field = with_names(field.take(), names);
             }
-            Value::Object(map)
+            Value::Object(object)
         }
-        Value::Array(bytes) if bytes.len() == 20 && bytes.iter().all(Value::is_u64) => bytes
-            .iter()
-            .map(|b| format!("{:02x}", b.as_u64().unwrap_or(0)))
-            .collect::<String>()
-            .into(),
-        Value::Array(items) => items.into_iter().map(|item| with_names(item, names)).collect(),
+        Value::Array(items) => match replication_id_in_hex(&items) {
+            Some(hex) => hex.into(),
+            None => items.into_iter().map(|item| with_names(item, names)).collect(),
+        },
         other => other,
     }
+}
+
+fn tagged_id(object: &Map<String, Value>, tag: &str) -> Option<u32> {
+    Some(object.get(tag)?.as_u64()? as u32)
+}
+
+/// No other field of a fact is an array of this many numbers.
+fn replication_id_in_hex(items: &[Value]) -> Option<String> {
+    const REPLID_BYTES: usize = 20;
+
+    if items.len() != REPLID_BYTES {
+        return None;
+    }
+    items.iter().map(|byte| Some(format!("{:02x}", byte.as_u64()?))).collect()
 }
 
 /// Writes all events of a trace.
@@ -119,7 +131,7 @@ pub fn write(trace: &Trace, names: &impl Names, out: &mut impl Write) -> io::Res
 mod tests {
     use super::*;
     use crate::base::Dur;
-    use crate::trace::{DenyReason, Fact};
+    use crate::trace::{DenyReason, Fact, FactId};
 
     struct Few;
     impl Names for Few {
