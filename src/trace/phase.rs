@@ -187,18 +187,32 @@ impl Milestones {
     /// Returns the phases that are over: first those of the outage, without gaps, and then those
     /// that go on while clients can write.
     pub fn phases(&self) -> Vec<PhaseTime> {
+        let mut phases = self.outage_phases();
+        let Some(from) = self.promoted else { return phases };
+        let later =
+            [(Phase::Reconfiguration, self.reconfigured), (Phase::Propagation, self.propagated)];
+        for (phase, end) in later {
+            if let Some(to) = end.filter(|&to| from <= to) {
+                phases.push(PhaseTime { phase, from, to });
+            }
+        }
+        phases
+    }
+
+    /// Returns the phases that add up to the outage.
+    pub fn outage_phases(&self) -> Vec<PhaseTime> {
         let mut phases = Vec::new();
         let mut reached = self.outage_start();
-        // Whether `reached` is the beginning of the next phase, and not of an earlier one.
-        let mut is_exact = true;
-        for (phase, end) in self.steps() {
-            let end = end.or(self.given_up.filter(|at| is_exact && reached <= Some(*at)));
-            let Some(to) = end.filter(|to| reached <= Some(*to)) else {
-                is_exact = false;
+        // If a milestone is missing, `reached` is the beginning of an earlier phase than the next.
+        let mut has_skipped = false;
+        for (phase, milestone) in self.steps() {
+            let end = if has_skipped { milestone } else { milestone.or(self.given_up) };
+            let Some(to) = end.filter(|&to| reached.is_none_or(|from| from <= to)) else {
+                has_skipped = true;
                 continue;
             };
             let phase = match phase {
-                _ if is_exact => phase,
+                _ if !has_skipped => phase,
                 Phase::Agreement => Phase::Detection,
                 _ => Phase::Unknown,
             };
@@ -209,16 +223,7 @@ impl Milestones {
                 break;
             }
             reached = Some(to);
-            is_exact = true;
-        }
-        let later =
-            [(Phase::Reconfiguration, self.reconfigured), (Phase::Propagation, self.propagated)];
-        for (phase, end) in later {
-            if let Some((from, to)) = self.promoted.zip(end)
-                && from <= to
-            {
-                phases.push(PhaseTime { phase, from, to });
-            }
+            has_skipped = false;
         }
         phases
     }
@@ -253,13 +258,6 @@ impl Milestones {
         }
         steps.extend(optional(Phase::FirstWrite, self.writable.and(self.outage_end())));
         steps
-    }
-
-    /// Returns the phases that add up to the outage.
-    pub fn outage_phases(&self) -> Vec<PhaseTime> {
-        let mut phases = self.phases();
-        phases.retain(|time| time.phase.is_part_of_outage());
-        phases
     }
 
     /// Returns the time of the fault or, if the master was running, of the command.
