@@ -123,7 +123,7 @@ struct ExchangeReader<'a> {
 impl<'a> ExchangeReader<'a> {
     fn new(world: &'a World, lang: Lang) -> ExchangeReader<'a> {
         let mut answers = BTreeMap::new();
-        for (command, at, value) in world.take_tool_replies() {
+        for (command, at, value) in world.replies_by_command() {
             answers.entry(command).or_insert((at, value));
         }
         ExchangeReader {

@@ -3,7 +3,7 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::host::{Power, Program};
-use super::{Ev, NO_HOST, World, build::planned_addresses, plan::Action};
+use super::{Ev, NO_HOST, World, plan::Action};
 use crate::base::{Address, Dur, Id, SimTime};
 use crate::redis::rules::{Rules, Version};
 use crate::redis::{Disk, Input};
@@ -213,9 +213,9 @@ impl World {
     }
 
     fn change_address(&mut self, h: HostId, ip: Ipv4Addr) {
-        self.former.insert(self.plan.nodes[h.index()].addr(), h);
+        self.addresses.former.insert(self.plan.nodes[h.index()].addr(), h);
         Arc::make_mut(&mut self.plan).nodes[h.index()].ip = ip;
-        self.machines = Arc::new(planned_addresses(&self.plan));
+        self.addresses.follow_plan(&self.plan);
         self.hosts[h].ip = ip;
         self.names.move_host(h, Address::from(ip));
         self.emit(h, FactId::NONE, Fact::Moved { ip });

@@ -6,64 +6,61 @@ use super::formation::CHECK_PERIOD;
 use super::host::{Clock, Host, Power, Program};
 use super::layout::{even_layout, write_nodes_conf};
 use super::plan::{self, Formation, Plan, Start};
-use super::{Addresses, Ev, NO_HOST, NodePort, World, net::Network, queue::Queue};
+use super::{AddressBook, Ev, World, net::Network, queue::Queue};
 use crate::base::{Dur, IdVec, Rng, SimTime};
 use crate::redis::tools::cli::Admin;
 use crate::redis::tools::clients::{
     Client, ClientSpec, sentinel::SentinelClient, session::Outside,
 };
-use crate::redis::{Addr, ConnIds, NodesFile, registry::Registry};
+use crate::redis::{ConnIds, NodesFile, registry::Registry};
 use crate::trace::{HostId, Level, Trace};
 
 impl World {
     pub fn new(plan: Arc<Plan>, seed: u64, level: Level) -> World {
-        let key = seed.checked_rem(plan.formations).unwrap_or(seed);
+        let stream_seed = seed.checked_rem(plan.formations).unwrap_or(seed);
         let mut w = World {
             seed,
-            key,
-            trace: Trace::new(level),
+            stream_seed,
+            boot_model: plan.host.boot,
+            declared: plan.declared(),
+            now: SimTime::ZERO,
+            queue: Queue::default(),
+            fast_forward_limit: SimTime::ZERO,
+            ticking: None,
+            outbox: Vec::new(),
+            events_of_retries: 0,
+            events_since_data_check: 0,
             names: Registry::default(),
             hosts: IdVec::new(),
-            net: Network::new(plan.network.clone(), Rng::named(key, "links").u64()),
-            now: SimTime::ZERO,
-            limit: SimTime::ZERO,
-            ticking: NO_HOST,
-            queue: Queue::default(),
-            listeners: Addresses::default(),
-            machines: Arc::new(planned_addresses(&plan)),
-            former: BTreeMap::new(),
-            unsettled: None,
-            table_to_join: None,
+            net: Network::new(plan.network.clone(), Rng::named(stream_seed, "links").u64()),
+            addresses: AddressBook::new(&plan),
+            conns: ConnIds::default(),
+            write_number: 0,
+            external: Default::default(),
+            forming: Default::default(),
             agreed_at: None,
             formed_at: None,
             waiting: Vec::new(),
-            admin: None,
-            outbox: Vec::new(),
-            write: 0,
-            conns: ConnIds::default(),
-            replies: Vec::new(),
-            operator: Default::default(),
-            files: BTreeMap::new(),
-            copies: None,
-            boot_model: plan.host.boot,
-            neighbour_time: Dur::ZERO,
-            mishaps: Vec::new(),
-            stances: Default::default(),
             routines: Default::default(),
             faults: Default::default(),
+            operator: Default::default(),
+            replies: Vec::new(),
+            files: BTreeMap::new(),
+            trace: Trace::new(level),
+            mishaps: Vec::new(),
+            stances: Default::default(),
             journal: Default::default(),
             readings: Default::default(),
-            events_of_retries: 0,
-            events_since_data_check: 0,
             tap: None,
             last_write: None,
-            declared: plan.declared(),
             plan,
         };
         w.names.lost_lookup = w.plan.network.lost_names;
         w.add_nodes();
+        w.add_nodes_conf();
         w.add_clients();
-        let first_check = if w.table_to_join.is_some() {
+        w.add_cluster_creator();
+        let first_check = if w.forming.table_to_join.is_some() {
             w.joining_time()
         } else if w.plan.formation == Formation::None {
             SimTime::ZERO
@@ -76,7 +73,7 @@ impl World {
 
     fn add_host(&mut self, name: &str, ip: Ipv4Addr, spec: plan::ClockSpec) -> HostId {
         let id = self.names.add_host(name, ip.into());
-        let rng = Rng::named(self.key, &format!("{name} host"));
+        let rng = Rng::named(self.stream_seed, &format!("{name} host"));
         let clock = Clock::new(self.plan.epoch_us, spec);
         let made = self.hosts.push(Host::new(name, ip, clock, rng, &self.plan.host));
         debug_assert_eq!(id, made);
@@ -101,11 +98,17 @@ impl World {
                 Start::Never => continue,
                 Start::At(after) => after,
                 Start::Random(before) => {
-                    Dur(Rng::named(self.key, &format!("{} start", node.name)).below64(before.0))
+                    let mut rng = Rng::named(self.stream_seed, &format!("{} start", node.name));
+                    Dur(rng.below64(before.0))
                 }
             };
             self.queue.push(SimTime::ZERO + after, Ev::Start { host: id });
         }
+    }
+
+    /// Gives the nodes the nodes.conf of an existing cluster, if the plan starts with one.
+    fn add_nodes_conf(&mut self) {
+        let plan = self.plan.clone();
         match &plan.formation {
             Formation::NodesConf { masters } => {
                 let n = plan.nodes.iter().filter(|n| n.start.is_by_itself()).count() as u32;
@@ -115,33 +118,39 @@ impl World {
             _ => {}
         }
         if plan.starts_settled() {
-            self.table_to_join = self.hosts.iter().find_map(|host| match &host.disk.nodes_conf {
-                Some(NodesFile::Shared(table, _)) => Some(table.clone()),
-                _ => None,
-            });
+            self.forming.table_to_join =
+                self.hosts.iter().find_map(|host| match &host.disk.nodes_conf {
+                    Some(NodesFile::Shared(table, _)) => Some(table.clone()),
+                    _ => None,
+                });
         }
     }
 
     fn add_clients(&mut self) {
         let plan = self.plan.clone();
-        for c in &plan.clients {
-            let program = match &c.spec {
+        for client in &plan.clients {
+            let program = match &client.spec {
                 ClientSpec::Sentinel(spec) => {
                     Program::SentinelClient(Box::new(SentinelClient::new((**spec).clone())))
                 }
                 ClientSpec::Outside(session) => Program::Outside(Box::new(Outside::new(session))),
                 spec => Program::Client(Box::new(Client::new(spec, &*plan))),
             };
-            let id = self.add_client(&c.name, c.ip, program);
-            self.hosts[id].place = c.place.clone();
+            let id = self.add_client(&client.name, client.ip, program);
+            self.hosts[id].place = client.place.clone();
         }
+    }
+
+    /// Starts `redis-cli --cluster create`, if the plan forms its cluster that way.
+    fn add_cluster_creator(&mut self) {
+        let plan = self.plan.clone();
         if let Formation::RedisCli { replicas } = plan.formation {
             let ip = plan.nodes.first().map_or(Ipv4Addr::LOCALHOST, |n| n.ip);
             let forming = plan.nodes.iter().filter(|n| n.start.is_by_itself());
             let nodes = forming.map(plan::NodeSpec::addr).collect();
             let admin = Admin::create(nodes, replicas).with_password(plan.password());
             let admin = Program::Admin(Box::new(admin));
-            self.admin = Some(self.add_client("redis-cli", ip, admin));
+            self.forming.admin = Some(self.add_client("redis-cli", ip, admin));
         }
     }
 
@@ -153,50 +162,5 @@ impl World {
         host.power = Power::Up;
         self.queue.push(self.now, Ev::Boot { host: id, life: host.life });
         id
-    }
-}
-
-/// Maps every address in the plan to its node. If two nodes share an address, the first one wins.
-pub(super) fn planned_addresses(plan: &Plan) -> Addresses {
-    let mut addresses = Addresses::default();
-    for (index, node) in plan.nodes.iter().enumerate() {
-        let address = node.addr();
-        addresses.entry(address).or_insert(NodePort::client(HostId(index as u32)));
-    }
-    // On the same machine, one node's bus port can clash with another's client port. The client
-    // port takes precedence.
-    for (index, node) in plan.nodes.iter().enumerate() {
-        if node.conf.cluster_enabled && node.sentinel.is_none() {
-            let address = Addr { ip: node.address(), port: node.cport() };
-            addresses.entry(address).or_insert(NodePort::bus(HostId(index as u32)));
-        }
-    }
-    addresses
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::base::Address;
-
-    use super::plan::NodeSpec;
-    use super::*;
-    use crate::params::Config;
-
-    #[test]
-    fn client_ports_take_precedence_over_bus_ports() {
-        let node = |port, clustered| {
-            let mut conf = Config::default();
-            conf.port = port;
-            conf.cluster_enabled = clustered;
-            NodeSpec::new(format!("n{port}"), conf)
-        };
-        let all = planned_addresses(&Plan::new(
-            "t",
-            vec![node(20000, true), node(30000, true), node(21000, false)],
-        ));
-        let at = |port| all.get(&Addr { ip: Address::LOCALHOST, port }).copied();
-        assert_eq!(at(30000), Some(NodePort::client(HostId(1))));
-        assert_eq!(at(40000), Some(NodePort::bus(HostId(1))));
-        assert_eq!(at(31000), None, "only cluster nodes have a bus port");
     }
 }

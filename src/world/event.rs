@@ -1,6 +1,6 @@
 //! The events of a run, and who handles each.
 
-use super::{NO_HOST, World};
+use super::World;
 use crate::base::{SimTime, halt};
 use crate::trace::{ConnId, FactId, HostId};
 
@@ -40,14 +40,14 @@ pub enum Ev {
 }
 
 impl World {
-    /// Dispatches the next event if it is due by `t`. Sets `self.limit` to `limit` first.
+    /// Dispatches the next event if it is due by `t`. A cron may fast-forward up to `limit`.
     pub(super) fn dispatch_next(&mut self, t: SimTime, limit: SimTime) -> bool {
         halt::if_interrupted();
         let Some((at, ev)) = self.queue.pop_until(t) else { return false };
-        self.limit = limit;
+        self.fast_forward_limit = limit;
         debug_assert!(at >= self.now, "time never goes back");
         self.now = at;
-        self.ticking = if let Ev::Cron { host, .. } = ev { host } else { NO_HOST };
+        self.ticking = if let Ev::Cron { host, .. } = ev { Some(host) } else { None };
         if let Some(what) = digest_of(ev)
             && !self.is_of_retry(ev)
         {
@@ -82,6 +82,7 @@ impl World {
         true
     }
 
+    /// Returns whether an event belongs to a repeated attempt to open a link. See `parking`.
     fn is_of_retry(&self, ev: Ev) -> bool {
         let (Ev::Syn { conn, generation }
         | Ev::SynAck { conn, generation }
@@ -93,24 +94,18 @@ impl World {
     }
 }
 
-/// Encodes an event for the run's digest, or returns `None` if the digest excludes it.
+/// Encodes an event for the run's digest, or returns `None` if the digest excludes it. The numbers
+/// only tell the kinds apart, but every recorded digest depends on them.
 fn digest_of(ev: Ev) -> Option<u64> {
-    let pack = |kind: u64, a: u32, b: u32| kind << 56 ^ u64::from(a) << 24 ^ u64::from(b);
     Some(match ev {
-        Ev::Deliver { conn, generation, side, .. } => {
-            pack(1 + u64::from(side), conn.0, u32::from(generation))
-        }
-        Ev::Syn { conn, generation } => pack(3, conn.0, u32::from(generation)),
-        Ev::SynAck { conn, generation } => pack(4, conn.0, u32::from(generation)),
-        Ev::Refused { conn, generation } => pack(5, conn.0, u32::from(generation)),
-        Ev::Fin { conn, generation, side } => {
-            pack(6 + u64::from(side), conn.0, u32::from(generation))
-        }
-        Ev::Flush { conn, generation } => pack(8, conn.0, u32::from(generation)),
-        Ev::Retry { conn, generation, side } => {
-            pack(9 + u64::from(side), conn.0, u32::from(generation))
-        }
-        Ev::Timer { host, index, .. } => pack(11, host.0, u32::from(index)),
+        Ev::Deliver { conn, generation, side, .. } => pack(1 + side, conn.0, generation),
+        Ev::Syn { conn, generation } => pack(3, conn.0, generation),
+        Ev::SynAck { conn, generation } => pack(4, conn.0, generation),
+        Ev::Refused { conn, generation } => pack(5, conn.0, generation),
+        Ev::Fin { conn, generation, side } => pack(6 + side, conn.0, generation),
+        Ev::Flush { conn, generation } => pack(8, conn.0, generation),
+        Ev::Retry { conn, generation, side } => pack(9 + side, conn.0, generation),
+        Ev::Timer { host, index, .. } => pack(11, host.0, index.into()),
         // This event only checks whether a host's cron is due, and the number of checks does not
         // matter. The effects of the cron itself are in the digest.
         Ev::Cron { .. } => return None,
@@ -118,7 +113,11 @@ fn digest_of(ev: Ev) -> Option<u64> {
         Ev::Boot { host, .. } => pack(13, host.0, 0),
         Ev::Start { host } => pack(14, host.0, 0),
         Ev::Watch => pack(15, 0, 0),
-        Ev::Step(i) => pack(16, i, 0),
+        Ev::Step(index) => pack(16, index, 0),
         Ev::Writeback { host, .. } => pack(17, host.0, 0),
     })
+}
+
+fn pack(kind: u8, id: u32, detail: u16) -> u64 {
+    (u64::from(kind) << 56) ^ (u64::from(id) << 24) ^ u64::from(detail)
 }

@@ -4,11 +4,20 @@
 use std::sync::Arc;
 
 use super::host::{Power, Program};
-use super::{World, build::planned_addresses, plan::NodeSpec};
+use super::{World, plan::NodeSpec};
 use crate::base::{Dur, Id, Rng, SimTime};
 use crate::redis::tools::clients::session::{ClientAction, Outside, Received};
 use crate::redis::{DiskWrite, Timer};
 use crate::trace::{FactId, HostId};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct External {
+    /// Disk writes that [`World::take_disk_writes`] has not returned yet. `None` if disk writes are
+    /// not collected.
+    pub disk_writes: Option<Vec<(HostId, DiskWrite)>>,
+    /// How long another process on the same machine occupies the CPU after the current turn.
+    pub neighbour_time: Dur,
+}
 
 impl World {
     /// Finds the earliest future time at or after `from` at which no event is due. Runs the
@@ -65,16 +74,16 @@ impl World {
 
     /// Starts collecting disk writes for [`World::take_disk_writes`].
     pub fn collect_disk_writes(&mut self) {
-        self.copies = Some(Vec::new());
+        self.external.disk_writes = Some(Vec::new());
     }
 
     /// Returns the disk writes since the last call.
     pub fn take_disk_writes(&mut self) -> Vec<(HostId, DiskWrite)> {
-        self.copies.as_mut().map(std::mem::take).unwrap_or_default()
+        self.external.disk_writes.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
     pub(super) fn collect_disk_write(&mut self, host: HostId, write: &DiskWrite) {
-        let Some(copies) = &mut self.copies else { return };
+        let Some(collected) = &mut self.external.disk_writes else { return };
         let mut write = match write {
             // `AofCommands` already contains the data.
             DiskWrite::AofWritten(..) | DiskWrite::AofSynced(..) => return,
@@ -85,7 +94,7 @@ impl World {
         {
             image.materialize(&server.db);
         }
-        copies.push((host, write));
+        collected.push((host, write));
     }
 
     /// Starts `node` on `host` with the given pid. The host must not have a running process.
@@ -94,7 +103,7 @@ impl World {
         let h = &mut self.hosts[host];
         debug_assert!(matches!(h.power, Power::Off | Power::Stopped), "the host is free");
         if h.name != node.name {
-            h.rng = Rng::named(self.key, &format!("{} host", node.name));
+            h.rng = Rng::named(self.stream_seed, &format!("{} host", node.name));
             h.name.clone_from(&node.name);
         }
         h.ip = node.ip;
@@ -107,7 +116,7 @@ impl World {
             self.names.add_alias(name, host);
         }
         Arc::make_mut(&mut self.plan).nodes[host.index()] = node;
-        self.machines = Arc::new(planned_addresses(&self.plan));
+        self.addresses.follow_plan(&self.plan);
         self.launch(host, pid, FactId::NONE);
     }
 }

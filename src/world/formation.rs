@@ -1,12 +1,14 @@
 //! Decides when a deployment is formed, which is time zero of its plan.
 
+use std::sync::Arc;
+
 use super::host::Program;
 use super::plan::Formation;
 use super::{Ev, NO_HOST, World, probe};
 use crate::base::{Dur, Rng, SimTime};
 use crate::redis::server::TAKE_BALLAST;
-use crate::redis::{Input, Timer};
-use crate::trace::{Fact, FactId};
+use crate::redis::{Input, NodesImage, Timer};
+use crate::trace::{Fact, FactId, HostId};
 
 /// How often to check whether the deployment is formed.
 pub(super) const CHECK_PERIOD: Dur = Dur::ms(10);
@@ -23,6 +25,17 @@ const DIVERGENCE: Dur = Dur::secs(3);
 const LONGEST_PING_CYCLE: Dur = Dur::secs(30);
 /// Timeout for forming a deployment, in simulated time.
 pub const FORMATION_LIMIT: Dur = Dur::secs(600);
+
+/// The state of a deployment that is not formed yet.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Forming {
+    /// The redis-cli that creates the cluster.
+    pub admin: Option<HostId>,
+    /// The table of the whole cluster, while its shards still run alone. See `settled`.
+    pub table_to_join: Option<Arc<NodesImage>>,
+    /// A server that was not ready at the latest [`Ev::Watch`]. `None` if all were ready.
+    unsettled: Option<HostId>,
+}
 
 impl World {
     /// Runs until the deployment is formed. Returns false if it is not formed by
@@ -43,7 +56,7 @@ impl World {
         if self.formed_at.is_some() {
             return;
         }
-        if let Some(table) = self.table_to_join.take() {
+        if let Some(table) = self.forming.table_to_join.take() {
             self.join_shards(&table);
             // What the nodes note now is no part of the scenario.
             self.queue.push(self.now + CHECK_PERIOD, Ev::Watch);
@@ -86,7 +99,7 @@ impl World {
         if self.plan.formation == Formation::None {
             return true;
         }
-        if let Some(host) = self.admin
+        if let Some(host) = self.forming.admin
             && let Some(Program::Admin(admin)) = &self.hosts[host].program
             && !admin.is_done()
         {
@@ -96,9 +109,9 @@ impl World {
             return false;
         }
         if self.agreed_at.is_none() {
-            self.unsettled = probe::first_unsettled_server(self, self.unsettled);
+            self.forming.unsettled = probe::first_unsettled_server(self, self.forming.unsettled);
         }
-        self.unsettled.is_none() && probe::sentinels_are_ready(self)
+        self.forming.unsettled.is_none() && probe::sentinels_are_ready(self)
     }
 
     /// Updates the portraits of real nodes, unless a log shows that one of them is not ready yet.
@@ -119,20 +132,20 @@ impl World {
     fn divergence(&self) -> Dur {
         let half_timeout_ms = self.plan.nodes[0].conf.cluster_node_timeout.div_ceil(2);
         let cycle_ms = half_timeout_ms.next_multiple_of(1000).min(LONGEST_PING_CYCLE.as_ms());
-        DIVERGENCE + Dur::ms(Rng::named(self.key, "divergence").below64(cycle_ms))
+        DIVERGENCE + Dur::ms(Rng::named(self.stream_seed, "divergence").below64(cycle_ms))
     }
 
     /// Turns a shared deployment whose nodes have just come to agree into the run for `seed`. See
     /// [`Plan::formations`](super::plan::Plan::formations).
     pub(crate) fn continue_as(&mut self, seed: u64) {
-        if seed != self.key {
+        if seed != self.stream_seed {
             self.branch(seed);
             self.seed = seed;
-            self.key = seed;
+            self.stream_seed = seed;
         }
     }
 
-    fn hand_out_ballast(&mut self) {
+    fn hand_out_declared_data(&mut self) {
         if self.declared.bytes == 0 {
             return;
         }
@@ -155,7 +168,7 @@ impl World {
         self.formed_at = Some(self.now);
         let fact = if self.plan.formation == Formation::None { Fact::Begun } else { Fact::Formed };
         self.emit(NO_HOST, FactId::NONE, fact);
-        self.hand_out_ballast();
+        self.hand_out_declared_data();
         self.note_first_stances();
         self.start_readings();
         self.schedule_steps();

@@ -14,14 +14,16 @@ use crate::trace::HostId;
 /// assigned round-robin as replicas.
 pub fn even_layout(masters: u32, n: u32) -> Vec<NodeLayout> {
     let masters = masters.clamp(1, n.max(1));
-    let node_layout = |i: u32| match i.checked_sub(masters) {
-        None => {
+    let mut layout = Vec::new();
+    for i in 0..n {
+        layout.push(if i < masters {
             let (first, last) = master_range(i, masters);
             NodeLayout { slots: SlotSet::from_range(first..=last), master: None }
-        }
-        Some(k) => NodeLayout { slots: SlotSet::default(), master: Some(k % masters) },
-    };
-    (0..n).map(node_layout).collect()
+        } else {
+            NodeLayout { slots: SlotSet::default(), master: Some(i % masters) }
+        });
+    }
+    layout
 }
 
 /// Writes a formed cluster's nodes.conf to the disk of each node that starts automatically. Config
@@ -33,21 +35,23 @@ pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
     let mut nodes = Vec::new();
     for (node_layout, &host) in layout.iter().zip(&hosts) {
         let node = &plan.nodes[host.index()];
-        let mut rng = Rng::named(w.key, &format!("{} node id", node.name));
+        let mut rng = Rng::named(w.stream_seed, &format!("{} node id", node.name));
         let id = w.names.node(NodeName::random(&mut rng));
         w.names.set_owner(id, host);
         let endpoint =
             Endpoint { ip: Some(node.address()), port: node.conf.port, cport: node.cport() };
+        let master_index = node_layout.master.unwrap_or(nodes.len() as u32);
         nodes.push(NodeLine {
             id,
             endpoint: w.names.endpoint(endpoint),
             flags: if node_layout.master.is_none() { Flags::MASTER } else { Flags::SLAVE },
-            config_epoch: u64::from(node_layout.master.unwrap_or(nodes.len() as u32) + 1),
+            config_epoch: u64::from(master_index + 1),
             connected: true,
             slots: w.names.claim(&node_layout.slots),
             ..NodeLine::default()
         });
     }
+    // A master may come after its replica, so this needs the ids of all nodes.
     for i in 0..nodes.len() {
         nodes[i].master = layout[i].master.map(|master| nodes[master as usize].id);
     }

@@ -4,12 +4,16 @@
 //! [`World::new`] takes a plan and a seed. [`World::run_until`] dispatches events. A world is plain
 //! data, so a clone is a checkpoint. [`World::act`] applies faults and operators' commands.
 //!
-//! Start with `event`. Then read `turn` (one turn of an event loop), `timers`, `io` and `net`
-//! (TCP), `process` (starting and killing processes, disks), `act` and `links` (faults) and
-//! `operator` (commands). `build`, `formation` and `settled` lead up to time zero, and `probe`
-//! answers questions about the state of a world. `routine` has the steps that are decided during
-//! the run, `faults` the rules for faults that overlap, `journal` their record, `readings` the
-//! figures over time, `parking` a shortcut for dead nodes, and `real` the hosts of real servers.
+//! Start with `event`.
+//!
+//! | topic | modules |
+//! | --- | --- |
+//! | event loops | `wake`, `turn`, `timers`, and `parking` (a shortcut for dead nodes) |
+//! | TCP | `net`, `connect`, `io`, `retransmit` |
+//! | machines | `process`, `disk`, and `real` (the hosts of real servers) |
+//! | up to time zero | `build`, `formation`, `settled` |
+//! | steps | `act`, `links`, `operator`, `routine`, and `faults` (those that overlap) |
+//! | observers | `probe`, `journal` (the faults so far), `readings` (figures over time) |
 //!
 //! ```
 //! use slotscope::base::Dur;
@@ -33,11 +37,14 @@
 //! ```
 
 mod act;
+mod addresses;
 mod build;
 mod conf_file;
+mod connect;
 mod data_limit;
 pub(crate) mod dataset;
 mod deprecated;
+mod disk;
 mod event;
 mod external;
 mod faults;
@@ -53,6 +60,7 @@ mod links;
 pub mod net;
 mod operator;
 mod parking;
+mod placeholders;
 pub mod plan;
 #[doc(hidden)]
 pub mod probe;
@@ -62,6 +70,7 @@ pub mod queue;
 pub(crate) mod readings;
 pub(crate) mod real;
 mod resend;
+mod retransmit;
 pub(crate) mod routine;
 mod settled;
 pub(crate) mod steps;
@@ -70,13 +79,16 @@ mod timers;
 pub(crate) mod trigger;
 mod turn;
 pub(crate) mod unsimulated;
+mod wake;
 mod weight;
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use crate::base::{Dur, IdVec, Quantiles, SimTime, rng::mix};
-use crate::redis::{Addr, ConnIds, DiskWrite, Effect, File, NodesImage, registry::Registry};
+use crate::params::Declared;
+use crate::redis::{ConnIds, Effect, File, registry::Registry};
 use crate::trace::{Event, Fact, FactId, HostId, Level, Trace};
+use addresses::{AddressBook, NodePort};
 #[doc(hidden)]
 pub use deprecated::packed;
 pub use event::Ev;
@@ -89,98 +101,72 @@ use queue::Queue;
 /// Stands in for a host where there is none, such as for the operator or for a network fault.
 pub(crate) const NO_HOST: HostId = HostId(u32::MAX);
 
-/// The client port or the cluster bus port of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct NodePort {
-    host: HostId,
-    is_bus: bool,
-}
-
-impl NodePort {
-    fn client(host: HostId) -> NodePort {
-        NodePort { host, is_bus: false }
-    }
-
-    fn bus(host: HostId) -> NodePort {
-        NodePort { host, is_bus: true }
-    }
-}
-
-/// Every node tries to reconnect to each stopped node ten times a second, so lookups must be fast.
-/// The order of the map is never used.
-type Addresses = rustc_hash::FxHashMap<Addr, NodePort>;
-
 /// The complete state of a simulated deployment at one point in its run.
 #[derive(Clone, Debug)]
 pub struct World {
+    // The input.
     pub plan: Arc<Plan>,
     pub seed: u64,
     /// Seed for new random streams. It differs from `seed` only while forming a deployment that
     /// several runs share. See [`Plan::formations`].
-    key: u64,
-    pub trace: Trace,
+    stream_seed: u64,
+    // Copies of parts of the plan.
+    boot_model: Quantiles,
+    declared: Declared,
+
+    // Time and events.
+    now: SimTime,
+    queue: Queue,
+    /// Exclusive upper bound on how far [`Ev::Cron`] may fast-forward the clock when nothing else
+    /// is due.
+    fast_forward_limit: SimTime,
+    /// The host whose cron event is being handled. `None` during other events.
+    ticking: Option<HostId>,
+    /// The effects of the current turn.
+    outbox: Vec<Effect>,
+    /// These are not in the digest. See `parking`.
+    events_of_retries: u64,
+    events_since_data_check: usize,
+
+    // Hosts and the network.
     pub names: Registry,
     pub hosts: IdVec<HostId, Host>,
     pub net: Network,
-    now: SimTime,
-    /// Exclusive upper bound on how far [`Ev::Cron`] may fast-forward the clock when nothing else
-    /// is due.
-    limit: SimTime,
-    /// The host whose cron event is being handled, or [`NO_HOST`] during other events.
-    ticking: HostId,
-    queue: Queue,
-    /// The addresses on which a process is listening.
-    listeners: Addresses,
-    /// Like `listeners`, but covers every address in the plan, whether or not its process is
-    /// running.
-    machines: Arc<Addresses>,
-    /// For each vacated address, the last node that moved away from it.
-    former: BTreeMap<Addr, HostId>,
-    /// A server that was not ready at the latest [`Ev::Watch`]. `None` if all were ready.
-    unsettled: Option<HostId>,
-    /// The table of the whole cluster, while its shards still run alone. See `settled`.
-    table_to_join: Option<Arc<NodesImage>>,
-    /// When the nodes came to agree, if the run then had to diverge from others. See
-    /// `formation`.
+    addresses: AddressBook,
+    /// Allocates ids for new connections.
+    conns: ConnIds,
+    /// Sequence number of the current write. On an outgoing bus link, all messages of a write share
+    /// a TCP segment.
+    write_number: u32,
+    external: external::External,
+
+    // Progress through the plan.
+    forming: formation::Forming,
+    /// When the nodes came to agree, if the run then had to diverge from others. See `formation`.
     pub(crate) agreed_at: Option<SimTime>,
     /// When the deployment was formed. The plan's step times are relative to this.
     pub formed_at: Option<SimTime>,
     pub(crate) waiting: Vec<trigger::Waiting>,
-    /// The redis-cli that creates the cluster.
-    admin: Option<HostId>,
-    /// The effects of the current turn.
-    outbox: Vec<Effect>,
-    /// Sequence number of the current write. On an outgoing bus link, all messages of a write share
-    /// a TCP segment.
-    write: u32,
-    /// Allocates ids for new connections.
-    conns: ConnIds,
+    pub(crate) routines: routine::Routines,
+    faults: faults::Faults,
+
+    // The operator.
     operator: operator::OperatorState,
     /// Replies to operator commands, as (time, node, reply text, reply value).
     pub replies: Vec<(SimTime, HostId, String, crate::resp::Value)>,
     /// The operator's files, keyed by path.
     pub files: BTreeMap<String, File>,
-    /// Disk writes that [`World::take_disk_writes`] has not returned yet. `None` if disk writes are
-    /// not collected.
-    copies: Option<Vec<(HostId, DiskWrite)>>,
-    boot_model: Quantiles,
-    /// How long another process on the same machine occupies the CPU after the current turn.
-    neighbour_time: Dur,
+
+    // Records for observers.
+    pub trace: Trace,
     /// What has ended real processes against the plan.
     pub(crate) mishaps: Vec<real::Mishap>,
     pub(crate) stances: probe::stances::Stances,
-    pub(crate) routines: routine::Routines,
-    faults: faults::Faults,
     pub(crate) journal: journal::Journal,
     readings: readings::Readings,
-    /// These are not in the digest. See `parking`.
-    events_of_retries: u64,
-    events_since_data_check: usize,
     /// `None` unless somebody watches the run.
     tap: Option<probe::tap::Tap>,
     last_write: Option<probe::last_write::LastWrite>,
-    /// A copy from the plan, because each turn needs it.
-    declared: crate::params::Declared,
 }
 
 /// File names on a node's disk.
@@ -255,7 +241,7 @@ impl World {
         self.catch_up_all();
         self.unpark_all_links();
         self.seed = mix(self.seed ^ mix(salt));
-        self.key = self.seed;
+        self.stream_seed = self.seed;
         self.net.branch(salt);
         for host in self.hosts.iter_mut() {
             host.rng.branch(salt);
@@ -269,10 +255,10 @@ impl World {
         if fact.level() == Level::Headline {
             self.trace.digest.detail(self.now.0);
         }
-        let clock = self
-            .hosts
-            .get(host)
-            .map_or(self.plan.epoch_us + self.now.0, |h| h.clock.read(self.now).0);
+        let clock = match self.hosts.get(host) {
+            Some(host) => host.clock.read(self.now).0,
+            None => self.plan.epoch_us + self.now.0,
+        };
         let id = self.trace.emit(Event { at: self.now, clock, host, cause, fact });
         if self.names.reports_events && id != cause {
             self.trigger_steps(id);

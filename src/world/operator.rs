@@ -3,12 +3,12 @@
 use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
 
 use super::host::{Host, Program};
-use super::{NO_HOST, World, io::FIRST_SOURCE_PORT, net};
+use super::{NO_HOST, World, connect::FIRST_SOURCE_PORT, net};
 use crate::base::SimTime;
 use crate::redis::request::{Command, request};
 use crate::redis::{Addr, Input, Message, pubsub::message_reply, tools::cli::Admin};
 use crate::resp::Value;
-use crate::trace::{ConnId, Fact, FactId, HostId};
+use crate::trace::{ConnId, Event, Fact, FactId, HostId};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct OperatorState {
@@ -53,27 +53,6 @@ impl World {
         tool
     }
 
-    /// Replaces placeholders such as `{n3.id}` and `{n3.ip}` in the word.
-    pub(crate) fn fill_placeholders(&self, word: &str) -> String {
-        let fill = |part: &str| {
-            let (before, name) = part.split_at(part.find('{').unwrap_or(part.len()));
-            before.to_string() + &self.fill_whole_placeholder(name)
-        };
-        word.split_inclusive('}').map(fill).collect()
-    }
-
-    /// Replaces a word such as `{n3.id}` or `{n3.ip}` with the current node id or address of n3.
-    /// Returns other words unchanged.
-    pub(super) fn fill_whole_placeholder(&self, word: &str) -> String {
-        let name = word.strip_prefix('{').and_then(|w| w.strip_suffix(".ip}"));
-        if let Some(host) = name.and_then(|name| self.host(name)) {
-            return self.hosts[host].address().to_string();
-        }
-        let name = word.strip_prefix('{').and_then(|w| w.strip_suffix(".id}"));
-        let id = name.and_then(|n| self.host(n)).and_then(|h| self.node_id(h));
-        id.map_or_else(|| word.to_string(), |id| self.names.node_name(id).to_string())
-    }
-
     /// Sends a command to a node from its own machine, and returns the reply.
     ///
     /// Returns `None` if the process is down, paused or busy, or if the command blocks. The reply
@@ -84,7 +63,8 @@ impl World {
         }
         let before = self.replies.len();
         self.send_as_operator(host, words);
-        self.replies.get(before..)?.last().map(|(_, _, _, value)| value.clone())
+        let (.., value) = self.replies.get(before..)?.last()?;
+        Some(value.clone())
     }
 
     /// Sends a command to a node, as an operator on its machine would.
@@ -159,13 +139,13 @@ impl World {
     }
 
     /// Returns the replies that have arrived, each with the event of its command and its time.
-    pub(crate) fn take_tool_replies(&self) -> impl Iterator<Item = (FactId, SimTime, &Value)> {
+    pub(crate) fn replies_by_command(&self) -> impl Iterator<Item = (FactId, SimTime, &Value)> {
         let replies = self.operator.replied_to.iter().zip(&self.replies);
         replies.map(|(command, (at, _, _, value))| (*command, *at, value))
     }
 
     /// Records a reply and attaches it to the corresponding command in the trace.
-    fn operator_reply(&mut self, host: HostId, cause: FactId, value: Value) {
+    fn record_reply(&mut self, host: HostId, cause: FactId, value: Value) {
         self.note_reply(host, cause);
         let shown: Arc<str> = value.to_string().into();
         if let Some(e) = self.trace.events.get_mut(cause.0 as usize)
@@ -180,6 +160,7 @@ impl World {
         self.replies.push((self.now, host, shown.to_string(), value));
     }
 
+    /// Records a message that a node has sent to the operator.
     pub(super) fn tell_operator(
         &mut self,
         host: HostId,
@@ -199,24 +180,20 @@ impl World {
             Some(i) => self.operator.unanswered.remove(i).fact,
             None => self.root_command(cause),
         };
-        self.operator_reply(host, command, value);
+        self.record_reply(host, command, value);
     }
 
     /// Returns the latest operator command in a chain of causes, or [`FactId::NONE`].
     fn root_command(&self, cause: FactId) -> FactId {
-        self.trace
-            .chain(cause)
-            .into_iter()
-            .find(|&f| matches!(self.trace.get(f).map(|e| &e.fact), Some(Fact::Command { .. })))
-            .unwrap_or(FactId::NONE)
+        let mut causes = self.trace.chain(cause).into_iter();
+        causes.find(|&id| self.trace.get(id).is_some_and(is_command)).unwrap_or(FactId::NONE)
     }
 
     /// Returns the event of the first operator command that the host received, starting at event
     /// number `from`.
     pub(crate) fn first_command(&self, host: HostId, from: usize) -> Option<FactId> {
         let mut events = self.trace.events[from..].iter();
-        let found =
-            events.position(|e| e.host == host && matches!(e.fact, Fact::Command { .. }))?;
+        let found = events.position(|e| e.host == host && is_command(e))?;
         Some(FactId((from + found) as u32))
     }
 
@@ -233,4 +210,8 @@ impl World {
         let found = replies.find(|(_, host, text, _)| *host == event.host && **text == **reply);
         found.map(|(.., value)| value.clone())
     }
+}
+
+fn is_command(event: &Event) -> bool {
+    matches!(event.fact, Fact::Command { .. })
 }

@@ -10,7 +10,7 @@
 
 use super::host::{Power, Program};
 use super::net::{Attempt, CLIENT, SERVER, SYN_BYTES};
-use super::{Ev, NO_HOST, NodePort, World, turn::context};
+use super::{Ev, NodePort, World, turn::context};
 use crate::base::{Id as _, SimTime};
 use crate::redis::bus::{Bus, links::LinkTag, node::Node, parking::News};
 use crate::redis::{Addr, Cx, Effect};
@@ -89,7 +89,7 @@ impl World {
             return;
         }
         let addr = self.bus_address(server);
-        let is_parked = self.owner_of_address(addr) == Some(NodePort::bus(server))
+        let is_parked = self.addresses.owner(addr) == Some(NodePort::bus(server))
             && self.with_bus_of(host, |bus, cx| bus.park(cx, node, addr)) == Some(true);
         if is_parked {
             let zones_differ = self.zones_differ(host, server);
@@ -153,7 +153,7 @@ impl World {
     /// Returns the time before which the events of retries have been dispatched. They come after
     /// the crons of their moment.
     fn past_of_retries(&self) -> SimTime {
-        if self.ticking == NO_HOST { SimTime(self.now.0 + 1) } else { self.now }
+        if self.ticking.is_none() { SimTime(self.now.0 + 1) } else { self.now }
     }
 
     /// Lets a server read the refusals that have arrived.

@@ -1,13 +1,10 @@
-//! Starts and terminates processes, and simulates their disks.
+//! Starts and terminates processes.
 
 use super::host::{Power, Program};
 use super::{Ev, NodePort, World, turn::context};
-use crate::base::{Dur, Id, SimTime};
-use crate::redis::{Disk, DiskWrite, Input, NodesFile, sentinel::Sentinel, server::Server};
+use crate::base::{Dur, Id};
+use crate::redis::{Disk, Input, NodesFile, sentinel::Sentinel, server::Server};
 use crate::trace::{Fact, FactId, HostId};
-
-const DIRTY_EXPIRES: Dur = Dur::secs(30);
-const WRITEBACK_PERIOD: Dur = Dur::secs(5);
 
 /// How long a process sleeps at its start if it measures the speed of the processor's clock.
 const CLOCK_CALIBRATION: Dur = Dur::ms(30);
@@ -64,35 +61,13 @@ impl World {
     }
 
     fn boot_simulated(&mut self, host: HostId) {
-        let plan = self.plan.clone();
         let h = &mut self.hosts[host];
-        let mut disk = h.disk.clone();
-        if self.table_to_join.is_some() {
-            disk.nodes_conf = disk.nodes_conf.as_ref().map(NodesFile::own_shard);
-        }
-        let mut cx = context!(self, host, h);
-        match &mut h.program {
-            Some(program) => program.handle(&mut cx, Input::Boot(Disk::default())),
-            None => {
-                let spec = &plan.nodes[host.index()];
-                let conf = disk.conf.as_ref().unwrap_or(&spec.conf).clone();
-                let access = spec.access.at_start(&conf, cx.release());
-                if let Some(watched) = &spec.sentinel {
-                    let mut sentinel = Sentinel::boot(&mut cx, conf, watched, &disk, h.pid);
-                    sentinel.access = access;
-                    h.program = Some(Program::Sentinel(Box::new(sentinel)));
-                } else {
-                    let retries_every_cron = !h.rules.cluster.reconnect_limited;
-                    h.keeps_refused_links = retries_every_cron && !spec.conf.digests_retries;
-                    let mut server = Server::boot(&mut cx, conf, &disk, h.pid);
-                    server.sessions.access = access;
-                    if self.copies.is_some() {
-                        server.persist.aof.keep_commands();
-                    }
-                    h.program = Some(Program::Server(Box::new(server)));
-                }
-                self.listen(host);
-            }
+        // Clients and tools have their program from the beginning.
+        if let Some(program) = &mut h.program {
+            program.handle(&mut context!(self, host, h), Input::Boot(Disk::default()));
+        } else {
+            self.hosts[host].program = Some(self.boot_node(host));
+            self.listen(host);
         }
         self.power_up(host);
         self.apply_effects(host);
@@ -100,12 +75,39 @@ impl World {
         self.note_stance(host);
     }
 
+    /// Starts a server or a sentinel from its files.
+    fn boot_node(&mut self, host: HostId) -> Program {
+        let plan = self.plan.clone();
+        let spec = &plan.nodes[host.index()];
+        let h = &mut self.hosts[host];
+        let mut disk = h.disk.clone();
+        if self.forming.table_to_join.is_some() {
+            disk.nodes_conf = disk.nodes_conf.as_ref().map(NodesFile::own_shard);
+        }
+        let mut cx = context!(self, host, h);
+        let conf = disk.conf.as_ref().unwrap_or(&spec.conf).clone();
+        let access = spec.access.at_start(&conf, cx.release());
+        if let Some(watched) = &spec.sentinel {
+            let mut sentinel = Sentinel::boot(&mut cx, conf, watched, &disk, h.pid);
+            sentinel.access = access;
+            return Program::Sentinel(Box::new(sentinel));
+        }
+        let retries_every_cron = !h.rules.cluster.reconnect_limited;
+        h.keeps_refused_links = retries_every_cron && !spec.conf.digests_retries;
+        let mut server = Server::boot(&mut cx, conf, &disk, h.pid);
+        server.sessions.access = access;
+        if self.external.disk_writes.is_some() {
+            server.persist.aof.keep_commands();
+        }
+        Program::Server(Box::new(server))
+    }
+
     pub(super) fn listen(&mut self, host: HostId) {
         self.unpark_all_links();
         let spec = &self.plan.nodes[host.index()];
-        self.listeners.insert(spec.addr(), NodePort::client(host));
+        self.addresses.listening.insert(spec.addr(), NodePort::client(host));
         if spec.sentinel.is_none() && self.saved_config(host).cluster_enabled {
-            self.listeners.insert(self.bus_address(host), NodePort::bus(host));
+            self.addresses.listening.insert(self.bus_address(host), NodePort::bus(host));
         }
     }
 
@@ -144,17 +146,9 @@ impl World {
         self.release_kept_links(host);
         self.stop_real(host);
         self.faults.note_exit(host);
+        self.close_files(host);
         let h = &mut self.hosts[host];
         h.power = power;
-        if let Some((done_at, earlier)) = h.unfinished_dump.take()
-            && self.now < done_at
-        {
-            h.disk.rdb = earlier;
-        }
-        if let (Some(Program::Server(s)), Some(aof)) = (&h.program, &mut h.disk.aof) {
-            s.persist.aof.update_image(aof);
-            aof.materialize(&s.db);
-        }
         h.program = None;
         h.inbox.clear();
         h.waits_for = None;
@@ -170,84 +164,7 @@ impl World {
         }
         self.names.set_unresolvable(host, true);
         self.operator.forget_node(host);
-        self.listeners.retain(|_, port| port.host != host);
+        self.addresses.listening.retain(|_, port| port.host != host);
         self.note_stance(host);
-    }
-
-    pub(super) fn persist(&mut self, host: HostId, write: DiskWrite) {
-        self.collect_disk_write(host, &write);
-        let disk = &mut self.hosts[host].disk;
-        match write {
-            DiskWrite::NodesConf { .. } | DiskWrite::AofCommands(_) => {}
-            DiskWrite::Rdb(rdb) => disk.rdb = rdb,
-            DiskWrite::Aof(image) => {
-                disk.aof = Some(image);
-                self.schedule_writeback(host);
-            }
-            DiskWrite::AofWritten(held, bytes) => {
-                if let Some(aof) = &mut disk.aof {
-                    aof.written = held;
-                    aof.bytes = bytes;
-                }
-                self.schedule_writeback(host);
-            }
-            DiskWrite::AofSynced(held, bytes) => {
-                if let Some(aof) = &mut disk.aof {
-                    aof.synced = held;
-                    aof.synced_bytes = bytes;
-                }
-                self.schedule_writeback(host);
-            }
-            DiskWrite::Conf(conf) => disk.conf = Some(conf),
-            DiskWrite::Sentinel(conf) => disk.sentinel_conf = Some(conf),
-            DiskWrite::File(path, file) => {
-                self.files.insert(path, file);
-            }
-        }
-    }
-
-    /// Schedules the kernel's writeback, which runs every 5 s and writes data older than 30 s.
-    /// linux: dirty_expire_centisecs, dirty_writeback_centisecs
-    pub(super) fn schedule_writeback(&mut self, host: HostId) {
-        let h = &mut self.hosts[host];
-        let dirty =
-            h.real.is_some() || h.disk.aof.as_ref().is_some_and(|a| a.synced_bytes < a.bytes);
-        if dirty && !h.writeback_due {
-            h.writeback_due = true;
-            let old = self.now + DIRTY_EXPIRES;
-            let at = SimTime(old.0.div_ceil(WRITEBACK_PERIOD.0) * WRITEBACK_PERIOD.0);
-            self.queue.push(at, Ev::Writeback { host, life: h.life });
-        }
-    }
-
-    pub(super) fn writeback(&mut self, host: HostId) {
-        self.write_back_real(host);
-        let h = &mut self.hosts[host];
-        h.writeback_due = false;
-        if h.power != Power::Off
-            && let Some(aof) = &mut h.disk.aof
-        {
-            if let Some(Program::Server(server)) = &mut h.program {
-                server.persist.aof.update_image(aof);
-                server.persist.aof.mark_written_back();
-            }
-            aof.synced = aof.written.clone();
-            aof.synced_bytes = aof.bytes;
-        }
-    }
-
-    /// Discards the unsynced tail of the append-only file.
-    fn lose_page_cache(&mut self, host: HostId) {
-        let mut bytes = self.lose_real_page_cache(host).unwrap_or(0);
-        if let Some(aof) = &mut self.hosts[host].disk.aof
-            && aof.synced_bytes < aof.bytes
-        {
-            bytes = aof.bytes - aof.synced_bytes;
-            aof.written = aof.synced.clone();
-            aof.bytes = aof.synced_bytes;
-        }
-        if bytes > 0 {
-            self.emit(host, FactId::NONE, Fact::AofTailLost { bytes });
-        }
     }
 }

@@ -39,7 +39,7 @@ impl World {
             ping_period = ping_period.max(Dur::secs(node.conf.repl_ping_replica_period.into()));
         }
         let wait = (sync_delay + SYNC_TIME + ping_period).min(LONGEST_WAIT);
-        let part = Rng::named(self.key, "joining").below64(ping_period.min(LONGEST_WAIT).0);
+        let part = Rng::named(self.stream_seed, "joining").below64(ping_period.min(LONGEST_WAIT).0);
         SimTime::ZERO + last_start + wait + Dur(part)
     }
 
@@ -47,6 +47,7 @@ impl World {
     pub(super) fn join_shards(&mut self, table: &NodesImage) {
         self.catch_up_all();
         let hosts = Vec::from_iter(self.forming_servers().filter(|&host| self.bus(host).is_some()));
+        // First each node opens its links. Both lists are indexed by host.
         let mut introductions: Vec<Option<Box<Packet>>> = vec![None; self.hosts.len()];
         let mut inbound = vec![Vec::new(); self.hosts.len()];
         for &host in &hosts {
@@ -58,12 +59,9 @@ impl World {
             self.apply_effects(host);
         }
 
-        let buses = Vec::from_iter(hosts.iter().filter_map(|&host| self.bus(host)));
-        let ids = Vec::from_iter(buses.iter().map(|bus| bus.me().id));
-        let now_ms = (self.plan.epoch_us + self.now.0) / 1000;
-        let rng = Counter::named(Rng::named(self.key, "pong times").u64(), 0, 0, 0);
-        let pongs = PongTimes::after_long_run(&buses, now_ms, rng);
-
+        // Then each node gets the first packet on every link to it.
+        let ids = Vec::from_iter(hosts.iter().filter_map(|&host| Some(self.bus(host)?.me().id)));
+        let pongs = self.pong_times(&hosts);
         for (index, &host) in hosts.iter().enumerate() {
             self.change_bus(host, |bus, cx, server| {
                 for InboundLink { conn, from } in std::mem::take(&mut inbound[host.index()]) {
@@ -76,6 +74,14 @@ impl World {
             self.schedule_cron(host);
         }
         self.net.count_traffic_from(self.now);
+    }
+
+    /// Draws when the nodes would last have heard of each other.
+    fn pong_times(&self, hosts: &[HostId]) -> PongTimes {
+        let buses = Vec::from_iter(hosts.iter().filter_map(|&host| self.bus(host)));
+        let now_ms = (self.plan.epoch_us + self.now.0) / 1000;
+        let rng = Counter::named(Rng::named(self.stream_seed, "pong times").u64(), 0, 0, 0);
+        PongTimes::after_long_run(&buses, now_ms, rng)
     }
 
     /// Calls `change` with a node's bus. Its effects stay in the outbox.
@@ -97,7 +103,7 @@ impl World {
                 self.outbox.push(effect);
                 continue;
             };
-            if let Some(&NodePort { host: to, is_bus: true }) = self.listeners.get(&addr)
+            if let Some(&NodePort { host: to, is_bus: true }) = self.addresses.listening.get(&addr)
                 && self.accepts_connections(to, from)
             {
                 self.begin_attempt(from, conn, addr, tag, self.now);

@@ -41,8 +41,8 @@ impl World {
         }
         let h = &mut self.hosts[host];
         // When several hosts' crons are due at the same time, they run in host order.
-        let is_due =
-            h.cron.wakes_at < self.now || h.cron.wakes_at == self.now && host <= self.ticking;
+        let has_had_its_turn = self.ticking.is_none_or(|ticking| host <= ticking);
+        let is_due = h.cron.wakes_at < self.now || h.cron.wakes_at == self.now && has_had_its_turn;
         if is_due && h.cron.idle_runs > 0 {
             h.skip_idle_runs(self.now, &self.plan.host);
         }
@@ -67,13 +67,13 @@ impl World {
     /// Schedules the host's next cron run that could have work to do.
     pub(super) fn schedule_cron(&mut self, host: HostId) {
         let h = &mut self.hosts[host];
-        let duty = h.predict_idle_runs();
-        if duty >= h.cron.event_at || !h.cron.armed {
+        let idle_until = h.predict_idle_runs();
+        if idle_until >= h.cron.event_at || !h.cron.armed {
             return;
         }
         // If the process is in a blocking call, its cron may be overdue. Schedule it for now, not
         // for a time in the past.
-        let at = duty.max(h.next_run()).max(self.now);
+        let at = idle_until.max(h.next_run()).max(self.now);
         if at < h.cron.event_at {
             h.cron.event_at = at;
             let generation = h.cron.renew();
@@ -90,7 +90,8 @@ impl World {
         }
         self.catch_up(host);
         let at = self.hosts[host].next_run();
-        let next_event = self.queue.next_time().unwrap_or(SimTime::MAX).min(self.limit);
+        let next_event =
+            self.queue.next_time().unwrap_or(SimTime::MAX).min(self.fast_forward_limit);
         if self.plan.host.machine.shortcuts && self.now < at && at < next_event {
             // No other event is due before the next cron run, so skip straight to it, bypassing the
             // queue.

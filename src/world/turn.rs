@@ -1,14 +1,14 @@
-//! Event loops: when a process reads its input, and when its output is sent.
+//! One turn of an event loop: how a process reads its input, and when its output is sent.
 //!
 //! Start with [`World::turn`], then read [`World::apply_effects`].
 
-use super::host::{Host, Power, Program};
-use super::inbox::{Inbox, conn_of, next_input, sort_by_read};
+use super::host::{CronTimer, Host, Program, TimerSlot, UnfinishedDump};
+use super::inbox::{Inbox, next_input, sort_by_read};
 use super::net::{self, Flight, Network};
 use super::{Ev, World, plan::HostModel, queue::Queue};
 use crate::base::{Dur, SimTime};
 use crate::redis::{Cx, DiskWrite, Effect, Input, Message, Timer};
-use crate::trace::{ConnId, Fact, FactId, HostId};
+use crate::trace::{ConnId, FactId, HostId};
 
 /// The input that a turn of the event loop handles first, ahead of any queued input.
 pub enum First {
@@ -24,6 +24,14 @@ pub enum First {
     Input(Input, FactId),
 }
 
+/// Output from a round of reads is sent at the end of that round, and all other output at the end
+/// of the turn.
+struct TurnTimes {
+    /// The end of each round except the last.
+    round_ends: Vec<SimTime>,
+    end: SimTime,
+}
+
 /// Builds the [`Cx`] for a host's program. This is a macro because it borrows only some fields of
 /// the world.
 macro_rules! context {
@@ -32,7 +40,7 @@ macro_rules! context {
             now: $host.clock.read($world.now),
             host: $id,
             ip: $host.ip.into(),
-            seed: $world.key,
+            seed: $world.stream_seed,
             boot: $host.boots,
             names: &mut $world.names,
             trace: $crate::redis::Recorder::new(&mut $world.trace, $world.now),
@@ -53,131 +61,6 @@ macro_rules! context {
 pub(super) use context;
 
 impl World {
-    /// Stalls the process for `time`, for example because another process has the CPU. Input is
-    /// queued in the meantime.
-    pub fn stall(&mut self, host: HostId, time: Dur) {
-        self.unpark_links_of(host);
-        let until = self.now + time;
-        let h = &mut self.hosts[host];
-        if h.power == Power::Up && until > h.busy_until {
-            h.busy_until = until;
-            self.queue.push(until, Ev::Free { host, life: h.life });
-            self.note_stance(host);
-        }
-    }
-
-    /// Sends a command to a node from another process on the same machine. The reply wakes that
-    /// process, which then occupies the processor for `time`. Returns the time at which the reply
-    /// is sent.
-    ///
-    /// The reply is sent at the end of the turn. Bus packets that the command causes are sent in
-    /// the next turn, which begins only after the other process has run.
-    ///
-    /// redis: clusterSendMessage installs a write handler, handleClientsWithPendingWrites
-    /// writes @7.0.15
-    pub fn command_from_local_process(
-        &mut self,
-        node: HostId,
-        words: &[&str],
-        time: Dur,
-    ) -> SimTime {
-        self.neighbour_time = time;
-        self.send_as_operator(node, words);
-        self.neighbour_time = Dur::ZERO;
-        let answered = self.hosts[node].busy_until.max(self.now);
-        if time > Dur::ZERO {
-            self.stall(node, (answered + time).since(self.now));
-        }
-        answered
-    }
-
-    /// Passes an input to the process, or queues it until the process can read again. Drops it if
-    /// the process is not up.
-    pub(super) fn input(&mut self, host: HostId, input: Input, cause: FactId) {
-        let h = &mut self.hosts[host];
-        if h.power != Power::Up {
-            return;
-        }
-        if h.reads_at_once(conn_of(&input), self.now) {
-            self.turn(host, First::Input(input, cause));
-        } else {
-            h.inbox.push_back((input, cause));
-        }
-    }
-
-    /// Like [`World::input`], for a message from the network.
-    pub(super) fn receive(&mut self, host: HostId, conn: ConnId, tag: u32, flight: Flight) {
-        let h = &mut self.hosts[host];
-        if h.reads_at_once(Some(conn), self.now) {
-            self.turn(host, First::Message { conn, tag, flight });
-            return;
-        }
-        let cause = self.net.flight(flight).cause;
-        let message = self.net.take_message(flight);
-        if h.power == Power::Up {
-            h.inbox.push_back((Input::Message { conn, tag, message }, cause));
-        }
-    }
-
-    /// Terminates the process if it has a pending exit code. Returns true if it was terminated.
-    pub(super) fn exit_if_pending(&mut self, host: HostId) -> bool {
-        let Some(code) = self.hosts[host].exiting.take() else { return false };
-        let fact = self.emit(host, FactId::NONE, Fact::Exited { code });
-        self.end_process(host, fact);
-        true
-    }
-
-    /// Resumes a process that was paused or busy, and passes it the input that arrived in the
-    /// meantime.
-    pub(super) fn wake(&mut self, host: HostId) {
-        let now = self.now;
-        if self.hosts[host].is_running(now) && self.exit_if_pending(host) {
-            return;
-        }
-        if self.hosts[host].is_reading(now) {
-            self.resume_event_loop(host);
-        } else {
-            self.resume_blocking_call(host);
-        }
-    }
-
-    fn resume_event_loop(&mut self, host: HostId) {
-        let now = self.now;
-        if std::mem::take(&mut self.hosts[host].timers_first) {
-            self.turn(host, First::OnlyTimers);
-            // The timer handlers take time, and input is only read once they are done.
-            let handler_time = self.hosts[host].last_poll.since(now);
-            if handler_time > Dur::ZERO {
-                self.stall(host, handler_time);
-                return;
-            }
-        }
-        if self.hosts[host].is_reading(now) {
-            self.turn(host, First::Nothing);
-        }
-    }
-
-    /// During a blocking call, the process reads only from the connection it is blocked on.
-    fn resume_blocking_call(&mut self, host: HostId) {
-        let now = self.now;
-        let h = &mut self.hosts[host];
-        let Some(conn) = h.waits_for else { return };
-        if !h.is_running(now) {
-            return;
-        }
-        if let Some((input, cause)) = next_input(&mut h.inbox, Some(conn)) {
-            self.turn(host, First::Input(input, cause));
-        } else if h.timers.iter().any(|t| t.timer == Timer::SyncIo && t.armed && t.at <= now) {
-            self.blocking_call_timed_out(host);
-        }
-    }
-
-    /// Times out the process's blocking call.
-    pub(super) fn blocking_call_timed_out(&mut self, host: HostId) {
-        self.hosts[host].timer_mut(Timer::SyncIo).disarm();
-        self.turn(host, First::Input(Input::Timer(Timer::SyncIo), FactId::NONE));
-    }
-
     /// Runs one turn of a host's event loop: reads all input, runs due timers and `beforeSleep`,
     /// then applies the effects.
     ///
@@ -188,13 +71,13 @@ impl World {
         if self.hosts[host].real.is_some() {
             return self.real_turn(host, first);
         }
-        let reads = !matches!(first, First::OnlyTimers);
+        let reads_inbox = !matches!(first, First::OnlyTimers);
         let now = self.now;
         self.catch_up(host);
         let h = &mut self.hosts[host];
         let Some(program) = &mut h.program else { return };
         debug_assert!(self.outbox.is_empty());
-        // No prediction outlasts an input.
+        // After an input, the cron may have work to do.
         h.cron.idle_runs = 0;
         if h.waits_for.take().is_some() {
             // The turn is resuming after a blocking call, so restore the effects that were deferred
@@ -209,10 +92,8 @@ impl World {
             First::Message { conn, tag, flight } => {
                 cx.cause = self.net.flight(flight).cause;
                 self.net.note_read(conn, host, now);
-                program.handle(
-                    &mut cx,
-                    Input::Message { conn, tag, message: self.net.take_message(flight) },
-                );
+                let message = self.net.take_message(flight);
+                program.handle(&mut cx, Input::Message { conn, tag, message });
             }
             First::Input(input, cause) => {
                 cx.cause = cause;
@@ -221,25 +102,12 @@ impl World {
             }
         }
         let mut ended = Vec::new();
-        if reads && !h.inbox.is_empty() {
+        if reads_inbox && !h.inbox.is_empty() {
             ended = read_all(program, &mut cx, &mut h.inbox, &mut self.net, &mut self.queue, now);
         }
         if program.blocked_on().is_none() {
-            for t in &mut h.timers {
-                let is_gated = h.gates.iter().any(|(timer, _)| *timer == t.timer);
-                if t.armed && t.at <= now && !is_gated {
-                    t.disarm();
-                    is_woken = true;
-                    cx.cause = FactId::NONE;
-                    program.handle(&mut cx, Input::Timer(t.timer));
-                }
-            }
-            if h.cron.armed && h.cron.at <= now {
-                h.cron.armed = false;
-                is_woken = true;
-                cx.cause = FactId::NONE;
-                program.handle(&mut cx, Input::Timer(Timer::Cron));
-            }
+            is_woken |= fire_due_timers(program, &mut cx, &mut h.timers, &h.gates, now);
+            is_woken |= fire_due_cron(program, &mut cx, &mut h.cron, now);
             if is_woken {
                 program.before_sleep(&mut cx);
             }
@@ -281,18 +149,16 @@ impl World {
     /// Applies the effects of a turn.
     pub(super) fn apply_effects(&mut self, host: HostId) {
         self.begin_write();
-        // Output from a round of reads is sent at the end of that round, and all other output at
-        // the end of the turn.
-        let (rounds, end) = if self.outbox.iter().any(Effect::takes_time) {
+        let TurnTimes { round_ends, end } = if self.outbox.iter().any(Effect::takes_time) {
             self.occupy_process(host)
         } else {
-            (Vec::new(), self.now)
+            TurnTimes { round_ends: Vec::new(), end: self.now }
         };
         if !self.hosts[host].parked.is_empty() {
             self.follow_parked_links(host, Some(end));
         }
-        let mut rounds = rounds.into_iter();
-        let mut round_end = rounds.next().unwrap_or(end);
+        let mut round_ends = round_ends.into_iter();
+        let mut round_end = round_ends.next().unwrap_or(end);
         let mut exit = None;
         let mut blocked_until = self.now;
         let mut effects = std::mem::take(&mut self.outbox);
@@ -303,7 +169,8 @@ impl World {
                     if is_bus && self.hosts[host].rules.cluster.one_write_per_packet {
                         self.begin_write();
                     }
-                    let at = if is_bus { round_end + self.neighbour_time } else { round_end };
+                    let at =
+                        if is_bus { round_end + self.external.neighbour_time } else { round_end };
                     self.send(host, conn, message, cause, at);
                 }
                 Effect::Write(conn, message, cause) => {
@@ -329,13 +196,15 @@ impl World {
                 Effect::NextTurn => self.begin_write(),
                 Effect::NextRound(_) => {
                     self.begin_write();
-                    round_end = rounds.next().unwrap_or(end);
+                    round_end = round_ends.next().unwrap_or(end);
                 }
                 Effect::Disarm(timer) => self.hosts[host].timer_mut(timer).disarm(),
                 Effect::Persist(write) => {
                     if matches!(write, DiskWrite::Rdb(_)) && blocked_until > self.now {
                         let h = &mut self.hosts[host];
-                        h.unfinished_dump = Some((blocked_until, h.disk.rdb.clone()));
+                        let previous = h.disk.rdb.clone();
+                        h.unfinished_dump =
+                            Some(UnfinishedDump { done_at: blocked_until, previous });
                     }
                     self.persist(host, write)
                 }
@@ -360,15 +229,14 @@ impl World {
         self.plan.host.machine.fsync + self.hosts[host].slow_disk
     }
 
-    /// Marks the process as busy for the duration of its turn. Returns the end time of each round
-    /// of reads except the last, and the end time of the turn. Also triggers any steps waiting for
+    /// Marks the process as busy for the duration of its turn. Also triggers any steps waiting for
     /// an event from this turn.
     ///
     /// redis: clusterSaveConfig @7.0.15
     /// deviates: overwriting and syncing nodes.conf does not take longer on a machine with a slower
     /// fsync.
-    fn occupy_process(&mut self, host: HostId) -> (Vec<SimTime>, SimTime) {
-        let mut rounds = Vec::new();
+    fn occupy_process(&mut self, host: HostId) -> TurnTimes {
+        let mut round_ends = Vec::new();
         let mut end = self.now;
         let mut events = Vec::new();
         for effect in &self.outbox {
@@ -377,7 +245,7 @@ impl World {
                 Effect::Busy(time) => end += *time,
                 Effect::NextRound(time) => {
                     end += *time;
-                    rounds.push(end);
+                    round_ends.push(end);
                 }
                 Effect::FsyncNow => end += self.fsync_time(host),
                 Effect::Persist(DiskWrite::NodesConf { sync: false, .. }) => {
@@ -398,8 +266,45 @@ impl World {
             h.last_poll = end;
             self.queue.push(end, Ev::Free { host, life: h.life });
         }
-        (rounds, end)
+        TurnTimes { round_ends, end }
     }
+}
+
+/// Fires the timers that are due, unless they wait for data to be sent. Returns whether any fired.
+fn fire_due_timers(
+    program: &mut Program,
+    cx: &mut Cx<'_>,
+    timers: &mut [TimerSlot],
+    gates: &[(Timer, Vec<ConnId>)],
+    now: SimTime,
+) -> bool {
+    let mut has_fired = false;
+    for slot in timers {
+        let is_gated = gates.iter().any(|(timer, _)| *timer == slot.timer);
+        if slot.armed && slot.at <= now && !is_gated {
+            slot.disarm();
+            has_fired = true;
+            cx.cause = FactId::NONE;
+            program.handle(cx, Input::Timer(slot.timer));
+        }
+    }
+    has_fired
+}
+
+/// Runs the cron if it is due. Returns whether it was.
+fn fire_due_cron(
+    program: &mut Program,
+    cx: &mut Cx<'_>,
+    cron: &mut CronTimer,
+    now: SimTime,
+) -> bool {
+    let is_due = cron.armed && cron.at <= now;
+    if is_due {
+        cron.armed = false;
+        cx.cause = FactId::NONE;
+        program.handle(cx, Input::Timer(Timer::Cron));
+    }
+    is_due
 }
 
 /// Returns a random time for writing nodes.conf and syncing it to the disk.

@@ -18,14 +18,20 @@ impl World {
 
     /// Returns the node in the plan that has this address.
     pub fn host_at(&self, addr: Addr) -> Option<HostId> {
-        let known = self.machines.get(&addr).filter(|port| !port.is_bus).map(|port| port.host);
-        known.or_else(|| self.plan.nodes.iter().position(|n| n.listens_at(addr)).map(HostId::new))
+        let known =
+            self.addresses.planned.get(&addr).filter(|port| !port.is_bus).map(|port| port.host);
+        known.or_else(|| self.listener_at(addr))
+    }
+
+    /// Returns the first node in the plan that listens at this address, which may be a host name.
+    pub(crate) fn listener_at(&self, addr: Addr) -> Option<HostId> {
+        self.plan.nodes.iter().position(|node| node.listens_at(addr)).map(HostId::new)
     }
 
     /// Returns the node at an address, falling back to the last node that moved away from it.
     pub fn last_host_at(&self, addr: Addr) -> Option<HostId> {
         let now = self.plan.nodes.iter().position(|n| n.addr() == addr).map(HostId::new);
-        now.or_else(|| self.former.get(&addr).copied())
+        now.or_else(|| self.addresses.former.get(&addr).copied())
     }
 
     /// Returns the master that a node would follow if it started now.

@@ -40,6 +40,7 @@ struct Link {
     client: Option<SimulatedClient>,
     /// At most this many bytes that the process has sent are still unread.
     most_unread: u64,
+    /// Whether the process was last told that it cannot send.
     is_full: bool,
     /// The bytes that have reached the process, and that it has not read.
     unread: u64,
@@ -121,7 +122,8 @@ impl Bridge {
         let socket = *self.sockets.get(&conn)?;
         let link = self.links.get_mut(&socket)?;
         link.most_unread = bytes;
-        let was_full = std::mem::replace(&mut link.is_full, is_full);
+        let was_full = link.is_full;
+        link.is_full = is_full;
         (is_full != was_full).then_some(Note::SendBuffer { socket, is_full })
     }
 
@@ -129,6 +131,7 @@ impl Bridge {
     pub fn translate(&mut self, input: Input, notes: &mut Vec<Note>) {
         match input {
             Input::Accepted { conn, bus, peer, trusted } => {
+                // The world names sockets with odd numbers, and the process with even ones.
                 let socket = 2 * self.accepted + 1;
                 self.accepted += 1;
                 self.add(socket, conn, trusted.then(SimulatedClient::default));
@@ -175,13 +178,8 @@ impl Bridge {
     /// Returns the words of a request. A write with a declared length gets that length, to scale.
     fn with_filler<'a>(&self, request: &'a Command) -> Vec<&'a [u8]> {
         let mut words = Vec::from_iter(request.iter().map(|word| &word[..]));
-        let length = |words: &[&[u8]]| {
-            let mut bytes = Vec::new();
-            encode_command(words, &mut bytes);
-            bytes.len() as u64
-        };
-        let missing = (request.wire_len() / self.scale).saturating_sub(length(&words));
-        let filler = length(&[FILLER]) - length(&[]);
+        let missing = (request.wire_len() / self.scale).saturating_sub(encoded_len(&words));
+        let filler = encoded_len(&[FILLER]) - encoded_len(&[]);
         words.extend(std::iter::repeat_n(FILLER, (missing / filler) as usize));
         words
     }
@@ -255,7 +253,8 @@ impl SimulatedClient {
     ) {
         while let Ok(Some(reply)) = self.replies.next_reply() {
             // The first reply is to the AUTH of `log_in`.
-            if !std::mem::replace(&mut self.is_logged_in, true) {
+            if !self.is_logged_in {
+                self.is_logged_in = true;
                 continue;
             }
             if self.has_subscribed
@@ -280,6 +279,7 @@ pub(super) fn answers(notes: &[Note]) -> Vec<Value> {
             reader.feed(bytes);
         }
     }
+    // The first reply is to the AUTH of `log_in`.
     std::iter::from_fn(|| reader.next_reply().ok().flatten()).skip(1).collect()
 }
 
@@ -303,6 +303,12 @@ fn data<W: AsRef<[u8]>>(socket: SocketId, words: &[W]) -> Note {
     let mut bytes = Vec::new();
     encode_command(words, &mut bytes);
     Note::Data { socket, bytes }
+}
+
+fn encoded_len(words: &[&[u8]]) -> u64 {
+    let mut bytes = Vec::new();
+    encode_command(words, &mut bytes);
+    bytes.len() as u64
 }
 
 /// Simulated clients know no passwords, so they log in as a user that needs none.

@@ -1,14 +1,13 @@
 //! The log of a real process becomes the events of the trace.
 
-use super::{RealHost, files};
-use crate::base::{Dur, Id as _, SimTime};
+use super::{RealHost, refresh::Change};
+use crate::base::Id as _;
 use crate::real_server::{End, wire::Note};
 use crate::redis::bus::Bus;
 use crate::redis::registry::{NodeName, Registry};
-use crate::trace::{
-    Fact, FactId, FailoverKind, HostId, LogLevel, NodeId,
-    read::{self, Line},
-};
+use crate::trace::log::{CHILD_ROLE, MASTER_ROLE, SENTINEL_ROLE};
+use crate::trace::read::{self, Line};
+use crate::trace::{Fact, FactId, FailoverKind, HostId, NodeId};
 use crate::trace::{sentinel::Detail, thought::SentinelThought};
 use crate::world::{World, host::Program};
 
@@ -87,80 +86,6 @@ fn follows_last_step(fact: &Fact, input: FactId) -> bool {
     }
 }
 
-/// How much of a process's state comes with a line of its log, the least first.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-enum Change {
-    #[default]
-    Nothing,
-    /// Maybe something, because no fact is known for the line.
-    Unknown,
-    /// Something that a cluster node saves in nodes.conf.
-    Table,
-    /// Something that only the process can tell.
-    Anything,
-}
-
-impl Change {
-    fn of(fact: &Fact, level: LogLevel) -> Change {
-        match fact {
-            Fact::Pfail { .. } => Change::Anything,
-            Fact::FailQuorum { .. }
-            | Fact::FailMessage { .. }
-            | Fact::FailCleared { .. }
-            | Fact::RoleSeen { .. }
-            | Fact::ReplacedReturned { .. }
-            | Fact::ElectionStarted { .. }
-            | Fact::VoteGranted { .. } => Change::Table,
-            // The line itself says what has changed.
-            Fact::StateChanged { .. } => Change::Nothing,
-            Fact::Reported { .. }
-            | Fact::ReportedBack { .. }
-            | Fact::SyncStarted
-            | Fact::CantFailover { .. }
-            | Fact::VotesCounted { .. }
-            | Fact::VoteDenied { .. }
-            | Fact::ElectionScheduled { .. }
-            | Fact::RankUpdated { .. }
-            | Fact::ShardRankUpdated { .. }
-            | Fact::BestRanked
-            | Fact::ManualOffset { .. }
-            | Fact::DownBecause { .. }
-            | Fact::SentinelNote(_) => Change::Nothing,
-            _ if level == LogLevel::Debug => Change::Nothing,
-            _ => Change::Anything,
-        }
-    }
-}
-
-/// How much of a portrait is renewed after a turn.
-#[derive(Clone, Copy)]
-enum PortraitUpdate {
-    Nothing,
-    /// The table of nodes, from nodes.conf.
-    Table,
-    Whole,
-}
-
-/// Limits the portraits for unknown lines, of which Valkey logs several for each slot of a reshard.
-#[derive(Clone, Debug, Default)]
-pub(super) struct LookBudget {
-    left: u32,
-    until: SimTime,
-}
-
-impl LookBudget {
-    const PER_SECOND: u32 = 20;
-
-    fn take_one(&mut self, now: SimTime) -> bool {
-        if now >= self.until {
-            *self = LookBudget { left: LookBudget::PER_SECOND, until: now + Dur::secs(1) };
-        }
-        let has_one = self.left > 0;
-        self.left = self.left.saturating_sub(1);
-        has_one
-    }
-}
-
 impl RealHost {
     /// Returns the facts that were logged since the last call, and the largest change among them.
     fn new_facts(&mut self, names: &mut Registry, port: u16) -> (Vec<Fact>, Change) {
@@ -170,7 +95,9 @@ impl RealHost {
         let mut change = Change::Nothing;
         let mut node = |hex: &str| NodeName::from_hex(hex).map(|name| names.node(name));
         for line in String::from_utf8_lossy(&text).lines() {
-            let Some(line) = read::line(line).filter(|line| line.role != 'C') else { continue };
+            let Some(line) = read::line(line).filter(|line| line.role != CHILD_ROLE) else {
+                continue;
+            };
             match read::fact(line.text, &mut node).or_else(|| fact_of_live_process(&line, port)) {
                 // The world sees an exit itself, and the portrait shows a promotion.
                 Some(Fact::Exited { .. } | Fact::Promoted { .. }) => {}
@@ -189,7 +116,7 @@ impl RealHost {
 
 /// Reads the lines whose facts need more than a log can say.
 fn fact_of_live_process(line: &Line<'_>, port: u16) -> Option<Fact> {
-    if !line.is_notice() || line.role == 'X' {
+    if !line.is_notice() || line.role == SENTINEL_ROLE {
         return None;
     }
     if line.text.to_lowercase().contains("ready to accept connections") {
@@ -205,7 +132,7 @@ fn fact_of_live_process(line: &Line<'_>, port: u16) -> Option<Fact> {
     }
     let takes_slots = line.text.ends_with("This node is now the owner of the slots")
         || line.text.contains(" is ready to takeover slots: ");
-    if !takes_slots || line.role != 'M' {
+    if !takes_slots || line.role != MASTER_ROLE {
         return None;
     }
     let (_, rest) = line.text.split_once("slots: ")?;
@@ -249,66 +176,18 @@ impl World {
         cause
     }
 
-    /// Marks what a turn has made stale, and returns how much of the portrait to renew now. `None`
-    /// if the host has no process.
-    fn plan_portrait_update(
-        &mut self,
-        host: HostId,
-        notes: &[Note],
-        facts: &[Fact],
-        change: Change,
-    ) -> Option<PortraitUpdate> {
-        let process = self.hosts[host].real.as_mut()?.process.as_mut()?;
-        let has_saved = notes.iter().any(saves_configuration);
-        let has_changed = match change {
-            Change::Nothing => false,
-            Change::Unknown => !has_saved && process.looks.take_one(self.now),
-            Change::Table => !has_saved,
-            Change::Anything => true,
-        };
-        // Reading a file is much cheaper than the fork for a portrait.
-        let is_in_file = process.conf.cluster_enabled;
-        // While the deployment forms, there is much change and nobody who looks.
-        let is_watched = self.formed_at.is_some();
-        process.needs_portrait |= has_changed || has_saved && !(is_in_file && is_watched);
-        process.is_answer_old |=
-            has_changed || facts.iter().any(|fact| matches!(fact, Fact::StateChanged { .. }));
-        // The checks note whose data a replica has at this moment.
-        let has_synced = facts.contains(&Fact::SyncDone);
-        let needs_portrait = process.needs_portrait && (is_watched || has_synced);
-        Some(if needs_portrait || self.hosts[host].program.is_none() {
-            PortraitUpdate::Whole
-        } else if has_saved && is_watched {
-            PortraitUpdate::Table
-        } else {
-            PortraitUpdate::Nothing
-        })
-    }
-
-    /// Renews a portrait, and adds the changes that it shows to `facts`.
-    fn update_portrait(&mut self, host: HostId, update: PortraitUpdate, facts: &mut Vec<Fact>) {
-        match update {
-            PortraitUpdate::Nothing => {}
-            PortraitUpdate::Table => {
-                add_unlogged(facts, self.repaint_table(host).unwrap_or_default());
-                // CLUSTER RESET also ends the replication, which is not in the table.
-                if self.server(host).is_some_and(|it| it.is_master() && it.repl.is_replica()) {
-                    add_unlogged(facts, self.repaint(host));
-                }
-            }
-            PortraitUpdate::Whole => add_unlogged(facts, self.repaint(host)),
-        }
-    }
-
     /// Says whose slots a node has taken, which only its portrait from before the turn knows.
     fn add_former_owners(&self, host: HostId, facts: &mut [Fact]) {
         for fact in facts {
             if let Fact::SlotMoveTaken { slots, from } = fact {
-                let first = slots.split(|c: char| !c.is_ascii_digit()).next();
-                let owner = || self.bus(host)?.owners.get(first?.parse().ok()?);
-                *from = owner().unwrap_or(NodeId::NONE);
+                *from = self.owner_of_first_slot(host, slots).unwrap_or(NodeId::NONE);
             }
         }
+    }
+
+    fn owner_of_first_slot(&self, host: HostId, slots: &str) -> Option<NodeId> {
+        let first = slots.split(|c: char| !c.is_ascii_digit()).next()?;
+        self.bus(host)?.owners.get(first.parse().ok()?)
     }
 
     fn reason_for(&self, host: HostId, fact: &Fact) -> Option<SentinelThought> {
@@ -321,10 +200,7 @@ impl World {
     pub(super) fn emit_real(&mut self, host: HostId, mut fact: Fact, cause: FactId) -> FactId {
         let my_master = self.bus(host).and_then(|bus| bus.master_of(bus.me()));
         let quorum = self.bus(host).map_or(0, Bus::quorum);
-        let fault_of =
-            |node| self.names.owner(node).map_or(FactId::NONE, |at| self.hosts[at].fault);
-        let suspects_fault =
-            if let Fact::Pfail { node } = fact { fault_of(node) } else { FactId::NONE };
+        let suspects_fault = self.fault_of_suspect(&fact);
         let Some(real) = &mut self.hosts[host].real else { return cause };
         let log = &mut real.log;
         log.follow(&mut fact, quorum);
@@ -342,6 +218,12 @@ impl World {
         }
         id
     }
+
+    /// Returns the fault of the node that a fact suspects, or [`FactId::NONE`].
+    fn fault_of_suspect(&self, fact: &Fact) -> FactId {
+        let Fact::Pfail { node } = *fact else { return FactId::NONE };
+        self.names.owner(node).map_or(FactId::NONE, |suspect| self.hosts[suspect].fault)
+    }
 }
 
 fn apply_to_portrait(portrait: &mut Program, fact: &Fact, election_epoch: u64) {
@@ -358,20 +240,4 @@ fn apply_to_portrait(portrait: &mut Program, fact: &Fact, election_epoch: u64) {
     {
         sentinel.note_real_event(event, election_epoch);
     }
-}
-
-fn saves_configuration(note: &Note) -> bool {
-    matches!(note, Note::Opened { path } | Note::Sync { path } if files::is_configuration(path))
-}
-
-/// Adds the facts that only a portrait shows. They come before the changes of state that they
-/// cause.
-fn add_unlogged(facts: &mut Vec<Fact>, mut unlogged: Vec<Fact>) {
-    unlogged.retain(|fact| !facts.contains(fact));
-    let is_consequence =
-        |fact: &Fact| matches!(fact, Fact::StateChanged { .. } | Fact::Reconfigured { .. });
-    let first = facts.iter().position(is_consequence).unwrap_or(facts.len());
-    let is_win = |fact: &Fact| matches!(fact, Fact::ElectionWon { .. } | Fact::TakingOver);
-    let place = facts.iter().rposition(is_win).map_or(first, |win| first.max(win + 1));
-    facts.splice(place..place, unlogged);
 }

@@ -1,97 +1,17 @@
-//! Asks copies of real processes for their state and their data.
+//! Builds the portrait of a real process from its answers and its files.
 
 use std::sync::Arc;
 
-use super::miniature::as_declared;
-use super::{RealHost, RealProcess, bridge, files::SENTINEL_CONF};
-use crate::base::{Id as _, NodeTime};
-use crate::params::{Config, SentinelConf, parse_sentinel_conf};
-use crate::real_server::wire::{COPY_FOLDER, Note};
-use crate::redis::bus::{Bus, node::Flags, time::Mstime};
+use super::{Freshness, miniature::as_declared};
+use crate::base::Id as _;
+use crate::redis::bus::{Bus, node::Flags};
 use crate::redis::data::files::rdb::RdbFile;
 use crate::redis::registry::Registry;
-use crate::redis::rules::PfailCheck;
 use crate::redis::sentinel::Sentinel;
-use crate::redis::server::Server;
-use crate::redis::server::portrait::{SelfReport, portray_bus};
-use crate::redis::{
-    AofImage, Cx, Databases, Disk, Input, NodesFile, NodesImage, Rdb, Recorder, StoredData,
-};
-use crate::redis_output::{InfoSection, parse_cluster_info, parse_info};
-use crate::resp::{Value, split_args};
+use crate::redis::server::{Server, portrait::portray_bus};
+use crate::redis::{AofImage, Cx, Disk, NodesFile, NodesImage, Rdb, Recorder, StoredData};
 use crate::trace::{Fact, FactId, HostId, Level, NodeId, Trace};
 use crate::world::{NODES_CONF, World, host::Program, turn::context};
-
-impl RealHost {
-    /// Returns a copy's replies. There are none while the process is in a call that blocks.
-    pub(super) fn ask(&self, commands: &[&[&str]]) -> Vec<Value> {
-        self.ask_after(vec![Note::OnCopy], commands)
-    }
-
-    /// Like [`RealHost::ask`], but the copy does not wait for a call that blocks.
-    fn ask_in_a_hurry(&self, commands: &[&[&str]]) -> Vec<Value> {
-        self.ask_after(vec![Note::OnCopy, Note::Hurry], commands)
-    }
-
-    fn ask_after(&self, mut notes: Vec<Note>, commands: &[&[&str]]) -> Vec<Value> {
-        let Some(process) = &self.process else { return Vec::new() };
-        notes.extend(process.bridge.questions(commands));
-        notes.push(process.clocks.clone());
-        let (output, _) = self.shared().machine.turn(&notes);
-        bridge::answers(&output)
-    }
-
-    /// Returns the data of the running process. If it cannot answer, as while it loads a file,
-    /// returns its last answer.
-    pub(in crate::world) fn data(&self) -> Option<&Arc<Databases>> {
-        let process = self.process.as_ref()?;
-        Some(
-            process.data.get_or_init(|| self.dump(process).unwrap_or(process.earlier_data.clone())),
-        )
-    }
-
-    fn dump(&self, process: &RealProcess) -> Option<Arc<Databases>> {
-        let file = format!("{}/{}", COPY_FOLDER.to_string_lossy(), process.conf.dbfilename);
-        self.shared().machine.remove_file(&file);
-        if self.ask_in_a_hurry(&[&["SAVE"]]).first().is_some_and(Value::is_error) {
-            // SAVE is refused while a child is saving.
-            self.ask_in_a_hurry(&[&["SHUTDOWN", "SAVE", "NOW", "FORCE"]]);
-        }
-        let bytes = self.shared().machine.read_file(&file)?;
-        Some(as_declared(RdbFile::read_any_version(&bytes).ok()?.rdb.data, process.conf.declared))
-    }
-
-    fn server_report(&self, conf: &Config, names: &mut Registry) -> Option<SelfReport> {
-        let questions: [&[&str]; 4] = [
-            &["INFO", "replication"],
-            &["INFO", "persistence"],
-            &["CLUSTER", "NODES"],
-            &["CLUSTER", "INFO"],
-        ];
-        let answers = self.ask(&questions);
-        let [replication, persistence, nodes, state] = answers.as_slice() else { return None };
-        let sections = [parse_info(replication.as_bytes()?), parse_info(persistence.as_bytes()?)];
-        let fields = sections.into_iter().flatten().flatten().flat_map(|section| section.fields);
-        let info = InfoSection { title: String::new(), fields: fields.collect() };
-        if !conf.cluster_enabled {
-            return Some(SelfReport { info, cluster: None });
-        }
-        let state = parse_cluster_info(state.as_bytes()?).ok()?;
-        let nodes = NodesImage::read(nodes.as_bytes()?, names).ok()?;
-        let nodes = NodesImage { current_epoch: state.current_epoch, ..nodes };
-        Some(SelfReport { info, cluster: Some((Arc::new(nodes), state)) })
-    }
-
-    /// Returns the `sentinel` lines of the file, which a sentinel rewrites at every change.
-    fn sentinel_conf(&self) -> Option<SentinelConf> {
-        let file = self.shared().machine.read_file(SENTINEL_CONF)?;
-        let file = String::from_utf8_lossy(&file);
-        let mut lines = Vec::from_iter(file.lines().filter(|line| line.starts_with("sentinel ")));
-        // A sentinel writes passwords without quotes, even those that need them.
-        lines.retain(|line| parses_as_written(line));
-        parse_sentinel_conf(SENTINEL_CONF, lines.join("\n")).ok()?.sentinel
-    }
-}
 
 impl World {
     /// Brings the portraits of all real processes up to date. Between two calls, they only follow
@@ -103,18 +23,19 @@ impl World {
     }
 
     fn look_at_real_node(&mut self, host: HostId) {
-        if self.real_process(host).is_some_and(|process| process.is_portrait_old) {
+        if self.real_process(host).is_some_and(|process| process.portrait != Freshness::Current) {
             self.portray(host);
         }
     }
 
     /// Like [`World::look_at_real_node`], if the process has logged or saved a change.
     pub(in crate::world) fn look_at_changed_real_node(&mut self, host: HostId) {
-        if self.real_process(host).is_some_and(|process| process.needs_portrait) {
+        if self.real_process(host).is_some_and(|process| process.portrait == Freshness::Wrong) {
             self.portray(host);
         }
     }
 
+    /// Replaces the portrait of a process, and records the changes that no log shows.
     pub(super) fn portray(&mut self, host: HostId) {
         for fact in self.repaint(host) {
             self.emit_real(host, fact, FactId::NONE);
@@ -132,13 +53,13 @@ impl World {
         if let (Some(old), Some(new)) = (bus_of(before.as_ref()), bus_of(portrait.as_ref())) {
             changes = table_changes(old, new, &self.names);
         }
-        let may_suspect_from = self.next_unlogged_suspicion(host, portrait.as_ref());
+        let may_suspect_from =
+            bus_of(portrait.as_ref()).and_then(|bus| self.next_unlogged_suspicion(host, bus));
         if portrait.is_some()
             && let Some(process) = self.real_process(host)
         {
-            process.is_portrait_old = false;
-            process.needs_portrait = false;
-            process.may_suspect_from = may_suspect_from;
+            process.portrait = Freshness::Current;
+            process.suspicions.possible_from = may_suspect_from;
         }
         self.hosts[host].program = portrait.or(before);
         changes
@@ -159,51 +80,6 @@ impl World {
             server.bus = Some(new);
         }
         Some(changes)
-    }
-
-    /// A master that checks for a quorum as soon as it suspects a node does not log the suspicion.
-    /// Returns the earliest time at which that can happen.
-    fn next_unlogged_suspicion(
-        &self,
-        host: HostId,
-        portrait: Option<&Program>,
-    ) -> Option<NodeTime> {
-        let h = &self.hosts[host];
-        let is_silent = h.rules.cluster.pfail_checks_quorum == PfailCheck::Masters;
-        let bus = bus_of(portrait).filter(|bus| is_silent && bus.me().is_master())?;
-        let of_next_ping = h.clock.read(self.now).ms() + bus.conf.cluster_node_timeout;
-        let of_sent_pings = bus.nodes.all().filter_map(|(node, _)| bus.pfail_time(node));
-        Some(NodeTime(of_sent_pings.map(Mstime::ms).fold(of_next_ping, u64::min) * 1000))
-    }
-
-    /// Returns whether that time has come, and a node that is not flagged yet has indeed been
-    /// silent for the node timeout.
-    pub(super) fn may_suspect_silently(&self, host: HostId) -> bool {
-        let h = &self.hosts[host];
-        let now = h.clock.read(self.now);
-        let process = h.real.as_ref().and_then(|real| real.process.as_ref());
-        let Some((process, bus)) = process.zip(self.bus(host)) else { return false };
-        let is_silent = |node| {
-            let heard_at = self.names.owner(node).and_then(|peer| process.heard_at.get(&peer));
-            heard_at.is_none_or(|at| at.ms() + bus.conf.cluster_node_timeout <= now.ms())
-        };
-        let mut others = bus.rows().filter(|row| !row.is(Flags::MYSELF) && !row.is(Flags::FAILING));
-        process.may_suspect_from.is_some_and(|from| from <= now)
-            && others.any(|row| is_silent(row.id))
-    }
-
-    pub(super) fn note_senders(&mut self, host: HostId, inputs: &[(Input, FactId)]) {
-        let now = self.hosts[host].clock.read(self.now);
-        for (input, _) in inputs {
-            let Input::Message { conn, .. } = *input else { continue };
-            let conn = self.net.conn(conn);
-            let sender = conn.hosts[1 - conn.side_of(host)];
-            if conn.is_bus()
-                && let Some(process) = self.real_process(host)
-            {
-                process.heard_at.insert(sender, now);
-            }
-        }
     }
 
     fn portray_server(&mut self, host: HostId, before: Option<&Program>) -> Option<Program> {
@@ -293,15 +169,6 @@ impl World {
             }));
         }
     }
-}
-
-/// Returns false for a line of sentinel.conf whose password is not one plain word.
-fn parses_as_written(line: &str) -> bool {
-    let password = match line.strip_prefix("sentinel auth-pass ") {
-        Some(rest) => rest.split_once(' ').map(|(_, password)| password),
-        None => line.strip_prefix("sentinel sentinel-pass "),
-    };
-    password.is_none_or(|word| split_args(word.as_bytes()).is_ok_and(|words| words.len() == 1))
 }
 
 fn bus_of(program: Option<&Program>) -> Option<&Bus> {

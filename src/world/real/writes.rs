@@ -12,18 +12,20 @@ use crate::trace::HostId;
 use crate::world::probe::stances::Answer;
 use crate::world::{World, host::Host};
 
+/// The commands that can change the answer without logging anything.
+const SILENT_COMMANDS: [&[u8]; 4] = [b"client", b"config", b"failover", b"shutdown"];
+
 impl Host {
     /// Returns what a real process answered when it was last asked.
     pub(in crate::world) fn real_answer(&self) -> Option<Answer> {
-        self.real.as_ref()?.process.as_ref()?.answer
+        self.real.as_ref()?.process.as_ref()?.writes.answer
     }
 }
 
 impl RealProcess {
-    /// Returns whether a turn can change the answer without logging anything.
-    pub(super) fn may_change_answer_silently(&self, runs_cron: bool) -> bool {
-        let has_limits = self.conf.min_replicas_to_write > 0 || self.conf.maxmemory > 0;
-        runs_cron && has_limits || matches!(self.answer, Some(Answer::PausesUntil(_)))
+    /// Returns whether its cron can change the answer without logging anything.
+    pub(super) fn has_write_limits(&self) -> bool {
+        self.conf.min_replicas_to_write > 0 || self.conf.maxmemory > 0
     }
 }
 
@@ -33,23 +35,53 @@ pub(super) fn has_pause(note: &Note) -> bool {
     memchr::memmem::find(bytes, b"\r\nPAUSE\r\n").is_some()
 }
 
-/// Notices the commands that can change the answer without logging anything.
-#[derive(Clone, Debug, Default)]
+/// What a process would do with a write, and whether it has to be asked again.
+#[derive(Clone, Debug)]
 pub(super) struct AnswerWatch {
-    /// Whether a transaction has such a command.
-    is_queued: bool,
+    /// `None` unless it is a master, and has been asked.
+    answer: Option<Answer>,
+    /// Whether `answer` may have changed.
+    pub is_old: bool,
+    /// Whether a transaction has a command that can change it.
+    has_queued_change: bool,
+    /// Whether the latest write to the append-only file has failed.
+    has_failed_to_append: bool,
 }
 
 impl AnswerWatch {
-    pub fn may_change(&mut self, request: &Command, reply: &Value) -> bool {
-        let is =
-            |name: &str| request.first().is_some_and(|it| it.eq_ignore_ascii_case(name.as_bytes()));
-        if is("exec") {
-            return std::mem::take(&mut self.is_queued);
+    pub fn new() -> AnswerWatch {
+        AnswerWatch {
+            answer: None,
+            is_old: true,
+            has_queued_change: false,
+            has_failed_to_append: false,
         }
-        let changes = ["client", "config", "failover", "shutdown"].into_iter().any(is);
-        self.is_queued |= changes && reply.as_str() == Some("QUEUED");
-        changes
+    }
+
+    pub fn is_paused(&self) -> bool {
+        matches!(self.answer, Some(Answer::PausesUntil(_)))
+    }
+
+    /// Notices the successful commands that can change the answer without logging anything.
+    pub fn note_command(&mut self, request: &Command, reply: &Value) {
+        let Some(name) = request.first() else { return };
+        if name.eq_ignore_ascii_case(b"exec") {
+            self.is_old |= std::mem::take(&mut self.has_queued_change);
+        } else if SILENT_COMMANDS.iter().any(|known| name.eq_ignore_ascii_case(known)) {
+            self.is_old = true;
+            self.has_queued_change |= reply.as_str() == Some("QUEUED");
+        }
+    }
+
+    fn renew(&mut self, answer: Option<Answer>) {
+        self.answer = match answer {
+            // The disk of a copy is never full.
+            Some(Answer::Accepts) if self.has_failed_to_append => {
+                Some(Answer::Refuses(Refusal::DiskError))
+            }
+            answer => answer,
+        };
+        self.is_old = false;
     }
 }
 
@@ -63,21 +95,14 @@ impl World {
             answer_in(replies.get(1))
         });
         if let Some(process) = self.real_process(host) {
-            process.answer = match answer {
-                // The disk of a copy is never full.
-                Some(Answer::Accepts) if process.has_failed_to_append => {
-                    Some(Answer::Refuses(Refusal::DiskError))
-                }
-                answer => answer,
-            };
-            process.is_answer_old = false;
+            process.writes.renew(answer);
         }
     }
 
     pub(super) fn note_appending(&mut self, host: HostId) {
         let Some(process) = self.real_process(host) else { return };
-        process.is_answer_old |= process.has_failed_to_append != process.is_disk_full;
-        process.has_failed_to_append = process.is_disk_full;
+        process.writes.is_old |= process.writes.has_failed_to_append != process.is_disk_full;
+        process.writes.has_failed_to_append = process.is_disk_full;
     }
 
     /// Returns a key that a master does not redirect. `None` if there is none, or no master.
