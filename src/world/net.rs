@@ -6,12 +6,13 @@
 //! Two mechanisms of TCP affect the timing of Redis and are modelled: Nagle's algorithm, on the
 //! outgoing bus links (Redis sets no TCP_NODELAY there), and delayed acknowledgements.
 
+mod acks;
 mod conn;
 mod model;
 
 use std::collections::BTreeMap;
 
-use self::conn::{LOCAL_ACK, UNUSED, time_on_wire};
+use self::conn::{UNUSED, time_on_wire};
 use super::{NO_HOST, resend::Resend};
 use crate::base::rng::{Counter, mix};
 use crate::base::{Dur, SimTime};
@@ -23,8 +24,6 @@ pub use self::model::NetModel;
 
 /// Linux's delayed-ACK timeout. linux: TCP_ATO_MIN, TCP_DELACK_MIN
 pub const DELAYED_ACK: Dur = Dur::ms(40);
-/// The kernel's timer tick (250 Hz). Timers fire on the first tick after their deadline.
-const JIFFY_US: u64 = 4000;
 /// Additional delay of a message when one of its packets is lost: 200 ms plus one timer tick.
 /// linux: TCP_RTO_MIN
 const RTO: Dur = Dur::ms(204);
@@ -80,7 +79,7 @@ pub struct Network {
     pub conns: Vec<Conn>,
     /// A copy of each connection's hosts, so that `ends_of` need not read all of `conns`.
     hosts: Vec<[HostId; 2]>,
-    /// The ids of the late nodes.
+    /// The ids of the late nodes, which the run ignores until a step starts them.
     pub(super) late_hosts: std::ops::Range<u32>,
     pub(crate) flights: Vec<InFlight>,
     free_flights: Vec<Flight>,
@@ -89,7 +88,9 @@ pub struct Network {
     /// The cut links, keyed by `(from, to)`, each with the trace event that cut it. Packets on
     /// these links are dropped.
     pub cuts: BTreeMap<(HostId, HostId), FactId>,
+    /// The extra latency of slow links, keyed by `(from, to)`.
     pub slow: BTreeMap<(HostId, HostId), Dur>,
+    /// Seeds the random stream of each new connection.
     key: u64,
     /// Bytes and messages sent on the cluster bus, per host.
     pub bus_bytes: Vec<u64>,
@@ -217,8 +218,8 @@ impl Network {
     /// Reseeds the latencies of existing and future connections.
     pub fn branch(&mut self, salt: u64) {
         self.key = mix(self.key ^ mix(salt));
-        for c in self.conns.iter_mut() {
-            c.rng.branch(salt);
+        for conn in self.conns.iter_mut() {
+            conn.rng.branch(salt);
         }
     }
 
@@ -234,7 +235,7 @@ impl Network {
     pub fn current(&self, id: ConnId, generation: u16) -> Option<&Conn> {
         self.conns
             .get(id.0 as usize)
-            .filter(|c| c.generation == generation && c.state != ConnState::Free)
+            .filter(|conn| conn.generation == generation && conn.state != ConnState::Free)
     }
 
     /// Frees a connection's id and drops its unsent messages.
@@ -242,26 +243,24 @@ impl Network {
         for side in [CLIENT, SERVER] {
             self.drop_waiting(id, side);
         }
-        let c = self.conn_mut(id);
-        c.state = ConnState::Free;
-        c.is_bus = false;
-        c.is_open = [false; 2];
-        c.is_stuck = [false; 2];
-        c.wire_busy = [SimTime::ZERO; 2];
-        c.is_retry = false;
-        c.generation = c.generation.wrapping_add(1);
+        let conn = self.conn_mut(id);
+        conn.state = ConnState::Free;
+        conn.is_bus = false;
+        conn.is_open = [false; 2];
+        conn.is_stuck = [false; 2];
+        conn.wire_busy = [SimTime::ZERO; 2];
+        conn.is_retry = false;
+        conn.generation = conn.generation.wrapping_add(1);
     }
 
     /// Ends a refused attempt. It has no events left, so the next one can have its generation.
     pub(super) fn keep_for_retry(&mut self, id: ConnId) {
         let generation = self.conn(id).generation;
         self.free(id);
-        let c = self.conn_mut(id);
-        c.generation = generation;
-        c.is_retry = true;
+        let conn = self.conn_mut(id);
+        conn.generation = generation;
+        conn.is_retry = true;
     }
-
-    // ---- messages -------------------------------------------------------------------------------
 
     /// Stores an outgoing message and returns its id.
     pub fn store_message(&mut self, message: Message, cause: FactId) -> Flight {
@@ -365,14 +364,14 @@ impl Network {
 
     /// Like [`Network::latency`], for a reader that has been idle for `idle`.
     fn latency_to(&mut self, id: ConnId, side: usize, bytes: u32, idle: Dur, at: SimTime) -> Dur {
-        let c = &mut self.conns[id.0 as usize];
-        let link = (c.hosts[side], c.hosts[opposite(side)]);
-        if c.is_real() {
+        let conn = &mut self.conns[id.0 as usize];
+        let link = (conn.hosts[side], conn.hosts[opposite(side)]);
+        if conn.is_real() {
             return REAL_PROGRAM_LATENCY + self.slow.get(&link).copied().unwrap_or_default();
         }
-        let crosses_zones = c.crosses_zones;
-        let draw = c.rng.u64();
-        let sending = c.transmission_time(side, bytes, self.model.bandwidth, at);
+        let crosses_zones = conn.crosses_zones;
+        let draw = conn.rng.u64();
+        let sending = conn.transmission_time(side, bytes, self.model.bandwidth, at);
         sending + self.delay(link, crosses_zones, idle, draw)
     }
 
@@ -384,13 +383,9 @@ impl Network {
         // whether the packet is lost.
         let mut latency = quantiles.at((draw >> 32) as u32);
         if model.wakes {
-            let percent =
-                WAKE.iter().find(|(slept, _)| idle <= *slept).map_or(100, |&(_, percent)| percent);
-            latency = Dur(latency.0 * percent / 100);
+            latency = Dur(latency.0 * wake_percent(idle) / 100);
         }
-        if model.loss_ppm > 0
-            && (u64::from(draw as u32) * 1_000_000) >> 32 < u64::from(model.loss_ppm)
-        {
+        if model.loss_ppm > 0 && as_millionths(draw as u32) < u64::from(model.loss_ppm) {
             latency += RTO;
         }
         if !self.slow.is_empty() {
@@ -411,277 +406,22 @@ impl Network {
         at: SimTime,
     ) -> SimTime {
         let latency = self.latency_to(id, side, bytes, idle, at);
-        let c = self.conn_mut(id);
-        let arrival = (at + latency).max(c.last_arrival[side]);
-        c.note_sent(side, bytes, write, arrival);
-        if side == SERVER && c.is_bus() {
-            c.note_piggybacked_ack(at, arrival);
+        let conn = self.conn_mut(id);
+        let arrival = (at + latency).max(conn.last_arrival[side]);
+        conn.note_sent(side, bytes, write, arrival);
+        if side == SERVER && conn.is_bus() {
+            conn.note_piggybacked_ack(at, arrival);
         }
         arrival
     }
-
-    // ---- acknowledgements -----------------------------------------------------------------------
-
-    /// Returns the latency of a pure ACK.
-    fn ack_latency(&self) -> Dur {
-        if self.model.wakes { LOCAL_ACK } else { self.model.latency.p50() }
-    }
-
-    /// If `side` has already sent a segment in this write, returns that segment's arrival time.
-    /// More messages can join it, because all messages of a turn are written together, and Nagle's
-    /// algorithm treats them as one segment.
-    pub fn segment_to_join(&self, id: ConnId, side: usize, write: u32) -> Option<SimTime> {
-        let c = self.conn(id);
-        (c.has_nagle(side) && c.acks.in_flight > 0 && c.write == write)
-            .then_some(c.last_arrival[CLIENT])
-    }
-
-    /// Records that data from `side` was lost and must be retransmitted.
-    pub fn note_lost(&mut self, id: ConnId, side: usize) {
-        if side == CLIENT {
-            self.conn_mut(id).acks.in_flight = 0;
-        }
-    }
-
-    /// Records that data from `side` has reached the peer's kernel, which acknowledges it either
-    /// immediately or after a delay. Anything more than one full segment is acknowledged
-    /// immediately. linux: tcp_event_data_recv, __tcp_ack_snd_check
-    pub fn note_received(&mut self, id: ConnId, side: usize, now: SimTime) {
-        let latency = self.ack_latency();
-        let mss = self.model.mss;
-        let c = self.conn_mut(id);
-        if !c.has_nagle(side) {
-            return;
-        }
-        c.see_delayed_ack(now);
-        if c.acks.in_flight == 0 {
-            // This message belongs to a segment that has already been counted.
-            return;
-        }
-        let jitter = (u64::from(c.rng.u32()) * JIFFY_US) >> 32;
-        let acks = &mut c.acks;
-        let is_long = acks.in_flight > mss;
-        acks.update_segment_estimate();
-        let paused = acks.last_received == SimTime::ZERO || now.since(acks.last_received) > RTO;
-        acks.last_received = now;
-        if paused {
-            c.quick_acks = c.quick_acks.max(c.acks.quick_acks_after_pause());
-        }
-        let is_quick = c.quick_acks > 0 && !c.is_interactive;
-        if is_quick {
-            c.quick_acks -= 1;
-        }
-        if is_quick || is_long {
-            c.acks.delay = 0;
-            c.acks.acked_at = now + latency;
-        } else {
-            c.acks.delay = (DELAYED_ACK.0 + jitter) as u16;
-        }
-    }
-
-    /// Records that the server has read data from the client. The server's kernel acknowledges it
-    /// immediately, unless it is in interactive mode or expects more data, in which case it waits
-    /// until the server sends data or the delayed-ACK timer fires. Returns whether an immediate ACK
-    /// lets the client send queued data. linux: tcp_cleanup_rbuf
-    pub fn note_read(&mut self, id: ConnId, reader: HostId, now: SimTime) -> bool {
-        let latency = self.ack_latency();
-        let c = self.conn_mut(id);
-        if !c.is_bus() || c.hosts[SERVER] != reader {
-            return false;
-        }
-        let Some(delayed) = c.acks.delayed_ack_time().filter(|&at| at > now) else { return false };
-        let at_once = c.acks.is_pushed() && !c.is_interactive;
-        if at_once {
-            c.acks.acked_at = now + latency;
-            c.acks.delay = 0;
-        } else {
-            // The delayed-ACK timer sends the ACK, unless the server sends data before then.
-            c.acks.acked_at = c.acks.acked_at.min(delayed + latency);
-        }
-        at_once && c.waiting(CLIENT)
-    }
-
-    /// Records that the server process cannot read now, so its kernel sends no ACK until the
-    /// delayed-ACK timer fires.
-    pub fn note_not_read(&mut self, id: ConnId) {
-        let acks = &mut self.conn_mut(id).acks;
-        if let Some(delayed) = acks.delayed_ack_time() {
-            acks.acked_at = acks.acked_at.min(delayed);
-        }
-    }
-
-    /// Returns a random delay for the ACK of retransmitted data. The delay is zero half of the
-    /// time.
-    ///
-    /// The reader sometimes replies, so its kernel is in interactive mode, which delays ACKs. It
-    /// leaves that mode when the delayed-ACK timer fires for an earlier ACK, which happens if the
-    /// number of segments is odd. linux: tcp_cleanup_rbuf, tcp_delack_timer_handler
-    pub fn late_ack_delay(&mut self, id: ConnId) -> Dur {
-        let bits = self.conn_mut(id).rng.u32();
-        if bits & 1 == 0 {
-            return Dur::ZERO;
-        }
-        DELAYED_ACK + Dur((u64::from(bits >> 1) * JIFFY_US) >> 31)
-    }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// Returns the percentage of the usual latency for a reader that has been idle for this long.
+fn wake_percent(idle: Dur) -> u64 {
+    WAKE.iter().find(|(longest, _)| idle <= *longest).map_or(100, |&(_, percent)| percent)
+}
 
-    const PACKET: u32 = 2568;
-
-    /// A bus link whose receiver reads all data as soon as it arrives.
-    struct Link {
-        net: Network,
-        now: SimTime,
-        held: u32,
-    }
-
-    impl Link {
-        fn new() -> Link {
-            Link::over(NetModel::LOOPBACK)
-        }
-
-        fn over(model: NetModel) -> Link {
-            let mut net = Network::new(model, 1);
-            let client = HostId(0);
-            let server = HostId(1);
-            let at = SimTime::ZERO;
-            net.open(
-                ConnId(0),
-                Attempt { client, server, bus: true, zones_differ: false, real: false, tag: 0, at },
-            );
-            Link { net, now: SimTime(1_000_000), held: 0 }
-        }
-
-        fn is_held(&self) -> bool {
-            self.net.conn(ConnId(0)).nagle_holds_back(CLIENT, self.now)
-        }
-
-        /// Sends a packet from the client end, unless Nagle's algorithm holds it back.
-        fn send(&mut self, bytes: u32) {
-            self.held += bytes;
-            if !self.is_held() {
-                self.flush();
-            }
-        }
-
-        fn flush(&mut self) {
-            let bytes = std::mem::take(&mut self.held);
-            let id = ConnId(0);
-            let now = self.now;
-            self.net.conn_mut(id).note_sent(CLIENT, bytes, 1, now);
-            self.net.note_received(id, CLIENT, now);
-            self.net.note_read(id, HostId(1), now);
-        }
-
-        fn reply(&mut self) {
-            self.net.conn_mut(ConnId(0)).note_piggybacked_ack(self.now, self.now);
-        }
-
-        /// Advances the clock. Data that was held back is sent as soon as the data before it is
-        /// acknowledged.
-        fn pass(&mut self, d: Dur) {
-            let until = self.now + d;
-            let acked = self.net.conn(ConnId(0)).acked_at();
-            if self.held > 0 && acked <= until {
-                self.now = acked;
-                self.flush();
-            }
-            self.now = until;
-        }
-    }
-
-    #[test]
-    fn a_stream_after_an_exchange_is_sent_in_bursts() {
-        // Packet captures of a reshard on Linux 6.18, with a packet every 6 ms, show a cycle that
-        // repeats until the stream ends. The receiver's kernel is in interactive mode and delays
-        // the acknowledgement of a packet. Meanwhile, Nagle's algorithm makes the sender hold back
-        // the following packets, which then leave as one long segment. After that, one packet is
-        // acknowledged immediately, and the next one of the same length after 40 ms.
-        let mut l = Link::new();
-        for _ in 0..3 {
-            l.send(PACKET);
-            l.reply();
-            l.pass(Dur::ms(1));
-            assert!(!l.is_held(), "the reply carries the acknowledgement");
-            l.pass(Dur::secs(1));
-        }
-        let stream = |l: &mut Link| -> Vec<bool> {
-            let packets = 0..500;
-            let one = |_| {
-                let held = l.is_held();
-                l.send(PACKET);
-                l.pass(Dur::ms(6));
-                held
-            };
-            packets.map(one).collect()
-        };
-        let held = stream(&mut l);
-        assert!(
-            !held[0] && held[1],
-            "in interactive mode the second packet waits for the acknowledgement of the first"
-        );
-        let calm = held.iter().skip(8).all(|h| !h);
-        assert!(calm, "later packets are acknowledged immediately: {held:?}");
-
-        // Exchange a request and a reply mid-stream, after the quick ACKs have been used up.
-        l.send(PACKET);
-        l.reply();
-        l.pass(Dur::ms(6));
-        let held = stream(&mut l);
-        for round in held.chunks(10) {
-            assert!(round.iter().filter(|h| **h).count() >= 6, "{held:?}");
-            assert!(round.iter().any(|h| !h), "{held:?}");
-        }
-        // A pause ends interactive mode.
-        l.pass(Dur::secs(1));
-        assert!(!l.is_held());
-    }
-
-    #[test]
-    fn acknowledges_packets_longer_than_a_segment_immediately() {
-        // Seen in packet captures of a reshard between hosts, with segments of 1,448 bytes: 160
-        // packets of 2,568 bytes were each acknowledged within 0.4 ms.
-        let mut l = Link::over(NetModel::LAN);
-        for i in 0..500 {
-            l.send(PACKET);
-            if i % 50 == 0 {
-                l.reply();
-            }
-            l.pass(Dur::ms(1));
-            assert!(!l.is_held(), "packet {i}");
-        }
-    }
-
-    #[test]
-    fn messages_of_one_write_share_a_segment() {
-        let mut l = Link::new();
-        let id = ConnId(0);
-        let arrival = l.now + Dur::us(50);
-        l.net.conn_mut(id).note_sent(CLIENT, PACKET, 7, arrival);
-        assert_eq!(l.net.segment_to_join(id, CLIENT, 7), Some(arrival));
-        assert_eq!(l.net.segment_to_join(id, CLIENT, 8), None, "another write");
-        l.net.note_received(id, CLIENT, arrival);
-        assert_eq!(l.net.segment_to_join(id, CLIENT, 7), None, "the segment has arrived");
-    }
-
-    #[test]
-    fn a_late_reader_acknowledges_when_it_reads() {
-        let mut l = Link::new();
-        let id = ConnId(0);
-        for _ in 0..17 {
-            l.send(PACKET);
-            l.pass(Dur::ms(10));
-        }
-        l.net.conn_mut(id).note_sent(CLIENT, PACKET, 1, l.now);
-        l.net.note_received(id, CLIENT, l.now);
-        l.net.note_not_read(id);
-        assert!(l.net.conn(id).acked_at() >= l.now + DELAYED_ACK);
-        l.net.waiting_mut(id, CLIENT);
-        l.now += Dur::ms(1);
-        assert!(l.net.note_read(id, HostId(1), l.now), "waiting data can be sent");
-        assert_eq!(l.net.conn(id).acked_at(), l.now + LOCAL_ACK);
-    }
+/// Scales a random number to the range `0..1_000_000`.
+fn as_millionths(random: u32) -> u64 {
+    (u64::from(random) * 1_000_000) >> 32
 }

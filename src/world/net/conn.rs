@@ -1,5 +1,6 @@
 //! One TCP connection, with the state of Nagle's algorithm and delayed acknowledgements.
 
+use super::acks::{Acks, FRESH};
 use super::{CLIENT, DELAYED_ACK};
 use crate::base::{Dur, SimTime, rng::Counter};
 use crate::trace::HostId;
@@ -9,75 +10,6 @@ pub enum ConnState {
     Free,
     Connecting,
     Established,
-}
-
-/// ACK state for the data sent by the client end.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Acks {
-    /// When all the sender's data will have been acknowledged, or `MAX` if that is not known yet.
-    pub(super) acked_at: SimTime,
-    pub(super) last_received: SimTime,
-    /// Microseconds from `last_received` to the delayed acknowledgement. Zero if there is nothing
-    /// to acknowledge.
-    pub(super) delay: u16,
-    /// Size of the in-flight segment in bytes, or zero once it has been received.
-    pub(super) in_flight: u16,
-    /// The receiver's estimate of the full segment size in bytes, usually the size of the largest
-    /// segment so far.
-    pub(super) full: u16,
-    /// Length of the last segment, if it was shorter than a full segment.
-    pub(super) short: u16,
-}
-
-const FRESH: Acks = Acks {
-    acked_at: SimTime::ZERO,
-    last_received: SimTime::ZERO,
-    delay: 0,
-    in_flight: 0,
-    full: 0,
-    short: 0,
-};
-
-/// linux: TCP_MAX_QUICKACKS
-const QUICK_ACKS: u32 = 16;
-/// The receive window. `ss` shows 94 to 107 KiB for bus links.
-const WINDOW: u32 = 100 << 10;
-/// Latency of a TCP acknowledgement between two processes on one machine, measured in packet
-/// captures. It is short because no process has to wake up.
-pub(super) const LOCAL_ACK: Dur = Dur::us(4);
-
-impl Acks {
-    /// Updates the estimate of the full segment length when a segment arrives. A longer segment
-    /// raises it. Two consecutive shorter segments of equal length lower it to that length, and the
-    /// second is then not acknowledged on read, because more data may follow.
-    ///
-    /// linux: tcp_measure_rcv_mss
-    pub(super) fn update_segment_estimate(&mut self) {
-        let len = std::mem::take(&mut self.in_flight);
-        if len >= self.full {
-            self.full = len;
-            self.short = 0;
-        } else if std::mem::replace(&mut self.short, len) == len {
-            self.full = len;
-        }
-    }
-
-    /// Returns whether the receiver acknowledges the last segment as soon as the process reads it.
-    /// Does not apply in interactive mode.
-    pub(super) fn is_pushed(&self) -> bool {
-        self.short != self.full
-    }
-
-    /// Returns how many segments the receiver acknowledges immediately after a long pause, because
-    /// the sender may be in slow start. linux: tcp_event_data_recv, tcp_incr_quickack
-    pub(super) fn quick_acks_after_pause(&self) -> u8 {
-        (WINDOW / (2 * u32::from(self.full).max(1))).clamp(2, QUICK_ACKS) as u8
-    }
-
-    /// Returns the time at which the delayed-ACK timer fires, if there is anything to acknowledge.
-    pub(super) fn delayed_ack_time(&self) -> Option<SimTime> {
-        (self.delay > 0).then(|| self.last_received + Dur(u64::from(self.delay)))
-    }
 }
 
 /// One connection. Arrays have an element for each side.
