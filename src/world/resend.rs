@@ -34,6 +34,7 @@ const WINDOW: u32 = 19;
 /// linux: kernel/time/timer.c calc_wheel_index
 pub fn kernel_timer_expiry(now: SimTime, after: Dur) -> SimTime {
     let wait = after.0.div_ceil(JIFFY.0);
+    // Each level of the timer wheel has 63 usable buckets, and is 8 times as coarse as the last.
     let shift = match wait {
         0..63 => 0,
         63..504 => 3,
@@ -64,6 +65,14 @@ pub fn gives_up(tries: u8) -> bool {
     tries > SYN_TRIES
 }
 
+/// What a [`Resend`] timer is armed for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Expiry {
+    /// A tail loss probe.
+    Probe,
+    Retransmission,
+}
+
 /// The retransmission timer of a sender whose data has been lost.
 #[derive(Clone, Copy, Debug)]
 pub struct Resend {
@@ -72,15 +81,13 @@ pub struct Resend {
     rtt: Dur,
     /// Number of segments sent since the first lost one, including that one.
     sent: u32,
-    /// Whether a tail loss probe was sent.
-    probed: bool,
-    /// Whether the timer is currently armed for a tail loss probe rather than a retransmission.
-    probes: bool,
+    expiry: Expiry,
+    has_sent_probe: bool,
     /// The current retransmission timeout. It doubles with each retransmission.
     rto: Dur,
     /// Whether the retransmission timeout has expired. If so, new data is held back until an ACK
     /// arrives.
-    lost: bool,
+    has_timed_out: bool,
     /// When the timer fires.
     pub due: SimTime,
 }
@@ -92,12 +99,21 @@ impl Resend {
         // With only one segment in flight, the tail loss probe is sent when the first
         // retransmission would be due, and replaces it.
         let due = kernel_timer_expiry(now, rto);
-        Resend { first: now, rtt, sent: 1, probed: false, probes: true, rto, lost: false, due }
+        Resend {
+            first: now,
+            rtt,
+            sent: 1,
+            expiry: Expiry::Probe,
+            has_sent_probe: false,
+            rto,
+            has_timed_out: false,
+            due,
+        }
     }
 
     /// Returns whether the sender can still send new data.
     pub fn can_send(&self) -> bool {
-        !self.lost && self.sent < WINDOW
+        !self.has_timed_out && self.sent < WINDOW
     }
 
     /// Returns how many messages the first retransmission contains, or `None` if the timeout has
@@ -106,7 +122,7 @@ impl Resend {
     ///
     /// linux: tcp_enter_loss, tcp_retrans_try_collapse
     pub fn first_retransmission_len(&self) -> Option<usize> {
-        self.lost.then_some(self.sent as usize)
+        self.has_timed_out.then_some(self.sent as usize)
     }
 
     /// Records another segment sent after the first lost one, and arms the timer for the tail loss
@@ -115,7 +131,7 @@ impl Resend {
     /// linux: tcp_event_new_data_sent, tcp_schedule_loss_probe
     pub fn note_sent(&mut self, now: SimTime) {
         self.sent += 1;
-        self.probes = true;
+        self.expiry = Expiry::Probe;
         let probe = self.rtt * 2 + TIMEOUT_MIN;
         let left = (self.first + rto(self.rtt)).0.saturating_sub(now.0);
         let wait = if left > 0 { probe.min(Dur(left)) } else { probe };
@@ -125,15 +141,16 @@ impl Resend {
     /// Handles timer expiry and re-arms the timer. Returns true if a probe or retransmission is
     /// sent now. linux: tcp_send_loss_probe, tcp_rearm_rto, tcp_retransmit_timer
     pub fn fire(&mut self, now: SimTime) -> bool {
-        if !self.probes {
-            self.lost = true;
+        if self.expiry == Expiry::Retransmission {
+            self.has_timed_out = true;
             self.rto = (self.rto * 2).min(RTO_MAX);
             self.due = kernel_timer_expiry(now, self.rto);
             return true;
         }
-        self.probes = false;
-        let first_probe = !std::mem::replace(&mut self.probed, true);
-        let wait = if first_probe {
+        self.expiry = Expiry::Retransmission;
+        let is_first_probe = !self.has_sent_probe;
+        self.has_sent_probe = true;
+        let wait = if is_first_probe {
             self.rto
         } else {
             // A second probe is never sent. Wait for the retransmission instead, whose timeout
@@ -141,7 +158,7 @@ impl Resend {
             Dur((self.first + self.rto).0.saturating_sub(now.0)).max(JIFFY)
         };
         self.due = kernel_timer_expiry(now, wait);
-        first_probe
+        is_first_probe
     }
 }
 
