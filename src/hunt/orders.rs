@@ -92,7 +92,7 @@ fn start_of_wait(
 /// Returns the running nodes most affected by an event: first those in the shards involved, then
 /// other masters, then other replicas.
 fn listeners(w: &World, e: &Event, event: &Pattern) -> Vec<String> {
-    let involved = [Some(e.host), event.subject(w, e).flatten()];
+    let involved = [Some(e.host), event.subject(w, e)];
     let mut others = Vec::from_iter(w.node_hosts().filter_map(|host| Some((host, w.bus(host)?))));
     others.retain(|&(host, _)| host != e.host && w.hosts[host].is_active());
     others.sort_by_key(|(_, bus)| {

@@ -1,6 +1,6 @@
 //! Steps that wait for an event.
 
-use super::plan::{Action, NodeSpec, Step};
+use super::plan::{Action, Step};
 use super::steps::ScheduledStep;
 use super::{Ev, World};
 use crate::base::{Dur, SimTime};
@@ -27,26 +27,34 @@ pub(crate) struct Waiting {
 
 impl Pattern {
     pub fn matches(&self, w: &World, e: &Event) -> bool {
-        let is = |host: Option<HostId>, want: &Option<String>| {
-            want.as_ref().is_none_or(|name| host.is_some_and(|h| w.names.host_name(h) == name))
-        };
-        self.subject(w, e)
-            .is_some_and(|subject| is(Some(e.host), &self.on) && is(subject, &self.about))
+        let Some(about) = self.read(e) else { return false };
+        fits(w, Some(e.host), self.on.as_deref())
+            && fits(w, host_of(w, about), self.about.as_deref())
     }
 
-    /// Returns the host that an event is about, or `Some(None)` if there is none. Returns `None` if
-    /// the event is not of this pattern's kind.
-    pub(crate) fn subject(&self, w: &World, e: &Event) -> Option<Option<HostId>> {
-        Some(match (happening(self.name())?.read)(&e.fact)? {
-            About::Nobody => None,
-            About::Node(id) => w.names.owner(id),
-            About::Host(id) => Some(id),
-            About::Address(at) => {
-                let here = |n: &NodeSpec| n.listens_at(at.into());
-                w.plan.nodes.iter().position(here).map(|i| HostId(i as u32))
-            }
-        })
+    /// Returns the host that an event of this pattern's kind is about, if there is one.
+    pub(crate) fn subject(&self, w: &World, e: &Event) -> Option<HostId> {
+        host_of(w, self.read(e)?)
     }
+
+    /// Returns `None` if the event is not of this pattern's kind.
+    fn read(&self, e: &Event) -> Option<About> {
+        (happening(self.name())?.read)(&e.fact)
+    }
+}
+
+fn host_of(w: &World, about: About) -> Option<HostId> {
+    match about {
+        About::Nobody => None,
+        About::Node(id) => w.names.owner(id),
+        About::Host(id) => Some(id),
+        About::Address(at) => w.listener_at(at.into()),
+    }
+}
+
+/// Returns whether a host has the wanted name. Without one, anything fits.
+fn fits(w: &World, host: Option<HostId>, wanted: Option<&str>) -> bool {
+    wanted.is_none_or(|name| host.is_some_and(|host| w.names.host_name(host) == name))
 }
 
 impl World {
@@ -68,12 +76,19 @@ impl World {
     /// Returns the steps with their actual times in this run, omitting those whose trigger has not
     /// fired. In place of a routine, there are the actions that it has come to so far.
     pub(crate) fn step_times(&self) -> impl Iterator<Item = (SimTime, &Step)> {
-        let plain = self.plan.decoded_steps().filter(ScheduledStep::is_plain);
-        let timed = plain.map(|scheduled| scheduled.step).chain(&self.routines.performed);
-        let triggered = self.waiting.iter().filter(|w| self.routines.number_of(w.step).is_none());
-        timed
-            .map(|step| (self.formed_at.unwrap_or_default() + step.at, step))
-            .chain(triggered.filter_map(|w| Some((w.due?, &self.plan.steps[w.step]))))
+        let formed = self.formed_at.unwrap_or_default();
+        let plain = self.plan.decoded_steps().filter(ScheduledStep::is_plain).map(|it| it.step);
+        let timed = plain.chain(&self.routines.performed).map(move |step| (formed + step.at, step));
+        let triggered = self
+            .waiting
+            .iter()
+            .filter(|waiting| !self.is_routine(waiting.step))
+            .filter_map(|waiting| Some((waiting.due?, &self.plan.steps[waiting.step])));
+        timed.chain(triggered)
+    }
+
+    fn is_routine(&self, step: usize) -> bool {
+        self.routines.number_of(step).is_some()
     }
 
     /// Schedules the steps that are waiting for this event. Network changes with no delay are
@@ -83,23 +98,22 @@ impl World {
             return;
         };
         let plan = self.plan.clone();
-        for k in 0..self.waiting.len() {
-            let Waiting { step, ref trigger, due } = self.waiting[k];
+        for index in 0..self.waiting.len() {
+            let Waiting { step, ref trigger, due } = self.waiting[index];
             let Step { at, action } = &plan.steps[step];
             if due.is_some() || e.at < formed + *at || !trigger.event.matches(self, &e) {
                 continue;
             }
             let due = self.now + trigger.by;
-            self.waiting[k].due = Some(due);
-            match action {
-                Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. }
-                    if due == self.now && self.routines.number_of(step).is_none() =>
-                {
-                    self.on_behalf_of_step(step, |w| w.perform(action));
-                }
-                _ => self.queue.push(due, Ev::Step(step as u32)),
+            self.waiting[index].due = Some(due);
+            let changes_network =
+                matches!(action, Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. });
+            if changes_network && due == self.now && !self.is_routine(step) {
+                self.on_behalf_of_step(step, |w| w.perform(action));
+            } else {
+                self.queue.push(due, Ev::Step(step as u32));
             }
         }
-        self.names.reports_events = self.waiting.iter().any(|w| w.due.is_none());
+        self.names.reports_events = self.waiting.iter().any(|waiting| waiting.due.is_none());
     }
 }
