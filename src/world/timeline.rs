@@ -5,13 +5,19 @@
 //!
 //! Beyond [`MAX_DEBUG_FACTS`], debug-level facts are no longer recorded.
 
-use std::{collections::VecDeque, sync::Arc};
+mod replay;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
 
 use super::plan::{Action, Plan};
 use super::{World, weight::Weight};
 use crate::base::{Dur, SimTime};
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, Level, Trace};
+
+pub use self::replay::Replay;
 
 /// Number of events between two checkpoints. Replaying them takes a few milliseconds.
 const SPACING: u64 = 4_000;
@@ -49,73 +55,6 @@ pub struct Timeline {
     max_debug_facts: usize,
 }
 
-/// A copy of the world that replays part of the run, to show details that were not recorded.
-#[derive(Clone, Debug)]
-pub struct Replay {
-    world: World,
-    /// Actions that have yet to be applied.
-    actions: VecDeque<(SimTime, Action)>,
-    from: SimTime,
-    to: SimTime,
-    /// The level of detail at which the replay records its trace.
-    level: Level,
-    has_begun: bool,
-}
-
-impl Replay {
-    /// Returns the replayed world. Its trace begins at the start of the replayed period.
-    pub fn world(&self) -> &World {
-        &self.world
-    }
-
-    /// Processes at most `events` of the events before the replayed period. Returns true once the
-    /// world is at the start of that period.
-    pub(crate) fn approach(&mut self, events: u64) -> bool {
-        let mut left = events;
-        self.run(self.from, &mut left, |w| _ = w.step())
-    }
-
-    /// Returns the world. Its trace lacks the past, so it is cheap to copy.
-    pub(crate) fn into_world(self) -> World {
-        self.world
-    }
-
-    /// Processes at most `events` events. Within the replayed period, `step` is called for each
-    /// event and must dispatch it. Returns true once the end of the period is reached.
-    pub fn advance(&mut self, events: u64, mut step: impl FnMut(&mut World)) -> bool {
-        let mut left = events;
-        if !self.has_begun {
-            if !self.run(self.from, &mut left, |w| _ = w.step()) {
-                return false;
-            }
-            self.world.trace.events.clear();
-            self.world.trace.level = self.level;
-            self.world.stop_skipping_crons();
-            self.has_begun = true;
-        }
-        self.run(self.to, &mut left, &mut step)
-    }
-
-    fn run(&mut self, to: SimTime, left: &mut u64, mut step: impl FnMut(&mut World)) -> bool {
-        loop {
-            let action = self.actions.front().map(|(at, _)| *at).filter(|at| *at <= to);
-            let stop = action.map_or(to, |at| SimTime(at.0 - 1));
-            while self.world.next_time().is_some_and(|next| next <= stop) {
-                if *left == 0 {
-                    return false;
-                }
-                *left -= 1;
-                step(&mut self.world);
-            }
-            self.world.run_until(stop);
-            match action.and_then(|_| self.actions.pop_front()) {
-                Some((at, action)) => self.world.add_step(at, action),
-                None => return true,
-            }
-        }
-    }
-}
-
 /// A snapshot of the world. Its facts are stored separately, in [`Timeline::record`].
 #[derive(Clone, Debug)]
 struct Checkpoint {
@@ -147,7 +86,7 @@ impl Timeline {
     /// world's current time.
     pub fn of(mut world: World, spacing: u64) -> Timeline {
         world.begin_tapping();
-        let mut t = Timeline {
+        let mut timeline = Timeline {
             checkpoints: Vec::new(),
             spacing: spacing.max(1),
             world,
@@ -159,8 +98,8 @@ impl Timeline {
             formed_at: None,
             max_debug_facts: MAX_DEBUG_FACTS,
         };
-        t.checkpoint();
-        t
+        timeline.checkpoint();
+        timeline
     }
 
     /// Returns this run, with its actions and at its current time, for a plan that has additional
@@ -230,7 +169,7 @@ impl Timeline {
         let mut left = events;
         loop {
             let action = self.actions.get(self.actions_done).filter(|(at, _)| *at <= t).cloned();
-            let stop = action.as_ref().map_or(t, |(at, _)| SimTime(at.0 - 1));
+            let stop = action.as_ref().map_or(t, |(at, _)| just_before(*at));
             while self.world.next_time().is_some_and(|next| next <= stop) {
                 if left == 0 {
                     self.record_new_facts();
@@ -269,21 +208,31 @@ impl Timeline {
             return;
         }
         self.seek(self.world.now());
-        let mut at = SimTime(self.world.now().0 + 1);
+        let at = self.run_to_free_time();
+        self.forget_future();
+        self.actions.push((at, action));
+        self.seek(at);
+    }
+
+    /// Dispatches events until the next microsecond has none, and returns that microsecond.
+    fn run_to_free_time(&mut self) -> SimTime {
+        let mut at = self.world.now() + Dur::us(1);
         while self.world.next_time() == Some(at) {
             while self.world.next_time() == Some(at) {
                 self.step();
             }
-            at = SimTime(at.0 + 1);
+            at += Dur::us(1);
         }
+        at
+    }
+
+    fn forget_future(&mut self) {
         self.actions.truncate(self.actions_done);
         self.record.events.truncate(self.world.trace.events.len());
         self.commands.retain(|&i| i < self.record.events.len());
         self.checkpoints.retain(|checkpoint| checkpoint.world.now() <= self.world.now());
         self.formed_at = self.world.formed_at;
         self.known_to = self.world.now();
-        self.actions.push((at, action));
-        self.seek(at);
     }
 
     /// Prepares a replay from `from` to `to`, for inspecting details that were not recorded.
@@ -294,7 +243,7 @@ impl Timeline {
             .filter(|(at, _)| *at <= to)
             .cloned()
             .collect();
-        Replay { world: checkpoint.world.clone(), actions, from, to, level, has_begun: false }
+        Replay::new(checkpoint.world.clone(), actions, from, to, level)
     }
 
     /// Returns the world as it was at a time, without the earlier part of its trace.
@@ -316,11 +265,8 @@ impl Timeline {
     }
 
     fn checkpoint_before(&self, t: SimTime) -> &Arc<Checkpoint> {
-        let i = self
-            .checkpoints
-            .partition_point(|checkpoint| checkpoint.world.now() <= t)
-            .saturating_sub(1);
-        &self.checkpoints[i]
+        let later = self.checkpoints.partition_point(|checkpoint| checkpoint.world.now() <= t);
+        &self.checkpoints[later.saturating_sub(1)]
     }
 
     /// Runs until the deployment is formed. Returns false if that does not happen within 10
@@ -413,12 +359,12 @@ impl Timeline {
     /// Returns the indices in `facts` of unanswered commands. Only the latest commands are
     /// checked, because a dead node never replies.
     fn unanswered(&self, facts: &[Event]) -> Vec<usize> {
-        let open = |i: &usize| match &facts[*i].fact {
+        let is_unanswered = |i: &usize| match &facts[*i].fact {
             Fact::Command { reply, .. } => reply.is_empty(),
             _ => false,
         };
-        let made = &self.commands[..self.commands.partition_point(|&i| i < facts.len())];
-        made.iter().rev().take(RECENT_COMMANDS).copied().filter(open).collect()
+        let sent = &self.commands[..self.commands.partition_point(|&i| i < facts.len())];
+        sent.iter().rev().take(RECENT_COMMANDS).copied().filter(is_unanswered).collect()
     }
 
     /// Adds new facts and late replies to the record.
@@ -438,164 +384,7 @@ impl Timeline {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::params::Config;
-
-    use crate::world::plan::{Formation, NodeSpec, Start, Step};
-
-    fn conf(port: u16) -> Config {
-        let mut conf = Config::default();
-        conf.port = port;
-        conf.cluster_enabled = true;
-        conf.cluster_node_timeout = 2000;
-        conf
-    }
-
-    fn plan() -> Arc<Plan> {
-        let nodes = (0..6u16)
-            .map(|i| NodeSpec {
-                start: Start::At(Dur::ZERO),
-                ..NodeSpec::new(format!("n{}", i + 1), conf(7000 + i))
-            })
-            .collect();
-        Arc::new(Plan {
-            formation: Formation::NodesConf { masters: 3 },
-            steps: vec![
-                Step { at: Dur::secs(1), action: Action::Kill { node: "n1".into() } },
-                Step {
-                    at: Dur::secs(2),
-                    action: Action::Command { node: "n2".into(), words: vec!["PING".into()] },
-                },
-            ],
-            ..Plan::new("a master dies", nodes)
-        })
-    }
-
-    fn after(t: &Timeline, d: Dur) -> SimTime {
-        t.formed_at().expect("formed") + d
-    }
-
-    #[test]
-    fn seeking_gives_the_same_run_with_any_spacing() {
-        let mut straight = World::new(plan(), 1, Level::Debug);
-        assert!(straight.run_until_formed());
-        let formed = straight.now();
-        let ends: Vec<Dur> =
-            [7000, 2000, 2001, 500, 6500, 1000, 999].into_iter().map(Dur::ms).collect();
-        for spacing in [1, 97, 5000, u64::MAX / 2] {
-            let mut t = Timeline::with_checkpoint_interval(plan(), 1, Level::Debug, spacing);
-            assert!(t.run_until_formed());
-            for &d in &ends {
-                t.seek(formed + d);
-                let mut w = World::new(plan(), 1, Level::Debug);
-                w.run_until(formed + d);
-                assert_eq!(t.world().trace.digest, w.trace.digest, "spacing {spacing}, {d}");
-                assert_eq!(t.world().trace.events, w.trace.events, "spacing {spacing}, {d}");
-                assert_eq!(t.now(), w.now());
-            }
-        }
-    }
-
-    #[test]
-    fn approaching_in_slices_gives_the_same_run() {
-        let mut a = Timeline::new(plan(), 3, Level::Headline);
-        assert!(a.run_until_formed());
-        let mut b = a.clone();
-        let to = after(&a, Dur::secs(5));
-        a.seek(to);
-        let mut slices = 0;
-        while !b.seek_at_most(to, 50) {
-            slices += 1;
-        }
-        assert!(slices > 10);
-        assert_eq!(a.world().trace.digest, b.world().trace.digest);
-    }
-
-    #[test]
-    fn an_action_replaces_the_recorded_future() {
-        let mut t = Timeline::with_checkpoint_interval(plan(), 1, Level::Headline, 500);
-        assert!(t.run_until_formed());
-        let early = after(&t, Dur::ms(500));
-        let late = after(&t, Dur::secs(8));
-        t.seek(late);
-        let record = t.record().len();
-        t.seek(early);
-        assert_eq!((t.record().len(), t.known_to()), (record, late));
-        t.act(Action::Kill { node: "n2".into() });
-        assert_eq!(t.known_to(), SimTime(early.0 + 1));
-        assert!(t.record().len() < record);
-        let dead = t.world().host("n2").expect("n2");
-        t.seek(late);
-        let digest = t.world().trace.digest.clone();
-        t.seek(early);
-        assert!(t.world().server(dead).is_some(), "before the action");
-        t.seek(SimTime(early.0 + 1));
-        assert!(t.world().server(dead).is_none(), "at the time of the action");
-        t.seek(late);
-        assert_eq!(t.world().trace.digest, digest, "the action is replayed");
-        let mut straight = World::new(t.plan(), 1, Level::Headline);
-        straight.run_until(late);
-        assert_eq!(
-            straight.trace.digest, digest,
-            "a plan with the action as a step gives the same run"
-        );
-        let mut copy = t.replay(early, late, Level::Headline);
-        let mut steps = 0;
-        let mut slices = 1;
-        let mut step = |w: &mut World| {
-            w.step();
-            steps += 1;
-        };
-        while !copy.advance(50, &mut step) {
-            slices += 1;
-        }
-        assert_eq!(copy.world().trace.digest, digest, "a replay gives the same run");
-        assert!(slices > 10 && steps > 50 * (slices - 10), "{steps} events in {slices} slices");
-        t.seek(SimTime::ZERO);
-        assert!(t.world().formed_at.is_none() && t.formed_at().is_some());
-    }
-
-    #[test]
-    fn records_late_replies() {
-        let mut t = Timeline::with_checkpoint_interval(plan(), 1, Level::Debug, 500);
-        assert!(t.run_until_formed());
-        let words = ["WAIT", "9", "30000"].map(String::from).into();
-        t.act(Action::Command { node: "n2".into(), words });
-        let asked = t.now();
-        let i = t.record().len() - 1;
-        let reply = |e: &Event| match &e.fact {
-            Fact::Command { reply, .. } => reply.to_string(),
-            other => panic!("{other:?}"),
-        };
-        for (to, said) in [(20, ""), (40, "(integer) 1"), (10, "")] {
-            t.seek(asked + Dur::secs(to));
-            assert_eq!(reply(&t.world().trace.events[i]), said, "after {to} s");
-        }
-        assert!(t.record().len() > i + 1000 && reply(&t.record()[i]) == "(integer) 1");
-    }
-
-    #[test]
-    fn a_long_record_drops_debug_facts_consistently() {
-        const MOST: usize = 60;
-        let mut t = Timeline::with_checkpoint_interval(plan(), 1, Level::Debug, 97);
-        t.max_debug_facts = MOST;
-        assert!(t.run_until_formed());
-        let early = after(&t, Dur::ms(100));
-        let late = after(&t, Dur::secs(8));
-        t.seek(late);
-        let record = t.record().to_vec();
-        let is_debug = |e: &Event| e.fact.level() == Level::Debug;
-        assert!(record[..MOST].iter().any(is_debug) && !record[MOST + 10..].iter().any(is_debug));
-        for to in [early, after(&t, Dur::secs(3)), late] {
-            t.seek(to);
-            assert_eq!(t.record(), record);
-            assert_eq!(t.world().trace.events, record[..t.world().trace.events.len()]);
-        }
-        let mut straight = World::new(plan(), 1, Level::Debug);
-        straight.run_until(late);
-        assert_eq!(t.world().trace.digest, straight.trace.digest, "the run is the same");
-        assert!(record.len() < straight.trace.events.len());
-    }
+/// Returns the last time at which a step that is due `at` can still be added.
+fn just_before(at: SimTime) -> SimTime {
+    SimTime(at.0 - 1)
 }
