@@ -1,5 +1,7 @@
 //! Detailed information about one node or link, as lines of text.
 
+mod links;
+
 use std::fmt::Display;
 
 use super::view::{HealthLevel, Process, Role, role};
@@ -9,7 +11,8 @@ use crate::redis::repl::{LinkState, Repl, replid_text};
 use crate::redis::server::Server;
 use crate::trace::{HostId, text::cannot_said};
 use crate::world::World;
-use crate::world::net::{CLIENT, ConnState, SERVER};
+
+pub use self::links::LinkView;
 
 /// A name-value line. Headings have an empty value.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,65 +23,11 @@ pub struct Entry {
     pub level: Option<HealthLevel>,
 }
 
-/// The connections between two nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LinkView {
-    pub a: HostId,
-    pub b: HostId,
-    /// Number of cluster bus connections that are up. Normally two.
-    pub bus: u8,
-    /// Whether data is in flight or queued, from a to b and from b to a.
-    pub moving: [bool; 2],
-    /// Whether packets are dropped from a to b, and from b to a.
-    pub cut: [bool; 2],
-    /// Extra latency added by a fault.
-    pub slow: Dur,
-}
-
 pub(crate) fn entry(name: &str, value: impl Display) -> Entry {
     Entry { name: name.to_string(), value: value.to_string(), level: None }
 }
 
 impl World {
-    /// Returns all pairs of nodes that are connected, or whose link is cut.
-    pub fn link_views(&self) -> Vec<LinkView> {
-        let count = self.plan.nodes.len();
-        let mut out: Vec<Option<LinkView>> = vec![None; count * count];
-        for conn in &self.net.conns {
-            let [x, y] = conn.hosts;
-            if conn.state() == ConnState::Free || x.index() >= count || y.index() >= count || x == y
-            {
-                continue;
-            }
-            let a = x.min(y);
-            let b = x.max(y);
-            let view = out[a.index() * count + b.index()]
-                .get_or_insert_with(|| self.link_without_connections(a, b));
-            let up =
-                conn.state() == ConnState::Established && conn.open(CLIENT) && conn.open(SERVER);
-            view.bus += u8::from(conn.is_bus() && up);
-            for (side, &from) in conn.hosts.iter().enumerate() {
-                let moving = conn.last_arrival[side] > self.now() || conn.waiting(side);
-                view.moving[usize::from(from == b)] |= moving;
-            }
-        }
-        for &(x, y) in self.net.cuts.keys() {
-            let a = x.min(y);
-            let b = x.max(y);
-            if b.index() < count {
-                out[a.index() * count + b.index()]
-                    .get_or_insert_with(|| self.link_without_connections(a, b));
-            }
-        }
-        out.into_iter().flatten().collect()
-    }
-
-    fn link_without_connections(&self, a: HostId, b: HostId) -> LinkView {
-        let slow = |x, y| self.net.slow.get(&(x, y)).copied().unwrap_or(Dur::ZERO);
-        let cut = [(a, b), (b, a)].map(|link| self.net.cuts.contains_key(&link));
-        LinkView { a, b, bus: 0, moving: [false; 2], cut, slow: slow(a, b).max(slow(b, a)) }
-    }
-
     /// Returns a detailed description of a node, as name-value entries.
     pub(crate) fn inspect_node_in(&self, host: HostId, lang: Lang) -> Vec<Entry> {
         let mut out = Entries { lang, all: Vec::new() };

@@ -2,15 +2,18 @@
 //!
 //! It is built from recorded facts only, incrementally as the run continues.
 
+mod disagreements;
+mod failovers;
 mod read;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use super::view::{Process, Role};
 use crate::base::{Id, SimTime};
 use crate::redis::{Addr, registry::Registry};
 use crate::trace::phase::{Milestones, Phase};
-use crate::trace::{Event, FactId, HostId};
+use crate::trace::{Event, FactId, HostId, sentinel::Place};
 use crate::world::plan::{NodeSpec, Plan};
 use crate::world::timeline::Timeline;
 
@@ -19,6 +22,13 @@ use crate::world::timeline::Timeline;
 enum Doubt {
     Pfail,
     Fail,
+}
+
+impl Doubt {
+    /// Reads an opinion of [`Lane::opinions`].
+    fn of(is_fail: bool) -> Doubt {
+        if is_fail { Doubt::Fail } else { Doubt::Pfail }
+    }
 }
 
 /// A node's state during one interval of the run.
@@ -149,9 +159,11 @@ pub struct Lanes {
     done: usize,
     /// Current suspicions, keyed by (suspected node, observer).
     opinions: BTreeMap<(HostId, HostId), Doubt>,
+    /// When each node stopped responding.
     faults: BTreeMap<HostId, SimTime>,
     /// When each link was cut, keyed by (sender, receiver).
     cuts: BTreeMap<(HostId, HostId), SimTime>,
+    /// When each replica last began an election.
     elections: BTreeMap<HostId, SimTime>,
 }
 
@@ -225,19 +237,21 @@ impl Lanes {
             let mine = |s: &LaneState| LaneState { suspected_by: 0, failed_by: 0, ..*s };
             return lane.states.iter().map(|(at, s)| (*at, mine(s))).collect();
         }
-        let holder = HostId::new(by);
-        let opinions = || lane.opinions.iter().filter(|(_, h, _)| *h == holder);
-        let mut times: Vec<SimTime> = lane.states.iter().map(|(at, _)| *at).collect();
-        times.extend(self.lanes[by].states.iter().map(|(at, _)| *at));
-        times.extend(opinions().map(|(at, ..)| *at));
-        times.sort_unstable();
-        times.dedup();
-        let mut held = opinions().peekable();
+        let mut opinions = Vec::new();
+        for &(at, holder, is_fail) in &lane.opinions {
+            if holder.index() == by {
+                opinions.push((at, is_fail.map(Doubt::of)));
+            }
+        }
+        let mut times = BTreeSet::from_iter(opinions.iter().map(|(at, _)| *at));
+        times.extend(lane.states.iter().chain(&self.lanes[by].states).map(|(at, _)| *at));
+
+        let mut opinions = opinions.into_iter().peekable();
         let mut opinion = None;
         let mut out: Vec<(SimTime, LaneState)> = Vec::new();
         for at in times {
-            while let Some((_, _, is_fail)) = held.next_if(|(t, ..)| *t <= at) {
-                opinion = is_fail.map(|is_fail| if is_fail { Doubt::Fail } else { Doubt::Pfail });
+            while let Some((_, newer)) = opinions.next_if(|(since, _)| *since <= at) {
+                opinion = newer;
             }
             let holder_runs = self.at(by, at).process.runs();
             let state = LaneState {
@@ -279,6 +293,20 @@ impl Lanes {
         self.done = self.done.max(events.len());
     }
 
+    fn has_lane(&self, host: HostId) -> bool {
+        host.index() < self.lanes.len()
+    }
+
+    fn host_at(&self, place: Place) -> Option<HostId> {
+        let addr = Addr::from(place);
+        self.nodes.iter().position(|node| node.addr == addr).map(HostId::new)
+    }
+
+    fn current_state(&self, host: HostId) -> LaneState {
+        let (_, state) = self.lanes[host.index()].states.last().expect("a lane has a first state");
+        *state
+    }
+
     fn update_state(&mut self, host: HostId, at: SimTime, update: impl Fn(&mut LaneState)) {
         let Some(lane) = self.lanes.get_mut(host.index()) else { return };
         // The end of a slow command is recorded in advance, so there may already be later states.
@@ -296,4 +324,8 @@ impl Lanes {
             lane.states.insert(later, (at, state));
         }
     }
+}
+
+fn pairs_starting_with(host: HostId) -> RangeInclusive<(HostId, HostId)> {
+    (host, HostId(0))..=(host, HostId(u32::MAX))
 }

@@ -5,6 +5,7 @@
 //! [`inspect`] all details of one node or link.
 
 pub mod beliefs;
+mod cluster_view;
 mod connectivity;
 pub mod health;
 pub mod inspect;

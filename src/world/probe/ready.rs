@@ -42,56 +42,69 @@ struct Peer<'a> {
 impl World {
     /// Returns whether the node is expected to be running. False only if it needs a step to start
     /// it and is currently [`Power::Stopped`].
-    pub(super) fn takes_part(&self, h: HostId) -> bool {
-        self.plan.nodes[h.index()].start.is_by_itself() || self.hosts[h].power != Power::Stopped
+    pub(super) fn takes_part(&self, host: HostId) -> bool {
+        self.plan.nodes[host.index()].start.is_by_itself()
+            || self.hosts[host].power != Power::Stopped
     }
 
     /// Returns the reasons why sentinels are not ready yet. Empty if all of them are ready.
     pub(crate) fn sentinel_shortfalls(&self) -> impl Iterator<Item = (HostId, Shortfall)> {
-        let all: Vec<HostId> =
-            self.node_hosts().filter(|&h| self.is_sentinel(h) && self.takes_part(h)).collect();
-        all.clone().into_iter().flat_map(move |h| match self.sentinel(h) {
-            None => vec![(h, Shortfall::Process)],
-            Some(s) => {
-                let lacks = s.group_order.iter().flat_map(|&g| self.group_shortfalls(s, g, &all));
-                lacks.map(|lack| (h, lack)).collect()
-            }
+        let all: Vec<HostId> = self
+            .node_hosts()
+            .filter(|&host| self.is_sentinel(host) && self.takes_part(host))
+            .collect();
+        // Lazily, because the first one is often all that a caller needs.
+        all.clone().into_iter().flat_map(move |host| {
+            self.shortfalls_of(host, &all).into_iter().map(move |shortfall| (host, shortfall))
         })
     }
 
-    fn group_shortfalls(&self, sentinel: &Sentinel, g: GroupId, all: &[HostId]) -> Vec<Shortfall> {
-        let group = &sentinel.groups[g];
-        let peers = self.peers(sentinel, g, all);
-        let mut out = self.link_shortfalls(sentinel, g, &peers);
-        let of = 1 + peers.len();
-        let known = 1 + peers.iter().filter(|peer| knows(sentinel, g, &peer.sentinel.myid)).count();
-        if known < of {
-            out.push(Shortfall::Sentinels { group: group.name.clone(), known, of });
+    /// `all` are the sentinels that take part.
+    fn shortfalls_of(&self, host: HostId, all: &[HostId]) -> Vec<Shortfall> {
+        let Some(sentinel) = self.sentinel(host) else { return vec![Shortfall::Process] };
+        let mut shortfalls = Vec::new();
+        for &group_id in &sentinel.group_order {
+            let peers = self.peers(sentinel, group_id, all);
+            shortfalls.extend(self.link_shortfalls(sentinel, group_id, &peers));
+            shortfalls.extend(unknown_peers(sentinel, group_id, &peers));
+            shortfalls.extend(self.unknown_replicas(sentinel, group_id));
+            shortfalls.extend(self.disagreement(sentinel, group_id, &peers));
         }
-        let at = sentinel.master(g).addr;
-        let known = self.deployed_replicas(sentinel, g).count();
-        let master = self.host_at(at).and_then(|h| self.server(h)).filter(|m| !m.repl.is_replica());
-        let of = master.map_or(known, |m| m.repl.replicas.len());
-        if known != of {
-            out.push(Shortfall::Replicas { master: at, known, of });
-        }
-        let agrees = |peer: &Peer<'_>| {
-            peer.sentinel.master(peer.group).addr == at
-                && self.deployed_replicas(peer.sentinel, peer.group).count() == known
-        };
-        if let Some(peer) = peers.iter().find(|peer| !agrees(peer)) {
-            out.push(Shortfall::Agreement { group: group.name.clone(), with: peer.host });
-        }
-        out
+        shortfalls
+    }
+
+    fn unknown_replicas(&self, sentinel: &Sentinel, group_id: GroupId) -> Option<Shortfall> {
+        let master = sentinel.master(group_id).addr;
+        let server = self.server(self.host_at(master)?).filter(|it| !it.repl.is_replica())?;
+        let known = self.deployed_replicas(sentinel, group_id).count();
+        let of = server.repl.replicas.len();
+        (known != of).then_some(Shortfall::Replicas { master, known, of })
+    }
+
+    fn disagreement(
+        &self,
+        sentinel: &Sentinel,
+        group_id: GroupId,
+        peers: &[Peer<'_>],
+    ) -> Option<Shortfall> {
+        let replicas = self.deployed_replicas(sentinel, group_id).count();
+        let peer = peers.iter().find(|peer| {
+            peer.sentinel.master(peer.group).addr != sentinel.master(group_id).addr
+                || self.deployed_replicas(peer.sentinel, peer.group).count() != replicas
+        })?;
+        Some(Shortfall::Agreement {
+            group: sentinel.groups[group_id].name.clone(),
+            with: peer.host,
+        })
     }
 
     /// Returns the other running sentinels among `all` that monitor the same master.
-    fn peers(&self, sentinel: &Sentinel, g: GroupId, all: &[HostId]) -> Vec<Peer<'_>> {
+    fn peers(&self, sentinel: &Sentinel, group_id: GroupId, all: &[HostId]) -> Vec<Peer<'_>> {
         let mut peers = Vec::new();
         for &host in all {
             if let Some(other) = self.sentinel(host)
                 && !std::ptr::eq(other, sentinel)
-                && let Some(group) = other.group(&sentinel.groups[g].name)
+                && let Some(group) = other.group(&sentinel.groups[group_id].name)
             {
                 peers.push(Peer { host, sentinel: other, group });
             }
@@ -103,10 +116,10 @@ impl World {
     fn link_shortfalls(
         &self,
         sentinel: &Sentinel,
-        g: GroupId,
+        group_id: GroupId,
         peers: &[Peer<'_>],
     ) -> Vec<Shortfall> {
-        let group = &sentinel.groups[g];
+        let group = &sentinel.groups[group_id];
         let sentinels = group.sentinels.iter().copied().filter(|&instance| {
             let id = sentinel.instances[instance].runid.as_ref();
             match peers.iter().filter(|peer| Some(&peer.sentinel.myid) == id).count() {
@@ -117,7 +130,7 @@ impl World {
                 _ => false,
             }
         });
-        let replicas = self.deployed_replicas(sentinel, g);
+        let replicas = self.deployed_replicas(sentinel, group_id);
         let mut out = Vec::new();
         for id in [group.master].into_iter().chain(replicas).chain(sentinels) {
             let instance = &sentinel.instances[id];
@@ -135,21 +148,32 @@ impl World {
     fn deployed_replicas(
         &self,
         sentinel: &Sentinel,
-        g: GroupId,
+        group_id: GroupId,
     ) -> impl Iterator<Item = InstanceId> {
-        let replicas = sentinel.groups[g].replicas.iter().copied();
+        let replicas = sentinel.groups[group_id].replicas.iter().copied();
         replicas.filter(move |&instance| self.is_deployed(sentinel, instance))
     }
 
     /// Returns whether an instance known to a sentinel is part of the running deployment.
     fn is_deployed(&self, sentinel: &Sentinel, instance: InstanceId) -> bool {
-        self.host_at(sentinel.instances[instance].addr).is_some_and(|h| self.takes_part(h))
+        self.host_at(sentinel.instances[instance].addr).is_some_and(|host| self.takes_part(host))
     }
 }
 
+fn unknown_peers(sentinel: &Sentinel, group_id: GroupId, peers: &[Peer<'_>]) -> Option<Shortfall> {
+    let of = 1 + peers.len();
+    let known =
+        1 + peers.iter().filter(|peer| knows(sentinel, group_id, &peer.sentinel.myid)).count();
+    (known < of).then(|| Shortfall::Sentinels {
+        group: sentinel.groups[group_id].name.clone(),
+        known,
+        of,
+    })
+}
+
 /// Returns whether a sentinel has this id, or knows a sentinel of the group that has it.
-fn knows(sentinel: &Sentinel, g: GroupId, id: &Arc<str>) -> bool {
-    let mut others = sentinel.groups[g].sentinels.iter();
+fn knows(sentinel: &Sentinel, group_id: GroupId, id: &Arc<str>) -> bool {
+    let mut others = sentinel.groups[group_id].sentinels.iter();
     *id == sentinel.myid
         || others.any(|&other| sentinel.instances[other].runid.as_ref() == Some(id))
 }

@@ -1,20 +1,13 @@
 //! A snapshot of the deployment: either the true state, or what one node believes.
 
-use std::collections::BTreeMap;
-
-use crate::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
-use crate::redis::bus::node::{Flags, Node, Row};
-use crate::redis::bus::time::Mstime;
-use crate::redis::bus::{Bus, nodes_conf::flags_text};
-use crate::redis::repl::LinkState;
+use crate::base::{Dur, Lang, Localized, SimTime, localized, tr};
+use crate::redis::bus::node::{Flags, Row};
 use crate::slot::SLOTS;
 use crate::trace::HostId;
 use crate::world::{World, host::Power};
 
 /// Ordinary work, such as a cron run, takes this long at most, and does not show as busy.
 const LONGEST_ORDINARY_WORK: Dur = Dur::ms(5);
-/// A node without a host is named after this many digits of its id.
-const SHORT_ID_LEN: usize = 8;
 
 /// Whose view of the deployment is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -297,165 +290,6 @@ impl World {
             state_ok: self.bus(host).map(|b| b.state_ok),
         }
     }
-
-    fn view_of_stopped_node(&self, host: HostId, lang: Lang) -> ClusterView {
-        let issues = vec![Issue::ObserverDown(&self.hosts[host].name).text(lang)];
-        ClusterView {
-            at: self.now(),
-            observer: Observer::Node(host),
-            observer_runs: false,
-            nodes: self.node_hosts().map(|h| self.blank_node_view(h)).collect(),
-            slots: vec![SlotRun {
-                first: 0,
-                last: SLOTS - 1,
-                owner: None,
-                state: SlotState::Unassigned,
-            }],
-            health: Health::without_slots(HealthLevel::Unhealthy, 0, issues),
-        }
-    }
-
-    fn view_of(&self, me: HostId, bus: &Bus, lang: Lang) -> ClusterView {
-        let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.blank_node_view(h)).collect();
-        let now_ms = self.hosts[me].clock.read(self.now()).ms();
-        let mut index = BTreeMap::new();
-        for &r in bus.nodes.order() {
-            let id = bus.row(r).id;
-            let seen = self.row_view(bus, r, now_ms);
-            // A node's old id gets a row of its own.
-            let i = self.node_with_id(id).map_or(nodes.len(), HostId::index);
-            match nodes.get_mut(i) {
-                Some(node) => {
-                    let NodeView { host, process, state_ok, .. } = *node;
-                    *node = NodeView { host, name: node.name.clone(), process, state_ok, ..seen };
-                }
-                None => nodes.push(seen),
-            }
-            index.insert(id, i);
-        }
-        let mut slots = Vec::new();
-        for (run, owner) in bus.owners.runs() {
-            let owner = owner.and_then(|id| index.get(&id).copied());
-            let state = match owner.map(|i| nodes[i].opinion) {
-                None => SlotState::Unassigned,
-                Some(Opinion::Failed) => SlotState::Failed,
-                Some(Opinion::Suspected) => SlotState::Suspected,
-                Some(_) => SlotState::Served,
-            };
-            slots.push(SlotRun { first: *run.start(), last: *run.end(), owner, state });
-        }
-        let state_issue = (!bus.state_ok).then_some(Issue::StateFail);
-        let health = health(&slots, state_issue, bus.current_epoch, lang);
-        let observer = Observer::Node(me);
-        ClusterView { at: self.now(), observer, observer_runs: true, nodes, slots, health }
-    }
-
-    /// Builds the view of the node in row `r` of the observer's node table.
-    fn row_view(&self, bus: &Bus, r: Node, now_ms: u64) -> NodeView {
-        let row = bus.row(r);
-        let pong_received = Mstime::or_zero(bus.nodes.heartbeat(r).pong_received);
-        let myself = row.is(Flags::MYSELF);
-        let master = bus.master_row(row);
-        let offset = if myself {
-            self.names
-                .owner(row.id)
-                .and_then(|h| self.server(h))
-                .map_or(0, |s| s.repl.announced_offset())
-        } else {
-            row.repl_offset
-        };
-        NodeView {
-            host: None,
-            name: self.names.node_name(row.id).to_string()[..SHORT_ID_LEN].to_string(),
-            role: role(row.flags),
-            master: master.map(|m| self.names.nick(m.id)),
-            process: Process::Off,
-            opinion: opinion(row),
-            doubts: bus.nodes.report_count(r),
-            is_observer: myself,
-            flags: flags_text(row.flags),
-            epoch: bus.shown_epoch(row),
-            offset,
-            lag: master.filter(|m| m.repl_offset > 0).map(|m| (m.repl_offset - offset).max(0)),
-            slots: row.numslots,
-            link: (!myself).then(|| row.link.is_some()),
-            pong_age: (!myself && pong_received > 0)
-                .then(|| Dur::ms(now_ms.saturating_sub(pong_received))),
-            state_ok: None,
-        }
-    }
-
-    fn true_view(&self, lang: Lang) -> ClusterView {
-        let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.true_node(h)).collect();
-        fill_lags(&mut nodes);
-        let slots = self.true_slots(&nodes);
-        let mut up = 0;
-        let mut failing = 0;
-        let mut epoch = 0;
-        for h in self.node_hosts() {
-            if let Some(bus) = self.bus(h)
-                && self.process(h) == Process::Up
-            {
-                up += 1;
-                failing += u32::from(!bus.state_ok);
-                epoch = epoch.max(bus.current_epoch);
-            }
-        }
-        let state_issue = if up == 0 {
-            Some(Issue::NoNodeRuns)
-        } else {
-            (failing > 0).then_some(Issue::NodesReportFail { failing, up })
-        };
-        let health = health(&slots, state_issue, epoch, lang);
-        ClusterView {
-            at: self.now(),
-            observer: Observer::Truth,
-            observer_runs: true,
-            nodes,
-            slots,
-            health,
-        }
-    }
-
-    fn true_slots(&self, nodes: &[NodeView]) -> Vec<SlotRun> {
-        let mut slots: Vec<SlotRun> = Vec::new();
-        for (run, owner) in self.true_owners() {
-            let owner = owner.map(|h| h.index()).filter(|&i| i < nodes.len());
-            let state = match owner.map(|i| nodes[i].process) {
-                None => SlotState::Unassigned,
-                Some(Process::Up) => SlotState::Served,
-                Some(_) => SlotState::Failed,
-            };
-            match slots.last_mut() {
-                Some(before) if before.owner == owner => before.last = run.end - 1,
-                _ => slots.push(SlotRun { first: run.start, last: run.end - 1, owner, state }),
-            }
-        }
-        slots
-    }
-
-    fn true_node(&self, host: HostId) -> NodeView {
-        let mut node = self.blank_node_view(host);
-        let my_id = self.node_id(host);
-        let others = self.servers().filter(|(h, _)| *h != host).filter_map(|(_, s)| s.bus.as_ref());
-        let opinions = others.filter_map(|bus| Some(opinion(bus.row(bus.find(my_id?)?))));
-        let doubts: Vec<Opinion> = opinions.filter(|o| *o >= Opinion::Suspected).collect();
-        node.doubts = doubts.len() as u32;
-        node.opinion = doubts.into_iter().max().unwrap_or(Opinion::Fine);
-        let Some(server) = self.server(host) else { return node };
-        node.offset = server.repl.announced_offset();
-        if server.repl.is_replica() {
-            node.link = Some(server.repl.state == LinkState::Connected);
-        }
-        let Some(bus) = &server.bus else { return node };
-        let me = bus.me();
-        node.role = role(me.flags);
-        node.flags = flags_text(me.flags);
-        node.epoch = bus.shown_epoch(me);
-        node.slots = me.numslots;
-        node.master = bus.master_row(me).map(|master| self.names.nick(master.id));
-        node
-    }
 }
 
 /// Fills in the replication lag of each replica whose master is running.
@@ -491,7 +325,7 @@ pub(super) fn role(flags: Flags) -> Role {
 }
 
 /// Assesses a cluster. `state_issue` is the reason why its state is not ok, if there is one.
-fn health(
+pub(super) fn health(
     slots: &[SlotRun],
     state_issue: Option<Issue<'_>>,
     current_epoch: u64,
@@ -527,7 +361,7 @@ fn health(
 
 /// A reason why a cluster is not healthy.
 #[derive(Clone, Copy)]
-enum Issue<'a> {
+pub(super) enum Issue<'a> {
     ObserverDown(&'a str),
     StateFail,
     NoNodeRuns,
@@ -538,7 +372,7 @@ enum Issue<'a> {
 }
 
 impl Issue<'_> {
-    fn text(self, lang: Lang) -> String {
+    pub fn text(self, lang: Lang) -> String {
         match self {
             Issue::ObserverDown(name) => {
                 tr!(lang, "{name} is not running and cannot be asked", "{name} 没有运行，无法询问")
