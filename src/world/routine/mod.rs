@@ -3,6 +3,8 @@
 //!
 //! A [`Routine`] comes with a template: an action whose nodes may be [`Selector`]s.
 
+mod faults;
+mod readiness;
 mod roll;
 mod selector;
 
@@ -10,11 +12,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::faults::FaultId;
 use super::plan::{Action, Step};
 use super::{Ev, World};
 use crate::base::{Dur, Rng, SimTime};
 use crate::trace::HostId;
+use faults::Endings;
 use roll::Roll;
 pub(crate) use roll::{Holdup, ReadinessProbe, Rolling};
 use selector::Members;
@@ -88,15 +90,12 @@ pub(crate) struct Progress {
     pub is_over: bool,
     /// The first setback, and its time.
     pub setback: Option<(SimTime, Setback)>,
-    faults: u32,
+    faults_begun: u32,
     /// When the next fault is due. The first is due at once.
     next_fault: SimTime,
     endings: Endings,
     roll: Option<Roll>,
 }
-
-/// The faults that end by themselves, by the time at which they do.
-type Endings = BTreeMap<(SimTime, FaultId), Action>;
 
 impl Progress {
     /// Returns the node at which a rolling restart is, and what it waits for.
@@ -135,7 +134,7 @@ impl World {
             routine,
             is_over: false,
             setback: None,
-            faults: 0,
+            faults_begun: 0,
             next_fault: SimTime::ZERO,
             endings: Endings::new(),
             roll: None,
@@ -163,9 +162,11 @@ impl World {
         };
         self.catch_up_all();
         self.look_at_real_nodes();
+        // The world changes while the routine goes on, so it works on a copy of its progress.
         let endings = std::mem::take(&mut self.routines.all[number].endings);
         let mut progress = Progress { endings, ..self.routines.all[number].clone() };
-        let mut rng = Rng::named(self.seed, &format!("routine {number} fault {}", progress.faults));
+        let mut rng =
+            Rng::named(self.seed, &format!("routine {number} fault {}", progress.faults_begun));
         let next = match progress.routine {
             Routine::Fault(schedule) => {
                 self.go_on_with_faults(&mut progress, schedule, action, &mut rng)
@@ -181,80 +182,7 @@ impl World {
         }
     }
 
-    /// Returns when there is more to do.
-    fn go_on_with_faults(
-        &mut self,
-        progress: &mut Progress,
-        schedule: Schedule,
-        template: &Action,
-        rng: &mut Rng,
-    ) -> Option<SimTime> {
-        self.end_due_faults(&mut progress.endings);
-        if progress.faults < schedule.times && progress.next_fault <= self.now {
-            let (least, most) = schedule.every;
-            progress.faults += 1;
-            progress.next_fault = self.now + least + Dur(rng.below64(most.0 - least.0 + 1));
-            match self.resolve(template, rng) {
-                Ok(faults) => self.inject(faults, schedule.lasts, &mut progress.endings),
-                Err(setback) => {
-                    progress.setback.get_or_insert((self.now, setback));
-                }
-            }
-        }
-        let next_fault = (progress.faults < schedule.times).then_some(progress.next_fault);
-        let next_ending = progress.endings.keys().next().map(|&(due, _)| due);
-        next_ending.into_iter().chain(next_fault).min()
-    }
-
-    fn end_due_faults(&mut self, endings: &mut Endings) {
-        while let Some(first) = endings.first_entry() {
-            let (due, id) = *first.key();
-            if due > self.now {
-                break;
-            }
-            let fault = first.remove();
-            if self.is_still_stopping(&fault) {
-                endings.insert((self.now + POLL, id), fault);
-            } else if self.end_fault(id, &fault)
-                && let Some(repair) = fault.undoing()
-            {
-                self.remember(repair);
-            }
-        }
-    }
-
-    /// Returns whether all that is left of a routine is to wait for paused processes to exit.
-    pub(crate) fn awaits_frozen_process(&self, progress: &Progress) -> bool {
-        let Routine::Fault(schedule) = progress.routine else {
-            return false;
-        };
-        let is_frozen = |fault: &Action| {
-            let host = fault.node().and_then(|node| self.running(node));
-            self.is_still_stopping(fault) && host.is_some_and(|it| self.hosts[it].paused)
-        };
-        progress.faults == schedule.times && progress.endings.values().all(is_frozen)
-    }
-
-    /// Returns whether the fault is a SIGTERM whose process has yet to exit.
-    fn is_still_stopping(&self, fault: &Action) -> bool {
-        let Action::Terminate { node } = fault else { return false };
-        let Some(host) = self.running(node) else { return false };
-        // A real server does not tell whether it is waiting for its replicas.
-        self.faults.is_down_for_a_while(host) && (self.is_shutting_down(host) || self.is_real())
-    }
-
-    fn inject(&mut self, faults: Vec<Action>, lasts: Option<Dur>, endings: &mut Endings) {
-        for fault in faults {
-            let Some(time) = lasts else {
-                self.operate(fault);
-                continue;
-            };
-            let id = self.begin_fault(&fault);
-            self.remember(fault.clone());
-            endings.insert((self.now + time, id), fault);
-        }
-    }
-
+    /// Applies an action, and keeps it for reports.
     fn operate(&mut self, action: Action) {
         self.act(&action);
         self.remember(action);
@@ -264,29 +192,6 @@ impl World {
     fn remember(&mut self, action: Action) {
         let at = self.now.since(self.formed_at.unwrap_or_default());
         self.routines.performed.push(Step { at, action });
-    }
-
-    /// Returns the actions that a template stands for now.
-    fn resolve(&mut self, template: &Action, rng: &mut Rng) -> Result<Vec<Action>, Setback> {
-        let mut action = template.clone();
-        if let Action::Cut { from, to, .. } | Action::Slow { from, to, .. } = &mut action {
-            let near = self.choose(from, &[], Members::NodesAndClients, rng)?;
-            let mut far = self.choose(to, &near, Members::NodesAndClients, rng)?;
-            if to.is_empty() {
-                far = self.planned_hosts().filter(|host| !near.contains(host)).collect();
-            }
-            *from = self.names_of(&near);
-            *to = self.names_of(&far);
-            return Ok(vec![action]);
-        }
-        let Some(words) = template.node() else { return Ok(vec![action]) };
-        let hosts =
-            self.choose(&Vec::from_iter(words.split(SEPARATOR)), &[], Members::Nodes, rng)?;
-        Ok(self.names_of(&hosts).into_iter().map(|name| template.at_node(name)).collect())
-    }
-
-    fn names_of(&self, hosts: &[HostId]) -> Vec<String> {
-        hosts.iter().map(|&host| self.names.host_name(host).to_string()).collect()
     }
 
     /// Returns the running master of the shard in which a node began.

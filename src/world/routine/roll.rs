@@ -136,6 +136,19 @@ impl Roll {
         }
     }
 
+    /// Returns when to check the holdup again. `None` if the patience has run out.
+    fn next_look(&self, rolling: Rolling, now: SimTime) -> Option<SimTime> {
+        if self.holdup == Holdup::Time {
+            let time = if self.stage == RollStage::Down { rolling.down } else { rolling.pause };
+            return Some(self.since + time);
+        }
+        if now.since(self.since) >= rolling.patience {
+            return None;
+        }
+        let poll = now + POLL;
+        Some(self.end_of_grace(rolling).map_or(poll, |end| end.min(poll)))
+    }
+
     /// Returns whether it is time to send a command, which the caller then has to do.
     fn may_ask(&mut self, now: SimTime) -> bool {
         let is_due = self.asked_at.is_none_or(|at| now.since(at) >= RETRY);
@@ -155,7 +168,10 @@ impl World {
         template: &Action,
         rng: &mut Rng,
     ) -> Option<SimTime> {
-        let begun = progress.roll.take().map_or_else(|| self.begin_roll(template, rng), Ok);
+        let begun = match progress.roll.take() {
+            Some(roll) => Ok(roll),
+            None => self.begin_roll(template, rng),
+        };
         let roll = match begun {
             Ok(roll) => progress.roll.insert(roll),
             Err(setback) => {
@@ -166,13 +182,8 @@ impl World {
         while let Some(&node) = roll.nodes.front() {
             let Err(holdup) = self.finish_stage(roll, node, rolling, template) else { continue };
             roll.holdup = holdup;
-            if holdup == Holdup::Time {
-                let time = if roll.stage == RollStage::Down { rolling.down } else { rolling.pause };
-                return Some(roll.since + time);
-            }
-            if self.now.since(roll.since) < rolling.patience {
-                let poll = self.now + POLL;
-                return Some(roll.end_of_grace(rolling).map_or(poll, |end| end.min(poll)));
+            if let Some(next) = roll.next_look(rolling, self.now) {
+                return Some(next);
             }
             if let Some(stop) = roll.stop {
                 self.end_fault(stop, template);
@@ -309,45 +320,6 @@ impl World {
         Ipv4Addr::from_bits(highest.wrapping_add(1))
     }
 
-    fn check_readiness(&self, host: HostId, probe: ReadinessProbe) -> Result<(), Holdup> {
-        match probe {
-            ReadinessProbe::InSync => self.check_deployment(),
-            ReadinessProbe::Ping => self.check_pong(host),
-            ReadinessProbe::ClusterOk => {
-                self.check_pong(host)?;
-                let is_ok = self.bus(host).is_none_or(|bus| bus.state_ok);
-                wait_unless(is_ok, Holdup::Disagreement(host))
-            }
-        }
-    }
-
-    fn check_process(&self, host: HostId) -> Result<(), Holdup> {
-        wait_unless(self.hosts[host].is_active(), Holdup::Down(host))?;
-        wait_unless(self.server(host).is_none_or(|server| !server.loading), Holdup::Loading(host))
-    }
-
-    /// Checks the errors that a running server gives for PING.
-    fn check_pong(&self, host: HostId) -> Result<(), Holdup> {
-        let Some(server) = self.server(host) else { return Ok(()) };
-        wait_unless(!server.refuses_stale_reads(), Holdup::OutOfSync(host))?;
-        wait_unless(server.disk_error().is_none(), Holdup::CannotSave(host))
-    }
-
-    fn check_deployment(&self) -> Result<(), Holdup> {
-        if let Some(host) = probe::first_unsettled_server(self, None) {
-            // One node that is missing unsettles all others.
-            for host in self.forming_servers() {
-                self.check_process(host)?;
-                wait_unless(
-                    self.server(host).is_none_or(probe::is_in_sync),
-                    Holdup::OutOfSync(host),
-                )?;
-            }
-            return Err(Holdup::Disagreement(host));
-        }
-        wait_unless(probe::sentinels_are_ready(self), Holdup::Sentinels)
-    }
-
     /// Makes a cluster node with an empty disk a replica in its shard, and has the others forget
     /// who it was.
     fn rejoin(&mut self, roll: &mut Roll, host: HostId) -> Result<(), Holdup> {
@@ -378,6 +350,6 @@ impl World {
     }
 }
 
-fn wait_unless(is_done: bool, holdup: Holdup) -> Result<(), Holdup> {
+pub(super) fn wait_unless(is_done: bool, holdup: Holdup) -> Result<(), Holdup> {
     if is_done { Ok(()) } else { Err(holdup) }
 }
