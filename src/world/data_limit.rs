@@ -18,12 +18,18 @@ impl World {
 
     pub(super) fn check_data(&mut self) {
         self.events_since_data_check = 0;
-        let masters = || self.servers().map(|(_, server)| server).filter(|it| it.is_master());
-        // A master that has been replaced shares its data with its successor.
-        let replaced = BTreeSet::from_iter(masters().map(|master| master.repl.replid2));
-        let current = masters().filter(|master| !replaced.contains(&master.repl.replid));
-        if current.map(|master| master.stored_bytes()).sum::<u64>() > MAX_DATA_BYTES {
+        if self.stored_bytes() > MAX_DATA_BYTES {
             Halt::TooMuchData.raise();
         }
+    }
+
+    /// Returns the size of the masters' data.
+    fn stored_bytes(&self) -> u64 {
+        let servers = self.servers().map(|(_, server)| server);
+        let mut masters = Vec::from_iter(servers.filter(|server| server.is_master()));
+        // A master that has been replaced shares its data with its successor.
+        let replaced = BTreeSet::from_iter(masters.iter().map(|master| master.repl.replid2));
+        masters.retain(|master| !replaced.contains(&master.repl.replid));
+        masters.iter().map(|master| master.stored_bytes()).sum()
     }
 }

@@ -73,8 +73,9 @@ struct ReadOrder {
 #[derive(Clone, Copy)]
 struct Socket {
     last_read: ReadOrder,
-    /// Total bytes sent by the client. `taken` is the combined capacity of all reads so far.
+    /// Total bytes sent by the client.
     sent: u32,
+    /// The combined capacity of all reads so far.
     taken: u32,
 }
 
@@ -112,11 +113,12 @@ impl Socket {
     }
 }
 
-/// Tracks unread inputs per round, where a round is one event loop iteration. `left` holds the
-/// count for each round in reverse order, and `work_ns` is the CPU time of the current round.
+/// Tracks unread inputs per round, where a round is one event loop iteration.
 #[derive(Default)]
 pub struct Rounds {
+    /// The number of unread inputs in each round. The current round comes last.
     left: Vec<usize>,
+    /// The CPU time of the current round.
     work_ns: u64,
 }
 

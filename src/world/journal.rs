@@ -174,17 +174,25 @@ impl World {
     /// network that are no longer in force.
     pub(super) fn close_in_journal(&mut self, node: Option<&str>, ended: Option<FaultId>) {
         for number in std::mem::take(&mut self.journal.open) {
-            let entry = &self.journal.entries[number];
-            let has_ended = ended.is_some() && entry.id == ended;
-            // On the network, a fault with a duration outlasts the end of any other.
-            let is_unaffected = ended.is_some() && entry.id.is_some() && node.is_none();
-            let is_concerned = !is_unaffected && entry.action.node() == node;
-            if has_ended || is_concerned && !self.is_in_force(&entry.action) {
+            if self.is_over(&self.journal.entries[number], node, ended) {
                 self.journal.entries[number].until = self.now;
             } else {
                 self.journal.open.push(number);
             }
         }
+    }
+
+    fn is_over(&self, entry: &Entry, node: Option<&str>, ended: Option<FaultId>) -> bool {
+        if let (Some(ended), Some(own)) = (ended, entry.id) {
+            if own == ended {
+                return true;
+            }
+            // On the network, a fault with a duration outlasts the end of any other.
+            if node.is_none() {
+                return false;
+            }
+        }
+        entry.action.node() == node && !self.is_in_force(&entry.action)
     }
 
     /// Returns the faults of the network that kept a node from at least half of the voters at a
@@ -197,18 +205,21 @@ impl World {
             return faults;
         }
         let voters = self.voters_at(at);
-        let isolate = |faults: &[&Entry]| {
-            let is_lost = |voter: &&HostId| faults.iter().any(|it| it.is_between(node, **voter));
-            let lost = voters.iter().filter(is_lost).count();
-            lost > 0 && lost * 2 >= voters.len()
-        };
-        if faults.iter().any(|&fault| isolate(&[fault])) {
-            faults.retain(|&fault| isolate(&[fault]));
-        } else if isolate(&faults) {
+        let isolates_alone = |fault: &&Entry| isolate(&[*fault], node, &voters);
+        if faults.iter().any(isolates_alone) {
+            faults.retain(isolates_alone);
+        } else if isolate(&faults, node, &voters) {
             faults.retain(|fault| voters.iter().any(|&voter| fault.is_between(node, voter)));
         } else {
             faults.clear();
         }
         faults
     }
+}
+
+/// Returns whether these faults together keep a node from at least half of the voters.
+fn isolate(faults: &[&Entry], node: HostId, voters: &BTreeSet<HostId>) -> bool {
+    let is_lost = |voter| faults.iter().any(|fault| fault.is_between(node, voter));
+    let lost = voters.iter().filter(|&&voter| is_lost(voter)).count();
+    lost > 0 && lost * 2 >= voters.len()
 }

@@ -39,11 +39,17 @@ impl Period {
     }
 }
 
+#[derive(Clone, Copy, Debug)]
+struct OffsetReading {
+    at: SimTime,
+    offset: i64,
+}
+
 /// The offsets that a master has had, and that one of its replicas has not reached yet.
 #[derive(Clone, Debug)]
 struct MissingOffsets {
     master: HostId,
-    offsets: VecDeque<(SimTime, i64)>,
+    offsets: VecDeque<OffsetReading>,
     /// The master's offset at the reading before the first of `offsets`.
     reached: i64,
     /// The offset up to which the replica has applied the stream. If it has never had this master's
@@ -123,15 +129,10 @@ impl Readings {
                 reached: server.repl.offset,
                 applied: master_repl.offset,
             });
-            missing.record(w.now(), master_repl.offset);
-            // A replica that waits for a snapshot or loads one applies nothing. The offset of a
-            // master that has restarted may have gone back.
-            let unchanged = missing.applied.min(master_repl.offset);
-            let offset = position(&server.repl, master_repl).unwrap_or(unchanged);
-            missing.applied = offset;
-            let next_end = master_repl.backlog.as_ref().and_then(|all| all.end_of_next(offset));
-            reading.lag = reading.lag.max(missing.age_of(next_end.unwrap_or(offset + 1), w.now()));
-            reading.lag_bytes = reading.lag_bytes.max((master_repl.offset - offset).max(0) as u64);
+            missing.update(w.now(), &server.repl, master_repl);
+            reading.lag = reading.lag.max(missing.lag(w.now(), master_repl));
+            let lag_bytes = (master_repl.offset - missing.applied).max(0) as u64;
+            reading.lag_bytes = reading.lag_bytes.max(lag_bytes);
         }
     }
 
@@ -149,27 +150,40 @@ fn position(replica: &Repl, master: &Repl) -> Option<i64> {
 }
 
 impl MissingOffsets {
+    fn update(&mut self, now: SimTime, replica: &Repl, master: &Repl) {
+        self.record(now, master.offset);
+        // A replica that waits for a snapshot or loads one applies nothing. The offset of a master
+        // that has restarted may have gone back.
+        self.applied = position(replica, master).unwrap_or(self.applied.min(master.offset));
+    }
+
     /// Records the master's offset. The longer the replica has lagged, the fewer offsets are kept.
     fn record(&mut self, now: SimTime, offset: i64) {
-        self.offsets.retain(|&(_, earlier)| earlier <= offset);
-        if let (Some(&(first, _)), Some(&(last, known))) =
-            (self.offsets.front(), self.offsets.back())
-            && (known == offset || now.since(last) * LAG_RESOLUTION < now.since(first))
-        {
-            return;
+        self.offsets.retain(|earlier| earlier.offset <= offset);
+        if let (Some(first), Some(last)) = (self.offsets.front(), self.offsets.back()) {
+            let is_too_soon = now.since(last.at) * LAG_RESOLUTION < now.since(first.at);
+            if last.offset == offset || is_too_soon {
+                return;
+            }
         }
-        self.offsets.push_back((now, offset));
+        self.offsets.push_back(OffsetReading { at: now, offset });
+    }
+
+    /// Returns the age of the oldest write that the replica lacks.
+    fn lag(&mut self, now: SimTime, master: &Repl) -> Dur {
+        let write_end = master.backlog.as_ref().and_then(|all| all.end_of_next(self.applied));
+        self.age_of(write_end.unwrap_or(self.applied + 1), now)
     }
 
     /// Returns how long ago the stream reached an offset. Between two readings, it is taken to have
     /// grown evenly.
     fn age_of(&mut self, offset: i64, now: SimTime) -> Dur {
-        while let Some((_, reached)) = self.offsets.pop_front_if(|(_, known)| *known < offset) {
-            self.reached = reached;
+        while let Some(earlier) = self.offsets.pop_front_if(|known| known.offset < offset) {
+            self.reached = earlier.offset;
         }
-        let Some(&(read_at, known)) = self.offsets.front() else { return Dur::ZERO };
-        let growth = (known - self.reached.min(offset - 1)) as u64;
-        now.since(read_at) + Dur(INTERVAL.0 * (known - offset) as u64 / growth)
+        let Some(next) = self.offsets.front() else { return Dur::ZERO };
+        let growth = (next.offset - self.reached.min(offset - 1)) as u64;
+        now.since(next.at) + Dur(INTERVAL.0 * (next.offset - offset) as u64 / growth)
     }
 }
 
@@ -182,10 +196,11 @@ impl World {
 
     /// Returns the readings up to now. `None` without an application.
     pub(crate) fn readings(&self) -> Option<Readings> {
-        self.readings.next_at?;
-        let mut readings = self.readings.clone();
-        readings.read(self);
-        Some(readings)
+        self.readings.next_at.is_some().then(|| {
+            let mut readings = self.readings.clone();
+            readings.read(self);
+            readings
+        })
     }
 
     pub(super) fn start_readings(&mut self) {

@@ -3,6 +3,8 @@
 use super::{World, host::Program};
 use crate::redis::server::Server;
 
+/// The digest keeps 16 bytes for every 1,024 events.
+const EVENTS_PER_DIGEST_BYTE: u64 = 1024 / 16;
 /// Estimated memory per host, excluding its dataset, in bytes.
 const HOST_BYTES: u64 = 8 << 10;
 /// Estimated memory for the records of a fault, in bytes.
@@ -18,18 +20,19 @@ const COMMAND_BYTES: u64 = 4 << 10;
 /// The estimated memory use of one checkpoint. Sizes are in bytes.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Weight {
+    /// Size of the parts that each checkpoint has for itself.
     own: u64,
     /// Size of the datasets and replication backlogs. Unchanged parts are shared between
     /// checkpoints.
     shared: u64,
     /// Number of commands that the servers have executed.
-    changes: u64,
+    commands: u64,
 }
 
 impl Weight {
     pub fn of(world: &World) -> Weight {
-        // The digest keeps 16 bytes for every 1,024 events.
-        let mut weight = Weight { own: world.dispatched() / 64, ..Weight::default() };
+        let mut weight =
+            Weight { own: world.dispatched() / EVENTS_PER_DIGEST_BYTE, ..Weight::default() };
         weight.own += world.readings.bytes();
         weight.own += size_of_val(&world.stances.changes[..]) as u64;
         weight.own += FAULT_BYTES * world.journal.entries.len() as u64;
@@ -56,12 +59,13 @@ impl Weight {
         self.shared += if server.repl.is_replica() { 0 } else { backlog * 2 };
         let (keys, bytes) = server.db.stored_keys_and_bytes();
         self.shared += keys * KEY_BYTES + bytes * VALUE_FACTOR;
-        self.changes += server.stats.commands;
+        self.commands += server.stats.commands;
     }
 
     /// Returns the extra memory, in bytes, that this checkpoint needs on top of the earlier
     /// checkpoint `before`.
     pub fn bytes_added_to(self, before: Weight) -> u64 {
-        self.own + self.shared.min(self.changes.saturating_sub(before.changes) * COMMAND_BYTES)
+        let commands_between = self.commands.saturating_sub(before.commands);
+        self.own + self.shared.min(commands_between * COMMAND_BYTES)
     }
 }
