@@ -1,0 +1,67 @@
+//! Decides whether the clients have found each new master.
+
+use std::collections::BTreeSet;
+
+use super::{are_connected, sentinels::live_sentinels};
+use crate::redis::ClusterShape as _;
+use crate::redis::tools::clients::{ClientSpec, Discovery, sentinel::Preset};
+use crate::slot::key_slot;
+use crate::trace::{Fact, HostId};
+use crate::world::{World, plan::ClientPlan};
+
+/// The number of a client's keys that are searched for one that belongs to a given master.
+const KEYS_SEARCHED: u32 = 100_000;
+/// The reads per 1,000 commands of an application that never writes.
+const ONLY_READS: u32 = 1000;
+
+/// Returns whether a promoted master is still waiting for the first write of a client.
+pub(super) fn is_new_master_unused(w: &World) -> bool {
+    if w.plan.clients.is_empty() {
+        return false;
+    }
+    let mut promoted = BTreeSet::new();
+    for event in w.trace.events.iter().filter(|event| w.since_formed(event.at) >= 0) {
+        if let Fact::Promoted { .. } | Fact::MasterModeEnabled { .. } = event.fact {
+            promoted.insert(event.host);
+        }
+    }
+    promoted.into_iter().any(|host| {
+        let is_unused = w.server(host).is_some_and(|s| !s.repl.is_replica() && !s.accepts_writes());
+        is_unused && w.hosts[host].is_active() && has_writer(w, host)
+    })
+}
+
+/// Returns whether a client that follows failovers has writes for this master, and can reach it.
+fn has_writer(w: &World, master: HostId) -> bool {
+    w.plan.clients.iter().any(|client| {
+        let can_reach = w.host(&client.name).is_some_and(|host| are_connected(w, host, master));
+        can_reach && would_write_to(w, client, master)
+    })
+}
+
+fn would_write_to(w: &World, client: &ClientPlan, master: HostId) -> bool {
+    match (&client.spec, w.claimed(master)) {
+        (ClientSpec::App(app), _) if app.reads >= ONLY_READS => false,
+        (ClientSpec::App(app), Some(slots)) => {
+            let mut keys = 0..app.keys.count.min(KEYS_SEARCHED);
+            keys.any(|n| slots.contains(key_slot(&app.key(&client.name, n))))
+        }
+        (ClientSpec::App(_), None) => match w.plan.discovery() {
+            Discovery::Sentinel { group, .. } => is_monitored_as(w, master, &group),
+            // Nothing tells clients which of several masters is the right one.
+            Discovery::Replication | Discovery::Cluster => false,
+        },
+        (ClientSpec::Sentinel(spec), _) if spec.preset != Preset::Sticky => {
+            is_monitored_as(w, master, &spec.group)
+        }
+        _ => false,
+    }
+}
+
+/// Returns whether a sentinel tells clients that this host is the master called `name`.
+fn is_monitored_as(w: &World, master: HostId, name: &str) -> bool {
+    live_sentinels(w).any(|(_, sentinel)| {
+        let address = sentinel.group(name).map(|group| sentinel.current_address(group));
+        address.and_then(|address| w.host_at(address)) == Some(master)
+    })
+}
