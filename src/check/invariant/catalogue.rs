@@ -40,6 +40,32 @@ impl Invariant {
     pub(crate) fn meaning(&self) -> Localized {
         localized(self.doc, self.doc_zh)
     }
+
+    /// Returns false if it is about a step that a real server takes without logging it.
+    pub(crate) fn shows_in_logs(&self) -> bool {
+        self.id != InvariantId::NewerWins
+    }
+
+    /// Returns whether only a search checks it, and a scenario that lists it in `breaks`. Other
+    /// scenarios may well show a lost election or a crash on purpose.
+    pub(crate) fn is_for_searches(&self) -> bool {
+        use InvariantId::{CommandsSucceed, NoCrashes, NoLostTime};
+        matches!(self.id, NoCrashes | CommandsSucceed | NoLostTime)
+    }
+
+    /// Returns whether an earlier violation in the same run is the likely cause of violating it.
+    pub(crate) fn is_often_a_consequence(&self) -> bool {
+        self.kind == Kind::Eventually
+            || matches!(self.id, InvariantId::CommandsSucceed | InvariantId::NoLostTime)
+    }
+
+    pub(in crate::check) fn is_about_epochs(&self) -> bool {
+        self.id == InvariantId::EpochGrows
+    }
+
+    pub(in crate::check) fn is_about_crashes(&self) -> bool {
+        self.id == InvariantId::NoCrashes
+    }
 }
 
 /// Declares the enum [`InvariantId`] and the rows of [`INVARIANTS`].

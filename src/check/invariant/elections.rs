@@ -12,6 +12,8 @@ use crate::world::{World, plan::Action};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ElectionHistory {
+    /// The latest currentEpoch of each node.
+    epochs: BTreeMap<(HostId, NodeId), u64>,
     /// The votes cast, keyed by epoch and voter.
     votes: BTreeMap<(u64, NodeId), CastVote>,
     /// The first replica that asked for votes in each epoch.
@@ -50,7 +52,7 @@ impl Monitor {
     pub(super) fn check_epoch(&mut self, w: &World, e: &Event) {
         let Some(bus) = w.bus(e.host) else { return };
         let epoch = bus.current_epoch;
-        let before = self.epochs.insert((e.host, bus.me().id), epoch).unwrap_or(0);
+        let before = self.elections.epochs.insert((e.host, bus.me().id), epoch).unwrap_or(0);
         if epoch < before {
             let who = w.names.host_name(e.host);
             let seen = violation::epoch_fell(who, before, epoch);
@@ -64,12 +66,12 @@ impl Monitor {
         if self.counts_unsaved_epochs {
             return;
         }
-        self.epochs.retain(|&(owner, _), _| owner != host);
+        self.elections.epochs.retain(|&(owner, _), _| owner != host);
         let saved = w.hosts[host].disk.nodes_conf.as_ref().map(NodesFile::image);
         if let Some(saved) = saved
             && let Some(me) = saved.myself()
         {
-            self.epochs.insert((host, me.id), saved.current_epoch);
+            self.elections.epochs.insert((host, me.id), saved.current_epoch);
         }
     }
 
@@ -85,13 +87,11 @@ impl Monitor {
         };
         let master = bus.find(to).and_then(|node| bus.row(node).slaveof);
         let is_master_down = master.is_some_and(|master| bus.row(master).is(Flags::FAILING));
-        if let Some(before) =
-            self.elections.votes.insert((epoch, bus.me().id), CastVote { to, is_master_down })
-        {
-            let who = w.names.host_name(e.host);
-            let a = w.names.nick(before.to);
-            let b = w.names.nick(to);
-            let seen = violation::two_votes(who, a, b, epoch);
+        let vote = CastVote { to, is_master_down };
+        if let Some(earlier) = self.elections.votes.insert((epoch, bus.me().id), vote) {
+            let voter = w.names.host_name(e.host);
+            let seen =
+                violation::two_votes(voter, w.names.nick(earlier.to), w.names.nick(to), epoch);
             self.record_violation(InvariantId::OneVote, e.at, seen);
         }
     }
@@ -99,8 +99,10 @@ impl Monitor {
     /// When a replica requests votes again, checks that there was a reason why it lost its previous
     /// election.
     pub(super) fn check_repeated_election(&mut self, w: &World, e: &Event) {
-        let last = self.elections.last.replace(ElectionStart { at: e.at, candidate: e.host });
-        let earlier = std::mem::replace(&mut self.elections.before_last, last);
+        let earlier = self.elections.before_last;
+        let last = self.elections.last;
+        self.elections.before_last = last;
+        self.elections.last = Some(ElectionStart { at: e.at, candidate: e.host });
         let Some(lost) = last.filter(|last| last.candidate == e.host) else { return };
         let Some(bus) = w.bus(e.host) else { return };
         let timeout = Dur::ms(bus.conf.cluster_node_timeout);

@@ -10,7 +10,7 @@ use crate::check::violation::{self, SkipReason};
 use crate::redis::bus::{Bus, failover::is_too_old};
 use crate::redis::data::keyspace::Databases;
 use crate::trace::{HostId, NodeId};
-use crate::world::{World, plan::NodeSpec};
+use crate::world::World;
 
 /// After the last fault, views may disagree for two node timeouts plus this margin.
 pub(super) const SETTLING_MARGIN: Dur = Dur::secs(3);
@@ -36,33 +36,13 @@ impl Monitor {
         Ok(())
     }
 
-    pub(super) fn check_convergence(&mut self, w: &World) {
-        let at = w.now();
-        let nodes: Vec<_> = running_nodes(w).filter(|(_, bus)| bus.nodes.len() > 1).collect();
-        for pair in nodes.windows(2) {
-            let [(a, x), (b, y)] = pair else { continue };
-            if !x.owners.same_as(&y.owners) {
-                let a = w.names.host_name(*a);
-                let b = w.names.host_name(*b);
-                self.record_violation(InvariantId::ViewsConverge, at, violation::two_owners(a, b));
-            }
-        }
-        let mut epochs: BTreeMap<u64, HostId> = BTreeMap::new();
-        for (h, bus) in nodes.iter().filter(|(_, bus)| bus.me().is_master()) {
-            let epoch = bus.me().config_epoch;
-            if let Some(other) = epochs.insert(epoch, *h) {
-                let a = w.names.host_name(other);
-                let b = w.names.host_name(*h);
-                let seen = violation::same_epoch(a, b, epoch);
-                self.record_violation(InvariantId::EpochsUnique, at, seen);
-            }
-        }
-    }
-
-    /// Checks the states, roles and keys of all running nodes after everything has settled.
+    /// Checks the slots, epochs, states, roles and keys of all running nodes after everything has
+    /// settled.
     pub(super) fn check_settled_cluster(&mut self, w: &World) {
         let nodes: Vec<(HostId, &Bus)> =
             running_nodes(w).filter(|(_, bus)| bus.nodes.len() > 1).collect();
+        self.check_slot_owners(w, &nodes);
+        self.check_config_epochs(w, &nodes);
         self.check_states(w, &nodes);
         // The master that serves the slots of each shard.
         let masters = nodes.iter().filter(|(_, bus)| bus.me().may_vote());
@@ -75,6 +55,28 @@ impl Monitor {
             }
             self.check_sub_replica(w, host, bus);
             self.check_ghost_keys(w, host, bus, db);
+        }
+    }
+
+    fn check_slot_owners(&mut self, w: &World, nodes: &[(HostId, &Bus)]) {
+        for (&(host, bus), &(next_host, next_bus)) in nodes.iter().zip(nodes.iter().skip(1)) {
+            if !bus.owners.same_as(&next_bus.owners) {
+                let seen =
+                    violation::two_owners(w.names.host_name(host), w.names.host_name(next_host));
+                self.record_violation(InvariantId::ViewsConverge, w.now(), seen);
+            }
+        }
+    }
+
+    fn check_config_epochs(&mut self, w: &World, nodes: &[(HostId, &Bus)]) {
+        let mut master_by_epoch = BTreeMap::new();
+        for &(host, bus) in nodes.iter().filter(|(_, bus)| bus.me().is_master()) {
+            let epoch = bus.me().config_epoch;
+            if let Some(other) = master_by_epoch.insert(epoch, host) {
+                let seen =
+                    violation::same_epoch(w.names.host_name(other), w.names.host_name(host), epoch);
+                self.record_violation(InvariantId::EpochsUnique, w.now(), seen);
+            }
         }
     }
 
@@ -141,8 +143,10 @@ impl Monitor {
         if running_nodes(w).any(|(_, bus)| masters < bus.size / 2 + 1) {
             return Err(SkipReason::FewMasters);
         }
-        let long = running_nodes(w).map(|(_, bus)| election_time(bus)).max().unwrap_or_default();
-        let is_too_soon = w.now() < self.faults.last.max(self.faults.clocks_caught_up_at) + long;
+        let time_needed =
+            running_nodes(w).map(|(_, bus)| election_time(bus)).max().unwrap_or_default();
+        let is_too_soon =
+            w.now() < self.faults.last.max(self.faults.clocks_caught_up_at) + time_needed;
         if is_too_soon && !self.has_come_to_rest {
             return Err(SkipReason::TooSoon);
         }
@@ -187,7 +191,7 @@ impl Monitor {
         // A master that hands over pauses its writes, so its being replaced explains no loss.
         if let Some(n) = all.lost_by_cause.get(&Cause::Superseded)
             && !self.elections.winners.is_empty()
-            && !self.has_risky_failover
+            && !self.slots.has_risky_failover
         {
             let seen = violation::lost_in_handover(n);
             self.record_violation(InvariantId::LossesExplained, w.now(), seen);
@@ -207,10 +211,14 @@ fn election_time(bus: &Bus) -> Dur {
 
 /// Checks that all nodes that formed the cluster are running.
 pub(super) fn require_all_running(w: &World) -> Result<(), SkipReason> {
-    let formed =
-        |n: &&NodeSpec| n.conf.cluster_enabled && n.sentinel.is_none() && n.start.is_by_itself();
-    let runs = |n: &NodeSpec| w.host(&n.name).is_some_and(|host| is_running(w, host));
-    if w.plan.nodes.iter().filter(formed).all(runs) { Ok(()) } else { Err(SkipReason::NodeDown) }
+    for node in &w.plan.nodes {
+        let is_founder =
+            node.conf.cluster_enabled && node.sentinel.is_none() && node.start.is_by_itself();
+        if is_founder && !w.host(&node.name).is_some_and(|host| is_running(w, host)) {
+            return Err(SkipReason::NodeDown);
+        }
+    }
+    Ok(())
 }
 
 fn is_running(w: &World, node: HostId) -> bool {

@@ -19,7 +19,7 @@ use super::service::{Downtime, ServiceCheck};
 use super::violation::{self, SkipReason, Violation};
 use super::{ledger::Book, shards::ShardHistory};
 use crate::base::SimTime;
-use crate::redis::{bus::Bus, registry::ClaimId, rules::SubReplica};
+use crate::redis::{bus::Bus, rules::SubReplica};
 use crate::trace::{Event, Fact, FactId, HostId, NodeId, sentinel};
 use crate::world::World;
 use catalogue::InvariantId;
@@ -28,7 +28,7 @@ use end::require_all_running;
 use failures::SuspicionState;
 use faults::FaultTimes;
 use sentinels::SentinelHistory;
-use slots::Claim;
+use slots::SlotHistory;
 
 pub use catalogue::{INVARIANTS, Invariant, Kind};
 pub(crate) use catalogue::{help_with_name, violable};
@@ -37,34 +37,6 @@ pub(crate) use finding::{InvariantResult, InvariantStatus};
 
 #[doc(hidden)]
 pub use crate::check::deprecated::invariant::*;
-
-impl Invariant {
-    /// Returns false if it is about a step that a real server takes without logging it.
-    pub(crate) fn shows_in_logs(&self) -> bool {
-        self.id != InvariantId::NewerWins
-    }
-
-    /// Returns whether only a search checks it, and a scenario that lists it in `breaks`. Other
-    /// scenarios may well show a lost election or a crash on purpose.
-    pub(crate) fn is_for_searches(&self) -> bool {
-        use InvariantId::{CommandsSucceed, NoCrashes, NoLostTime};
-        matches!(self.id, NoCrashes | CommandsSucceed | NoLostTime)
-    }
-
-    /// Returns whether an earlier violation in the same run is the likely cause of violating it.
-    pub(crate) fn is_often_a_consequence(&self) -> bool {
-        self.kind == Kind::Eventually
-            || matches!(self.id, InvariantId::CommandsSucceed | InvariantId::NoLostTime)
-    }
-
-    pub(super) fn is_about_epochs(&self) -> bool {
-        self.id == InvariantId::EpochGrows
-    }
-
-    pub(super) fn is_about_crashes(&self) -> bool {
-        self.id == InvariantId::NoCrashes
-    }
-}
 
 /// What the invariants at the end of a run need in order to apply. All of them need `settled`.
 struct Preconditions {
@@ -93,27 +65,18 @@ pub struct Monitor {
     events_seen: usize,
     violations: BTreeMap<InvariantId, (SimTime, Violation)>,
     rare_events: BTreeSet<InvariantId>,
-    /// The latest epoch and slots of each master.
-    claims: BTreeMap<HostId, Claim>,
-    /// The slots that each master had when it got its epoch.
-    first_slots: BTreeMap<(HostId, u64), ClaimId>,
-    /// The latest currentEpoch of each node.
-    epochs: BTreeMap<(HostId, NodeId), u64>,
     /// Whether a restart must keep an epoch that was never saved. Scenarios that list `epoch-grows`
     /// in `breaks` show that it does not.
     pub(super) counts_unsaved_epochs: bool,
     elections: ElectionHistory,
     sentinels: SentinelHistory,
     faults: FaultTimes,
-    state_fail_counts: BTreeMap<HostId, u32>,
+    /// The nodes whose `cluster_state` has changed to fail.
+    have_reported_fail: BTreeSet<HostId>,
     /// Keyed by the suspected node, then by the suspecting host.
     suspicions: BTreeMap<NodeId, BTreeMap<HostId, SuspicionState>>,
     shards: ShardHistory,
-    /// The last successor of each master, and when it took over.
-    successors: BTreeMap<NodeId, (HostId, SimTime)>,
-    /// Whether a master has been replaced other than by a plain CLUSTER FAILOVER, or while a slot
-    /// was half moved.
-    has_risky_failover: bool,
+    slots: SlotHistory,
     /// Whether the run ends early, with all slots served.
     has_come_to_rest: bool,
     /// Set if the invariants [for searches](Invariant::is_for_searches) are checked.
@@ -172,7 +135,6 @@ impl Monitor {
         self.book.close(w);
         let preconditions = self.preconditions(w);
         if preconditions.settled.is_ok() {
-            self.check_convergence(w);
             self.check_settled_cluster(w);
         }
         if preconditions.sentinels_settled.is_ok() {
@@ -236,19 +198,18 @@ impl Monitor {
     }
 
     fn process_event(&mut self, w: &World, e: &Event) {
-        let has_data = self.shards.observe(w, e);
+        if let Fact::Promoted { from } = e.fact {
+            self.check_data_of_successor(w, e, from);
+        }
+        self.shards.watch(w, e);
         self.faults.watch(e);
         self.sentinels.watch(w, e);
+        self.note_rare_event(e);
         match e.fact {
             Fact::Killed | Fact::Crashed | Fact::Exited { .. } => self.end_suspicions(e.host, e.at),
             Fact::Ready { .. } => self.load_suspicions(w, e.host),
             Fact::ElectionWon { kind } => self.check_win(w, e, kind),
-            Fact::Sentinel(ref event) => {
-                if event.event == sentinel::Kind::Promoted {
-                    self.rare_events.insert(InvariantId::Failover);
-                }
-                self.check_sentinel_event(w, e, event);
-            }
+            Fact::Sentinel(ref event) => self.check_sentinel_event(w, e, event),
             Fact::Command { ref text, .. } => {
                 self.elections.may_miss_votes |= w.is_real() && changes_logging(text);
             }
@@ -261,34 +222,15 @@ impl Monitor {
             }
             Fact::FailQuorum { node, needed, .. } => self.check_fail_quorum(w, e, node, needed),
             Fact::VoteGranted { to, epoch } => self.check_vote(w, e, to, epoch),
-            Fact::VoteDenied { .. } => {
-                self.rare_events.insert(InvariantId::VoteDenied);
-            }
             Fact::ElectionStarted { epoch, .. } => {
                 self.check_repeated_election(w, e);
                 self.record_candidacy(w, e, epoch);
             }
-            Fact::StateChanged { ok: false } => {
-                let downs = self.state_fail_counts.entry(e.host).or_default();
-                *downs += 1;
-                if *downs > 1 {
-                    self.rare_events.insert(InvariantId::StateFlap);
-                }
-            }
             Fact::Promoted { from } => {
-                self.rare_events.insert(InvariantId::Failover);
                 self.check_claims(w, e);
-                self.check_promotion(w, e, from, has_data);
+                self.check_promotion(w, e, from);
             }
-            // Two Redis nodes may briefly follow each other. Valkey relies on this never happening.
-            Fact::FollowedByMaster { master }
-                if w.hosts[e.host].rules.cluster.sub_replica == SubReplica::MasterChanges =>
-            {
-                let who = w.names.host_name(e.host);
-                let whom = w.names.nick(master);
-                let seen = violation::replica_loop(who, whom);
-                self.record_violation(InvariantId::NoLoops, e.at, seen);
-            }
+            Fact::FollowedByMaster { master } => self.check_replication_loop(w, e, master),
             Fact::SlotsMoved { to, from, .. } => {
                 self.check_lost_slots(w, e, to, from);
                 self.check_claims(w, e);
@@ -298,6 +240,31 @@ impl Monitor {
             _ => {}
         }
         self.check_epoch(w, e);
+    }
+
+    fn note_rare_event(&mut self, e: &Event) {
+        let rare_event = match &e.fact {
+            Fact::Promoted { .. } => InvariantId::Failover,
+            Fact::Sentinel(it) if it.event == sentinel::Kind::Promoted => InvariantId::Failover,
+            Fact::VoteDenied { .. } => InvariantId::VoteDenied,
+            Fact::StateChanged { ok: false } => {
+                let is_first_time = self.have_reported_fail.insert(e.host);
+                if is_first_time {
+                    return;
+                }
+                InvariantId::StateFlap
+            }
+            _ => return,
+        };
+        self.rare_events.insert(rare_event);
+    }
+
+    /// Two Redis nodes may briefly follow each other. Valkey relies on this never happening.
+    fn check_replication_loop(&mut self, w: &World, e: &Event, master: NodeId) {
+        if w.hosts[e.host].rules.cluster.sub_replica == SubReplica::MasterChanges {
+            let seen = violation::replica_loop(w.names.host_name(e.host), w.names.nick(master));
+            self.record_violation(InvariantId::NoLoops, e.at, seen);
+        }
     }
 }
 

@@ -9,7 +9,7 @@ use crate::check::violation::{self, SkipReason};
 use crate::redis::{Addr, sentinel::Sentinel, sentinel::state::GroupId};
 use crate::trace::sentinel::{self, SentinelEvent, SentinelNote};
 use crate::trace::{Event, Fact, HostId};
-use crate::world::{World, plan::NodeSpec};
+use crate::world::World;
 
 /// The time for the result of a failover to reach every sentinel.
 const PROPAGATION_TIME: Dur = Dur::secs(10);
@@ -46,31 +46,35 @@ impl Monitor {
     pub(super) fn check_sentinel_event(&mut self, w: &World, e: &Event, event: &SentinelEvent) {
         let (Some(observer), Some(about)) = (w.sentinel(e.host), &event.about) else { return };
         match event.event {
-            sentinel::Kind::Elected => {
-                if self.sentinels.forced_leaders.remove(&e.host) {
-                    return;
-                }
-                let Some(group) = observer.group(&about.group) else { return };
-                let epoch = observer.groups[group].failover_epoch;
-                let other = self.sentinels.leaders.insert((about.group.clone(), epoch), e.host);
-                if let Some(other) = other.filter(|&other| other != e.host) {
-                    let a = w.names.host_name(other);
-                    let b = w.names.host_name(e.host);
-                    let seen = violation::two_leaders(a, b, epoch);
-                    self.record_violation(InvariantId::OneLeader, e.at, seen);
-                }
-            }
-            sentinel::Kind::Selected => {
-                let here = |n: &NodeSpec| n.listens_at(about.at.into());
-                let chosen = w.plan.nodes.iter().position(here).map(|i| HostId(i as u32));
-                if let Some(chosen) = chosen.filter(|h| self.sentinels.unsynced.contains(h)) {
-                    let who = w.names.host_name(e.host);
-                    let whom = w.names.host_name(chosen);
-                    let seen = violation::unsynced_chosen(who, whom);
-                    self.record_violation(InvariantId::ChosenHasData, e.at, seen);
-                }
-            }
+            sentinel::Kind::Elected => self.check_leader(w, e, observer, &about.group),
+            sentinel::Kind::Selected => self.check_selected_replica(w, e, about.at.into()),
             _ => {}
+        }
+    }
+
+    /// Checks that no other sentinel was elected for this master in the same epoch.
+    fn check_leader(&mut self, w: &World, e: &Event, leader: &Sentinel, master_name: &Arc<str>) {
+        if self.sentinels.forced_leaders.remove(&e.host) {
+            return;
+        }
+        let Some(group) = leader.group(master_name) else { return };
+        let epoch = leader.groups[group].failover_epoch;
+        if let Some(other) = self.sentinels.leaders.insert((master_name.clone(), epoch), e.host)
+            && other != e.host
+        {
+            let seen =
+                violation::two_leaders(w.names.host_name(other), w.names.host_name(e.host), epoch);
+            self.record_violation(InvariantId::OneLeader, e.at, seen);
+        }
+    }
+
+    fn check_selected_replica(&mut self, w: &World, e: &Event, address: Addr) {
+        if let Some(replica) = w.listener_at(address)
+            && self.sentinels.unsynced.contains(&replica)
+        {
+            let seen =
+                violation::unsynced_chosen(w.names.host_name(e.host), w.names.host_name(replica));
+            self.record_violation(InvariantId::ChosenHasData, e.at, seen);
         }
     }
 
@@ -78,7 +82,7 @@ impl Monitor {
     /// sentinel.
     pub(super) fn require_settled_sentinels(&self, w: &World) -> Result<(), SkipReason> {
         let mut longest = None;
-        for sentinel in w.node_hosts().filter_map(|host| w.sentinel(host)) {
+        for (_, sentinel) in w.sentinels() {
             for &group in &sentinel.group_order {
                 let ms =
                     2 * sentinel.groups[group].failover_timeout + sentinel.master(group).down_after;
@@ -94,41 +98,41 @@ impl Monitor {
 
     fn check_phantoms(&mut self, w: &World, host: HostId, observer: &Sentinel, group: GroupId) {
         let mut known = observer.groups[group].replicas.iter().map(|&r| &observer.instances[r]);
-        let exists = |at: Addr| {
-            w.last_host_at(at).is_some() || w.plan.nodes.iter().any(|n| n.listens_at(at))
-        };
-        if let Some(phantom) = known.find(|r| !exists(r.addr)) {
+        let exists = |at| w.last_host_at(at).is_some() || w.listener_at(at).is_some();
+        if let Some(phantom) = known.find(|replica| !exists(replica.addr)) {
             let seen = violation::phantom(w.names.host_name(host), &phantom.name);
             self.record_violation(InvariantId::NoPhantoms, w.now(), seen);
         }
     }
 
     pub(super) fn check_settled_sentinels(&mut self, w: &World) {
-        let mut named: BTreeMap<Arc<str>, (HostId, Addr)> = BTreeMap::new();
-        for (host, observer) in w.node_hosts().filter_map(|h| Some((h, w.sentinel(h)?))) {
-            if w.hosts[host].paused {
-                continue;
-            }
+        // For each master's name, the first sentinel that monitors it, and the address it has.
+        let mut first_views = BTreeMap::new();
+        for (host, observer) in w.sentinels().filter(|&(host, _)| !w.hosts[host].paused) {
             for &group in &observer.group_order {
                 self.check_phantoms(w, host, observer, group);
-                let name = observer.groups[group].name.clone();
+                let name = &observer.groups[group].name;
                 let addr = observer.current_address(group);
-                let (first, other) = *named.entry(name.clone()).or_insert((host, addr));
-                if other != addr {
-                    let a = w.names.host_name(first);
-                    let b = w.names.host_name(host);
-                    let seen = violation::two_masters(a, other, name, b, addr);
+                let (first_host, first_addr) = *first_views.entry(name).or_insert((host, addr));
+                if first_addr != addr {
+                    let first = w.names.host_name(first_host);
+                    let second = w.names.host_name(host);
+                    let seen = violation::two_masters(first, first_addr, name, second, addr);
                     self.record_violation(InvariantId::SentinelsAgree, w.now(), seen);
                 }
             }
         }
-        for (name, (_, addr)) in named {
-            let node = w.plan.nodes.iter().find(|n| n.addr() == addr).and_then(|n| w.host(&n.name));
-            let Some(server) = node.and_then(|h| w.server(h)) else { continue };
-            if server.repl.is_replica() {
-                let seen = violation::master_is_replica(addr, name);
-                self.record_violation(InvariantId::SentinelsAgree, w.now(), seen);
-            }
+        for (name, (_, addr)) in first_views {
+            self.check_role_of_named_master(w, name, addr);
+        }
+    }
+
+    fn check_role_of_named_master(&mut self, w: &World, name: &str, addr: Addr) {
+        let node = w.plan.nodes.iter().find(|node| node.addr() == addr);
+        let server = node.and_then(|node| w.server(w.host(&node.name)?));
+        if server.is_some_and(|server| server.repl.is_replica()) {
+            let seen = violation::master_is_replica(addr, name);
+            self.record_violation(InvariantId::SentinelsAgree, w.now(), seen);
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Checks of how slots change their owner.
 
+use std::collections::BTreeMap;
+
 use super::{InvariantId, Monitor};
 use crate::base::SimTime;
 use crate::check::{nodes::running_nodes, violation};
@@ -8,9 +10,28 @@ use crate::slot::{SLOTS, SlotSet};
 use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId};
 use crate::world::World;
 
+#[derive(Clone, Debug, Default)]
+pub(super) struct SlotHistory {
+    /// The latest claim of each master.
+    claims: BTreeMap<HostId, Claim>,
+    /// The slots that each master had when it got its epoch.
+    first_slots: BTreeMap<(HostId, u64), ClaimId>,
+    /// The last successor of each master.
+    successors: BTreeMap<NodeId, Successor>,
+    /// Whether a master has been replaced other than by a plain CLUSTER FAILOVER, or while a slot
+    /// was half moved.
+    pub has_risky_failover: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Successor {
+    host: HostId,
+    since: SimTime,
+}
+
 /// The slots of a master, and its configEpoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Claim {
+struct Claim {
     epoch: u64,
     slots: ClaimId,
 }
@@ -20,43 +41,57 @@ impl Monitor {
         for (host, _) in w.servers() {
             self.replace_claim(host, own_claim(w, host));
         }
-        for (&host, claim) in &self.claims {
-            self.first_slots.insert((host, claim.epoch), claim.slots);
+        for (&host, claim) in &self.slots.claims {
+            self.slots.first_slots.insert((host, claim.epoch), claim.slots);
         }
     }
 
     /// Returns the previous claim.
     fn replace_claim(&mut self, host: HostId, claim: Option<Claim>) -> Option<Claim> {
         match claim {
-            Some(claim) => self.claims.insert(host, claim),
-            None => self.claims.remove(&host),
+            Some(claim) => self.slots.claims.insert(host, claim),
+            None => self.slots.claims.remove(&host),
+        }
+    }
+
+    /// Checks that a replica that takes over from `from` without force has the data of its shard.
+    pub(super) fn check_data_of_successor(&mut self, w: &World, e: &Event, from: NodeId) {
+        let is_unforced =
+            matches!(self.elections.won_kind, Some(FailoverKind::Automatic | FailoverKind::Manual));
+        if is_unforced && !self.shards.has_data_of(w, e.host, from) {
+            let seen = violation::without_data(w.names.host_name(e.host), w.names.nick(from));
+            self.record_violation(InvariantId::PromotedHasData, e.at, seen);
         }
     }
 
     /// Checks the invariants that a replica can violate by taking over the slots of `from`.
-    pub(super) fn check_promotion(&mut self, w: &World, e: &Event, from: NodeId, has_data: bool) {
+    pub(super) fn check_promotion(&mut self, w: &World, e: &Event, from: NodeId) {
         let how = self.elections.won_kind.take().unwrap_or(FailoverKind::Takeover);
-        self.has_risky_failover |= how != FailoverKind::Manual
+        self.slots.has_risky_failover |= how != FailoverKind::Manual
             || running_nodes(w).any(|(_, bus)| !bus.importing_from.is_empty());
-        let who = w.names.host_name(e.host);
-        let old = w.names.nick(from);
-        if !has_data && matches!(how, FailoverKind::Automatic | FailoverKind::Manual) {
-            let seen = violation::without_data(who, &old);
-            self.record_violation(InvariantId::PromotedHasData, e.at, seen);
-        }
-        let successor = self.successors.insert(from, (e.host, e.at));
+        let earlier = self.slots.successors.insert(from, Successor { host: e.host, since: e.at });
         if how == FailoverKind::Automatic
-            && let Some((other, at)) = successor.filter(|&(other, _)| other != e.host)
-            && self.is_healthy_since(w, other, at)
-            && own_claim(w, other).is_some()
+            && let Some(earlier) = earlier
         {
-            let seen = violation::replaced_twice(who, old, w.names.host_name(other));
-            self.record_violation(InvariantId::OneSuccessor, e.at, seen);
+            self.check_second_successor(w, e, from, earlier);
         }
         let Some(bus) = w.bus(e.host) else { return };
-        self.successors.remove(&bus.me().id);
+        self.slots.successors.remove(&bus.me().id);
         if how != FailoverKind::Takeover {
             self.check_moved_slots(w, e, bus, from);
+        }
+    }
+
+    /// Checks that `from` is not replaced again while its earlier successor is healthy.
+    fn check_second_successor(&mut self, w: &World, e: &Event, from: NodeId, earlier: Successor) {
+        if earlier.host != e.host
+            && self.is_healthy_since(w, earlier.host, earlier.since)
+            && own_claim(w, earlier.host).is_some()
+        {
+            let winner = w.names.host_name(e.host);
+            let other = w.names.host_name(earlier.host);
+            let seen = violation::replaced_twice(winner, w.names.nick(from), other);
+            self.record_violation(InvariantId::OneSuccessor, e.at, seen);
         }
     }
 
@@ -84,20 +119,17 @@ impl Monitor {
     /// Checks that a master did not reclaim slots from its successor by raising its epoch without
     /// an election. CLUSTER BUMPEPOCH is exempt.
     fn check_reclaimed_slots(&mut self, w: &World, e: &Event, old: Claim, new: Claim) {
-        let is_bump =
-            |e: &Event| matches!(&e.fact, Fact::Command { text, .. } if text.contains("BUMPEPOCH"));
-        let is_successor = |(_, bus): &(HostId, &Bus)| {
-            (old.epoch + 1..=new.epoch).contains(&bus.me().config_epoch)
-                && !hands_over_slots(w, e, bus)
-        };
         // Ignore slots acquired during the old epoch, because their previous owners may have newer
         // epochs.
-        let first = self.first_slots.get(&(e.host, old.epoch)).copied().unwrap_or(old.slots);
+        let first = self.slots.first_slots.get(&(e.host, old.epoch)).copied().unwrap_or(old.slots);
         // `old.slots` can include slots that the master has since given away, because CLUSTER
         // SETSLOT leaves no event.
-        if let Some((other, _)) =
-            rivals(w, e.host, &[first, old.slots, new.slots]).find(is_successor)
-            && !w.trace.get(e.cause).is_some_and(is_bump)
+        let successor = rivals(w, e.host, &[first, old.slots, new.slots]).find(|(_, bus)| {
+            let is_overtaken = (old.epoch + 1..=new.epoch).contains(&bus.me().config_epoch);
+            is_overtaken && !hands_over_slots(w, e, bus)
+        });
+        if let Some((other, _)) = successor
+            && !w.trace.get(e.cause).is_some_and(is_bumpepoch)
         {
             let who = w.names.host_name(e.host);
             let other = w.names.host_name(other);
@@ -129,7 +161,7 @@ impl Monitor {
             return;
         }
         let Some(Claim { epoch, slots }) = mine else { return };
-        self.first_slots.entry((e.host, epoch)).or_insert(slots);
+        self.slots.first_slots.entry((e.host, epoch)).or_insert(slots);
         if let Some(before) = before {
             self.check_reclaimed_slots(w, e, before, Claim { epoch, slots });
         }
@@ -142,6 +174,10 @@ impl Monitor {
             self.record_violation(InvariantId::OneOwner, e.at, seen);
         }
     }
+}
+
+fn is_bumpepoch(e: &Event) -> bool {
+    matches!(&e.fact, Fact::Command { text, .. } if text.contains("BUMPEPOCH"))
 }
 
 /// Returns whether `source` is moving slots to the host of the event, atomically or key by key.

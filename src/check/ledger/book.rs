@@ -9,39 +9,31 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::loss::{Loss, LossCourse, OwnerChange, situation_now};
+use super::loss::{Loss, LossCourse, OwnerChange};
 use super::owners::{Move, Owners, Process};
-use super::record::{AckedWrites, WriteRecord};
-use super::values::{copies, has_key, has_member, newest_replica, version_on, write_number};
+use super::record::{AckedWrites, WriteRange, WriteRecord};
+use super::takeovers::Takeovers;
+use super::values::{copies, newest_replica, version_on, write_number};
 use super::{Cause, clients};
-use crate::check::shards::ShardHistory;
+use crate::redis::tools::clients::App;
 use crate::redis::tools::clients::history::{History, Register};
-use crate::redis::tools::clients::{App, ClientSpec};
-use crate::slot::key_slot;
 use crate::trace::{Fact, HostId};
-use crate::world::{World, host::Program};
+use crate::world::World;
 
 /// Tracks the outcome of all writes during a run. Call [`Book::watch`] after every event.
 #[derive(Clone, Debug, Default)]
 pub struct Book {
     events_seen: usize,
     pub(super) owners: Owners,
+    /// Whether the deployment was already formed at the previous call of [`Book::watch`].
     has_begun: bool,
-    /// Nodes that received CLUSTER FAILOVER with FORCE or TAKEOVER, and have not taken over any
-    /// slots since.
-    forced: Vec<HostId>,
-    promoted: Vec<HostId>,
+    takeovers: Takeovers,
     /// The hosts on which `redis-cli --cluster fix` is running. It changes the owner of a slot
     /// before it moves the keys, so until it ends, keys on any master count.
     fixing: BTreeSet<HostId>,
-    /// Promoted replicas that did not have their shard's data.
-    promoted_without_data: Vec<HostId>,
-    shards: ShardHistory,
     pub(super) records: BTreeMap<HostId, WriteRecord>,
     /// Shared with copies, of which the player makes several for each simulated second.
     pub(super) owner_changes: Arc<Vec<OwnerChange>>,
-    /// Nodes that have not synchronised with a master since their last restart.
-    restarted: BTreeSet<HostId>,
     /// For each write by a client without a [`History`], the number of leading entries in
     /// `owner_changes` that it is known to have survived.
     pub(super) survived: BTreeMap<HostId, Vec<usize>>,
@@ -112,26 +104,14 @@ impl Book {
         let events = &w.trace.events;
         let mut news = News::default();
         for e in &events[self.events_seen..] {
-            if !self.shards.observe(w, e) {
-                self.promoted_without_data.push(e.host);
-            }
+            self.takeovers.watch(w, e);
             match &e.fact {
-                Fact::TakingOver | Fact::ManualAccepted { forced: true } => {
-                    self.forced.push(e.host)
-                }
-                Fact::Promoted { .. } => self.promoted.push(e.host),
                 Fact::MasterModeEnabled { .. } => self.owners.note_promotion(w, e.host),
                 Fact::Command { text, .. } => news.may_have_deleted |= may_delete(text),
                 Fact::DirtySlotsDeleted { .. } => news.has_dropped_slots = true,
                 Fact::Moved { .. } => news.has_moved_node = true,
                 Fact::ToolStarted { line } if is_fix(line) => news.fixes_started.push(e.host),
                 Fact::ToolEnded { .. } => news.tools_ended.push(e.host),
-                Fact::Started { boot: 2.., .. } => {
-                    self.restarted.insert(e.host);
-                }
-                Fact::SyncDone | Fact::PartialResync { .. } => {
-                    self.restarted.remove(&e.host);
-                }
                 _ => {}
             }
         }
@@ -188,37 +168,31 @@ impl Book {
         }
         Arc::make_mut(&mut self.owner_changes).append(&mut groups);
         self.note_survivors(w);
-        self.promoted.clear();
-        self.promoted_without_data.clear();
-        let taken: Vec<HostId> = moves.iter().map(|m| m.to.host).collect();
-        self.forced.retain(|h| !taken.contains(h));
+        self.takeovers.complete(moves);
     }
 
     /// Returns one change for each pair of an old and a new owner.
     fn group_by_owners(&self, w: &World, moves: &[Move]) -> Vec<OwnerChange> {
         let mut groups: Vec<OwnerChange> = Vec::new();
         for moved in moves {
-            match groups
-                .iter_mut()
-                .find(|change| change.from == moved.from && change.to == moved.to)
-            {
+            let same_owners =
+                groups.iter_mut().find(|change| change.from == moved.from && change.to == moved.to);
+            match same_owners {
                 Some(change) => change.slots.extend(moved.slots.clone()),
-                None => {
-                    let cause = self.cause(w, moved.from, moved.to);
-                    groups.push(OwnerChange {
-                        at: w.now(),
-                        from: moved.from,
-                        to: moved.to,
-                        slots: moved.slots.clone().collect(),
-                        cause,
-                        was_restarted: self.restarted.contains(&moved.to.host),
-                    });
-                }
+                None => groups.push(OwnerChange {
+                    at: w.now(),
+                    from: moved.from,
+                    to: moved.to,
+                    slots: moved.slots.clone().collect(),
+                    cause: self.takeovers.cause(w, moved.from, moved.to.host),
+                    was_restarted: self.takeovers.is_unsynced_since_restart(moved.to.host),
+                }),
             }
         }
         groups
     }
 
+    /// Settles the writes to one key whose slot has changed owner.
     fn apply_change(
         &self,
         w: &World,
@@ -234,67 +208,44 @@ impl Book {
         record.recover(history, key, || version_on(w, new, app, key));
         record.restore(history, key, |loss| loss.is_still_on(w, new));
         record.keys.entry(key).owner_changes += 1;
-        let has = self.last_write_on_owner(w, change.to, app, key);
+        let newest = self.last_write_on_owner(w, change.to, app, key);
         let old = change.from.map(|from| from.host);
         let last_ack = old.and_then(|old| record.last_acks.get(&old).copied());
         let loss = Loss::in_change(w, change, last_ack.unwrap_or(change.at));
-        if has < register.acked {
-            // The new owner may have acknowledged some as a second master, and dropped them.
-            let base = record.keys.entry(key).base.max(has);
-            for AckedWrites { from, to, by } in record.writes_by_node(key, base, register.acked) {
-                if by == new && old != Some(new) {
-                    let last_ack = record.last_acks.get(&new).copied().unwrap_or(change.at);
-                    let stray = Loss::stray(w, new, old, last_ack, self.changes_of(register.slot));
-                    record.mark_lost(history, key, from, to, stray);
-                }
-            }
+        if newest < register.acked {
+            self.mark_dropped_by_new_owner(w, record, history, key, change, newest);
             if let Some((version, replica)) = newest_replica(w, app, key, old) {
-                let loss = Loss { copy_on: Some(replica), ..loss };
-                record.mark_lost(history, key, has, version.min(register.acked), loss);
+                let on_replica = WriteRange { after: newest, last: version.min(register.acked) };
+                record.mark_lost(history, key, on_replica, Loss { copy_on: Some(replica), ..loss });
             }
         }
         let returned = self.is_return_of_former_owner(change, register.slot).then_some(new);
-        record.apply_owner_change(history, key, has, loss, returned);
+        record.apply_owner_change(history, key, newest, loss, returned);
     }
 
-    /// Records which writes survived this ownership change, so that a later loss is not blamed on
-    /// it.
-    fn note_survivors(&mut self, w: &World) {
-        for (host, machine) in w.hosts.enumerate() {
-            let Some(program) = &machine.program else { continue };
-            let Some(present) = self.writes_on_owners(w, program) else { continue };
-            let survived = self.survived.entry(host).or_default();
-            survived.resize(present.len(), 0);
-            for (survived, is_present) in survived.iter_mut().zip(present) {
-                if is_present {
-                    *survived = self.owner_changes.len();
-                }
+    /// Marks the writes after number `newest` as lost that the new owner has acknowledged as a
+    /// second master, and has dropped since.
+    fn mark_dropped_by_new_owner(
+        &self,
+        w: &World,
+        record: &mut WriteRecord,
+        history: &History,
+        key: u32,
+        change: &OwnerChange,
+        newest: u32,
+    ) {
+        let Register { acked, slot, .. } = history.register(key);
+        let new = change.to.host;
+        let old = change.from.map(|from| from.host);
+        let missing =
+            WriteRange { after: record.keys.entry(key).inherited.max(newest), last: acked };
+        for AckedWrites { writes, by } in record.writes_by_node(key, missing) {
+            if by == new && old != Some(new) {
+                let last_ack = record.last_acks.get(&new).copied().unwrap_or(change.at);
+                let loss = Loss::stray(w, new, old, last_ack, self.changes_of(slot));
+                record.mark_lost(history, key, writes, loss);
             }
         }
-    }
-
-    /// Returns for each write whether the owner of its slot has it. `None` unless the program is a
-    /// client without a [`History`].
-    fn writes_on_owners(&self, w: &World, program: &Program) -> Option<Vec<bool>> {
-        let mut present = Vec::new();
-        match program {
-            Program::Client(client) => {
-                let ClientSpec::Writer { key, .. } = &client.spec else { return None };
-                for (i, write) in client.writes.iter().enumerate() {
-                    let owner = self.owners.owner_of(write.slot);
-                    present.push(owner.is_some_and(|owner| has_member(w, owner, key, i)));
-                }
-            }
-            Program::SentinelClient(client) => {
-                for (n, ..) in &client.acks {
-                    let key = format!("{}:{n}", client.spec.prefix);
-                    let owner = self.owners.owner_of(key_slot(key.as_bytes()));
-                    present.push(owner.is_some_and(|owner| has_key(w, owner, &key)));
-                }
-            }
-            _ => return None,
-        }
-        Some(present)
     }
 
     /// Returns whether a former owner got the slot back without an orderly handover.
@@ -306,32 +257,6 @@ impl Book {
         is_other_host
             && !matches!(change.cause, Cause::LeftBehind | Cause::Superseded | Cause::Resynced)
             && self.owner_changes.iter().any(was_owner)
-    }
-
-    /// Returns why writes are lost when `to` replaces `from` as the owner.
-    fn cause(&self, w: &World, from: Option<Process>, to: Process) -> Cause {
-        match from {
-            Some(from) if from.host == to.host => {
-                let empty = w.db(to.host).is_none_or(|db| !db.has_keys());
-                if empty { Cause::EmptyRestart } else { Cause::OldFile }
-            }
-            _ if self.forced.contains(&to.host) => Cause::Forced,
-            _ if self.promoted_without_data.contains(&to.host) => Cause::Unexplained,
-            Some(from) if !self.promoted.contains(&to.host) && self.owners.is_running(w, from) => {
-                match w.server(from.host) {
-                    // Only cluster nodes can give slots away.
-                    Some(s) if s.bus.is_some() => Cause::LeftBehind,
-                    // The sentinels have replaced a master that is still running.
-                    Some(s) if !s.repl.is_replica() && w.plan.has_sentinels() => {
-                        situation_now(w, from.host, to.host)
-                    }
-                    _ => Cause::Resynced,
-                }
-            }
-            Some(from) if self.owners.is_running(w, from) => situation_now(w, from.host, to.host),
-            Some(_) => Cause::DiedFirst,
-            None => Cause::Unexplained,
-        }
     }
 
     pub(super) fn changes_of(&self, slot: u16) -> impl DoubleEndedIterator<Item = &OwnerChange> {
@@ -352,23 +277,22 @@ impl Book {
     ) {
         let Register { acked, slot, .. } = history.register(key);
         let settled = *record.keys.entry(key);
-        if acked <= settled.upto {
+        let unsettled = WriteRange { after: settled.last, last: acked };
+        if unsettled.is_empty() {
             return;
         }
-        for AckedWrites { from, to, by } in record.writes_by_node(key, settled.upto, acked) {
-            let is_owner = |o: Process| o.host == by || self.is_being_merged(w, by, o.host);
-            let stale = !owner.is_some_and(is_owner) && next != Some(by);
-            // Writes up to `base` are safe, because the current owner already had them when it
-            // became the owner.
-            let from = from.max(settled.base);
-            if stale && from < to {
+        for AckedWrites { mut writes, by } in record.writes_by_node(key, unsettled) {
+            let is_by_owner = owner
+                .is_some_and(|owner| owner.host == by || self.is_being_merged(w, by, owner.host));
+            writes.after = writes.after.max(settled.inherited);
+            if !is_by_owner && next != Some(by) && !writes.is_empty() {
                 let last_ack = record.last_acks.get(&by).copied().unwrap_or(w.now());
                 let owner = owner.map(|owner| owner.host);
                 let loss = Loss::stray(w, by, owner, last_ack, self.changes_of(slot));
-                record.mark_lost(history, key, from, to, loss);
+                record.mark_lost(history, key, writes, loss);
             }
         }
-        record.keys.entry(key).upto = acked;
+        record.keys.entry(key).last = acked;
     }
 
     /// Returns whether `redis-cli --cluster fix` may be about to move keys from a node to an owner.
@@ -382,14 +306,14 @@ impl Book {
     /// Returns the number of the last write to a key that its owner has, or zero if there is none.
     /// Keys that are being moved to or from the owner count as well.
     fn last_write_on_owner(&self, w: &World, owner: Process, app: &App, key: u32) -> u32 {
-        let at = |host| version_on(w, host, app, key);
+        let newest_on = |host| version_on(w, host, app, key);
         let slot = app.history.register(key).slot;
-        let has = at(owner.host).max(importer(w, owner, slot).map_or(0, at));
+        let newest = newest_on(owner.host).max(importer(w, owner, slot).map_or(0, newest_on));
         if self.fixing.is_empty() {
-            return has;
+            return newest;
         }
         let others = w.node_hosts().filter(|&node| self.is_being_merged(w, node, owner.host));
-        others.map(at).fold(has, u32::max)
+        others.map(newest_on).fold(newest, u32::max)
     }
 
     /// Compares every key with the data of its slot's owner. Missing writes count as lost due to
@@ -400,35 +324,38 @@ impl Book {
             record.read_history(w, app);
             record.unserved = 0;
             for (key, register) in app.history.registers.iter() {
-                if register.acked == 0 {
-                    continue;
-                }
-                let owner = self.owners.owner_of(register.slot);
-                let importer = owner.and_then(|owner| importer(w, owner, register.slot));
-                self.settle(w, &mut record, &app.history, key, owner, importer);
-                match owner.filter(|&process| self.owners.is_running(w, process)) {
-                    Some(process) => {
-                        record.recover(&app.history, key, || version_on(w, process.host, app, key));
-                        let has = self.last_write_on_owner(w, process, app, key);
-                        // An unacknowledged write can arrive after newer, acknowledged ones and
-                        // replace them.
-                        let late = has > 0 && app.history.acked_between(key, has - 1, has) == 0;
-                        let cause = if late { Cause::Overtaken } else { cause };
-                        let loss = Loss::found(w, cause, LossCourse::Other);
-                        record.mark_lost(&app.history, key, has, register.acked, loss);
-                    }
-                    None => record.unserved += record.count_kept(&app.history, key),
+                if register.acked > 0 {
+                    self.verify_key(w, &mut record, app, key, cause);
                 }
             }
             self.records.insert(host, record);
         }
     }
 
+    fn verify_key(&self, w: &World, record: &mut WriteRecord, app: &App, key: u32, cause: Cause) {
+        let history = &app.history;
+        let Register { acked, slot, .. } = history.register(key);
+        let owner = self.owners.owner_of(slot);
+        let importer = owner.and_then(|owner| importer(w, owner, slot));
+        self.settle(w, record, history, key, owner, importer);
+        let Some(owner) = owner.filter(|owner| owner.is_running(w)) else {
+            record.unserved += record.count_kept(history, key);
+            return;
+        };
+        record.recover(history, key, || version_on(w, owner.host, app, key));
+        let newest = self.last_write_on_owner(w, owner, app, key);
+        // An unacknowledged write can arrive after newer, acknowledged ones and replace them.
+        let is_late = newest > 0 && history.acked_between(key, newest - 1, newest) == 0;
+        let cause = if is_late { Cause::Overtaken } else { cause };
+        let loss = Loss::found(w, cause, LossCourse::Other);
+        record.mark_lost(history, key, WriteRange { after: newest, last: acked }, loss);
+    }
+
     /// Returns the loss of a slot's writes if its owner was restarted without data, and no node has
     /// served the slot since.
     pub(super) fn erasure(&self, w: &World, slot: u16) -> Option<Loss> {
         let owner = self.owners.owner_of(slot)?;
-        let is_erased = !self.owners.is_running(w, owner)
+        let is_erased = !owner.is_running(w)
             && w.server(owner.host).is_some_and(|server| !server.loading)
             && w.db(owner.host).is_some_and(|db| !db.has_keys());
         let course = LossCourse::Restart { master: owner.host };
@@ -443,8 +370,8 @@ impl Book {
                 let Some(loss) = self.erasure(w, register.slot) else { continue };
                 let name = app.key(key);
                 let newest = copies(w, &name).map(|value| write_number(Some(value))).max();
-                let has = newest.unwrap_or(0);
-                record.unserved -= record.mark_lost(&app.history, key, has, register.acked, loss);
+                let missing = WriteRange { after: newest.unwrap_or(0), last: register.acked };
+                record.unserved -= record.mark_lost(&app.history, key, missing, loss);
             }
             self.records.insert(host, record);
         }

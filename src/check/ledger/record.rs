@@ -14,29 +14,53 @@ use crate::world::World;
 /// Represents a node whose address no host has had. It never owns a slot.
 const UNKNOWN_NODE: HostId = HostId(u32::MAX);
 
+/// The writes to a key after number `after`, up to and including `last`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct WriteRange {
+    pub after: u32,
+    pub last: u32,
+}
+
+impl WriteRange {
+    pub fn is_empty(self) -> bool {
+        self.after >= self.last
+    }
+
+    pub fn contains(self, number: u32) -> bool {
+        self.after < number && number <= self.last
+    }
+
+    pub fn count_acked(self, history: &History, key: u32) -> u64 {
+        history.acked_between(key, self.after, self.last)
+    }
+}
+
 /// The writes to a key that are already settled, that is, known to be kept or lost.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Settled {
-    /// Acknowledged writes up to this write number are settled.
-    pub upto: u32,
+    /// The number of the last acknowledged write that is settled.
+    pub last: u32,
     /// The number of the last write that the current owner had when it took over the slot.
-    pub base: u32,
+    pub inherited: u32,
     /// How often the key has changed owner.
     pub owner_changes: u32,
 }
 
-/// Lost writes to a key: those after number `from`, up to and including `to`.
+/// Writes to a key that were lost together.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct KeyLoss {
-    pub from: u32,
-    pub to: u32,
+    pub writes: WriteRange,
     loss: Loss,
     /// The key's [`Settled::owner_changes`] at the time of the loss.
-    era: u32,
+    owner_changes: u32,
 }
 
-/// The nodes that acknowledged a key's writes in turn, each with the number of its first write.
-type Acknowledgers = SmallVec<[(u32, HostId); 1]>;
+/// A node that has acknowledged the writes to a key from number `first` on.
+#[derive(Clone, Copy, Debug)]
+struct Acknowledger {
+    first: u32,
+    node: HostId,
+}
 
 /// Bookkeeping for one client's writes.
 #[derive(Clone, Debug, Default)]
@@ -47,17 +71,16 @@ pub(super) struct WriteRecord {
     pub losses: BTreeMap<Loss, u64>,
     pub unserved: u64,
     /// [`History::changes`] by key. Copies of the record share them.
-    changes: Arc<SparseVec<Acknowledgers>>,
+    changes: Arc<SparseVec<SmallVec<[Acknowledger; 1]>>>,
     /// Number of entries of [`History::changes`] processed so far.
     changes_read: usize,
     /// When each node last acknowledged a write.
     pub last_acks: BTreeMap<HostId, SimTime>,
 }
 
-/// The writes of a key after `from`, up to and including `to`, which one node acknowledged.
+/// Consecutive writes to a key that one node acknowledged.
 pub(super) struct AckedWrites {
-    pub from: u32,
-    pub to: u32,
+    pub writes: WriteRange,
     pub by: HostId,
 }
 
@@ -66,8 +89,9 @@ impl WriteRecord {
     pub fn read_history(&mut self, w: &World, app: &App) {
         for change in &app.history.changes[self.changes_read..] {
             let addr = app.topology.nodes[usize::from(change.node)];
-            let host = w.last_host_at(addr).unwrap_or(UNKNOWN_NODE);
-            Arc::make_mut(&mut self.changes).entry(change.key).push((change.version, host));
+            let node = w.last_host_at(addr).unwrap_or(UNKNOWN_NODE);
+            let acknowledgers = Arc::make_mut(&mut self.changes).entry(change.key);
+            acknowledgers.push(Acknowledger { first: change.version, node });
         }
         self.changes_read = app.history.changes.len();
         for (&addr, at) in app.topology.nodes.iter().zip(&app.history.last_acks) {
@@ -78,128 +102,131 @@ impl WriteRecord {
         }
     }
 
-    /// Groups the writes after `from`, up to and including `to`, by the node that acknowledged
-    /// them.
-    pub fn writes_by_node(&self, key: u32, from: u32, to: u32) -> SmallVec<[AckedWrites; 1]> {
+    /// Splits a range of writes by the node that acknowledged them.
+    pub fn writes_by_node(&self, key: u32, range: WriteRange) -> SmallVec<[AckedWrites; 1]> {
         let all = self.changes.get(key).map_or(&[][..], SmallVec::as_slice);
-        let begun = &all[..all.partition_point(|&(version, _)| version <= to)];
-        let first = begun.partition_point(|&(version, _)| version <= from).saturating_sub(1);
-        let changes = &begun[first..];
-        let mut out = SmallVec::new();
-        for (i, &(version, by)) in changes.iter().enumerate() {
-            let first = from.max(version - 1);
-            let last = changes.get(i + 1).map_or(to, |(next, _)| to.min(next - 1));
-            if first < last {
-                out.push(AckedWrites { from: first, to: last, by });
+        let begun = &all[..all.partition_point(|it| it.first <= range.last)];
+        let start = begun.partition_point(|it| it.first <= range.after).saturating_sub(1);
+        let acknowledgers = &begun[start..];
+        let mut parts = SmallVec::new();
+        for (i, acknowledger) in acknowledgers.iter().enumerate() {
+            let next = acknowledgers.get(i + 1);
+            let writes = WriteRange {
+                after: range.after.max(acknowledger.first - 1),
+                last: next.map_or(range.last, |next| range.last.min(next.first - 1)),
+            };
+            if !writes.is_empty() {
+                parts.push(AckedWrites { writes, by: acknowledger.node });
             }
         }
-        out
+        parts
     }
 
     /// Marks the key's acknowledged writes as lost if they do not survive an ownership change. The
-    /// new owner has all writes up to number `has`. `returned` is the new owner if it is a former
-    /// one that regained the slot without an orderly handover.
+    /// last write that the new owner has is number `newest`. `returned` is the new owner if it is a
+    /// former one that regained the slot without an orderly handover.
     pub fn apply_owner_change(
         &mut self,
         history: &History,
         key: u32,
-        has: u32,
+        newest: u32,
         loss: Loss,
         returned: Option<HostId>,
     ) {
         let acked = history.register(key).acked;
-        let by = self.writes_by_node(key, has.saturating_sub(1), has).pop().map(|last| last.by);
-        if returned.is_some() && by == returned {
+        if let Some(owner) = returned
+            && self.acknowledger_of(key, newest) == Some(owner)
+        {
             // The returning owner has the writes that it accepted itself, but none that others
             // accepted in the meantime.
-            let base = self.keys.entry(key).base;
-            for AckedWrites { from, to, by } in self.writes_by_node(key, base, has.min(acked)) {
-                if Some(by) != returned {
-                    self.mark_lost(history, key, from, to, loss);
+            let range =
+                WriteRange { after: self.keys.entry(key).inherited, last: newest.min(acked) };
+            for AckedWrites { writes, by } in self.writes_by_node(key, range) {
+                if by != owner {
+                    self.mark_lost(history, key, writes, loss);
                 }
             }
         }
-        self.mark_lost(history, key, has, acked, loss);
+        self.mark_lost(history, key, WriteRange { after: newest, last: acked }, loss);
         let settled = self.keys.entry(key);
-        settled.upto = acked;
-        settled.base = has;
+        settled.last = acked;
+        settled.inherited = newest;
     }
 
-    /// Marks the writes in the range `(from, to]` as lost, and returns how many of them were not.
-    pub fn mark_lost(
-        &mut self,
-        history: &History,
-        key: u32,
-        from: u32,
-        to: u32,
-        loss: Loss,
-    ) -> u64 {
+    fn acknowledger_of(&self, key: u32, number: u32) -> Option<HostId> {
+        let range = WriteRange { after: number.saturating_sub(1), last: number };
+        self.writes_by_node(key, range).last().map(|part| part.by)
+    }
+
+    /// Marks writes as lost, and returns how many of them were not lost before.
+    pub fn mark_lost(&mut self, history: &History, key: u32, range: WriteRange, loss: Loss) -> u64 {
         let mut count = 0;
-        for AckedWrites { from, to, by } in self.writes_by_node(key, from, to) {
-            count += self.mark_range(history, key, from, to, Loss { acked_by: Some(by), ..loss });
+        for AckedWrites { writes, by } in self.writes_by_node(key, range) {
+            count += self.add_loss(history, key, writes, Loss { acked_by: Some(by), ..loss });
         }
         count
     }
 
-    fn mark_range(&mut self, history: &History, key: u32, from: u32, to: u32, loss: Loss) -> u64 {
-        let mut gaps = Vec::new();
-        let mut next = from;
-        for known in self.lost.get(&key).into_iter().flatten() {
-            gaps.push((next, known.from.min(to)));
-            next = next.max(known.to);
-        }
-        gaps.push((next, to));
-        gaps.retain(|&(from, to)| from < to && history.acked_between(key, from, to) > 0);
-        if gaps.is_empty() {
+    fn add_loss(&mut self, history: &History, key: u32, range: WriteRange, loss: Loss) -> u64 {
+        let mut new = self.without_lost(key, range);
+        new.retain(|writes| !writes.is_empty() && writes.count_acked(history, key) > 0);
+        if new.is_empty() {
             return 0;
         }
-        let era = self.keys.entry(key).owner_changes;
+        let owner_changes = self.keys.entry(key).owner_changes;
         let list = self.lost.entry(key).or_default();
-        list.extend(gaps.iter().map(|&(from, to)| KeyLoss { from, to, loss, era }));
-        list.sort_unstable_by_key(|known| known.from);
-        let count = gaps.iter().map(|&(from, to)| history.acked_between(key, from, to)).sum();
+        list.extend(new.iter().map(|&writes| KeyLoss { writes, loss, owner_changes }));
+        list.sort_unstable_by_key(|known| known.writes.after);
+        let count = new.iter().map(|writes| writes.count_acked(history, key)).sum();
         *self.losses.entry(loss).or_default() += count;
         count
     }
 
-    /// Records that the owner of a key has write number `has`. If that write was lost, it is back,
-    /// and so are the earlier ones that were lost along with it.
-    pub fn recover(&mut self, history: &History, key: u32, has: impl FnOnce() -> u32) {
+    /// Returns the parts of a range that lie between the known losses. Some may be empty.
+    fn without_lost(&self, key: u32, range: WriteRange) -> Vec<WriteRange> {
+        let mut parts = Vec::new();
+        let mut after = range.after;
+        for known in self.lost.get(&key).into_iter().flatten() {
+            parts.push(WriteRange { after, last: known.writes.after.min(range.last) });
+            after = after.max(known.writes.last);
+        }
+        parts.push(WriteRange { after, last: range.last });
+        parts
+    }
+
+    /// Records which is the newest write that the owner of a key has. If that write was lost, it is
+    /// back, and so are the earlier ones that were lost along with it.
+    pub fn recover(&mut self, history: &History, key: u32, find_newest: impl FnOnce() -> u32) {
         let Some(list) = self.lost.get_mut(&key) else { return };
-        let has = has();
-        let Some(found) = list.iter().find(|loss| loss.from < has && has <= loss.to) else {
-            return;
-        };
+        let newest = find_newest();
+        let Some(&found) = list.iter().find(|lost| lost.writes.contains(newest)) else { return };
         // An unacknowledged write may have arrived late, without its predecessors.
-        if history.acked_between(key, has - 1, has) == 0 {
+        if history.acked_between(key, newest - 1, newest) == 0 {
             return;
         }
-        let era = found.era;
-        for range in list.iter_mut().filter(|range| range.era == era && range.from < has) {
-            let end = range.to.min(has);
-            take_back(&mut self.losses, range.loss, history.acked_between(key, range.from, end));
-            range.from = end;
+        for lost in list.iter_mut() {
+            if lost.owner_changes == found.owner_changes && lost.writes.after < newest {
+                let back = WriteRange { last: lost.writes.last.min(newest), ..lost.writes };
+                take_back(&mut self.losses, lost.loss, back.count_acked(history, key));
+                lost.writes.after = back.last;
+            }
         }
-        list.retain(|loss| loss.from < loss.to);
+        list.retain(|lost| !lost.writes.is_empty());
     }
 
     /// Takes back the losses of a key whose writes are on its owner again.
     pub fn restore(&mut self, history: &History, key: u32, is_back: impl Fn(Loss) -> bool) {
         let Some(list) = self.lost.get_mut(&key) else { return };
-        for range in list.extract_if(.., |range| is_back(range.loss)) {
-            take_back(
-                &mut self.losses,
-                range.loss,
-                history.acked_between(key, range.from, range.to),
-            );
+        for lost in list.extract_if(.., |lost| is_back(lost.loss)) {
+            take_back(&mut self.losses, lost.loss, lost.writes.count_acked(history, key));
         }
     }
 
     /// Returns the number of acknowledged writes to the key that are not lost.
     pub fn count_kept(&self, history: &History, key: u32) -> u64 {
         let losses = self.lost.get(&key).into_iter().flatten();
-        let lost = losses.map(|loss| history.acked_between(key, loss.from, loss.to));
-        history.acked_between(key, 0, u32::MAX) - lost.sum::<u64>()
+        let lost: u64 = losses.map(|lost| lost.writes.count_acked(history, key)).sum();
+        history.acked_between(key, 0, u32::MAX) - lost
     }
 }
 

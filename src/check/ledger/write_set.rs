@@ -3,26 +3,23 @@
 use std::collections::BTreeMap;
 
 use super::clients;
+use super::record::WriteRange;
 use super::values::{is_member, version_on};
 use crate::redis::data::keyspace::Object;
-use crate::redis::tools::clients::{ClientSpec, sentinel::SentinelClient};
+use crate::redis::tools::clients::{App, ClientSpec, sentinel::SentinelClient};
 use crate::trace::HostId;
 use crate::world::World;
 
+/// The key under which the writes of a client are stored if it is not an application.
+const ONLY_KEY: u32 = 0;
+
 /// A set of acknowledged writes. Each is identified by its client, its key and its number. A client
-/// that is not an application has the key 0, and numbers its writes from 1.
+/// that is not an application has the key [`ONLY_KEY`], and numbers its writes from 1.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct WriteSet {
     /// The writes of each client to each key.
     ranges: BTreeMap<(HostId, u32), Vec<WriteRange>>,
     len: u64,
-}
-
-/// The writes to a key after number `after`, up to and including `last`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct WriteRange {
-    pub after: u32,
-    pub last: u32,
 }
 
 impl WriteSet {
@@ -32,9 +29,7 @@ impl WriteSet {
 
     pub fn contains(&self, client: HostId, key: u32, number: u32) -> bool {
         let ranges = self.ranges.get(&(client, key));
-        ranges.is_some_and(|ranges| {
-            ranges.iter().any(|range| range.after < number && number <= range.last)
-        })
+        ranges.is_some_and(|ranges| ranges.iter().any(|range| range.contains(number)))
     }
 
     /// Returns how many of these writes of a world the other set lacks.
@@ -64,7 +59,18 @@ impl WriteSet {
 
     /// Adds the write at `index` of a client that is not an application.
     pub(super) fn add_one(&mut self, client: HostId, index: usize) {
-        self.add(client, 0, WriteRange { after: index as u32, last: index as u32 + 1 }, 1);
+        self.add(client, ONLY_KEY, WriteRange { after: index as u32, last: index as u32 + 1 }, 1);
+    }
+
+    /// Adds an application's acknowledged writes to a key that none of `nodes` has.
+    fn add_missing_on(&mut self, w: &World, nodes: &[HostId], client: HostId, app: &App, key: u32) {
+        let newest_copy = nodes.iter().map(|&node| version_on(w, node, app, key)).max();
+        let range =
+            WriteRange { after: newest_copy.unwrap_or(0), last: app.history.register(key).acked };
+        let missing = range.count_acked(&app.history, key);
+        if missing > 0 {
+            self.add(client, key, range, missing);
+        }
     }
 }
 
@@ -80,16 +86,10 @@ pub(crate) fn unreplicated(
     let is_master = |address| w.last_host_at(address) == Some(master);
     for (host, client) in clients(w) {
         if let Some(app) = client.app() {
-            let via = app.topology.nodes.iter().position(|address| is_master(*address));
+            let master_index = app.topology.nodes.iter().position(|address| is_master(*address));
             for (key, register) in app.history.registers.iter() {
-                if Some(usize::from(register.acked_by)) != via || !owns(register.slot) {
-                    continue;
-                }
-                let copies = replicas.iter().map(|&replica| version_on(w, replica, app, key));
-                let copied = copies.max().unwrap_or(0);
-                let missing = app.history.acked_between(key, copied, register.acked);
-                if missing > 0 {
-                    set.add(host, key, WriteRange { after: copied, last: register.acked }, missing);
+                if Some(usize::from(register.acked_by)) == master_index && owns(register.slot) {
+                    set.add_missing_on(w, replicas, host, app, key);
                 }
             }
         } else if let ClientSpec::Writer { node, key, .. } = &client.spec
@@ -121,9 +121,9 @@ fn count_unreplicated(
     master: HostId,
     replicas: &[HostId],
 ) -> usize {
-    let missing = client.acks.iter().rev().take_while(|(number, _, by)| {
+    let missing = client.acks.iter().rev().take_while(|(number, _, addr_index)| {
         let key = format!("{}:{number}", client.spec.prefix);
-        w.last_host_at(client.addrs[*by]) == Some(master)
+        w.last_host_at(client.addrs[*addr_index]) == Some(master)
             && values_on(w, replicas, key.as_bytes()).is_empty()
     });
     missing.count()
