@@ -10,9 +10,9 @@ use crate::world::probe::promotions::Promotion;
 
 /// Returns the node's last reply to an operator.
 pub(crate) fn last_reply<'a>(w: &'a World, node: &str) -> Option<&'a str> {
-    let host = w.host(node);
-    let (_, _, shown, value) = w.replies.iter().rev().find(|(_, from, ..)| Some(*from) == host)?;
-    Some(value.as_str().unwrap_or(shown))
+    let host = w.host(node)?;
+    let (_at, _node, text, value) = w.replies.iter().rfind(|(_, from, ..)| *from == host)?;
+    Some(value.as_str().unwrap_or(text))
 }
 
 /// Returns the cluster nodes that are running and not paused.
@@ -32,16 +32,15 @@ pub(super) fn events_on<'a>(w: &'a World, node: &str) -> impl Iterator<Item = &'
 }
 
 pub(crate) fn role_of(w: &World, node: &str) -> Role {
-    let Some(s) = server(w, node) else { return Role::Down };
-    match &s.bus {
-        Some(bus) if bus.me().is_replica() => Role::ReplicaOf(match bus.me().slaveof {
+    let Some(server) = server(w, node) else { return Role::Down };
+    match (&server.bus, server.repl.masterhost) {
+        (Some(bus), _) if bus.me().is_replica() => Role::ReplicaOf(match bus.me().slaveof {
             Some(master) => w.names.nick(bus.id(master)),
             None => "nobody".into(),
         }),
-        None if s.repl.is_replica() => {
-            let master = s.repl.masterhost.expect("a replica has a master");
-            let found = w.plan.nodes.iter().find(|n| n.addr() == master);
-            Role::ReplicaOf(found.map_or_else(|| master.to_string(), |n| n.name.clone()))
+        (None, Some(address)) => {
+            let master = w.plan.nodes.iter().find(|node| node.addr() == address);
+            Role::ReplicaOf(master.map_or_else(|| address.to_string(), |node| node.name.clone()))
         }
         _ => Role::Master,
     }
@@ -59,13 +58,7 @@ pub(super) fn promotions(w: &World, of: Option<&str>) -> Vec<Promotion> {
 /// Returns the time of the last fault that affected the node, at or before `until`.
 pub(super) fn last_fault(w: &World, node: &str, until: SimTime) -> Option<SimTime> {
     let host = w.host(node)?;
-    w.trace
-        .events
-        .iter()
-        .rev()
-        .filter(|e| e.at <= until)
-        .find(|e| is_fault_of(e, host))
-        .map(|e| e.at)
+    w.trace.events.iter().rfind(|e| e.at <= until && is_fault_of(e, host)).map(|e| e.at)
 }
 
 /// Returns the time of the node's first fault after `from`.

@@ -37,6 +37,7 @@ const SEQUENTIAL_MESSAGES: u64 = 6;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Ideal {
+    /// Until when an outage is excused.
     down_until: SimTime,
     attempts: Vec<ElectionAttempt>,
     has_paused_clients: bool,
@@ -52,35 +53,42 @@ struct ElectionAttempt {
     ends: SimTime,
     /// When the protocol allows the next one.
     retry: SimTime,
+    /// Whether a fault may have kept it from being won.
     is_spoilt: bool,
 }
 
 impl ElectionAttempt {
     fn begun_by(w: &World, e: &Event) -> Option<ElectionAttempt> {
-        let (master, ends, retry) = match &e.fact {
+        match &e.fact {
             Fact::ElectionScheduled { delay_ms, .. } => {
                 let bus = w.bus(e.host)?;
+                let master = w.names.owner(bus.master_of(bus.me())?)?;
                 let timeout = Dur::ms(2 * bus.conf.cluster_node_timeout).max(MIN_ELECTION_TIMEOUT);
-                let ends = e.at + Dur::ms(delay_ms.unsigned_abs()) + timeout;
-                (w.names.owner(bus.master_of(bus.me())?)?, ends, ends + timeout)
+                Some(ElectionAttempt::new(e, master, Dur::ms(delay_ms.unsigned_abs()), timeout))
             }
             Fact::Sentinel(event) if event.event == sentinel::Kind::TryFailover => {
                 let about = event.about.as_ref()?;
+                let master = w.last_host_at(about.at.into())?;
                 let observer = w.sentinel(e.host)?;
                 let group = &observer.groups[observer.group(&about.group)?];
                 let timeout = Dur::ms(group.failover_timeout.unsigned_abs());
-                (w.last_host_at(about.at.into())?, e.at + timeout, e.at + timeout + timeout)
+                Some(ElectionAttempt::new(e, master, Dur::ZERO, timeout))
             }
-            _ => return None,
-        };
-        Some(ElectionAttempt {
+            _ => None,
+        }
+    }
+
+    /// After `delay`, votes count for one `timeout`, and the next attempt has to wait for another.
+    fn new(e: &Event, master: HostId, delay: Dur, timeout: Dur) -> ElectionAttempt {
+        let ends = e.at + delay + timeout;
+        ElectionAttempt {
             candidate: e.host,
             master,
             began: e.at,
             ends,
-            retry,
+            retry: ends + timeout,
             is_spoilt: false,
-        })
+        }
     }
 }
 
