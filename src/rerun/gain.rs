@@ -2,7 +2,7 @@
 
 use super::Amount;
 
-/// The whole of a harm, in the unit of differences.
+/// Differences are in thousandths of a harm.
 const WHOLE: i64 = 1000;
 /// A change has to remove at least this part of the harm of the run itself.
 const MIN_OWN_GAIN: i64 = WHOLE / 5;
@@ -10,13 +10,16 @@ const MIN_OWN_GAIN: i64 = WHOLE / 5;
 const MIN_MEAN_GAIN: i64 = WHOLE / 10;
 
 /// The differences between two plans in one kind of harm, seed by seed.
-pub(crate) struct Differences(Vec<i64>);
+pub(crate) struct Differences {
+    /// Positive where the second plan does less harm.
+    gains: Vec<i64>,
+}
 
 /// Returns by how much a harm has shrunk, as a part of the largest of the three amounts. So one run
 /// that never recovers does not drown all others, and small harms count little beside the `usual`.
 fn difference(before: Amount, after: Amount, usual: Amount) -> i64 {
-    let [before, after, usual] = [before, after, usual].map(|amount| amount.weight() as i64);
-    (before - after) * WHOLE / before.max(after).max(usual).max(1)
+    let largest = before.weight().max(after.weight()).max(usual.weight()).max(1);
+    (before.weight() as i64 - after.weight() as i64) * WHOLE / largest as i64
 }
 
 /// Returns whether the second of two runs with one seed is clearly better.
@@ -28,28 +31,30 @@ impl Differences {
     /// `usual` is the amount of the run that is being explained.
     pub fn of(pairs: impl IntoIterator<Item = (Amount, Amount)>, usual: Amount) -> Differences {
         let pairs = pairs.into_iter();
-        Differences(pairs.map(|(before, after)| difference(before, after, usual)).collect())
+        Differences {
+            gains: pairs.map(|(before, after)| difference(before, after, usual)).collect(),
+        }
     }
 
     /// Returns whether the mean gain is worth a change, and more than this many standard errors.
     pub fn is_gain(&self, errors: i64) -> bool {
-        self.exceeds(self.0.iter().sum(), errors)
+        self.exceeds(self.gains.iter().sum(), errors)
     }
 
     /// Returns whether the harm grows with more than one seed in five, whatever its mean does.
     pub fn is_gamble(&self) -> bool {
-        self.0.iter().filter(|&&difference| difference < 0).count() * 5 > self.0.len()
+        self.gains.iter().filter(|&&difference| difference < 0).count() * 5 > self.gains.len()
     }
 
     /// Like [`Differences::is_gain`], for a harm that has grown.
     pub fn is_loss(&self, errors: i64) -> bool {
-        self.exceeds(-self.0.iter().sum::<i64>(), errors)
+        self.exceeds(-self.gains.iter().sum::<i64>(), errors)
     }
 
     /// This is the paired t-test, squared so that it needs only integers.
     fn exceeds(&self, sum: i64, errors: i64) -> bool {
-        let count = self.0.len() as i64;
-        let squares: i64 = self.0.iter().map(|difference| difference * difference).sum();
+        let count = self.gains.len() as i64;
+        let squares: i64 = self.gains.iter().map(|difference| difference * difference).sum();
         let spread = count * squares - sum * sum;
         sum >= MIN_MEAN_GAIN * count && sum * sum * (count - 1) > errors * errors * spread
     }

@@ -37,6 +37,11 @@ impl HarmKind {
         HarmKind::OutOfSync,
         HarmKind::Slots,
     ];
+
+    /// Returns the kind whose amount shows a gain in this one. A recovery has no amount of its own.
+    pub fn measured_as(self) -> HarmKind {
+        if self == HarmKind::NoRecovery { HarmKind::Downtime } else { self }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -58,8 +63,16 @@ impl Amount {
     }
 }
 
+/// The amount of each [`HarmKind`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Harm([Amount; HarmKind::ALL.len()]);
+pub(crate) struct Harm {
+    no_recovery: Amount,
+    lost_writes: Amount,
+    downtime: Amount,
+    stuck_client: Amount,
+    out_of_sync: Amount,
+    slots: Amount,
+}
 
 impl Harm {
     /// Returns the harm of a run that has ended. Its trace must be at `Level::Notice` or above.
@@ -69,38 +82,53 @@ impl Harm {
         let is_down = account.open_outage().is_some();
         let downtime = account.downtime();
         let is_long = downtime >= NOTABLE_DOWNTIME;
-        let lost = ledger(w, book, None).lost;
-        // Such a run has only ended because of its time limit.
-        let is_losing = lost > 0 && length == RunLength::UntilRecovered && service.is_split();
-        let stuck = account.stuck_clients(w).first().map(|client| client.span);
-        let syncs = Syncs::of(w);
-        let slot_time: u64 = account.outages.iter().map(|outage| outage.slot_time).sum();
-        Harm(HarmKind::ALL.map(|kind| {
-            let (value, is_open, is_notable) = match kind {
-                HarmKind::NoRecovery => (0, is_down, is_down),
-                HarmKind::LostWrites => (lost, is_losing, lost > 0),
-                HarmKind::Downtime => (downtime.0, is_down, is_long),
-                HarmKind::StuckClient => {
-                    let time = stuck.map_or(0, |span| span.length().0);
-                    (time, stuck.is_some_and(|span| !span.is_over), stuck.is_some())
-                }
-                HarmKind::OutOfSync => {
-                    let is_open = syncs.worst_gap().is_some_and(|(_, gap)| !gap.is_over);
-                    (syncs.longest_gap().0, is_open, syncs.is_notable())
-                }
-                HarmKind::Slots if is_down => (service.unserved.len() as u64, false, is_long),
-                HarmKind::Slots => (slot_time / downtime.0.max(1), false, is_long),
-            };
-            Amount { value, is_open, is_notable }
-        }))
+        let slots = if is_down { service.unserved.len().into() } else { mean_slots_down(&account) };
+        Harm {
+            no_recovery: Amount { value: 0, is_open: is_down, is_notable: is_down },
+            lost_writes: lost_writes(w, book, &service, length),
+            downtime: Amount { value: downtime.0, is_open: is_down, is_notable: is_long },
+            stuck_client: stuck_time(w, &account),
+            out_of_sync: time_out_of_sync(w),
+            slots: Amount { value: slots, is_open: false, is_notable: is_long },
+        }
     }
 
     pub fn amount(&self, kind: HarmKind) -> Amount {
-        self.0[kind as usize]
+        match kind {
+            HarmKind::NoRecovery => self.no_recovery,
+            HarmKind::LostWrites => self.lost_writes,
+            HarmKind::Downtime => self.downtime,
+            HarmKind::StuckClient => self.stuck_client,
+            HarmKind::OutOfSync => self.out_of_sync,
+            HarmKind::Slots => self.slots,
+        }
     }
 
     /// Returns the kinds that are worth a mention, the worst first.
     pub fn kinds(&self) -> impl Iterator<Item = HarmKind> {
         HarmKind::ALL.into_iter().filter(|&kind| self.amount(kind).is_notable)
     }
+}
+
+fn lost_writes(w: &World, book: &Book, service: &Service, length: RunLength) -> Amount {
+    let lost = ledger(w, book, None).lost;
+    // Such a run has only ended because of its time limit.
+    let is_open = lost > 0 && length == RunLength::UntilRecovered && service.is_split();
+    Amount { value: lost, is_open, is_notable: lost > 0 }
+}
+
+fn stuck_time(w: &World, account: &Account) -> Amount {
+    let Some(&worst) = account.stuck_clients(w).first() else { return Amount::default() };
+    Amount { value: worst.span.length().0, is_open: !worst.span.is_over, is_notable: true }
+}
+
+fn time_out_of_sync(w: &World) -> Amount {
+    let syncs = Syncs::of(w);
+    let is_open = syncs.worst_gap().is_some_and(|(_, gap)| !gap.is_over);
+    Amount { value: syncs.longest_gap().0, is_open, is_notable: syncs.is_notable() }
+}
+
+fn mean_slots_down(account: &Account) -> u64 {
+    let slot_time: u64 = account.outages.iter().map(|outage| outage.slot_time).sum();
+    slot_time / account.downtime().0.max(1)
 }
