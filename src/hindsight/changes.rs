@@ -1,5 +1,6 @@
-//! The changes that an engineer would consider. None of them has a rule for when it helps, because
-//! the rerun decides. A condition only leaves out what does not apply, or is already in force.
+//! The catalogue of changes that an engineer would consider, each with what it costs. A rerun
+//! decides whether one helps. The conditions here only leave out what does not apply, or is already
+//! in force.
 
 use crate::base::{Bilingual, Dur, text};
 use crate::params::{AppendFsync, Config, MonitorConf};
@@ -10,8 +11,11 @@ use crate::world::plan::Plan;
 
 /// Timeouts are tried this many times shorter and longer.
 const TIMEOUT_FACTOR: u64 = 3;
+/// A shorter timeout is rounded down to a multiple of this.
+const TIMEOUT_STEP_MS: u64 = 100;
 /// No shorter timeout is tried.
 const MIN_TIMEOUT: Dur = Dur::ms(500);
+const GIGABYTE: u64 = 1 << 30;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Change {
@@ -21,7 +25,9 @@ pub(crate) struct Change {
 }
 
 #[derive(Default)]
-struct Changes(Vec<Change>);
+struct Changes {
+    list: Vec<Change>,
+}
 
 impl Changes {
     fn add(&mut self, key: &str, value: impl ToString, cost: Bilingual) {
@@ -29,7 +35,7 @@ impl Changes {
     }
 
     fn add_together(&mut self, settings: Vec<Setting>, cost: Bilingual) {
-        self.0.push(Change { settings, cost });
+        self.list.push(Change { settings, cost });
     }
 }
 
@@ -69,11 +75,13 @@ pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
     changes.add_versions(server.rules.version);
     if lists_both_sides(&file) {
         // A new node would be on neither side, and so would not meet the same faults.
-        let adds_nodes =
-            |it: &Setting| ["replicas", "replicas-per-master", "sentinels"].contains(&&*it.key);
-        changes.0.retain(|change| !change.settings.iter().any(adds_nodes));
+        changes.list.retain(|change| !change.settings.iter().any(adds_nodes));
     }
-    changes.0
+    changes.list
+}
+
+fn adds_nodes(setting: &Setting) -> bool {
+    matches!(setting.key.as_str(), "replicas" | "replicas-per-master" | "sentinels")
 }
 
 fn replicas_per_master(file: &toml::Table) -> usize {
@@ -99,9 +107,10 @@ fn actions<'a>(
 }
 
 impl Changes {
-    fn add_timeouts(&mut self, key: &str, now: Dur) {
-        let shorter = Dur::ms(now.as_ms() / TIMEOUT_FACTOR / 100 * 100).max(MIN_TIMEOUT);
-        if shorter < now {
+    fn add_timeouts(&mut self, key: &str, current: Dur) {
+        let shorter_ms = current.as_ms() / TIMEOUT_FACTOR;
+        let shorter = Dur::ms(shorter_ms - shorter_ms % TIMEOUT_STEP_MS).max(MIN_TIMEOUT);
+        if shorter < current {
             let time = shorter.readable();
             self.add(
                 key,
@@ -111,7 +120,7 @@ impl Changes {
         }
         self.add(
             key,
-            now * TIMEOUT_FACTOR,
+            current * TIMEOUT_FACTOR,
             text!("a dead master is noticed later", "主节点宕机后发现得更晚"),
         );
     }
@@ -269,7 +278,7 @@ impl Changes {
 
     fn add_for_synchronisation(&mut self, conf: &Config) {
         let memory = || text!("the master needs more memory", "主节点需要更多内存");
-        if conf.repl_backlog_size < 1 << 30 {
+        if conf.repl_backlog_size < GIGABYTE {
             self.add("repl-backlog-size", "1gb", memory());
         }
         if conf.client_output_buffer_limit.replica.hard_bytes > 0 {
@@ -283,10 +292,10 @@ impl Changes {
     }
 
     /// Adds the newest version of the same server.
-    fn add_versions(&mut self, now: Version) {
+    fn add_versions(&mut self, current: Version) {
         let mut known = Version::ALL.into_iter();
-        let newest = known.rfind(|version| version.release().valkey == now.release().valkey);
-        if let Some(newest) = newest.filter(|&newest| newest != now) {
+        let newest = known.rfind(|version| version.release().valkey == current.release().valkey);
+        if let Some(newest) = newest.filter(|&newest| newest != current) {
             self.add("version", newest, text!("an upgrade", "需要升级"));
         }
     }
