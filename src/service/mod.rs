@@ -21,6 +21,7 @@
 //! in which replicas were out of sync.
 
 mod account;
+mod bookkeeper;
 mod cluster;
 mod places;
 mod replay;

@@ -16,6 +16,13 @@ use crate::world::probe::stances::Role;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct ReplicationShard(HostId);
 
+#[derive(Clone, Copy, Debug)]
+struct UsedMaster {
+    node: HostId,
+    /// The address that it had when the clients were sent to it.
+    ip: Ipv4Addr,
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct Replication {
     shard_of: IdVec<HostId, ReplicationShard>,
@@ -27,8 +34,8 @@ pub(super) struct Replication {
     announced: BTreeSet<HostId>,
     /// The masters that no sentinel has named, although they ran beside one that was named.
     strays: BTreeSet<HostId>,
-    /// The master that a place, by its index, was last sent to, with the address that it had then.
-    in_use: BTreeMap<(usize, ReplicationShard), (HostId, Ipv4Addr)>,
+    /// The master that a place, by its index, was last sent to.
+    in_use: BTreeMap<(usize, ReplicationShard), UsedMaster>,
 }
 
 impl Replication {
@@ -65,8 +72,12 @@ impl Replication {
         }
         let shard = self.shard_of[node];
         match (previous, role) {
-            (Role::Replica { .. }, Role::Master(_)) => _ = self.latest_master.insert(shard, node),
-            (_, Role::Master(_)) => _ = self.latest_master.entry(shard).or_insert(node),
+            (Role::Replica { .. }, Role::Master(_)) => {
+                self.latest_master.insert(shard, node);
+            }
+            (_, Role::Master(_)) => {
+                self.latest_master.entry(shard).or_insert(node);
+            }
             (_, Role::Replica { master: Some(master) }) => self.join(node, self.shard_of[*master]),
             // Sentinels may also choose a node that has never stopped being a master.
             (Role::Sentinel { masters: before }, Role::Sentinel { masters }) => {
@@ -104,7 +115,7 @@ impl Replication {
                     && !self.used_master(nodes, index, shard).is_some_and(is_serving)
                     && let Some(master) = nodes.master(named)
                 {
-                    self.in_use.insert((index, shard), (named, master.ip));
+                    self.in_use.insert((index, shard), UsedMaster { node: named, ip: master.ip });
                 }
             }
         }
@@ -132,7 +143,7 @@ impl Replication {
 
     /// Returns the master that a place uses, if it still is one, and at the same address.
     fn used_master(&self, nodes: &Nodes, place: usize, shard: ReplicationShard) -> Option<HostId> {
-        let &(node, ip) = self.in_use.get(&(place, shard))?;
+        let &UsedMaster { node, ip } = self.in_use.get(&(place, shard))?;
         (nodes.master(node)?.ip == ip).then_some(node)
     }
 
@@ -147,6 +158,7 @@ impl Replication {
         service
     }
 
+    /// Adds the writers and rivals of a shard, and a cause for each place that it does not serve.
     fn add_shard(
         &self,
         service: &mut Service,
@@ -184,8 +196,9 @@ impl Replication {
         service.writers.extend(writers);
     }
 
-    /// A place that still talks to its master suffers from that one, and others from the latest.
-    /// If that is a stray, they suffer from the one that the sentinels name.
+    /// Returns the master that is the cause of a place's outage: the one that it uses, if that
+    /// still replies. Otherwise it is the latest one or, if that is a stray, a silent one that the
+    /// sentinels name.
     fn master_to_blame(
         &self,
         nodes: &Nodes,
@@ -197,9 +210,8 @@ impl Replication {
             return master;
         }
         let latest = self.latest_master[&shard];
-        let is_missed =
-            |&&node: &&HostId| self.shard_of[node] == shard && nodes.silence(node).is_some();
-        match named.iter().find(is_missed) {
+        let mut own = named.iter().filter(|&&node| self.shard_of[node] == shard);
+        match own.find(|&&node| nodes.silence(node).is_some()) {
             Some(&missed) if self.strays.contains(&latest) => missed,
             _ => latest,
         }

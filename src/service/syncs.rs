@@ -1,13 +1,13 @@
 //! When replicas were out of sync, how they caught up, and why. Everything is read from the events
 //! that a log has, so it works for real servers too.
 
-use std::collections::BTreeMap;
+mod reader;
 
 use super::Span;
-use crate::base::{Dur, Id as _, SimTime};
-use crate::redis::ReplId;
-use crate::trace::{Event, Fact, HostId};
+use crate::base::{Dur, SimTime};
+use crate::trace::HostId;
 use crate::world::World;
+use reader::SyncReader;
 
 /// A replica that returns after a failover needs less than this.
 pub(crate) const NOTABLE_GAP: Dur = Dur::secs(10);
@@ -57,53 +57,18 @@ pub(crate) struct Syncs {
     pub overflows: u64,
 }
 
-/// What a replica has asked its master for.
-#[derive(Clone, Copy, Default)]
-enum Request {
-    #[default]
-    Unknown,
-    Full,
-    Continue {
-        history: ReplId,
-        offset: i64,
-    },
-}
-
-#[derive(Clone, Default)]
-struct SyncingReplica {
-    started_at: Option<SimTime>,
-    out_since: Option<SimTime>,
-    request: Request,
-    is_in_full_sync: bool,
-    /// It closes the link to its old master only afterwards.
-    is_promoted: bool,
-    /// What has ended its full synchronisation early.
-    setback: Option<SyncCause>,
-}
-
-#[derive(Default)]
-struct SyncReader {
-    syncs: Syncs,
-    replicas: BTreeMap<HostId, SyncingReplica>,
-    /// For the history of each promoted master, the one that it continues and up to which offset.
-    forks: BTreeMap<ReplId, (ReplId, i64)>,
-}
-
 impl Syncs {
     pub fn of(w: &World) -> Syncs {
         let mut reader = SyncReader::default();
-        let formed = w.formed_at.unwrap_or(SimTime::MAX);
-        for event in w.trace.events.iter().filter(|event| event.at >= formed) {
-            reader.read(w, event);
-        }
-        for (&host, replica) in &reader.replicas {
-            if let Some(from) = replica.out_since {
-                reader.syncs.gaps.push((host, Span { from, to: w.now(), is_over: false }));
+        if let Some(formed) = w.formed_at {
+            for event in w.trace.events.iter().filter(|event| event.at >= formed) {
+                reader.read(w, event);
             }
         }
-        reader.syncs
+        reader.finish(w.now())
     }
 
+    /// Counts the full synchronisations with this cause or, for `None`, the partial ones.
     pub fn count(&self, cause: Option<SyncCause>) -> u64 {
         self.attempts.iter().filter(|attempt| attempt.cause == cause).count() as u64
     }
@@ -147,92 +112,5 @@ impl Syncs {
     pub fn gap_at(&self, replica: HostId, at: SimTime) -> Option<Span> {
         let own = self.gaps.iter().filter(|(host, _)| *host == replica);
         own.map(|(_, gap)| *gap).find(|gap| gap.from < at && at < gap.to)
-    }
-}
-
-impl SyncReader {
-    fn read(&mut self, w: &World, event: &Event) {
-        match &event.fact {
-            Fact::SecondaryReplid { old, offset, new } => {
-                self.forks.insert(*new, (*old, *offset));
-            }
-            Fact::ReplicaOverfull { addr } => {
-                self.syncs.overflows += 1;
-                self.note_setback(w, addr, SyncCause::OutputBuffer);
-            }
-            Fact::ReplicaTimedOut { addr, .. } => self.note_setback(w, addr, SyncCause::Timeout),
-            Fact::Killed | Fact::Crashed | Fact::Exited { .. } => {
-                self.replicas.remove(&event.host);
-            }
-            Fact::Promoted { .. } | Fact::ElectionWon { .. } | Fact::MasterModeEnabled { .. } => {
-                let promoted = SyncingReplica { is_promoted: true, ..SyncingReplica::default() };
-                self.replicas.insert(event.host, promoted);
-            }
-            _ => self.read_own_event(event),
-        }
-    }
-
-    /// Notes why a master has closed the connection of the replica at this address.
-    fn note_setback(&mut self, w: &World, address: &str, cause: SyncCause) {
-        let has_address = |host: &HostId| w.plan.nodes[host.index()].addr().bracketed() == address;
-        // A replica may announce another address than it has.
-        let named = w.node_hosts().find(has_address);
-        for (host, replica) in &mut self.replicas {
-            if replica.is_in_full_sync && named.is_none_or(|named| named == *host) {
-                replica.setback.get_or_insert(cause);
-            }
-        }
-    }
-
-    fn read_own_event(&mut self, &Event { at, host, ref fact, .. }: &Event) {
-        let replica = self.replicas.entry(host).or_default();
-        match *fact {
-            Fact::Started { .. } => replica.started_at = Some(at),
-            Fact::WriteAccepted { .. } => replica.started_at = None,
-            Fact::MasterLinkLost if replica.is_promoted => {}
-            Fact::MasterLinkLost | Fact::ConnectingToMaster { .. } | Fact::SyncStarted => {
-                replica.is_promoted = false;
-                let started_at = replica.started_at.take();
-                replica.out_since.get_or_insert(started_at.unwrap_or(at));
-            }
-            Fact::PsyncTry { replid, offset } => {
-                replica.request = Request::Continue { history: replid, offset };
-            }
-            Fact::PsyncNoCache => replica.request = Request::Full,
-            Fact::SyncTimedOut { transfer: true } => replica.setback = Some(SyncCause::Timeout),
-            Fact::FullResync { replid, .. } => {
-                let cause = replica.cause(replid, self.forks.get(&replid));
-                self.syncs.attempts.push(Attempt { at, replica: host, cause: Some(cause) });
-                replica.is_in_full_sync = true;
-                replica.setback = None;
-            }
-            // A replica finishes loading even if its master has given it up meanwhile.
-            Fact::SyncDone if replica.setback.is_some() => {}
-            Fact::SyncDone | Fact::PartialResync { .. } => {
-                if matches!(fact, Fact::PartialResync { .. }) {
-                    self.syncs.attempts.push(Attempt { at, replica: host, cause: None });
-                }
-                if let Some(from) = std::mem::take(replica).out_since {
-                    self.syncs.gaps.push((host, Span { from, to: at, is_over: true }));
-                }
-            }
-            _ => {}
-        }
-    }
-}
-
-impl SyncingReplica {
-    /// Returns why a master with this history has answered with FULLRESYNC.
-    fn cause(&self, history: ReplId, fork: Option<&(ReplId, i64)>) -> SyncCause {
-        if self.is_in_full_sync {
-            return self.setback.unwrap_or(SyncCause::Interrupted);
-        }
-        let (own, offset) = match self.request {
-            Request::Unknown => return SyncCause::Unknown,
-            Request::Full => return SyncCause::NoHistory,
-            Request::Continue { history, offset } => (history, offset),
-        };
-        let is_continued = fork.is_some_and(|&(old, until)| old == own && offset <= until);
-        if own == history || is_continued { SyncCause::Backlog } else { SyncCause::OtherHistory }
     }
 }
