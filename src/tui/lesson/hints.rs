@@ -6,33 +6,38 @@ use crate::player::path::{CardBlock, LessonInput};
 
 /// The columns that a key takes in addition to its name and its label.
 const KEY_SPACING: usize = 4;
+/// The position in the row for the keys that matter most after Enter, which is always the first.
+const AFTER_ENTER: usize = 1;
 
 pub(super) struct KeyHint {
     pub key: &'static str,
     pub label: String,
 }
 
-/// Returns the keys that matter now, each with what it does. Enter is always the first.
-pub(super) fn key_hints(player: &LessonPlayer) -> Vec<KeyHint> {
-    let hint = |key, label: Localized| KeyHint { key, label: label.get(player.lang).into() };
-    let card = &player.card;
-    let mut keys = button_hints(player);
-    if let Some(line) = player.typed_line() {
-        if !line.trim().is_empty() {
-            keys = vec![hint("enter", localized("send", "发送"))];
-        }
-        keys.retain(|hint| hint.key != "←");
-        keys.push(hint("tab", localized("complete", "补全")));
-        keys.push(hint("esc", localized("more keys", "其他按键")));
-        return keys;
+impl LessonPlayer {
+    fn hint(&self, key: &'static str, label: Localized) -> KeyHint {
+        KeyHint { key, label: label.get(self.lang).into() }
     }
-    for block in &card.blocks {
+}
+
+/// Returns the keys that matter now, each with what it does.
+pub(super) fn key_hints(player: &LessonPlayer) -> Vec<KeyHint> {
+    if let Some(line) = player.typed_line() {
+        return console_hints(player, line);
+    }
+    let mut keys = button_hints(player);
+    for block in &player.card.blocks {
         match block {
-            CardBlock::Choices { .. } => keys.insert(1, hint("↑ ↓", localized("choose", "选择"))),
-            CardBlock::Dial { .. } => keys[1] = hint("← →", localized("turn", "调节")),
+            CardBlock::Choices { .. } => {
+                keys.insert(AFTER_ENTER, player.hint("↑ ↓", localized("choose", "选择")));
+            }
+            // The dial needs the key of the button that leads back.
+            CardBlock::Dial { .. } => {
+                keys[AFTER_ENTER] = player.hint("← →", localized("turn", "调节"))
+            }
             CardBlock::Field { is_number: false, .. } => {
-                keys.retain(|hint| hint.key != "←");
-                keys.push(hint("ctrl-u", localized("clear the key", "清空")));
+                remove_back_key(&mut keys);
+                keys.push(player.hint("ctrl-u", localized("clear the key", "清空")));
                 return keys;
             }
             _ => {}
@@ -44,44 +49,65 @@ pub(super) fn key_hints(player: &LessonPlayer) -> Vec<KeyHint> {
     keys
 }
 
+fn console_hints(player: &LessonPlayer, line: &str) -> Vec<KeyHint> {
+    let mut keys = if line.trim().is_empty() {
+        button_hints(player)
+    } else {
+        vec![player.hint(key_of(&LessonInput::Enter), localized("send", "发送"))]
+    };
+    remove_back_key(&mut keys);
+    keys.push(player.hint("tab", localized("complete", "补全")));
+    keys.push(player.hint("esc", localized("more keys", "其他按键")));
+    keys
+}
+
+fn key_of(input: &LessonInput) -> &'static str {
+    match input {
+        LessonInput::Back => "←",
+        LessonInput::Exercise => "ctrl-r",
+        LessonInput::Core => "ctrl-n",
+        LessonInput::Save => "ctrl-s",
+        _ => "enter",
+    }
+}
+
+/// While the learner types, the arrow does not lead back.
+fn remove_back_key(keys: &mut Vec<KeyHint>) {
+    keys.retain(|hint| hint.key != key_of(&LessonInput::Back));
+}
+
 fn button_hints(player: &LessonPlayer) -> Vec<KeyHint> {
     let mut keys = Vec::new();
     for button in &player.card.buttons {
-        let key = match button.input {
-            LessonInput::Back => "←",
-            LessonInput::Exercise => "ctrl-r",
-            LessonInput::Core => "ctrl-n",
-            LessonInput::Save => "ctrl-s",
-            _ => "enter",
-        };
-        keys.push(KeyHint { key, label: button.label.clone() });
+        keys.push(KeyHint { key: key_of(&button.input), label: button.label.clone() });
     }
-    if player.has_next_page() {
-        keys[0].label = localized("more", "下一页").get(player.lang).into();
+    if player.has_next_page()
+        && let Some(enter) = keys.first_mut()
+    {
+        enter.label = localized("more", "下一页").get(player.lang).into();
     }
     keys
 }
 
-/// Adds the keys that do not belong to the card. The urgent ones come right after Enter.
+/// Adds the keys that do not belong to the card.
 fn add_player_keys(player: &LessonPlayer, keys: &mut Vec<KeyHint>) {
-    let hint = |key, label: Localized| KeyHint { key, label: label.get(player.lang).into() };
     let card = &player.card;
     if card.has_console {
-        keys.insert(1, hint(":", localized("type a command", "输入命令")));
+        keys.insert(AFTER_ENTER, player.hint(":", localized("type a command", "输入命令")));
     }
     if matches!(player.current_stage(), Stage::Watch | Stage::Known(_)) {
-        keys.push(hint(":", localized("command", "命令")));
+        keys.push(player.hint(":", localized("command", "命令")));
     }
     if player.model.playing {
-        keys.insert(1, hint("space", localized("pause", "暂停")));
+        keys.insert(AFTER_ENTER, player.hint("space", localized("pause", "暂停")));
     } else if card.has_console || player.path.clock().is_playing() {
-        keys.insert(1, hint("space", localized("play", "播放")));
+        keys.insert(AFTER_ENTER, player.hint("space", localized("play", "播放")));
     }
     if !card.cue.is_blind {
-        keys.push(hint("tab", localized("details", "详情")));
+        keys.push(player.hint("tab", localized("details", "详情")));
     }
-    keys.push(hint("?", localized("help", "帮助")));
-    keys.push(hint("q", localized("leave", "离开")));
+    keys.push(player.hint("?", localized("help", "帮助")));
+    keys.push(player.hint("q", localized("leave", "离开")));
 }
 
 /// Drops keys from the end until the row fits. The first and the last one always stay.

@@ -18,18 +18,8 @@ impl LessonPlayer {
             self.press(input);
             return;
         }
-        if key.code == KeyCode::Enter
-            && let Some(line) = self.typed_line()
-        {
-            if line.trim().is_empty() {
-                self.enter();
-                return;
-            }
-            if self.card.cue.is_blind && self.reveals_state(line) {
-                let text = localized("Here you have to ask the nodes.", "这里只能向节点查询。");
-                self.model.note = Some(text.get(self.lang).into());
-                return;
-            }
+        if key.code == KeyCode::Enter && self.intercept_line() {
+            return;
         }
         if self.model.overlay != Overlay::None {
             self.send_to_model(key);
@@ -54,6 +44,21 @@ impl LessonPlayer {
         self.handle_shortcut(key);
     }
 
+    /// Handles Enter in the console, unless the line is to be run. Returns whether it has.
+    fn intercept_line(&mut self) -> bool {
+        let Some(line) = self.typed_line() else { return false };
+        if line.trim().is_empty() {
+            self.enter();
+            return true;
+        }
+        let is_cheating = self.card.cue.is_blind && self.reveals_state(line);
+        if is_cheating {
+            let text = localized("Here you have to ask the nodes.", "这里只能向节点查询。");
+            self.model.note = Some(text.get(self.lang).into());
+        }
+        is_cheating
+    }
+
     /// Returns the input for a key that works even while the console is open.
     fn control_input(&self, key: KeyEvent) -> Option<LessonInput> {
         if !key.modifiers.contains(KeyModifiers::CONTROL) {
@@ -68,41 +73,53 @@ impl LessonPlayer {
     }
 
     fn handle_shortcut(&mut self, key: KeyEvent) {
-        let is_ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
-        let is_checked = self.path.stop() == Stop::Exercise && !self.card.has_console;
-        let is_unsolved = is_checked && !self.path.clock().is_playing() && !self.path.has_passed();
-        let has_field = self
-            .card
-            .blocks
-            .iter()
-            .any(|block| matches!(block, CardBlock::Field { is_number: false, .. }));
-        match (key.code, keys::action(key)) {
-            (KeyCode::Char(c), _)
-                if is_unsolved && c.is_ascii_lowercase() && c != 'q' && !is_ctrl =>
-            {
-                self.press(LessonInput::Enter);
-                self.model.open_console(c.into());
+        let is_exercise = self.path.stop() == Stop::Exercise;
+        let is_checked = is_exercise && !self.card.has_console;
+        let is_question = matches!(self.current_stage(), Stage::Ask(_));
+        match key.code {
+            KeyCode::Char(c) if is_checked && c.is_alphanumeric() && c != 'q' => {
+                self.type_after_check(c, key.modifiers);
             }
-            // The learner may still be typing a command, or trying to move the cursor.
-            (KeyCode::Char(c), _) if is_checked && c.is_alphanumeric() && c != 'q' => {}
-            (KeyCode::Left | KeyCode::Right, _) if has_field => {}
-            (KeyCode::Enter, _) => self.enter(),
-            (KeyCode::Char(' '), _) if self.is_at_stop() => self.enter(),
-            (KeyCode::Esc, _)
-                if matches!(self.current_stage(), Stage::Ask(_)) && self.model.shows_stage() =>
-            {
-                self.press(LessonInput::Skip);
+            // The learner may be trying to move the cursor.
+            KeyCode::Left | KeyCode::Right if self.has_text_field() => {}
+            KeyCode::Enter => self.enter(),
+            KeyCode::Char(' ') if self.is_at_stop() => self.enter(),
+            KeyCode::Esc if is_question && self.model.shows_stage() => {
+                self.press(LessonInput::Skip)
             }
-            (KeyCode::Left, _) if self.path.stop() != Stop::Exercise => self.back(),
-            (_, Some(Action::LessonUp)) => self.back(),
-            (KeyCode::Right, _) if self.path.stop() != Stop::Exercise => self.enter(),
-            (_, Some(Action::LessonDown)) => self.enter(),
-            (_, Some(Action::Save)) if self.card.report.is_some() => self.save_report(),
-            (_, Some(Action::LessonOn)) => self.press(LessonInput::Exercise),
-            (_, Some(Action::LessonCheck)) => self.press(LessonInput::Check),
-            (_, Some(Action::LessonHint)) => self.press(LessonInput::Hint),
-            (_, Some(Action::LessonShow)) => self.press(LessonInput::Solution),
-            (_, Some(action)) if self.allows(action) => self.send_to_model(key),
+            KeyCode::Left if !is_exercise => self.back(),
+            KeyCode::Right if !is_exercise => self.enter(),
+            _ => self.run_binding(key),
+        }
+    }
+
+    /// Handles a letter while the result of a check is shown. The learner may still be typing a
+    /// command, so it is no shortcut. If the check has failed, it begins the next command.
+    fn type_after_check(&mut self, letter: char, modifiers: KeyModifiers) {
+        let is_unsolved = !self.path.clock().is_playing() && !self.path.has_passed();
+        if is_unsolved && letter.is_ascii_lowercase() && !modifiers.contains(KeyModifiers::CONTROL)
+        {
+            self.press(LessonInput::Enter);
+            self.model.open_console(letter.into());
+        }
+    }
+
+    fn has_text_field(&self) -> bool {
+        let mut blocks = self.card.blocks.iter();
+        blocks.any(|block| matches!(block, CardBlock::Field { is_number: false, .. }))
+    }
+
+    fn run_binding(&mut self, key: KeyEvent) {
+        let Some(action) = keys::action(key) else { return };
+        match action {
+            Action::LessonUp => self.back(),
+            Action::LessonDown => self.enter(),
+            Action::Save if self.card.report.is_some() => self.save_report(),
+            Action::LessonOn => self.press(LessonInput::Exercise),
+            Action::LessonCheck => self.press(LessonInput::Check),
+            Action::LessonHint => self.press(LessonInput::Hint),
+            Action::LessonShow => self.press(LessonInput::Solution),
+            _ if self.allows(action) => self.send_to_model(key),
             _ => {}
         }
     }
@@ -144,38 +161,19 @@ impl LessonPlayer {
     /// Returns whether the run waits where the path has stopped it, unchanged.
     fn is_at_stop(&self) -> bool {
         let clock = self.path.clock();
-        let is_unchanged = self.model.timeline().actions().is_empty()
-            && self.model.now() <= self.absolute_time(clock.to);
-        let is_rewound =
-            !self.model.is_waiting() && self.model.now() < self.absolute_time(clock.to);
-        !clock.is_playing()
-            && !self.card.has_console
-            && (self.is_view_only() || is_unchanged && !is_rewound)
+        if clock.is_playing() || self.card.has_console {
+            return false;
+        }
+        let now = self.model.now();
+        let stop = self.absolute_time(clock.to);
+        let is_at_or_heading_for_stop = now == stop || now < stop && self.model.is_waiting();
+        self.is_view_only()
+            || is_at_or_heading_for_stop && self.model.timeline().actions().is_empty()
     }
 
     /// Returns the input for a key that works the card's choices, field or dial.
     fn card_input(&self, key: KeyEvent) -> Option<LessonInput> {
-        self.card.blocks.iter().find_map(|block| match block {
-            CardBlock::Choices { choices, highlighted } => match key.code {
-                KeyCode::Up => Some(LessonInput::Highlight(highlighted.saturating_sub(1))),
-                KeyCode::Down => {
-                    Some(LessonInput::Highlight((highlighted + 1).min(choices.len() - 1)))
-                }
-                KeyCode::Char(c) => {
-                    Some(LessonInput::Choose(c.to_digit(10)?.checked_sub(1)? as usize))
-                }
-                _ => None,
-            },
-            CardBlock::Dial { chosen, .. } => match key.code {
-                KeyCode::Left => Some(LessonInput::Turn(chosen.saturating_sub(1))),
-                KeyCode::Right => Some(LessonInput::Turn(chosen + 1)),
-                _ => None,
-            },
-            CardBlock::Field { text, is_number, .. } => {
-                edited(text, *is_number, key).map(LessonInput::Type)
-            }
-            _ => None,
-        })
+        self.card.blocks.iter().find_map(|block| block_input(block, key))
     }
 
     /// Returns whether a console line would show something that no node has been asked.
@@ -202,18 +200,22 @@ impl LessonPlayer {
     pub(super) fn handle_mouse(&mut self, mouse: MouseEvent) {
         let (_, rows) = self.size;
         let top = rows.saturating_sub(self.layout.height);
-        let is_click = mouse.kind == MouseEventKind::Down(MouseButton::Left);
-        let Some(row) = mouse.row.checked_sub(top) else {
-            if !self.is_view_only() && !self.card.cue.is_blind {
-                update(&mut self.model, Msg::Term(TermEvent::Mouse(mouse)));
-            } else if is_click && self.model.shows_stage() && !self.model.playing {
-                self.model.pick_packet_at(Position { x: mouse.column, y: mouse.row });
-            }
-            return;
-        };
-        if !is_click {
-            return;
+        match mouse.row.checked_sub(top) {
+            None => self.mouse_above_card(mouse),
+            Some(row) if is_click(mouse) => self.click_card(row),
+            Some(_) => {}
         }
+    }
+
+    fn mouse_above_card(&mut self, mouse: MouseEvent) {
+        if !self.is_view_only() && !self.card.cue.is_blind {
+            update(&mut self.model, Msg::Term(TermEvent::Mouse(mouse)));
+        } else if is_click(mouse) && self.model.shows_stage() && !self.model.playing {
+            self.model.pick_packet_at(Position { x: mouse.column, y: mouse.row });
+        }
+    }
+
+    fn click_card(&mut self, row: u16) {
         let is_input = |block: &CardBlock| {
             matches!(block, CardBlock::Choices { .. } | CardBlock::Field { .. })
         };
@@ -222,6 +224,32 @@ impl LessonPlayer {
             None if self.card.has_console || self.card.blocks.iter().any(is_input) => {}
             None => self.enter(),
         }
+    }
+}
+
+fn is_click(mouse: MouseEvent) -> bool {
+    mouse.kind == MouseEventKind::Down(MouseButton::Left)
+}
+
+fn block_input(block: &CardBlock, key: KeyEvent) -> Option<LessonInput> {
+    match block {
+        CardBlock::Choices { choices, highlighted } => match key.code {
+            KeyCode::Up => Some(LessonInput::Highlight(highlighted.saturating_sub(1))),
+            KeyCode::Down => Some(LessonInput::Highlight((highlighted + 1).min(choices.len() - 1))),
+            KeyCode::Char(digit @ '1'..='9') => {
+                Some(LessonInput::Choose(digit as usize - '1' as usize))
+            }
+            _ => None,
+        },
+        CardBlock::Dial { chosen, .. } => match key.code {
+            KeyCode::Left => Some(LessonInput::Turn(chosen.saturating_sub(1))),
+            KeyCode::Right => Some(LessonInput::Turn(chosen + 1)),
+            _ => None,
+        },
+        CardBlock::Field { text, is_number, .. } => {
+            edited(text, *is_number, key).map(LessonInput::Type)
+        }
+        _ => None,
     }
 }
 

@@ -2,6 +2,9 @@
 
 use crate::report;
 
+/// How much further than its line a continuation is indented.
+const HANGING_INDENT: usize = 2;
+
 /// Returns the width of `text` in columns.
 pub fn width(text: &str) -> usize {
     report::wrap::width(text)
@@ -18,14 +21,27 @@ pub fn fold(text: &str, room: usize) -> Vec<String> {
     if width(text) <= room {
         return vec![text.to_string()];
     }
-    let indent = text.len() - text.trim_start().len();
-    let column = text.trim_end().rfind("  ").map_or(indent, |at| at + 2);
-    let column = if width(&text[..column]) * 3 <= room * 2 { column } else { indent };
-    let (before, rest) = text.split_at(column);
-    let hang = width(before) + if column == indent { 2 } else { 0 };
-    let lines = wrap(rest, room.saturating_sub(hang));
-    let begin = |i| if i == 0 { before.to_string() } else { " ".repeat(hang) };
-    lines.into_iter().enumerate().map(|(i, line)| begin(i) + &line).collect()
+    let last_column = last_column(text, room);
+    let (head, rest) = text.split_at(last_column.unwrap_or(indent_of(text)));
+    let margin = width(head) + if last_column.is_some() { 0 } else { HANGING_INDENT };
+    let mut lines = Vec::new();
+    for line in wrap(rest, room.saturating_sub(margin)) {
+        let start = if lines.is_empty() { head.to_string() } else { " ".repeat(margin) };
+        lines.push(start + &line);
+    }
+    lines
+}
+
+fn indent_of(text: &str) -> usize {
+    text.len() - text.trim_start().len()
+}
+
+/// Returns where the last column of a table row begins, if that leaves it a third of the room.
+fn last_column(text: &str, room: usize) -> Option<usize> {
+    const COLUMN_GAP: &str = "  ";
+    let start = text.trim_end().rfind(COLUMN_GAP)? + COLUMN_GAP.len();
+    let has_room = width(&text[..start]) * 3 <= room * 2;
+    (has_room && start != indent_of(text)).then_some(start)
 }
 
 #[cfg(test)]
