@@ -3,8 +3,8 @@
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use super::console::{VERBS, menu_actions};
-use super::keys::{Action, Group, KEYMAP, Key};
+use super::console::{VERBS, Verb, menu_actions};
+use super::keys::{Action, Binding, Group, KEYMAP, Key};
 use super::ranking::{best_first, rank};
 use super::words::{Localized, localized};
 use super::{model::Model, panel::Panel, picker::Entry};
@@ -17,6 +17,9 @@ const MAX_QUERY_BYTES: usize = 120;
 const KEYWORD_PENALTY: usize = 4;
 /// In deployments with more nodes than this, actions are listed only for the selected node.
 const MAX_NODES_WITH_ACTIONS: usize = 12;
+
+/// Where the line of a menu action has the name of its node.
+const NODE_PLACEHOLDER: &str = "{}";
 
 // Labels shown in the shortcut column for items that have no shortcut.
 const PANEL: Localized = localized("panel", "面板");
@@ -103,11 +106,16 @@ impl CommandPalette {
     pub fn new(player: Option<&Model>, entries: &[Entry], lang: Lang) -> CommandPalette {
         let mut items = Vec::new();
         if let Some(m) = player {
-            add_keys(m, lang, &mut items);
-            add_nodes(m, lang, &mut items);
-            add_verbs(lang, &mut items);
+            items.extend(key_items(m, lang));
+            items.extend(Panel::of(m).into_iter().map(|panel| panel_item(panel, lang)));
+            items.extend((0..m.nodes()).map(|node| node_item(m, node, lang)));
+            items.extend(action_items(m, lang));
+            items.extend(VERBS.iter().map(|verb| verb_item(verb, lang)));
         }
-        add_entries(entries, lang, &mut items);
+        if !entries.is_empty() {
+            items.push(list_item(lang));
+        }
+        items.extend(entries.iter().enumerate().map(|(i, entry)| entry_item(i, entry, lang)));
         CommandPalette {
             query: String::new(),
             chosen: 0,
@@ -181,102 +189,83 @@ fn is_redis_command(query: &str) -> bool {
     query.contains('>') || (first.len() > 1 && first.bytes().all(|byte| byte.is_ascii_uppercase()))
 }
 
-/// Adds the keyboard commands that apply to this run, and the panels.
-fn add_keys(m: &Model, lang: Lang, items: &mut Vec<PaletteItem>) {
-    // List the most useful keys first.
-    let mut all: Vec<_> = KEYMAP.iter().collect();
-    all.sort_by_key(|binding| binding.footer.map_or(u8::MAX, |(rank, _)| rank));
-    for binding in all {
-        if binding.action.needs_cluster() && !m.is_cluster() {
-            continue;
-        }
-        let for_lessons = binding.group == Group::Lesson && m.lesson.is_none();
-        if for_lessons
-            || binding.action == Action::Everything
-            || binding.action == Action::NodeByNumber
-        {
-            continue;
-        }
-        let key = binding.universal_key();
-        let name = binding.help.get(lang);
-        let what = binding.group.title().get(lang);
-        let keywords =
-            format!("{} {}", binding.help.en, binding.footer.map_or("", |(_, name)| name.en));
-        items.push(
-            PaletteItem::new(&key.name(lang), name, PaletteCommand::Press(key))
-                .description(what)
-                .keywords(&keywords),
-        );
-    }
-    for panel in Panel::of(m) {
-        let name = panel.title().get(lang);
-        let what = panel.what().get(lang);
-        items.push(
-            PaletteItem::new(PANEL.get(lang), name, PaletteCommand::Show(panel))
-                .description(what)
-                .keywords(panel.name()),
-        );
+/// Returns the shortcuts that apply to this run, those of the footer first.
+fn key_items(m: &Model, lang: Lang) -> Vec<PaletteItem> {
+    let mut bindings: Vec<&Binding> =
+        KEYMAP.iter().filter(|binding| is_offered(m, binding)).collect();
+    bindings.sort_by_key(|binding| binding.footer.map_or(u8::MAX, |(rank, _)| rank));
+    bindings.into_iter().map(|binding| key_item(binding, lang)).collect()
+}
+
+fn is_offered(m: &Model, binding: &Binding) -> bool {
+    match binding.action {
+        Action::Everything | Action::NodeByNumber => false,
+        action if action.needs_cluster() && !m.is_cluster() => false,
+        _ => binding.group != Group::Lesson || m.lesson.is_some(),
     }
 }
 
-/// Adds palette items for the nodes and their actions.
-fn add_nodes(m: &Model, lang: Lang, items: &mut Vec<PaletteItem>) {
-    for i in 0..m.nodes() {
-        let what = localized("select this node", "选择这个节点").get(lang);
-        items.push(
-            PaletteItem::new(NODE.get(lang), m.node_name(i), PaletteCommand::Select(i))
-                .description(what),
-        );
-    }
-    for i in (0..m.nodes()).filter(|&i| m.nodes() <= MAX_NODES_WITH_ACTIONS || i == m.node) {
-        for (_, what, line) in
-            menu_actions(m.is_cluster()).filter(|(_, _, line)| line.contains("{}"))
-        {
-            let line = line.replace("{}", m.node_name(i));
-            let command = PaletteCommand::Line(line.clone());
-            items.push(
-                PaletteItem::new(NODE.get(lang), &line, command)
-                    .description(what.get(lang))
-                    .keywords(what.en),
-            );
+fn key_item(binding: &Binding, lang: Lang) -> PaletteItem {
+    let key = binding.universal_key();
+    let footer_name = binding.footer.map_or("", |(_, name)| name.en);
+    PaletteItem::new(&key.name(lang), binding.help.get(lang), PaletteCommand::Press(key))
+        .description(binding.group.title().get(lang))
+        .keywords(&format!("{} {footer_name}", binding.help.en))
+}
+
+fn panel_item(panel: Panel, lang: Lang) -> PaletteItem {
+    PaletteItem::new(PANEL.get(lang), panel.title().get(lang), PaletteCommand::Show(panel))
+        .description(panel.what().get(lang))
+        .keywords(panel.name())
+}
+
+fn node_item(m: &Model, node: usize, lang: Lang) -> PaletteItem {
+    PaletteItem::new(NODE.get(lang), m.node_name(node), PaletteCommand::Select(node))
+        .description(localized("select this node", "选择这个节点").get(lang))
+}
+
+/// Returns the menu actions that apply to a node, for each node.
+fn action_items(m: &Model, lang: Lang) -> Vec<PaletteItem> {
+    let mut items = Vec::new();
+    for node in (0..m.nodes()).filter(|&node| m.nodes() <= MAX_NODES_WITH_ACTIONS || node == m.node)
+    {
+        for (_, what, template) in menu_actions(m.is_cluster()) {
+            if !template.contains(NODE_PLACEHOLDER) {
+                continue;
+            }
+            let line = template.replace(NODE_PLACEHOLDER, m.node_name(node));
+            let item = PaletteItem::new(NODE.get(lang), &line, PaletteCommand::Line(line.clone()));
+            items.push(item.description(what.get(lang)).keywords(what.en));
         }
     }
+    items
 }
 
-/// Adds the console commands. Commands that need no arguments run immediately.
-fn add_verbs(lang: Lang, items: &mut Vec<PaletteItem>) {
-    for verb in VERBS {
-        let command = if verb.form.is_empty() || verb.form.starts_with('[') {
-            PaletteCommand::Line(verb.word.into())
-        } else {
-            PaletteCommand::Type(format!("{} ", verb.word))
-        };
-        let name = format!("{} {}", verb.word, verb.form);
-        items.push(
-            PaletteItem::new(CONSOLE.get(lang), name.trim_end(), command)
-                .description(verb.what.get(lang))
-                .keywords(verb.what.en),
-        );
-    }
+/// Returns the item for a console command. One that needs no arguments runs immediately.
+fn verb_item(verb: &Verb, lang: Lang) -> PaletteItem {
+    let command = if verb.form.is_empty() || verb.form.starts_with('[') {
+        PaletteCommand::Line(verb.word.into())
+    } else {
+        PaletteCommand::Type(format!("{} ", verb.word))
+    };
+    let name = format!("{} {}", verb.word, verb.form);
+    PaletteItem::new(CONSOLE.get(lang), name.trim_end(), command)
+        .description(verb.what.get(lang))
+        .keywords(verb.what.en)
 }
 
-/// Adds the list, and each lesson and scenario.
-fn add_entries(entries: &[Entry], lang: Lang, items: &mut Vec<PaletteItem>) {
-    if !entries.is_empty() {
-        let name = localized("all lessons and scenarios", "全部课程和场景").get(lang);
-        let what = localized("the list", "列表").get(lang);
-        items
-            .push(PaletteItem::new(LESSON.get(lang), name, PaletteCommand::List).description(what));
-    }
-    for (i, entry) in entries.iter().enumerate() {
-        let (key, name, what) = match entry.number {
-            Some(n) => (LESSON, format!("{n}  {}", entry.title.get(lang)), ""),
-            None => (SCENARIO, entry.title.get(lang).to_string(), entry.name.as_str()),
-        };
-        items.push(
-            PaletteItem::new(key.get(lang), &name, PaletteCommand::Open(i))
-                .description(what)
-                .keywords(&entry.search_text()),
-        );
-    }
+fn list_item(lang: Lang) -> PaletteItem {
+    let name = localized("all lessons and scenarios", "全部课程和场景").get(lang);
+    PaletteItem::new(LESSON.get(lang), name, PaletteCommand::List)
+        .description(localized("the list", "列表").get(lang))
+}
+
+fn entry_item(index: usize, entry: &Entry, lang: Lang) -> PaletteItem {
+    let title = entry.title.get(lang);
+    let command = PaletteCommand::Open(index);
+    let item = match entry.number {
+        Some(number) => PaletteItem::new(LESSON.get(lang), &format!("{number}  {title}"), command),
+        None => PaletteItem::new(SCENARIO.get(lang), title, command).description(&entry.name),
+    };
+    item.keywords(&entry.search_text())
 }

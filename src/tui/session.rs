@@ -215,38 +215,33 @@ impl Session {
 
     /// Handles a message, then any request that the current screen has made to the session.
     pub fn update(&mut self, msg: Msg) {
+        if let Msg::Term(Event::Resize(width, height)) = msg {
+            self.size = (width, height);
+        }
         match &msg {
-            Msg::Term(Event::Resize(w, h)) => self.size = (*w, *h),
-            Msg::Term(Event::Key(key)) if key.kind == KeyEventKind::Release => return,
-            Msg::Term(event) if is_ctrl_c(event) => {
-                let is_cancelled = match self.lesson() {
-                    Some(lesson) => lesson.model.cancel_command(),
-                    None => self.top_mut().player().is_some_and(Model::cancel_command),
-                };
-                self.quit |= !is_cancelled;
-                return;
-            }
-            Msg::Term(Event::Key(key)) if self.palette.is_some() => {
-                self.palette_key(*key);
-                return;
+            Msg::Term(Event::Key(key)) if key.kind == KeyEventKind::Release => {}
+            Msg::Term(event) if is_ctrl_c(event) => self.interrupt(),
+            Msg::Term(Event::Key(key)) if self.palette.is_some() => self.palette_key(*key),
+            Msg::Term(Event::Mouse(mouse)) if self.palette.is_some() => {
+                self.palette_mouse(mouse.kind)
             }
             Msg::Term(Event::Key(key)) if keys::action(*key) == Some(Action::Everything) => {
                 self.open_palette();
-                return;
             }
-            Msg::Term(Event::Mouse(mouse)) if self.palette.is_some() => {
-                match mouse.kind {
-                    MouseEventKind::ScrollUp => self.palette_key(KeyEvent::from(KeyCode::Up)),
-                    MouseEventKind::ScrollDown => self.palette_key(KeyEvent::from(KeyCode::Down)),
-                    MouseEventKind::Down(_) => self.palette = None,
-                    _ => {}
-                }
-                return;
+            _ => {
+                self.top_mut().update(msg);
+                self.handle_request();
             }
-            _ => {}
         }
-        self.top_mut().update(msg);
-        self.handle_request();
+    }
+
+    /// Cancels a command or, if there is none, quits.
+    fn interrupt(&mut self) {
+        let is_cancelled = match self.lesson() {
+            Some(lesson) => lesson.model.cancel_command(),
+            None => self.top_mut().player().is_some_and(Model::cancel_command),
+        };
+        self.quit |= !is_cancelled;
     }
 
     /// Fulfils the request of the current screen, if there is one.
@@ -324,8 +319,8 @@ impl Session {
     }
 
     fn resize(&mut self) {
-        let (w, h) = self.size;
-        self.top_mut().update(Msg::Term(Event::Resize(w, h)));
+        let resize = Msg::resize(self.size);
+        self.top_mut().update(resize);
     }
 
     /// Opens an entry of the catalog. Closing it returns to the list, and closing the list returns
@@ -356,13 +351,11 @@ impl Session {
         self.resize();
     }
 
-    // ---- the palette ----------------------------------------------------------------------------
-
     fn open_palette(&mut self) {
         let entries = self.catalog.entries();
         let lang = self.top().lang();
-        self.palette =
-            Some(CommandPalette::new(self.top_mut().player().map(|m| &*m), &entries, lang));
+        let player = self.top_mut().player();
+        self.palette = Some(CommandPalette::new(player.as_deref(), &entries, lang));
     }
 
     fn palette_key(&mut self, key: KeyEvent) {
@@ -376,6 +369,15 @@ impl Session {
             }
         }
         self.handle_request();
+    }
+
+    fn palette_mouse(&mut self, kind: MouseEventKind) {
+        match kind {
+            MouseEventKind::ScrollUp => self.palette_key(KeyEvent::from(KeyCode::Up)),
+            MouseEventKind::ScrollDown => self.palette_key(KeyEvent::from(KeyCode::Down)),
+            MouseEventKind::Down(_) => self.palette = None,
+            _ => {}
+        }
     }
 
     fn run_command(&mut self, command: PaletteCommand) {
@@ -404,7 +406,7 @@ impl Session {
             }
             PaletteCommand::Type(line) => {
                 if let Some(m) = top.player() {
-                    m.open_console(line.clone());
+                    m.open_console(line);
                 }
             }
             PaletteCommand::Open(entry) => self.open(entry),
