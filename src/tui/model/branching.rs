@@ -42,12 +42,13 @@ impl Model {
         }
         let accounts = std::mem::replace(&mut self.accounts, Accounts::new(&self.timeline));
         let parent = self.future;
-        let left = &mut self.futures[parent];
-        left.timeline = Some(self.timeline.clone());
-        left.accounts = Some(accounts);
+        let former = &mut self.futures[parent];
+        former.timeline = Some(self.timeline.clone());
+        former.accounts = Some(accounts);
         let branch = Future { name, timeline: None, parted: Some(self.now()), accounts: None };
         let dropped = branches::add(&mut self.futures, &mut self.future, branch);
-        self.other = Some(parent - usize::from(dropped.is_some_and(|i| i < parent)));
+        let has_parent_moved = dropped.is_some_and(|dropped| dropped < parent);
+        self.other = Some(if has_parent_moved { parent - 1 } else { parent });
     }
 
     /// Switches to another branch, keeping the current time.
@@ -64,9 +65,9 @@ impl Model {
         let (Some(timeline), Some(accounts)) = (next.timeline.take(), next.accounts.take()) else {
             return;
         };
-        let left = &mut self.futures[self.future];
-        left.timeline = Some(std::mem::replace(&mut self.timeline, timeline));
-        left.accounts = Some(std::mem::replace(&mut self.accounts, accounts));
+        let former = &mut self.futures[self.future];
+        former.timeline = Some(std::mem::replace(&mut self.timeline, timeline));
+        former.accounts = Some(std::mem::replace(&mut self.accounts, accounts));
         self.other = Some(self.future);
         self.future = i;
         self.drop_advice();

@@ -8,6 +8,15 @@ use crate::player::coach::{ChangedRun, Coach, CoachReply, Menu, WatchedRun, line
 use crate::scenario::Source;
 use crate::tui::keys;
 
+/// What the coach makes of a key.
+enum CoachKey {
+    /// The key has its usual meaning.
+    Ignored,
+    Handled,
+    /// The key runs this console line.
+    Runs(String),
+}
+
 impl Model {
     /// Offers the challenges of this scenario, and the review of its runs.
     pub(crate) fn with_coach(mut self, source: &Source) -> Model {
@@ -38,15 +47,11 @@ impl Model {
 
     /// Returns false if the key is not for the coach. Such a key closes the menu.
     pub(super) fn coach_key(&mut self, key: KeyEvent) -> bool {
-        let menu = self.coach.menu(self.lang);
-        let mut line = keys::line(key).map(String::from);
-        match (&menu, key.code) {
-            _ if line.is_some() => {}
-            (Some(menu), KeyCode::Enter) => line = menu.pick.as_ref().map(|it| it.line.clone()),
-            (Some(menu), _) if self.menu_key(key, menu) => {}
-            (None, KeyCode::Esc) if self.esc_ends_replay() => line = Some(line_to_own_run()),
-            _ => return false,
-        }
+        let line = match self.coach_key_effect(key) {
+            CoachKey::Ignored => return false,
+            CoachKey::Handled => None,
+            CoachKey::Runs(line) => Some(line),
+        };
         self.note = None;
         self.derived.invalidate();
         if let Some(line) = line
@@ -57,18 +62,35 @@ impl Model {
         true
     }
 
-    /// Moves in the menu, or closes it. Returns false if the key has a meaning elsewhere.
-    fn menu_key(&mut self, key: KeyEvent, menu: &Menu) -> bool {
+    fn coach_key_effect(&mut self, key: KeyEvent) -> CoachKey {
+        if let Some(line) = keys::line(key) {
+            return CoachKey::Runs(line.into());
+        }
+        match self.coach.menu(self.lang) {
+            Some(menu) => self.menu_key(key, menu),
+            None if key.code == KeyCode::Esc && self.esc_ends_replay() => {
+                CoachKey::Runs(line_to_own_run())
+            }
+            None => CoachKey::Ignored,
+        }
+    }
+
+    /// Moves in the menu, picks from it, or closes it.
+    fn menu_key(&mut self, key: KeyEvent, menu: Menu) -> CoachKey {
         match key.code {
+            KeyCode::Enter => {
+                return menu.pick.map_or(CoachKey::Handled, |it| CoachKey::Runs(it.line));
+            }
             KeyCode::Up => self.coach.choose(menu.chosen.saturating_sub(1)),
             KeyCode::Down => self.coach.choose(menu.chosen + 1),
             KeyCode::Char(digit @ '1'..='9') => self.coach.choose(digit as usize - '1' as usize),
-            code => {
+            KeyCode::Esc => self.coach.close_menu(),
+            _ => {
                 self.coach.close_menu();
-                return code == KeyCode::Esc;
+                return CoachKey::Ignored;
             }
         }
-        true
+        CoachKey::Handled
     }
 
     pub(crate) fn esc_ends_replay(&self) -> bool {

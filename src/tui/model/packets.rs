@@ -1,7 +1,7 @@
 //! Finds bus packets and serverCron calls, which are not in the trace.
 
 use super::{Model, time::Towards};
-use crate::base::{Dur, Id, SimTime, text, tr};
+use crate::base::{Bilingual, Dur, Id, SimTime, text, tr};
 use crate::player::{stage::PacketChoice, text::about};
 use crate::world::probe::messages::{Flight, Search, flights, ticks};
 
@@ -22,13 +22,34 @@ pub(super) enum Untraced {
     Cron,
 }
 
+impl Untraced {
+    fn not_found(self) -> Bilingual {
+        let seconds = LONG_SEARCH.as_ms() / 1000;
+        match self {
+            Untraced::Packet => {
+                text!("There is no packet within {seconds} s.", "{seconds} s 之内没有报文。")
+            }
+            Untraced::Cron => text!(
+                "There is no serverCron within {seconds} s.",
+                "{seconds} s 之内没有 serverCron。"
+            ),
+        }
+    }
+}
+
 /// The packets sent around the current time. Finding them means running a copy of the simulation,
 /// so it is done in the background, one interval at a time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Packets {
     interval: Option<IntervalKey>,
     flights: Vec<Flight>,
-    search: Option<(IntervalKey, Search)>,
+    search: Option<IntervalSearch>,
+}
+
+#[derive(Clone, Debug)]
+struct IntervalSearch {
+    interval: IntervalKey,
+    search: Search,
 }
 
 /// Identifies a time interval in one state of a branch.
@@ -67,17 +88,23 @@ impl Model {
 
     /// Continues the packet search, simulating at most `events` events.
     pub(super) fn look_for_packets(&mut self, events: u64) {
-        let key = self.interval();
-        if self.derived.packets.search.as_ref().is_none_or(|(which, _)| *which != key) {
-            let step = interval_length(self.nodes() as u64).0;
-            let from = SimTime((key.number * step).saturating_sub(step));
-            self.derived.packets.search =
-                Some((key, Search::new(&self.timeline, from, SimTime((key.number + 2) * step))));
+        let interval = self.interval();
+        let begun = self.derived.packets.search.take().filter(|it| it.interval == interval);
+        let mut search = begun.map_or_else(|| self.begin_search(interval), |it| it.search);
+        match search.go_on(events) {
+            Some(flights) => {
+                self.derived.packets = Packets { interval: Some(interval), flights, search: None };
+            }
+            None => self.derived.packets.search = Some(IntervalSearch { interval, search }),
         }
-        let Some((_, search)) = &mut self.derived.packets.search else { return };
-        if let Some(all) = search.go_on(events) {
-            self.derived.packets = Packets { interval: Some(key), flights: all, search: None };
-        }
+    }
+
+    /// Begins to search an interval and its two neighbours.
+    fn begin_search(&self, interval: IntervalKey) -> Search {
+        let length = interval_length(self.nodes() as u64).0;
+        let from = SimTime(interval.number.saturating_sub(1) * length);
+        let to = SimTime((interval.number + 2) * length);
+        Search::new(&self.timeline, from, to)
     }
 
     /// Returns up to `rows` packets around the current time, two thirds of them before it. While a
@@ -86,11 +113,10 @@ impl Model {
     pub(super) fn packets_around(&self, rows: usize) -> Vec<Flight> {
         let current = self.interval();
         let packets = &self.derived.packets;
-        let all: &[Flight] = if packets.interval.is_some_and(|known| known.is_near(current)) {
-            &packets.flights
-        } else {
-            &[]
-        };
+        if !packets.interval.is_some_and(|known| known.is_near(current)) {
+            return Vec::new();
+        }
+        let all = &packets.flights;
         let before = all.partition_point(|flight| flight.begins() <= self.now());
         let first = before.saturating_sub((rows * 2 / 3).max(1));
         all[first..].iter().take(rows).copied().collect()
@@ -113,16 +139,7 @@ impl Model {
                 return;
             }
         }
-        let seconds = LONG_SEARCH.as_ms() / 1000;
-        self.notify(match what {
-            Untraced::Packet => {
-                text!("There is no packet within {seconds} s.", "{seconds} s 之内没有报文。")
-            }
-            Untraced::Cron => text!(
-                "There is no serverCron within {seconds} s.",
-                "{seconds} s 之内没有 serverCron。"
-            ),
-        });
+        self.notify(what.not_found());
     }
 
     /// Jumps to the nearest packet that is read in a time range. Returns whether there is one.
@@ -169,6 +186,7 @@ impl Model {
 
 /// Returns the length of an interval. Larger clusters send more packets, so theirs is shorter.
 fn interval_length(nodes: u64) -> Dur {
+    // A rough estimate of the pings and pongs on the bus.
     let packets_per_second = (nodes * nodes / 10 + 2 * nodes).max(1);
     Dur(Dur::secs(PACKETS_PER_INTERVAL).0 / packets_per_second).clamp(MIN_INTERVAL, MAX_INTERVAL)
 }

@@ -4,7 +4,6 @@ use super::{Model, narration::MIN_READING_TIME, search::EventSearch};
 use crate::base::{Dur, Error, Id, SimTime};
 use crate::player::stage::{look_ahead, rewind_to_vote};
 use crate::player::text::parse_time;
-use crate::trace::HostId;
 use crate::tui::console;
 use crate::tui::words::localized;
 use crate::world::probe::view::Process;
@@ -56,12 +55,20 @@ impl Model {
         self.count_waiting(passed);
         self.narration.shown_for += passed;
         let to = self.now() + self.playback.simulated(passed, self.current_speed());
-        let mut hold = self.hold.into_iter().chain(self.scenario_stop()).min();
+        let goal = match self.next_stop() {
+            Some(stop) => to.min(stop.max(self.now())),
+            None => to,
+        };
+        self.playback.goal = SeekGoal::At(goal);
+    }
+
+    /// Returns the time beyond which the run must not play.
+    fn next_stop(&self) -> Option<SimTime> {
         if self.playback.awaited.is_some() {
             // A command that was typed where playback had stopped must still finish.
-            hold = self.hold.filter(|hold| *hold > self.now());
+            return self.hold.filter(|hold| *hold > self.now());
         }
-        self.playback.goal = SeekGoal::At(hold.map_or(to, |hold| to.min(hold.max(self.now()))));
+        self.hold.into_iter().chain(self.scenario_stop()).min()
     }
 
     /// Returns the time at which playback of a scenario must stop: just before the next narration
@@ -182,14 +189,8 @@ impl Model {
     /// most one second.
     fn wait_for_processes(&mut self) {
         const MAX_START: Dur = Dur::secs(1);
-        let starts = |w: &World, host: HostId| {
-            w.plan.nodes[host.index()].start.is_by_itself()
-                && matches!(w.process(host), Process::Starting | Process::Stopped)
-        };
         let formed = self.now();
-        while self.now() < formed + MAX_START
-            && self.timeline.world().node_hosts().any(|host| starts(self.timeline.world(), host))
-        {
+        while self.now() < formed + MAX_START && has_starting_node(self.timeline.world()) {
             self.timeline.seek(self.now() + Dur::ms(10));
         }
     }
@@ -256,4 +257,11 @@ impl Model {
         self.seek(SimTime(zero.0.saturating_add_signed(us)));
         Ok(())
     }
+}
+
+fn has_starting_node(world: &World) -> bool {
+    world.node_hosts().any(|host| {
+        world.plan.nodes[host.index()].start.is_by_itself()
+            && matches!(world.process(host), Process::Starting | Process::Stopped)
+    })
 }

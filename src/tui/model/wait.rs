@@ -4,7 +4,7 @@
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
 use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS, time::SeekGoal};
-use crate::base::{Dur, SimTime, text};
+use crate::base::{Bilingual, Dur, SimTime, text};
 use crate::player::adviser;
 use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON, is_pending};
 use crate::player::speed::Speed;
@@ -37,11 +37,31 @@ pub(super) struct AwaitedCommand {
     waited: Dur,
 }
 
+/// Changes whenever something happens that may finish a command.
+#[derive(PartialEq, Eq)]
+struct RunProgress {
+    events: usize,
+    replies: usize,
+}
+
 /// The state of a command when the wait for it ends.
 #[derive(Clone, Copy)]
 enum WaitEnd {
     Done,
     NotDone,
+}
+
+impl WaitEnd {
+    fn describe(self, waited: Dur) -> Bilingual {
+        let time = about(waited);
+        match self {
+            WaitEnd::Done => text!("Time ran for {time}.", "时间走了 {time}。"),
+            WaitEnd::NotDone => text!(
+                "Not done after {time}. Press Space to continue.",
+                "{time} 后仍未完成。按空格继续。"
+            ),
+        }
+    }
 }
 
 impl Model {
@@ -89,10 +109,9 @@ impl Model {
         adviser::needs_time(&mut self.advice.consultation, &self.timeline)
     }
 
-    /// Returns the number of events and the number of replies so far.
-    fn progress(&self) -> (usize, usize) {
+    fn progress(&self) -> RunProgress {
         let world = self.timeline.world();
-        (world.trace.events.len(), world.replies.len())
+        RunProgress { events: world.trace.events.len(), replies: world.replies.len() }
     }
 
     /// Starts playback once the command has taken longer than [`QUICK_COMMAND`].
@@ -121,14 +140,7 @@ impl Model {
         self.playback.goal = SeekGoal::Nothing;
         // No message is needed if the command finished before playback started.
         if std::mem::take(&mut self.playing) {
-            let time = about(self.now().since(awaited.at));
-            self.notify(match end {
-                WaitEnd::Done => text!("Time ran for {time}.", "时间走了 {time}。"),
-                WaitEnd::NotDone => text!(
-                    "Not done after {time}. Press Space to continue.",
-                    "{time} 后仍未完成。按空格继续。"
-                ),
-            });
+            self.notify(end.describe(self.now().since(awaited.at)));
         }
     }
 
@@ -151,9 +163,9 @@ impl Model {
                 _ => return false,
             }
         }
-        let waits = self.playback.awaited.is_some();
+        let was_waiting = self.playback.awaited.is_some();
         self.end_wait(WaitEnd::NotDone);
-        waits && matches!(key.code, KeyCode::Esc | KeyCode::Char(' ') | KeyCode::Enter)
+        was_waiting && matches!(key.code, KeyCode::Esc | KeyCode::Char(' ') | KeyCode::Enter)
     }
 
     /// Stops waiting for a command or else empties the console's line, as Ctrl-C does in a shell.
@@ -163,8 +175,7 @@ impl Model {
         if self.drop_waiting_lines() {
             return true;
         }
-        let latest = exchanges(&self.timeline, self.lang).into_iter().rfind(|it| it.by_user);
-        let hanging = latest.filter(|it| it.status == CommandStatus::Pending).map(|it| it.at);
+        let hanging = self.hanging_command();
         if self.playback.awaited.is_some() {
             self.playback.abandoned = hanging;
             self.end_wait(WaitEnd::NotDone);
@@ -182,6 +193,12 @@ impl Model {
         self.playback.abandoned = hanging;
         self.notify(ABANDONED);
         true
+    }
+
+    /// Returns when the user's latest command was sent, if it has no reply yet.
+    fn hanging_command(&self) -> Option<SimTime> {
+        let latest = exchanges(&self.timeline, self.lang).into_iter().rfind(|it| it.by_user)?;
+        (latest.status == CommandStatus::Pending).then_some(latest.at)
     }
 
     /// Scrolls to the first line of a long reply, once it has arrived.
