@@ -5,7 +5,7 @@
 use std::io::{self, Write};
 
 use ratatui::backend::{Backend, CrosstermBackend, TestBackend};
-use ratatui::{Terminal, buffer::Buffer};
+use ratatui::{Terminal, buffer::Buffer, layout::Rect};
 
 use super::{Model, Msg, update, view};
 use crate::base::{Dur, SimTime};
@@ -13,6 +13,9 @@ use crate::base::{Dur, SimTime};
 /// Events to process per call to [`update`]. This can be large, because recording is not
 /// interactive.
 const EVENTS_PER_UPDATE: u64 = 100_000;
+
+/// The escape sequences that hide the cursor and clear the screen.
+const PREPARE_SCREEN: &str = "\u{1b}[?25l\u{1b}[2J";
 
 /// The time range to record, and the playback speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,15 +68,17 @@ pub fn record(m: &mut Model, recording: Recording, out: &mut impl Write) -> io::
     )?;
     let mut terminal =
         Terminal::new(TestBackend::new(width, height)).expect("a terminal in memory");
-    let mut last = Buffer::empty(ratatui::layout::Rect::new(0, 0, width, height));
-    let mut lead = String::from("\u{1b}[?25l\u{1b}[2J");
+    let mut last = Buffer::empty(Rect::new(0, 0, width, height));
     for i in 0..recording.pictures() {
         m.seek(recording.from + Dur(recording.step().0 * i));
         m.playing = true;
         settle(m);
         terminal.draw(|frame| view(m, frame)).expect("a terminal in memory");
         let next = terminal.backend().buffer().clone();
-        let text = std::mem::take(&mut lead) + &escape_sequences(&last, &next);
+        let mut text = escape_sequences(&last, &next);
+        if i == 0 {
+            text.insert_str(0, PREPARE_SCREEN);
+        }
         last = next;
         if text.is_empty() {
             continue;

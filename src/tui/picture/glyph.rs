@@ -11,42 +11,66 @@ enum Arm {
     Left,
 }
 
+/// Cells side by side, from a top left corner in pixels.
+#[derive(Clone, Copy)]
+pub(super) struct CellRun {
+    pub x: u32,
+    pub y: u32,
+    pub count: u32,
+}
+
+impl CellRun {
+    fn width(self) -> u32 {
+        self.count * CELL_WIDTH
+    }
+
+    /// Returns the left edge of each cell.
+    fn lefts(self) -> impl Iterator<Item = u32> {
+        (0..self.count).map(move |index| self.x + index * CELL_WIDTH)
+    }
+}
+
 pub(super) fn is_shape(symbol: &str) -> bool {
     symbol.len() > 1
         && (block(symbol).is_some() || arms(symbol).is_some() || braille(symbol).is_some())
 }
 
-/// Returns the element for `count` equal characters side by side, unless they are text.
-pub(super) fn shape(
-    symbol: &str,
-    count: u32,
-    (x, y): (u32, u32),
-    style: &CellStyle,
-) -> Option<String> {
-    let cells = (0..count).map(|index| x + index * CELL_WIDTH);
+/// Returns the element for a run of equal characters, unless they are text.
+pub(super) fn shape(symbol: &str, run: CellRun, style: &CellStyle) -> Option<String> {
     if let Some(arms) = arms(symbol) {
-        let stroke = stroke_attributes(symbol);
-        let path: String = match arms {
-            [Arm::Right, Arm::Left] => {
-                format!("M{x} {}h{}", y + CELL_HEIGHT / 2, count * CELL_WIDTH)
-            }
-            _ => cells.map(|x| arms_path(arms, x, y)).collect(),
-        };
-        let CellStyle { fg, .. } = style;
-        let opacity = style.opacity();
-        return Some(format!(
-            "<path d=\"{path}\" stroke=\"{fg}\" fill=\"none\"{stroke}{opacity}/>\n"
-        ));
+        Some(line_element(symbol, arms, run, style))
+    } else if let Some(bits) = braille(symbol) {
+        Some(dots_element(bits, run, style))
+    } else {
+        Some(block_element(symbol, block(symbol)?, run, style))
     }
-    if let Some(bits) = braille(symbol) {
-        let path: String = cells.map(|x| dots_path(bits, x, y)).collect();
-        return Some(format!("<path d=\"{path}\" fill=\"{}\"{}/>\n", style.fg, style.opacity()));
-    }
-    let Block { dx, dy, wide, high } = block(symbol)?;
-    let rectangle = |x: u32, wide: u32| format!("M{} {}h{wide}v{high}h-{wide}z", x + dx, y + dy);
+}
+
+fn line_element(symbol: &str, arms: &[Arm], run: CellRun, style: &CellStyle) -> String {
+    let path: String = match arms {
+        [Arm::Right, Arm::Left] => {
+            format!("M{} {}h{}", run.x, run.y + CELL_HEIGHT / 2, run.width())
+        }
+        _ => run.lefts().map(|x| arms_path(arms, x, run.y)).collect(),
+    };
+    let color = &style.fg;
+    let stroke = stroke_attributes(symbol);
+    let opacity = style.opacity();
+    format!("<path d=\"{path}\" stroke=\"{color}\" fill=\"none\"{stroke}{opacity}/>\n")
+}
+
+fn dots_element(bits: u8, run: CellRun, style: &CellStyle) -> String {
+    let path: String = run.lefts().map(|x| dots_path(bits, x, run.y)).collect();
+    format!("<path d=\"{path}\" fill=\"{}\"{}/>\n", style.fg, style.opacity())
+}
+
+fn block_element(symbol: &str, block: Block, run: CellRun, style: &CellStyle) -> String {
+    let Block { dx, dy, wide, high } = block;
+    let top = run.y + dy;
+    let rectangle = |x: u32, wide: u32| format!("M{} {top}h{wide}v{high}h-{wide}z", x + dx);
     let path: String = match wide {
-        CELL_WIDTH => rectangle(x, count * CELL_WIDTH),
-        _ => cells.clone().map(|x| rectangle(x, wide)).collect(),
+        CELL_WIDTH => rectangle(run.x, run.width()),
+        _ => run.lefts().map(|x| rectangle(x, wide)).collect(),
     };
     let opacity = match symbol {
         "▓" => " opacity=\"0.85\"",
@@ -55,18 +79,20 @@ pub(super) fn shape(
         _ => style.opacity(),
     };
     let mut element = format!("<path d=\"{path}\" fill=\"{}\"{opacity}/>", style.fg);
-    let hatching: String = cells.filter_map(|x| hatching(symbol, x + dx, y + dy)).collect();
+    let hatching: String = run.lefts().filter_map(|x| hatching(symbol, x + dx, top)).collect();
     if !hatching.is_empty() {
         element += &format!(
             "<path d=\"{hatching}\" stroke=\"{BACKGROUND}\" stroke-width=\"1.4\" fill=\"none\"/>"
         );
     }
-    Some(element + "\n")
+    element + "\n"
 }
 
 /// Returns the dots of a Braille pattern, a bit for each.
 fn braille(symbol: &str) -> Option<u8> {
-    u8::try_from(u32::from(symbol.chars().next()?).checked_sub(0x2800)?).ok()
+    const EMPTY_PATTERN: u32 = 0x2800;
+    let code = u32::from(symbol.chars().next()?);
+    u8::try_from(code.checked_sub(EMPTY_PATTERN)?).ok()
 }
 
 fn dots_path(bits: u8, x: u32, y: u32) -> String {
@@ -74,7 +100,7 @@ fn dots_path(bits: u8, x: u32, y: u32) -> String {
     const DOTS: [(u32, u32); 8] = [(0, 0), (0, 1), (0, 2), (1, 0), (1, 1), (1, 2), (0, 3), (1, 3)];
     let mut path = String::new();
     for (bit, (column, row)) in DOTS.into_iter().enumerate() {
-        if bits & 1 << bit != 0 {
+        if bits & (1 << bit) != 0 {
             let left = x + 1 + column * CELL_WIDTH / 2;
             path += &format!("M{left} {}h2v2h-2z", y + 1 + row * CELL_HEIGHT / 4);
         }

@@ -109,30 +109,30 @@ impl SvgElements {
     fn of(buffer: &Buffer) -> SvgElements {
         let mut elements = SvgElements::default();
         for y in 0..buffer.area.height {
-            let mut signs = Vec::new();
+            let mut glyphs = Vec::new();
             let mut x = 0;
             while x < buffer.area.width {
                 let cell = &buffer[(x, y)];
                 let columns = width(cell.symbol()).max(1) as u16;
-                signs.push(Glyph {
+                glyphs.push(Glyph {
                     symbol: cell.symbol(),
                     columns: columns.into(),
                     style: CellStyle::of(cell),
                 });
                 x += columns;
             }
-            elements.add_row(&signs, u32::from(y) * CELL_HEIGHT + CELL_HEIGHT / 2);
+            elements.add_row(&glyphs, u32::from(y) * CELL_HEIGHT + CELL_HEIGHT / 2);
         }
         elements
     }
 
-    fn add_row(&mut self, signs: &[Glyph<'_>], top: u32) {
+    fn add_row(&mut self, glyphs: &[Glyph<'_>], top: u32) {
         let joins = |a: &Glyph<'_>, b: &Glyph<'_>| {
             let are_text = !glyph::is_shape(a.symbol) && !glyph::is_shape(b.symbol);
             a.style == b.style && (a.symbol == b.symbol || are_text && a.columns == b.columns)
         };
         let mut left = CELL_WIDTH;
-        for run in signs.chunk_by(joins) {
+        for run in glyphs.chunk_by(joins) {
             let style = &run[0].style;
             let wide = run.len() as u32 * run[0].columns * CELL_WIDTH;
             if let Some(bg) = &style.bg {
@@ -141,7 +141,8 @@ impl SvgElements {
                      fill=\"{bg}\"/>\n"
                 ));
             }
-            match glyph::shape(run[0].symbol, run.len() as u32, (left, top), style) {
+            let cells = glyph::CellRun { x: left, y: top, count: run.len() as u32 };
+            match glyph::shape(run[0].symbol, cells, style) {
                 Some(shape) => self.in_front.push(shape),
                 None => self.add_text(run, left, top),
             }
@@ -160,10 +161,10 @@ impl SvgElements {
 
 /// Returns the element for a run of text, unless it is blank.
 fn text(run: &[Glyph<'_>], left: u32, top: u32) -> Option<String> {
-    let first = run.iter().position(|sign| sign.symbol != " ")?;
-    let last = run.iter().rposition(|sign| sign.symbol != " ")?;
+    let first = run.iter().position(|glyph| glyph.symbol != " ")?;
+    let last = run.iter().rposition(|glyph| glyph.symbol != " ")?;
     let Glyph { style, columns, .. } = &run[0];
-    let shown: String = run[first..=last].iter().map(|sign| sign.symbol).collect();
+    let shown: String = run[first..=last].iter().map(|glyph| glyph.symbol).collect();
     let escaped = shown.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     let x = left + first as u32 * columns * CELL_WIDTH;
     let length = (last + 1 - first) as u32 * columns * CELL_WIDTH;
