@@ -3,9 +3,10 @@
 
 use ratatui::layout::Rect;
 
-use super::{MarkedLine, axis, cast::Cast, frame, map, notes::StageNotes};
+use super::{MarkedLine, axis, cast::Cast, guide, map, notes::StageNotes};
 use crate::player::stage::{Scene, Span, StageFrame};
-use crate::tui::model::Model;
+use crate::tui::model::{Model, Overlay};
+use crate::tui::view::footer::note_lines;
 
 /// The greatest width of the stage.
 const MAX_WIDTH: u16 = 180;
@@ -38,7 +39,7 @@ pub(super) struct StageLayout {
 
 impl StageLayout {
     pub fn new(m: &Model, scene: &Scene<'_>, stage: &StageFrame, screen: Rect) -> StageLayout {
-        let mut free = FreeRows::new(m.area().intersection(screen), frame::footer_rows(m));
+        let mut free = FreeRows::new(m.area().intersection(screen), footer_rows(m));
         let page = free.page;
         let notes = StageNotes::new(m, stage, page);
         let maps = free.top_rows(map::rows(&stage.maps));
@@ -48,8 +49,8 @@ impl StageLayout {
         let timeline_min = axis::AxisRows::least(&stage.timeline).total() + 2 * free.gap;
         let reply_min = if notes.has_fresh_reply() { REPLY_ROWS } else { 0 };
         let guide_max = free.all_but(timeline_min + MIN_CAST_ROWS + reply_min);
-        let guide_lines = frame::guide_lines(m, scene, page.width, guide_max);
-        let guide = free.take_bottom(frame::guide_rows(m, &guide_lines, guide_max));
+        let guide_lines = guide::lines(m, scene, page.width, guide_max);
+        let guide = free.take_bottom(guide::rows(m, &guide_lines, guide_max));
 
         let cast = place_cast(m, stage, free.top_rows(free.all_but(timeline_min)), &notes);
         free.continue_below(cast.area);
@@ -72,6 +73,13 @@ impl StageLayout {
             guide_lines,
         }
     }
+}
+
+/// Returns the rows for the prompt and the note, or for the keys. A lesson shows the keys itself.
+fn footer_rows(m: &Model) -> u16 {
+    let is_asking = matches!(m.overlay, Overlay::Asking(..)) || m.prompt_line().is_some();
+    let for_keys = u16::from(!m.has_card_below());
+    for_keys.max(u16::from(is_asking) + note_lines(m).len() as u16)
 }
 
 /// The rows between the header and the footer that no part has taken yet.

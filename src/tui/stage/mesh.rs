@@ -1,23 +1,16 @@
-//! Draws the direct lines between nodes, and the packets on them. The lines consist of Braille
-//! dots, of which a cell has two columns and four rows.
-
-use std::collections::BTreeMap;
+//! Draws the direct lines between nodes, and the packets on them.
 
 use ratatui::layout::{Margin, Position, Rect};
 
 use super::cast::Cast;
-use super::route::{Board, Heading, ink};
+use super::route::{Board, ink};
+use super::wire::{Wire, patterns};
 use super::{StageCanvas, columns};
 use crate::player::stage::{
     Arrow, ArrowKind, FULL_LENGTH, MeshLink, PacketChoice, ShownPacket, StageFrame,
 };
 use crate::tui::theme::Ink;
 
-const DOT_COLUMNS: i32 = 2;
-const DOT_ROWS: i32 = 4;
-const EMPTY_PATTERN: u32 = 0x2800;
-/// The bit of each dot in a pattern, by its column and its row.
-const DOT_BITS: [[u8; 4]; 2] = [[0x01, 0x02, 0x04, 0x40], [0x08, 0x10, 0x20, 0x80]];
 /// The distance between two dots of a broken line.
 const BROKEN_SPACING: i32 = 2;
 /// The rows between the nodes that a line needs.
@@ -28,108 +21,21 @@ const ROWS_FOR_MESH_AND_LABELS: u16 = 6;
 /// The places for a label, in tenths of its wire. The best comes first.
 const LABEL_PLACES: [u32; 5] = [4, 2, 0, 6, 8];
 
-#[derive(Clone, Copy)]
-struct Dot {
-    x: i32,
-    y: i32,
-}
-
-/// The way from one box to another, in dots.
-#[derive(Clone, Copy)]
-struct Wire {
-    from: Dot,
-    to: Dot,
-    /// How far the middle of a wire within a row hangs down. Negative if it arches upwards.
-    sag: i32,
-}
-
-impl Wire {
-    fn between(cast: &Cast, from: usize, to: usize) -> Option<Wire> {
-        let from = cast.area_of(from)?;
-        let to = cast.area_of(to)?;
-        if from.y != to.y {
-            let side = if from.y < to.y { Heading::Down } else { Heading::Up };
-            return Some(Wire {
-                from: end(from, to, side),
-                to: end(to, from, side.opposite()),
-                sag: 0,
-            });
-        }
-        let hangs = from.bottom() == cast.gap().y;
-        // The further apart the boxes are, the more of the gap the wire takes, up to two thirds.
-        let gap = i32::from(cast.gap().height) * DOT_ROWS;
-        let distance = i32::from(from.x.abs_diff(to.x));
-        let depth = gap * distance / i32::from(cast.area.width) * 2 / 3;
-        let (side, sag) = if hangs { (Heading::Down, depth) } else { (Heading::Up, -depth) };
-        Some(Wire { from: end(from, to, side), to: end(to, from, side), sag })
-    }
-
-    /// Returns the dot after `step` of `steps` equal steps.
-    fn dot(self, step: i32, steps: i32) -> Dot {
-        let along = |from: i32, to: i32| (from * (steps - step) + to * step + steps / 2) / steps;
-        let sag = 4 * self.sag * step * (steps - step) / (steps * steps);
-        Dot { x: along(self.from.x, self.to.x), y: along(self.from.y, self.to.y) + sag }
-    }
-
-    fn dots(self, spacing: i32) -> impl Iterator<Item = Dot> {
-        let length = (self.to.x - self.from.x).abs().max((self.to.y - self.from.y).abs());
-        let steps = (length / spacing).max(1);
-        (0..=steps).map(move |step| self.dot(step, steps))
-    }
-
-    /// Adds a tip to a label that points along the wire.
-    fn with_direction(self, label: &str) -> String {
-        let across = self.to.x - self.from.x;
-        let down = self.to.y - self.from.y;
-        if across.abs() > down.abs() {
-            if across < 0 { format!("◂{label}") } else { format!("{label}▸") }
-        } else if down < 0 {
-            format!("{label}▴")
-        } else {
-            format!("{label}▾")
-        }
-    }
-
-    fn cell(self, way: u32) -> Position {
-        cell_of(self.dot(way as i32, FULL_LENGTH as i32))
-    }
-}
-
-/// Returns the dot below or above a box at which its wire to a partner ends.
-fn end(host: Rect, partner: Rect, side: Heading) -> Dot {
-    let middle = |area: Rect| i32::from(area.x + area.width / 2) * DOT_COLUMNS;
-    let reach = i32::from(host.width) * DOT_COLUMNS / 3;
-    let x = middle(host) + ((middle(partner) - middle(host)) / 8).clamp(-reach, reach);
-    let below = i32::from(host.bottom()) * DOT_ROWS;
-    let above = i32::from(host.y) * DOT_ROWS - 1;
-    Dot { x, y: if side == Heading::Down { below } else { above } }
-}
-
-fn cell_of(Dot { x, y }: Dot) -> Position {
-    Position { x: (x / DOT_COLUMNS) as u16, y: (y / DOT_ROWS) as u16 }
-}
-
-/// Returns the Braille pattern of each free cell that has some of the dots.
-fn patterns(dots: impl Iterator<Item = Dot>, board: &Board) -> Vec<(Position, char)> {
-    let mut bits: BTreeMap<Position, u8> = BTreeMap::new();
-    for dot in dots.filter(|dot| board.is_free(cell_of(*dot))) {
-        let bit = DOT_BITS[(dot.x % DOT_COLUMNS) as usize][(dot.y % DOT_ROWS) as usize];
-        *bits.entry(cell_of(dot)).or_default() |= bit;
-    }
-    let pattern = |bits: u8| char::from_u32(EMPTY_PATTERN + u32::from(bits)).unwrap_or(' ');
-    bits.into_iter().map(|(at, bits)| (at, pattern(bits))).collect()
-}
-
 /// Whether a host stands directly above or below the gap.
 fn is_at_gap(cast: &Cast, host: usize) -> bool {
     let touches = |area: Rect| area.bottom() == cast.gap().y || area.y == cast.gap().bottom();
     cast.area_of(host).is_some_and(touches)
 }
 
+/// Whether an arrow shows a message or a cut, rather than the usual flow of data.
+fn is_transient(arrow: &Arrow) -> bool {
+    matches!(arrow.kind, ArrowKind::Cut | ArrowKind::Message)
+}
+
 /// Whether an arrow goes straight across the gap between servers and sentinels.
 pub(super) fn is_straight(arrow: &Arrow, stage: &StageFrame, cast: &Cast) -> bool {
     let is_sentinel = |host: usize| stage.sentinels.iter().any(|actor| actor.host == host);
-    arrow.kind >= ArrowKind::Cut
+    is_transient(arrow)
         && cast.gap().height >= ROWS_FOR_LINES
         && is_sentinel(arrow.from) != is_sentinel(arrow.to)
         && is_at_gap(cast, arrow.from)
@@ -167,12 +73,8 @@ pub(super) fn draw(stage: &StageFrame, cast: &Cast, board: &Board, canvas: &mut 
         canvas.styled(at.x, at.y, pattern.encode_utf8(&mut [0; 4]), quiet);
     }
     for PlacedPacket { packet, text, area } in place_packets(stage, cast, board) {
-        canvas.text(
-            area.x,
-            area.y,
-            &text,
-            if packet.is_watched { Ink::Accent } else { Ink::Faint },
-        );
+        let ink = if packet.is_watched { Ink::Accent } else { Ink::Faint };
+        canvas.text(area.x, area.y, &text, ink);
     }
 }
 
@@ -182,6 +84,23 @@ struct PlacedPacket<'s> {
     area: Rect,
 }
 
+impl<'s> PlacedPacket<'s> {
+    fn centred(packet: &'s ShownPacket, text: String, at: Position) -> PlacedPacket<'s> {
+        let area = centred(at, columns(&text));
+        PlacedPacket { packet, text, area }
+    }
+
+    fn has_room(&self, board: &Board, others: &[PlacedPacket<'_>]) -> bool {
+        let with_margin = self.area.outer(Margin::new(1, 0));
+        self.area.positions().all(|at| board.is_free(at))
+            && others.iter().all(|other| !other.area.intersects(with_margin))
+    }
+}
+
+fn centred(at: Position, width: u16) -> Rect {
+    Rect::new(at.x.saturating_sub(width / 2), at.y, width, 1)
+}
+
 /// Returns the packets that have room. Those of the watcher have a label, unless a message on the
 /// stage matters more.
 fn place_packets<'s>(stage: &'s StageFrame, cast: &Cast, board: &Board) -> Vec<PlacedPacket<'s>> {
@@ -189,7 +108,7 @@ fn place_packets<'s>(stage: &'s StageFrame, cast: &Cast, board: &Board) -> Vec<P
     let has_line = |PacketChoice { from, to, .. }: PacketChoice| {
         links.iter().any(|link| (link.a, link.b) == (from.min(to), from.max(to)))
     };
-    let is_quiet = stage.arrows.iter().all(|arrow| arrow.kind < ArrowKind::Cut);
+    let is_quiet = !stage.arrows.iter().any(is_transient);
     let mut packets = Vec::from_iter(&stage.packets);
     packets.retain(|packet| has_line(packet.choice) || is_quiet && packet.is_watched);
     packets.sort_by_key(|packet| !packet.is_watched);
@@ -203,16 +122,8 @@ fn place_packets<'s>(stage: &'s StageFrame, cast: &Cast, board: &Board) -> Vec<P
             texts.insert(0, wire.with_direction(&packet.label));
         }
         let at = wire.cell(packet.way);
-        let place = |text: String| {
-            let area = Rect::new(at.x.saturating_sub(columns(&text) / 2), at.y, columns(&text), 1);
-            PlacedPacket { packet, text, area }
-        };
-        let is_free = |it: &PlacedPacket<'_>| {
-            let with_margin = it.area.outer(Margin::new(1, 0));
-            it.area.positions().all(|at| board.is_free(at))
-                && placed.iter().all(|other| !other.area.intersects(with_margin))
-        };
-        let free = texts.into_iter().map(place).find(is_free);
+        let mut forms = texts.into_iter().map(|text| PlacedPacket::centred(packet, text, at));
+        let free = forms.find(|form| form.has_room(board, &placed));
         placed.extend(free);
     }
     placed
@@ -250,7 +161,7 @@ pub(super) fn draw_arrows(
     }
     for (arrow, wire) in wires.iter().filter(|(arrow, _)| !arrow.broken) {
         let end = wire.cell(FULL_LENGTH);
-        canvas.sign(end.x, end.y, if wire.to.y < wire.from.y { '▲' } else { '▼' }, ink(arrow));
+        canvas.sign(end.x, end.y, if wire.leads_up() { '▲' } else { '▼' }, ink(arrow));
         taken.push(Rect::new(end.x, end.y, 1, 1));
     }
     draw_labels(&wires, taken, canvas);
@@ -260,8 +171,8 @@ fn draw_labels(wires: &[(&Arrow, Wire)], mut taken: Vec<Rect>, canvas: &mut Stag
     for (arrow, wire) in wires.iter().rev() {
         let text = format!(" {}{} ", if arrow.broken { "╳ " } else { "" }, arrow.label);
         let width = columns(&text);
-        let around = |at: Position| Rect::new(at.x.saturating_sub(width / 2), at.y, width, 1);
-        let places = LABEL_PLACES.map(|tenths| around(wire.cell(FULL_LENGTH * tenths / 10)));
+        let places =
+            LABEL_PLACES.map(|tenths| centred(wire.cell(FULL_LENGTH * tenths / 10), width));
         let is_free = |area: &Rect| taken.iter().all(|other| !other.intersects(*area));
         if let Some(area) = places.into_iter().find(is_free) {
             canvas.label(area.x, area.y, &text, arrow.ink, arrow.lit);

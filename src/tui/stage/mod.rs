@@ -9,7 +9,8 @@ mod axis;
 mod cast;
 mod check;
 mod figure;
-mod frame;
+mod guide;
+mod header;
 mod invitation;
 mod labels;
 mod layout;
@@ -20,6 +21,7 @@ mod route;
 mod table;
 mod transcript;
 mod wall;
+mod wire;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -49,14 +51,14 @@ fn lay_out(m: &Model, screen: Rect) -> (StageFrame, StageLayout) {
 pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
     let (stage, layout) = lay_out(m, buffer.area);
     let mut canvas = StageCanvas { buffer, theme: m.theme };
-    frame::header(m, &stage, &mut canvas, layout.header);
+    header::draw(m, &stage, &mut canvas, layout.header);
     // A lesson introduces the map itself.
     let first_slot = if m.has_prompt() { m.say(map::FIRST_SLOT) } else { "0" };
     map::draw(&stage.maps, first_slot, &mut canvas, layout.maps);
     layout.cast.draw(m, &stage, &mut canvas);
     axis::draw(&stage.timeline, layout.timeline_rows, m.lang, &mut canvas, layout.timeline);
     canvas.lines(layout.notes, &layout.note_lines);
-    frame::guide(&layout.guide_lines, &mut canvas, layout.guide);
+    guide::draw(&layout.guide_lines, &mut canvas, layout.guide);
 }
 
 /// Returns how far the transcript must scroll to show the beginning of the latest command.

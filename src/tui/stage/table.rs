@@ -15,6 +15,8 @@ const GUTTER: u16 = 3;
 const NARROW_LABELS: u16 = 14;
 const WIDE_LABELS: u16 = 24;
 const WIDE_TABLE_WIDTH: u16 = 100;
+/// The columns of the sign before a group, with its blank.
+const SIGN_WIDTH: u16 = 2;
 /// Further clients in a column are left out.
 const MAX_CLIENT_ROWS: usize = 2;
 
@@ -27,6 +29,13 @@ struct Listing {
     /// The number of the others, and the state, as far as they fit.
     more: String,
     state: String,
+}
+
+impl Listing {
+    /// Returns the columns of what follows the names.
+    fn tail_width(&self) -> u16 {
+        columns(&self.more) + columns(&self.state)
+    }
 }
 
 pub(super) struct TableLayout {
@@ -65,7 +74,7 @@ impl TableLayout {
         for listing in &self.listings {
             places.extend(&listing.named);
             if let Some(last) = places.last_mut() {
-                last.area.width += columns(&listing.more) + columns(&listing.state);
+                last.area.width += listing.tail_width();
             }
         }
         places
@@ -167,7 +176,7 @@ fn list_cell(stage: &StageFrame, groups: &[NodeGroup], cell: Rect) -> Vec<Listin
         let shared = list(stage, group, area(share.saturating_sub(blank)));
         let Some(listing) = shared.or_else(|| list(stage, group, area(left))) else { break };
         let names = listing.named.last().map_or(x, |place| place.area.right());
-        x = (x + share).max(names + columns(&listing.more) + columns(&listing.state) + 1);
+        x = (x + share).max(names + listing.tail_width() + 1);
         listings.push(listing);
     }
     listings
@@ -175,8 +184,26 @@ fn list_cell(stage: &StageFrame, groups: &[NodeGroup], cell: Rect) -> Vec<Listin
 
 /// Names as many hosts of a group as fit beside its state, or at least one without the state.
 fn list(stage: &StageFrame, group: &NodeGroup, area: Rect) -> Option<Listing> {
+    let mut named = place_names(stage, group, area);
+    let forms = group.state.iter().flat_map(|state| &state.forms);
+    for state in forms.map(|form| format!(" {form}")).chain([String::new()]) {
+        for count in (1..=named.len()).rev() {
+            let more = more_hosts(group.hosts.len() - count);
+            let end = named[count - 1].area.right() + columns(&more) + columns(&state);
+            if end <= area.right() {
+                named.truncate(count);
+                let Rect { x, y, .. } = area;
+                return Some(Listing { group: group.clone(), x, y, named, more, state });
+            }
+        }
+    }
+    None
+}
+
+/// Places names after the group's sign, up to the first that reaches the end of the area.
+fn place_names(stage: &StageFrame, group: &NodeGroup, area: Rect) -> Vec<HostArea> {
     let mut named = Vec::new();
-    let mut x = area.x + 2;
+    let mut x = area.x + SIGN_WIDTH;
     for &host in &group.hosts {
         let width = columns(&find(stage, host).name);
         named.push(HostArea { host, area: Rect { x, width, ..area } });
@@ -185,23 +212,9 @@ fn list(stage: &StageFrame, group: &NodeGroup, area: Rect) -> Option<Listing> {
             break;
         }
     }
-    let forms = group.state.iter().flat_map(|state| &state.forms);
-    for state in forms.map(|form| format!(" {form}")).chain([String::new()]) {
-        for count in (1..=named.len()).rev() {
-            let others = group.hosts.len() - count;
-            let more = if others > 0 { format!(" +{others}") } else { String::new() };
-            if named[count - 1].area.right() + columns(&more) + columns(&state) <= area.right() {
-                named.truncate(count);
-                return Some(Listing {
-                    group: group.clone(),
-                    x: area.x,
-                    y: area.y,
-                    named,
-                    more,
-                    state,
-                });
-            }
-        }
-    }
-    None
+    named
+}
+
+fn more_hosts(count: usize) -> String {
+    if count > 0 { format!(" +{count}") } else { String::new() }
 }

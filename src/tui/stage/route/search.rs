@@ -5,13 +5,14 @@
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::ops::Range;
 
 use ratatui::layout::{Position, Rect};
 
 use super::{Board, Heading, Route, may_share_cells};
 use crate::player::stage::{Arrow, ArrowKind};
 
-/// The costs of a way.
+// The costs of a way.
 const COLUMN_COST: u32 = 4;
 const ROW_COST: u32 = 8;
 const TURN_COST: u32 = 30;
@@ -78,80 +79,118 @@ struct WayEnd {
     head: Heading,
 }
 
-impl Board {
-    /// Finds a way for the arrow at `index`, if there is one.
-    pub fn route(&mut self, arrows: &[Arrow], index: usize, from: Rect, to: Rect) {
-        let arrow = &arrows[index];
-        let Some((steps, head)) = self.cheapest_way(arrows, arrow, from, to) else { return };
-        // A broken arrow ends at the wall.
-        let wall = steps.iter().rposition(|step| arrow.broken && self.is_wall(step.at()));
-        self.add_route(index, &steps[wall.unwrap_or(0)..], head);
+/// An A* search for the cheapest way of one arrow.
+struct WaySearch<'a> {
+    board: &'a Board,
+    arrows: &'a [Arrow],
+    arrow: &'a Arrow,
+    target: Rect,
+    goals: Vec<Port>,
+    /// The rows that the way may use.
+    rows: Range<u16>,
+    /// Indexed by [`WaySearch::index`].
+    visits: Vec<Visit>,
+    open: BinaryHeap<Reverse<PartialWay>>,
+    best: Option<WayEnd>,
+}
+
+impl<'a> WaySearch<'a> {
+    fn new(board: &'a Board, arrows: &'a [Arrow], arrow: &'a Arrow, from: Rect, to: Rect) -> Self {
+        let span = from.union(to);
+        let unvisited = Visit { cheapest: u32::MAX, is_settled: false, before: None };
+        let mut search = WaySearch {
+            board,
+            arrows,
+            arrow,
+            target: to,
+            goals: board.ports(arrows, arrow, to, from),
+            rows: span.y.saturating_sub(MAX_DETOUR)..span.bottom() + MAX_DETOUR,
+            visits: vec![unvisited; board.cells.len() * Heading::ALL.len()],
+            open: BinaryHeap::new(),
+            best: None,
+        };
+        for Port { at, away, cost } in board.ports(arrows, arrow, from, to) {
+            let cost = cost + board.cost(arrows, arrow, at, away);
+            search.push(Waypoint::new(at, away), cost, None);
+        }
+        search
     }
 
-    /// Searches with A*. Returns the way from its end backwards, and the direction of its head.
-    fn cheapest_way(
-        &self,
-        arrows: &[Arrow],
-        arrow: &Arrow,
-        from: Rect,
-        to: Rect,
-    ) -> Option<(Vec<Waypoint>, Heading)> {
-        let goals = self.ports(arrows, arrow, to, from);
-        let span = from.union(to);
-        let rows = span.y.saturating_sub(MAX_DETOUR)..span.bottom() + MAX_DETOUR;
-        let index =
-            |point: Waypoint| self.index(point.at()) * Heading::ALL.len() + point.heading as usize;
-        let unvisited = Visit { cheapest: u32::MAX, is_settled: false, before: None };
-        let mut visits = vec![unvisited; self.cells.len() * Heading::ALL.len()];
-        let mut open = BinaryHeap::new();
-        for Port { at, away, cost } in self.ports(arrows, arrow, from, to) {
-            let cost = cost + self.cost(arrows, arrow, at, away);
-            let estimate = cost + least_cost(at, to);
-            let last = Waypoint::new(at, away);
-            open.push(Reverse(PartialWay { estimate, cost, last, before: None }));
-        }
-        let mut best: Option<WayEnd> = None;
-        while let Some(Reverse(PartialWay { estimate, cost, last, before })) = open.pop()
-            && best.is_none_or(|best| estimate < best.cost)
+    /// Returns the way from its end backwards, and the direction of its head.
+    fn run(mut self) -> Option<(Vec<Waypoint>, Heading)> {
+        while let Some(Reverse(way)) = self.open.pop()
+            && self.best.is_none_or(|best| way.estimate < best.cost)
         {
-            let visit = &mut visits[index(last)];
+            let index = self.index(way.last);
+            let visit = &mut self.visits[index];
             if visit.is_settled {
                 continue;
             }
             visit.is_settled = true;
-            visit.before = before;
-            let is_beside_target = estimate == cost;
-            let near = if is_beside_target { &goals[..] } else { &[] };
-            for goal in near.iter().filter(|goal| goal.at == last.at()) {
-                let head = goal.away.opposite();
-                let cost = cost + goal.cost + turn_cost(last.heading, head);
-                if best.is_none_or(|best| cost < best.cost) {
-                    best = Some(WayEnd { cost, last, head });
-                }
-            }
-            for next in self.next_points(last).filter(|next| rows.contains(&next.y)) {
-                let visit = &mut visits[index(next)];
-                if visit.is_settled {
-                    continue;
-                }
-                let cost = cost
-                    + turn_cost(last.heading, next.heading)
-                    + self.cost(arrows, arrow, next.at(), next.heading);
-                if cost <= visit.cheapest {
-                    visit.cheapest = cost;
-                    let estimate = cost + least_cost(next.at(), to);
-                    open.push(Reverse(PartialWay {
-                        estimate,
-                        cost,
-                        last: next,
-                        before: Some(last),
-                    }));
-                }
+            visit.before = way.before;
+            self.try_to_end(&way);
+            self.extend(&way);
+        }
+        let WayEnd { last, head, .. } = self.best?;
+        let steps =
+            std::iter::successors(Some(last), |&point| self.visits[self.index(point)].before);
+        Some((steps.collect(), head))
+    }
+
+    fn index(&self, point: Waypoint) -> usize {
+        self.board.index(point.at()) * Heading::ALL.len() + point.heading as usize
+    }
+
+    fn push(&mut self, last: Waypoint, cost: u32, before: Option<Waypoint>) {
+        let estimate = cost + least_cost(last.at(), self.target);
+        self.open.push(Reverse(PartialWay { estimate, cost, last, before }));
+    }
+
+    /// Keeps a way if it has reached the target more cheaply than any other.
+    fn try_to_end(&mut self, way: &PartialWay) {
+        let is_beside_target = way.estimate == way.cost;
+        if !is_beside_target {
+            return;
+        }
+        for goal in self.goals.iter().filter(|goal| goal.at == way.last.at()) {
+            let head = goal.away.opposite();
+            let cost = way.cost + goal.cost + turn_cost(way.last.heading, head);
+            if self.best.is_none_or(|best| cost < best.cost) {
+                self.best = Some(WayEnd { cost, last: way.last, head });
             }
         }
-        let WayEnd { last, head, .. } = best?;
-        let steps = std::iter::successors(Some(last), |&point| visits[index(point)].before);
-        Some((steps.collect(), head))
+    }
+
+    /// Queues each step by which a way can go on.
+    fn extend(&mut self, way: &PartialWay) {
+        let board = self.board;
+        for next in board.next_points(way.last) {
+            let index = self.index(next);
+            let visit = &mut self.visits[index];
+            if visit.is_settled || !self.rows.contains(&next.y) {
+                continue;
+            }
+            let cost = way.cost
+                + turn_cost(way.last.heading, next.heading)
+                + board.cost(self.arrows, self.arrow, next.at(), next.heading);
+            if cost <= visit.cheapest {
+                visit.cheapest = cost;
+                self.push(next, cost, Some(way.last));
+            }
+        }
+    }
+}
+
+impl Board {
+    /// Finds a way for the arrow at `index`, if there is one.
+    pub fn route(&mut self, arrows: &[Arrow], index: usize, from: Rect, to: Rect) {
+        let arrow = &arrows[index];
+        let Some((steps, head)) = WaySearch::new(self, arrows, arrow, from, to).run() else {
+            return;
+        };
+        // A broken arrow ends at the wall.
+        let wall = steps.iter().rposition(|step| arrow.broken && self.is_wall(step.at()));
+        self.add_route(index, &steps[wall.unwrap_or(0)..], head);
     }
 
     /// Returns the free cells beside a box.
@@ -186,7 +225,7 @@ impl Board {
         let mut cost = if heading.is_vertical() { ROW_COST } else { COLUMN_COST };
         for &(other, arms) in &cell.arrows {
             if may_share_cells(arrow, &arrows[other]) {
-                return cost * 3 / 4;
+                return when_shared(cost);
             }
             let is_parallel = arms & (heading.bit() | heading.opposite().bit()) != 0;
             cost += if is_parallel { OVERLAP_COST } else { CROSSING_COST };
@@ -248,7 +287,12 @@ fn border_ports(arrow: &Arrow, host: Rect, partner: Rect) -> Vec<Port> {
 fn least_cost(from: Position, to: Rect) -> u32 {
     let across = to.x.saturating_sub(from.x + 1) + from.x.saturating_sub(to.right());
     let down = to.y.saturating_sub(from.y + 1) + from.y.saturating_sub(to.bottom());
-    (u32::from(across) * COLUMN_COST + u32::from(down) * ROW_COST) * 3 / 4
+    when_shared(u32::from(across) * COLUMN_COST + u32::from(down) * ROW_COST)
+}
+
+/// Cells that a related arrow uses are cheaper, so that the two run together.
+fn when_shared(cost: u32) -> u32 {
+    cost * 3 / 4
 }
 
 fn turn_cost(from: Heading, to: Heading) -> u32 {
