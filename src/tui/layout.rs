@@ -1,10 +1,9 @@
 //! The layout of the details behind Tab, used for both drawing and mouse hit-testing.
 
 use ratatui::layout::{Position, Rect};
-use ratatui::text::Span;
 
 use super::words::{Localized, localized};
-use super::{Model, panel::Panel};
+use super::{Model, panel::Panel, tabs};
 use crate::world::probe::view::Observer;
 
 /// Minimum size of the screen, in columns and rows.
@@ -18,17 +17,21 @@ const SIDE_BY_SIDE_WIDTH: u16 = 140;
 /// Below this screen height, opening any panel other than the event list hides the slots, nodes and
 /// chart.
 const FULL_LAYOUT_HEIGHT: u16 = 34;
+/// From these heights on, the inspector, the slot map and the failovers get more rows.
+const TWO_ROW_INSPECTOR_HEIGHT: u16 = 22;
+const MEDIUM_HEIGHT: u16 = 30;
+const TALL_HEIGHT: u16 = 50;
 /// The header, the title of the event list and the footer.
 const FIXED_ROWS: u16 = 3;
 /// Maximum number of rows for nodes that the observer knows, but the plan does not have.
 const MAX_STRANGERS: usize = 4;
-/// Columns reserved at the right of the title bar for the position in the event list.
-const POSITION_WIDTH: u16 = 26;
 /// The share of the width that the event list keeps beside a panel.
 const EVENTS_PERCENT: u16 = 45;
 /// The node table leaves more than half of the width to the chart, except on narrow screens.
 const TABLE_PERCENT: u16 = 47;
 const MIN_TABLE_WIDTH: u16 = 34;
+const MIN_NAME_WIDTH: usize = 4;
+const MAX_NAME_WIDTH: usize = 12;
 
 /// A column of the node table, in the order of the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,7 +144,7 @@ impl PartHeights {
         };
         let inspector = match height {
             _ if is_low => 0,
-            22.. if !is_panel_alone || m.panel == Panel::Events => 2,
+            TWO_ROW_INSPECTOR_HEIGHT.. if !is_panel_alone || m.panel == Panel::Events => 2,
             _ => 1,
         };
         let mut rows = PartHeights { voice, inspector, ..PartHeights::default() };
@@ -153,14 +156,14 @@ impl PartHeights {
         if !is_low && !m.shot.slots.is_empty() {
             rows.slots_title = 1;
             rows.slots = match height {
-                0..30 => 2,
-                30..50 => 4,
+                0..MEDIUM_HEIGHT => 2,
+                MEDIUM_HEIGHT..TALL_HEIGHT => 4,
                 _ => 6,
             };
         }
         let max_phases = match height {
             _ if is_low => 0,
-            0..30 => 1,
+            0..MEDIUM_HEIGHT => 1,
             _ => 3,
         };
         rows.phases = (m.lanes.shown_failovers().count() as u16).min(max_phases);
@@ -200,8 +203,8 @@ pub fn areas(m: &Model) -> Areas {
     let head = take(heights.table_head);
     let rows = take(heights.nodes);
     let phases = take(heights.phases);
-    let log_title = take(1);
-    let log_rows = take(height.saturating_sub(heights.total()));
+    let mut log_title = take(1);
+    let mut log_rows = take(height.saturating_sub(heights.total()));
     let inspector = take(heights.inspector);
     let footer = take(1);
 
@@ -213,18 +216,11 @@ pub fn areas(m: &Model) -> Areas {
         width: width.saturating_sub(table + 1),
         height: head.height + rows.height,
     };
-    let shown = usize::from(heights.nodes);
-    let first_node =
-        (m.node + 1).saturating_sub(shown).min(m.shot.nodes.len().saturating_sub(shown));
-    let (log_title, log_rows, panel_rows) =
-        if width >= SIDE_BY_SIDE_WIDTH && m.panel != Panel::Events {
-            let (title, panel_title) = side_by_side(log_title);
-            let (rows, panel) = side_by_side(log_rows);
-            (title, rows, Some((panel_title, panel)))
-        } else {
-            (log_title, log_rows, None)
-        };
-    let tabs = tabs(m, panel_rows.map_or(log_title, |(title, _)| title));
+    let mut panel_rows = None;
+    if width >= SIDE_BY_SIDE_WIDTH && m.panel != Panel::Events {
+        panel_rows = Some((split_off_panel(&mut log_title), split_off_panel(&mut log_rows)));
+    }
+    let tabs = tabs::place(m, panel_rows.map_or(log_title, |(title, _)| title));
     Areas {
         header,
         voice,
@@ -233,7 +229,7 @@ pub fn areas(m: &Model) -> Areas {
         nodes_title,
         table_head: Rect { width: table, ..head },
         node_rows: Rect { width: table, ..rows },
-        first_node,
+        first_node: first_node(m, usize::from(heights.nodes)),
         columns,
         chart,
         phases,
@@ -247,52 +243,17 @@ pub fn areas(m: &Model) -> Areas {
     }
 }
 
-/// Splits rows of the screen into a part for the event list and one for a panel.
-fn side_by_side(area: Rect) -> (Rect, Rect) {
-    let events = area.width * EVENTS_PERCENT / 100;
-    (Rect { width: events, ..area }, Rect { x: events + 1, width: area.width - events - 1, ..area })
+/// Narrows rows to the part for the event list, and returns the part for a panel beside it.
+fn split_off_panel(rows: &mut Rect) -> Rect {
+    let events = rows.width * EVENTS_PERCENT / 100;
+    let panel = Rect { x: events + 1, width: rows.width - events - 1, ..*rows };
+    rows.width = events;
+    panel
 }
 
-fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
-    let right = match (m.panel, m.observer) {
-        (Panel::Events, _) => POSITION_WIDTH,
-        (_, Observer::Truth) => 3,
-        // Leave room for the observer's label.
-        _ => Span::raw(m.observer_text()).width() as u16 + 7,
-    };
-    let room = title.width.saturating_sub(right);
-    let mut x = title.x + 2;
-    let mut out = Vec::new();
-    for panel in panels_with_tabs(m, room) {
-        let w = Span::raw(m.say(panel.title())).width() as u16 + 2;
-        if x + w > title.right() {
-            break;
-        }
-        out.push((panel, Rect { x, width: w, ..title }));
-        x += w + 1;
-    }
-    out
-}
-
-/// Returns the current panel, and as many of its neighbours as have room for their tabs.
-fn panels_with_tabs(m: &Model, room: u16) -> Vec<Panel> {
-    let all = Panel::of(m);
-    let width = |panel: &Panel| Span::raw(m.say(panel.title())).width() as u16 + 3;
-    let at = all.iter().position(|panel| *panel == m.panel).unwrap_or(0);
-    let mut first = at;
-    let mut last = at;
-    let mut used = all.get(at).map_or(0, width);
-    loop {
-        let before = first.checked_sub(1).filter(|&i| used + width(&all[i]) <= room);
-        let after = Some(last + 1).filter(|&i| i < all.len() && used + width(&all[i]) <= room);
-        let Some(nearest) = before.into_iter().chain(after).min_by_key(|i| i.abs_diff(at)) else {
-            break;
-        };
-        first = first.min(nearest);
-        last = last.max(nearest);
-        used += width(&all[nearest]);
-    }
-    all.into_iter().take(last + 1).skip(first).collect()
+/// Returns the index of the first of `rows` nodes, so that the selected one is among them.
+fn first_node(m: &Model, rows: usize) -> usize {
+    (m.node + 1).saturating_sub(rows).min(m.shot.nodes.len().saturating_sub(rows))
 }
 
 /// Returns the index of the first visible row in the event list. The current event is kept two
@@ -304,13 +265,13 @@ fn first_event(m: &Model, rows: usize) -> usize {
 
 /// Returns the number of rows for the narration, from one to three.
 fn voice_height(text: &str, width: u16) -> u16 {
-    let room = usize::from(width.saturating_sub(4)).max(20);
-    super::view::wrap(text, room).len().clamp(1, 3) as u16
+    super::view::narration_lines(text, width).len().clamp(1, 3) as u16
 }
 
 /// Returns the columns that fit. The least useful ones are dropped first.
 fn columns(m: &Model, width: u16) -> Vec<(Column, u16)> {
-    let names = (0..m.nodes()).map(|i| m.node_name(i).len()).max().unwrap_or(4).clamp(4, 12) as u16;
+    let longest_name = (0..m.nodes()).map(|i| m.node_name(i).len()).max().unwrap_or(0);
+    let names = longest_name.clamp(MIN_NAME_WIDTH, MAX_NAME_WIDTH) as u16;
     let truth = m.observer == Observer::Truth;
     let by_priority = [
         (Column::Name, names + 1),

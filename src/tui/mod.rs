@@ -29,6 +29,7 @@ mod run;
 #[doc(hidden)]
 pub mod session;
 pub(crate) mod stage;
+mod tabs;
 pub mod theme;
 #[doc(hidden)]
 pub mod view;

@@ -1,6 +1,6 @@
 //! Lays out rehearsed advice, for the guide and for the console.
 
-use crate::base::{Localized, localized, tr};
+use crate::base::{Lang, Localized, localized, tr};
 use crate::player::adviser::{SheetEntry, SheetPart};
 use crate::player::stage::Span;
 use crate::tui::lesson::wrap::wrap;
@@ -15,50 +15,78 @@ const MIN_STEPS: usize = 3;
 pub(in crate::tui) fn lines(m: &Model, width: usize, rows: usize) -> Vec<Span> {
     let mut sheet = m.advice_sheet();
     sheet.extend(hint(m).map(|text| SheetEntry::sentence(m.say(text).into(), Ink::Voice)));
-    let fits = |sheet: &[SheetEntry], steps| layout(m, sheet, steps, width).len() <= rows;
-    for (part, steps) in [(SheetPart::Done, usize::MAX), (SheetPart::Finding, MIN_STEPS)] {
-        while !fits(&sheet, steps)
+    let room = AdviceRoom { lang: m.lang, width, rows };
+    room.make_fit(&mut sheet, SheetPart::Done, None);
+    room.make_fit(&mut sheet, SheetPart::Finding, Some(MIN_STEPS));
+    let steps = (1..=sheet.len()).rev().find(|&steps| room.fits(&sheet, Some(steps))).unwrap_or(1);
+    let mut lines = room.layout(&sheet, Some(steps));
+    lines.truncate(rows);
+    lines
+}
+
+struct AdviceRoom {
+    lang: Lang,
+    width: usize,
+    rows: usize,
+}
+
+impl AdviceRoom {
+    fn fits(&self, sheet: &[SheetEntry], max_steps: Option<usize>) -> bool {
+        self.layout(sheet, max_steps).len() <= self.rows
+    }
+
+    /// Removes entries of one part, from the top, until the sheet fits or none is left.
+    fn make_fit(&self, sheet: &mut Vec<SheetEntry>, part: SheetPart, max_steps: Option<usize>) {
+        while !self.fits(sheet, max_steps)
             && let Some(first) = sheet.iter().position(|entry| entry.part == part)
         {
             sheet.remove(first);
         }
     }
-    let steps = (1..=sheet.len()).rev().find(|&steps| fits(&sheet, steps)).unwrap_or(1);
-    let mut lines = layout(m, &sheet, steps, width);
-    lines.truncate(rows);
-    lines
-}
 
-/// Wraps the entries. Of the steps that are not done, only the first `steps` are listed.
-fn layout(m: &Model, sheet: &[SheetEntry], steps: usize, width: usize) -> Vec<Span> {
-    let is_open = |entry: &SheetEntry| matches!(entry.part, SheetPart::Next | SheetPart::Later);
-    let open = sheet.iter().filter(|entry| is_open(entry)).count();
-    // A line that counts a single step could as well show it.
-    let hidden = if open.saturating_sub(steps) > 1 { open - steps } else { 0 };
-    let mut listed = 0;
-    let mut lines = Vec::new();
-    for entry in sheet {
-        listed += usize::from(is_open(entry));
-        if is_open(entry) && listed > open - hidden {
-            if listed == open {
-                let more = tr!(m.lang, "  … and {hidden} more steps", "  ……还有 {hidden} 步");
+    /// Wraps the entries. The open steps after the first `max_steps` are only counted.
+    fn layout(&self, sheet: &[SheetEntry], max_steps: Option<usize>) -> Vec<Span> {
+        let open_steps = sheet.iter().filter(|entry| is_open_step(entry)).count();
+        let surplus = max_steps.map_or(0, |max| open_steps.saturating_sub(max));
+        // A line that counts a single step could as well show it.
+        let hidden = if surplus > 1 { surplus } else { 0 };
+        let mut steps_left = open_steps;
+        let mut lines = Vec::new();
+        for entry in sheet {
+            if !is_open_step(entry) {
+                lines.extend(self.entry_lines(entry));
+                continue;
+            }
+            if steps_left > hidden {
+                lines.extend(self.entry_lines(entry));
+            } else if steps_left == 1 {
+                let more = tr!(self.lang, "  … and {hidden} more steps", "  ……还有 {hidden} 步");
                 lines.push(Span::new(more, Ink::Faint));
             }
-            continue;
+            steps_left -= 1;
         }
-        let (mut margin, indent) = match entry.part {
+        lines
+    }
+
+    fn entry_lines(&self, entry: &SheetEntry) -> Vec<Span> {
+        let (bullet, indent) = match entry.part {
             SheetPart::Sentence => ("", ""),
             SheetPart::Finding => ("· ", "  "),
             SheetPart::Done => ("✓ ", "    "),
             SheetPart::Next => ("▶ ", "    "),
             SheetPart::Later => ("  ", "    "),
         };
-        for text in wrap(&entry.text, width.saturating_sub(indent.len())) {
+        let mut lines = Vec::new();
+        for text in wrap(&entry.text, self.width.saturating_sub(indent.len())) {
+            let margin = if lines.is_empty() { bullet } else { indent };
             lines.push(Span::new(format!("{margin}{text}"), entry.ink));
-            margin = indent;
         }
+        lines
     }
-    lines
+}
+
+fn is_open_step(entry: &SheetEntry) -> bool {
+    matches!(entry.part, SheetPart::Next | SheetPart::Later)
 }
 
 /// Says which key takes the next step.

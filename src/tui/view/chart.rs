@@ -54,7 +54,9 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
     for row in 0..rows {
         let node = areas.first_node + usize::from(row);
         if node < m.nodes() {
-            lane(m, frame, areas.chart, row + 1, node, &scale);
+            let area = Rect { y: areas.chart.y + row + 1, height: 1, ..areas.chart };
+            states(m, frame, area, node, &scale);
+            marks(m, frame, area, node, &scale);
         }
     }
     playhead(m, frame, areas, &scale, rows);
@@ -92,17 +94,28 @@ fn axis(m: &Model, frame: &mut Frame<'_>, areas: &Areas, scale: &ChartScale) {
     }
 }
 
-/// Returns how severe a state is. If a column covers several states, it shows the most severe one.
-fn severity(state: &LaneState) -> u8 {
+/// A column that covers several states shows the most severe one, which is the last here.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum LaneSeverity {
+    Fine,
+    ClusterDown,
+    Loading,
+    Stalled,
+    Stopped,
+    Suspected,
+    Failed,
+}
+
+fn severity(state: &LaneState) -> LaneSeverity {
     match state.process {
-        _ if state.failed_by > 0 => 6,
-        _ if state.suspected_by > 0 => 5,
-        Process::Off | Process::Stopped => 4,
-        Process::Paused | Process::Busy => 3,
-        Process::Starting => 2,
-        _ if state.syncing => 2,
-        _ if !state.state_ok => 1,
-        _ => 0,
+        _ if state.failed_by > 0 => LaneSeverity::Failed,
+        _ if state.suspected_by > 0 => LaneSeverity::Suspected,
+        Process::Off | Process::Stopped => LaneSeverity::Stopped,
+        Process::Paused | Process::Busy => LaneSeverity::Stalled,
+        Process::Starting => LaneSeverity::Loading,
+        Process::Up if state.syncing => LaneSeverity::Loading,
+        Process::Up if !state.state_ok => LaneSeverity::ClusterDown,
+        Process::Up => LaneSeverity::Fine,
     }
 }
 
@@ -133,16 +146,14 @@ fn lane_style(m: &Model, node: usize, state: &LaneState) -> (char, Style) {
     }
 }
 
-fn lane(m: &Model, frame: &mut Frame<'_>, chart: Rect, row: u16, node: usize, scale: &ChartScale) {
-    let lane = &m.lanes.lanes[node];
+/// Dims what lies in the future.
+fn style_at(m: &Model, style: Style, at: SimTime) -> Style {
+    if at > m.now() { style.add_modifier(Modifier::DIM) } else { style }
+}
+
+fn states(m: &Model, frame: &mut Frame<'_>, row: Rect, node: usize, scale: &ChartScale) {
     let known = m.timeline().known_to();
-    let now = m.now();
-    let y = chart.y + row;
-    let mut draw = |x: u16, glyph: char, style: Style, at: SimTime| {
-        let style = if at > now { style.add_modifier(Modifier::DIM) } else { style };
-        frame.buffer_mut()[(chart.x + x, y)].set_char(glyph).set_style(style);
-    };
-    let states = m.seen.get(node).unwrap_or(&lane.states);
+    let states = m.seen.get(node).unwrap_or(&m.lanes.lanes[node].states);
     let mut first = states.partition_point(|(at, _)| *at <= scale.from).saturating_sub(1);
     for x in 0..scale.width {
         let start = scale.start(x);
@@ -156,13 +167,19 @@ fn lane(m: &Model, frame: &mut Frame<'_>, chart: Rect, row: u16, node: usize, sc
         let inside = states[first..].iter().take_while(|(at, _)| *at < end || *at <= start);
         let Some((_, state)) = inside.max_by_key(|(_, s)| severity(s)) else { continue };
         let (glyph, style) = lane_style(m, node, state);
-        draw(x, glyph, style, start);
+        frame.buffer_mut()[(row.x + x, row.y)].set_char(glyph).set_style(style_at(m, style, start));
     }
-    let mut marks = Vec::from_iter(lane.marks.iter().filter(|it| scale.column(it.at).is_some()));
+}
+
+fn marks(m: &Model, frame: &mut Frame<'_>, row: Rect, node: usize, scale: &ChartScale) {
+    let mut marks = Vec::from_iter(&m.lanes.lanes[node].marks);
+    marks.retain(|it| scale.column(it.at).is_some());
     marks.sort_by_key(|it| mark(it.kind).rank);
     for it in marks {
         let MarkSign { glyph, ink, .. } = mark(it.kind);
-        draw(scale.clamped(it.at), glyph, m.theme.style(ink).add_modifier(Modifier::BOLD), it.at);
+        let style = style_at(m, m.theme.style(ink).add_modifier(Modifier::BOLD), it.at);
+        let x = row.x + scale.clamped(it.at);
+        frame.buffer_mut()[(x, row.y)].set_char(glyph).set_style(style);
     }
 }
 

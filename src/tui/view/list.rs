@@ -17,6 +17,10 @@ pub(in crate::tui) const WIDE: u16 = 110;
 
 /// The header, and an empty row below it.
 pub(in crate::tui) const HEADER_ROWS: u16 = 2;
+/// The columns for the sign of the selection and the mark of a lesson.
+const SIGNS_WIDTH: usize = 4;
+/// The least distance between a title and the note after it.
+const MIN_GAP: usize = 2;
 /// The columns for the name of a key in the help.
 const KEY_WIDTH: usize = 9;
 /// The borders of the help, and the blanks inside them.
@@ -120,8 +124,8 @@ fn spans(list: &List, index: usize, room: usize) -> Vec<Span<'static>> {
         ListRow::Head(first) => {
             let mut spans = vec![theme.span(format!(" {}", name_of(first)), Ink::Accent)];
             if list.entries[first].number_in_course().is_some() {
-                spans
-                    .push(theme.span(format!("   {}", course::core_legend(list.lang)), Ink::Faint));
+                let legend = course::core_legend(list.lang);
+                spans.push(theme.span(format!("   {legend}"), Ink::Faint));
             }
             spans
         }
@@ -148,31 +152,42 @@ fn spans(list: &List, index: usize, room: usize) -> Vec<Span<'static>> {
 
 fn entry_spans(list: &List, entry: &Entry, ink: Ink, room: usize) -> Vec<Span<'static>> {
     let theme = list.theme;
-    let (mark, ink_of_mark, score) = match entry.mark {
-        Some(m) if m.passed => ("✓", Ink::Good, format!("{}/{}", m.right, m.questions)),
-        Some(m) => ("…", Ink::Warn, format!("{}/{}", m.right, m.questions)),
-        None => (" ", Ink::Text, String::new()),
+    let (mark, mark_ink) = match entry.mark {
+        Some(mark) if mark.passed => ("✓", Ink::Good),
+        Some(_) => ("…", Ink::Warn),
+        None => (" ", Ink::Text),
     };
-    // Lessons are labelled with their number, and scenarios with the name used on the
-    // command line.
-    let is_core = entry.number_in_course().is_some_and(course::is_core);
-    let star = if is_core { CORE_SIGN } else { ' ' };
-    let (number, last) = match entry.number {
-        Some(n) => (format!(" {n:>2} {star} "), score),
-        // There is no space for the name, but the description beside the list shows it.
-        None if room < usize::from(list.width()) => ("   ".into(), String::new()),
-        None => ("   ".into(), list.short_name(entry).to_string()),
-    };
-    let used = 4 + width(&number);
-    let title = shorten(entry.title.get(list.lang), room.saturating_sub(used + width(&last) + 3));
-    let pad = room.saturating_sub(used + width(&title) + width(&last) + 1);
+    let number = number_label(entry);
+    let note = entry_note(list, entry, room);
+    // The last column stays blank.
+    let free = room.saturating_sub(SIGNS_WIDTH + width(&number) + width(&note) + 1);
+    let title = shorten(entry.title.get(list.lang), free.saturating_sub(MIN_GAP));
+    let pad = free.saturating_sub(width(&title));
     vec![
-        theme.span(mark, ink_of_mark),
+        theme.span(mark, mark_ink),
         theme.span(number, Ink::Accent),
         theme.span(title, ink),
         Span::raw(" ".repeat(pad)),
-        theme.span(last, Ink::Faint),
+        theme.span(note, Ink::Faint),
     ]
+}
+
+fn number_label(entry: &Entry) -> String {
+    let Some(number) = entry.number else { return "   ".into() };
+    let is_core = entry.number_in_course().is_some_and(course::is_core);
+    let star = if is_core { CORE_SIGN } else { ' ' };
+    format!(" {number:>2} {star} ")
+}
+
+/// Returns the end of a row: the score of a lesson, or a scenario's name on the command line.
+fn entry_note(list: &List, entry: &Entry, room: usize) -> String {
+    if entry.number.is_some() {
+        return entry
+            .mark
+            .map_or(String::new(), |mark| format!("{}/{}", mark.right, mark.questions));
+    }
+    // A description beside the list shows the name, and leaves no room for it here.
+    if room < usize::from(list.width()) { String::new() } else { list.short_name(entry).into() }
 }
 
 /// Draws the beginning of an entry's description above the footer.
@@ -180,31 +195,31 @@ fn about_below(list: &List, entry: &Entry, frame: &mut Frame<'_>, all: Rect) {
     let rows = list.about_rows(all.height);
     let room = usize::from(all.width).saturating_sub(4);
     let text = wrap(entry.about.get(list.lang), room);
-    let last = usize::from(rows).saturating_sub(1);
-    for (row, line) in text.iter().take(usize::from(rows)).enumerate() {
+    let is_cut = text.len() > usize::from(rows);
+    for (row, line) in (0..rows).zip(&text) {
         // Truncating is fine here, because the lesson itself shows the full text.
-        let more = if row == last && text.len() > last + 1 { " …" } else { "" };
-        let line = format!("   {}{more}", shorten(line, room - more.len().min(2)));
-        put(frame, all, all.height - 1 - rows + row as u16, &line, list.theme.style(Ink::Faint));
+        let more = if is_cut && row + 1 == rows { " …" } else { "" };
+        let line = format!("   {}{more}", shorten(line, room - more.chars().count()));
+        put(frame, all, all.height - 1 - rows + row, &line, list.theme.style(Ink::Faint));
     }
 }
 
 /// Draws the description of the selected entry, with the command that opens it from the shell.
 fn about_beside(list: &List, entry: &Entry, frame: &mut Frame<'_>, area: Rect) {
-    let room = usize::from(area.width);
-    let call = entry.number.map_or(list.short_name(entry).to_string(), |n| n.to_string());
-    let mut lines: Vec<(String, Ink)> = Vec::new();
-    let mut add = |text: &str, ink: Ink| {
-        if !text.is_empty() {
-            lines.extend(wrap(text, room).into_iter().map(|line| (line, ink)));
-            lines.push((String::new(), Ink::Text));
+    let name = entry.number.map_or(list.short_name(entry).to_string(), |n| n.to_string());
+    let command = ["slotscope", "play", &name].join(" ");
+    let paragraphs = [
+        (entry.title.get(list.lang), Ink::Strong),
+        (entry.about.get(list.lang), Ink::Text),
+        (&command, Ink::Faint),
+    ];
+    let mut row = 0;
+    for (text, ink) in paragraphs.into_iter().filter(|(text, _)| !text.is_empty()) {
+        for line in wrap(text, usize::from(area.width)) {
+            put(frame, area, row, &line, list.theme.style(ink));
+            row += 1;
         }
-    };
-    add(entry.title.get(list.lang), Ink::Strong);
-    add(entry.about.get(list.lang), Ink::Text);
-    add(&["slotscope", "play", &call].join(" "), Ink::Faint);
-    for (row, (line, ink)) in lines.iter().enumerate() {
-        put(frame, area, row as u16, line, list.theme.style(*ink));
+        row += 1;
     }
 }
 

@@ -4,6 +4,7 @@ pub(super) mod advice;
 mod beliefs;
 mod branches;
 mod chart;
+mod comparison;
 pub(super) mod console;
 mod events;
 pub(super) mod footer;
@@ -11,6 +12,7 @@ mod header;
 mod help;
 mod links;
 pub(super) mod list;
+mod lower_half;
 mod menu;
 mod nodes;
 mod overlay;
@@ -35,14 +37,15 @@ use self::widgets::{bar, head, health_ink, lines, popup, put, put_line, title};
 use super::layout::{Areas, LEAST_ROWS, SMALLEST, areas};
 use super::lesson::wrap::width;
 use super::model::{Model, Overlay};
-use super::{panel::Panel, stage, theme::Ink, words};
+use super::{stage, theme::Ink, words};
 use crate::base::tr;
 use crate::files::acts;
 use crate::report::wrap::{padded, wrap_words};
-use crate::world::probe::{lanes::MarkKind, view::Observer};
+use crate::world::probe::lanes::MarkKind;
 
-/// A narrower panel stays empty.
-const MIN_PANEL_WIDTH: u16 = 8;
+/// The columns around the narration, and the least that it wraps to.
+const NARRATION_MARGINS: u16 = 4;
+const MIN_NARRATION_WIDTH: usize = 20;
 
 /// Draws the whole screen.
 pub fn view(m: &Model, frame: &mut Frame<'_>) {
@@ -128,107 +131,31 @@ fn details(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
         nodes::draw(m, frame, areas);
         chart::draw(m, frame, areas);
     }
-    draw_lower_half(m, frame, areas);
-}
-
-/// Draws the current panel, with the list of events beside it if the screen is wide enough.
-fn draw_lower_half(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
-    let panel = areas.panel();
-    if m.panel == Panel::Events {
-        tabs(m, frame, areas, areas.log_title, vec![events::count(m)]);
-        events::list(m, frame, areas);
-    } else if let Some((title_row, _)) = areas.panel_rows {
-        let name = m.say(Panel::Events.title());
-        let filter = events::filter_text(m);
-        title(m, frame, areas.log_title, name, &filter, vec![events::count(m)]);
-        events::list(m, frame, areas);
-        tabs(m, frame, areas, title_row, observer_label(m));
-        let rule = Rect { x: panel.x - 1, width: 1, ..panel };
-        for row in 0..rule.height {
-            put(frame, rule, row, "│", m.theme.style(Ink::Faint));
-        }
-    } else {
-        tabs(m, frame, areas, areas.log_title, observer_label(m));
-    }
-    events::inspector(m, frame, areas.inspector, m.current());
-    if panel.width < MIN_PANEL_WIDTH {
-        return;
-    }
-    match m.panel {
-        Panel::Events => {}
-        Panel::Topology => topology::draw(m, frame, panel),
-        Panel::Beliefs => beliefs::draw(m, frame, panel),
-        Panel::Slot => slot::draw(m, frame, panel),
-        Panel::Sentinels => sentinels::draw(m, frame, panel),
-        Panel::Packets => packets::draw(m, frame, panel),
-        Panel::Futures => branches::draw(m, frame, panel),
-        Panel::Console => console::draw(m, frame, panel),
-        _ => text::draw(m, frame, panel),
-    }
-}
-
-/// Returns a label that names the observing node. Empty if the screen shows the true state instead
-/// of a node's view.
-fn observer_label(m: &Model) -> Vec<Span<'static>> {
-    match m.observer {
-        Observer::Truth => vec![],
-        Observer::Node(_) => vec![m.theme.span(m.observer_text(), Ink::Warn)],
-    }
-}
-
-/// Draws the names of the panels and highlights the current one.
-fn tabs(m: &Model, frame: &mut Frame<'_>, areas: &Areas, area: Rect, right: Vec<Span<'_>>) {
-    let theme = m.theme;
-    title(m, frame, area, "", "", right);
-    if areas.tabs.first().is_some_and(|(panel, _)| *panel != Panel::Events) {
-        put(frame, area, 0, "‹", theme.style(Ink::Accent));
-    }
-    for (panel, tab) in &areas.tabs {
-        let style = if *panel == m.panel {
-            theme.style(Ink::Accent).reversed()
-        } else {
-            theme.style(Ink::Text)
-        };
-        put(frame, *tab, 0, &format!(" {} ", m.say(panel.title())), style);
-    }
-    if let Some((_, tab)) =
-        areas.tabs.last().filter(|(panel, _)| Panel::of(m).last() != Some(panel))
-    {
-        put(frame, Rect { x: tab.right(), width: 1, ..area }, 0, "›", theme.style(Ink::Accent));
-    }
-    if m.panel == Panel::Events && areas.tabs.is_empty() {
-        put(
-            frame,
-            area,
-            0,
-            &format!(" {} ", m.say(Panel::Events.title())),
-            theme.style(Ink::Accent),
-        );
-    }
+    lower_half::draw(m, frame, areas);
 }
 
 /// Draws a message asking the user to enlarge the terminal.
 pub(super) fn too_small(m: &Model, frame: &mut Frame<'_>, all: Rect, needs: String) {
-    let lines = [
-        tr!(
-            m.lang,
-            "This terminal has {} x {} cells.",
-            "终端现在是 {} x {}。",
-            all.width,
-            all.height
-        ),
-        needs,
-        m.say(if m.prompt_has_focus() { words::SMALL_CTRL_C } else { words::SMALL_QUIT })
-            .to_string(),
-    ];
+    let Rect { width, height, .. } = all;
+    let size = tr!(
+        m.lang,
+        "This terminal has {width} x {height} cells.",
+        "终端现在是 {width} x {height}。"
+    );
+    let quit = if m.prompt_has_focus() { words::SMALL_CTRL_C } else { words::SMALL_QUIT };
+    let lines = [size, needs, m.say(quit).to_string()];
     for (i, line) in lines.iter().enumerate() {
         put(frame, all, i as u16, line, m.theme.style(Ink::Text));
     }
 }
 
+pub(super) fn narration_lines(text: &str, screen_width: u16) -> Vec<String> {
+    let room = usize::from(screen_width.saturating_sub(NARRATION_MARGINS));
+    wrap(text, room.max(MIN_NARRATION_WIDTH))
+}
+
 fn draw_narration(m: &Model, frame: &mut Frame<'_>, area: Rect, narration: &str) {
-    let room = usize::from(area.width.saturating_sub(4)).max(20);
-    let lines = wrap(narration, room);
+    let lines = narration_lines(narration, area.width);
     let rows = usize::from(area.height);
     for (i, line) in lines.iter().take(rows).enumerate() {
         let more = if i + 1 == rows && lines.len() > rows { " …" } else { "" };

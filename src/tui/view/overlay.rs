@@ -7,6 +7,7 @@ use super::events::{causes, origin};
 use super::{padded, popup, put_line};
 use crate::base::tr;
 use crate::scenario::lesson::glossary::{GLOSSARY, Term};
+use crate::trace::Event;
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::text::{about, seconds};
 use crate::tui::words::{self, localized};
@@ -108,6 +109,7 @@ pub fn acts(m: &Model, frame: &mut Frame<'_>, all: Rect) {
 /// Draws the user's actions as scenario steps.
 pub fn steps(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let text = m.steps_text();
+    // Each step begins with an empty line, which the first one does not need.
     let lines: Vec<&str> = text.lines().skip(1).collect();
     let branch = m.future_name(m.future);
     let name = tr!(
@@ -141,36 +143,38 @@ pub fn why(m: &Model, frame: &mut Frame<'_>, areas: &Areas) {
     frame.render_widget(Text::from_iter(lines.into_iter().skip(skip)), inside);
 }
 
-fn chain_lines(m: &Model, i: usize, room: usize) -> Vec<Line<'static>> {
+fn chain_lines(m: &Model, selected: usize, room: usize) -> Vec<Line<'static>> {
     let theme = m.theme;
-    let mut chain = causes(m, i);
-    chain.reverse();
-    chain.push(i);
-    let mut lines: Vec<Line<'static>> = Vec::new();
-    let mut before = None;
-    for (n, &c) in chain.iter().enumerate() {
-        let event = &m.record()[c];
-        let last = n + 1 == chain.len();
-        let later = before.map_or(String::new(), |b| {
-            tr!(m.lang, "  {} later", "  {} 之后", about(event.at.since(b)))
-        });
-        before = Some(event.at);
-        let head = format!(" {} {}", seconds(m.relative(event.at), 6), m.who(event));
-        let arrow = theme.span(if n == 0 { "   " } else { " └▶" }, Ink::Faint);
-        lines.push(Line::from(vec![
-            arrow,
-            theme.span(head, Ink::Accent),
-            theme.span(later, Ink::Faint),
-        ]));
+    let causes = causes(m, selected);
+    let mut lines = Vec::new();
+    let mut previous = None;
+    for &index in causes.iter().rev().chain([&selected]) {
+        let event = &m.record()[index];
+        lines.push(chain_heading(m, event, previous));
+        let ink = if index == selected { Ink::Strong } else { Ink::Text };
         for text in wrap(&m.words(event), room.saturating_sub(4)) {
-            lines.push(
-                theme.line(format!("     {text}"), if last { Ink::Strong } else { Ink::Text }),
-            );
+            lines.push(theme.line(format!("     {text}"), ink));
         }
+        previous = Some(event);
     }
-    if chain.len() == 1 {
-        let origin = origin(m, &m.record()[i]).unwrap_or_default();
+    if causes.is_empty() {
+        let origin = origin(m, &m.record()[selected]).unwrap_or_default();
         lines.push(theme.line(format!("     {origin}"), Ink::Faint));
     }
     lines
+}
+
+/// Says when and where an event happened, and how long after its cause.
+fn chain_heading(m: &Model, event: &Event, cause: Option<&Event>) -> Line<'static> {
+    let arrow = if cause.is_some() { " └▶" } else { "   " };
+    let place = format!(" {} {}", seconds(m.relative(event.at), 6), m.who(event));
+    let delay = match cause {
+        Some(cause) => tr!(m.lang, "  {} later", "  {} 之后", about(event.at.since(cause.at))),
+        None => String::new(),
+    };
+    Line::from(vec![
+        m.theme.span(arrow, Ink::Faint),
+        m.theme.span(place, Ink::Accent),
+        m.theme.span(delay, Ink::Faint),
+    ])
 }

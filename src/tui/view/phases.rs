@@ -67,7 +67,7 @@ fn bars(
 ) {
     let milestones = m.lanes.milestones(failover);
     let mut phases = drawn_phases(&milestones);
-    if failover.won <= Some(m.now()) {
+    if failover.won.is_none_or(|won| won <= m.now()) {
         phases.extend(first_write(&milestones, outage));
     }
     let by_sentinels = m.timeline().world().plan.has_sentinels();
@@ -79,17 +79,12 @@ fn bars(
         let style = m.theme.style(failovers::ink(phase));
         let left = scale.clamped(from);
         let room = usize::from(scale.clamped(to) - left).saturating_sub(1);
-        let label =
-            format!("{} {}", m.say(failovers::label(phase, by_sentinels)), about(to.since(from)));
-        let inner = match room.checked_sub(label_width(&label)) {
-            Some(spare) => {
-                format!("{} {label} {}", "╌".repeat(spare / 2), "╌".repeat(spare.div_ceil(2)))
-            }
-            None => {
-                beside.push((label, style));
-                "╌".repeat(room)
-            }
-        };
+        let name = m.say(failovers::label(phase, by_sentinels));
+        let label = format!("{name} {}", about(to.since(from)));
+        let inner = labelled_bar(&label, room).unwrap_or_else(|| {
+            beside.push((label, style));
+            "╌".repeat(room)
+        });
         put(frame, from_column(area, area.x + left), 0, &format!("┣{inner}"), style);
     }
     let (Some(first), Some(last)) = (phases.first(), phases.last()) else { return };
@@ -99,6 +94,12 @@ fn bars(
         put(frame, Rect { x: area.x + x, width: 1, ..area }, 0, "┫", m.theme.style(Ink::Good));
     }
     outside_labels(frame, area, beside, scale.clamped(first.from)..scale.clamped(last.to));
+}
+
+/// Returns a bar of `room` columns with a label in its middle, if the label fits.
+fn labelled_bar(label: &str, room: usize) -> Option<String> {
+    let spare = room.checked_sub(label_width(label))?;
+    Some(format!("{} {label} {}", "╌".repeat(spare / 2), "╌".repeat(spare.div_ceil(2))))
 }
 
 /// Draws labels next to a bar that is too short to hold them: on the right, unless they only fit on
@@ -115,6 +116,7 @@ fn outside_labels(
     let mut x = if only_fits_left { bar.start - needed } else { bar.end + 2 };
     for (label, style) in labels {
         let width = label_width(&label) as u16;
+        // The blanks after the last label need not fit.
         if x + width > area.width + 2 {
             break;
         }

@@ -9,6 +9,9 @@ use crate::base::tr;
 use crate::tui::words::{self, Localized, localized};
 use crate::tui::{console, model::Model, theme::Ink};
 
+/// With less room beside the line, there is no help.
+const MIN_HELP_WIDTH: usize = 12;
+
 pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
     let theme = m.theme;
     let name = if line.starts_with("redis-") || console::named(line).is_some() {
@@ -76,20 +79,23 @@ fn progress(m: &Model) -> Option<FooterKey> {
 
 /// Says what Enter would do with a line that represents a shortcut, or how the line may go on.
 fn help(m: &Model, line: &str, room: usize) -> Vec<Span<'static>> {
-    let text = match m.binding_for(line.trim()) {
-        Some(binding) => tr!(m.lang, "enter: {}", "enter：{}", m.say(binding.help)),
-        None => {
-            let done = line.rfind(' ').map_or(0, |blank| blank + 1);
-            let all = console::completions(line, &m.timeline().world().plan);
-            let rests: Vec<&str> = all.iter().filter_map(|it| it.get(done..)).collect();
-            if rests.is_empty() {
-                return Vec::new();
-            }
-            tr!(m.lang, "tab: {}", "tab：{}", rests.join("  "))
-        }
-    };
-    if room < 12 {
+    if room < MIN_HELP_WIDTH {
         return Vec::new();
     }
+    let text = if let Some(binding) = m.binding_for(line.trim()) {
+        tr!(m.lang, "enter: {}", "enter：{}", m.say(binding.help))
+    } else if let Some(words) = completions(m, line) {
+        tr!(m.lang, "tab: {words}", "tab：{words}")
+    } else {
+        return Vec::new();
+    };
     vec![m.theme.span(format!("{} ", shorten(&text, room - 1)), Ink::Faint)]
+}
+
+/// Lists what the last word of a line can become.
+fn completions(m: &Model, line: &str) -> Option<String> {
+    let word_start = line.rfind(' ').map_or(0, |blank| blank + 1);
+    let lines = console::completions(line, &m.timeline().world().plan);
+    let words: Vec<&str> = lines.iter().filter_map(|line| line.get(word_start..)).collect();
+    (!words.is_empty()).then(|| words.join("  "))
 }

@@ -1,16 +1,23 @@
 //! Draws the shards, the hosts of their nodes, and the links between the nodes.
 
+use std::collections::BTreeSet;
+
 use ratatui::text::{Line, Span, Text};
 use ratatui::{Frame, layout::Rect};
 
 use super::{head, lines, links};
 use crate::base::tr;
-use crate::tui::words::{self, localized};
+use crate::tui::words::{self, Localized, localized};
 use crate::tui::{model::Model, theme::Ink};
 use crate::world::probe::view::{NodeView, Observer, Opinion, Process, Role};
 
 /// The width that the shards need beside the matrix of links.
 const SHARDS_WIDTH: u16 = 58;
+
+const NO_REPLICA: Localized = localized(
+    "   ┗ no replica: another failure takes this shard down",
+    "   ┗ 没有从节点：再坏一个节点就失去这个分片",
+);
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let mut all = shards(m);
@@ -33,41 +40,46 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
 
 fn shards(m: &Model) -> Vec<Line<'static>> {
     let nodes = &m.shot.nodes;
-    let mut out = Vec::new();
-    let mut shown = vec![false; nodes.len()];
-    for (i, master) in nodes.iter().enumerate() {
-        if !is_master(master, nodes) || replaced_by(m, i).is_some() {
+    let mut lines = Vec::new();
+    let mut outsiders: BTreeSet<usize> = (0..nodes.len()).collect();
+    for (master, node) in nodes.iter().enumerate() {
+        if !is_master(node, nodes) || replaced_by(m, master).is_some() {
             continue;
         }
-        shown[i] = true;
-        out.push(row(m, i, master, "┏ "));
-        let follows = |j: usize| {
-            nodes[j].role == Role::Replica && nodes[j].master.as_ref() == Some(&master.name)
-        };
-        let replicas: Vec<usize> =
-            (0..nodes.len()).filter(|&j| follows(j) || replaced_by(m, j) == Some(i)).collect();
-        for (k, &j) in replicas.iter().enumerate() {
-            shown[j] = true;
-            out.push(row(m, j, &nodes[j], if k + 1 == replicas.len() { "┗━ " } else { "┣━ " }));
-        }
-        if replicas.is_empty() && master.slots > 0 {
-            let alone = localized(
-                "   ┗ no replica: another failure takes this shard down",
-                "   ┗ 没有从节点：再坏一个节点就失去这个分片",
-            );
-            out.push(m.theme.line(m.say(alone), Ink::Warn));
+        let followers = followers(m, master);
+        lines.extend(shard(m, master, &followers));
+        outsiders.retain(|other| *other != master && !followers.contains(other));
+    }
+    if !outsiders.is_empty() && !m.shot.slots.is_empty() {
+        let what = localized("not running, or without a known master", "没有运行，或不知道主节点");
+        lines.push(head(m, m.say(localized("Without a shard", "不属于任何分片")), m.say(what)));
+    }
+    lines.extend(outsiders.into_iter().map(|node| row(m, node, "· ")));
+    lines
+}
+
+/// Returns the replicas of a master, and the masters that it has replaced.
+fn followers(m: &Model, master: usize) -> Vec<usize> {
+    let name = &m.shot.nodes[master].name;
+    let mut followers = Vec::new();
+    for (i, node) in m.shot.nodes.iter().enumerate() {
+        let is_replica = node.role == Role::Replica && node.master.as_ref() == Some(name);
+        if is_replica || replaced_by(m, i) == Some(master) {
+            followers.push(i);
         }
     }
-    let rest: Vec<usize> = (0..nodes.len()).filter(|&i| !shown[i]).collect();
-    if !rest.is_empty() {
-        if !m.shot.slots.is_empty() {
-            let what =
-                localized("not running, or without a known master", "没有运行，或不知道主节点");
-            out.push(head(m, m.say(localized("Without a shard", "不属于任何分片")), m.say(what)));
-        }
-        out.extend(rest.into_iter().map(|i| row(m, i, &nodes[i], "· ")));
+    followers
+}
+
+fn shard(m: &Model, master: usize, followers: &[usize]) -> Vec<Line<'static>> {
+    let mut lines = vec![row(m, master, "┏ ")];
+    if let Some((&last, others)) = followers.split_last() {
+        lines.extend(others.iter().map(|&node| row(m, node, "┣━ ")));
+        lines.push(row(m, last, "┗━ "));
+    } else if m.shot.nodes[master].slots > 0 {
+        lines.push(m.theme.line(m.say(NO_REPLICA), Ink::Warn));
     }
-    out
+    lines
 }
 
 /// A stopped master's role is unknown, but its replicas still list it as their master.
@@ -85,7 +97,8 @@ fn replaced_by(m: &Model, i: usize) -> Option<usize> {
     m.shot.nodes[i].process.is_down().then_some(successor)
 }
 
-fn row(m: &Model, i: usize, node: &NodeView, tree: &str) -> Line<'static> {
+fn row(m: &Model, i: usize, tree: &str) -> Line<'static> {
+    let node = &m.shot.nodes[i];
     let theme = m.theme;
     let selected = i == m.node;
     let (sign, ink) = match (node.process, node.opinion) {
@@ -110,17 +123,18 @@ fn row(m: &Model, i: usize, node: &NodeView, tree: &str) -> Line<'static> {
         return Line::from(spans);
     }
     spans.extend(role_details(m, i, node));
-    if let Some(place) = node.host.map(|h| &m.timeline().world().hosts[h].place) {
-        let parts: Vec<&str> = [&place.zone, &place.rack, &place.host]
-            .into_iter()
-            .flatten()
-            .map(String::as_str)
-            .collect();
-        if !parts.is_empty() {
-            spans.push(theme.span(format!("  {}", parts.join("/")), Ink::Faint));
-        }
+    if let Some(place) = place(m, node) {
+        spans.push(theme.span(format!("  {place}"), Ink::Faint));
     }
     Line::from(spans)
+}
+
+/// Returns `zone/rack/host`, as far as the scenario names them.
+fn place(m: &Model, node: &NodeView) -> Option<String> {
+    let place = &m.timeline().world().hosts[node.host?].place;
+    let parts = [place.zone.as_deref(), place.rack.as_deref(), place.host.as_deref()];
+    let named: Vec<&str> = parts.into_iter().flatten().collect();
+    (!named.is_empty()).then(|| named.join("/"))
 }
 
 fn role_details(m: &Model, i: usize, node: &NodeView) -> Vec<Span<'static>> {
