@@ -1,12 +1,13 @@
 //! Spot the bug: the learner reads a script, watches it fail, and tries fixes until one passes.
 
 use super::card::{Card, CardBlock, CardChoice, CodeLine, LessonInput, TextPiece};
-use super::exercise::goal_line;
-use super::{LessonClock, LessonPath, LessonRun, with_section, words};
+use super::exercise_card::goal_line;
+use super::{LessonClock, LessonPath, LessonRun, words};
 use crate::base::Lang;
 use crate::player::panels::Ink;
 use crate::scenario::lesson::goal::{GoalResult, all_met};
 use crate::scenario::lesson::staging::{Bug, Variant};
+use crate::scenario::lesson::with_section;
 
 /// The version of a script that has the mistake. All others are attempts to fix it.
 const ORIGINAL: usize = 0;
@@ -39,9 +40,12 @@ impl BugState {
 }
 
 impl LessonPath {
-    pub(super) fn begin_bug(&mut self, i: usize) {
+    pub(super) fn begin_bug(&mut self, bug_index: usize) {
         self.bug = BugState::default();
-        self.clock = LessonClock::at(LessonRun::Script(i, ORIGINAL), self.staging.bugs[i].at);
+        self.clock = LessonClock::at(
+            LessonRun::Script(bug_index, ORIGINAL),
+            self.staging.bugs[bug_index].at,
+        );
     }
 
     /// Returns whether the card of a bug shows the script, rather than its output.
@@ -49,15 +53,19 @@ impl LessonPath {
         !matches!(self.bug.step, BugStep::Ran(_))
     }
 
-    pub(super) fn fix_count(&self, i: usize) -> usize {
-        if self.bug.step == BugStep::Pick { self.staging.bugs[i].variants.len() - 1 } else { 0 }
+    pub(super) fn fix_count(&self, bug_index: usize) -> usize {
+        if self.bug.step == BugStep::Pick {
+            self.staging.bugs[bug_index].variants.len() - 1
+        } else {
+            0
+        }
     }
 
-    pub(super) fn continue_bug(&mut self, i: usize) {
-        let order = self.staging.bugs[i].order(self.seed);
+    pub(super) fn continue_bug(&mut self, bug_index: usize) {
+        let order = self.staging.bugs[bug_index].order(self.seed);
         match self.bug.step {
-            BugStep::Read => self.run_script(i, ORIGINAL),
-            BugStep::Pick => self.run_script(i, order[self.highlighted]),
+            BugStep::Read => self.run_script(bug_index, ORIGINAL),
+            BugStep::Pick => self.run_script(bug_index, order[self.highlighted]),
             BugStep::Ran(version) if self.bug.is_fixed_by(version) => {
                 self.bug.step = BugStep::Fixed(version);
             }
@@ -74,15 +82,16 @@ impl LessonPath {
         }
     }
 
-    fn run_script(&mut self, i: usize, version: usize) {
-        let bug = &self.staging.bugs[i];
+    fn run_script(&mut self, bug_index: usize, version: usize) {
+        let bug = &self.staging.bugs[bug_index];
         self.bug.results = bug.run(version, &self.plan, self.seed);
         self.bug.step = BugStep::Ran(version);
-        self.clock = LessonClock { run: LessonRun::Script(i, version), from: bug.at, to: bug.end };
+        self.clock =
+            LessonClock { run: LessonRun::Script(bug_index, version), from: bug.at, to: bug.end };
     }
 
-    pub(super) fn bug_card(&self, card: &mut Card, i: usize, lang: Lang) {
-        let bug = &self.staging.bugs[i];
+    pub(super) fn bug_card(&self, card: &mut Card, bug_index: usize, lang: Lang) {
+        let bug = &self.staging.bugs[bug_index];
         card.heading = with_section(words::BUG.get(lang), &bug.section, lang);
         match self.bug.step {
             BugStep::Read => {
@@ -95,15 +104,7 @@ impl LessonPath {
             BugStep::Pick => {
                 card.blocks.push(listing(bug, &bug.variants[ORIGINAL], Ink::Bad));
                 card.text(words::PICK.get(lang), Ink::Strong);
-                let choice = |version: usize| CardChoice {
-                    pieces: vec![TextPiece {
-                        text: bug.variants[version].snippet(),
-                        is_code: true,
-                    }],
-                    has_failed: self.bug.failed.contains(&version),
-                };
-                let choices = bug.order(self.seed).into_iter().map(choice).collect();
-                card.blocks.push(CardBlock::Choices { choices, highlighted: self.highlighted });
+                card.blocks.push(self.fixes(bug));
                 card.button(LessonInput::Enter, words::RUN.get(lang));
             }
             BugStep::Fixed(version) => {
@@ -113,6 +114,17 @@ impl LessonPath {
         }
     }
 
+    /// Returns the fixes that the learner can choose from.
+    fn fixes(&self, bug: &Bug) -> CardBlock {
+        let mut choices = Vec::new();
+        for version in bug.order(self.seed) {
+            let code = TextPiece { text: bug.variants[version].snippet(), is_code: true };
+            let has_failed = self.bug.failed.contains(&version);
+            choices.push(CardChoice { pieces: vec![code], has_failed });
+        }
+        CardBlock::Choices { choices, highlighted: self.highlighted }
+    }
+
     fn outcome_card(&self, card: &mut Card, bug: &Bug, version: usize, lang: Lang) {
         let variant = &bug.variants[version];
         card.cue.pointers.clone_from(&bug.pointers);
@@ -120,8 +132,8 @@ impl LessonPath {
             let label = words::PRINTS.get(lang);
             card.code(variant.prints.iter().map(|line| format!("{label}{line}")), Ink::Text);
         }
-        for met in &self.bug.results {
-            card.verdict(met.ok, &goal_line(met, None, lang));
+        for goal in &self.bug.results {
+            card.verdict(goal.ok, &goal_line(goal, None, lang));
         }
         if self.bug.is_fixed_by(version) {
             return;
@@ -129,19 +141,18 @@ impl LessonPath {
         if let Some(why) = &variant.why {
             card.text(why.get(lang), Ink::Voice);
         }
-        card.button(
-            LessonInput::Enter,
-            if version == ORIGINAL { words::FIX } else { words::TRY_ANOTHER }.get(lang),
-        );
+        let label = if version == ORIGINAL { words::FIX } else { words::TRY_ANOTHER };
+        card.button(LessonInput::Enter, label.get(lang));
     }
 }
 
 /// Returns a version of the script, with the lines in which it differs in `ink`.
 fn listing(bug: &Bug, variant: &Variant, ink: Ink) -> CardBlock {
     let marked = bug.before.len()..bug.before.len() + variant.lines.len();
-    let line = |(i, text): (usize, &String)| CodeLine {
-        text: text.clone(),
-        ink: if marked.contains(&i) { ink } else { Ink::Text },
-    };
-    CardBlock::Code { lines: bug.code(variant).enumerate().map(line).collect() }
+    let mut lines = Vec::new();
+    for (number, text) in bug.code(variant).enumerate() {
+        let ink = if marked.contains(&number) { ink } else { Ink::Text };
+        lines.push(CodeLine { text: text.clone(), ink });
+    }
+    CardBlock::Code { lines }
 }

@@ -68,10 +68,8 @@ impl LessonPath {
             return;
         };
         let is_varied = notch != dial.start && result.is_ok();
-        self.clock = LessonClock::at(
-            if is_varied { LessonRun::Dial(notch) } else { LessonRun::Lesson },
-            dial.at,
-        );
+        let run = if is_varied { LessonRun::Dial(notch) } else { LessonRun::Lesson };
+        self.clock = LessonClock::at(run, dial.at);
         self.dial.has_turned |= notch != dial.start;
         self.dial.notch = notch;
     }
@@ -114,16 +112,16 @@ impl LessonPath {
 }
 
 impl DialState {
-    /// Returns a row for each value and a column for each measure. The bar is that of the first.
+    /// Returns a row for each value and a column for each measure.
     fn comparison(&self, dial: &Dial, lang: Lang) -> Figure {
         let titles = dial.readings.iter().map(|it| Span::new(it.label.get(lang), Ink::Text));
         let mut rows = vec![FigureRow::text(dial.label.get(lang), titles.collect())];
-        let first_number = |notch: usize| self.numbers(notch)?[0];
-        let largest = (0..dial.notches.len()).filter_map(first_number).max().unwrap_or(0);
+        let amounts = (0..dial.notches.len()).map(|notch| self.bar_amount(notch));
+        let largest = amounts.max().unwrap_or(0);
         for (notch, value) in dial.notches.iter().enumerate() {
             let (sign, ink) =
                 if notch == self.notch { ('●', Ink::Accent) } else { ('○', Ink::Text) };
-            let part = u128::from(first_number(notch).unwrap_or(0)) * u128::from(FULL_LENGTH);
+            let part = u128::from(self.bar_amount(notch)) * u128::from(FULL_LENGTH);
             let length = part.div_ceil(largest.max(1).into()) as u32;
             let text = self.readings(dial, notch, ink, lang);
             rows.push(FigureRow {
@@ -133,6 +131,11 @@ impl DialState {
             });
         }
         Figure { shape: FigureShape::Table, ..Figure::new(rows, true) }
+    }
+
+    /// The bar of a notch shows its first measure, and is empty while that is unknown.
+    fn bar_amount(&self, notch: usize) -> u64 {
+        self.numbers(notch).and_then(|numbers| *numbers.first()?).unwrap_or(0)
     }
 
     /// Returns `None` until the notch has been run.

@@ -1,12 +1,10 @@
 //! The exercise: the learner types commands, and Enter checks them. A learner who is stuck gets the
-//! hints, then the solution, and can then go on.
+//! hints, then the solution, and can then go on. `exercise_card` has the words.
 
-use super::card::{Card, LessonInput};
-use super::{LessonClock, LessonPath, LessonRun, words};
-use crate::base::{Dur, Lang, SimTime, tr};
-use crate::player::answers::{labelled, with_unit};
-use crate::player::panels::Ink;
-use crate::player::{steps, text::seconds};
+use super::card::LessonInput;
+use super::{LessonClock, LessonPath, LessonRun};
+use crate::base::{Dur, Lang, SimTime};
+use crate::player::steps;
 use crate::scenario::lesson::assignment::Assignment;
 use crate::scenario::lesson::exam::Change;
 use crate::scenario::lesson::goal::{GoalResult, all_met, repaired_faults};
@@ -45,21 +43,21 @@ pub(super) struct CheckedAnswer {
     pub repaired: Vec<usize>,
 }
 
-struct CheckResult {
-    results: Vec<GoalResult>,
+pub(super) struct CheckResult {
+    pub results: Vec<GoalResult>,
     /// The goals without the learner's actions, if the learner has met them.
-    baseline: Vec<GoalResult>,
+    pub baseline: Vec<GoalResult>,
     /// The index of the mistake that the learner has made.
-    mistake: Option<usize>,
+    pub mistake: Option<usize>,
     /// Whether commands from before an earlier check are part of this one.
-    is_repeated: bool,
+    pub is_repeated: bool,
     /// Where the learner was.
     left_at: Dur,
 }
 
 /// What the learner can ask for while working. Enter goes through these in order.
 #[derive(Clone, Copy)]
-enum ExerciseRequest {
+pub(super) enum ExerciseRequest {
     Check,
     Hint,
     Solution,
@@ -71,8 +69,8 @@ impl CheckResult {
         !all_met(&self.results) && self.mistake.is_none() && !self.is_harmful()
     }
 
-    fn is_harmful(&self) -> bool {
-        self.results.iter().any(|met| met.is_about_harm && !met.ok)
+    pub fn is_harmful(&self) -> bool {
+        self.results.iter().any(|goal| goal.is_about_harm && !goal.ok)
     }
 }
 
@@ -119,13 +117,19 @@ impl LessonPath {
             LessonClock::at(LessonRun::Exercise(self.exercise.starts), self.assignment.task.pause);
     }
 
+    /// Returns the last check, while the card shows it.
+    pub(super) fn shown_check(&self) -> Option<&CheckResult> {
+        self.exercise.outcome.as_ref()
+    }
+
     pub(super) fn best_answer(&self) -> Option<&CheckedAnswer> {
         self.exercise.best.as_ref()
     }
 
     /// Returns whether a hint is about something that is still wrong.
     fn is_relevant(&self, hint: usize) -> bool {
-        self.assignment.hint_topics()[hint].is_none_or(|it| !self.exercise.repaired.contains(&it))
+        let topic = self.assignment.hint_topics()[hint];
+        topic.is_none_or(|fault| !self.exercise.repaired.contains(&fault))
     }
 
     fn next_hint(&self) -> Option<usize> {
@@ -133,7 +137,7 @@ impl LessonPath {
         all.find(|hint| self.is_relevant(*hint) && !self.exercise.hints.contains(hint))
     }
 
-    fn current_hint(&self) -> Option<usize> {
+    pub(super) fn current_hint(&self) -> Option<usize> {
         self.exercise.hints.iter().copied().rfind(|&hint| self.is_relevant(hint))
     }
 
@@ -147,7 +151,7 @@ impl LessonPath {
         self.exercise.hints.extend(self.next_hint());
     }
 
-    fn request_of_enter(&self, attempt: ExerciseAttempt<'_>) -> ExerciseRequest {
+    pub(super) fn request_of_enter(&self, attempt: ExerciseAttempt<'_>) -> ExerciseRequest {
         if self.exercise.checked.as_deref() != Some(attempt.actions) {
             ExerciseRequest::Check
         } else if self.next_hint().is_some() {
@@ -204,7 +208,7 @@ impl LessonPath {
     }
 
     /// Returns whether the faults were drawn from the seed.
-    fn is_exam(&self) -> bool {
+    pub(super) fn is_exam(&self) -> bool {
         !self.assignment.faults.is_empty()
     }
 
@@ -251,150 +255,6 @@ impl LessonPath {
             let expected = self.assignment.check(&mistake.steps, Dur::ZERO);
             expected.iter().zip(results).all(|(a, b)| a.ok == b.ok)
         })
-    }
-
-    pub(super) fn exercise_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
-        let task = &self.assignment.task;
-        card.heading = words::EXERCISE.get(lang).into();
-        if self.is_exam() {
-            card.heading += &tr!(lang, " · seed {}", " · 种子 {}", self.seed);
-        }
-        card.cue.is_blind = task.blind;
-        card.cue.pointers.clone_from(&task.pointers);
-        match &self.exercise.outcome {
-            None => self.task_card(card, attempt, lang),
-            Some(_) if self.clock.is_playing() => card.aside(words::CHECKING.get(lang)),
-            Some(outcome) => self.checked_card(card, outcome, attempt, lang),
-        }
-    }
-
-    fn checked_card(
-        &self,
-        card: &mut Card,
-        outcome: &CheckResult,
-        attempt: ExerciseAttempt<'_>,
-        lang: Lang,
-    ) {
-        for (i, met) in outcome.results.iter().enumerate() {
-            card.verdict(met.ok, &goal_line(met, outcome.baseline.get(i), lang));
-        }
-        if all_met(&outcome.results) {
-            card.heading = words::SOLVED.get(lang).into();
-            card.cue.is_blind = false;
-            return;
-        }
-        card.heading = words::NOT_YET.get(lang).into();
-        card.cue.only_typed = !attempt.actions.is_empty();
-        if let Some(i) = outcome.mistake {
-            card.text(self.assignment.task.mistakes[i].why.get(lang), Ink::Voice);
-        } else if outcome.is_harmful() {
-            card.text(words::UNDO_HARM.get(lang), Ink::Voice);
-        } else if attempt.actions.is_empty() {
-            card.text(words::NOTHING_DONE.get(lang), Ink::Voice);
-        } else if let Some(hint) = self.current_hint() {
-            card.text(self.assignment.exercise.hints[hint].get(lang), Ink::Voice);
-        }
-        if attempt.actions.is_empty() {
-            card.button(LessonInput::Enter, words::CONTINUE.get(lang));
-        } else {
-            card.button(LessonInput::Enter, words::TRY_AGAIN.get(lang));
-        }
-        if outcome.is_repeated {
-            card.aside(words::STILL_COUNT.get(lang));
-        }
-        card.button(LessonInput::Exercise, words::START_OVER.get(lang));
-    }
-
-    /// Returns a node to which the card suggests a command: a sentinel or the second node, unless
-    /// the exercise has killed it. With drawn faults, skipping a node would give it away.
-    fn example_node(&self) -> &str {
-        let is_killed = |name: &str| {
-            let mut steps = self.assignment.exercise.steps.iter();
-            !self.is_exam()
-                && steps.any(|step| matches!(&step.action, Action::Kill { node } if node == name))
-        };
-        let nodes = &self.assignment.plan.nodes;
-        let sentinels = nodes.iter().filter(|node| node.sentinel.is_some());
-        let mut candidates = sentinels.chain(&nodes[1..]);
-        &candidates.find(|node| !is_killed(&node.name)).unwrap_or(&nodes[0]).name
-    }
-
-    fn task_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
-        let exercise = &self.assignment.exercise;
-        card.has_console = true;
-        if self.exercise.shows_solution {
-            card.heading = words::SOLUTION.get(lang).into();
-            card.aside(exercise.task.get(lang));
-            card.code(solution_lines(&exercise.solution, self.assignment.task.pause), Ink::Text);
-        } else if let Some(i) = self.current_hint() {
-            card.text(exercise.task.get(lang), Ink::Voice);
-            let hint = exercise.hints[i].get(lang);
-            let topics = self.assignment.hint_topics();
-            let number = topics[..=i].iter().filter(|topic| **topic == topics[i]).count();
-            let count = topics.iter().filter(|topic| **topic == topics[i]).count();
-            let text =
-                tr!(lang, "Hint {number} of {count}: {hint}", "提示 {number}/{count}：{hint}");
-            card.text(&text, Ink::Text);
-        } else {
-            card.text(exercise.task.get(lang), Ink::Voice);
-            let node = self.example_node();
-            card.aside(&tr!(
-                lang,
-                "To send a command to {node}, put its name first: `{node}> PING`. See also `help`.",
-                "要把命令发给 {node}，在前面写上它的名字：`{node}> PING`。另见 `help`。"
-            ));
-        }
-        let enter = match self.request_of_enter(attempt) {
-            ExerciseRequest::Check => words::CHECK,
-            ExerciseRequest::Hint => words::GET_HINT,
-            ExerciseRequest::Solution => words::GET_SOLUTION,
-            ExerciseRequest::GiveUp => words::GIVE_UP,
-        };
-        card.button(LessonInput::Enter, enter.get(lang));
-        card.button(LessonInput::Exercise, words::START_OVER.get(lang));
-    }
-}
-
-/// Returns the console lines that carry out `steps` in a run that has paused at `now`.
-pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
-    let mut lines = Vec::new();
-    for step in steps {
-        if step.at > now {
-            now = step.at;
-            let time = seconds(now.0 as i64, 6);
-            lines.push(format!("go {}", time.trim_end_matches('0').trim_end_matches('.')));
-        }
-        lines.push(steps::with_names(&steps::line(&step.action)));
-    }
-    lines
-}
-
-/// Returns a goal's line with its number. `without` is the goal without the learner's actions.
-pub(crate) fn goal_line(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
-    let line = goal_text(met, without, lang);
-    if met.ok || met.is_about_harm {
-        line
-    } else {
-        tr!(lang, "Not yet: {line}", "未达成：{line}")
-    }
-}
-
-fn goal_text(met: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
-    let text = met.text.get(lang);
-    let Some((measure, n)) = &met.number else {
-        let seen = met.seen.get(lang).lines().next().unwrap_or_default();
-        if met.ok || seen.is_empty() {
-            return text.into();
-        }
-        return tr!(lang, "{text} (actual: {seen})", "{text}（实际：{seen}）");
-    };
-    let line = labelled(text.trim_end_matches(['.', '。']), &with_unit(measure, n, lang), lang);
-    match without.and_then(|met| met.number.as_ref()) {
-        Some((_, before)) if before != n => {
-            let before = with_unit(measure, before, lang);
-            tr!(lang, "{line} ({before} without your changes)", "{line}（不做改动时是 {before}）")
-        }
-        _ => line,
     }
 }
 

@@ -18,7 +18,8 @@ pub struct Reply {
     pub right: bool,
 }
 
-/// The truth of a question that the run does not answer, which can happen with another seed.
+/// The truth of a question that the run does not answer, which can happen with another seed. No
+/// question has this choice, so no answer matches it.
 const UNDECIDED: Truth = Truth::Choice(usize::MAX);
 
 /// How the learner's answer compares with the truth.
@@ -59,18 +60,18 @@ impl Accuracy {
 }
 
 impl LessonPath {
-    pub(super) fn give_answer(&mut self, i: usize) {
-        let prediction = &self.lesson.predictions[i];
-        self.replies[i].given = match prediction.answer {
+    pub(super) fn give_answer(&mut self, question: usize) {
+        let prediction = &self.lesson.predictions[question];
+        self.replies[question].given = match prediction.answer {
             Answer::Choice(_) => Some(Truth::Choice(prediction.order(self.seed)[self.highlighted])),
             Answer::Number { .. } => self.typed.parse().ok().map(Truth::Number),
         };
         self.forward();
     }
 
-    pub(super) fn reveal(&mut self, i: usize) {
-        let prediction = &self.lesson.predictions[i];
-        let reply = &mut self.replies[i];
+    pub(super) fn reveal(&mut self, question: usize) {
+        let prediction = &self.lesson.predictions[question];
+        let reply = &mut self.replies[question];
         if reply.truth.is_none() {
             let (w, book) = replay(&self.plan, self.seed, &[], prediction.until);
             let truth = prediction.truth(&w, &book).unwrap_or(UNDECIDED);
@@ -79,16 +80,16 @@ impl LessonPath {
         }
     }
 
-    pub(super) fn question_card(&self, card: &mut Card, i: usize, lang: Lang) {
-        let prediction = &self.lesson.predictions[i];
+    pub(super) fn question_card(&self, card: &mut Card, question: usize, lang: Lang) {
+        let prediction = &self.lesson.predictions[question];
         card.heading = words::PREDICT.get(lang).into();
-        card.cue.pointers.clone_from(&self.staging.questions[i].asked);
+        card.cue.pointers.clone_from(&self.staging.questions[question].asked);
         card.text(prediction.question.get(lang), Ink::Strong);
         let mut enter = words::ANSWER;
         match &prediction.answer {
             Answer::Choice(all) => {
-                let choice = |i: usize| CardChoice {
-                    pieces: pieces(all[i].text.get(lang)),
+                let choice = |index: usize| CardChoice {
+                    pieces: pieces(all[index].text.get(lang)),
                     has_failed: false,
                 };
                 let choices = prediction.order(self.seed).into_iter().map(choice).collect();
@@ -111,29 +112,29 @@ impl LessonPath {
     }
 
     /// Fills the card for the time after a question.
-    pub(super) fn waiting_card(&self, card: &mut Card, i: usize, lang: Lang) {
-        card.cue.pointers.clone_from(&self.staging.questions[i].asked);
-        if self.replies[i].truth.is_none() {
+    pub(super) fn waiting_card(&self, card: &mut Card, question: usize, lang: Lang) {
+        card.cue.pointers.clone_from(&self.staging.questions[question].asked);
+        if self.replies[question].truth.is_none() {
             card.heading = words::PREDICT.get(lang).into();
-            card.aside(self.lesson.predictions[i].question.get(lang));
-            if let Some(given) = self.quoted(i, self.replies[i].given, lang) {
+            card.aside(self.lesson.predictions[question].question.get(lang));
+            if let Some(given) = self.quoted(question, self.replies[question].given, lang) {
                 card.text(&you_said(&given, lang), Ink::Text);
             }
         }
     }
 
-    pub(super) fn answer_card(&self, card: &mut Card, i: usize, lang: Lang) {
-        let prediction = &self.lesson.predictions[i];
-        let reply = self.replies[i];
+    pub(super) fn answer_card(&self, card: &mut Card, question: usize, lang: Lang) {
+        let prediction = &self.lesson.predictions[question];
+        let reply = self.replies[question];
         card.heading = words::RESULT.get(lang).into();
-        card.cue.pointers.clone_from(&self.staging.questions[i].answered);
+        card.cue.pointers.clone_from(&self.staging.questions[question].answered);
         card.aside(prediction.question.get(lang));
-        let Some(truth) = self.quoted(i, reply.truth, lang) else {
+        let Some(truth) = self.quoted(question, reply.truth, lang) else {
             card.text(words::UNDECIDED.get(lang), Ink::Warn);
             return;
         };
         let truth = tr!(lang, "The answer is {truth}.", "正确答案是{truth}。");
-        match self.quoted(i, reply.given, lang) {
+        match self.quoted(question, reply.given, lang) {
             Some(given) => {
                 let text = Accuracy::of(reply, prediction).describe(&given, &truth, lang);
                 card.verdict(reply.right, &text);
@@ -143,11 +144,13 @@ impl LessonPath {
         card.text(prediction.because.get(lang), Ink::Voice);
     }
 
-    /// Returns an answer to question `i` as a part of a sentence. Choices get quotation marks.
-    fn quoted(&self, i: usize, given: Option<Truth>, lang: Lang) -> Option<String> {
-        let text = answer(&self.lesson.predictions[i], given?, lang)?;
-        Some(match given? {
+    /// Returns an answer to a question as a part of a sentence. Choices get quotation marks.
+    fn quoted(&self, question: usize, given: Option<Truth>, lang: Lang) -> Option<String> {
+        let given = given?;
+        let text = answer(&self.lesson.predictions[question], given, lang)?;
+        Some(match given {
             Truth::Choice(_) => format!("“{}”", text.trim_end_matches(['.', '。'])),
+            // Chinese puts a space between its own characters and a number.
             _ if lang == Lang::Zh => format!(" {text}"),
             _ => text,
         })

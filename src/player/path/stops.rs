@@ -4,7 +4,8 @@ use crate::base::Dur;
 use crate::scenario::Lesson;
 use crate::scenario::lesson::staging::Staging;
 
-/// The numbers are indices of the lesson's texts, questions and bugs.
+/// A place at which the lesson waits for the learner. The numbers are indices of its texts,
+/// questions and bugs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stop {
     Goal,
@@ -41,31 +42,42 @@ enum StopOrder {
     Last,
 }
 
+/// A stop in the lesson's own run.
+struct TimedStop {
+    at: Dur,
+    order: StopOrder,
+    stop: Stop,
+}
+
 pub(super) fn stops(lesson: &Lesson, staging: &Staging) -> Vec<ScheduledStop> {
+    let mut all = vec![ScheduledStop { stop: Stop::Goal, at: Some(Dur::ZERO) }];
+    for TimedStop { at, stop, .. } in timed_stops(lesson, staging) {
+        all.push(ScheduledStop { stop, at: Some(at) });
+    }
+    for stop in closing_stops(lesson, staging) {
+        all.push(ScheduledStop { stop, at: None });
+    }
+    all
+}
+
+fn timed_stops(lesson: &Lesson, staging: &Staging) -> Vec<TimedStop> {
     let mut timed = Vec::new();
     for (i, say) in lesson.says.iter().enumerate() {
-        timed.push((say.at, StopOrder::Text, Stop::Say(i)));
+        timed.push(TimedStop { at: say.at, order: StopOrder::Text, stop: Stop::Say(i) });
     }
     for (i, prediction) in lesson.predictions.iter().enumerate() {
-        timed.push((prediction.at, StopOrder::Question, Stop::Ask(i)));
+        timed.push(TimedStop { at: prediction.at, order: StopOrder::Question, stop: Stop::Ask(i) });
         let is_immediate = prediction.until == prediction.at;
         let order = if is_immediate { StopOrder::Question } else { StopOrder::Answer };
-        timed.push((prediction.until, order, Stop::Answer(i)));
+        timed.push(TimedStop { at: prediction.until, order, stop: Stop::Answer(i) });
     }
     if let Some(keys) = &staging.keys {
-        let last = timed.iter().map(|(at, ..)| *at).max().unwrap_or_default();
-        timed.push(match keys.at {
-            Some(at) => (at, StopOrder::Keys, Stop::Keys),
-            None => (last, StopOrder::Last, Stop::Keys),
-        });
+        let last = timed.iter().map(|other| other.at).max().unwrap_or_default();
+        let order = if keys.at.is_some() { StopOrder::Keys } else { StopOrder::Last };
+        timed.push(TimedStop { at: keys.at.unwrap_or(last), order, stop: Stop::Keys });
     }
-    timed.sort_by_key(|(at, order, _)| (*at, *order));
-    let mut all = vec![ScheduledStop { stop: Stop::Goal, at: Some(Dur::ZERO) }];
-    all.extend(timed.into_iter().map(|(at, _, stop)| ScheduledStop { stop, at: Some(at) }));
-    all.extend(
-        closing_stops(lesson, staging).into_iter().map(|stop| ScheduledStop { stop, at: None }),
-    );
-    all
+    timed.sort_by_key(|stop| (stop.at, stop.order));
+    timed
 }
 
 /// Returns the stops that follow the lesson's own run.
