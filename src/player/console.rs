@@ -226,11 +226,7 @@ pub(crate) fn parse_among(
         None => (selected, line.as_str()),
     };
     let names_node = addressed.is_some();
-    let words: Vec<String> = split_args(rest)
-        .map_err(|_| error!("Unbalanced quotes", "引号不成对"))?
-        .iter()
-        .map(|w| String::from_utf8_lossy(w).into_owned())
-        .collect();
+    let words = split_words(rest)?;
     let Some(verb) = words.first() else {
         return Err(error!(
             "Type a command for a node or a fault. `help` lists them.",
@@ -246,6 +242,11 @@ pub(crate) fn parse_among(
     let words: Vec<String> = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
     let words = typed::command_with_nodes(&words, &plan.nodes);
     Ok(Request::Do(vec![Action::Command { node, words }]))
+}
+
+fn split_words(line: &str) -> Result<Vec<String>, Error> {
+    let words = split_args(line).map_err(|_| error!("Unbalanced quotes", "引号不成对"))?;
+    Ok(words.iter().map(|word| String::from_utf8_lossy(word).into_owned()).collect())
 }
 
 fn is_verb(word: &str) -> bool {

@@ -38,9 +38,14 @@ pub(super) fn check_copy(world: &World, from: &str, to: &str) -> Result<(), Erro
             "`{from}` 不存在，或匹配了多个文件。`ls` 列出你的文件，`ls 节点` 列出节点的文件。"
         ));
     }
+    let is_removal = to.is_empty();
+    if is_removal { Ok(()) } else { check_kinds(world, &from, to) }
+}
+
+/// Checks that a copy has the kind of file that its target needs. The user's own files take any.
+fn check_kinds(world: &World, from: &str, to: &str) -> Result<(), Error> {
     let target = to.split_once(':').map(|(_, file)| file);
-    match (world.file(&from), target) {
-        _ if to.is_empty() => Ok(()),
+    match (world.file(from), target) {
         (None, _) | (_, Some(AOF_DIR)) => Err(error!(
             "The simulator cannot copy append-only files. Use dump.rdb.",
             "模拟器不能复制 AOF 文件，请使用 dump.rdb。"

@@ -42,8 +42,40 @@ pub(super) struct Launch {
     port: u16,
     /// Whether it names a configuration file, which represents the settings of the other nodes.
     has_file: bool,
-    /// The directives besides `port`, each with its arguments.
-    directives: Vec<(String, Vec<String>)>,
+    /// The directives besides `port`.
+    directives: Vec<LaunchOption>,
+}
+
+/// A directive that is given as an option, such as `--replicaof 127.0.0.1 7000`.
+#[derive(Clone, Debug)]
+struct LaunchOption {
+    name: String,
+    values: Vec<String>,
+}
+
+impl LaunchOption {
+    fn value(&self) -> String {
+        self.values.join(" ")
+    }
+
+    /// Returns the option as an entry of an inline table.
+    fn to_toml(&self) -> String {
+        let name = &self.name;
+        let is_bare = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+        let key = if is_bare && !name.is_empty() { name.clone() } else { quoted(name) };
+        format!("{key} = {}", quoted(&self.value()))
+    }
+}
+
+fn quoted(text: &str) -> String {
+    toml::Value::from(text).to_string()
+}
+
+/// How a new node would differ from the kinds that the deployment has.
+enum KindMismatch {
+    NoSentinels,
+    NoCluster,
+    NeedsClusterMode,
 }
 
 /// A node that the scenario does not have yet.
@@ -64,19 +96,19 @@ impl Launch {
             (NodeKind::Server, SERVER_PORT)
         };
         let mut file = None;
-        let mut directives: Vec<(String, Vec<String>)> = Vec::new();
+        let mut directives: Vec<LaunchOption> = Vec::new();
         for word in arguments.iter().filter(|word| !matches!(word.as_str(), "&" | "--sentinel")) {
             if let Some(name) = word.strip_prefix("--") {
-                directives.push((name.to_lowercase(), Vec::new()));
-            } else if let Some((_, values)) = directives.last_mut() {
-                values.push(word.clone());
+                directives.push(LaunchOption { name: name.to_lowercase(), values: Vec::new() });
+            } else if let Some(option) = directives.last_mut() {
+                option.values.push(word.clone());
             } else {
                 file = Some(word.as_str());
             }
         }
         let mut port = file.and_then(port_in_path).unwrap_or(default_port);
-        for (_, values) in directives.extract_if(.., |(name, _)| name == "port") {
-            port = parse_port(&values.join(" "))?;
+        for option in directives.extract_if(.., |option| option.name == "port") {
+            port = parse_port(&option.value())?;
         }
         Ok(Launch { kind, port, has_file: file.is_some(), directives })
     }
@@ -106,42 +138,54 @@ impl Launch {
     /// Whether a configuration already has all the directives that have an effect.
     fn agrees_with(&self, conf: &Config) -> bool {
         let mut changed = conf.clone();
-        self.directives.iter().all(|(name, values)| {
+        self.directives.iter().all(|LaunchOption { name, values }| {
             let values: Vec<&str> = values.iter().map(String::as_str).collect();
             changed.set(name, &values, DirectiveSource::File).is_ok()
                 && changed.value(name) == conf.value(name)
         })
     }
 
+    fn kind_mismatch(&self, plan: &Plan) -> Option<KindMismatch> {
+        if self.kind == NodeKind::Sentinel && !plan.has_sentinels() {
+            return Some(KindMismatch::NoSentinels);
+        }
+        let is_cluster = is_cluster(plan);
+        let wants_cluster = match self.directives.iter().rfind(|it| it.name == "cluster-enabled") {
+            Some(option) => option.value().eq_ignore_ascii_case("yes"),
+            None => self.has_file && is_cluster,
+        };
+        if wants_cluster == is_cluster {
+            None
+        } else if wants_cluster {
+            Some(KindMismatch::NoCluster)
+        } else {
+            Some(KindMismatch::NeedsClusterMode)
+        }
+    }
+
     /// Checks that the new node would be of a kind that the deployment has.
     fn check_kind(&self, plan: &Plan) -> Result<(), Error> {
-        let is_cluster = is_cluster(plan);
+        let Some(mismatch) = self.kind_mismatch(plan) else { return Ok(()) };
         let server = new_server_line(plan);
-        if self.kind == NodeKind::Sentinel && !plan.has_sentinels() {
-            return Err(error!(
+        Err(match mismatch {
+            KindMismatch::NoSentinels => error!(
                 "This deployment has no sentinels. Open `sentinel/sandbox` for those, or start a \
                  node with `{server}`.",
                 "这个部署没有哨兵。想试哨兵请打开 `sentinel/sandbox`，启动节点请用 `{server}`。"
-            ));
-        }
-        let setting = self.directives.iter().rfind(|(name, _)| name == "cluster-enabled");
-        let wants_cluster = match setting {
-            Some((_, values)) => values.join(" ").eq_ignore_ascii_case("yes"),
-            None => self.has_file && is_cluster,
-        };
-        if wants_cluster && !is_cluster {
-            return Err(error!(
+            ),
+            KindMismatch::NoCluster => error!(
                 "This deployment is not a cluster. Type `{server}`.",
                 "这个部署不是集群。请输入 `{server}`。"
-            ));
-        }
-        if is_cluster && !wants_cluster {
-            return Err(error!(
+            ),
+            KindMismatch::NeedsClusterMode => error!(
                 "A node needs cluster mode to join this cluster. Type `{server}`.",
                 "节点要开启集群模式才能加入这个集群。请输入 `{server}`。"
-            ));
-        }
-        Ok(())
+            ),
+        })
+    }
+
+    fn names_a_master(&self) -> bool {
+        self.directives.iter().any(|option| matches!(&*option.name, "replicaof" | "slaveof"))
     }
 }
 
@@ -207,42 +251,44 @@ pub(crate) fn new_nodes(line: &str, plan: &Plan) -> Result<Vec<NewNode>, Error> 
         split_args(lookalike::plain(shell::without_prefix(line)).as_bytes()).unwrap_or_default();
     let words: Vec<String> = words.iter().map(|it| String::from_utf8_lossy(it).into()).collect();
     let Some((verb, arguments)) = words.split_first() else { return Ok(Vec::new()) };
-    let mut nodes = Vec::new();
-    match verb.as_str() {
-        "start" | "start-empty" => {
-            for kind in [NodeKind::Server, NodeKind::Sentinel] {
-                for Vacancy { name, port } in vacancies(plan, kind) {
-                    if arguments.contains(&name) || arguments.contains(&port.to_string()) {
-                        let launch = Launch { kind, port, ..Launch::default() };
-                        nodes.push(NewNode { name, launch });
-                    }
-                }
-            }
-        }
+    Ok(match verb.as_str() {
+        "start" | "start-empty" => nodes_named_in(arguments, plan),
         "redis-server" | "redis-sentinel" => {
-            let launch = Launch::parse(verb, arguments)?;
-            if plan.nodes.iter().all(|node| node.conf.port != launch.port) {
-                launch.check_kind(plan)?;
-                let free = vacancies(plan, launch.kind);
-                let vacancy = free.iter().find(|it| it.port == launch.port).or(free.first());
-                nodes.extend(vacancy.map(|it| NewNode { name: it.name.clone(), launch }));
+            Vec::from_iter(launched_node(Launch::parse(verb, arguments)?, plan)?)
+        }
+        _ => Vec::new(),
+    })
+}
+
+/// Returns a node for each argument that is the name or the port of a vacancy.
+fn nodes_named_in(arguments: &[String], plan: &Plan) -> Vec<NewNode> {
+    let mut nodes = Vec::new();
+    for kind in [NodeKind::Server, NodeKind::Sentinel] {
+        for Vacancy { name, port } in vacancies(plan, kind) {
+            if arguments.contains(&name) || arguments.contains(&port.to_string()) {
+                nodes.push(NewNode { name, launch: Launch { kind, port, ..Launch::default() } });
             }
         }
-        _ => {}
     }
-    Ok(nodes)
+    nodes
+}
+
+/// Returns `None` if a node has the port already, or no name is left.
+fn launched_node(launch: Launch, plan: &Plan) -> Result<Option<NewNode>, Error> {
+    if plan.nodes.iter().any(|node| node.conf.port == launch.port) {
+        return Ok(None);
+    }
+    launch.check_kind(plan)?;
+    let free = vacancies(plan, launch.kind);
+    let vacancy = free.iter().find(|it| it.port == launch.port).or(free.first());
+    Ok(vacancy.map(|it| NewNode { name: it.name.clone(), launch }))
 }
 
 impl NewNode {
     /// Returns the node's table in a scenario file.
     fn table(&self) -> String {
-        let quoted = |text: &str| toml::Value::from(text).to_string();
         let mut config = vec![format!("port = {}", self.launch.port)];
-        for (name, values) in &self.launch.directives {
-            let is_bare = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
-            let key = if is_bare && !name.is_empty() { name.clone() } else { quoted(name) };
-            config.push(format!("{key} = {}", quoted(&values.join(" "))));
-        }
+        config.extend(self.launch.directives.iter().map(LaunchOption::to_toml));
         let mut table = format!("\n[[node]]\nname = \"{}\"\nlate = true\n", self.name);
         table.push_str(&format!("config = {{ {} }}\n", config.join(", ")));
         table
@@ -253,17 +299,22 @@ impl NewNode {
         let name = &self.name;
         let first = first_of_kind(plan, self.launch.kind).map_or("", |node| &node.name);
         let what = tr!(lang, "{name} is configured like {first}.", "{name} 的配置沿用 {first}。");
-        let has_master = |(name, _): &(String, _)| name == "replicaof" || name == "slaveof";
-        let next = if is_cluster(plan) {
-            format!("redis-cli --cluster add-node {name} {first}")
-        } else if self.launch.kind == NodeKind::Sentinel
-            || self.launch.directives.iter().any(has_master)
-        {
-            return what;
+        match self.line_to_join(first, plan) {
+            Some(next) => tr!(lang, "{what} To add it: {next}", "{what}让它加入：{next}"),
+            None => what,
+        }
+    }
+
+    /// Returns `None` if the node finds its place by itself.
+    fn line_to_join(&self, first: &str, plan: &Plan) -> Option<String> {
+        let name = &self.name;
+        if is_cluster(plan) {
+            Some(format!("redis-cli --cluster add-node {name} {first}"))
+        } else if self.launch.kind == NodeKind::Sentinel || self.launch.names_a_master() {
+            None
         } else {
-            format!("{name}> REPLICAOF {first}")
-        };
-        tr!(lang, "{what} To add it: {next}", "{what}让它加入：{next}")
+            Some(format!("{name}> REPLICAOF {first}"))
+        }
     }
 }
 
@@ -273,9 +324,11 @@ pub(crate) fn with_nodes(source: &Source, nodes: &[NewNode], line: &str) -> Resu
     source.text.extend(nodes.iter().map(NewNode::table));
     let loaded = Loaded::read(source, Directives::Known).map_err(|mistakes| {
         let problem = &mistakes.problems[0];
-        let help = problem.help.iter().filter(|help| !help.is_empty());
-        let parts: Vec<&str> = [&problem.message].into_iter().chain(help).map(|it| &**it).collect();
-        let why = parts.join("; ");
+        let mut why = problem.message.to_string();
+        for help in problem.help.iter().filter(|help| !help.is_empty()) {
+            why.push_str("; ");
+            why.push_str(help);
+        }
         error!("The node cannot start: {why}", "节点无法启动：{why}")
     })?;
     console::parse(line, &loaded.scenario.plan, 0)?;
