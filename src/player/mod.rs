@@ -45,6 +45,7 @@ pub(crate) mod path;
 pub(crate) mod pending;
 pub(crate) mod protection;
 pub mod save;
+mod scenario_text;
 mod service_cache;
 mod shell;
 pub(crate) mod speed;

@@ -65,7 +65,7 @@ pub(crate) fn try_save(
     if !create_if_absent(file, text.as_bytes())? {
         return Err(name_taken(file));
     }
-    created.paths.clear();
+    created.keep();
     Ok(())
 }
 
@@ -139,12 +139,16 @@ fn with_actions(
 /// Copies the files that the scenario refers to into the folder of `file`. Returns the scenario
 /// text, updated to refer to the copies.
 fn with_copied_files(run: &Run<'_>, file: &Path, created: &mut Created) -> Result<String, Error> {
-    let names: Vec<String> =
-        run.named.iter().map(|named| copy_file(named, file, created)).collect::<Result<_, _>>()?;
+    let mut renamed = Vec::new();
+    for named in run.named {
+        let name = copy_file(named, file, created)?;
+        if name != named.name {
+            renamed.push((named, name));
+        }
+    }
     let mut text = run.source.text.clone();
-    for (named, name) in
-        run.named.iter().zip(names).rev().filter(|(named, name)| named.name != *name)
-    {
+    // Replacing from the end keeps the earlier offsets valid.
+    for (named, name) in renamed.into_iter().rev() {
         text.replace_range(named.place.clone(), &toml::Value::String(name).to_string());
     }
     Ok(text)
@@ -156,9 +160,8 @@ fn copy_file(named: &Named, file: &Path, created: &mut Created) -> Result<String
     let dir = file.parent().unwrap_or(Path::new(""));
     for name in names_for_copy(named, file) {
         let path = dir.join(&name);
-        if path.parent().is_some_and(|folder| created.create_folder(folder).is_err())
-            && name == named.name
-        {
+        let lacks_folder = path.parent().is_some_and(|it| created.create_folder(it).is_err());
+        if lacks_folder && name == named.name {
             // The folder cannot be created, for example because a file has the same name.
             continue;
         }
@@ -185,20 +188,25 @@ fn names_for_copy(named: &Named, file: &Path) -> impl Iterator<Item = String> {
     [first, second].into_iter().chain((2..).map(move |i| format!("{stem}-{i}-{last}")))
 }
 
-/// The files and folders that were created so far. They are removed on drop, unless the list was
-/// cleared after a successful save.
+/// The files and folders that were created so far. They are removed on drop, unless they are
+/// [kept](Created::keep).
 #[derive(Default)]
 struct Created {
     paths: Vec<PathBuf>,
 }
 
 impl Created {
+    fn keep(mut self) {
+        self.paths.clear();
+    }
+
     /// Creates a folder and its parents.
     fn create_folder(&mut self, dir: &Path) -> io::Result<()> {
-        let missing = dir.ancestors().take_while(|d| !d.as_os_str().is_empty() && !d.is_dir());
-        for d in missing.collect::<Vec<_>>().into_iter().rev() {
-            fs::create_dir(d)?;
-            self.paths.push(d.to_path_buf());
+        let missing =
+            dir.ancestors().take_while(|folder| !folder.as_os_str().is_empty() && !folder.is_dir());
+        for folder in missing.collect::<Vec<_>>().into_iter().rev() {
+            fs::create_dir(folder)?;
+            self.paths.push(folder.to_path_buf());
         }
         Ok(())
     }
