@@ -55,16 +55,17 @@ impl WriteHistory {
         }
     }
 
+    /// Returns the times at which writes were lost, with their number.
     pub fn losses(&self) -> impl DoubleEndedIterator<Item = (SimTime, u64)> {
-        self.totals.steps().filter_map(|(at, before, after)| {
+        self.totals.steps().filter_map(|ValueStep { at, before, after }| {
             let before = before.map_or(0, |counts| counts.lost);
             (after.lost > before).then(|| (at, after.lost - before))
         })
     }
 
     pub fn latest_cause_of_loss(&self, until: SimTime) -> Option<(SimTime, Cause)> {
-        let mut past = self.totals.steps().rev().skip_while(|(at, ..)| *at > until);
-        past.find_map(|(at, before, after)| Some((at, main_cause_between(before, after)?)))
+        let mut past = self.totals.steps().rev().skip_while(|step| step.at > until);
+        past.find_map(|step| Some((step.at, main_cause_between(step.before, step.after)?)))
     }
 }
 
@@ -94,6 +95,13 @@ pub(super) struct ValueOverTime<T> {
     pub changes: Vec<(SimTime, T)>,
 }
 
+/// One change of a [`ValueOverTime`].
+struct ValueStep<'a, T> {
+    at: SimTime,
+    before: Option<&'a T>,
+    after: &'a T,
+}
+
 impl<T> Default for ValueOverTime<T> {
     fn default() -> Self {
         ValueOverTime { changes: Vec::new() }
@@ -109,13 +117,14 @@ impl<T> ValueOverTime<T> {
         self.before(self.changes.len())
     }
 
+    /// Returns the value before the change with this index.
     fn before(&self, change: usize) -> Option<&T> {
         self.changes[..change].last().map(|(_, value)| value)
     }
 
-    /// Returns the time of each change, with the values before and after it.
-    fn steps(&self) -> impl DoubleEndedIterator<Item = (SimTime, Option<&T>, &T)> {
-        self.changes.iter().enumerate().map(|(index, (at, value))| (*at, self.before(index), value))
+    fn steps(&self) -> impl DoubleEndedIterator<Item = ValueStep<'_, T>> {
+        let changes = self.changes.iter().enumerate();
+        changes.map(|(index, (at, after))| ValueStep { at: *at, before: self.before(index), after })
     }
 
     fn update(&mut self, now: SimTime, value: T)

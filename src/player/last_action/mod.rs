@@ -39,11 +39,10 @@ impl<'a> LastAction<'a> {
         });
         steps.sort_by_key(|(at, _)| *at);
         let (mut at, action) = steps.pop()?;
-        while let Some((earlier, other)) = steps.pop()
-            && !is_command(action)
-            && !is_command(other)
-            && at.since(earlier) <= SAME_LINE
-        {
+        for (earlier, other) in steps.into_iter().rev() {
+            if is_command(action) || is_command(other) || at.since(earlier) > SAME_LINE {
+                break;
+            }
             at = earlier;
         }
         Some(LastAction { at, action })
@@ -63,6 +62,7 @@ pub(super) struct Snapshot {
     takers: OnceLock<BTreeSet<HostId>>,
 }
 
+/// A copy starts empty, and makes its own snapshot when it needs one.
 impl Clone for Snapshots {
     fn clone(&self) -> Snapshots {
         Snapshots::default()
@@ -97,18 +97,22 @@ impl Snapshot {
         (at <= timeline.now()).then(|| self.just_after.get_or_init(|| timeline.world_at(at)))
     }
 
-    /// Returns the nodes that would have accepted the action's command, by sending it to each in a
-    /// copy of the world. `None` if there are too many nodes.
+    /// Returns the nodes that would have accepted the action's command. `None` if there are too
+    /// many nodes to try it on each.
     pub fn takers(&self, words: &[String]) -> Option<&BTreeSet<HostId>> {
-        let before = &self.before;
-        let accepts = |node: &HostId| {
-            let mut copy = before.clone();
-            let node = before.names.host_name(*node).to_string();
-            copy.act(&Action::Command { node, words: words.to_vec() });
-            let reply = copy.replies[before.replies.len()..].last();
-            reply.is_some_and(|(.., value)| !value.is_error())
-        };
-        let try_all = || before.node_hosts().filter(accepts).collect();
-        (before.plan.nodes.len() <= MAX_RERUN_NODES).then(|| self.takers.get_or_init(try_all))
+        if self.before.plan.nodes.len() > MAX_RERUN_NODES {
+            return None;
+        }
+        let nodes = self.before.node_hosts();
+        Some(self.takers.get_or_init(|| nodes.filter(|&it| self.would_accept(it, words)).collect()))
+    }
+
+    /// Sends a command to a node in a copy of the world.
+    fn would_accept(&self, node: HostId, words: &[String]) -> bool {
+        let mut copy = self.before.clone();
+        let node = self.before.names.host_name(node).to_string();
+        copy.act(&Action::Command { node, words: words.to_vec() });
+        let reply = copy.replies[self.before.replies.len()..].last();
+        reply.is_some_and(|(.., value)| !value.is_error())
     }
 }

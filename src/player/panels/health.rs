@@ -7,7 +7,11 @@ use crate::player::{text::padded, words};
 use crate::trace::HostId;
 use crate::world::probe::health::{Health, Overall};
 
-const RULE: [Localized; 4] = [
+/// Width of the column of node names.
+const NAME_WIDTH: usize = 9;
+
+/// The footnotes of the panel.
+const CAVEATS: [Localized; 4] = [
     localized(
         "Most monitors follow this rule: a state other than ok, or a slot of a failed node, means \
          unhealthy; a slot without an owner means degraded.",
@@ -31,6 +35,14 @@ const RULE: [Localized; 4] = [
 ];
 
 pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
+    let mut out = cluster_lines(cx);
+    out.extend(node_lines(cx));
+    out.extend(CAVEATS.map(|note| vec![(format!(" · {}", note.get(cx.lang)), Ink::Faint)]));
+    out
+}
+
+/// Returns the true health of the cluster, and its issues.
+fn cluster_lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
     let health = &cx.view.health;
     let ink = Ink::from(health.level);
     let numbers = tr!(
@@ -45,20 +57,22 @@ pub(super) fn lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
     let level = cx.localize(words::health(health.level));
     let mut out = vec![vec![(format!(" {level} "), ink), (numbers, Ink::Text)]];
     out.extend(health.issues.iter().map(|issue| vec![(format!("   {issue}"), ink)]));
+    out
+}
+
+/// Returns what a monitor would hear from each node.
+fn node_lines(cx: &PanelContext<'_>) -> Vec<PanelLine> {
     let what =
         localized("what a monitor reports if it asks this node", "监控询问这个节点时会得到什么");
-    out.push(cx.heading(&cx.localize(localized("node", "节点")), &cx.localize(what)));
-    for (i, verdict) in cx.details.health.iter().enumerate() {
+    let mut out = vec![cx.heading(localized("node", "节点").get(cx.lang), what.get(cx.lang))];
+    for (node, verdict) in cx.details.health.iter().enumerate() {
         let (text, ink) = match verdict {
             None => (cx.localize(localized("does not answer", "没有响应")), Ink::Faint),
             Some(verdict) => (verdict.text(cx.lang), ink_of(verdict)),
         };
-        out.push(vec![
-            (format!("   {}", padded(cx.name(HostId::new(i)), 9)), Ink::Text),
-            (text, ink),
-        ]);
+        let name = padded(cx.name(HostId::new(node)), NAME_WIDTH);
+        out.push(vec![(format!("   {name}"), Ink::Text), (text, ink)]);
     }
-    out.extend(RULE.map(|rule| vec![(format!(" · {}", rule.get(cx.lang)), Ink::Faint)]));
     out
 }
 

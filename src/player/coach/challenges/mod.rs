@@ -6,6 +6,8 @@ mod table;
 
 pub(super) use evidence::Evidence;
 
+use std::collections::BTreeSet;
+
 use super::menu::{Menu, MenuPick, MenuRow};
 use super::{CHALLENGES, row_index};
 use crate::base::{Bilingual, Error, Localized, error, text, tr};
@@ -19,8 +21,9 @@ struct Challenge {
     title: Localized,
     hint: Localized,
     is_reached: fn(&Evidence<'_>) -> bool,
-    /// Both begin in an untouched sandbox.
+    /// Steps that reach the challenge, from an untouched sandbox.
     solution: &'static [TypedStep],
+    /// Similar steps that do not reach it.
     near_miss: &'static [TypedStep],
     needs_zones: bool,
 }
@@ -29,7 +32,8 @@ struct Challenge {
 #[derive(Default)]
 pub(super) struct Challenges {
     all: &'static [Challenge],
-    reached: Vec<bool>,
+    /// The indices of the challenges that have been reached.
+    reached: BTreeSet<usize>,
     chosen: usize,
     shows_solution: bool,
 }
@@ -41,11 +45,12 @@ impl Challenges {
             "sentinel/sandbox" => table::SENTINEL,
             _ => &[],
         };
-        Challenges { all, reached: vec![false; all.len()], ..Challenges::default() }
+        Challenges { all, ..Challenges::default() }
     }
 
+    /// Returns how many challenges are reached, and how many there are.
     pub fn score(&self) -> (usize, usize) {
-        (self.reached.iter().filter(|&&is_reached| is_reached).count(), self.all.len())
+        (self.reached.len(), self.all.len())
     }
 
     pub fn hides_zones(&self) -> bool {
@@ -55,9 +60,9 @@ impl Challenges {
     /// Returns the announcement of the challenges that are reached for the first time.
     pub fn judge(&mut self, evidence: &Evidence<'_>) -> Option<Bilingual> {
         let mut titles = Vec::new();
-        for (challenge, is_reached) in self.all.iter().zip(&mut self.reached) {
-            if !*is_reached && (challenge.is_reached)(evidence) {
-                *is_reached = true;
+        for (index, challenge) in self.all.iter().enumerate() {
+            if !self.reached.contains(&index) && (challenge.is_reached)(evidence) {
+                self.reached.insert(index);
                 titles.push(challenge.title);
             }
         }
@@ -108,7 +113,8 @@ impl Challenges {
         let (reached, all) = self.score();
         let title = tr!("Challenges: {reached} of {all} done", "挑战：已完成 {reached}/{all}");
         let mut menu = Menu { title, chosen: self.chosen, ..Menu::default() };
-        for (challenge, &is_ticked) in self.all.iter().zip(&self.reached) {
+        for (index, challenge) in self.all.iter().enumerate() {
+            let is_ticked = self.reached.contains(&index);
             let text = challenge.title.to_string();
             menu.rows.push(MenuRow { text, summary: String::new(), is_ticked });
         }
@@ -159,7 +165,7 @@ mod tests {
         [("cluster/sandbox", table::CLUSTER), ("sentinel/sandbox", table::SENTINEL)];
 
     /// Types the steps after a second, and returns which challenges the coach ticks off.
-    fn reached_by(sandbox: &str, steps: &[TypedStep]) -> Vec<bool> {
+    fn reached_by(sandbox: &str, steps: &[TypedStep]) -> BTreeSet<usize> {
         let Loaded { scenario, source, .. } = Loaded::load(Path::new(sandbox)).expect("built in");
         let mut coach = Coach::new(&source);
         let mut timeline = Timeline::new(scenario.plan.clone(), scenario.seed, Level::Notice);
@@ -189,7 +195,7 @@ mod tests {
         let mut titles = Vec::new();
         for (sandbox, all) in SANDBOXES {
             for (index, challenge) in all.iter().enumerate() {
-                if reached_by(sandbox, steps(challenge))[index] != is_expected {
+                if reached_by(sandbox, steps(challenge)).contains(&index) != is_expected {
                     titles.push(challenge.title.en);
                 }
             }
@@ -209,8 +215,8 @@ mod tests {
 
     #[test]
     fn no_challenge_is_reached_by_waiting() {
-        for (sandbox, all) in SANDBOXES {
-            assert_eq!(reached_by(sandbox, &[("", 60)]), vec![false; all.len()], "{sandbox}");
+        for (sandbox, _) in SANDBOXES {
+            assert_eq!(reached_by(sandbox, &[("", 60)]), BTreeSet::new(), "{sandbox}");
         }
     }
 }
