@@ -3,21 +3,17 @@
 
 use std::sync::Arc;
 
-use serde_json::{Value, json};
-
 use crate::base::{Dur, Error, Lang, SimTime};
 use crate::explain;
 use crate::explain::RunningPromotions;
 use crate::player::adviser::{Consultation, needs_time};
 use crate::player::coach::WatchedRun;
 use crate::player::failovers;
-use crate::player::panels::{self, Details};
 use crate::player::stage::{self, rewind_to_vote};
-use crate::player::{accounts::Accounts, narration, steps, transcript::transcript};
-use crate::scenario::lesson::panel::Panel;
+use crate::player::{accounts::Accounts, narration, steps};
 use crate::trace::Level;
 use crate::world::plan::{Action, Plan};
-use crate::world::probe::view::{Observer, Role};
+use crate::world::probe::view::Role;
 use crate::world::{probe::lanes::Lanes, timeline::Timeline};
 
 /// Writes are counted ahead of the present in steps of this length.
@@ -141,12 +137,17 @@ impl Branch {
         self.timelines.shown()
     }
 
+    /// Returns the timeline that has been simulated furthest.
     pub fn timeline(&self) -> &Timeline {
         &self.timelines.ahead
     }
 
     pub fn lanes(&self) -> &Lanes {
         &self.lanes
+    }
+
+    pub fn accounts(&self) -> &Accounts {
+        &self.accounts
     }
 
     pub fn actions(&self) -> &[(SimTime, Action)] {
@@ -201,20 +202,15 @@ impl Branch {
         Ok(())
     }
 
+    /// Works on forming the deployment. Fails if it is clear that it never will be formed.
     fn form(&mut self, events: u64) -> Result<(), Error> {
-        match self.timelines.ahead.form_at_most(events) {
-            None => {}
-            Some(false) => {
-                return Err(Error::new(
-                    explain::waits_for(self.timelines.ahead.world()).join("\n"),
-                ));
-            }
-            Some(true) => {
-                let w = self.timelines.ahead.world();
-                self.roles = w.node_hosts().map(|h| w.view_role(h)).collect();
-                self.begin_lanes();
-            }
+        let Some(has_formed) = self.timelines.ahead.form_at_most(events) else { return Ok(()) };
+        let world = self.timelines.ahead.world();
+        if !has_formed {
+            return Err(Error::new(explain::waits_for(world).join("\n")));
         }
+        self.roles = world.node_hosts().map(|node| world.view_role(node)).collect();
+        self.begin_lanes();
         Ok(())
     }
 
@@ -254,7 +250,8 @@ impl Branch {
         }
     }
 
-    fn count_to(&mut self, t: SimTime) {
+    /// Counts the writes at least up to `t`.
+    pub fn count_to(&mut self, t: SimTime) {
         if self.accounts.counted_to() < t {
             let to = SimTime(t.0.next_multiple_of(COUNT_AHEAD.0));
             self.accounts.go_to(&self.timelines.ahead, to, u64::MAX);
@@ -292,33 +289,6 @@ impl Branch {
         narration::current(self.current_timeline(), &self.accounts).map(|(_, text)| text)
     }
 
-    /// Returns a panel's lines at time `t`. Each line is a list of texts with their inks.
-    pub fn panel(&mut self, t: SimTime, panel: Panel, node: usize, lang: Lang) -> Value {
-        self.prepare(t);
-        let timeline = self.current_timeline();
-        let mut details = Details::default();
-        details.load(panel, timeline.world(), node, lang);
-        if panel == Panel::Votes {
-            details.failovers = panels::votes::failovers(timeline, lang);
-        }
-        let view = timeline.world().view_in(Observer::Truth, lang);
-        let context = panels::PanelContext {
-            timeline,
-            accounts: &self.accounts,
-            view: &view,
-            details: &details,
-            node,
-            lang,
-        };
-        json!(panels::content(panel).map_or(Vec::new(), |content| content(&context)))
-    }
-
-    /// Returns the console's lines up to time `t`, each with whether the user has typed it.
-    pub fn transcript(&mut self, t: SimTime, lang: Lang) -> Value {
-        let lines = transcript(self.seek(t), lang).into_iter();
-        lines.map(|(_, is_typed, text)| json!([is_typed, text])).collect()
-    }
-
     /// Applies actions at time `t` and discards everything simulated after that time.
     pub fn act(&mut self, t: SimTime, actions: Vec<Action>) {
         self.timelines.keep_shown();
@@ -342,43 +312,22 @@ impl Branch {
     pub fn finish_command(&mut self, limit: Dur, mut advice: Option<Consultation>) -> SimTime {
         let timeline = &mut self.timelines.ahead;
         let end = timeline.now() + limit;
-        let news = |timeline: &Timeline| {
-            (timeline.world().trace.events.len(), timeline.world().replies.len())
-        };
         while timeline.now() < end && needs_time(&mut advice, timeline) {
             // A check reads all events since the command, so it waits for news.
-            let seen = news(timeline);
-            let latest = end.min(timeline.now() + CHECK_PERIOD);
-            while timeline.now() < latest && news(timeline) == seen {
-                timeline.seek(timeline.now() + COMMAND_STEP);
-            }
+            run_until_news(timeline, end.min(timeline.now() + CHECK_PERIOD));
         }
         timeline.now()
     }
-
-    /// Returns the totals of the branch up to time `t`, for comparison with other branches.
-    pub fn totals(&mut self, t: SimTime, lang: Lang) -> Value {
-        self.count_to(t);
-        let ledger = if self.accounts.clients() > 0 { self.accounts.at(t) } else { None };
-        let writes =
-            ledger.map(|it| json!({"acked": it.acked, "lost": it.lost, "refused": it.refused}));
-        let takeovers = self.accounts.takeovers(t).iter();
-        let takeovers = takeovers.map(|it| json!({"from": it.from, "by": it.by}));
-        json!({
-            "name": self.name(lang),
-            "writes": writes,
-            "outage": self.accounts.outage(t).map(|d| d.0),
-            "isOver": !self.accounts.is_down(t),
-            "takeovers": takeovers.collect::<Vec<_>>(),
-        })
-    }
 }
 
-/// Formats the user's actions in a branch as console commands.
-pub fn actions(branch: &Branch) -> Value {
-    branch
-        .actions()
-        .iter()
-        .map(|(at, action)| json!([branch.relative(*at), steps::line(action)]))
-        .collect()
+/// Runs until there is a new event or reply, or else until `latest`.
+fn run_until_news(timeline: &mut Timeline, latest: SimTime) {
+    let events = timeline.world().trace.events.len();
+    let replies = timeline.world().replies.len();
+    while timeline.now() < latest
+        && timeline.world().trace.events.len() == events
+        && timeline.world().replies.len() == replies
+    {
+        timeline.seek(timeline.now() + COMMAND_STEP);
+    }
 }

@@ -1,10 +1,10 @@
 //! Everything that the page shows of one moment: the stage, and the text and buttons beside it.
 
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::Session;
-use crate::base::{Id, Lang, Localized, SimTime, localized};
+use super::{Session, buttons::node_buttons};
+use crate::base::{Lang, SimTime};
 use crate::player::adviser::SheetEntry;
 use crate::player::path::Card;
 use crate::player::speed::Speed;
@@ -12,12 +12,7 @@ use crate::player::stage::{
     Cue, PacketChoice, Scene, Situation, Span, StageFrame, StageTable, visible_time,
 };
 use crate::scenario::lesson::pointer::Pointer;
-use crate::trace::HostId;
-use crate::world::World;
-use crate::world::probe::view::{Observer, Opinion, Process, Role};
 
-/// The largest deployment for which the page shows how each node sees the others, in nodes.
-const MAX_OBSERVERS: usize = 12;
 /// A phone has room for the cards of this many shards and nodes, or for this many rows of a table.
 const MAX_SHARDS_AS_CARDS: usize = 4;
 const MAX_NODES_AS_CARDS: usize = 12;
@@ -88,7 +83,9 @@ impl Session {
         let branch = self.branch();
         let (scene, speed) = self.paced_scene(options.speed, &cue);
         let actions = match options.selected {
-            Some(node) if !cue.is_blind => actions(branch.current_timeline().world(), node, lang),
+            Some(node) if !cue.is_blind => {
+                node_buttons(branch.current_timeline().world(), node, lang)
+            }
             _ => Vec::new(),
         };
         let (guide, situation) = match card {
@@ -142,8 +139,8 @@ impl Session {
         let branch = self.branch();
         let replay = self.coach.replay_caption(self.lang);
         let is_as_written = branch.forked_at.is_none() && replay.is_none();
-        let said = if is_as_written { branch.narration() } else { None };
-        let guide = scene.guide(said.map(|text| self.plan.text_in(text, self.lang)), eyes);
+        let narration = if is_as_written { branch.narration() } else { None };
+        let guide = scene.guide(narration.map(|text| self.plan.text_in(text, self.lang)), eyes);
         replay.into_iter().chain(guide.facts).chain(guide.hint).collect()
     }
 }
@@ -156,65 +153,12 @@ fn page_stage(stage: StageFrame, selected: Option<usize>, lang: Lang) -> PageSta
     PageStage { parts: stage, table }
 }
 
-/// Names the situations in which the page offers something.
+/// Names the situations in which the page offers something. The page expects an empty name for
+/// all others.
 fn situation_name(scene: &Scene<'_>) -> &'static str {
     match scene.situation() {
         _ if scene.is_stuck() => "stuck",
         Situation::Healthy | Situation::Restored => "calm",
         _ => "",
     }
-}
-
-/// Returns the buttons for a node, each with its line for the console.
-fn actions(world: &World, node: usize, lang: Lang) -> Vec<Value> {
-    let view = world.view_in(Observer::Truth, lang);
-    let own = &view.nodes[node];
-    let name = &own.name;
-    let button = |line: String, label: Localized| json!({"label": label.get(lang), "line": line});
-    if own.process.is_down() {
-        return vec![button(format!("start {name}"), localized("Start", "启动"))];
-    }
-    let mut all = vec![button(format!("kill {name}"), localized("Kill", "杀死"))];
-    if own.process == Process::Paused {
-        all.push(button(format!("resume {name}"), localized("Resume", "继续")));
-    } else {
-        all.push(button(format!("pause {name}"), localized("Pause", "暂停")));
-    }
-    if world.net.cuts.keys().any(|(from, _)| from.index() == node) {
-        all.push(button("heal".into(), localized("Repair the network", "恢复网络")));
-    } else {
-        all.push(button(format!("cut {name}"), localized("Disconnect", "断网")));
-    }
-    if own.role == Role::Replica && world.is_cluster() {
-        // Without an answer from the master, only FORCE has an effect.
-        let master = view.nodes.iter().find(|other| Some(&other.name) == own.master.as_ref());
-        let answers = master.is_some_and(|m| matches!(m.process, Process::Up | Process::Busy));
-        let command = if answers { "CLUSTER FAILOVER" } else { "CLUSTER FAILOVER FORCE" };
-        all.push(json!({"label": command, "line": format!("{name}> {command}")}));
-    }
-    all
-}
-
-/// Returns each node's opinions of the others. Empty if there are too many nodes, or only one.
-pub(super) fn beliefs(world: &World) -> Vec<Vec<&'static str>> {
-    let count = world.plan.nodes.len();
-    let has_opinions = world.is_cluster() || world.plan.has_sentinels();
-    if !has_opinions || !(2..=MAX_OBSERVERS).contains(&count) {
-        return Vec::new();
-    }
-    let mut rows = Vec::new();
-    for observer in 0..count {
-        let view = world.view_in(Observer::Node(HostId::new(observer)), Lang::En);
-        let watches = world.is_cluster() || world.plan.nodes[observer].sentinel.is_some();
-        let opinion = |node: usize| match view.nodes[node].opinion {
-            _ if node == observer || !view.observer_runs || !watches => "",
-            Opinion::Fine => "ok",
-            Opinion::Stranger => "handshake",
-            Opinion::Suspected => "pfail",
-            Opinion::Failed => "fail",
-            Opinion::Unknown => "unknown",
-        };
-        rows.push((0..count).map(opinion).collect());
-    }
-    rows
 }

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::branch::{self, Branch};
+use super::branch::Branch;
 use super::{Session, lesson};
 use crate::player::{panels, path, steps};
 use crate::scenario::{self, lesson::panel::Panel};
@@ -13,8 +13,6 @@ use crate::world::plan::Plan;
 impl Session {
     /// Returns general information about the run, such as its title, nodes and branches.
     pub(super) fn info(&self) -> Value {
-        let branch =
-            |b: &Branch| json!({"parted": b.forked_at.map(|t| b.relative(t)), "parent": b.parent});
         let lesson = self.scenario.lesson.as_deref();
         let mut info = json!({
             "name": scenario::library::inside(&self.source.shown),
@@ -37,9 +35,9 @@ impl Session {
             "exercise": self.is_exercise(),
             "blind": self.is_blind(),
             "panels": self.panels(),
-            "branches": self.branches.iter().map(branch).collect::<Vec<_>>(),
+            "branches": self.branches.iter().map(origin).collect::<Vec<_>>(),
             "current": self.current,
-            "actions": branch::actions(self.branch()),
+            "actions": action_lines(self.branch()),
         });
         if self.staging.draws_incident() {
             info["drawsIncident"] = true.into();
@@ -61,6 +59,17 @@ impl Session {
         }
         entries.into()
     }
+}
+
+/// Says when a branch has diverged, and from which one.
+fn origin(branch: &Branch) -> Value {
+    json!({"parted": branch.forked_at.map(|at| branch.relative(at)), "parent": branch.parent})
+}
+
+/// Returns the user's actions in a branch as console lines, each with its time.
+fn action_lines(branch: &Branch) -> Value {
+    let actions = branch.actions().iter();
+    actions.map(|(at, action)| json!([branch.relative(*at), steps::line(action)])).collect()
 }
 
 /// The settings that determine how long a failover takes, in milliseconds.

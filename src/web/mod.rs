@@ -8,9 +8,11 @@
 //! This module reads timelines and their probes, never the internal state of the world.
 
 mod branch;
+mod buttons;
 mod chart;
 mod coach;
 mod deprecated;
+mod details;
 mod frame;
 mod info;
 mod lesson;

@@ -21,6 +21,10 @@ const PAGE: &str = include_str!("page/index.html");
 const STYLE: &str = include_str!("page/style.css");
 const STYLE_LINK: &str = r#"<link rel="stylesheet" href="style.css">"#;
 
+const EVENTS_PER_RECORDING_STEP: u64 = 1_000_000;
+const EVENTS_PER_FORMING_STEP: u64 = 1000;
+const COMPRESSION_LEVEL: u32 = 6;
+
 /// The page's scripts, as (HTML line that loads the script, its contents).
 const SCRIPTS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/scripts.rs"));
 
@@ -30,6 +34,9 @@ const SCRIPTS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/scripts.rs"
 pub(crate) const ENGINE: Option<&str> = Some(include_str!("page/engine.js"));
 #[cfg(not(has_engine))]
 pub(crate) const ENGINE: Option<&str> = None;
+
+/// The names of the files that [`site`] returns.
+pub(crate) const SITE_FILES: [&str; 2] = ["engine.js", "index.html"];
 
 /// Creates a session for a plan that has no scenario file.
 pub fn plain(plan: Arc<Plan>, seed: u64, end: Dur, lang: Lang) -> Session {
@@ -58,35 +65,45 @@ pub fn plain(plan: Arc<Plan>, seed: u64, end: Dur, lang: Lang) -> Session {
 /// # Errors
 /// Fails if the deployment does not form.
 pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<String>, String> {
-    while session.ask(&json!({"do": "work", "events": 1_000_000}))?["counted"] != true {}
-    let mut data = json!({
+    work_until(&mut session, "counted", EVENTS_PER_RECORDING_STEP)?;
+    let mut header = json!({
         "info": session.ask(&json!({"do": "info"}))?,
         "chart": session.ask(&json!({"do": "chart"}))?,
         "text": if can_run { source_text(&session) } else { None },
     });
     // Panels need a running simulator.
-    data["info"]["panels"] = json!([]);
-    // The frames are JSON text already, so they are spliced in before the closing brace.
-    let mut data = data.to_string();
-    data.pop();
-    data.push_str(",\"frames\":");
-    let Some(left) = most.checked_sub(data.len()) else { return Ok(None) };
-    let Some(frames) = recording::frames(&mut session, left) else { return Ok(None) };
-    data.push_str(&frames);
-    data.push('}');
-    let data = pack(&data);
-    let engine = match ENGINE {
-        Some(engine) if can_run => format!("<script>{engine}</script>\n"),
-        _ => String::new(),
-    };
-    Ok(Some(with_scripts(&format!(
-        "<script type=\"text/plain\" id=\"recording\">{data}</script>\n{engine}"
-    ))))
+    header["info"]["panels"] = json!([]);
+    let Some(recording) = with_frames(&header, &mut session, most) else { return Ok(None) };
+    let data = pack(&recording);
+    let mut scripts = format!("<script type=\"text/plain\" id=\"recording\">{data}</script>\n");
+    if can_run && let Some(engine) = ENGINE {
+        scripts.push_str(&format!("<script>{engine}</script>\n"));
+    }
+    Ok(Some(with_scripts(&scripts)))
+}
+
+/// Simulates in steps of `events`, until the reply has this flag set.
+fn work_until(session: &mut Session, flag: &str, events: u64) -> Result<(), String> {
+    loop {
+        if session.ask(&json!({"do": "work", "events": events}))?[flag] == true {
+            return Ok(());
+        }
+    }
+}
+
+/// Returns the JSON text of an object with the frames of the run as one more field, or `None` if it
+/// would exceed `most` bytes. The frames are text already, so they are spliced in.
+fn with_frames(object: &Value, session: &mut Session, most: usize) -> Option<String> {
+    let object = object.to_string();
+    let mut text = format!("{},\"frames\":", object.strip_suffix('}')?);
+    text.push_str(&recording::frames(session, most.checked_sub(text.len())?)?);
+    text.push('}');
+    Some(text)
 }
 
 /// Compresses and encodes a text for `unpack` in `load.js`.
 fn pack(text: &str) -> String {
-    let mut encoder = ZlibEncoder::new(Vec::new(), Compression::new(6));
+    let mut encoder = ZlibEncoder::new(Vec::new(), Compression::new(COMPRESSION_LEVEL));
     let packed = encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish());
     BASE64_STANDARD.encode(packed.expect("writing to memory cannot fail"))
 }
@@ -107,13 +124,10 @@ pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, Strin
     ]))
 }
 
-/// The names of the files that [`site`] returns.
-pub(crate) const SITE_FILES: [&str; 2] = ["engine.js", "index.html"];
-
 /// Returns a script containing the run's first frame in every language. The page shows it until
 /// the engine has started.
 fn first_frame_script(session: &mut Session) -> Result<String, Error> {
-    while session.ask(&json!({"do": "work", "events": 1000}))?["formed"] != true {}
+    work_until(session, "formed", EVENTS_PER_FORMING_STEP)?;
     let mut all = Vec::new();
     for lang in Lang::ALL {
         let mut info = session.ask(&json!({"do": "info", "lang": lang.name()}))?;

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::frame::{self, ViewOptions};
-use super::{Session, branch::Branch, chart, misuse};
+use super::frame::ViewOptions;
+use super::{Session, branch::Branch, chart, details, misuse};
 use crate::base::{Dur, Error, SimTime};
 use crate::player::save::{Run, try_text_of};
 use crate::player::{coach::Coach, console, speed::Speed};
@@ -33,7 +33,7 @@ impl Session {
                 let panel = panel.ok_or_else(|| misuse("no such panel"))?;
                 Ok(self.branch_mut().panel(t, panel, selected, lang))
             }
-            "beliefs" => Ok(json!(frame::beliefs(self.branch_mut().seek(t).world()))),
+            "beliefs" => Ok(json!(details::beliefs(self.branch_mut().seek(t).world()))),
             "totals" => Ok(self.branches.iter_mut().map(|b| b.totals(t, lang)).collect()),
             "outage" => Ok(self.branch_mut().totals(t, lang)),
             "line" => self.enter_line(t, line, selected),
