@@ -1,24 +1,21 @@
-//! Finds the failovers in a trace and analyses each of them.
+//! Finds the failovers in a trace, and what began each of them. `outline` works out the rest.
 
 use std::collections::BTreeMap;
 
-use super::story::{StoryIndex, TraceStory, failed_node, is_candidacy};
-use super::timing::{FailoverWindow, Timing};
-use super::votes::{ballots, is_about, losers};
-use super::{Failover, mechanism::mechanisms, recap::Recap, steps};
-use crate::base::{SimTime, tr};
+use super::outline::{FailoverOutline, Promotion};
+use super::story::{StoryIndex, TraceStory, failed_node, marked_as_failed};
+use super::{Failover, recap::Recap};
+use crate::base::SimTime;
 use crate::redis::registry::Registry;
-use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, Trace};
+use crate::trace::{Fact, FactId, FailoverKind, HostId, NodeId, Trace};
 use crate::world::{World, plan::Plan};
 
 /// Returns all failovers since the deployment was formed: the successful ones in chronological
 /// order, then the failed attempts.
 pub fn failovers(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Failover> {
     let index = StoryIndex::new(trace, names, plan);
-    attempted_failovers(TraceStory::new(trace, names, plan, &index))
-        .into_iter()
-        .map(|(f, _)| f)
-        .collect()
+    let story = TraceStory::new(trace, names, plan, &index);
+    attempted_failovers(story).into_iter().map(|(failover, _)| failover).collect()
 }
 
 /// Returns the [`failovers`] of a world and then its [`unreplaced`] masters, each with its recap.
@@ -26,7 +23,7 @@ pub(crate) fn analyse(w: &World) -> Vec<(Failover, Recap)> {
     let index = StoryIndex::new(&w.trace, &w.names, &w.plan);
     let story = TraceStory::new(&w.trace, &w.names, &w.plan, &index);
     let mut all = attempted_failovers(story);
-    let known: Vec<&Failover> = all.iter().map(|(f, _)| f).collect();
+    let known: Vec<&Failover> = all.iter().map(|(failover, _)| failover).collect();
     let others = unattempted_failovers(story, &known);
     all.extend(others);
     all
@@ -41,11 +38,14 @@ fn attempted_failovers(story: TraceStory<'_>) -> Vec<(Failover, Recap)> {
 /// Returns the failovers of the formed deployment whose promotion is not before `from`.
 pub(super) fn finished_failovers(story: TraceStory<'_>, from: SimTime) -> Vec<(Failover, Recap)> {
     let since = from.max(story.trace.time_zero());
-    let promoted = |(id, e): (FactId, &Event)| match e.fact {
-        Fact::Promoted { from } => Some(finished_failover(story, id, e, from)),
-        _ => None,
-    };
-    story.without_peer_reports().between(since, story.end()).filter_map(promoted).collect()
+    let mut out = Vec::new();
+    for (id, e) in story.without_peer_reports().between(since, story.end()) {
+        if let Fact::Promoted { from: victim_node } = e.fact {
+            let promotion = Promotion { event: id, winner: e.host, at: e.at };
+            out.push(finished_failover(story, promotion, victim_node));
+        }
+    }
+    out
 }
 
 /// Returns a failover without a winner for each failed master that no replica tried to replace. A
@@ -59,10 +59,8 @@ pub fn unreplaced(
 ) -> Vec<Failover> {
     let index = StoryIndex::new(trace, names, plan);
     let story = TraceStory::new(trace, names, plan, &index);
-    unattempted_failovers(story, &tried.iter().collect::<Vec<_>>())
-        .into_iter()
-        .map(|(f, _)| f)
-        .collect()
+    let others = unattempted_failovers(story, &Vec::from_iter(tried));
+    others.into_iter().map(|(failover, _)| failover).collect()
 }
 
 fn unattempted_failovers(story: TraceStory<'_>, tried: &[&Failover]) -> Vec<(Failover, Recap)> {
@@ -100,9 +98,15 @@ fn without_winner(
     victim_node: NodeId,
     at: SimTime,
 ) -> (Failover, Recap) {
-    let injected = story.fault_behind_failure(victim, at);
-    let start = FailoverStart { kind: FailoverKind::Automatic, victim, victim_node, injected };
-    build(story, start, None, story.end())
+    let outline = FailoverOutline {
+        kind: FailoverKind::Automatic,
+        victim,
+        victim_node,
+        injected: story.fault_behind_failure(victim, at),
+        promotion: None,
+        to: story.end(),
+    };
+    outline.analyse(story)
 }
 
 /// Returns the end of the time window for a failover that completed at `done`: just before the next
@@ -119,35 +123,38 @@ fn end_of_window(story: TraceStory<'_>, done: SimTime, winner: HostId) -> SimTim
 
 fn finished_failover(
     story: TraceStory<'_>,
-    promoted: FactId,
-    e: &Event,
+    promotion: Promotion,
     victim_node: NodeId,
 ) -> (Failover, Recap) {
-    let winner = e.host;
-    let victim = story.owner(victim_node).unwrap_or(winner);
-    let order = story.find_cause(promoted, |fact| {
+    let victim = story.owner(victim_node).unwrap_or(promotion.winner);
+    let order = story.find_cause(promotion.event, |fact| {
         matches!(fact, Fact::ManualAccepted { .. } | Fact::TakingOver)
     });
+    let injected = match order {
+        Some(order) => Some(command_behind(story, order)),
+        None => fault_behind(story, promotion, victim),
+    };
     let kind = match order.and_then(|id| story.trace.get(id)).map(|e| &e.fact) {
         Some(Fact::TakingOver) => FailoverKind::Takeover,
         Some(Fact::ManualAccepted { forced: true }) => FailoverKind::Forced,
         Some(_) => FailoverKind::Manual,
         None => FailoverKind::Automatic,
     };
-    let injected = match order {
-        Some(order) => {
-            story.find_cause(order, |fact| matches!(fact, Fact::Command { .. })).or(Some(order))
-        }
-        None => {
-            let failed = story.find_cause(promoted, |fact| {
-                matches!(fact, Fact::FailQuorum { .. } | Fact::FailMessage { .. })
-            });
-            story.fault_behind_failure(victim, failed.and_then(|id| story.time(id)).unwrap_or(e.at))
-        }
-    };
-    let to = end_of_window(story, e.at, winner);
-    let start = FailoverStart { kind, victim, victim_node, injected };
-    build(story, start, Some((promoted, winner)), to)
+    let to = end_of_window(story, promotion.at, promotion.winner);
+    FailoverOutline { kind, victim, victim_node, injected, promotion: Some(promotion), to }
+        .analyse(story)
+}
+
+/// Returns the command that a replica has accepted in `order`, or else that event itself.
+fn command_behind(story: TraceStory<'_>, order: FactId) -> FactId {
+    story.find_cause(order, |fact| matches!(fact, Fact::Command { .. })).unwrap_or(order)
+}
+
+/// Returns the fault for which the victim of an automatic failover was marked FAIL.
+fn fault_behind(story: TraceStory<'_>, promotion: Promotion, victim: HostId) -> Option<FactId> {
+    let mark = story.find_cause(promotion.event, |fact| marked_as_failed(fact).is_some());
+    let failed_at = mark.and_then(|id| story.time(id)).unwrap_or(promotion.at);
+    story.fault_behind_failure(victim, failed_at)
 }
 
 /// Returns the failovers without a winner in which a replica scheduled an election or logged why it
@@ -167,11 +174,14 @@ fn unfinished_failovers(
             tried.insert(node, e.at);
         }
     }
-    let open = tried.into_iter().filter(|&(node, at)| {
-        !done.iter().any(|(failover, _)| is_part_of(story, failover, node, at))
-    });
-    open.filter_map(|(node, at)| Some(without_winner(story, story.owner(node)?, node, at)))
-        .collect()
+    let mut out = Vec::new();
+    for (node, at) in tried {
+        let is_finished = done.iter().any(|(failover, _)| is_part_of(story, failover, node, at));
+        if !is_finished && let Some(victim) = story.owner(node) {
+            out.push(without_winner(story, victim, node, at));
+        }
+    }
+    out
 }
 
 /// Returns whether an attempt to replace `victim` at time `at` belongs to a finished failover. A
@@ -188,137 +198,4 @@ fn regains_slots(story: TraceStory<'_>, node: NodeId, from: SimTime, until: SimT
         Fact::SlotsMoved { to, .. } => to == node,
         _ => false,
     })
-}
-
-struct FailoverStart {
-    kind: FailoverKind,
-    victim: HostId,
-    victim_node: NodeId,
-    injected: Option<FactId>,
-}
-
-fn build(
-    story: TraceStory<'_>,
-    start: FailoverStart,
-    end: Option<(FactId, HostId)>,
-    to: SimTime,
-) -> (Failover, Recap) {
-    let (promoted, winner) = end.unzip();
-    let won_at = promoted.and_then(|id| story.time(id));
-    let until = won_at.unwrap_or(to);
-    let fault_time = start.injected.and_then(|id| story.time(id));
-    let injected_at =
-        fault_time.or_else(|| start_without_fault(story, &start, until)).unwrap_or(until);
-    let focus = story.relevant_events(start.victim, start.victim_node, winner, injected_at, to);
-    let story = story.limited_to(&focus);
-    let window = FailoverWindow {
-        victim: start.victim,
-        victim_node: start.victim_node,
-        winner,
-        won: won_at,
-        from: injected_at,
-        to,
-    };
-    let Timing { times, served } = Timing::of(story, window);
-    // The public `Failover` holds both the facts and the four lists that are derived from them.
-    let mut failover = Failover {
-        kind: start.kind,
-        victim: start.victim,
-        victim_node: start.victim_node,
-        winner,
-        injected: start.injected,
-        injected_at,
-        times,
-        phases: Vec::new(),
-        chain: Vec::new(),
-        ballots: ballots(story, start.victim_node, injected_at, until),
-        losers: Vec::new(),
-        mechanisms: Vec::new(),
-    };
-    failover.chain = causal_chain(story, &failover, promoted, served);
-    failover.losers = losers(story, &failover, to);
-    failover.mechanisms = mechanisms(story, &failover, to); // Needs the losers.
-    let served_by = served.and_then(|id| story.trace.get(id)).map(|e| &e.fact);
-    let recap = Recap {
-        has_first_write: matches!(served_by, Some(Fact::WriteAccepted { .. })),
-        remarks: remarks(story, &failover),
-        ..steps::recap(story, &failover)
-    };
-    failover.phases = recap.described_phases();
-    (failover, recap)
-}
-
-/// Returns the time of the delay that explains the first suspicion, or else of that suspicion.
-fn start_without_fault(
-    story: TraceStory<'_>,
-    start: &FailoverStart,
-    until: SimTime,
-) -> Option<SimTime> {
-    let first_lasting_suspicion = |from| {
-        let mut latest: BTreeMap<HostId, &Event> = BTreeMap::new();
-        for e in story.about(start.victim).events(from, until) {
-            if matches!(e.fact, Fact::Pfail { node } if node == start.victim_node) {
-                latest.insert(e.host, e);
-            }
-        }
-        latest.into_values().min_by_key(|e| e.at)
-    };
-    let as_master = story.became_master(start.victim, until).and_then(first_lasting_suspicion);
-    let suspicion = as_master.or_else(|| first_lasting_suspicion(SimTime::ZERO))?;
-    let timeout = story.node_timeout(suspicion.host);
-    Some(story.delayed_since(start.victim, suspicion.at, timeout).unwrap_or(suspicion.at))
-}
-
-/// Returns sentences about what has cost time and, without a winner, why each replica lost.
-fn remarks(story: TraceStory<'_>, failover: &Failover) -> Vec<String> {
-    let rules = failover.rules(story.trace, story.plan);
-    let mut costly = Vec::from_iter(failover.mechanisms.iter().filter(|each| each.is_costly()));
-    costly.dedup_by_key(|mechanism| std::mem::discriminant(*mechanism));
-    let mut remarks = Vec::from_iter(costly.iter().map(|it| it.text_by(story.names, &rules)));
-    if failover.winner.is_none() {
-        let losers = failover.losers.iter().map(|loser| loser.text(story.names));
-        remarks.extend(losers.map(|loser| tr!("{loser}.", "{loser}。")));
-    }
-    remarks
-}
-
-/// Returns the causal chain from the fault or command to the promotion, and on to the first write.
-fn causal_chain(
-    story: TraceStory<'_>,
-    failover: &Failover,
-    promoted: Option<FactId>,
-    served: Option<FactId>,
-) -> Vec<FactId> {
-    let last = promoted.or_else(|| last_effort(story, failover));
-    let mut out = last.map(|id| story.trace.chain(id)).unwrap_or_default();
-    out.reverse();
-    out.retain(|&id| story.trace.get(id).is_some_and(|e| e.at >= failover.injected_at));
-    if let Some(id) = failover.injected.filter(|id| !out.contains(id)) {
-        out.insert(0, id);
-    }
-    if let (Some(promoted), Some(winner)) = (promoted, failover.winner) {
-        let at = story.time(promoted).unwrap_or(SimTime::ZERO);
-        let mut since = story.between(at, failover.times.slots_served.unwrap_or(at));
-        let says_ok =
-            since.find(|(_, e)| e.host == winner && e.fact == Fact::StateChanged { ok: true });
-        for id in says_ok.map(|(id, _)| id).into_iter().chain(served) {
-            if !out.contains(&id) {
-                out.push(id);
-            }
-        }
-    }
-    out
-}
-
-/// Returns the last attempt to hold an election or, if there was none, the last suspicion.
-fn last_effort(story: TraceStory<'_>, failover: &Failover) -> Option<FactId> {
-    let victim = failover.victim_node;
-    let is_suspicion = |fact: &Fact| match *fact {
-        Fact::FailQuorum { node, .. } | Fact::Pfail { node } => node == victim,
-        _ => false,
-    };
-    let mut events = story.between(failover.injected_at, story.end());
-    let candidacy =
-        events.clone().rfind(|(id, e)| is_candidacy(&e.fact) && is_about(story, *id, victim));
-    candidacy.or_else(|| events.rfind(|(_, e)| is_suspicion(&e.fact))).map(|(id, _)| id)
 }

@@ -1,8 +1,8 @@
 //! Each failover with its phases and votes, and why the other candidates lost.
 
 use super::{Ink, PanelContext, PanelLine};
-use crate::base::{Dur, Lang, localized, tr};
-use crate::explain::{self, Ballot, Failover, Loser, LoserWhy};
+use crate::base::{Dur, Lang, SimTime, localized, tr};
+use crate::explain::{self, Ballot, ElectionPlan, Failover, Loser, LoserWhy};
 use crate::player::{text::about, words};
 use crate::service::{Account, Span};
 use crate::trace::phase::Phase;
@@ -111,41 +111,55 @@ fn phase_length(phase: &explain::Phase, outage: Option<Span>) -> Option<Dur> {
     }
 }
 
+/// Where a replica stands that has not won.
+enum Standing {
+    WillAsk(ElectionPlan),
+    AboutToAsk(ElectionPlan),
+    Lost,
+}
+
+impl Standing {
+    fn of(loser: &Loser, failover: &Failover, now: SimTime) -> Standing {
+        let is_waiting = failover.winner.is_none() && loser.why == LoserWhy::Unfinished;
+        match loser.plan {
+            Some(plan) if is_waiting && plan.due > now => Standing::WillAsk(plan),
+            Some(plan) if is_waiting => Standing::AboutToAsk(plan),
+            _ => Standing::Lost,
+        }
+    }
+}
+
 /// Describes why a replica did not win or, while nobody has won, what it is going to do.
 fn describe_loser(cx: &PanelContext<'_>, failover: &Failover, loser: &Loser) -> String {
-    let is_open = failover.winner.is_none();
     let name = cx.name(loser.host);
-    match (&loser.why, loser.plan) {
-        (LoserWhy::Unfinished, Some(plan)) if is_open && plan.due > cx.now() => tr!(
+    match Standing::of(loser, failover, cx.now()) {
+        Standing::WillAsk(ElectionPlan { rank, offset, due, .. }) => tr!(
             cx.lang,
             "{name} will ask for votes at {due} (rank {rank}, offset {offset})",
             "{name} 将在 {due} 请求投票（排名 {rank}，偏移量 {offset}）",
-            due = cx.time(plan.due),
-            rank = plan.rank,
-            offset = plan.offset
+            due = cx.time(due)
         ),
-        (LoserWhy::Unfinished, Some(plan)) if is_open => tr!(
+        Standing::AboutToAsk(ElectionPlan { rank, offset, .. }) => tr!(
             cx.lang,
             "{name} is about to ask for votes (rank {rank}, offset {offset})",
-            "{name} 马上请求投票（排名 {rank}，偏移量 {offset}）",
-            rank = plan.rank,
-            offset = plan.offset
+            "{name} 马上请求投票（排名 {rank}，偏移量 {offset}）"
         ),
-        (why, plan) => {
-            let why = why.text(cx.lang);
-            let plan = plan.map_or(String::new(), |plan| {
-                tr!(
-                    cx.lang,
-                    " (rank {rank}, offset {offset}, due at {due})",
-                    "（排名 {rank}，偏移量 {offset}，原定于 {due}）",
-                    rank = plan.rank,
-                    offset = plan.offset,
-                    due = cx.time(plan.due)
-                )
-            });
+        Standing::Lost => {
+            let why = loser.why.text(cx.lang);
+            let plan = loser.plan.map_or(String::new(), |plan| describe_plan(cx, plan));
             tr!(cx.lang, "{name} did not win: {why}{plan}", "{name} 没有当选：{why}{plan}")
         }
     }
+}
+
+fn describe_plan(cx: &PanelContext<'_>, plan: ElectionPlan) -> String {
+    let ElectionPlan { rank, offset, .. } = plan;
+    tr!(
+        cx.lang,
+        " (rank {rank}, offset {offset}, due at {due})",
+        "（排名 {rank}，偏移量 {offset}，原定于 {due}）",
+        due = cx.time(plan.due)
+    )
 }
 
 fn request_line(cx: &PanelContext<'_>, ballot: &Ballot) -> PanelLine {
