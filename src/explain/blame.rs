@@ -144,8 +144,11 @@ pub(super) fn last_stop(w: &World, node: HostId, at: SimTime) -> Blame {
     };
     let is_stopping = |fault: &&Entry| fault.node == Some(node) && fault.kind.stops_process();
     let stops = Blame::of(w.journal.in_force(stop.at).filter(is_stopping));
+    if !stops.is_empty() {
+        return stops;
+    }
+    // No fault has stopped the process, so it has obeyed a command or failed to write a file.
     match stop.fact {
-        _ if !stops.is_empty() => stops,
         Fact::Exited { code: 0 } => last_command(w, stop.at),
         _ => on_node(w, node, FaultKind::FullDisk, stop.at),
     }
@@ -156,12 +159,19 @@ pub(super) fn last_command(w: &World, at: SimTime) -> Blame {
     let Some(last) = w.journal.during(SimTime::ZERO, at).rfind(|it| is_command(it)) else {
         return Blame::default();
     };
-    let mut later = w.trace.events[w.trace.events.partition_point(|e| e.at < last.from)..].iter();
-    let mut has_ended = || later.any(|e| e.at < at && matches!(e.fact, Fact::ToolEnded { .. }));
-    if at.since(last.from) > COMMAND_DELAY && (last.node.is_some() || has_ended()) {
-        return Blame::default();
+    let is_recent = at.since(last.from) <= COMMAND_DELAY;
+    let is_redis_cli = last.node.is_none();
+    if is_recent || is_redis_cli && !has_tool_ended(w, last.from, at) {
+        Blame::of(w.journal.during(last.from, last.from).filter(|it| is_command(it)))
+    } else {
+        Blame::default()
     }
-    Blame::of(w.journal.during(last.from, last.from).filter(|it| is_command(it)))
+}
+
+fn has_tool_ended(w: &World, from: SimTime, before: SimTime) -> bool {
+    let events = &w.trace.events;
+    let later = &events[events.partition_point(|e| e.at < from)..];
+    later.iter().any(|e| e.at < before && matches!(e.fact, Fact::ToolEnded { .. }))
 }
 
 fn is_command(entry: &Entry) -> bool {

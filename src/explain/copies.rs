@@ -37,15 +37,17 @@ pub(crate) enum Relation {
 pub(crate) fn covers(dataset: Dataset<'_>, other: Dataset<'_>) -> bool {
     let Some(theirs) = other.data.filter(|data| data.has_keys()) else { return true };
     let Some(ours) = dataset.data.filter(|data| data.has_keys()) else { return false };
-    let offsets = match (dataset.position, other.position) {
-        (Some((id, ours)), Some((other_id, theirs))) if id == other_id => Some((ours, theirs)),
-        _ => None,
-    };
-    match offsets {
-        Some((ours, theirs)) if ours >= theirs => return true,
+    if let Some((history, offset)) = dataset.position
+        && let Some((other_history, other_offset)) = other.position
+        && history == other_history
+    {
+        if offset >= other_offset {
+            return true;
+        }
         // The older dataset still has keys that have since been deleted.
-        Some(_) if dataset.keys() > other.keys() => return false,
-        _ => {}
+        if dataset.keys() > other.keys() {
+            return false;
+        }
     }
     theirs.non_empty().all(|(number, keys)| {
         keys.iter().all(|(key, value)| {
@@ -73,18 +75,31 @@ pub(crate) fn includes(value: &Object, other: &Object) -> bool {
     }
 }
 
-/// Sorts nodes by how much data they have, most first. On a tie, prefers the master's replicas,
-/// then running nodes.
+/// How good a copy of the data is. An earlier field outweighs all later ones.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CopyQuality {
+    /// The number of nodes all of whose data it has.
+    covered: usize,
+    is_current: bool,
+    is_running: bool,
+    keys: u64,
+    offset: Option<i64>,
+    is_direct_replica: bool,
+}
+
+/// Sorts nodes by the quality of their copy, the best first.
 fn sort_by_data(w: &World, holders: &mut [Holder]) {
     let all: Vec<HostId> = holders.iter().map(|holder| holder.host).collect();
     holders.sort_by_cached_key(|&Holder { host, relation }| {
-        let covered = all.iter().filter(|&&other| has_all_of(w, host, other)).count();
-        let is_running = w.hosts[host].is_active();
-        let is_direct = relation == Relation::Replica;
         let dataset = w.dataset(host);
-        let offset = dataset.position.map(|(_, offset)| offset);
-        let size = (dataset.keys(), offset);
-        Reverse((covered, relation != Relation::Former, is_running, size, is_direct))
+        Reverse(CopyQuality {
+            covered: all.iter().filter(|&&other| has_all_of(w, host, other)).count(),
+            is_current: relation != Relation::Former,
+            is_running: w.hosts[host].is_active(),
+            keys: dataset.keys(),
+            offset: dataset.position.map(|(_, offset)| offset),
+            is_direct_replica: relation == Relation::Replica,
+        })
     });
 }
 

@@ -58,11 +58,7 @@ pub(super) fn lost_writes(w: &World, book: &Book, recaps: &[&Recap]) -> Vec<Lost
     let mut all: Vec<LostWrites> = Vec::new();
     for (loss, count) in losses {
         let (lag, behind_lag) = lag(w, &syncs, loss);
-        let triggers = trigger(w, recaps, loss, &behind_lag);
-        let mut blame = triggers.clone();
-        blame.add(behind_lag.clone());
-        // A fault that both holds the writes back and ends the master's term needs no other.
-        blame.prefer(w, |fault| triggers.contains(fault) && behind_lag.contains(fault));
+        let blame = faults_behind(w, recaps, loss, &behind_lag);
         let is_same = |known: &&mut LostWrites| {
             let Loss { cause, course, copy_on, .. } = known.loss;
             (cause, course, copy_on) == (loss.cause, loss.course, loss.copy_on)
@@ -79,6 +75,15 @@ pub(super) fn lost_writes(w: &World, book: &Book, recaps: &[&Recap]) -> Vec<Lost
     }
     all.sort_by_key(|lost| Reverse(lost.count));
     all
+}
+
+fn faults_behind(w: &World, recaps: &[&Recap], loss: Loss, behind_lag: &Blame) -> Blame {
+    let triggers = trigger(w, recaps, loss, behind_lag);
+    let mut blame = triggers.clone();
+    blame.add(behind_lag.clone());
+    // A fault that both holds the writes back and ends the master's term needs no other.
+    blame.prefer(w, |fault| triggers.contains(fault) && behind_lag.contains(fault));
+    blame
 }
 
 /// Returns why a successor lacked the writes, from its situation when they were acknowledged.
@@ -169,12 +174,13 @@ fn later_absences(w: &World, master: HostId, loss: Loss) -> Blame {
 
 /// Returns what began the failover in which a master was replaced at about this time.
 fn replacement(w: &World, recaps: &[&Recap], old: HostId, new: HostId, at: SimTime) -> Blame {
-    let is_match = |recap: &&&Recap| {
+    let is_match = |recap: &Recap| {
         recap.master == w.names.host_name(old)
             && recap.successor.as_deref().is_none_or(|name| name == w.names.host_name(new))
             && recap.milestones.began <= Some(at)
     };
-    let Some(recap) = recaps.iter().filter(is_match).max_by_key(|it| it.milestones.began) else {
+    let matching = recaps.iter().filter(|recap| is_match(recap));
+    let Some(recap) = matching.max_by_key(|recap| recap.milestones.began) else {
         return blame::last_command(w, at);
     };
     let times = recap.milestones;
@@ -220,16 +226,15 @@ impl LostWrites {
     /// Names the faults, and says how they led to the loss.
     pub fn describe(&self, w: &World) -> String {
         let writes = counted(self.count, "lost write", "次写入丢失");
-        let course = self.course_clause(w);
+        let mut course = self.course_clause(w);
         let mut text = if self.blame.is_empty() {
             tr!("Cause of {writes}: {course}.", "{writes}的原因：{course}。")
         } else {
+            // The other courses begin with the name of a node, and so can begin a sentence.
+            if self.loss.course == LossCourse::Other {
+                course = tr!("In short, {course}", "{course}");
+            }
             let faults = self.blame.describe(w);
-            let course = if self.loss.course == LossCourse::Other {
-                tr!("In short, {course}", "{course}")
-            } else {
-                course
-            };
             tr!("Cause of {writes}: {faults}. {course}.", "{writes}的原因：{faults}。{course}。")
         };
         if let Some(Removal { node, at, is_by_sync: true }) = self.removal {
@@ -249,17 +254,7 @@ impl LostWrites {
             LossCourse::Unreplicated { master, successor, had_restarted } => {
                 let successor = name(successor);
                 let acknowledgement = self.acknowledgement(w, name(master), successor);
-                let mut takeover = if had_restarted {
-                    tr!(
-                        "{successor} took over without them after its own restart",
-                        "{successor} 重启后没有这些写入就接替了"
-                    )
-                } else {
-                    tr!("{successor} took over without them", "{successor} 没有这些写入就接替了")
-                };
-                if let Some(other) = self.loss.copy_on.map(name) {
-                    takeover += &tr!(", although {other} had them", "，尽管 {other} 收到了");
-                }
+                let takeover = self.takeover_clause(w, successor, had_restarted);
                 tr!("{acknowledgement}, and {takeover}", "{acknowledgement}；{takeover}")
             }
             LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
@@ -284,6 +279,21 @@ impl LostWrites {
             ),
             LossCourse::Other => self.loss.cause.explanation().to_string(),
         }
+    }
+
+    fn takeover_clause(&self, w: &World, successor: &str, had_restarted: bool) -> String {
+        let mut takeover = if had_restarted {
+            tr!(
+                "{successor} took over without them after its own restart",
+                "{successor} 重启后没有这些写入就接替了"
+            )
+        } else {
+            tr!("{successor} took over without them", "{successor} 没有这些写入就接替了")
+        };
+        if let Some(other) = self.loss.copy_on.map(|node| w.names.host_name(node)) {
+            takeover += &tr!(", although {other} had them", "，尽管 {other} 收到了");
+        }
+        takeover
     }
 
     fn acknowledgement(&self, w: &World, master: &str, replica: &str) -> String {

@@ -44,35 +44,48 @@ pub enum Mechanism {
     DelayedAck { late: Vec<HostId>, of: usize, longest: Dur },
 }
 
+/// The names of the mechanisms in JSON and in metrics.
+mod name {
+    pub const SPLIT_VOTE: &str = "split vote";
+    pub const CONTESTED: &str = "contested election";
+    pub const RETRY: &str = "retry after a failed election";
+    pub const FAIL_BY_REPLICA: &str = "FAIL declared by a replica";
+    pub const STATE_BLIP: &str = "ok, fail, ok";
+    pub const COVERAGE_BLIP: &str = "coverage blip";
+    pub const RANK_UPDATED: &str = "rank updated";
+    pub const STALE_REPLICA: &str = "stale replica refused";
+    pub const MIGRATION: &str = "replica migration";
+    pub const DELAYED_ACK: &str = "delayed acknowledgement";
+}
+
 impl Mechanism {
     /// The names of all mechanisms, in the order of the variants.
     pub(crate) const NAMES: [&str; 10] = [
-        "split vote",
-        "contested election",
-        "retry after a failed election",
-        "FAIL declared by a replica",
-        "ok, fail, ok",
-        "coverage blip",
-        "rank updated",
-        "stale replica refused",
-        "replica migration",
-        "delayed acknowledgement",
+        name::SPLIT_VOTE,
+        name::CONTESTED,
+        name::RETRY,
+        name::FAIL_BY_REPLICA,
+        name::STATE_BLIP,
+        name::COVERAGE_BLIP,
+        name::RANK_UPDATED,
+        name::STALE_REPLICA,
+        name::MIGRATION,
+        name::DELAYED_ACK,
     ];
 
     pub fn name(&self) -> &'static str {
-        let index = match self {
-            Mechanism::SplitVote { .. } => 0,
-            Mechanism::Contested { .. } => 1,
-            Mechanism::Retry { .. } => 2,
-            Mechanism::FailByReplica { .. } => 3,
-            Mechanism::StateBlip { .. } => 4,
-            Mechanism::CoverageBlip { .. } => 5,
-            Mechanism::RankUpdated { .. } => 6,
-            Mechanism::StaleReplica { .. } => 7,
-            Mechanism::Migration { .. } => 8,
-            Mechanism::DelayedAck { .. } => 9,
-        };
-        Mechanism::NAMES[index]
+        match self {
+            Mechanism::SplitVote { .. } => name::SPLIT_VOTE,
+            Mechanism::Contested { .. } => name::CONTESTED,
+            Mechanism::Retry { .. } => name::RETRY,
+            Mechanism::FailByReplica { .. } => name::FAIL_BY_REPLICA,
+            Mechanism::StateBlip { .. } => name::STATE_BLIP,
+            Mechanism::CoverageBlip { .. } => name::COVERAGE_BLIP,
+            Mechanism::RankUpdated { .. } => name::RANK_UPDATED,
+            Mechanism::StaleReplica { .. } => name::STALE_REPLICA,
+            Mechanism::Migration { .. } => name::MIGRATION,
+            Mechanism::DelayedAck { .. } => name::DELAYED_ACK,
+        }
     }
 }
 
@@ -211,8 +224,8 @@ fn delayed_ack(story: TraceStory<'_>, failover: &Failover, to: SimTime) -> Optio
             heard.entry(e.host).or_insert(e.at.since(won));
         }
     }
-    let late: Vec<HostId> =
-        heard.iter().filter(|(_, delay)| ACK_DELAY.contains(delay)).map(|(h, _)| *h).collect();
-    let longest = late.iter().filter_map(|h| heard.get(h)).max().copied()?;
-    Some(Mechanism::DelayedAck { late, of: heard.len(), longest })
+    let of = heard.len();
+    heard.retain(|_, delay| ACK_DELAY.contains(delay));
+    let longest = heard.values().copied().max()?;
+    Some(Mechanism::DelayedAck { late: heard.into_keys().collect(), of, longest })
 }

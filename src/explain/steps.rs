@@ -52,11 +52,7 @@ fn milestones(story: TraceStory<'_>, failover: &Failover) -> Milestones {
         ..Milestones::default()
     };
     if failover.kind == FailoverKind::Automatic {
-        // An election before the failure was known came from a command, maybe in another shard.
-        let mut starts = Vec::from_iter(failover.ballots.iter().map(|ballot| ballot.started));
-        starts.retain(|&start| times.fail_first <= Some(start));
-        let is_retry = |at: &SimTime| starts.iter().any(|start| start < at);
-        let retried = times.scheduled.filter(is_retry);
+        let retried = times.scheduled.filter(|&at| has_earlier_election(failover, at));
         return Milestones {
             suspected: times.pfail_first,
             failed: times.fail_first,
@@ -73,6 +69,13 @@ fn milestones(story: TraceStory<'_>, failover: &Failover) -> Milestones {
         caught_up: time_of(|fact| matches!(fact, Fact::ManualReady)),
         ..common
     }
+}
+
+/// An election from before the failure was known does not count. It came from a command, maybe in
+/// another shard.
+fn has_earlier_election(failover: &Failover, at: SimTime) -> bool {
+    let mut starts = failover.ballots.iter().map(|ballot| ballot.started);
+    starts.any(|start| failover.times.fail_first <= Some(start) && start < at)
 }
 
 /// Returns the time of the first matching event on the old or the new master, up to the election.
@@ -131,22 +134,8 @@ fn describe_detection(
     detection: &Detection<'_>,
 ) -> BTreeMap<Phase, String> {
     let mut reasons = BTreeMap::new();
-    if let Some(e) = detection.suspicion {
-        let name = story.names.host_name(e.host);
-        let timeout = story.node_timeout(e.host);
-        let reason = if failover.injected.is_none() && failover.injected_at == e.at {
-            tr!(
-                "not measured, because no fault is known. Times count from when {name} had waited \
-                 {timeout} ms without an answer",
-                "没有找到对应的故障，无法测量。时间从 {name} 等了 {timeout} ms 仍没有回应时算起"
-            )
-        } else {
-            tr!(
-                "until the first node, {name}, has waited {timeout} ms without an answer",
-                "直到 {name} 作为第一个节点等了 {timeout} ms 仍没有回应"
-            )
-        };
-        reasons.insert(Phase::Silence, reason);
+    if let Some(suspicion) = detection.suspicion {
+        reasons.insert(Phase::Silence, describe_silence(story, failover, suspicion));
     }
     if let Some(quorum) = detection.quorum {
         let name = story.names.host_name(quorum.seen_by);
@@ -165,6 +154,24 @@ fn describe_detection(
         reasons.insert(Phase::ElectionDelay, reason);
     }
     reasons
+}
+
+fn describe_silence(story: TraceStory<'_>, failover: &Failover, suspicion: &Event) -> String {
+    let name = story.names.host_name(suspicion.host);
+    let timeout = story.node_timeout(suspicion.host);
+    let is_start_unknown = failover.injected.is_none() && failover.injected_at == suspicion.at;
+    if is_start_unknown {
+        tr!(
+            "not measured, because no fault is known. Times count from when {name} had waited \
+                 {timeout} ms without an answer",
+            "没有找到对应的故障，无法测量。时间从 {name} 等了 {timeout} ms 仍没有回应时算起"
+        )
+    } else {
+        tr!(
+            "until the first node, {name}, has waited {timeout} ms without an answer",
+            "直到 {name} 作为第一个节点等了 {timeout} ms 仍没有回应"
+        )
+    }
 }
 
 /// Returns the other nodes whose `cluster_state` became `fail` before the election.

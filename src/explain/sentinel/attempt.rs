@@ -25,18 +25,18 @@ pub(crate) fn analyse(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<(Atte
     attempts_from(TraceStory::new(trace, names, plan, &index), SimTime::ZERO)
 }
 
+/// Returns the attempts that begin at `from` or later.
 pub(in crate::explain) fn attempts_from(
     story: TraceStory<'_>,
     from: SimTime,
 ) -> Vec<(Attempt, Recap)> {
-    let is_try =
-        |(_, e): &(FactId, &Event)| sentinel_event(e).is_some_and(|x| x.event == Kind::TryFailover);
-    story
-        .between(from, story.end())
-        .filter(is_try)
-        .filter_map(|(id, e)| context(story, id, e))
-        .map(attempt)
-        .collect()
+    let mut attempts = Vec::new();
+    for (id, e) in story.between(from, story.end()) {
+        if sentinel_event(e).is_some_and(|logged| logged.event == Kind::TryFailover) {
+            attempts.extend(context(story, id, e).map(attempt));
+        }
+    }
+    attempts
 }
 
 /// The context needed to analyse one failover attempt.
@@ -72,7 +72,8 @@ impl AttemptContext<'_> {
     /// Extracts the sentinel event from `e` if it is of kind `kind` and concerns this attempt's
     /// group.
     pub fn event<'e>(&self, e: &'e Event, kind: Kind) -> Option<&'e SentinelEvent> {
-        sentinel_event(e).filter(|x| x.event == kind && x.group() == Some(self.group))
+        sentinel_event(e)
+            .filter(|logged| logged.event == kind && logged.group() == Some(self.group))
     }
 }
 
@@ -81,11 +82,7 @@ fn context<'a>(story: TraceStory<'a>, id: FactId, start: &'a Event) -> Option<At
     let Event { at: began, host: by, .. } = *start;
     let subject = sentinel_event(start)?.about.as_ref()?;
     let group = &*subject.group;
-    let earlier = story
-        .between(SimTime::ZERO, began)
-        .rev()
-        .filter(|(other, e)| *other < id && e.host == by)
-        .map(|(_, e)| e);
+    let earlier = earlier_events(story, id, start);
     let epoch = earlier.clone().find_map(|e| epoch_of(sentinel_event(e)?))?;
     let is_manual = earlier.take_while(|e| e.at == began).any(is_manual_request);
     let AttemptCourse { outcome, ended, steps, chosen } = follow_attempt(story, id, by, group);
@@ -123,6 +120,16 @@ fn context<'a>(story: TraceStory<'a>, id: FactId, start: &'a Event) -> Option<At
         outcome,
         promoted: chosen,
     })
+}
+
+/// Returns the events of a sentinel before one of its own, the latest first.
+fn earlier_events<'a>(
+    story: TraceStory<'a>,
+    id: FactId,
+    event: &'a Event,
+) -> impl Iterator<Item = &'a Event> + Clone {
+    let all = story.between(SimTime::ZERO, event.at).rev();
+    all.filter(move |(other, e)| *other < id && e.host == event.host).map(|(_, e)| e)
 }
 
 fn attempt(cx: AttemptContext<'_>) -> (Attempt, Recap) {
@@ -212,46 +219,59 @@ fn outcome_of(
     })
 }
 
+/// Returns the replicas as the leader saw them: the selected one, the other fit ones, the rest.
 fn replica_candidates(cx: &AttemptContext<'_>) -> Vec<Eligible> {
-    let of = |e: &Event| {
-        let SentinelThought::Choice { group, replicas } = thought(e)? else { return None };
-        (e.host == cx.by && **group == *cx.group).then(|| replicas.clone())
-    };
-    let mut all = cx.story.between(cx.began, cx.ended).find_map(|(_, e)| of(e)).unwrap_or_default();
-    all.sort_by_key(|r| (Some(r.at) != cx.promoted, r.unfit.is_some()));
-    all
+    for e in cx.story.events(cx.began, cx.ended).filter(|e| e.host == cx.by) {
+        if let Some(SentinelThought::Choice { group, replicas }) = thought(e)
+            && **group == *cx.group
+        {
+            let mut all = replicas.clone();
+            all.sort_by_key(|replica| (Some(replica.at) != cx.promoted, replica.unfit.is_some()));
+            return all;
+        }
+    }
+    Vec::new()
 }
 
-/// Returns the number of sentinels that the candidate knows, including itself, and the number of
-/// votes that it needs.
-fn voters_and_needed(cx: &AttemptContext<'_>) -> Option<(u32, u32)> {
-    cx.story.events(cx.began, cx.began).find_map(|e| {
-        let SentinelThought::Candidate { epoch, voters, needed, .. } = thought(e)? else {
-            return None;
-        };
-        (e.host == cx.by && *epoch == cx.epoch).then_some((*voters, *needed))
-    })
+/// What the candidate has recorded about its election.
+struct Electorate {
+    /// The sentinels that it knows, including itself.
+    voters: u32,
+    needed: u32,
+}
+
+fn electorate(cx: &AttemptContext<'_>) -> Option<Electorate> {
+    for e in cx.story.events(cx.began, cx.began).filter(|e| e.host == cx.by) {
+        if let Some(&SentinelThought::Candidate { epoch, voters, needed, .. }) = thought(e)
+            && epoch == cx.epoch
+        {
+            return Some(Electorate { voters, needed });
+        }
+    }
+    None
 }
 
 /// Returns the number of sentinels that the candidate knows, including itself.
 pub(super) fn known_sentinels(cx: &AttemptContext<'_>, votes: &[Vote]) -> usize {
-    voters_and_needed(cx).map_or(votes.len(), |(voters, _)| voters as usize)
+    electorate(cx).map_or(votes.len(), |it| it.voters as usize)
 }
 
 pub(super) fn votes_needed(cx: &AttemptContext<'_>) -> Option<u32> {
-    voters_and_needed(cx).map(|(_, needed)| needed)
+    electorate(cx).map(|it| it.needed)
 }
 
 /// Returns how long the master had reported itself as a replica, in ms. `None` if the sentinel
 /// considered the master down for another reason.
 pub(super) fn ms_reported_as_replica(cx: &AttemptContext<'_>, by: HostId) -> Option<i64> {
-    let of = |e: &Event| {
-        let SentinelThought::Down { about, for_ms, why, .. } = thought(e)? else { return None };
-        let is_it = e.host == by && about.kind == Watched::Master && about.at == cx.master;
-        is_it.then_some((*why, *for_ms))
-    };
-    let (why, for_ms) = cx.story.between(SimTime::ZERO, cx.began).rev().find_map(|(_, e)| of(e))?;
-    (why == DownWhy::SaysReplica).then_some(for_ms)
+    for e in cx.story.events(SimTime::ZERO, cx.began).rev().filter(|e| e.host == by) {
+        if let Some(SentinelThought::Down { about, for_ms, why, .. }) = thought(e)
+            && about.kind == Watched::Master
+            && about.at == cx.master
+        {
+            return (*why == DownWhy::SaysReplica).then_some(*for_ms);
+        }
+    }
+    None
 }
 
 /// Extracts the sentinel event from a trace event, if it is one.

@@ -57,7 +57,15 @@ pub(super) fn recap(cx: &AttemptContext<'_>, votes: &[Vote]) -> Recap {
 struct Detection<'a> {
     /// The first `+sdown` of any sentinel.
     suspicion: Option<&'a Suspicion>,
-    odown: Option<(SimTime, &'a Detail)>,
+    /// The candidate's last `+odown` for the master.
+    odown: Option<Odown<'a>>,
+}
+
+#[derive(Clone, Copy)]
+struct Odown<'a> {
+    at: SimTime,
+    /// The number of sentinels that agree, and the quorum.
+    detail: &'a Detail,
 }
 
 impl<'a> Detection<'a> {
@@ -66,7 +74,7 @@ impl<'a> Detection<'a> {
     }
 
     fn agreeing(&self) -> Option<u32> {
-        let (_, Detail::Agree { count, .. }) = self.odown? else { return None };
+        let Detail::Agree { count, .. } = self.odown?.detail else { return None };
         Some(*count)
     }
 }
@@ -84,6 +92,32 @@ impl VoteCount {
         let granted = votes.iter().filter(|vote| vote.granted).count() as u32;
         (!votes.is_empty()).then(|| VoteCount { granted, needed: votes_needed(cx) })
     }
+}
+
+/// How the sentinel has come to lead the failover, or has failed to.
+enum Mandate {
+    /// SENTINEL FAILOVER has skipped the election.
+    Command,
+    Elected,
+    NotElected,
+}
+
+impl Mandate {
+    fn of(cx: &AttemptContext<'_>, votes: &[Vote]) -> Mandate {
+        if cx.is_manual && votes.is_empty() {
+            Mandate::Command
+        } else if cx.time_of(Kind::Elected).is_some() {
+            Mandate::Elected
+        } else {
+            Mandate::NotElected
+        }
+    }
+}
+
+/// The first write to the promoted replica.
+struct FirstWrite {
+    became_master: SimTime,
+    accepted: SimTime,
 }
 
 fn milestones(cx: &AttemptContext<'_>, detection: &Detection<'_>) -> Milestones {
@@ -110,13 +144,13 @@ fn milestones(cx: &AttemptContext<'_>, detection: &Detection<'_>) -> Milestones 
         began: Some(cx.injected_at),
         down_since,
         suspected: detection.suspicion.map(|suspicion| suspicion.at),
-        failed: detection.odown.map(|(at, _)| at),
+        failed: detection.odown.map(|odown| odown.at),
         asked: Some(cx.began),
         elected,
         selected: cx.time_of(Kind::Selected),
         instructed,
         promoted,
-        writable: first_write(cx).map(|(_, write)| write).filter(is_undisturbed),
+        writable: first_write(cx).map(|write| write.accepted).filter(is_undisturbed),
         reconfigured: cx.time_of(Kind::End),
         propagated: switches(cx).last().map(|e| e.at),
         given_up,
@@ -134,23 +168,10 @@ fn describe_detection(
         return BTreeMap::from([(Phase::Start, reason)]);
     }
     let mut reasons = BTreeMap::new();
-    if let Some(&Suspicion { by: host, silent_ms, .. }) = detection.suspicion {
-        let silent_ms = silent_ms.unwrap_or(0);
-        let first = cx.name(host);
-        let master = name_at(cx.story, cx.master);
-        let reason = match ms_reported_as_replica(cx, host) {
-            Some(ms) => tr!(
-                "{master} has reported to {first} for {ms} ms that it is a replica: SDOWN",
-                "{master} 连续 {ms} ms 向 {first} 报告自己是从节点：SDOWN"
-            ),
-            None => tr!(
-                "until the first sentinel, {first}, has had no answer for {silent_ms} ms: SDOWN",
-                "直到 {first} 作为第一个哨兵 {silent_ms} ms 没有得到回应：SDOWN"
-            ),
-        };
-        reasons.insert(Phase::Silence, reason);
+    if let Some(suspicion) = detection.suspicion {
+        reasons.insert(Phase::Silence, describe_silence(cx, suspicion));
     }
-    if let Some((_, Detail::Agree { count, quorum })) = detection.odown {
+    if let Some(Detail::Agree { count, quorum }) = detection.odown.map(|odown| odown.detail) {
         let reason = tr!(
             "until {} knows that {count} (quorum {quorum}) agree: ODOWN",
             "直到 {} 知道有 {count} 个哨兵同意（quorum 为 {quorum}）：ODOWN",
@@ -166,30 +187,31 @@ fn describe_detection(
     reasons
 }
 
+fn describe_silence(cx: &AttemptContext<'_>, suspicion: &Suspicion) -> String {
+    let silent_ms = suspicion.silent_ms.unwrap_or(0);
+    let first = cx.name(suspicion.by);
+    let master = name_at(cx.story, cx.master);
+    match ms_reported_as_replica(cx, suspicion.by) {
+        Some(ms) => tr!(
+            "{master} has reported to {first} for {ms} ms that it is a replica: SDOWN",
+            "{master} 连续 {ms} ms 向 {first} 报告自己是从节点：SDOWN"
+        ),
+        None => tr!(
+            "until the first sentinel, {first}, has had no answer for {silent_ms} ms: SDOWN",
+            "直到 {first} 作为第一个哨兵 {silent_ms} ms 没有得到回应：SDOWN"
+        ),
+    }
+}
+
 /// Describes the phases from the election on.
 fn describe_promotion(
     cx: &AttemptContext<'_>,
     votes: &[Vote],
     tally: Option<VoteCount>,
 ) -> BTreeMap<Phase, String> {
-    let VoteCount { granted, needed } = tally.unwrap_or_default();
-    let needed = needed.unwrap_or(0);
-    let voters = known_sentinels(cx, votes);
-    let election = if cx.is_manual && votes.is_empty() {
-        tr!("needs no votes", "不需要投票")
-    } else if cx.time_of(Kind::Elected).is_some() {
-        tr!(
-            "{granted} of {voters} votes, {needed} needed; counted once per tick",
-            "{voters} 票中得到 {granted} 票，需要 {needed} 票；每个定时周期统计一次"
-        )
-    } else {
-        tr!(
-            "{granted} of {voters} votes, {needed} needed",
-            "{voters} 票中得到 {granted} 票，需要 {needed} 票"
-        )
-    };
     let chosen = selected_replica_name(cx);
-    let instruction = if cx.is_manual && !votes.is_empty() {
+    let is_coordinated = cx.is_manual && !votes.is_empty();
+    let instruction = if is_coordinated {
         tr!("the master is told to hand over to {chosen}", "通知主节点把角色交给 {chosen}")
     } else {
         tr!("{chosen} receives REPLICAOF NO ONE", "向 {chosen} 发送 REPLICAOF NO ONE")
@@ -198,7 +220,35 @@ fn describe_promotion(
         "until the next INFO of {chosen} shows that it is a master",
         "直到 {chosen} 的下一次 INFO 表明它是主节点"
     );
-    let propagation = match switches(cx)[..] {
+    BTreeMap::from([
+        (Phase::Votes, describe_election(cx, votes, tally.unwrap_or_default())),
+        (Phase::Selection, tr!("{chosen} is selected", "选中 {chosen}")),
+        (Phase::Instruction, instruction),
+        (Phase::Promotion, promotion),
+        (Phase::Reconfiguration, tr!("until the other replicas follow it", "直到其他从节点跟随它")),
+        (Phase::Propagation, describe_propagation(cx)),
+    ])
+}
+
+fn describe_election(cx: &AttemptContext<'_>, votes: &[Vote], tally: VoteCount) -> String {
+    let granted = tally.granted;
+    let needed = tally.needed.unwrap_or(0);
+    let voters = known_sentinels(cx, votes);
+    match Mandate::of(cx, votes) {
+        Mandate::Command => tr!("needs no votes", "不需要投票"),
+        Mandate::Elected => tr!(
+            "{granted} of {voters} votes, {needed} needed; counted once per tick",
+            "{voters} 票中得到 {granted} 票，需要 {needed} 票；每个定时周期统计一次"
+        ),
+        Mandate::NotElected => tr!(
+            "{granted} of {voters} votes, {needed} needed",
+            "{voters} 票中得到 {granted} 票，需要 {needed} 票"
+        ),
+    }
+}
+
+fn describe_propagation(cx: &AttemptContext<'_>) -> String {
+    match switches(cx)[..] {
         [first, .., last] if first.at != last.at => tr!(
             "{} announces the new address first, {} last",
             "{} 最先公布新地址，{} 最后",
@@ -206,15 +256,7 @@ fn describe_promotion(
             cx.name(last.host)
         ),
         _ => tr!("the sentinels announce the new master", "哨兵公布新的主节点"),
-    };
-    BTreeMap::from([
-        (Phase::Votes, election),
-        (Phase::Selection, tr!("{chosen} is selected", "选中 {chosen}")),
-        (Phase::Instruction, instruction),
-        (Phase::Promotion, promotion),
-        (Phase::Reconfiguration, tr!("until the other replicas follow it", "直到其他从节点跟随它")),
-        (Phase::Propagation, propagation),
-    ])
+    }
 }
 
 fn selected_replica_name(cx: &AttemptContext<'_>) -> String {
@@ -225,18 +267,16 @@ fn selected_replica_name(cx: &AttemptContext<'_>) -> String {
 /// from the moment in which the replica became a master.
 pub(super) fn described_phases(cx: &AttemptContext<'_>, recap: &Recap) -> Vec<explain::Phase> {
     let mut phases = recap.described_phases();
-    if let Some((from, to)) = first_write(cx) {
+    if let Some(FirstWrite { became_master: from, accepted: to }) = first_write(cx) {
         let what = tr!("a client writes to {}", "客户端写入 {}", selected_replica_name(cx));
         phases.push(explain::Phase { name: Phase::FirstWrite.key(false), from, to, what });
     }
     phases
 }
 
-/// Returns the time of the candidate's last `+odown` for the master, and the event's vote count and
-/// quorum.
-fn last_odown<'a>(cx: &AttemptContext<'a>) -> Option<(SimTime, &'a Detail)> {
+fn last_odown<'a>(cx: &AttemptContext<'a>) -> Option<Odown<'a>> {
     let mut own = cx.story.events(SimTime::ZERO, cx.began).rev().filter(|e| e.host == cx.by);
-    own.find_map(|e| Some((e.at, &cx.event(e, Kind::Odown)?.detail)))
+    own.find_map(|e| Some(Odown { at: e.at, detail: &cx.event(e, Kind::Odown)?.detail }))
 }
 
 /// Returns the events in which sentinels switched to the new address.
@@ -252,8 +292,7 @@ fn switches<'a>(cx: &AttemptContext<'a>) -> Vec<&'a Event> {
     cx.story.events(promoted, until).filter(is_new).collect()
 }
 
-/// Returns when the chosen replica became a master, and when it accepted its first write.
-fn first_write(cx: &AttemptContext<'_>) -> Option<(SimTime, SimTime)> {
+fn first_write(cx: &AttemptContext<'_>) -> Option<FirstWrite> {
     let host = node_at(cx.story, cx.promoted?)?;
     // If this attempt did not promote the replica, don't credit it with a promotion by a later
     // attempt.
@@ -263,7 +302,9 @@ fn first_write(cx: &AttemptContext<'_>) -> Option<(SimTime, SimTime)> {
         match (&e.fact, became_master) {
             (Fact::MasterModeEnabled { .. }, None) => became_master = Some(e.at),
             (Fact::ReplicaofEnabled { .. }, _) => break,
-            (Fact::WriteAccepted { .. }, Some(since)) => return Some((since, e.at)),
+            (Fact::WriteAccepted { .. }, Some(since)) => {
+                return Some(FirstWrite { became_master: since, accepted: e.at });
+            }
             _ => {}
         }
     }
