@@ -5,6 +5,10 @@ pub use crate::fidelity::recording::{Recording, RecordingError};
 pub use crate::fidelity::{cluster as oracle, compare, recording, replication};
 pub use crate::{hunt, what_if};
 
+use crate::lab::experiment::Experiment;
+use crate::lab::provenance::Provenance;
+use crate::lab::store::Store;
+
 pub mod ingest {
     pub use crate::ingest::*;
 }
@@ -16,10 +20,6 @@ pub mod real {
         pub use crate::fidelity::wall_clock::measure::{TimedAction as Deed, measure};
     }
 }
-
-use crate::lab::experiment::Experiment;
-use crate::lab::provenance::Provenance;
-use crate::lab::store::Store;
 
 pub mod basis {
     pub use crate::lab::provenance::{Files, MODEL, Provenance as Basis};

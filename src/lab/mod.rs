@@ -42,6 +42,7 @@ pub(crate) mod bounds;
 #[doc(hidden)]
 pub mod budget;
 mod deprecated;
+pub(crate) mod differences;
 mod earlier_rules;
 pub mod experiment;
 mod formed;

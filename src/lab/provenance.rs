@@ -1,18 +1,17 @@
 //! The provenance of a folder of trials: the experiment, the scenario's configuration files and the
 //! version of the model. Only trials with the same provenance may be combined.
 //!
-//! A saved search for defects has a provenance of its own, which is read and compared with the same
-//! functions.
+//! A saved search for defects has a provenance of its own, which is read with the same functions.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::{fmt::Display, path::Path};
+use std::collections::BTreeMap;
+use std::path::Path;
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
+use super::differences::{Differences, or_none};
 use super::experiment::{FORMAT, Identity, Sweep};
-use crate::base::{Error, Lang, error, localized, rng::hash_name, text, tr};
-use crate::files;
-use crate::files::path_error;
+use crate::base::{Error, error, rng::hash_name, text, tr};
+use crate::files::{self, path_error};
 use crate::params::{Directive, Setting, parse_conf, parse_sentinel_conf};
 use crate::scenario::{Named, Source, library};
 pub use crate::trace::MODEL;
@@ -120,120 +119,30 @@ impl Provenance {
         other: &Provenance,
         mut found: Differences<'_>,
     ) -> Vec<String> {
-        let a = &self.identity;
-        let b = &other.identity;
-        found.values(&tr!("the name of the scenario", "场景的名称"), &a.scenario, &b.scenario);
-        found.words("--set", &a.settings, &b.settings);
-        found.words("--sweep", &sweeps(&a.sweeps), &sweeps(&b.sweeps));
-        found.values("--seed", a.first_seed, b.first_seed);
-        found.values("--trials", a.trials, b.trials);
-        found.values("--precision", precision(a), precision(b));
-        if let (Some(x), Some(y)) = (self.model, other.model) {
-            found.model(x, y);
+        let ours = &self.identity;
+        let theirs = &other.identity;
+        found.values(
+            &tr!("the name of the scenario", "场景的名称"),
+            &ours.scenario,
+            &theirs.scenario,
+        );
+        found.words("--set", &ours.settings, &theirs.settings);
+        found.words("--sweep", &sweeps(&ours.sweeps), &sweeps(&theirs.sweeps));
+        found.values("--seed", ours.first_seed, theirs.first_seed);
+        found.values("--trials", ours.trials, theirs.trials);
+        found.values("--precision", precision(ours), precision(theirs));
+        if let (Some(first), Some(second)) = (self.model, other.model) {
+            found.model(first, second);
         }
-        found.scenario(&a.text, &b.text);
-        for (x, y) in self.other_texts.iter().zip(&other.other_texts) {
-            found.scenario(x, y);
+        found.scenario(&ours.text, &theirs.text);
+        for (first, second) in self.other_texts.iter().zip(&other.other_texts) {
+            found.scenario(first, second);
         }
-        if let (Some(x), Some(y)) = (&self.files, &other.files) {
-            found.files(x, y);
+        if let (Some(first), Some(second)) = (&self.files, &other.files) {
+            found.files(first, second);
         }
         found.sentences
     }
-}
-
-/// The differences between two provenances.
-pub(crate) struct Differences<'a> {
-    /// Where the first value of each pair comes from, such as "then".
-    here: &'a str,
-    /// Where the second value comes from.
-    there: &'a str,
-    /// One sentence per difference, safe to print on a terminal.
-    pub sentences: Vec<String>,
-}
-
-impl<'a> Differences<'a> {
-    pub fn new(here: &'a str, there: &'a str) -> Differences<'a> {
-        Differences { here, there, sentences: Vec::new() }
-    }
-
-    /// Compares a saved provenance with the present one.
-    pub fn then_and_now() -> Differences<'static> {
-        let lang = Lang::current();
-        Differences::new(localized("then", "原先").get(lang), localized("now", "现在").get(lang))
-    }
-
-    fn add(&mut self, sentence: &str) {
-        self.sentences.push(files::printable(sentence).into_owned());
-    }
-
-    pub fn values<T: PartialEq + Display>(&mut self, what: &str, x: T, y: T) {
-        if x != y {
-            self.add(&describe_both(what, (x, self.here), (y, self.there)));
-        }
-    }
-
-    pub fn words(&mut self, what: &str, x: &[String], y: &[String]) {
-        self.values(what, or_none(x), or_none(y));
-    }
-
-    pub fn lines(&mut self, what: &str, x: &[String], y: &[String]) {
-        if let Some(sentence) = describe_line_differences(what, x, y, self.here, self.there) {
-            self.add(&sentence);
-        }
-    }
-
-    pub fn model(&mut self, x: u32, y: u32) {
-        self.values(&tr!("the version of the model", "模型的版本"), x, y);
-    }
-
-    /// Compares the texts of two scenarios. Titles, comment lines and blank lines are ignored,
-    /// because they don't affect the results.
-    pub fn scenario(&mut self, x: &str, y: &str) {
-        let matters = |line: &&str| {
-            let is_comment = line.trim_start().starts_with('#');
-            !line.is_empty() && !is_comment && !line.starts_with("title")
-        };
-        let lines = |text: &str| -> Vec<String> {
-            text.lines().map(str::trim_end).filter(matters).map(String::from).collect()
-        };
-        self.lines(&tr!("the scenario", "场景"), &lines(x), &lines(y));
-    }
-
-    pub fn files(&mut self, x: &Files, y: &Files) {
-        let names: BTreeSet<&String> = x.keys().chain(y.keys()).collect();
-        for name in names {
-            match (x.get(name), y.get(name)) {
-                (Some(x), Some(y)) => self.lines(name, x, y),
-                (Some(_), None) => {
-                    self.add(&tr!("{name}: only {}", "{name}：只有{}才有", self.here))
-                }
-                _ => self.add(&tr!("{name}: only {}", "{name}：只有{}才有", self.there)),
-            }
-        }
-    }
-}
-
-/// Refuses to add results to a folder whose provenance differs. `job` says what the folder is for,
-/// such as "experiment", in the current language.
-///
-/// # Errors
-/// If there are any differences. The message lists them.
-pub(crate) fn refuse_if_different(
-    dir: &Path,
-    job: &str,
-    differences: &[String],
-) -> Result<(), Error> {
-    if differences.is_empty() {
-        return Ok(());
-    }
-    let dir = dir.display();
-    let message = text!("{dir} belongs to another {job}", "{dir} 属于另一个{job}");
-    Err(Error::new(format!("{message}\n{}", differences.join("\n"))).with_help(use_a_new_folder()))
-}
-
-pub(crate) fn use_a_new_folder() -> String {
-    tr!("use a new folder for --out", "请给 --out 换一个新目录")
 }
 
 /// Reads a JSON file whose field `format` is at most `newest_format`.
@@ -246,7 +155,7 @@ pub(crate) fn read_saved<T: DeserializeOwned>(path: &Path, newest_format: u32) -
         #[serde(default)]
         format: u32,
     }
-    crate::files::note_input(path);
+    files::note_input(path);
     let text = std::fs::read_to_string(path).map_err(|e| path_error(path, &e))?;
     let damaged = |e| error!("{} is damaged: {e}", "{} 已损坏：`{e}`", path.display());
     let header: Header = serde_json::from_str(&text).map_err(damaged)?;
@@ -263,11 +172,11 @@ pub(crate) fn read_saved<T: DeserializeOwned>(path: &Path, newest_format: u32) -
 
 /// Returns the settings in each of the files that a scenario refers to.
 pub(crate) fn settings_of(files: &[Named]) -> Files {
-    files.iter().map(|f| (f.name.clone(), lines(&f.text))).collect()
+    files.iter().map(|f| (f.name.clone(), settings_in(&f.text))).collect()
 }
 
 /// Returns the settings of a configuration file, one per line.
-fn lines(text: &str) -> Vec<String> {
+fn settings_in(text: &str) -> Vec<String> {
     // In this order, a valid file causes no search for the directive that was meant.
     let read = parse_sentinel_conf("", text).or_else(|_| parse_conf("", text));
     // Ignore parse errors: a scenario with an invalid file cannot run, so it has no trials.
@@ -277,22 +186,28 @@ fn lines(text: &str) -> Vec<String> {
 /// Formats a setting. A password is replaced by a 16-bit hash, which is enough to notice a change
 /// but too short to recover the password.
 fn format_setting(setting: &Setting) -> String {
-    let is_secret = |word: &String| {
-        ["auth-pass", "sentinel-pass"].iter().any(|name| word.eq_ignore_ascii_case(name))
-    };
-    let sentinels = setting.name == "sentinel" && setting.words.first().is_some_and(is_secret);
-    if sentinels || setting.name == "user" || setting.directive.is_some_and(Directive::is_sensitive)
-    {
-        let mark = hash_name(&setting.words.join("\0")) >> 48;
-        let shown = if sentinels {
-            format!("{} {}", setting.name, setting.words[0])
-        } else {
-            setting.name.clone()
-        };
-        return format!("{shown} (not shown, {mark:04x})");
+    if let Some(name) = secret_name(setting) {
+        let hash = hash_name(&setting.words.join("\0")) >> 48;
+        return format!("{name} (not shown, {hash:04x})");
     }
-    let words = setting.words.iter().map(|word| files::shell_quote(word));
-    std::iter::once(setting.name.as_str().into()).chain(words).collect::<Vec<_>>().join(" ")
+    let mut line = setting.name.clone();
+    for word in &setting.words {
+        line += &format!(" {}", files::shell_quote(word));
+    }
+    line
+}
+
+/// Returns the part of a setting that may be shown, if the rest has a password.
+fn secret_name(setting: &Setting) -> Option<String> {
+    if setting.name == "sentinel"
+        && let Some(option) = setting.words.first()
+        && ["auth-pass", "sentinel-pass"].iter().any(|name| option.eq_ignore_ascii_case(name))
+    {
+        return Some(format!("sentinel {option}"));
+    }
+    let is_secret =
+        setting.name == "user" || setting.directive.is_some_and(Directive::is_sensitive);
+    is_secret.then(|| setting.name.clone())
 }
 
 fn sweeps(all: &[Sweep]) -> Vec<String> {
@@ -304,63 +219,6 @@ fn precision(id: &Identity) -> String {
         Some((metric, share)) => tr!("{share} of {metric}", "{metric} 的 {share}"),
         None => or_none(&[]),
     }
-}
-
-fn or_none(words: &[String]) -> String {
-    if words.is_empty() { tr!("none", "未设置") } else { words.join(" ") }
-}
-
-/// Describes two values, each with where it comes from.
-fn describe_both(
-    what: &str,
-    (x, here): (impl Display, &str),
-    (y, there): (impl Display, &str),
-) -> String {
-    tr!("{what}: {x} {here}, {y} {there}", "{what}：{here}为 {x}，{there}为 {y}")
-}
-
-/// Describes the lines that occur in only one of the two files, showing at most three per file.
-fn describe_line_differences(
-    what: &str,
-    x: &[String],
-    y: &[String],
-    here: &str,
-    there: &str,
-) -> Option<String> {
-    if x == y {
-        return None;
-    }
-    Some(match (lines_missing_from(x, y), lines_missing_from(y, x)) {
-        (None, None) => {
-            tr!("{what}: the same lines in a different order", "{what}：各行相同，但顺序不同")
-        }
-        (Some(mine), None) => tr!("{what}: {mine} only {here}", "{what}：只有{here}才有 {mine}"),
-        (None, Some(others)) => {
-            tr!("{what}: {others} only {there}", "{what}：只有{there}才有 {others}")
-        }
-        (Some(mine), Some(others)) => describe_both(what, (mine, here), (others, there)),
-    })
-}
-
-/// Lists the first of the `lines` that `other` lacks, if there are any.
-fn lines_missing_from(lines: &[String], other: &[String]) -> Option<String> {
-    const MAX_SHOWN: usize = 3;
-    let other: BTreeSet<&str> = other.iter().map(|line| line.trim()).collect();
-    let mut missing = lines.iter().map(|line| line.trim()).filter(|line| !other.contains(line));
-    let first = missing.by_ref().take(MAX_SHOWN);
-    let mut shown = Vec::from_iter(first.map(|line| format!("`{}`", truncate_line(line))));
-    let rest = missing.count();
-    if rest > 0 {
-        shown.push(tr!("{rest} more", "另外 {rest} 行"));
-    }
-    if shown.is_empty() { None } else { Some(shown.join(", ")) }
-}
-
-fn truncate_line(line: &str) -> String {
-    const WIDE: usize = 100;
-    line.char_indices()
-        .nth(WIDE)
-        .map_or(line.to_string(), |(end, _)| format!("{}...", &line[..end]))
 }
 
 /// Returns a report note saying how many formed clusters the trials share. `None` if each trial

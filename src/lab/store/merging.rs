@@ -4,9 +4,10 @@ use std::path::{Path, PathBuf};
 
 use super::{Duplicates, PROVENANCE, deduplicate, mixed_note, trial_file, trial_files};
 use crate::base::{Error, error, text, tr};
+use crate::lab::differences::Differences;
 use crate::lab::experiment::{Identity, Shard};
 use crate::lab::journal::JournalLines;
-use crate::lab::provenance::{Differences, MODEL, Provenance};
+use crate::lab::provenance::{MODEL, Provenance};
 use crate::lab::report::rows::TrialRow;
 
 /// Merges the shards of an experiment from several folders.
@@ -44,60 +45,76 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
 }
 
 pub(crate) fn try_merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, Error> {
-    let mut rows = Vec::new();
-    let mut notes = Vec::new();
-    let mut older = 0;
-    let mut mixed_dir = None;
-    let mut is_sharded = false;
-    let mut provenances: Vec<(&Path, Provenance)> = Vec::new();
+    let mut merger = Merger::default();
     for dir in dirs {
-        let provenance = Provenance::read(&dir.join(PROVENANCE))?;
-        require_same_experiment(dir, &provenance, &provenances)?;
-        // Compare later folders with the first one and, if its provenance is incomplete, also with
-        // the first complete one.
-        let has_complete = provenances.iter().any(|(_, other)| other.is_complete());
-        if provenances.is_empty() || provenance.is_complete() && !has_complete {
-            provenances.push((dir, provenance.clone()));
-        }
-        if provenance.mixed {
-            notes.push(mixed_note(dir));
-            mixed_dir = Some(dir.clone());
-        }
-        older += usize::from(!provenance.is_complete());
-        for path in trial_files(dir)? {
-            let (more, damaged) = JournalLines::read(&path)?.parse::<TrialRow>("trial")?;
-            is_sharded |= !path.ends_with(trial_file(Shard::WHOLE));
-            rows.extend(more);
-            notes.extend(damaged);
-        }
+        merger.add(dir)?;
     }
-    if older > 0 {
-        notes.push(tr!(
-            "{older} of {} folders: written by an older version, which did not save the \
-             configuration files. They were not compared.",
-            "{} 个目录中有 {older} 个由旧版本写入，其中没有保存配置文件，所以未作比较。",
-            dirs.len()
-        ));
-    }
-    let Some((_, provenance)) = provenances.into_iter().next() else {
+    let Merger { references, rows, mut notes, incomplete, mixed_dir, is_sharded } = merger;
+    let Some((_, provenance)) = references.into_iter().next() else {
         return Err(error!("no folder to merge", "没有要合并的目录"));
     };
+    if incomplete > 0 {
+        notes.push(incomplete_note(incomplete, dirs.len()));
+    }
     if provenance.model.is_some_and(|model| model != MODEL) {
-        notes.push(tr!(
-            "the trials ran on another version of the model, so a replay may differ",
-            "这些试验使用的是另一个版本的模型，重放的结果可能不同"
-        ));
+        notes.push(other_model_note());
     }
     let mut rows = deduplicate(rows, Duplicates::MustAgree)?;
     rows.sort_by(|a, b| (&a.variant, a.trial).cmp(&(&b.variant, b.trial)));
-    Ok(Merged {
-        identity: provenance.identity.clone(),
-        rows,
-        notes,
-        provenance,
-        is_sharded,
-        mixed_dir,
-    })
+    let identity = provenance.identity.clone();
+    Ok(Merged { identity, rows, notes, provenance, is_sharded, mixed_dir })
+}
+
+/// The contents of the folders that have been read so far.
+#[derive(Default)]
+struct Merger<'a> {
+    /// What later folders are compared with: the first one and, if its provenance is incomplete,
+    /// also the first complete one.
+    references: Vec<(&'a Path, Provenance)>,
+    rows: Vec<TrialRow>,
+    notes: Vec<String>,
+    /// The number of folders whose provenance is incomplete.
+    incomplete: usize,
+    mixed_dir: Option<PathBuf>,
+    is_sharded: bool,
+}
+
+impl<'a> Merger<'a> {
+    fn add(&mut self, dir: &'a Path) -> Result<(), Error> {
+        let provenance = Provenance::read(&dir.join(PROVENANCE))?;
+        require_same_experiment(dir, &provenance, &self.references)?;
+        if provenance.mixed {
+            self.notes.push(mixed_note(dir));
+            self.mixed_dir = Some(dir.into());
+        }
+        self.incomplete += usize::from(!provenance.is_complete());
+        let has_complete = self.references.iter().any(|(_, other)| other.is_complete());
+        if self.references.is_empty() || provenance.is_complete() && !has_complete {
+            self.references.push((dir, provenance));
+        }
+        for path in trial_files(dir)? {
+            let (rows, damaged) = JournalLines::read(&path)?.parse::<TrialRow>("trial")?;
+            self.is_sharded |= !path.ends_with(trial_file(Shard::WHOLE));
+            self.rows.extend(rows);
+            self.notes.extend(damaged);
+        }
+        Ok(())
+    }
+}
+
+fn incomplete_note(older: usize, all: usize) -> String {
+    tr!(
+        "{older} of {all} folders: written by an older version, which did not save the \
+         configuration files. They were not compared.",
+        "{all} 个目录中有 {older} 个由旧版本写入，其中没有保存配置文件，所以未作比较。"
+    )
+}
+
+fn other_model_note() -> String {
+    tr!(
+        "the trials ran on another version of the model, so a replay may differ",
+        "这些试验使用的是另一个版本的模型，重放的结果可能不同"
+    )
 }
 
 fn require_same_experiment(

@@ -12,14 +12,14 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use super::differences::{Differences, refuse_if_different};
 use super::experiment::{Experiment, Identity, Shard, Sweep};
 use super::journal::Journal;
 use super::metric::Metric;
-use super::provenance::{Differences, Provenance, refuse_if_different};
+use super::provenance::Provenance;
 use super::report::{pretty, rows::TrialRow};
 use crate::base::{Error, Lang, error, listed, text, tr};
-use crate::files;
-use crate::files::path_error;
+use crate::files::{self, path_error};
 use crate::scenario::{Source, library};
 pub(crate) use merging::try_merge_with_notes;
 pub use merging::{Merged, merge, merge_with_notes};
@@ -181,14 +181,18 @@ impl Store {
         let saved = Provenance::read(&dir.join(PROVENANCE)).ok();
         let is_complete = saved.as_ref().is_none_or(Provenance::is_complete);
         let was_mixed = saved.as_ref().is_some_and(|saved| saved.mixed);
-        let older =
+        let older_model =
             saved.and_then(|saved| saved.model).filter(|model| Some(*model) < provenance.model);
-        let accepted = Provenance { model: older.or(provenance.model), ..provenance };
+        let accepted = Provenance { model: older_model.or(provenance.model), ..provenance };
         let mut opened = Store::try_open_with(dir, &accepted, shard, resume)?;
         if was_mixed {
             opened.warn_of_mixture(|| mixed_note(dir));
-        } else if !is_complete || older.is_some() {
-            OlderFolder { dir, is_complete, model: older }.adopt(&mut opened, experiment, shard)?;
+        } else if !is_complete || older_model.is_some() {
+            OlderFolder { dir, is_complete, model: older_model }.adopt(
+                &mut opened,
+                experiment,
+                shard,
+            )?;
         }
         Ok(opened)
     }
