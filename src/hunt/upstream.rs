@@ -15,59 +15,79 @@ use crate::scenario::Scenario;
 struct KnownDefect {
     /// The [`Violation::kind`].
     symptom: &'static str,
-    /// An issue or a pull request, or else the book's page on defects.
-    link: &'static str,
-    /// The rule behind it, and the values that have the defect. `None` if all versions have it.
-    rule: Option<(&'static str, &'static [&'static str])>,
+    source: Source,
+    /// `None` if all versions have the defect.
+    cause: Option<FaultyRule>,
 }
 
-const BOOK: &str = "found.md";
+/// Where a defect is described.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Source {
+    /// An issue or a pull request.
+    GitHub(&'static str),
+    Book,
+}
 
-const fn known(symptom: &'static str, link: &'static str) -> KnownDefect {
-    KnownDefect { symptom, link, rule: None }
+/// The rule behind a defect, and the values that have it.
+#[derive(Clone, Copy)]
+struct FaultyRule {
+    key: &'static str,
+    values: &'static [&'static str],
+}
+
+/// The book's page on defects.
+const BOOK_PAGE: &str = "found.md";
+
+const fn reported(symptom: &'static str, link: &'static str) -> KnownDefect {
+    KnownDefect { symptom, source: Source::GitHub(link), cause: None }
+}
+
+const fn in_book(symptom: &'static str) -> KnownDefect {
+    KnownDefect { symptom, source: Source::Book, cause: None }
 }
 
 impl KnownDefect {
-    const fn only_if(self, rule: &'static str, values: &'static [&'static str]) -> KnownDefect {
-        KnownDefect { rule: Some((rule, values)), ..self }
+    const fn only_if(self, key: &'static str, values: &'static [&'static str]) -> KnownDefect {
+        KnownDefect { cause: Some(FaultyRule { key, values }), ..self }
     }
 }
 
 const KNOWN_DEFECTS: &[KnownDefect] = &[
-    known("earlier_election", "valkey-io/valkey#782")
+    reported("earlier_election", "valkey-io/valkey#782")
         .only_if("election.reset-on-new-master", &["never"]),
-    known("empty_master", "valkey-io/valkey#2811")
+    reported("empty_master", "valkey-io/valkey#2811")
         .only_if("demotion.stale-message", &["none", "older-than-new-master"]),
-    known("epoch_fell", BOOK),
-    known("few_reports", "valkey-io/valkey#1184")
+    in_book("epoch_fell"),
+    reported("few_reports", "valkey-io/valkey#1184")
         .only_if("fail.report-dies-with-vote", &["no", "if-taken-back"]),
-    known("few_votes", "valkey-io/valkey#4655").only_if("election.reset-by-rival", &["yes"]),
-    known("ghost_keys", "redis/redis#10967").only_if("slot.lost-keys", &["no"]),
-    known("healthy_replaced", BOOK).only_if("election.none-for-best", &["yes"]),
-    known("manual_voted_recently", "valkey-io/valkey#1305").only_if("vote.once-per-2nt", &["yes"]),
-    known("moved_slots", "valkey-io/valkey#2724"),
-    known("not_marked", "valkey-io/valkey#1191").only_if("fail.noaddr-is-fail", &["no"]),
-    known("old_config_epoch", "valkey-io/valkey#2178").only_if("vote.refusal-teaches", &["no"]),
-    known("older_won", "redis/redis#12344").only_if("slot.given-up", &["first-to-claim"]),
-    known("phantom", "redis/redis#14729").only_if("repl.rdb-channel-announces", &["no"]),
-    known("replica_loop", "valkey-io/valkey#1777").only_if("demotion.stale-message", &["none"]),
-    known("sub_replica", "redis/redis#15472")
+    reported("few_votes", "valkey-io/valkey#4655").only_if("election.reset-by-rival", &["yes"]),
+    reported("ghost_keys", "redis/redis#10967").only_if("slot.lost-keys", &["no"]),
+    in_book("healthy_replaced").only_if("election.none-for-best", &["yes"]),
+    reported("manual_voted_recently", "valkey-io/valkey#1305")
+        .only_if("vote.once-per-2nt", &["yes"]),
+    reported("moved_slots", "valkey-io/valkey#2724"),
+    reported("not_marked", "valkey-io/valkey#1191").only_if("fail.noaddr-is-fail", &["no"]),
+    reported("old_config_epoch", "valkey-io/valkey#2178").only_if("vote.refusal-teaches", &["no"]),
+    reported("older_won", "redis/redis#12344").only_if("slot.given-up", &["first-to-claim"]),
+    reported("phantom", "redis/redis#14729").only_if("repl.rdb-channel-announces", &["no"]),
+    reported("replica_loop", "valkey-io/valkey#1777").only_if("demotion.stale-message", &["none"]),
+    reported("sub_replica", "redis/redis#15472")
         .only_if("sub-replica.fixed-when", &["never", "slots-differ"]),
-    known("unowned_slots", "redis/redis#13018").only_if("demotion.moves-slots", &["nobody"]),
-    known("unsynced_chosen", "redis/redis#13533"),
-    known("voted_recently", "valkey-io/valkey#1305").only_if("vote.once-per-2nt", &["yes"]),
-    known("without_data", "redis/redis#15680").only_if("moved-replica.offset", &["kept"]),
-    known("without_vote", "valkey-io/valkey#974").only_if("setslot.replicated", &["yes"]),
-    known("won_twice", "redis/redis#8752")
+    reported("unowned_slots", "redis/redis#13018").only_if("demotion.moves-slots", &["nobody"]),
+    reported("unsynced_chosen", "redis/redis#13533"),
+    reported("voted_recently", "valkey-io/valkey#1305").only_if("vote.once-per-2nt", &["yes"]),
+    reported("without_data", "redis/redis#15680").only_if("moved-replica.offset", &["kept"]),
+    reported("without_vote", "valkey-io/valkey#974").only_if("setslot.replicated", &["yes"]),
+    reported("won_twice", "redis/redis#8752")
         .only_if("election.reset-on-new-master", &["never", "following"]),
-    known("wrong_master", "redis/redis#15472")
+    reported("wrong_master", "redis/redis#15472")
         .only_if("sub-replica.fixed-when", &["never", "slots-differ"]),
 ];
 
 /// The known defect that a violation is like.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Precedent {
-    link: &'static str,
+    source: Source,
     fixed_in: Option<Version>,
 }
 
@@ -75,9 +95,9 @@ impl Precedent {
     /// Returns `None` if no known defect of a server with these rules shows this violation.
     pub fn of(violation: &Violation, rules: &Rules) -> Option<Precedent> {
         let known = KNOWN_DEFECTS.iter().find(|known| Some(known.symptom) == violation.kind())?;
-        let link = known.link;
-        let Some((key, values)) = known.rule else {
-            return Some(Precedent { link, fixed_in: None });
+        let source = known.source;
+        let Some(FaultyRule { key, values }) = known.cause else {
+            return Some(Precedent { source, fixed_in: None });
         };
         let rule = rule(key)?;
         let has_defect = |rules: &Rules| values.contains(&rules.value(rule).as_str());
@@ -86,7 +106,7 @@ impl Precedent {
         }
         let mut later = rule.changed_in().filter(|&version| version > rules.version);
         let fixed_in = later.find(|&version| !has_defect(&Rules::of(version)));
-        Some(Precedent { link, fixed_in })
+        Some(Precedent { source, fixed_in })
     }
 
     /// Returns whether the run still has its violation in the version with the fix.
@@ -102,22 +122,24 @@ impl Precedent {
 
 impl fmt::Display for Precedent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let link = self.link;
-        f.write_str(&match self.fixed_in {
-            Some(version) => {
-                let version = if version.is_unstable() {
-                    version.name()
-                } else {
-                    version.release().to_string()
-                };
+        let link = match self.source {
+            Source::GitHub(link) => link,
+            Source::Book => BOOK_PAGE,
+        };
+        f.write_str(&match (self.fixed_in.map(release_name), self.source) {
+            (Some(version), _) => {
                 tr!("like {link}, fixed in {version}", "类似 {link}，已在 {version} 中修复")
             }
-            None if link == BOOK => {
+            (None, Source::Book) => {
                 tr!("like one in the book's {link}", "类似手册 {link} 中的一个")
             }
-            None => tr!("like {link}", "类似 {link}"),
+            (None, Source::GitHub(_)) => tr!("like {link}", "类似 {link}"),
         })
     }
+}
+
+fn release_name(version: Version) -> String {
+    if version.is_unstable() { version.name() } else { version.release().to_string() }
 }
 
 #[cfg(test)]
@@ -132,7 +154,7 @@ mod tests {
         let violations = include_str!("../check/violation.rs");
         for known in KNOWN_DEFECTS {
             assert!(violations.contains(&format!("\n    {}(", known.symptom)), "{}", known.symptom);
-            let Some((key, values)) = known.rule else { continue };
+            let Some(FaultyRule { key, values }) = known.cause else { continue };
             for value in values {
                 Rules::default().try_set(key, value).expect("a value of a rule");
             }
