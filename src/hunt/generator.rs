@@ -25,6 +25,7 @@ const BEFORE_MEET_MS: u32 = 2000;
 const BEFORE_REPLICATE_MS: u32 = 5000;
 const BETWEEN_SETSLOTS_MS: u32 = 3000;
 
+/// Collects the steps of a seed's faults, which lie between `begin` and `end`.
 pub(super) struct FaultGenerator<'a> {
     pub plan: &'a Plan,
     pub rng: Rng,
@@ -76,6 +77,7 @@ impl<'a> FaultGenerator<'a> {
         all.get(k).map(|n| n.name.clone())
     }
 
+    /// Adds a fault at a random node that it suits.
     pub fn inject(&mut self, kind: Kind, at: Dur) {
         let is_data = |n: &NodeSpec| n.sentinel.is_none();
         let target = match kind {
@@ -92,6 +94,7 @@ impl<'a> FaultGenerator<'a> {
         }
     }
 
+    /// Adds a fault. Those that involve several nodes choose their own, and ignore `node`.
     pub fn inject_at_node(&mut self, kind: Kind, at: Dur, node: String) {
         match kind {
             Kind::Kill | Kind::LostName => {
@@ -146,10 +149,11 @@ impl<'a> FaultGenerator<'a> {
         }
     }
 
+    /// Sends SENTINEL FAILOVER for the first master. `option` is appended to it as it is.
     pub fn sentinel_failover(&mut self, at: Dur, node: &str, option: &str) {
         let conf = self.plan.nodes.iter().find_map(|n| n.sentinel.as_ref());
-        if let Some(m) = conf.and_then(|s| s.masters.first()) {
-            self.command(at, node, &format!("SENTINEL FAILOVER {}{option}", m.name));
+        if let Some(master) = conf.and_then(|conf| conf.masters.first()) {
+            self.command(at, node, &format!("SENTINEL FAILOVER {}{option}", master.name));
         }
     }
 
@@ -233,16 +237,16 @@ impl<'a> FaultGenerator<'a> {
     /// Picks a slot. Half of the time, it is one that a client writes to.
     fn pick_slot(&mut self) -> u16 {
         let any = self.rng.below(SLOTS.into()) as u16;
-        let written = self.one_in(2);
-        let k = self.rng.below(self.plan.clients.len() as u32) as usize;
-        match self.plan.clients.get(k).map(|c| (&c.name, &c.spec)) {
-            Some((name, ClientSpec::App(app))) if written => {
-                let n = self.rng.below(app.keys.count);
-                key_slot(&app.key(name, n))
+        let wants_written = self.one_in(2);
+        let index = self.rng.below(self.plan.clients.len() as u32) as usize;
+        let Some(client) = self.plan.clients.get(index).filter(|_| wants_written) else {
+            return any;
+        };
+        match &client.spec {
+            ClientSpec::App(app) => {
+                key_slot(&app.key(&client.name, self.rng.below(app.keys.count)))
             }
-            Some((_, ClientSpec::Writer { key, .. } | ClientSpec::Prober { key, .. }))
-                if written =>
-            {
+            ClientSpec::Writer { key, .. } | ClientSpec::Prober { key, .. } => {
                 key_slot(key.as_bytes())
             }
             _ => any,
@@ -324,11 +328,8 @@ impl<'a> FaultGenerator<'a> {
         let how = if self.one_in(2) { "HARD" } else { "SOFT" };
         self.command(at, &node.name, &format!("CLUSTER RESET {how}"));
         let met = self.time_after(at, BEFORE_MEET_MS);
-        self.command(
-            met,
-            &node.name,
-            &format!("CLUSTER MEET {} {}", master.address(), master.conf.port),
-        );
+        let meet = format!("CLUSTER MEET {} {}", master.address(), master.conf.port);
+        self.command(met, &node.name, &meet);
         let then = self.time_after(met, BEFORE_REPLICATE_MS);
         self.command(then, &node.name, &format!("CLUSTER REPLICATE {{{}.id}}", master.name));
     }
@@ -352,28 +353,26 @@ impl<'a> FaultGenerator<'a> {
         let masters = master_count(self.plan);
         let nodes: Vec<&NodeSpec> = plan.nodes.iter().filter(|n| n.start.is_by_itself()).collect();
         let each = Dur(self.end.saturating_sub(self.begin).0 / nodes.len() as u64);
-        for (turn, (k, node)) in (0..).zip(nodes.iter().enumerate().rev()) {
-            let at = self.begin + Dur(each.0 * turn);
-            if k < masters
-                && let Some(replica) = nodes.get(k + masters)
+        for (turn, index) in (0..nodes.len()).rev().enumerate() {
+            let at = self.begin + each * turn as u64;
+            if index < masters
+                && let Some(replica) = nodes.get(index + masters)
             {
                 self.inject_at_node(Kind::Failover, at, replica.name.clone());
-            } else if k == 0 && plan.has_sentinels() {
+            } else if index == 0 && plan.has_sentinels() {
                 self.inject(Kind::SentinelFailover, at);
             }
             let then = self.time_after(at, each.as_ms() as u32);
+            let NodeSpec { name, rules, .. } = nodes[index];
             self.push(
                 then,
-                Action::Upgrade {
-                    node: node.name.clone(),
-                    version: node.rules.version,
-                    wipe: false,
-                },
+                Action::Upgrade { node: name.clone(), version: rules.version, wipe: false },
             );
         }
     }
 
-    fn move_slot(&mut self, at: Dur) {
+    /// Sends two to six of the commands that move a slot or cancel its move, in random order.
+    fn move_slot(&mut self, mut at: Dur) {
         let plan = self.plan;
         let masters = master_count(plan);
         let slot = self.pick_slot();
@@ -381,7 +380,7 @@ impl<'a> FaultGenerator<'a> {
         let other = self.pick_other_shard(owner);
         let from = &plan.nodes[owner].name;
         let to = &plan.nodes[other].name;
-        let mut all = vec![
+        let mut commands = vec![
             (to, format!("IMPORTING {{{from}.id}}")),
             (from, format!("MIGRATING {{{to}.id}}")),
             (to, format!("NODE {{{to}.id}}")),
@@ -391,11 +390,10 @@ impl<'a> FaultGenerator<'a> {
             (to, "STABLE".to_string()),
             (from, "STABLE".to_string()),
         ];
-        let mut at = at;
         for _ in 0..2 + self.rng.below(5) {
-            let k = self.rng.below(all.len() as u32) as usize;
-            let (node, what) = all.remove(k);
-            self.command(at, node, &format!("CLUSTER SETSLOT {slot} {what}"));
+            let index = self.rng.below(commands.len() as u32) as usize;
+            let (node, arguments) = commands.remove(index);
+            self.command(at, node, &format!("CLUSTER SETSLOT {slot} {arguments}"));
             at = self.time_after(at, BETWEEN_SETSLOTS_MS);
         }
     }
