@@ -29,31 +29,19 @@ pub(super) fn add_cluster_failovers(
     let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
     let last_trouble = last_trouble(w);
     let is_only_one = failovers.len() == 1 && state == Recovery::MastersDown(1);
-    for (i, failover) in failovers.iter().enumerate() {
-        let times = times_of(failover, i);
+    for (index, failover) in failovers.iter().enumerate() {
         let refusal = refusal_of_winner(failover, account);
         // What follows the next fault is not part of this failover.
         let is_over = state == Recovery::Complete
             || failover.times.won.is_some_and(|won| last_trouble > Some(won));
-        for (metric, &time) in &times {
-            let time = match refusal {
-                // The winner only serves its slots once it stops refusing writes.
-                Some(refusal) if *metric == Metric::SlotsServed => {
-                    until_end_of(refusal, failover.injected_at)
-                }
-                Some(refusal) if metric.phase() == Some(phase::Phase::FirstWrite) => {
-                    failover.times.won.and_then(|won| until_end_of(refusal, won))
-                }
-                _ if is_over || is_final(w, failover, metric, is_only_one) => time,
-                _ => None,
-            };
-            metrics.insert(name_in_failover(metric, i), time);
-        }
-        if i == 0 && failover.winner.is_some() && Metric::SlotsServed.get(metrics).is_none() {
-            let refused = refusal.map(|span| ms(span.to.since(failover.injected_at)));
-            let bound = refused.or(times[&Metric::SlotsServed]).or(times[&Metric::Won]);
-            metrics.insert(Metric::FailoverAtLeast.name(), bound);
-        }
+        let finality = if is_over {
+            Finality::Over
+        } else if is_only_one {
+            Finality::OpenAlone
+        } else {
+            Finality::Open
+        };
+        ClusterFailover { w, failover, index, refusal, finality }.add_times(metrics);
         for mechanism in &failover.mechanisms {
             metrics.insert(Metric::Mechanism(mechanism.name().into()).name(), Some(1.0));
         }
@@ -67,6 +55,90 @@ pub(super) fn add_cluster_failovers(
         metrics.insert(Metric::Won.name(), None);
     }
     FailoverCounts { won, failed: failovers.len() - won }
+}
+
+/// Which times of a failover can still change.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Finality {
+    Over,
+    /// It goes on, and no other master is waiting to be replaced, which could change the order of
+    /// the failovers.
+    OpenAlone,
+    Open,
+}
+
+/// One of a cluster's failovers at the end of a run.
+struct ClusterFailover<'a> {
+    w: &'a World,
+    failover: &'a Failover,
+    /// Its position among all, counting from 0.
+    index: usize,
+    /// The time in which the winner refused writes. It only serves its slots afterwards.
+    refusal: Option<Span>,
+    finality: Finality,
+}
+
+impl ClusterFailover<'_> {
+    fn add_times(&self, metrics: &mut Metrics) {
+        let failover = self.failover;
+        let times = times_of(failover, self.index);
+        for (metric, &time) in &times {
+            metrics.insert(name_in_failover(metric, self.index), self.final_time(metric, time));
+        }
+        let is_first_won = self.index == 0 && failover.winner.is_some();
+        if is_first_won && Metric::SlotsServed.get(metrics).is_none() {
+            let refused = self.refusal.map(|span| ms(span.to.since(failover.injected_at)));
+            let bound = refused.or(times[&Metric::SlotsServed]).or(times[&Metric::Won]);
+            metrics.insert(Metric::FailoverAtLeast.name(), bound);
+        }
+    }
+
+    /// Returns the value to store for a metric whose time so far is `measured`.
+    fn final_time(&self, metric: &Metric, measured: Option<f64>) -> Option<f64> {
+        match self.refusal {
+            Some(refusal) if *metric == Metric::SlotsServed => {
+                until_end_of(refusal, self.failover.injected_at)
+            }
+            Some(refusal) if metric.phase() == Some(phase::Phase::FirstWrite) => {
+                until_end_of(refusal, self.failover.times.won?)
+            }
+            _ if self.is_final(metric) => measured,
+            _ => None,
+        }
+    }
+
+    /// Returns whether a time would stay the same if the run went on.
+    fn is_final(&self, time: &Metric) -> bool {
+        use phase::Phase::{Agreement, FirstWrite, Propagation, Silence};
+        if self.finality == Finality::Over {
+            return true;
+        }
+        if self.failover.winner.is_none() {
+            let is_detection = matches!(time, Metric::PfailFirst | Metric::FailFirst)
+                || matches!(time.phase(), Some(Silence | Agreement));
+            return self.finality == Finality::OpenAlone && is_detection;
+        }
+        let waits_for_last_node = matches!(
+            time,
+            Metric::PfailLast | Metric::FailLast | Metric::ViewsConverged | Metric::StateOkLast
+        );
+        if waits_for_last_node || time.phase() == Some(Propagation) {
+            return false;
+        }
+        // Until a client has written, these end when the winner was ready.
+        let waits_for_write = *time == Metric::SlotsServed || time.phase() == Some(FirstWrite);
+        !waits_for_write || self.has_served()
+    }
+
+    /// Returns whether the winner has accepted a write or, without clients, is ready to.
+    fn has_served(&self) -> bool {
+        let last = self.failover.chain.last().and_then(|&id| self.w.trace.get(id));
+        match last.map(|event| &event.fact) {
+            Some(Fact::WriteAccepted { .. }) => true,
+            Some(Fact::StateChanged { .. }) => self.w.plan.clients.is_empty(),
+            _ => false,
+        }
+    }
 }
 
 /// Returns the time in which a failover's winner refused writes, although it had taken over.
@@ -85,33 +157,6 @@ fn refusal_of_winner(failover: &Failover, account: &Account) -> Option<Span> {
 /// Returns the ms from `start` to the end of a span. `None` if it has not ended.
 fn until_end_of(span: Span, start: SimTime) -> Option<f64> {
     span.is_over.then(|| ms(span.to.since(start)))
-}
-
-/// Returns whether a time of a failover would stay the same if the run went on. `is_only_one` says
-/// that no other master is waiting to be replaced, which could change the order of the failovers.
-fn is_final(w: &World, failover: &Failover, time: &Metric, is_only_one: bool) -> bool {
-    use phase::Phase::{Agreement, FirstWrite, Propagation, Silence};
-    if failover.winner.is_none() {
-        let is_detection = matches!(time, Metric::PfailFirst | Metric::FailFirst)
-            || matches!(time.phase(), Some(Silence | Agreement));
-        return is_only_one && is_detection;
-    }
-    match (time, time.phase()) {
-        (
-            Metric::PfailLast | Metric::FailLast | Metric::ViewsConverged | Metric::StateOkLast,
-            _,
-        )
-        | (_, Some(Propagation)) => false,
-        // Until a client has written, this is when the winner was ready.
-        (Metric::SlotsServed, _) | (_, Some(FirstWrite)) => {
-            match failover.chain.last().and_then(|&id| w.trace.get(id)).map(|event| &event.fact) {
-                Some(Fact::WriteAccepted { .. }) => true,
-                Some(Fact::StateChanged { .. }) => w.plan.clients.is_empty(),
-                _ => false,
-            }
-        }
-        _ => true,
-    }
 }
 
 /// Adds the metrics of the sentinels' first successful failover.
@@ -149,10 +194,8 @@ pub(super) fn add_sentinel_failovers(
 fn add_first_write(metrics: &mut Metrics, milestones: &Milestones, state: Recovery) {
     let is_waiting = matches!(state, Recovery::ClientsWaiting | Recovery::Refusing);
     let is_pending = milestones.writable.is_none() && is_waiting;
-    metrics.insert(
-        Metric::FirstWrite.name(),
-        if is_pending { None } else { milestones.outage().map(ms) },
-    );
+    let outage = if is_pending { None } else { milestones.outage() };
+    metrics.insert(Metric::FirstWrite.name(), outage.map(ms));
     for time in milestones.phases() {
         if time.phase == phase::Phase::FirstWrite {
             metrics.insert(Metric::of_phase(time.phase, true).name(), Some(ms(time.length())));
