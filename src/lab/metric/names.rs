@@ -81,24 +81,48 @@ pub(crate) fn check<'a>(
 pub(crate) fn unknown_metric_error(metric: &Metric, mut known: Vec<Metric>) -> Error {
     known.retain(|known| !known.is_bound());
     known.sort_by_key(Metric::position);
-    let names = Vec::from_iter(known.iter().map(Metric::display_name));
-    let name = metric.name();
-    let needs = metric.definition().map(|definition| definition.needs);
-    let meant = Some(metric.display_name()).filter(|meant| names.contains(meant));
-    let meant = meant.as_deref().or_else(|| nearest(&name, names.iter().map(String::as_str)));
-    let help = if needs == Some(Needs::Clients) && !known.contains(&Metric::Lost) {
-        tr!("it needs a [[client]] that writes", "它需要一个会写入的 [[client]]")
-    } else if needs == Some(Needs::Apps) && !known.contains(&Metric::FailedShare) {
-        tr!(
+    let help = match Hint::of(metric, &known) {
+        Hint::NeedsWriter => {
+            tr!("it needs a [[client]] that writes", "它需要一个会写入的 [[client]]")
+        }
+        Hint::NeedsApp => tr!(
             "it needs a [[client]] with `kind = \"app\"`",
             "它需要一个 `kind = \"app\"` 的 [[client]]"
-        )
-    } else if let Some(meant) = meant {
-        did_you_mean(meant)
-    } else {
-        tr!("the metrics are {}", "可用的指标有 {}", family_names(&known).join(&tr!(", ", "、")))
+        ),
+        Hint::Similar(name) => did_you_mean(&name),
+        Hint::ListAll => {
+            let names = family_names(&known).join(&tr!(", ", "、"));
+            tr!("the metrics are {names}", "可用的指标有 {names}")
+        }
     };
+    let name = metric.name();
     error!("this scenario has no metric `{name}`", "这个场景没有指标 `{name}`").with_help(help)
+}
+
+/// What helps with a metric that a scenario lacks.
+enum Hint {
+    NeedsWriter,
+    NeedsApp,
+    Similar(String),
+    ListAll,
+}
+
+impl Hint {
+    fn of(metric: &Metric, known: &[Metric]) -> Hint {
+        match metric.definition().map(|definition| definition.needs) {
+            Some(Needs::Clients) if !known.contains(&Metric::Lost) => return Hint::NeedsWriter,
+            Some(Needs::Apps) if !known.contains(&Metric::FailedShare) => return Hint::NeedsApp,
+            _ => {}
+        }
+        let names = Vec::from_iter(known.iter().map(Metric::display_name));
+        if names.contains(&metric.display_name()) {
+            return Hint::Similar(metric.display_name());
+        }
+        match nearest(&metric.name(), names.iter().map(String::as_str)) {
+            Some(name) => Hint::Similar(name.to_string()),
+            None => Hint::ListAll,
+        }
+    }
 }
 
 /// Quotes the names of sorted metrics. Those with a placeholder are named once, by their pattern.
