@@ -19,17 +19,22 @@
 //!
 //! Values must be finite. [`Samples`](super::Samples) makes sure of that.
 
+mod bootstrap;
+
 use serde::Serialize;
 
 use super::binomial::{quantile_ranks, share_interval};
-use crate::base::Rng;
-use crate::base::rng::{Counter, scale};
+pub use bootstrap::Bootstrap;
+
+/// Largest product of the two sample sizes for which `p` is computed exactly. 2,000 by 2,000 takes
+/// tens of milliseconds.
+const EXACT_CELLS: usize = 4_000_000;
 
 /// Returns the values in ascending order.
 pub fn sorted(values: &[f64]) -> Vec<f64> {
-    let mut v = values.to_vec();
-    v.sort_unstable_by(f64::total_cmp);
-    v
+    let mut sorted = values.to_vec();
+    sorted.sort_unstable_by(f64::total_cmp);
+    sorted
 }
 
 /// Returns the quantile `q` (0 to 1) of sorted values, interpolating linearly between neighbours
@@ -86,6 +91,8 @@ pub fn ks_two_sample(a: &[f64], b: &[f64]) -> Option<Ks> {
     let b = sorted(b);
     let m = a.len();
     let n = b.len();
+    // Walk through the pooled values, one group of equal ones at a time. `far` is the largest
+    // distance of the distribution functions, multiplied by `m * n` to keep it exact.
     let mut group_ends = vec![false; m + n + 1];
     let mut i = 0;
     let mut j = 0;
@@ -175,86 +182,6 @@ pub fn wilson(hits: usize, trials: usize) -> Interval {
     let low = if hits == 0 { 0.0 } else { (centre - half).max(0.0) };
     let high = if hits == trials { 1.0 } else { (centre + half).min(1.0) };
     Interval { low, high }
-}
-
-/// A deterministic bootstrap. The same seed, name and values give the same interval on every
-/// machine.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct Bootstrap {
-    /// Seed of the random stream.
-    pub seed: u64,
-    /// Number of resamples.
-    pub resamples: u32,
-}
-
-impl Default for Bootstrap {
-    fn default() -> Self {
-        Bootstrap { seed: 0, resamples: 10_000 }
-    }
-}
-
-impl Bootstrap {
-    /// Returns the percentile interval of `median(a) - median(b)` at confidence `level` (0.999 for
-    /// 99.9%), or `None` if either sample is empty. The two samples are resampled separately.
-    /// `name` selects the random stream.
-    ///
-    /// If either sample has fewer than 11 values, the interval is too narrow. Use
-    /// [`Bootstrap::pooled_band`] instead.
-    pub fn median_difference(
-        &self,
-        name: &str,
-        a: &[f64],
-        b: &[f64],
-        level: f64,
-    ) -> Option<Interval> {
-        self.differences(name, [(&sorted(a), a.len()), (&sorted(b), b.len())], level)
-    }
-
-    /// Returns the band that contains `median(a) - median(b)` with probability `level` if both
-    /// sides are drawn from the pooled values. `None` if a side has no values.
-    ///
-    /// The median of fewer than 11 values has no 99.9% interval. Even the full range from minimum
-    /// to maximum covers it only with probability `1 - 2^(1-n)`, which is one half for two values.
-    /// The pooled band instead tells whether such a difference is unusual between samples of these
-    /// sizes.
-    pub fn pooled_band(&self, name: &str, a: &[f64], b: &[f64], level: f64) -> Option<Interval> {
-        let pooled = sorted(&[a, b].concat());
-        self.differences(name, [(&pooled, a.len()), (&pooled, b.len())], level)
-    }
-
-    /// Returns the interval that contains the quantile `q` with confidence `level`, by the
-    /// percentile bootstrap. `None` if there are no values.
-    pub fn quantile_interval(
-        &self,
-        name: &str,
-        values: &[f64],
-        q: f64,
-        level: f64,
-    ) -> Option<Interval> {
-        let values = sorted(values);
-        let at = position(values.len(), q)?;
-        let mut draw = Resampler::new(self.seed, name);
-        // If all values are equal, so are all resamples.
-        let resamples = if values.first() == values.last() { 1 } else { self.resamples.max(1) };
-        let found = (0..resamples).map(|_| draw.quantile(&values, values.len(), at)).collect();
-        Some(percentile_interval(found, level))
-    }
-
-    /// Bootstraps the difference between two medians. Each entry of `sides` holds the values to
-    /// draw from and the number of draws.
-    fn differences(
-        &self,
-        name: &str,
-        sides: [(&Vec<f64>, usize); 2],
-        level: f64,
-    ) -> Option<Interval> {
-        let [(a, m), (b, n)] = sides;
-        let in_a = position(m, 0.5)?;
-        let in_b = position(n, 0.5)?;
-        let mut draw = Resampler::new(self.seed, name);
-        let difference = |_| draw.quantile(a, m, in_a) - draw.quantile(b, n, in_b);
-        Some(percentile_interval((0..self.resamples.max(1)).map(difference).collect(), level))
-    }
 }
 
 /// The paired difference in a metric between two grid points, where each pair of trials shares a
@@ -347,10 +274,6 @@ impl Summary {
     }
 }
 
-/// Largest product of the two sample sizes for which `p` is computed exactly. 2,000 by 2,000 takes
-/// tens of milliseconds.
-const EXACT_CELLS: usize = 4_000_000;
-
 /// Where a quantile lies among sorted values.
 #[derive(Clone, Copy)]
 pub(crate) struct Position {
@@ -376,7 +299,7 @@ fn paths_that_leave(m: usize, n: usize, far: u64, group_ends: &[bool]) -> f64 {
     if far == 0 {
         return 1.0;
     }
-    let mut left = 0.0;
+    let mut escaped = 0.0;
     let mut row = vec![0.0_f64; n + 1];
     let mut next = vec![0.0_f64; n + 1];
     row[0] = 1.0;
@@ -389,7 +312,7 @@ fn paths_that_leave(m: usize, n: usize, far: u64, group_ends: &[bool]) -> f64 {
             }
             let away = (i as u64 * n as u64).abs_diff(j as u64 * m as u64);
             if away >= far && group_ends[i + j] {
-                left += mass;
+                escaped += mass;
                 continue;
             }
             let rest = m + n - i - j;
@@ -404,107 +327,7 @@ fn paths_that_leave(m: usize, n: usize, far: u64, group_ends: &[bool]) -> f64 {
         }
         std::mem::swap(&mut row, &mut next);
     }
-    left
-}
-
-fn percentile_interval(mut found: Vec<f64>, level: f64) -> Interval {
-    found.sort_unstable_by(f64::total_cmp);
-    let tail = (1.0 - level) / 2.0;
-    let at = |q| quantile(&found, q).expect("at least one resample");
-    Interval { low: at(tail), high: at(1.0 - tail) }
-}
-
-/// Computes quantiles of random resamples without drawing every value.
-///
-/// Each draw is a random 32-bit fraction that selects a value. The fractions are generated one bit
-/// at a time: a coin toss per draw splits the draws into a lower and an upper half, and only the
-/// half that contains the quantile is split further.
-struct Resampler {
-    stream: Counter,
-}
-
-/// A group of draws whose fractions share their leading bits.
-#[derive(Clone, Copy)]
-struct Draws {
-    count: usize,
-    /// The leading bits that the draws share, followed by zeros.
-    fraction: u32,
-    bits_left: u32,
-}
-
-impl Resampler {
-    fn new(seed: u64, name: &str) -> Resampler {
-        let key = Rng::named(seed, name).u64();
-        Resampler { stream: Counter::named(key, 0, 0, 0) }
-    }
-
-    /// Returns a quantile of a resample of size `draws` from the sorted `values`.
-    fn quantile(&mut self, values: &[f64], draws: usize, at: Position) -> f64 {
-        let Position { lower, upper, between } = at;
-        let all = Draws { count: draws, fraction: 0, bits_left: 32 };
-        // The bias from scaling is below n / 2^32, far less than the bootstrap's own error.
-        let value = |fraction: u32| values[scale(fraction, values.len())];
-        if lower == upper || between == 0.0 {
-            return value(self.draw_at_rank(all, lower));
-        }
-        let (low, high) = self.draws_at_rank_and_next(all, lower);
-        value(low) + (value(high) - value(low)) * between
-    }
-
-    /// Returns the draw with the given zero-based rank in ascending order.
-    fn draw_at_rank(&mut self, mut draws: Draws, mut rank: usize) -> u32 {
-        while draws.bits_left > 0 && draws.count > 1 {
-            let zeros = self.count_next_zeros(draws.count);
-            (draws, rank) = draws.half_with(rank, zeros);
-        }
-        // If only one draw is left, its remaining bits are random.
-        draws.fraction | (self.stream.u64() >> 32 >> (32 - draws.bits_left)) as u32
-    }
-
-    /// Returns the draws with ranks `rank` and `rank + 1`.
-    fn draws_at_rank_and_next(&mut self, mut draws: Draws, mut rank: usize) -> (u32, u32) {
-        while draws.bits_left > 0 {
-            let zeros = self.count_next_zeros(draws.count);
-            if rank + 1 == zeros {
-                return (
-                    self.draw_at_rank(draws.low(zeros), rank),
-                    self.draw_at_rank(draws.high(zeros), 0),
-                );
-            }
-            (draws, rank) = draws.half_with(rank, zeros);
-        }
-        (draws.fraction, draws.fraction)
-    }
-
-    /// Generates the next bit of each draw and returns the number of zeros.
-    fn count_next_zeros(&mut self, draws: usize) -> usize {
-        const WORD: usize = 64;
-        let mut zeros = 0;
-        let mut left = draws;
-        while left > WORD {
-            zeros += self.stream.u64().count_ones() as usize;
-            left -= WORD;
-        }
-        zeros + (self.stream.u64() >> (WORD - left)).count_ones() as usize
-    }
-}
-
-impl Draws {
-    /// Returns the draws whose next bit is 0. There are `zeros` of them.
-    fn low(self, zeros: usize) -> Draws {
-        Draws { count: zeros, bits_left: self.bits_left - 1, ..self }
-    }
-
-    /// Returns the draws whose next bit is 1, given that `zeros` draws have a 0.
-    fn high(self, zeros: usize) -> Draws {
-        let bits_left = self.bits_left - 1;
-        Draws { count: self.count - zeros, fraction: self.fraction | 1 << bits_left, bits_left }
-    }
-
-    /// Returns the half that contains the draw with this rank, and the rank within that half.
-    fn half_with(self, rank: usize, zeros: usize) -> (Draws, usize) {
-        if rank < zeros { (self.low(zeros), rank) } else { (self.high(zeros), rank - zeros) }
-    }
+    escaped
 }
 
 #[cfg(test)]
