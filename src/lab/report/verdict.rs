@@ -1,19 +1,22 @@
 //! What every report must say besides its statistics: how many trials did not recover, and why
 //! trials failed.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod clients;
+mod failures;
+
+use std::collections::BTreeMap;
 
 use super::phrases::{LowSide, contrast};
 use super::rows::TrialRow;
-use super::sheets::Sheet;
-use super::{Scale, scorecard::Strength, study::Study};
-use crate::base::{listed, tr};
+use super::{scorecard::Strength, study::Study};
+use crate::base::tr;
 use crate::check::recovery::RunLength;
-use crate::lab::bounds::Value;
 use crate::lab::experiment::{SCENARIO, SERVER};
 use crate::lab::metric::{self, Metric, Unsettled};
 use crate::report::{counted, grouped};
 use crate::scenario::faults::FAULT;
+pub(super) use clients::client_remark;
+pub(crate) use failures::Failures;
 
 /// Returns `1 trial`, `2 trials` and so on.
 pub(crate) fn trials(count: usize) -> String {
@@ -70,16 +73,16 @@ pub(crate) fn warnings(study: &Study<'_>) -> Vec<String> {
 
 /// Returns the [`recovery_warning`] for the trials whose outage is not known.
 fn outage_warning(study: &Study<'_>, all: &str) -> Option<String> {
-    let is_open = |row: &&TrialRow| {
-        !metric::has_recovered(&row.metrics) && !metric::is_only_unsettled(&row.metrics)
-    };
-    let point =
-        study.points().into_iter().find(|&p| study.trials(p).iter().any(|r| is_open(&r)))?;
-    recovery_warning(
-        study.results.rows.iter().filter(is_open).count(),
-        all,
-        study.run_length(point),
-    )
+    let point = study
+        .points()
+        .into_iter()
+        .find(|&point| study.trials(point).iter().any(has_open_outage))?;
+    let open = study.results.rows.iter().filter(|row| has_open_outage(row)).count();
+    recovery_warning(open, all, study.run_length(point))
+}
+
+fn has_open_outage(row: &TrialRow) -> bool {
+    !metric::has_recovered(&row.metrics) && !metric::is_only_unsettled(&row.metrics)
 }
 
 /// Names each sweep whose values all gave the same runs.
@@ -138,227 +141,7 @@ pub(crate) fn suspected_variant(study: &Study<'_>) -> Option<String> {
     ))
 }
 
-/// Returns what the gaps of the scorecard do not say about the clients.
-pub(super) fn client_remark(study: &Study<'_>) -> Option<String> {
-    if !study.faults.is_empty() {
-        return None;
-    }
-    stuck_client(study).or_else(|| waiting_clients(study))
-}
-
-/// Says which clients were still waiting when a trial ended, although the servers had recovered.
-fn waiting_clients(study: &Study<'_>) -> Option<String> {
-    let writers = study.clients();
-    let mut clients = BTreeSet::new();
-    let mut count = 0;
-    for row in study.results.rows.iter().filter(|row| metric::has_recovered(&row.metrics)) {
-        let mut names = writers.clone();
-        names.retain(|client| Metric::GapAtLeast(client.clone()).is_in(&row.metrics));
-        count += usize::from(!names.is_empty());
-        clients.extend(names);
-    }
-    let clients = Vec::from_iter(clients);
-    let who = match clients.len() {
-        0 => return None,
-        1..=3 => listed(&clients),
-        many => counted(many, "client", "个客户端"),
-    };
-    let trials = trials(count);
-    Some(tr!(
-        "{trials} ended during the longest gap of {who}, which is then a lower bound (≥).",
-        "有 {trials}结束时，{who} 仍未恢复写入，其最长中断只是下界（≥）。"
-    ))
-}
-
-/// The longest gap of a client, among the trials of a point in which it was stuck.
-struct StuckGap {
-    point: usize,
-    client: String,
-    longest: Value,
-}
-
-fn longest_stuck_gap(study: &Study<'_>) -> Option<StuckGap> {
-    let mut worst: Option<StuckGap> = None;
-    for client in study.clients() {
-        let stuck = Metric::Stuck(client.clone());
-        let gap = Metric::GapOf(client.clone());
-        for point in study.points() {
-            let rows = study.trials(point).iter().filter(|row| stuck.is_positive(&row.metrics));
-            if let Some(longest) = rows.filter_map(|row| row.value(&gap)).reduce(Value::max)
-                && worst.as_ref().is_none_or(|worst| longest.low() > worst.longest.low())
-            {
-                worst = Some(StuckGap { point, client: client.clone(), longest });
-            }
-        }
-    }
-    worst
-}
-
-/// Names the client that was stuck for the longest time, in any variant.
-fn stuck_client(study: &Study<'_>) -> Option<String> {
-    let StuckGap { point, client, longest } = longest_stuck_gap(study)?;
-    let some = grouped(study.count(point, &Metric::Stuck(client.clone())));
-    let mut all = trials(study.trials(point).len());
-    if study.is_comparison() {
-        all = tr!("{all} with {}", "{} 的 {all}", study.name_in_sentence(point));
-    }
-    let gap = Scale::Time.value(longest);
-    Some(tr!(
-        "In {some} of {all}, {client} was stuck much longer than the servers (longest gap: {gap}).",
-        "{all}中有 {some} 次，{client} 写不进去的时间远长于服务器不可用的时间（最长中断 {gap}）。"
-    ))
-}
-
-/// Why trials failed.
-pub(crate) struct Failures {
-    /// How many did.
-    pub summary: String,
-    /// The most frequent first.
-    reasons: Vec<ReasonSummary>,
-    keys: Vec<String>,
-}
-
-/// One reason for failures, and the first trial that shows it.
-struct ReasonSummary {
-    text: String,
-    count: usize,
-    seed: u64,
-    /// The values of the sweeps in that trial.
-    values: Vec<String>,
-}
-
-impl Failures {
-    /// Returns `None` if all trials passed.
-    pub fn of(study: &Study<'_>) -> Option<Failures> {
-        let mut by_reason: BTreeMap<FailureReason, ReasonSummary> = BTreeMap::new();
-        let mut failed = 0;
-        for point in study.checked_points() {
-            for row in study.trials(point).iter().filter(|row| !row.ok) {
-                failed += 1;
-                for reason in reasons(row) {
-                    let summary =
-                        by_reason.entry(reason).or_insert_with_key(|reason| ReasonSummary {
-                            text: reason.text(study),
-                            count: 0,
-                            seed: row.seed,
-                            values: study.values_at(point),
-                        });
-                    summary.count += 1;
-                }
-            }
-        }
-        if failed == 0 {
-            return None;
-        }
-        let (kinds, mut reasons): (Vec<_>, Vec<_>) = by_reason.into_iter().unzip();
-        reasons.sort_by_key(|reason| std::cmp::Reverse(reason.count));
-        Some(Failures {
-            summary: failure_summary(study, failed, &kinds),
-            reasons,
-            keys: study.keys(),
-        })
-    }
-
-    /// Lists at most this many reasons under a title.
-    pub(super) fn sheet(&self, title: String, most: usize) -> Sheet {
-        let first = if self.keys.is_empty() {
-            tr!("first seed", "首个种子")
-        } else {
-            tr!("first case", "首例")
-        };
-        let mut sheet = Sheet::new(vec![title], vec![tr!("trials", "次数"), first]);
-        for cause in self.reasons.iter().take(most) {
-            let mut case = cause.seed.to_string();
-            if !self.keys.is_empty() {
-                case = tr!("{}, seed {case}", "{}，种子 {case}", cause.values.join(" / "));
-            }
-            sheet.rows.push(vec![cause.text.clone(), grouped(cause.count), case]);
-        }
-        sheet.omitted = self.reasons.len().saturating_sub(most);
-        sheet
-    }
-
-    /// Lists at most this many reasons as sentences.
-    pub fn lines(&self, most: usize) -> Vec<String> {
-        let line = |ReasonSummary { text, count, seed, values }: &ReasonSummary| {
-            let mut case = vec![tr!("seed {seed}", "种子 {seed}")];
-            case.extend(self.keys.iter().zip(values).map(|(key, value)| format!("{key} {value}")));
-            let case = case.join(&tr!(", ", "，"));
-            tr!("{text} ({}, first {case})", "{text}（{}，首例：{case}）", trials(*count))
-        };
-        let mut lines: Vec<String> = self.reasons.iter().take(most).map(line).collect();
-        lines.extend(omitted_note(self.reasons.len().saturating_sub(most)));
-        lines
-    }
-}
-
-fn failure_summary(study: &Study<'_>, failed: usize, reasons: &[FailureReason]) -> String {
-    let failed = grouped(failed);
-    let all = trials(study.results.rows.len());
-    let is_expectation = |reason: &FailureReason| match reason {
-        FailureReason::Missed(text) => study.has_expectation(text),
-        _ => false,
-    };
-    if reasons.iter().all(is_expectation) {
-        tr!(
-            "FAILED: {failed} of {all} missed an expectation.",
-            "未通过：{all}中有 {failed} 次未满足预期。"
-        )
-    } else if reasons.iter().all(|reason| matches!(reason, FailureReason::Violated(_))) {
-        tr!(
-            "FAILED: {failed} of {all} violated an invariant.",
-            "未通过：{all}中有 {failed} 次违反了不变量。"
-        )
-    } else {
-        tr!("FAILED: {failed} of {all} did not pass.", "未通过：{all}中有 {failed} 次不符合要求。")
-    }
-}
-
 /// Says that a list has been cut short, if it has.
 pub(super) fn omitted_note(omitted: usize) -> Option<String> {
     (omitted > 0).then(|| tr!("and {omitted} more", "还有 {omitted} 行"))
-}
-
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum FailureReason {
-    Violated(String),
-    Missed(String),
-    NotViolated(String),
-    NotStored,
-}
-
-impl FailureReason {
-    fn text(&self, study: &Study<'_>) -> String {
-        match self {
-            FailureReason::Violated(name) => {
-                tr!("invariant violated: {name}", "违反不变量：{name}")
-            }
-            FailureReason::Missed(text) => {
-                tr!("expected that {}", "未满足预期：{}", study.expectation(text))
-            }
-            FailureReason::NotViolated(name) => tr!(
-                "{name} held, although `breaks` expects a violation",
-                "`breaks` 预期 {name} 会被违反，但它成立"
-            ),
-            FailureReason::NotStored => {
-                tr!("an older version did not store the reason", "旧版本没有保存原因")
-            }
-        }
-    }
-}
-
-fn reasons(row: &TrialRow) -> Vec<FailureReason> {
-    let mut reasons = Vec::new();
-    for (name, value) in &row.metrics {
-        match Metric::parse(name) {
-            Metric::Held(text) if *value == Some(0.0) => reasons.push(FailureReason::Missed(text)),
-            Metric::Violated(invariant) => reasons.push(FailureReason::Violated(invariant)),
-            Metric::NotViolated(invariant) => reasons.push(FailureReason::NotViolated(invariant)),
-            _ => {}
-        }
-    }
-    if reasons.is_empty() {
-        reasons.push(FailureReason::NotStored);
-    }
-    reasons
 }
