@@ -6,12 +6,13 @@ use std::sync::Arc;
 use super::group_faults::{
     GroupFault, may_be_master, named_by, never_up_hint, sentences, unreachable_master,
 };
+use super::group_views::GroupViews;
 use super::link::MasterLink;
 use super::process::LoggedProcess;
 use super::servers::{LoggedServers, stopped};
 use super::stuck_hints::unreachable_sentinels;
 use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
-use super::views::{GroupViews, LoggedView, ViewedPeer, down_addresses};
+use super::views::{LoggedView, ViewedPeer, down_addresses};
 use crate::explain::gate::Gate;
 use crate::trace::HostId;
 

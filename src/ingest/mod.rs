@@ -25,6 +25,7 @@ mod collector;
 mod data_history;
 mod failed_starts;
 mod group_faults;
+mod group_views;
 mod groups;
 mod gunzip;
 mod handovers;

@@ -4,7 +4,7 @@
 use super::groups::{GroupJudge, HostAndView};
 use super::stuck_hints::no_sentinel_running;
 use super::verdict::{Harm, LogProblem, Quote};
-use super::views::LoggedView;
+use super::views::{AttemptStep, LoggedView};
 use crate::explain::gate::Gate;
 use crate::trace::sentinel::Kind;
 
@@ -103,8 +103,9 @@ impl<'a> GroupJudge<'a> {
             Kind::AbortSlaveTimeout,
         ];
         let steps = running.iter().filter_map(|&(_, view)| view.failure.progress.as_ref());
-        let rank = |kind: &Kind| FURTHEST_LAST.iter().position(|other| other == kind);
-        let Some((kind, line)) = steps.max_by_key(|(kind, line)| (rank(kind), line.clock)) else {
+        let rank = |kind: Kind| FURTHEST_LAST.iter().position(|other| *other == kind);
+        let furthest = steps.max_by_key(|step| (rank(step.kind), step.line.clock));
+        let Some(AttemptStep { kind, line }) = furthest else {
             return StuckFailover {
                 hindrance: Hindrance::NoAttempt,
                 line: first_down,

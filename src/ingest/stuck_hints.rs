@@ -1,9 +1,10 @@
 //! The words for what `stuck` finds, and what to check in each case.
 
+use super::group_views::MissingQuorum;
 use super::groups::{GroupJudge, HostAndView};
 use super::stuck::{Hindrance, StuckFailover};
 use super::verdict::{Harm, LogProblem, Quote};
-use super::views::{LoggedView, MissingQuorum, down_addresses};
+use super::views::{LoggedView, down_addresses};
 use crate::base::{listed, tr};
 use crate::redis::registry::Registry;
 use crate::report::counted;

@@ -1,13 +1,11 @@
-//! What each sentinel believes about one monitored master, according to its events.
+//! What one sentinel believes about one monitored master, according to its events.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::elapsed;
 use super::verdict::Quote;
-use super::{Sighting, elapsed};
 use crate::base::Dur;
-use crate::explain::watch::votes_needed;
-use crate::trace::HostId;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, Subject, Watched};
 
 /// A little more than the default `down-after-milliseconds`.
@@ -44,17 +42,12 @@ pub(super) struct ViewedFailure {
     /// Its votes in each election that it has lost since the master went down.
     pub defeats: Vec<usize>,
     /// The last step of its attempts to replace the master.
-    pub progress: Option<(Kind, Quote)>,
+    pub progress: Option<AttemptStep>,
 }
 
-/// The state of sentinels that consider the master down, but have not agreed on that.
-pub(super) struct MissingQuorum {
-    pub sentinels: usize,
-    pub quorum: Option<usize>,
-    /// The sentinels that have found no other since a SENTINEL RESET.
-    pub reset: Vec<HostId>,
-    /// The addresses of the sentinels that they do not reach.
-    pub unreachable: Vec<String>,
+pub(super) struct AttemptStep {
+    pub kind: Kind,
+    pub line: Quote,
 }
 
 #[derive(Default)]
@@ -87,16 +80,6 @@ pub(super) struct LoggedView {
     pub sentinels: BTreeMap<Arc<str>, ViewedPeer>,
     /// The replicas, by address.
     pub replicas: BTreeMap<Arc<str>, ViewedPeer>,
-}
-
-#[derive(Default)]
-pub(super) struct GroupViews {
-    pub by_host: BTreeMap<HostId, LoggedView>,
-    pub quorum: Option<usize>,
-    /// The addresses of the masters that were replaced.
-    pub former_masters: BTreeSet<String>,
-    /// The address of every sentinel that was ever seen, by id.
-    pub addresses: BTreeMap<Arc<str>, String>,
 }
 
 pub(super) fn address(at: &Place) -> String {
@@ -203,6 +186,16 @@ impl LoggedView {
         self.switched_at.is_some_and(|at| elapsed(at, now) < Dur::secs(1))
     }
 
+    /// Returns when it logged `+sdown` for its master, if that is the one at `address`.
+    pub fn suspected_at(&self, address: &str) -> Option<u64> {
+        self.failure.suspected_at.filter(|_| self.master == address)
+    }
+
+    /// Returns whether it has lost another sentinel that, by its own log, has not lost this one.
+    pub fn has_outlived(&self, other: &LoggedView) -> bool {
+        self.sees_down(other) && !other.sees_down(self) && !other.has_forgotten(self)
+    }
+
     fn sees_down(&self, other: &LoggedView) -> bool {
         let peer = other.id.as_ref().and_then(|id| self.sentinels.get(id));
         peer.is_some_and(|peer| peer.down.is_some())
@@ -210,6 +203,40 @@ impl LoggedView {
 
     fn has_forgotten(&self, other: &LoggedView) -> bool {
         self.reset.is_some() && other.id.as_ref().is_none_or(|id| !self.sentinels.contains_key(id))
+    }
+
+    /// Applies an event. Returns the address of the old master if the sentinel has switched.
+    pub fn apply_event(
+        &mut self,
+        line: Quote,
+        event: &SentinelEvent,
+        about: &Subject,
+    ) -> Option<String> {
+        if let Detail::Agree { count, .. } = event.detail {
+            self.agreeing = Some(count);
+        }
+        self.master = address(&about.master);
+        self.last = Some(line.clone());
+        if event.event == Kind::Switch
+            && let Some(to) = switched_to(&event.detail)
+        {
+            return Some(self.switch_master(to, line));
+        }
+        if about.kind == Watched::Master {
+            self.apply_master_event(event.event, line);
+        } else {
+            self.apply_peer_event(event.event, about, line);
+        }
+        None
+    }
+
+    /// Returns the address of the old master.
+    fn switch_master(&mut self, to: String, line: Quote) -> String {
+        self.forget_master();
+        self.replicas.clear();
+        self.switched_at = Some(line.clock);
+        self.record_answer(line);
+        std::mem::replace(&mut self.master, to)
     }
 
     fn apply_master_event(&mut self, kind: Kind, line: Quote) {
@@ -237,14 +264,15 @@ impl LoggedView {
             }
             // An earlier failure says more than the beginning of the next attempt.
             Kind::TryFailover | Kind::Elected => {
-                if matches!(self.failure.progress, None | Some((Kind::TryFailover, _))) {
-                    self.failure.progress = Some((kind, line));
+                if self.failure.progress.as_ref().is_none_or(|step| step.kind == Kind::TryFailover)
+                {
+                    self.failure.progress = Some(AttemptStep { kind, line });
                 }
             }
             Kind::AbortNotElected
             | Kind::AbortNoGoodSlave
             | Kind::AbortSlaveTimeout
-            | Kind::AbortMasterTimeout => self.failure.progress = Some((kind, line)),
+            | Kind::AbortMasterTimeout => self.failure.progress = Some(AttemptStep { kind, line }),
             _ => {}
         }
     }
@@ -286,79 +314,6 @@ impl LoggedView {
             }
             Kind::Promoted => self.promoted = Some(at),
             _ => {}
-        }
-    }
-}
-
-impl GroupViews {
-    pub fn apply_event(&mut self, line: Quote, event: &SentinelEvent, about: &Subject) {
-        let view = self.by_host.entry(line.host).or_default();
-        if let Detail::Agree { quorum, .. } | Detail::Quorum(quorum) = event.detail {
-            self.quorum = usize::try_from(quorum).ok().filter(|quorum| *quorum > 0);
-        }
-        if let Detail::Agree { count, .. } = event.detail {
-            view.agreeing = Some(count);
-        }
-        view.master = address(&about.master);
-        view.last = Some(line.clone());
-        if event.event == Kind::Switch
-            && let Some(to) = switched_to(&event.detail)
-        {
-            self.former_masters.insert(std::mem::replace(&mut view.master, to));
-            view.forget_master();
-            view.replicas.clear();
-            view.switched_at = Some(line.clock);
-            view.record_answer(line);
-        } else if about.kind == Watched::Master {
-            view.apply_master_event(event.event, line);
-        } else {
-            view.apply_peer_event(event.event, about, line);
-        }
-        if about.kind == Watched::Sentinel {
-            self.addresses.insert(about.name.clone(), address(&about.at));
-        }
-    }
-
-    /// Returns the sentinels that seem to run. One that is only cut off loses the others too, so
-    /// a sentinel that the others have lost, and that has not lost them, has stopped.
-    pub fn running(&self) -> Vec<(HostId, &LoggedView)> {
-        let has_stopped = |view: &LoggedView| {
-            let has_lost_it = |other: &LoggedView| {
-                other.sees_down(view) && !view.sees_down(other) && !view.has_forgotten(other)
-            };
-            view.has_exited || self.by_host.values().any(has_lost_it)
-        };
-        let all = self.by_host.iter().map(|(&host, view)| (host, view));
-        all.filter(|(_, view)| !has_stopped(view)).collect()
-    }
-
-    /// Returns whether every running sentinel considers its master down.
-    pub fn is_down(&self) -> bool {
-        let running = self.running();
-        !running.is_empty()
-            && running.iter().all(|(_, view)| view.announced_master_down().is_some())
-    }
-
-    /// Returns when the master was first considered down, and by which sentinel.
-    pub fn first_down(&self, master: &str) -> Option<Sighting> {
-        let views = self.by_host.iter().filter(|(_, view)| view.master == master);
-        views.filter_map(|(&by, view)| Some(Sighting { at: view.failure.suspected_at?, by })).min()
-    }
-
-    /// Returns the least number of votes that a sentinel needs if it knows `known`, with itself.
-    pub fn votes_needed(&self, known: usize) -> usize {
-        votes_needed(known, self.quorum.unwrap_or(0))
-    }
-
-    pub fn missing_quorum(&self) -> MissingQuorum {
-        let mut down = self.running();
-        down.retain(|(_, view)| view.failure.down.is_some());
-        let reset = down.iter().filter(|(_, view)| view.reset_without_peers().is_some());
-        MissingQuorum {
-            sentinels: down.len(),
-            quorum: self.quorum,
-            reset: reset.map(|(host, _)| *host).collect(),
-            unreachable: down_addresses(down.iter().flat_map(|(_, view)| view.sentinels.values())),
         }
     }
 }

@@ -5,8 +5,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::base::SimTime;
-use crate::ingest::views::{GroupViews, address};
 use crate::ingest::{Sighting, verdict::Quote};
+use crate::ingest::{group_views::GroupViews, views::address};
 use crate::trace::sentinel::{Kind, Subject};
 use crate::trace::{HostId, phase::Milestones};
 

@@ -41,11 +41,17 @@ struct SentinelReader<'a> {
 /// What is known from other sources than the sentinels. It names no group.
 #[derive(Default)]
 struct DataNodeEvents {
-    faults: Vec<(u64, HostId)>,
+    faults: Vec<HostFault>,
     /// When each replica lost contact with its master, until it has a master again.
     lost_links: BTreeMap<HostId, u64>,
     /// The promotions by a command, which each server logs itself.
     promotions: Vec<Sighting>,
+}
+
+/// A kill, a crash or a pause.
+struct HostFault {
+    at: u64,
+    host: HostId,
 }
 
 /// What keeps sentinels from acting.
@@ -81,7 +87,9 @@ pub(super) fn outages(
 impl SentinelReader<'_> {
     fn process_fact(&mut self, host: HostId, now: u64, fact: &Fact) {
         match fact {
-            Fact::Killed | Fact::Crashed | Fact::Paused => self.data_nodes.faults.push((now, host)),
+            Fact::Killed | Fact::Crashed | Fact::Paused => {
+                self.data_nodes.faults.push(HostFault { at: now, host })
+            }
             Fact::MasterLinkLost => {
                 self.data_nodes.lost_links.entry(host).or_insert(now);
             }
@@ -146,30 +154,37 @@ impl SentinelReader<'_> {
         }
     }
 
-    fn process_event(&mut self, host: HostId, now: u64, e: &SentinelEvent) {
-        if let Detail::Vote { leader, epoch } = &e.detail {
+    fn process_event(&mut self, host: HostId, now: u64, event: &SentinelEvent) {
+        if let Detail::Vote { leader, epoch } = &event.detail {
             self.record_vote(host, now, leader, *epoch);
             return;
         }
-        let line = Quote::new(host, now, &format!("{} {e}", e.event.name()));
-        if e.event == Kind::Tilt {
+        let line = Quote::new(host, now, &format!("{} {event}", event.event.name()));
+        if event.event == Kind::Tilt {
             self.idleness.tilts.insert(host, line.clone());
-        } else if e.event == Kind::TiltOver {
+        } else if event.event == Kind::TiltOver {
             self.idleness.tilts.remove(&host);
         }
-        let Some(about) = &e.about else { return };
-        if about.kind == Watched::Master && e.event == Kind::SdownCleared {
+        if let Some(about) = &event.about {
+            self.process_group_event(line, event, about);
+        }
+    }
+
+    fn process_group_event(&mut self, line: Quote, event: &SentinelEvent, about: &Subject) {
+        let host = line.host;
+        let now = line.clock;
+        if about.kind == Watched::Master && event.event == Kind::SdownCleared {
             self.record_return(host, now, about);
         }
         let id = sentinel_id(host, self.servers.names);
         let group = self.groups.entry(about.group.clone()).or_default();
         // A switch makes the view forget this.
         let first_down = group.views.first_down(&address(&about.master));
-        group.record_order(&line, e.event, about);
-        group.views.apply_event(line.clone(), e, about);
+        group.record_order(&line, event.event, about);
+        group.views.apply_event(line.clone(), event, about);
         let view = group.views.by_host.entry(host).or_default();
         view.id = id;
-        match e.event {
+        match event.event {
             Kind::Reset => group.attempts.retain(|attempt| attempt.by != host),
             Kind::TryFailover => group.begin_attempt(line, about, first_down),
             Kind::AbortNotElected
@@ -181,9 +196,9 @@ impl SentinelReader<'_> {
                     // The log begins in the middle of the attempt.
                     view.record_quorum(line);
                 }
-                self.record_abort(host, now, &about.group, e);
+                self.record_abort(host, now, &about.group, event);
             }
-            Kind::Switch => self.record_switch(host, now, about, e, first_down),
+            Kind::Switch => self.record_switch(host, now, about, event, first_down),
             step => self.record_step(host, now, about, step),
         }
     }

@@ -2,7 +2,7 @@
 
 use super::group::MonitoredMaster;
 use crate::base::Dur;
-use crate::ingest::{incident::milestone_times, outage::Sign, views::MissingQuorum};
+use crate::ingest::{group_views::MissingQuorum, incident::milestone_times, outage::Sign};
 use crate::trace::{HostId, phase::Milestones, sentinel::SentinelEvent};
 
 pub(super) struct GroupOutage {

@@ -38,17 +38,13 @@ impl SentinelReader<'_> {
     /// first time a replica lost its connection.
     fn outage_start(&self, attempt: &FailoverAttempt) -> Option<(u64, Sign)> {
         /// Maximum plausible `down-after-milliseconds`.
-        const LONG: Dur = Dur::secs(600);
+        const MAX_DETECTION: Dur = Dur::secs(600);
         let group = &self.groups[&attempt.master.group];
         let until = attempt.milestones.suspected.map_or(attempt.began, |at| at.0);
-        let is_near = |at: u64| at > group.master_since && at <= until && elapsed(at, until) < LONG;
-        let mut faults = self.data_nodes.faults.clone();
-        faults.retain(|(at, _)| is_near(*at));
-        let named =
-            faults.iter().rfind(|(_, host)| attempt.master.is_called(self.servers.name(*host)));
-        let of_server = faults.iter().rfind(|(_, host)| !self.is_sentinel(*host));
-        if let Some((at, _)) = named.or(of_server) {
-            return Some((*at, Sign::Fault));
+        let is_near =
+            |at: u64| at > group.master_since && at <= until && elapsed(at, until) < MAX_DETECTION;
+        if let Some(at) = self.last_fault(&attempt.master, is_near) {
+            return Some((at, Sign::Fault));
         }
         // A replica's log does not say to which group it belongs.
         if self.groups.len() > 1 {
@@ -60,6 +56,15 @@ impl SentinelReader<'_> {
         Some((silences.filter(|&at| is_near(at)).min()?, Sign::Link))
     }
 
+    /// Returns when the last fault hit the master or, if none names it, any server.
+    fn last_fault(&self, master: &MonitoredMaster, is_near: impl Fn(u64) -> bool) -> Option<u64> {
+        let faults =
+            Vec::from_iter(self.data_nodes.faults.iter().filter(|fault| is_near(fault.at)));
+        let named = faults.iter().rfind(|fault| master.is_called(self.servers.name(fault.host)));
+        let of_server = faults.iter().rfind(|fault| !self.is_sentinel(fault.host));
+        named.or(of_server).map(|fault| fault.at)
+    }
+
     fn is_sentinel(&self, host: HostId) -> bool {
         self.groups.values().any(|group| group.views.by_host.contains_key(&host))
     }
@@ -67,7 +72,7 @@ impl SentinelReader<'_> {
     /// Ends the outage of a master that answers again, although it has not been replaced.
     pub fn record_return(&mut self, host: HostId, now: u64, about: &Subject) {
         /// A shorter suspicion without agreement only counts as a warning.
-        const LONG: Dur = Dur::secs(5);
+        const MIN_SUSPICION: Dur = Dur::secs(5);
         let Some(group) = self.groups.get(&about.group) else { return };
         let views = &group.views;
         let Some(view) = views.by_host.get(&host) else { return };
@@ -84,7 +89,7 @@ impl SentinelReader<'_> {
         }
         let first = views.first_down(&address(&about.at));
         let length = elapsed(first.map_or(down.clock, |first| first.at), now);
-        if !views.is_down() || length < LONG && !view.has_quorum() {
+        if !views.is_down() || length < MIN_SUSPICION && !view.has_quorum() {
             return;
         }
         let missing_quorum = (!view.has_quorum()).then(|| views.missing_quorum());
