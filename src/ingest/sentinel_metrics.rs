@@ -55,7 +55,7 @@ pub struct Extract {
 }
 
 /// Names of the `_first` and `_last` metrics, with the event that each of them measures.
-const FIRSTS: [(&str, &str); 9] = [
+const SENTINEL_EVENTS: [(&str, &str); 9] = [
     ("sdown", "+sdown"),
     ("odown", "+odown"),
     ("new_epoch", "+new-epoch"),
@@ -69,7 +69,7 @@ const FIRSTS: [(&str, &str); 9] = [
 
 /// Steps of an attempt, each with the name of its `leader_` metric. Steps are named after their
 /// event, without the `+`.
-const LEADER: [(&str, &str); 10] = [
+const LEADER_STEPS: [(&str, &str); 10] = [
     ("try", "try"),
     ("elected-leader", "elected"),
     ("failover-state-select-slave", "select_state"),
@@ -82,7 +82,8 @@ const LEADER: [(&str, &str); 10] = [
     ("switch-master", "switch"),
 ];
 
-const BETWEEN: [(&str, &str); 14] = [
+/// The pairs of metrics whose difference is a metric too.
+const INTERVALS: [(&str, &str); 14] = [
     ("leader_sdown", "leader_odown"),
     ("leader_odown", "leader_try"),
     ("leader_try", "leader_elected"),
@@ -100,7 +101,7 @@ const BETWEEN: [(&str, &str); 14] = [
 ];
 
 /// Metrics for the old master rejoining, each paired with the log message whose time it records.
-const RETURN: [(&str, &str); 5] = [
+const RETURN_STEPS: [(&str, &str); 5] = [
     ("replicaof_received", "REPLICAOF "),
     ("sync_started", "MASTER <-> REPLICA sync started"),
     ("sync_done", "sync: Finished with success"),
@@ -114,7 +115,7 @@ const PROMOTED: &str = "MASTER MODE enabled";
 /// Returns whether a line is relevant for any metric.
 pub fn is_read(text: &str) -> bool {
     text.starts_with(['+', '-'])
-        || RETURN.iter().any(|(_, message)| text.contains(message))
+        || RETURN_STEPS.iter().any(|(_, message)| text.contains(message))
         || text.contains(PROMOTED)
 }
 
@@ -134,7 +135,7 @@ pub fn may_be_missing(metric: &str) -> bool {
         "d_switch_first_to_first_write",
     ];
     OTHERS.contains(&metric)
-        || BETWEEN.iter().any(|(from, to)| metric == between(from, to))
+        || INTERVALS.iter().any(|(from, to)| metric == between(from, to))
         || is_leader_step(metric)
         || is_return_step(metric)
         || is_end_of_range(metric)
@@ -142,7 +143,7 @@ pub fn may_be_missing(metric: &str) -> bool {
 
 fn is_leader_step(metric: &str) -> bool {
     let Some(step) = metric.strip_prefix("leader_") else { return false };
-    matches!(step, "sdown" | "odown") || LEADER.iter().any(|&(_, name)| name == step)
+    matches!(step, "sdown" | "odown") || LEADER_STEPS.iter().any(|&(_, name)| name == step)
 }
 
 fn is_return_step(metric: &str) -> bool {
@@ -150,7 +151,7 @@ fn is_return_step(metric: &str) -> bool {
         return false;
     };
     matches!(step, "convert_to_slave" | "sdown_cleared_first" | "sdown_cleared_last")
-        || RETURN.iter().any(|&(name, _)| name == step)
+        || RETURN_STEPS.iter().any(|&(name, _)| name == step)
 }
 
 fn is_end_of_range(metric: &str) -> bool {
@@ -159,35 +160,35 @@ fn is_end_of_range(metric: &str) -> bool {
     };
     matches!(range, "slave_reconf_sent" | "slave_reconf_inprog" | "slave_reconf_done")
         || range == "d_leader_switch_to_others"
-        || FIRSTS.iter().any(|&(name, _)| name == range)
+        || SENTINEL_EVENTS.iter().any(|&(name, _)| name == range)
 }
 
-/// Calculates the metrics. `old` is the address of the original master, such as `127.0.2.1 24000`,
-/// and `old_name` its name.
-pub fn extract(events: &[Line], old_name: &str, old: &str, marks: &Marks) -> Extract {
+/// Calculates the metrics. `old_name` is the name of the original master, and `old_address` its
+/// address, such as `127.0.2.1 24000`.
+pub fn extract(events: &[Line], old_name: &str, old_address: &str, marks: &Marks) -> Extract {
     let mut metrics = Metrics::new();
-    let first = first_times(events, old);
-    let attempts = attempts(events, old);
-    for (key, tag) in FIRSTS {
+    let first = first_times(events, old_address);
+    let attempts = attempts(events, old_address);
+    for (key, tag) in SENTINEL_EVENTS {
         put_range(&mut metrics, key, first.values().filter_map(|times| times.get(tag)).copied());
     }
-    let again = attempts.iter().filter(|a| a.of_new_master).count();
-    put(&mut metrics, "n_try_failover", (attempts.len() - again) as f64);
-    put(&mut metrics, "n_try_failover_of_new_master", again as f64);
-    put(&mut metrics, "try_first", attempts.first().map(|a| a.began));
-    let win = attempts.iter().find(|a| a.steps.contains_key("switch-master"));
-    if let Some(win) = win {
-        add_leader_steps(&mut metrics, win, &first);
+    let of_new_master = attempts.iter().filter(|attempt| attempt.of_new_master).count();
+    put(&mut metrics, "n_try_failover", (attempts.len() - of_new_master) as f64);
+    put(&mut metrics, "n_try_failover_of_new_master", of_new_master as f64);
+    put(&mut metrics, "try_first", attempts.first().map(|attempt| attempt.began));
+    let winner = attempts.iter().find(|attempt| attempt.steps.contains_key("switch-master"));
+    if let Some(winner) = winner {
+        add_leader_steps(&mut metrics, winner, &first);
     }
     add_reconfiguration(&mut metrics, events);
-    let promotion = promotion(events, win);
+    let promotion = promotion(events, winner);
     if let Some(promotion) = promotion {
         put(&mut metrics, "replica_master_mode", promotion.ms);
         put(&mut metrics, "replica_resync_last", last_resync(events, promotion, old_name));
     }
     let back = ["restart", "cont", "heal"].iter().find_map(|k| marks.get(*k)).copied();
     if back.is_some() || metrics.contains_key("convert_to_slave_first") {
-        add_return(&mut metrics, events, old_name, old, back.unwrap_or(0.0));
+        add_return(&mut metrics, events, old_name, old_address, back.unwrap_or(0.0));
     }
     Extract { metrics, promoted: promotion.map(|line| line.node.clone()), attempts }
 }
@@ -199,6 +200,10 @@ fn put(metrics: &mut Metrics, name: &str, value: impl Into<Option<f64>>) {
     }
 }
 
+fn value(metrics: &Metrics, name: &str) -> Option<f64> {
+    metrics.get(name).copied().flatten()
+}
+
 /// Adds the earliest and the latest time as `NAME_first` and `NAME_last`.
 fn put_range(metrics: &mut Metrics, name: &str, times: impl Iterator<Item = f64> + Clone) {
     put(metrics, &format!("{name}_first"), times.clone().min_by(f64::total_cmp));
@@ -208,14 +213,14 @@ fn put_range(metrics: &mut Metrics, name: &str, times: impl Iterator<Item = f64>
 /// When each event was first logged, in ms, by sentinel and event.
 type FirstTimes<'a> = BTreeMap<&'a str, BTreeMap<&'a str, f64>>;
 
-/// SDOWN and ODOWN events only count if they are about the master at the address `old`.
-fn first_times<'a>(events: &'a [Line], old: &str) -> FirstTimes<'a> {
+/// SDOWN and ODOWN events only count if they are about the master at the address `old_address`.
+fn first_times<'a>(events: &'a [Line], old_address: &str) -> FirstTimes<'a> {
     let mut first = FirstTimes::new();
     for line in events.iter().filter(|line| line.by_sentinel()) {
         let tag = line.tag();
         let counts = match tag {
             "+sdown" | "-sdown" | "+odown" | "-odown" => {
-                line.words().get(1) == Some(&"master") && line.text.contains(old)
+                line.words().get(1) == Some(&"master") && line.text.contains(old_address)
             }
             _ => tag.starts_with(['+', '-']),
         };
@@ -226,14 +231,13 @@ fn first_times<'a>(events: &'a [Line], old: &str) -> FirstTimes<'a> {
     first
 }
 
-fn attempts(events: &[Line], old: &str) -> Vec<Attempt> {
+fn attempts(events: &[Line], old_address: &str) -> Vec<Attempt> {
     let mut attempts: Vec<Attempt> = Vec::new();
     let mut current: BTreeMap<String, usize> = BTreeMap::new();
     for line in events.iter().filter(|line| line.by_sentinel()) {
-        let tag = line.tag();
-        if tag == "+try-failover" {
+        if line.tag() == "+try-failover" {
             current.insert(line.node.clone(), attempts.len());
-            let of_new_master = !line.text.contains(old);
+            let of_new_master = !line.text.contains(old_address);
             attempts.push(Attempt {
                 by: line.node.clone(),
                 began: line.ms,
@@ -243,46 +247,51 @@ fn attempts(events: &[Line], old: &str) -> Vec<Attempt> {
             continue;
         }
         let Some(&i) = current.get(&line.node) else { continue };
-        let attempt = &mut attempts[i];
-        let aborts = tag.starts_with("-failover-abort");
-        let step = tag.trim_start_matches('+');
-        if aborts
-            || step == "failover-end-for-timeout"
-            || LEADER.iter().any(|&(event, _)| event == step)
-        {
-            attempt.steps.entry(step.to_string()).or_insert(line.ms);
-            if aborts || tag == "+switch-master" {
-                current.remove(&line.node);
-            }
-        } else if tag == "+config-update-from" {
-            attempt.superseded = Some(line.ms);
+        let is_over = record_step(&mut attempts[i], line);
+        if is_over {
             current.remove(&line.node);
         }
     }
     attempts
 }
 
+/// Adds a line of its sentinel to an attempt. Returns whether the line ends the attempt.
+fn record_step(attempt: &mut Attempt, line: &Line) -> bool {
+    let tag = line.tag();
+    if tag == "+config-update-from" {
+        attempt.superseded = Some(line.ms);
+        return true;
+    }
+    let is_abort = tag.starts_with("-failover-abort");
+    let step = tag.trim_start_matches('+');
+    let is_leader_step = LEADER_STEPS.iter().any(|&(event, _)| event == step);
+    if is_abort || is_leader_step || step == "failover-end-for-timeout" {
+        attempt.steps.entry(step.to_string()).or_insert(line.ms);
+    }
+    is_abort || tag == "+switch-master"
+}
+
 /// Adds metrics for when the leader reached each failover step, and for the intervals between
 /// steps.
-fn add_leader_steps(metrics: &mut Metrics, win: &Attempt, first: &FirstTimes<'_>) {
-    let at = |tag: &str| first.get(win.by.as_str())?.get(tag).copied();
+fn add_leader_steps(metrics: &mut Metrics, winner: &Attempt, first: &FirstTimes<'_>) {
+    let at = |tag: &str| first.get(winner.by.as_str())?.get(tag).copied();
     put(metrics, "leader_sdown", at("+sdown"));
     put(metrics, "leader_odown", at("+odown"));
-    for (step, short) in LEADER {
-        let ms = if step == "try" { Some(win.began) } else { win.steps.get(step).copied() };
+    for (step, short) in LEADER_STEPS {
+        let ms = if step == "try" { Some(winner.began) } else { winner.steps.get(step).copied() };
         put(metrics, &format!("leader_{short}"), ms);
     }
-    for (a, b) in BETWEEN {
-        if let (Some(&Some(from)), Some(&Some(to))) = (metrics.get(a), metrics.get(b)) {
-            put(metrics, &between(a, b), round1(to - from));
+    for (from, to) in INTERVALS {
+        if let Some((start, end)) = value(metrics, from).zip(value(metrics, to)) {
+            put(metrics, &between(from, to), round1(end - start));
         }
     }
-    let others = first.iter().filter(|(node, _)| **node != win.by);
+    let others = first.iter().filter(|(node, _)| **node != winner.by);
     let switches = others.filter_map(|(_, times)| times.get("+switch-master"));
     put_range(
         metrics,
         "d_leader_switch_to_others",
-        switches.map(|ms| round1(ms - win.steps["switch-master"])),
+        switches.map(|ms| round1(ms - winner.steps["switch-master"])),
     );
 }
 
@@ -297,9 +306,9 @@ fn add_reconfiguration(metrics: &mut Metrics, events: &[Line]) {
 }
 
 /// Returns the first promotion since the successful attempt began, or else the first of all.
-fn promotion<'a>(events: &'a [Line], win: Option<&Attempt>) -> Option<&'a Line> {
+fn promotion<'a>(events: &'a [Line], winner: Option<&Attempt>) -> Option<&'a Line> {
     let mut all = events.iter().filter(|line| !line.by_sentinel() && line.text.contains(PROMOTED));
-    let by_winner = win.and_then(|win| all.clone().find(|line| line.ms >= win.began));
+    let by_winner = winner.and_then(|winner| all.clone().find(|line| line.ms >= winner.began));
     by_winner.or_else(|| all.next())
 }
 
@@ -325,7 +334,7 @@ fn add_return(metrics: &mut Metrics, events: &[Line], name: &str, addr: &str, si
     let mut back: BTreeMap<&str, f64> = BTreeMap::new();
     for line in events.iter().filter(|line| line.ms >= since) {
         if line.node == name {
-            for (key, _) in RETURN.into_iter().filter(|(_, text)| line.text.contains(text)) {
+            for (key, _) in RETURN_STEPS.into_iter().filter(|(_, text)| line.text.contains(text)) {
                 back.entry(key).or_insert(line.ms);
             }
         } else if line.by_sentinel() && line.text.starts_with(&convert) {
