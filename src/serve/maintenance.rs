@@ -93,19 +93,16 @@ impl Server {
     fn notify(&mut self, node: Option<usize>, name: &str, fields: Vec<Value>) -> i64 {
         let Some(maintenance) = &mut self.maintenance else { return 0 };
         maintenance.sequence += 1;
-        let closes_at = match (name, fields.first()) {
-            ("MOVING", Some(&Value::Int(seconds))) => {
-                let seconds = seconds.clamp(0, i64::from(u32::MAX)).unsigned_abs();
-                Some(self.world.now() + Dur::secs(seconds))
-            }
-            _ => None,
-        };
-        let message = [vec![text(name), Value::Int(maintenance.sequence)], fields].concat();
+        let mut message = vec![text(name), Value::Int(maintenance.sequence)];
+        message.extend(fields);
         let mut without_endpoint = message.clone();
+        let mut closes_at = None;
         if name == "MOVING"
-            && let Some(endpoint) = without_endpoint.last_mut()
+            && let [_name, _sequence, Value::Int(seconds), endpoint] = &mut without_endpoint[..]
         {
             *endpoint = Value::Nil;
+            let seconds = (*seconds).clamp(0, i64::from(u32::MAX)).unsigned_abs();
+            closes_at = Some(self.world.now() + Dur::secs(seconds));
         }
         let mut recipients = 0;
         for (&number, connection) in &mut self.connections {
