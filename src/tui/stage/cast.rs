@@ -2,6 +2,7 @@
 
 use ratatui::layout::Rect;
 
+use super::clients::place_clients;
 use super::route::Board;
 use super::table::TableLayout;
 use super::{StageCanvas, actor, columns, mesh, wall};
@@ -16,13 +17,11 @@ const NARROWEST_BOX: u16 = 11;
 const WIDE_BOX: u16 = 30;
 const WIDEST_BOX: u16 = 42;
 /// Replicas stand side by side if each gets at least this width.
-const COMFORTABLE_BOX: u16 = 18;
+pub(super) const COMFORTABLE_BOX: u16 = 18;
 /// Replicas that stand below each other leave this many columns for the link from their master.
 const INDENT: u16 = 3;
 /// The columns that a box needs besides the name: its borders, the sign and blanks.
 const AROUND_NAME: u16 = 6;
-/// If the width allows, this many clients are shown even above fewer shards.
-const GUARANTEED_CLIENTS: usize = 4;
 
 /// The rows that a table takes even from figures that could use them.
 const GUARANTEED_TABLE: u16 = 7;
@@ -94,14 +93,6 @@ enum CastForm {
     },
     /// There is no room for boxes.
     Table(TableLayout),
-}
-
-/// A part of the clients' row.
-struct ClientSpot<'a> {
-    area: Rect,
-    /// The nearest node below it.
-    head: Option<usize>,
-    clients: Vec<&'a Actor>,
 }
 
 impl Cast {
@@ -250,7 +241,7 @@ impl Cast {
 }
 
 /// Divides a row into equal cells. Each ends with a gutter, except for the last.
-fn cells(row: Rect, count: usize) -> Vec<Rect> {
+pub(super) fn cells(row: Rect, count: usize) -> Vec<Rect> {
     let count = count.max(1) as u16;
     let stride = (row.width + GUTTER) / count;
     let margin = (row.width + GUTTER - stride * count) / 2;
@@ -258,7 +249,7 @@ fn cells(row: Rect, count: usize) -> Vec<Rect> {
     (0..count).map(|index| Rect { x: row.x + margin + index * stride, width, ..row }).collect()
 }
 
-fn centred(cell: Rect, width: u16) -> Rect {
+pub(super) fn centred(cell: Rect, width: u16) -> Rect {
     let width = width.min(cell.width);
     Rect { x: cell.x + (cell.width - width) / 2, width, ..cell }
 }
@@ -315,68 +306,4 @@ fn place_shard(nodes: &[Actor], cell: Rect, size: RowHeights) -> Option<Vec<Host
         places.push(boxed(node, Rect { x, y, width: head.area.width - INDENT, ..row })?);
     }
     Some(places)
-}
-
-/// Places each client above the node that it writes to, and on its own side of any wall.
-fn place_clients(stage: &StageFrame, heads: &[usize], row: Rect) -> Vec<HostArea> {
-    let mut spots = client_spots(heads, row);
-    let most = spots.len().max(GUARANTEED_CLIENTS).min(usize::from(row.width / COMFORTABLE_BOX));
-    for client in shown_clients(stage, most) {
-        seat_client(stage, client, &mut spots);
-    }
-    let mut places = Vec::new();
-    for ClientSpot { area, clients, .. } in spots {
-        for (client, cell) in clients.iter().zip(cells(area, clients.len())) {
-            // A client with nothing to say needs no box.
-            let height = if client.lines.is_empty() { 1 } else { cell.height };
-            let cell = Rect { y: cell.y + (cell.height - height) / 2, height, ..cell };
-            places.push(HostArea {
-                host: client.host,
-                area: centred(cell, actor::client_width(client, cell)),
-            });
-        }
-    }
-    places
-}
-
-/// Returns a spot above each head. A single node has one on either side, too.
-fn client_spots<'a>(heads: &[usize], row: Rect) -> Vec<ClientSpot<'a>> {
-    let below = match heads {
-        [] | [_] => vec![heads.first().copied(); 3],
-        several => several.iter().copied().map(Some).collect(),
-    };
-    let areas = cells(row, below.len()).into_iter();
-    areas.zip(below).map(|(area, head)| ClientSpot { area, head, clients: Vec::new() }).collect()
-}
-
-/// Returns the clients that matter most, in the order in which they get a spot.
-fn shown_clients(stage: &StageFrame, most: usize) -> Vec<&Actor> {
-    let mut clients = Vec::from_iter(&stage.clients);
-    clients.sort_by_key(|client| (!client.lit, home_column(stage, client).is_none()));
-    clients.truncate(most);
-    // The order must not depend on what the lesson points at.
-    clients.sort_by_key(|client| (home_column(stage, client).is_none(), client.host));
-    clients
-}
-
-/// Adds a client to the emptiest spot on its side of the wall, as near to its shard as possible.
-fn seat_client<'a>(stage: &StageFrame, client: &'a Actor, spots: &mut [ClientSpot<'a>]) {
-    let home = home_column(stage, client).unwrap_or(spots.len() / 2);
-    let side = stage.side_of(client.host);
-    let best = spots.iter_mut().enumerate().min_by_key(|(column, spot)| {
-        let is_across_wall = spot.head.is_some_and(|head| stage.side_of(head) != side);
-        (is_across_wall, spot.clients.len(), column.abs_diff(home), *column < home)
-    });
-    if let Some((_, spot)) = best {
-        spot.clients.push(client);
-    }
-}
-
-/// Returns the column of the only shard that a client writes to, if there are several shards.
-fn home_column(stage: &StageFrame, client: &Actor) -> Option<usize> {
-    if stage.shards.len() == 1 {
-        return None;
-    }
-    let target = client.target?;
-    stage.shards.iter().position(|shard| shard.iter().any(|node| node.host == target))
 }
