@@ -190,35 +190,40 @@ impl Model {
             usize::from(areas.slots.width.saturating_sub(2)) * usize::from(areas.slots.height);
         self.keys_by_cell =
             if cells > 0 { world.keys_by_part(&self.shot.slots, cells) } else { Vec::new() };
+        let rows = usize::from(areas.panel().height);
         match self.panel {
             Panel::Topology => self.details.links = world.link_views(),
-            Panel::Beliefs => {
-                self.details.beliefs = world.beliefs();
-                let rows = usize::from(areas.panel().height);
-                let runs = self.shot.slots.iter().take(rows);
-                self.details.owners =
-                    runs.map(|r| (r.first, world.slot_beliefs(r.first))).collect();
-            }
-            Panel::Slot => {
-                self.details.slot = world.slot_beliefs(self.slot);
-                let holder =
-                    self.details.slot.iter().max_by_key(|b| (b.keys, b.owner == Some(b.believer)));
-                let keys =
-                    holder.map(|b| world.keys_of_slot(b.believer, self.slot, MAX_LISTED_KEYS));
-                self.details.slot_keys = keys.unwrap_or_default();
-            }
+            Panel::Beliefs => self.load_beliefs(rows),
+            Panel::Slot => self.load_slot(),
             Panel::Sentinels => self.details.sentinels = world.sentinel_views(),
-            Panel::Packets => {
-                self.details.flights = self.packets_around(usize::from(areas.panel().height))
-            }
-            Panel::Votes => {
-                let known = self.past().len();
-                if self.derived.analysed_events != Some(known) {
-                    self.details.failovers = failovers(&self.timeline, self.lang);
-                    self.derived.analysed_events = Some(known);
-                }
-            }
+            Panel::Packets => self.details.flights = self.packets_around(rows),
+            Panel::Votes => self.load_failovers(),
             panel => self.details.load(panel, world, self.node, self.lang),
+        }
+    }
+
+    fn load_beliefs(&mut self, rows: usize) {
+        let world = self.timeline.world();
+        self.details.beliefs = world.beliefs();
+        let runs = self.shot.slots.iter().take(rows);
+        self.details.owners = runs.map(|run| (run.first, world.slot_beliefs(run.first))).collect();
+    }
+
+    fn load_slot(&mut self) {
+        let world = self.timeline.world();
+        let beliefs = world.slot_beliefs(self.slot);
+        // List the keys of the node with the most, and prefer one that claims the slot.
+        let holder = beliefs.iter().max_by_key(|it| (it.keys, it.owner == Some(it.believer)));
+        let keys = holder.map(|it| world.keys_of_slot(it.believer, self.slot, MAX_LISTED_KEYS));
+        self.details.slot_keys = keys.unwrap_or_default();
+        self.details.slot = beliefs;
+    }
+
+    fn load_failovers(&mut self) {
+        let known = self.past().len();
+        if self.derived.analysed_events != Some(known) {
+            self.details.failovers = failovers(&self.timeline, self.lang);
+            self.derived.analysed_events = Some(known);
         }
     }
 }

@@ -1,18 +1,18 @@
-//! Draws a matrix of how each node sees the others, and which node it believes owns each slot.
+//! Draws a matrix of how each node sees the others, with the `owners` of the slots below it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect, style::Modifier};
 
-use super::{head, put_line};
+use super::{owners, put_line};
 use crate::base::{Id, tr};
 use crate::trace::HostId;
 use crate::tui::lesson::wrap::wrap;
-use crate::tui::words::{self, Localized, localized};
+use crate::tui::words::{Localized, localized};
 use crate::tui::{model::Model, theme::Ink};
-use crate::world::probe::beliefs::{Belief, SlotBelief};
+use crate::world::probe::beliefs::Belief;
 use crate::world::probe::view::{Observer, Opinion, Role};
 
 /// The columns for a row's state and epoch.
@@ -137,7 +137,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     }
     if used + 2 <= area.height {
         let below = Rect { y: area.y + used, height: area.height - used, ..area };
-        owners(m, frame, below);
+        owners::draw(m, frame, below);
     }
 }
 
@@ -151,10 +151,10 @@ fn differ_about(m: &Model, node: usize) -> bool {
     let beliefs = &m.details.beliefs;
     let mut epochs = BTreeSet::new();
     for row in beliefs.rows.iter().flatten() {
-        // `None` stands for not knowing the node.
-        epochs.insert(
-            row[node].map(|belief| if belief.role == Role::Master { belief.epoch } else { 0 }),
-        );
+        // The table shows only a master's epoch. `None` stands for not knowing the node.
+        let shown =
+            row[node].map(|belief| if belief.role == Role::Master { belief.epoch } else { 0 });
+        epochs.insert(shown);
     }
     epochs.len() > 1 || beliefs.differ_about(node)
 }
@@ -173,7 +173,7 @@ fn consensus(m: &Model, disputed: &[usize]) -> Consensus {
     let knows_others = |row: &Vec<Option<Belief>>| row.iter().flatten().count() > 1;
     let have_met = m.details.beliefs.rows.iter().flatten().any(knows_others);
     let states: BTreeSet<bool> = (0..m.nodes()).filter_map(|node| is_ok(m, node)).collect();
-    if m.details.owners.iter().any(|(_, all)| !have_same_owner(all)) {
+    if m.details.owners.iter().any(|(_, all)| !owners::have_same_owner(all)) {
         Consensus::OwnersDiffer
     } else if !have_met {
         Consensus::NotMet
@@ -239,13 +239,14 @@ fn ruler<'a>(names: impl Iterator<Item = &'a str>) -> String {
 
 /// Truncates or pads text to the width of a cell.
 fn fit(text: &str, cell: u16) -> String {
+    /// A wider cell ends with a blank.
+    const MAX_TIGHT_CELL: usize = 2;
     let cell = usize::from(cell);
-    let shown: String = if cell <= 2 && text.chars().count() > cell {
+    let shown: String = if cell <= MAX_TIGHT_CELL {
         // Keep the end of the name, because that is where node names differ.
-        let skip = text.chars().count() - cell;
-        text.chars().skip(skip).collect()
+        text.chars().skip(text.chars().count().saturating_sub(cell)).collect()
     } else {
-        text.chars().take(if cell > 2 { cell - 1 } else { cell }).collect()
+        text.chars().take(cell - 1).collect()
     };
     format!("{shown:<cell$}")
 }
@@ -275,39 +276,6 @@ fn content(belief: Option<Belief>, cell: CellSize) -> (String, Ink) {
         (Opinion::Fine, CellSize::Words) => (format!("ok {role}"), Ink::Good),
         (Opinion::Fine, CellSize::Number) => (role, Ink::Good),
         (Opinion::Fine, _) => ("·".into(), Ink::Good),
-    }
-}
-
-/// Returns whether all nodes agree on a slot's owner.
-fn have_same_owner(beliefs: &[SlotBelief]) -> bool {
-    beliefs.windows(2).all(|pair| pair[0].owner == pair[1].owner)
-}
-
-/// Draws which node owns each slot range, according to each node.
-fn owners(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let theme = m.theme;
-    let more = m.say(localized("each range and its owner", "每段槽及其负责节点"));
-    put_line(frame, area, 0, head(m, m.say(words::SLOTS), more));
-    let ranges = m.details.owners.iter().zip(&m.shot.slots).take(usize::from(area.height) - 1);
-    for (row, ((first, beliefs), range)) in (1..).zip(ranges) {
-        let mut spans = vec![theme.span(format!(" {first:>5}-{:<5} ", range.last), Ink::Faint)];
-        let mut believers: BTreeMap<Option<HostId>, Vec<&str>> = BTreeMap::new();
-        for belief in beliefs {
-            believers.entry(belief.owner).or_default().push(m.host_name(belief.believer));
-        }
-        for (owner, names) in &believers {
-            let name = owner.map_or(m.say(words::NOBODY), |host| m.host_name(host));
-            if believers.len() == 1 {
-                spans.push(
-                    theme.span(name, owner.map_or(Ink::Warn, |host| Ink::Node(host.index()))),
-                );
-                continue;
-            }
-            let by = tr!(m.lang, " (according to {})  ", "（{} 认为）  ", names.join(", "));
-            spans.push(theme.span(name, Ink::Warn));
-            spans.push(theme.span(by, Ink::Faint));
-        }
-        put_line(frame, area, row, Line::from(spans));
     }
 }
 

@@ -8,7 +8,7 @@ use crate::base::tr;
 use crate::tui::keys::{Action, Binding, KEYMAP, PICTURE_KEYS};
 use crate::tui::lesson::wrap::{width, wrap};
 use crate::tui::model::{Ask, Model, Overlay};
-use crate::tui::words::{self, localized};
+use crate::tui::words::{self, Localized, localized};
 use crate::tui::{console, theme::Ink};
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
@@ -34,24 +34,27 @@ fn input_line(m: &Model, frame: &mut Frame<'_>, area: Rect, ask: Ask, line: &str
         Ask::Console => format!(" {}> ", m.node_name(m.node)),
         ask => format!(" {}", m.say(ask.question())),
     };
-    let helps = match ask {
-        Ask::Console => [words::ASK_CONSOLE, words::ASK_OTHER],
-        _ => [words::ASK_OTHER; 2],
-    };
     // Show the end of a long line, where the cursor is.
     let room = usize::from(area.width).saturating_sub(Span::raw(question.as_str()).width() + 3);
     let from = line.chars().count().saturating_sub(room);
     let shown: String = line.chars().skip(from).collect();
-    // Show the longest help text that fits.
     let left = usize::from(area.width).saturating_sub(width(&question) + width(&shown) + 1);
-    let help =
-        helps.into_iter().map(|help| m.say(help)).find(|help| width(help) <= left).unwrap_or("");
+    let help = input_help(m, ask, left);
     let spans = vec![
         theme.span(question, Ink::Accent),
         theme.span(format!("{shown}▏"), Ink::Strong),
         theme.span(help, Ink::Faint),
     ];
     put_line(frame, area, 0, Line::from(spans));
+}
+
+/// Returns the longest help for an input line that fits into `room` columns.
+fn input_help(m: &Model, ask: Ask, room: usize) -> &'static str {
+    let helps: &[Localized] = match ask {
+        Ask::Console => &[words::ASK_CONSOLE, words::ASK_OTHER],
+        _ => &[words::ASK_OTHER],
+    };
+    helps.iter().map(|help| m.say(*help)).find(|help| width(help) <= room).unwrap_or_default()
 }
 
 /// Returns the lines of the transient note.

@@ -16,6 +16,7 @@ mod lower_half;
 mod menu;
 mod nodes;
 mod overlay;
+mod owners;
 mod packets;
 pub(super) mod palette;
 mod phases;
