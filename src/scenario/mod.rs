@@ -75,6 +75,7 @@ use crate::world::plan::Plan;
 pub(crate) use amend::{CaptionMark, amended_with_mark};
 pub use amend::{Remarks, amended};
 pub use diagnostics::{Diagnostics, Problem};
+#[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use file::source_of_text;
 pub use file::{Source, source};
 pub(crate) use json_schema::json_schema;

@@ -27,25 +27,25 @@ pub struct Named {
 pub fn named(scenario: &Source) -> Result<Vec<Named>, Box<Diagnostics>> {
     let file = read(&scenario.shown, &scenario.text).file;
     let lists = [
-        file.cluster.and_then(|t| t.into_inner().conf_files),
-        file.replication.and_then(|t| t.into_inner().conf_files),
-        file.sentinel.and_then(|t| t.into_inner().conf_files),
+        file.cluster.and_then(|table| table.into_inner().conf_files),
+        file.replication.and_then(|table| table.into_inner().conf_files),
+        file.sentinel.and_then(|table| table.into_inner().conf_files),
     ];
     let mut all = Vec::new();
     for name in lists.into_iter().flatten().flat_map(Spanned::into_inner) {
         let path = scenario.dir.join(name.get_ref());
-        let text = source(&path)?.text;
-        let text =
-            follow_includes(&path, text, &mut |path| Ok(read_text(path, MAX_BYTES)?.text)).text;
-        all.push(Named { place: name.span(), name: name.into_inner(), text });
+        let own_text = source(&path)?.text;
+        let whole =
+            follow_includes(&path, own_text, &mut |path| Ok(read_text(path, MAX_BYTES)?.text));
+        all.push(Named { place: name.span(), name: name.into_inner(), text: whole.text });
     }
-    for name in file.client.into_iter().filter_map(|c| c.into_inner().session) {
+    for name in file.client.into_iter().filter_map(|client| client.into_inner().session) {
         let path = scenario.dir.join(name.get_ref());
         let text = read_text(&path, MAX_SESSION_BYTES)
             .map_err(|wrong| Diagnostics::whole_file(&path.display().to_string(), wrong, None))?;
         all.push(Named { place: name.span(), name: name.into_inner(), text: text.text });
     }
-    all.sort_by_key(|n| n.place.start);
+    all.sort_by_key(|file| file.place.start);
     Ok(all)
 }
 

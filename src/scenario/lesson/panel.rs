@@ -88,14 +88,14 @@ impl Panel {
 
     /// Finds a panel by its title, or by the name used in `--view` and in lesson files.
     pub fn named(name: &str) -> Option<Panel> {
-        let is = |r: &&PanelSpec| {
-            [r.name, r.title.en].iter().any(|n| n.eq_ignore_ascii_case(name.trim()))
-        };
-        PANELS.iter().find(is).map(|r| r.panel)
+        let name = name.trim();
+        let is_called = |known: &str| known.eq_ignore_ascii_case(name);
+        let spec = PANELS.iter().find(|spec| is_called(spec.name) || is_called(spec.title.en))?;
+        Some(spec.panel)
     }
 
     fn row(self) -> &'static PanelSpec {
-        PANELS.iter().find(|r| r.panel == self).expect("every panel has a row")
+        PANELS.iter().find(|spec| spec.panel == self).expect("every panel has a row")
     }
 
     /// Returns the name used in `--view` and in lesson files.

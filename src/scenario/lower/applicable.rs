@@ -131,30 +131,23 @@ impl Lower {
         if clients.is_empty() && table.client.is_some() {
             return;
         }
-        let mut has_writer = false;
-        let mut has_reader = false;
-        for client in clients {
-            match &client.spec {
-                ClientSpec::App(app) => {
-                    has_writer = true;
-                    has_reader |= app.reads > 0;
-                }
-                ClientSpec::Writer { .. } | ClientSpec::Sentinel(_) => has_writer = true,
-                ClientSpec::Prober { .. } | ClientSpec::Outside(_) => {}
-            }
+        let has_writer = clients.iter().any(|client| counts_writes(&client.spec));
+        let has_reader = clients
+            .iter()
+            .any(|client| matches!(&client.spec, ClientSpec::App(app) if app.reads > 0));
+        if has_writer && (has_reader || table.stale_reads.is_none()) {
+            return;
         }
-        let message = if !has_writer {
-            tr!(
-                "`expect.writes` needs a client whose writes are counted",
-                "`expect.writes` 需要一个会统计写入结果的客户端"
-            )
-        } else if table.stale_reads.is_some() && !has_reader {
+        let message = if has_writer {
             tr!(
                 "`stale-reads` needs a client with `reads` above 0",
                 "`stale-reads` 需要一个 `reads` 大于 0 的客户端"
             )
         } else {
-            return;
+            tr!(
+                "`expect.writes` needs a client whose writes are counted",
+                "`expect.writes` 需要一个会统计写入结果的客户端"
+            )
         };
         let help = tr!(
             "use a [[client]] with `kind = \"app\"`, or check a value with `expect.key`",
@@ -279,6 +272,13 @@ impl Lower {
         let clients = if has_clients { self.clients.as_slice() } else { &[] };
         let clients = clients.iter().map(|client| client.name.as_str());
         nodes.map(|node| node.name.as_str()).chain(clients)
+    }
+}
+
+fn counts_writes(client: &ClientSpec) -> bool {
+    match client {
+        ClientSpec::App(_) | ClientSpec::Writer { .. } | ClientSpec::Sentinel(_) => true,
+        ClientSpec::Prober { .. } | ClientSpec::Outside(_) => false,
     }
 }
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::groups::{Among, Naming};
-use super::{Lower, MAX_STEPS, errors::too_many};
+use super::{Lower, MAX_STEPS, errors::too_many, span};
 use crate::base::{Dur, localized, tr};
 use crate::check::happening::happening;
 use crate::scenario::Question;
@@ -14,6 +14,25 @@ use crate::world::plan::Action;
 use crate::world::steps::{DraftStep, StepKind};
 use crate::world::trigger::Trigger;
 
+/// The steps that wait for an event, each group behind its trigger.
+#[derive(Default)]
+struct WaitingSteps {
+    steps: Vec<DraftStep>,
+    /// The time and the trigger of the last group, which further steps with both can join.
+    last_group: Option<(Dur, Trigger)>,
+}
+
+impl WaitingSteps {
+    fn add(&mut self, at: Dur, trigger: Trigger, steps: Vec<DraftStep>) {
+        let group = Some((at, trigger.clone()));
+        if self.last_group != group {
+            self.steps.push(DraftStep { at, kind: StepKind::Trigger(trigger) });
+            self.last_group = group;
+        }
+        self.steps.extend(steps);
+    }
+}
+
 impl Lower {
     pub(super) fn steps(&mut self, list: &[Spanned<schema::Step>]) {
         if let Some(first) = list.get(MAX_STEPS) {
@@ -21,8 +40,7 @@ impl Lower {
         }
         self.note_moves(list);
         let mut last = Dur::ZERO;
-        let mut waiting = Vec::new();
-        let mut open_trigger = None;
+        let mut waiting = WaitingSteps::default();
         let line_ends: Vec<usize> =
             memchr::memchr_iter(b'\n', self.input.text.as_bytes()).collect();
         for step in list.iter().take(MAX_STEPS) {
@@ -30,20 +48,14 @@ impl Lower {
             let time = self.time_of_step(step, last);
             last = last.max(time);
             let drafts = self.step(table, step.span(), time, &line_ends);
-            let Some(trigger) = self.trigger(table) else {
-                self.timeline.steps.extend(drafts);
-                continue;
-            };
-            let wait = Some((time, trigger.clone()));
-            if open_trigger != wait {
-                waiting.push(DraftStep { at: time, kind: StepKind::Trigger(trigger) });
-                open_trigger = wait;
+            match self.trigger(table) {
+                Some(trigger) => waiting.add(time, trigger, drafts),
+                None => self.timeline.steps.extend(drafts),
             }
-            waiting.extend(drafts);
         }
         // A trigger applies to all subsequent steps with the same timestamp, so steps without a
         // trigger must come first.
-        self.timeline.steps.append(&mut waiting);
+        self.timeline.steps.extend(waiting.steps);
         self.timeline.steps.sort_by_key(|step| step.at);
     }
 
@@ -120,9 +132,7 @@ impl Lower {
                 help,
             );
         }
-        if let Some(fixed) =
-            table.expect.as_ref().map(Spanned::span).or(table.ask.as_ref().map(Spanned::span))
-        {
+        if let Some(fixed) = span(&table.expect).or(span(&table.ask)) {
             let help = tr!(
                 "move it to a step without `after`; expect.order checks the order of events",
                 "请把它移到没有 `after` 的步骤中；事件的先后顺序可以用 `expect.order` 检查"
@@ -161,9 +171,9 @@ impl Lower {
         }
         let actions = self.actions_of_step(table);
         drafts.extend(actions.into_iter().map(|kind| DraftStep { at, kind }));
-        if let Some(e) = &table.expect {
-            let line = line_ends.partition_point(|&end| end < e.span().start) as u32 + 1;
-            self.expect(e.get_ref(), e.span(), at, line);
+        if let Some(expect) = &table.expect {
+            let line = line_ends.partition_point(|&end| end < expect.span().start) as u32 + 1;
+            self.expect(expect.get_ref(), expect.span(), at, line);
         }
         if let Some(ask) = &table.ask {
             self.ask(ask, at);
