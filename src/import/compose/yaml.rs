@@ -42,13 +42,15 @@ impl Yaml {
 
     /// Returns what a copy of it costs.
     pub fn bytes(&self) -> usize {
-        ExpansionBudget::STEP
-            + match self {
-                Yaml::Null => 0,
-                Yaml::Text(text) => text.len(),
-                Yaml::List(items) => items.iter().map(Yaml::bytes).sum(),
-                Yaml::Map(entries) => entries.iter().map(|(k, v)| k.len() + v.bytes()).sum(),
+        let contents = match self {
+            Yaml::Null => 0,
+            Yaml::Text(text) => text.len(),
+            Yaml::List(items) => items.iter().map(Yaml::bytes).sum(),
+            Yaml::Map(entries) => {
+                entries.iter().map(|(key, value)| key.len() + value.bytes()).sum()
             }
+        };
+        ExpansionBudget::STEP + contents
     }
 
     pub fn text(&self) -> Option<&str> {
@@ -103,10 +105,8 @@ pub(super) fn parse(
                 (closed.finish(), anchor)
             }
             Event::Scalar { value, style, anchor_id, .. } => {
-                let is_plain = matches!(style, ScalarStyle::Plain { .. });
-                let is_null = is_plain && matches!(&*value, "" | "~" | "null");
                 let text = interpolate(&value);
-                let value = if is_null { Yaml::Null } else { Yaml::Text(text) };
+                let value = if is_null(&value, style) { Yaml::Null } else { Yaml::Text(text) };
                 (Subtree { value, depth: 0 }, anchor_id)
             }
             Event::Alias { anchor_id, .. } => {
@@ -128,14 +128,20 @@ pub(super) fn parse(
             budget.spend(found.value.bytes());
             anchors.insert(anchor, found.clone());
         }
+        if budget.is_spent() {
+            break;
+        }
         match open.last_mut() {
-            _ if budget.is_spent() => break,
             Some(parent) => parent.items.push(found),
             None if found.value == Yaml::Null => {}
             None => return Ok(found.value),
         }
     }
     Ok(Yaml::Null)
+}
+
+fn is_null(scalar: &str, style: ScalarStyle) -> bool {
+    matches!(style, ScalarStyle::Plain { .. }) && matches!(scalar, "" | "~" | "null")
 }
 
 fn place(file: &str, marker: &Marker) -> String {

@@ -81,26 +81,29 @@ impl Shell<'_, '_> {
         let words: Vec<String> = arguments.iter().map(|word| without_unset(word)).collect();
         let mut words: Vec<&str> = words.iter().map(String::as_str).collect();
         words.retain(|word| !matches!(*word, "]" | "]]"));
-        let is_negated = words.first() == Some(&"!");
-        let holds = match words[usize::from(is_negated)..] {
-            _ if words.iter().any(|word| is_unknown(word)) => return None,
+        if words.iter().any(|word| is_unknown(word)) {
+            return None;
+        }
+        match &words[..] {
+            ["!", condition @ ..] => Some(!self.holds(condition)?),
+            condition => self.holds(condition),
+        }
+    }
+
+    fn holds(&self, condition: &[&str]) -> Option<bool> {
+        let number = |word: &str| word.parse::<i64>().ok();
+        Some(match *condition {
             [value] | ["-n", value] => !value.is_empty(),
             ["-z", value] => value.is_empty(),
             ["-f" | "-e" | "-s" | "-r", path] => self.container.has_file(path),
             [left, "=" | "==" | "-eq", right] => left == right,
             [left, "!=" | "-ne", right] => left != right,
-            [left, comparison @ ("-lt" | "-le" | "-gt" | "-ge"), right] => {
-                let order = left.parse::<i64>().ok()?.cmp(&right.parse().ok()?);
-                match comparison {
-                    "-lt" => order.is_lt(),
-                    "-le" => order.is_le(),
-                    "-gt" => order.is_gt(),
-                    _ => order.is_ge(),
-                }
-            }
+            [left, "-lt", right] => number(left)? < number(right)?,
+            [left, "-le", right] => number(left)? <= number(right)?,
+            [left, "-gt", right] => number(left)? > number(right)?,
+            [left, "-ge", right] => number(left)? >= number(right)?,
             _ => return None,
-        };
-        Some(holds != is_negated)
+        })
     }
 
     fn printf(&self, arguments: &[String]) -> String {
@@ -126,13 +129,16 @@ impl Shell<'_, '_> {
     fn sed(&mut self, arguments: &[String], input: &str) -> CommandResult {
         let mut scripts = Vec::new();
         let mut files = Vec::new();
-        for (i, word) in arguments.iter().enumerate().filter(|(_, word)| !word.starts_with('-')) {
-            let is_script = scripts.is_empty() || arguments[i - 1] == "-e";
-            if is_script {
-                scripts.push(word);
-            } else {
-                files.push(word);
+        let mut follows_script_option = false;
+        for word in arguments {
+            if !word.starts_with('-') {
+                if scripts.is_empty() || follows_script_option {
+                    scripts.push(word);
+                } else {
+                    files.push(word);
+                }
             }
+            follows_script_option = word == "-e";
         }
         let mut text = files.first().map_or(input.into(), |path| self.contents(path));
         for command in scripts.iter().flat_map(|script| script.split([';', '\n'])) {
