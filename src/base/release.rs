@@ -45,8 +45,9 @@ impl Release {
     /// versions 9 and later are assumed to be Valkey.
     pub fn of(server: Option<&str>, number: &str) -> Option<Release> {
         let number = number_of(number)?;
+        let [major, ..] = number;
         let valkey =
-            server.map_or(number[0] >= 9, |name| name.to_ascii_lowercase().starts_with("valkey"));
+            server.map_or(major >= 9, |name| name.to_ascii_lowercase().starts_with("valkey"));
         Some(Release { valkey, number })
     }
 
@@ -75,7 +76,8 @@ impl Release {
 
     /// Returns the release series: whether the server is Valkey, and the major and minor version.
     pub fn series(self) -> (bool, [u32; 2]) {
-        (self.valkey, [self.number[0], self.number[1]])
+        let [major, minor, _patch] = self.number;
+        (self.valkey, [major, minor])
     }
 
     /// Returns `redis` or `valkey`, the server name in the reply to HELLO.
@@ -107,7 +109,10 @@ impl Release {
 
 fn number_of(text: &str) -> Option<[u32; 3]> {
     let mut parts = text.split(['.', '-']).map(|part| part.parse().ok());
-    Some([parts.next()??, parts.next()??, parts.next().flatten().unwrap_or(0)])
+    let major = parts.next().flatten()?;
+    let minor = parts.next().flatten()?;
+    let patch = parts.next().flatten().unwrap_or(0);
+    Some([major, minor, patch])
 }
 
 impl std::fmt::Display for Release {
