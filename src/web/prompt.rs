@@ -43,8 +43,10 @@ impl Session {
         }
         let nodes = launch::new_nodes(line, &self.plan)?;
         let Some(first) = nodes.first() else { return Ok(None) };
-        Loaded { scenario: self.scenario, staging: self.staging, source: self.source } =
-            launch::with_nodes(&self.source, &nodes, line)?;
+        let Loaded { scenario, staging, source } = launch::with_nodes(&self.source, &nodes, line)?;
+        self.scenario = scenario;
+        self.staging = staging;
+        self.source = source;
         self.plan = Arc::clone(&self.scenario.plan);
         self.consultation = None;
         for branch in &mut self.branches {
@@ -79,13 +81,7 @@ impl Session {
                 Ok(json!({"info": self.info()}))
             }
             Request::Save(file) => Ok(json!({"save": file})),
-            Request::Steps => {
-                let branch = self.branch();
-                let toml = |(at, action): &(SimTime, Action)| {
-                    steps::toml(&self.plan, at.since(branch.formed_at()), action)
-                };
-                Ok(json!({"print": branch.actions().iter().map(toml).collect::<String>().trim()}))
-            }
+            Request::Steps => Ok(json!({"print": self.actions_as_steps().trim()})),
             Request::Help => {
                 let help = console::help(self.branch().is_cluster(), lang);
                 Ok(json!({"print": help.join("\n")}))
@@ -94,6 +90,15 @@ impl Session {
                 Err(error!("`when` works only in the terminal", "`when` 只能在终端播放器里用"))
             }
         }
+    }
+
+    fn actions_as_steps(&self) -> String {
+        let branch = self.branch();
+        let mut text = String::new();
+        for (at, action) in branch.actions() {
+            text += &steps::toml(&self.plan, at.since(branch.formed_at()), action);
+        }
+        text
     }
 
     /// Rehearses remedies from time `t`. The frames from then on have the advice.

@@ -33,19 +33,20 @@ impl Scene<'_> {
         if self.failover().is_none() || !self.is_responsive(node) || self.is_master(node) {
             return None;
         }
+        // The latest event about an election decides.
         for event in self.recent_events_of(node) {
-            return match event.fact {
+            match event.fact {
                 Fact::VoteReceived { votes, needed, .. } => {
-                    Some(Candidacy::Counting { votes, needed })
+                    return Some(Candidacy::Counting { votes, needed });
                 }
-                Fact::ElectionStarted { .. } => Some(Candidacy::Asking),
+                Fact::ElectionStarted { .. } => return Some(Candidacy::Asking),
                 Fact::ElectionScheduled { delay_ms, rank, .. } => {
                     let due = SimTime(event.at.0.saturating_add_signed(delay_ms * 1000));
-                    Some(Candidacy::Scheduled { at: event.at, due, rank })
+                    return Some(Candidacy::Scheduled { at: event.at, due, rank });
                 }
-                Fact::ElectionWon { .. } | Fact::Reconfigured { .. } | Fact::Killed => None,
-                _ => continue,
-            };
+                Fact::ElectionWon { .. } | Fact::Reconfigured { .. } | Fact::Killed => break,
+                _ => {}
+            }
         }
         None
     }

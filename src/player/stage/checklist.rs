@@ -1,22 +1,15 @@
 //! The steps of a failover as a list, with a tick for those that are done.
 
-use super::failover::USUAL_PHASES;
+use super::failover::{FailoverProgress, USUAL_PHASES};
 use super::{Figure, FigureRow, Scene, Span, format_clock};
 use crate::base::{SimTime, tr};
 use crate::player::panels::Ink;
 use crate::trace::phase::Phase;
 
 impl Scene<'_> {
-    /// Returns `None` unless the failover is an automatic one.
+    /// Returns `None` unless a failover takes the usual steps.
     pub(super) fn checklist(&self) -> Option<Figure> {
-        let failover = self.failover().filter(|failover| !failover.is_manual)?;
-        // The steps describe a master that has gone silent, and a failover that was not forced.
-        let silence = failover.end_of(Phase::Silence);
-        let is_forced = failover.current.is_none_or(|phase| phase >= Phase::Votes)
-            && failover.end_of(Phase::Agreement).is_none();
-        if is_forced || silence == Some(failover.began) {
-            return None;
-        }
+        let failover = self.failover().filter(|failover| takes_usual_steps(failover))?;
         let victim = self.name(failover.victim);
         let fault = tr!(self.lang, "{victim} stops answering", "{victim} 不再响应");
         let mut rows = vec![self.checklist_row(Some(failover.began), fault)];
@@ -43,39 +36,59 @@ impl Scene<'_> {
 
     /// Describes the end of one of the [`USUAL_PHASES`].
     fn end_of_phase(&self, phase: Phase, victim: &str) -> String {
+        if self.is_cluster() {
+            self.cluster_step(phase, victim)
+        } else {
+            self.sentinel_step(phase, victim)
+        }
+    }
+
+    fn cluster_step(&self, phase: Phase, victim: &str) -> String {
         match phase {
-            Phase::Silence if self.is_cluster() => tr!(
+            Phase::Silence => tr!(
                 self.lang,
                 "no reply, so others suspect {victim} (PFAIL)",
                 "没有响应，其他节点怀疑 {victim}（PFAIL）"
             ),
+            Phase::Agreement => {
+                tr!(self.lang, "most masters agree (FAIL)", "多数主节点认定下线（FAIL）")
+            }
+            Phase::ElectionDelay => tr!(
+                self.lang,
+                "after a delay, a replica asks for votes",
+                "等待片刻后，一个从节点请求投票"
+            ),
+            _ => tr!(self.lang, "the other masters elect it", "其他主节点选它当主节点"),
+        }
+    }
+
+    fn sentinel_step(&self, phase: Phase, victim: &str) -> String {
+        match phase {
             Phase::Silence => tr!(
                 self.lang,
                 "no reply, so a sentinel finds {victim} down (SDOWN)",
                 "没有响应，一个哨兵认为 {victim} 主观下线（SDOWN）"
             ),
-            Phase::Agreement if self.is_cluster() => {
-                tr!(self.lang, "most masters agree (FAIL)", "多数主节点认定下线（FAIL）")
-            }
             Phase::Agreement => tr!(
                 self.lang,
                 "a quorum of sentinels agrees (ODOWN)",
                 "达到 quorum，判定客观下线（ODOWN）"
-            ),
-            Phase::ElectionDelay if self.is_cluster() => tr!(
-                self.lang,
-                "after a delay, a replica asks for votes",
-                "等待片刻后，一个从节点请求投票"
             ),
             Phase::ElectionDelay => tr!(
                 self.lang,
                 "a sentinel asks for votes, to be the leader",
                 "一个哨兵请求投票，竞选领头哨兵"
             ),
-            _ if self.is_cluster() => {
-                tr!(self.lang, "the other masters elect it", "其他主节点选它当主节点")
-            }
             _ => tr!(self.lang, "the leader promotes a replica", "领头哨兵把一个从节点升为主节点"),
         }
     }
+}
+
+/// The usual steps are those of a master that has gone silent, and of a failover that was neither
+/// asked for nor forced.
+fn takes_usual_steps(failover: &FailoverProgress) -> bool {
+    let is_past_agreement = failover.current.is_none_or(|phase| phase >= Phase::Votes);
+    let is_forced = is_past_agreement && failover.end_of(Phase::Agreement).is_none();
+    let lacks_silence = failover.end_of(Phase::Silence) == Some(failover.began);
+    !(failover.is_manual || is_forced || lacks_silence)
 }

@@ -67,12 +67,9 @@ impl Scene<'_> {
             return None;
         }
         let name = self.name(watcher);
-        let mut labels = vec![tr!(self.lang, "timers of {name}", "{name} 的计时器")];
-        if peers > MAX_TIMERS {
-            labels.push(tr!(self.lang, "{MAX_TIMERS} of {peers}", "{MAX_TIMERS}/{peers}"));
-        }
-        let mut labels = labels.into_iter();
+        let mut labels = self.row_labels(name, peers).into_iter();
         let shown = peers_to_show(silences);
+        // The rows are equally long, as far as possible.
         let row_count = shown.len().div_ceil(TIMERS_IN_ROW);
         let mut rows = Vec::new();
         for row in shown.chunks(shown.len().div_ceil(row_count)) {
@@ -81,6 +78,15 @@ impl Scene<'_> {
             rows.push(FigureRow { label, gauge: Some(Gauge::Timers(timers)), text: Vec::new() });
         }
         Some(Figure::new(rows, cue.has(&Pointer::Timers(name.into()))))
+    }
+
+    /// The second row says how many timers are shown, if some are left out.
+    fn row_labels(&self, name: &str, peers: usize) -> Vec<String> {
+        let mut labels = vec![tr!(self.lang, "timers of {name}", "{name} 的计时器")];
+        if peers > MAX_TIMERS {
+            labels.push(tr!(self.lang, "{MAX_TIMERS} of {peers}", "{MAX_TIMERS}/{peers}"));
+        }
+        labels
     }
 
     /// Returns the node or the sentinel whose timer for a master has run out first, while its

@@ -36,18 +36,26 @@ impl Scene<'_> {
         let mut arrows: Vec<Arrow> = Vec::new();
         for packet in self.world.tapped().rev() {
             let Message::Request(words) = &packet.message else { continue };
+            // Sentinels still use the old name of the command.
             let [command, host, port] = &words[..] else { continue };
             let to = packet.to.index();
             if *command != b"SLAVEOF" || arrows.iter().any(|arrow| arrow.to == to) {
                 continue;
             }
-            let [host, port] = [host, port].map(|word| String::from_utf8_lossy(word));
-            let master = self.node_at(&format!("{host}:{port}")).map(|node| self.name(node).into());
-            let label = format!("REPLICAOF {}", master.unwrap_or(format!("{host} {port}")));
-            let order = message(packet.from.index(), to, label, Ink::Accent);
+            let order = message(packet.from.index(), to, self.order_label(host, port), Ink::Accent);
             arrows.push(Arrow { broken: packet.arrives.is_none(), ..order });
         }
         arrows
+    }
+
+    /// Replaces the address by the name of its node, if it has one. `NO ONE` stays as it is.
+    fn order_label(&self, host: &[u8], port: &[u8]) -> String {
+        let host = String::from_utf8_lossy(host);
+        let port = String::from_utf8_lossy(port);
+        match self.node_at(&format!("{host}:{port}")) {
+            Some(master) => format!("REPLICAOF {}", self.name(master)),
+            None => format!("REPLICAOF {host} {port}"),
+        }
     }
 
     /// Returns the latest request with which each client has asked a sentinel for the master.

@@ -46,14 +46,21 @@ enum LoneSuspicion {
     Pfail { master: usize, doubters: Hosts },
 }
 
+/// The hosts on one side of a partition.
+struct SideMembers {
+    nodes: Hosts,
+    clients: Hosts,
+}
+
 impl Scene<'_> {
-    /// Returns a clause for each fault. The caption has already said that the hosts `told` are
-    /// silent or cut off.
-    pub(in crate::player::stage) fn faults(&self, told: &Hosts) -> Vec<String> {
-        let mut faults = self.silent_nodes(told);
-        let sides = self.cut_off_sides().iter().filter(|side| !self.is_side_told(side, told));
+    /// Returns a clause for each fault. The caption has already said that the `mentioned` hosts
+    /// are silent or cut off.
+    pub(in crate::player::stage) fn faults(&self, mentioned: &Hosts) -> Vec<String> {
+        let mut faults = self.silent_nodes(mentioned);
+        let sides =
+            self.cut_off_sides().iter().filter(|side| !self.is_side_mentioned(side, mentioned));
         faults.extend(sides.map(|side| ActiveFault::CutOffSide(side)));
-        faults.extend(self.cut_links(told));
+        faults.extend(self.cut_links(mentioned));
         faults.extend(self.hindrances());
         faults.extend(self.tilted_sentinels());
         faults.into_iter().map(|fault| self.describe_fault(fault)).collect()
@@ -69,10 +76,11 @@ impl Scene<'_> {
             || self.tilted_sentinels().is_some()
     }
 
-    fn silent_nodes(&self, told: &Hosts) -> Vec<ActiveFault<'_>> {
+    fn silent_nodes(&self, mentioned: &Hosts) -> Vec<ActiveFault<'_>> {
         let mut faults = Vec::new();
         for (reason, all) in self.silent_by_reason() {
-            let nodes = if zone_of(self.world, &all).is_some() { all } else { &all - told };
+            // A whole zone is named as such, even if some of its nodes have been mentioned.
+            let nodes = if zone_of(self.world, &all).is_some() { all } else { &all - mentioned };
             if !nodes.is_empty() {
                 faults.push(ActiveFault::Silent(reason, nodes));
             }
@@ -80,20 +88,20 @@ impl Scene<'_> {
         faults
     }
 
-    fn is_side_told(&self, side: &[usize], told: &Hosts) -> bool {
-        let (nodes, clients) = self.members_of(side);
+    fn is_side_mentioned(&self, side: &[usize], mentioned: &Hosts) -> bool {
+        let SideMembers { nodes, clients } = self.members_of(side);
         if clients.is_empty() {
-            nodes.is_subset(told) && zone_of(self.world, &nodes).is_none()
+            nodes.is_subset(mentioned) && zone_of(self.world, &nodes).is_none()
         } else {
-            !clients.is_disjoint(told)
+            !clients.is_disjoint(mentioned)
         }
     }
 
     /// Returns the cuts of the host that has the most within its side.
-    fn cut_links(&self, told: &Hosts) -> Option<ActiveFault<'_>> {
+    fn cut_links(&self, mentioned: &Hosts) -> Option<ActiveFault<'_>> {
         let apart = self.cuts_within_sides();
         let (host, others) = apart.iter().rev().max_by_key(|(_, others)| others.len())?;
-        if told.contains(host) && self.world.hosts[*host].is_active() {
+        if mentioned.contains(host) && self.world.hosts[*host].is_active() {
             return None;
         }
         let alike = apart.iter().filter(|(_, theirs)| *theirs == others).map(|(host, _)| *host);
@@ -160,10 +168,10 @@ impl Scene<'_> {
         silent
     }
 
-    /// Returns the nodes and the clients on a side of a partition.
-    fn members_of(&self, side: &[usize]) -> (Hosts, Hosts) {
+    fn members_of(&self, side: &[usize]) -> SideMembers {
         let hosts = side.iter().copied().filter(|&host| self.is_in_use(host));
-        hosts.map(HostId::new).partition(|host| self.is_node(host.index()))
+        let (nodes, clients) = hosts.map(HostId::new).partition(|host| self.is_node(host.index()));
+        SideMembers { nodes, clients }
     }
 
     /// Whether a host is a client, or a node that has run.
@@ -275,7 +283,7 @@ impl Scene<'_> {
 
     /// Describes a side of a partition other than the main one.
     pub(super) fn describe_side(&self, side: &[usize]) -> String {
-        let (nodes, clients) = self.members_of(side);
+        let SideMembers { nodes, clients } = self.members_of(side);
         let subject = self.subject(&nodes);
         let with = self.with_verb(&clients, "is", "are");
         if nodes.is_empty() {
