@@ -52,6 +52,14 @@ pub(crate) struct Headline {
     pub sentence: String,
 }
 
+/// The worst time for which a replica was out of sync.
+struct WorstGap {
+    replica: HostId,
+    span: Span,
+    /// The full synchronisations that it began in that time.
+    full_syncs: usize,
+}
+
 impl Experience {
     pub fn of(w: &World) -> Experience {
         let readings = w.readings();
@@ -88,6 +96,7 @@ impl Experience {
 
     /// Returns the most important topic on which there is something to say.
     pub fn headline(&self, w: &World) -> Option<Headline> {
+        // A replica that fails to synchronise again and again matters more than anything else.
         let is_loop =
             self.syncs.worst_gap().is_some_and(|(_, gap)| !gap.is_over) && self.syncs.full() > 1;
         let topics: &[Topic] = if is_loop {
@@ -121,27 +130,36 @@ impl Experience {
         }
     }
 
+    /// Says how many requests failed, and how long the others took. `None` without requests.
     pub fn request_sentence(&self) -> Option<String> {
+        (self.requests() > 0).then(|| self.with_latencies(self.failure_sentence()))
+    }
+
+    fn failure_sentence(&self) -> String {
         let all = counted(self.requests(), "request", "个请求");
+        if self.total.failed == 0 {
+            return tr!("None of {all} failed.", "{all}全部成功。");
+        }
         let failed = fine_percent(self.total.failed, self.requests());
-        let outcome = match self.total.failed {
-            0 if self.requests() == 0 => return None,
-            0 => tr!("None of {all} failed.", "{all}全部成功。"),
-            _ => tr!("{failed} of {all} failed.", "{all}中有 {failed} 失败。"),
-        };
-        let Some(max) = self.latencies.max().map(Dur::rounded) else { return Some(outcome) };
-        let [median, p99] = [50, 99]
-            .map(|percent| self.latencies.percentile(percent).unwrap_or_default().readable());
+        tr!("{failed} of {all} failed.", "{all}中有 {failed} 失败。")
+    }
+
+    fn with_latencies(&self, outcome: String) -> String {
+        let Some(max) = self.latencies.max().map(Dur::rounded) else { return outcome };
+        let percentile =
+            |percent| self.latencies.percentile(percent).unwrap_or_default().readable();
+        let median = percentile(50);
         if self.latencies.count() < MIN_P99_SAMPLE {
-            return Some(tr!(
+            return tr!(
                 "{outcome} Latency: median {median}, max {max}.",
                 "{outcome}延迟：中位数 {median}，最长 {max}。"
-            ));
+            );
         }
-        Some(tr!(
+        let p99 = percentile(99);
+        tr!(
             "{outcome} Latency: median {median}, p99 {p99}, max {max}.",
             "{outcome}延迟：中位数 {median}，p99 {p99}，最长 {max}。"
-        ))
+        )
     }
 
     fn tool_sentence(&self) -> Option<String> {
@@ -170,17 +188,23 @@ impl Experience {
         ))
     }
 
-    fn sync_sentence(&self, w: &World) -> Option<String> {
+    /// Returns `None` if no replica has tried to synchronise.
+    fn worst_gap(&self) -> Option<WorstGap> {
         if self.syncs.attempts.is_empty() {
             return None;
         }
-        let (replica, gap) = self.syncs.worst_gap()?;
-        let own = self.syncs.attempts_in(replica, gap);
-        let full = own.filter(|attempt| attempt.cause.is_some()).count();
+        let (replica, span) = self.syncs.worst_gap()?;
+        let own = self.syncs.attempts_in(replica, span);
+        let full_syncs = own.filter(|attempt| attempt.cause.is_some()).count();
+        Some(WorstGap { replica, span, full_syncs })
+    }
+
+    fn sync_sentence(&self, w: &World) -> Option<String> {
+        let WorstGap { replica, span, full_syncs } = self.worst_gap()?;
         let replica = w.names.host_name(replica);
-        let time = gap.length().readable();
-        let syncs = counted(full, "full synchronisation", "次全量同步");
-        Some(match (gap.is_over, full) {
+        let time = span.length().readable();
+        let syncs = counted(full_syncs, "full synchronisation", "次全量同步");
+        Some(match (span.is_over, full_syncs) {
             (true, 0) => tr!(
                 "{replica} was back in sync after {time}, by a partial synchronisation.",
                 "{replica} 通过部分同步，在 {time} 后恢复同步。"

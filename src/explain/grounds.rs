@@ -217,14 +217,15 @@ fn absence(w: &World, outage: &Outage, cause: Cause, span: Span) -> Blame {
         blame.add(long_isolation(w, master, span.from));
     }
     // A brief fault adds nothing beside one that covers it, unless it is the visible cause.
-    let is_shadowed = |fault: &Entry| {
-        let covers =
-            |other: &Entry| other.from <= fault.from + MIN_OUTAGE && other.until > fault.until;
-        let is_slight = !fault.kind.stops_process() && !blame::outlasts_timeout(w, fault);
-        let is_seen = cause.reason == Reason::CutOff && fault.kind == FaultKind::Cut;
-        is_slight && !is_seen && blame.faults(w).any(covers)
-    };
-    Blame::of(blame.faults(w).filter(|fault| !is_shadowed(fault)))
+    let is_visible = |fault: &Entry| cause.reason == Reason::CutOff && fault.kind == FaultKind::Cut;
+    Blame::of(blame.faults(w).filter(|fault| is_visible(fault) || !is_covered(w, fault, &blame)))
+}
+
+/// Returns whether a fault is too slight to matter by itself, and another one outlasts it.
+fn is_covered(w: &World, fault: &Entry, others: &Blame) -> bool {
+    let is_slight = !fault.kind.stops_process() && !blame::outlasts_timeout(w, fault);
+    let covers = |other: &Entry| other.from <= fault.from + MIN_OUTAGE && other.until > fault.until;
+    is_slight && others.faults(w).any(covers)
 }
 
 /// Returns the faults that had isolated a master for long enough to be noticed.
@@ -239,17 +240,9 @@ fn missing_replicas(w: &World, master: HostId, span: Span) -> Blame {
     let mut blame = Blame::default();
     let conf = w.saved_config(master);
     let max_lag = Dur::secs(conf.min_replicas_max_lag.into());
-    // A short delay does not interrupt a replica, but it does prolong a synchronisation.
-    let is_harmless = |fault: &Entry, replica, at| {
-        matches!(*fault.action, Action::Slow { extra, .. } if extra < max_lag)
-            && Syncs::of(w).gap_at(replica, at).is_none()
-    };
     let mut unharmed = 0;
     for replica in w.shard_mates_at(master, span.from) {
-        let [first, last] = ends(span).map(|at| {
-            let faults = blame::broken_replication(w, master, replica, at);
-            Blame::of(faults.faults(w).filter(|fault| !is_harmless(fault, replica, at)))
-        });
+        let [first, last] = ends(span).map(|at| harmful_faults(w, master, replica, max_lag, at));
         if first.is_empty() && last.faults(w).all(|fault| fault.kind != FaultKind::Delay) {
             unharmed += 1;
         }
@@ -266,6 +259,17 @@ fn missing_replicas(w: &World, master: HostId, span: Span) -> Blame {
     blame
 }
 
+/// Returns the faults that keep a replica from counting for `min-replicas-to-write`.
+fn harmful_faults(w: &World, master: HostId, replica: HostId, max_lag: Dur, at: SimTime) -> Blame {
+    // A short delay does not interrupt a replica, but it does prolong a synchronisation.
+    let is_harmless = |fault: &Entry| {
+        matches!(*fault.action, Action::Slow { extra, .. } if extra < max_lag)
+            && Syncs::of(w).gap_at(replica, at).is_none()
+    };
+    let faults = blame::broken_replication(w, master, replica, at);
+    Blame::of(faults.faults(w).filter(|fault| !is_harmless(fault)))
+}
+
 /// Returns the first and the last moment of a span.
 fn ends(span: Span) -> [SimTime; 2] {
     [span.from, just_before(span.to).max(span.from)]
@@ -276,6 +280,7 @@ fn has_just_started(w: &World, master: HostId, at: SimTime) -> bool {
     before.is_some_and(|(_, stance)| stance.role == Role::Down || stance.is_loading)
 }
 
+/// Returns what kept a master busy.
 fn work(w: &World, master: HostId, at: SimTime) -> Option<Backdrop> {
     let has = |kind| !blame::on_node(w, master, kind, at).is_empty();
     let (_, stance) = w.stances.at(master, at)?;

@@ -1,6 +1,7 @@
 //! What the sentinels know about a master, and whether they can replace it. `sentinel::obstacle`
 //! says why not.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::reach::NodeReach;
@@ -130,14 +131,18 @@ pub(crate) fn votes_needed(known: usize, quorum: usize) -> usize {
 }
 
 impl MonitoredMaster {
-    /// Returns the potential attempt by the sentinel that is best placed to lead a failover.
+    /// Returns the potential attempt by the sentinel that is best placed to lead a failover. Among
+    /// equals, that is the first.
     pub(super) fn best_prospect(&self, reach: NodeReach<'_>) -> Option<Prospect<'_>> {
-        let attempts =
-            self.running(reach).map(|by| self.prospect_of(by, reach)).collect::<Vec<_>>();
-        let rank = |a: &Prospect<'_>| {
-            (a.can_succeed(), a.has_quorum(), a.has_majority(), a.eligible_replicas > 0)
-        };
-        attempts.into_iter().rev().max_by_key(rank)
+        let prospects = self.running(reach).map(|by| self.prospect_of(by, reach));
+        prospects.min_by_key(|it| {
+            Reverse((
+                it.can_succeed(),
+                it.has_quorum(),
+                it.has_majority(),
+                it.eligible_replicas > 0,
+            ))
+        })
     }
 
     /// Returns the running sentinels that know the current master.
@@ -165,6 +170,7 @@ impl MonitoredMaster {
         }
     }
 
+    /// Returns whether another sentinel has the same id.
     pub fn has_twin(&self, sentinel: &SentinelKnowledge) -> bool {
         self.sentinels
             .iter()
