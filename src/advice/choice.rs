@@ -1,11 +1,11 @@
 //! Rehearses every remedy in every case, and chooses by the outcomes.
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::clauses::is_alike;
 use super::diagnosis::{Diagnosis, ProblemKind, Standing};
 use super::operator::{Intent, approaches, propose};
+use super::rank::rank;
 use super::rehearsal::{MANY_NODES, RehearsalOutcome, recovery_limit, rehearse};
 use super::remedy::{Remedy, RemedyStep};
 use super::{Advice, Case, HarmfulRemedy, Recommendation, RepairPlan, Until};
@@ -15,8 +15,8 @@ use crate::trace::HostId;
 
 /// The number of seeds with which a remedy is rehearsed before it is printed.
 const SEEDS: u64 = 4;
-/// Times to recover that differ by less than this count as equal, so the milder remedy wins.
-const SIGNIFICANT_DELAY: Dur = Dur::secs(60);
+/// The same number for a deployment with [`MANY_NODES`], whose rehearsals are slow.
+const SEEDS_FOR_MANY_NODES: u64 = 2;
 /// The remedy without steps, with which each contest begins.
 const IDLE: RemedyId = RemedyId(0);
 
@@ -83,6 +83,14 @@ impl Selection {
 
 struct Cancelled;
 
+/// One rehearsal.
+struct Trial {
+    remedy: RemedyId,
+    /// A position in [`Contest::cases`].
+    case: usize,
+    seed: u64,
+}
+
 struct CandidateRemedy {
     intent: Intent,
     remedy: Remedy,
@@ -120,12 +128,34 @@ impl<'a> Contest<'a> {
         &self.candidates[remedy.0]
     }
 
+    fn candidate_mut(&mut self, remedy: RemedyId) -> &mut CandidateRemedy {
+        &mut self.candidates[remedy.0]
+    }
+
     fn all_cases(&self) -> Vec<usize> {
         (0..self.cases.len()).collect()
     }
 
     /// Collects the remedies with these intents from all cases, and rehearses each in every case.
     fn add_remedies(&mut self, intents: &[Intent], workers: &dyn Workers) -> Result<(), Cancelled> {
+        let first_new = self.candidates.len();
+        self.propose_remedies(intents, workers)?;
+        let mut trials = Vec::new();
+        for remedy in self.remedies().skip(first_new) {
+            trials.extend((0..self.cases.len()).map(|case| Trial { remedy, case, seed: 0 }));
+        }
+        for (trial, outcome) in trials.iter().zip(self.run(&trials, workers)?) {
+            self.candidate_mut(trial.remedy).outcomes.push(outcome);
+        }
+        Ok(())
+    }
+
+    /// Adds the new remedies that the approaches with these intents lead to, without outcomes.
+    fn propose_remedies(
+        &mut self,
+        intents: &[Intent],
+        workers: &dyn Workers,
+    ) -> Result<(), Cancelled> {
         let cases = self.cases;
         let mut attempts = Vec::new();
         for &approach in approaches(&cases.first().ok_or(Cancelled)?.world) {
@@ -139,7 +169,7 @@ impl<'a> Contest<'a> {
         }
         let proposed = map_with(workers, &attempts, |&(approach, case)| propose(case, approach))
             .ok_or(Cancelled)?;
-        let first = self.candidates.len();
+
         for ((approach, _), remedies) in attempts.into_iter().zip(proposed) {
             for remedy in remedies {
                 if self.candidates.iter().all(|known| known.remedy != remedy) {
@@ -152,17 +182,18 @@ impl<'a> Contest<'a> {
                 }
             }
         }
-        let mut jobs = Vec::new();
-        for remedy in self.remedies().skip(first) {
-            jobs.extend(cases.iter().map(|case| (remedy, case)));
-        }
-        let outcomes =
-            map_with(workers, &jobs, |&(i, case)| rehearse(case, &self.candidate(i).remedy, 0))
-                .ok_or(Cancelled)?;
-        for ((remedy, _), outcome) in jobs.into_iter().zip(outcomes) {
-            self.candidates[remedy.0].outcomes.push(outcome);
-        }
         Ok(())
+    }
+
+    fn run(
+        &self,
+        trials: &[Trial],
+        workers: &dyn Workers,
+    ) -> Result<Vec<RehearsalOutcome>, Cancelled> {
+        let outcomes = map_with(workers, trials, |trial| {
+            rehearse(&self.cases[trial.case], &self.candidate(trial.remedy).remedy, trial.seed)
+        });
+        outcomes.ok_or(Cancelled)
     }
 
     /// Rehearses these remedies with the other seeds.
@@ -171,20 +202,17 @@ impl<'a> Contest<'a> {
         remedies: &BTreeSet<RemedyId>,
         workers: &dyn Workers,
     ) -> Result<(), Cancelled> {
-        let seeds = if self.cases[0].world.plan.nodes.len() < MANY_NODES { SEEDS } else { 2 };
-        let mut jobs = Vec::new();
+        let is_small = self.cases[0].world.plan.nodes.len() < MANY_NODES;
+        let seeds = if is_small { SEEDS } else { SEEDS_FOR_MANY_NODES };
+        let mut trials = Vec::new();
         for &remedy in remedies {
             for case in 0..self.cases.len() {
-                jobs.extend((1..seeds).map(|seed| (remedy, case, seed)));
+                trials.extend((1..seeds).map(|seed| Trial { remedy, case, seed }));
             }
         }
-        let outcomes = map_with(workers, &jobs, |&(remedy, case, seed)| {
-            rehearse(&self.cases[case], &self.candidate(remedy).remedy, seed)
-        })
-        .ok_or(Cancelled)?;
-        for ((remedy, case, _), outcome) in jobs.into_iter().zip(outcomes) {
-            let candidate = &mut self.candidates[remedy.0];
-            candidate.outcomes[case].merge(&outcome);
+        for (trial, outcome) in trials.iter().zip(self.run(&trials, workers)?) {
+            let candidate = self.candidate_mut(trial.remedy);
+            candidate.outcomes[trial.case].merge(&outcome);
             candidate.is_confirmed = true;
         }
         Ok(())
@@ -466,37 +494,4 @@ fn obvious_steps(
     }
     steps.retain(RemedyStep::is_essential);
     steps.chunk_by(is_alike).next().unwrap_or_default().to_vec()
-}
-
-/// Orders outcomes, the best first. Earlier fields weigh more.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Rank {
-    fails: bool,
-    is_unfinished: bool,
-    lost_writes: Option<u64>,
-    keys_in_serious_discards: u64,
-    standing: Reverse<Standing>,
-    problems: usize,
-    keys_in_other_discards: u64,
-    resets: usize,
-    /// In multiples of [`SIGNIFICANT_DELAY`], like `healthy_after`.
-    writable_after: Option<u64>,
-    healthy_after: Option<u64>,
-}
-
-fn rank(outcome: &RehearsalOutcome) -> Rank {
-    let discards = || outcome.discards.values();
-    let roughly = |time: Dur| time.0 / SIGNIFICANT_DELAY.0;
-    Rank {
-        fails: !outcome.is_finished || !outcome.standing.is_writable(),
-        is_unfinished: !outcome.is_finished,
-        lost_writes: outcome.lost,
-        keys_in_serious_discards: discards().filter(|it| it.is_serious).map(|it| it.keys).sum(),
-        standing: Reverse(outcome.standing),
-        problems: outcome.problems.len(),
-        keys_in_other_discards: discards().filter(|it| !it.is_serious).map(|it| it.keys).sum(),
-        resets: outcome.resets,
-        writable_after: outcome.writable_after.map(roughly),
-        healthy_after: outcome.healthy_after.map(roughly),
-    }
 }

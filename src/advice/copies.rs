@@ -43,6 +43,11 @@ pub(crate) struct Holding {
 }
 
 impl Contact {
+    /// Returns whether it is a real server that may have data, and does not reply.
+    pub fn is_silent_server(&self) -> bool {
+        self.holding.as_ref().is_some_and(|holding| holding.source == CopySource::Files)
+    }
+
     pub fn is_contested(&self) -> bool {
         self.holding.as_ref().is_some_and(|holding| holding.is_contested)
     }

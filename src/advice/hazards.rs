@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use super::copies::{Copies, CopySource, is_harmless};
+use super::copies::{Copies, is_harmless};
 use super::directory::{Contact, Directory};
 use super::remedy::{Remedy, RemedyStep};
 use super::{Advice, Recommendation, Until};
@@ -88,7 +88,7 @@ fn possible_overwrites(remedy: &Remedy, directory: &Directory) -> Vec<Overwrite>
     // A server that does not reply may be stopped, or may have to start from its files later.
     let mut stopped = BTreeSet::new();
     for (node, entry) in directory.nodes() {
-        if entry.holding.as_ref().is_some_and(|holding| holding.source == CopySource::Files) {
+        if entry.is_silent_server() {
             stopped.insert(node);
         }
     }
@@ -137,10 +137,7 @@ fn may_share_files(first: HostId, second: HostId, directory: &Directory) -> bool
         return first == second;
     }
     // A stopped server cannot be asked, so the others have to show how the files are named.
-    let is_accounted_for = |entry: &Contact| {
-        let source = entry.holding.as_ref().map(|holding| holding.source);
-        entry.dump.is_some() || source == Some(CopySource::Files)
-    };
+    let is_accounted_for = |entry: &Contact| entry.dump.is_some() || entry.is_silent_server();
     !(pair.into_iter().all(is_accounted_for) && has_dumps_named_by_port(directory))
 }
 

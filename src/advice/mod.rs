@@ -29,6 +29,7 @@ mod loss;
 mod machines;
 mod operator;
 mod problem_text;
+mod rank;
 pub(crate) mod rehearsal;
 pub(crate) mod remedy;
 mod replication;
@@ -44,7 +45,6 @@ use crate::slot::SlotSet;
 use crate::trace::HostId;
 use crate::world::World;
 pub(crate) use choice::advise;
-use copies::CopySource;
 use diagnosis::{Diagnosis, Scope};
 use directory::Directory;
 use hazards::Hazard;
@@ -219,8 +219,7 @@ impl RepairPlan {
     fn abandoned(&self, directory: &Directory) -> Vec<HostId> {
         let mut nodes = Vec::new();
         for (&node, discard) in &self.outcome.discards {
-            let holding = directory.entry(node).holding.as_ref();
-            if discard.was_in_memory && holding.is_some_and(|h| h.source == CopySource::Files) {
+            if discard.was_in_memory && directory.entry(node).is_silent_server() {
                 nodes.push(node);
             }
         }

@@ -87,9 +87,9 @@ impl Operator<'_> {
 
     /// Fails if the step gets an error, or is a wait that does not end.
     pub fn take_step(&mut self, step: RemedyStep) -> Result<(), DeadEnd> {
-        let is_over = self.rehearsal.take_step(&step);
+        let succeeded = self.rehearsal.take_step(&step);
         self.record(step);
-        if is_over { Ok(()) } else { Err(DeadEnd) }
+        if succeeded { Ok(()) } else { Err(DeadEnd) }
     }
 
     /// Takes a step, and goes on even if it fails. The rehearsals of the remedy will show that.
@@ -98,6 +98,7 @@ impl Operator<'_> {
         self.record(step);
     }
 
+    /// Returns whether the world is a simulation only, so that its whole state is known.
     pub fn is_in_a_run(&self) -> bool {
         !self.case.is_real
     }
@@ -120,7 +121,11 @@ impl Operator<'_> {
 
     pub fn nodes_on(&self, side: Side) -> Result<Vec<HostId>, DeadEnd> {
         let sides = partitions(self.world(), &self.diagnosis().members);
-        sides.into_iter().nth(side as usize).ok_or(DeadEnd)
+        let rank = match side {
+            Side::Largest => 0,
+            Side::SecondLargest => 1,
+        };
+        sides.into_iter().nth(rank).ok_or(DeadEnd)
     }
 
     /// Returns the steps so far, without the pauses.
@@ -175,7 +180,9 @@ impl Operator<'_> {
             }
             let round_start = self.log.len();
             self.log.push(LogEntry::Pause(calm));
-            if mend(self).is_err() || matches!(self.log.last(), Some(LogEntry::Pause(_))) {
+            let is_stuck = mend(self).is_err();
+            let took_no_step = matches!(self.log.last(), Some(LogEntry::Pause(_)));
+            if is_stuck || took_no_step {
                 self.log.truncate(round_start);
                 break;
             }

@@ -35,8 +35,14 @@ const MAX_TIMER: Dur = Dur::secs(60);
 /// How long a person takes before a remedy and for each manual step, by seed.
 const DELAYS: [Dur; 4] = [Dur::ZERO, Dur::secs(20), Dur::secs(180), Dur::secs(2)];
 
-/// Whether each running server is a master.
-pub(crate) type Roles = BTreeMap<HostId, bool>;
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Master,
+    Replica,
+}
+
+/// The role of each running server.
+pub(crate) type Roles = BTreeMap<HostId, Role>;
 
 /// What a remedy has achieved, and what it has cost.
 #[derive(Clone, Debug)]
@@ -148,19 +154,21 @@ impl Rehearsal {
         rehearsal
     }
 
+    fn world(&self) -> &World {
+        &self.branch.world
+    }
+
+    fn now(&self) -> SimTime {
+        self.world().now()
+    }
+
     /// Carries out the steps, and lets the deployment come to rest. Returns false if a step failed.
     pub fn follow(&mut self, remedy: &Remedy) -> bool {
-        // Real sentinels choose by run id, which no rehearsal knows.
-        let mut open: BTreeSet<HostId> = BTreeSet::new();
+        // Real sentinels choose among equal replicas by run id, so their roles are not known.
+        let mut undecided: BTreeSet<HostId> = BTreeSet::new();
         for (index, step) in remedy.steps.iter().enumerate() {
-            let mut roles = Roles::new();
-            for (node, server) in self.branch.world.servers() {
-                if is_responsive(&self.branch.world, node) && !open.contains(&node) {
-                    roles.insert(node, server.is_master());
-                }
-            }
-            self.roles.push(roles);
-            open.extend(step.open_choice());
+            self.roles.push(self.roles_except(&undecided));
+            undecided.extend(step.open_choice());
             if self.delay > Dur::ZERO && (index == 0 || step.is_repair()) {
                 self.run_for(self.delay);
                 self.time_lost += self.delay;
@@ -169,24 +177,34 @@ impl Rehearsal {
                 return false;
             }
         }
-        self.settle(recovery_limit(&self.branch.world));
+        self.settle(recovery_limit(self.world()));
         true
+    }
+
+    fn roles_except(&self, left_out: &BTreeSet<HostId>) -> Roles {
+        let mut roles = Roles::new();
+        for (node, server) in self.world().servers() {
+            if is_responsive(self.world(), node) && !left_out.contains(&node) {
+                roles.insert(node, if server.is_master() { Role::Master } else { Role::Replica });
+            }
+        }
+        roles
     }
 
     /// Carries out one step. Returns false if it gets an error, or is a wait that does not end.
     pub fn take_step(&mut self, step: &RemedyStep) -> bool {
-        let next_reply = self.branch.world.replies.len();
-        let actions = step.actions(&self.branch.world);
+        let next_reply = self.world().replies.len();
+        let actions = step.actions(self.world());
         let expects_reply = !actions.is_empty() && !step.is_repair() && !step.may_fail();
         for action in actions {
             self.run_for(COMMAND_TIME);
             self.branch.world.act(&action);
-            self.actions.push((self.branch.world.now(), action));
+            self.actions.push((self.now(), action));
         }
         if !matches!(step, RemedyStep::Wait(_)) {
             self.is_promoting = step.is_promotion();
         }
-        let limit = recovery_limit(&self.branch.world);
+        let limit = recovery_limit(self.world());
         match step {
             RemedyStep::Wait(condition) => self.wait(condition, limit),
             RemedyStep::Tool { .. } => self.wait_until(limit, |w| w.tools().all(|t| t.is_done())),
@@ -203,33 +221,33 @@ impl Rehearsal {
     /// CLUSTER FAILOVER gets a harmless error if the replica has just won an election by itself.
     fn is_heir_elected(&self, step: &RemedyStep) -> bool {
         step.cluster_heir()
-            .is_some_and(|heir| Condition::IsMaster(vec![heir]).holds_in(&self.branch.world))
+            .is_some_and(|heir| Condition::IsMaster(vec![heir]).holds_in(self.world()))
     }
 
     /// Waits for the reply with this index, and returns whether it is no error.
     fn await_success(&mut self, reply: usize) -> bool {
-        let end = self.branch.world.now() + REPLY_TIME;
-        while self.branch.world.replies.len() <= reply && self.branch.world.now() < end {
+        let end = self.now() + REPLY_TIME;
+        while self.world().replies.len() <= reply && self.now() < end {
             self.run_for(COMMAND_TIME);
         }
-        self.branch.world.replies.get(reply).is_some_and(|(.., value)| !value.is_error())
+        self.world().replies.get(reply).is_some_and(|(.., value)| !value.is_error())
     }
 
     fn retry(&mut self, command: &RemedyStep, heirs: &[HostId]) -> bool {
-        let end = self.branch.world.now() + reaction_time(&self.branch.world);
+        let end = self.now() + reaction_time(self.world());
         let is_promoted = Condition::IsMaster(heirs.to_vec());
         let mut is_accepted = false;
-        while !is_promoted.holds_in(&self.branch.world) && self.branch.world.now() < end {
+        while !is_promoted.holds_in(self.world()) && self.now() < end {
             is_accepted = is_accepted || self.take_step(command);
             self.run_for(RETRY);
         }
-        is_promoted.holds_in(&self.branch.world)
+        is_promoted.holds_in(self.world())
     }
 
     pub fn wait(&mut self, condition: &Condition, limit: Dur) -> bool {
         self.run_for(COMMAND_TIME);
         let is_absent = |node: &HostId| {
-            let host = &self.branch.world.hosts[*node];
+            let host = &self.world().hosts[*node];
             host.paused || matches!(host.power, Power::Off | Power::Stopped)
         };
         // Nothing is gained by simulating a long wait that cannot end.
@@ -238,15 +256,14 @@ impl Rehearsal {
             Condition::IsMaster(_) => self.is_promoting,
             _ => false,
         };
-        self.wait_until(if is_brief { limit.min(MANUAL_FAILOVER_TIME) } else { limit }, |w| {
-            condition.holds_in(w)
-        })
+        let limit = if is_brief { limit.min(MANUAL_FAILOVER_TIME) } else { limit };
+        self.wait_until(limit, |w| condition.holds_in(w))
     }
 
     pub fn wait_until(&mut self, limit: Dur, is_over: impl Fn(&World) -> bool) -> bool {
-        let end = self.branch.world.now() + limit;
-        while !is_over(&self.branch.world) {
-            if self.branch.world.now() >= end {
+        let end = self.now() + limit;
+        while !is_over(self.world()) {
+            if self.now() >= end {
                 return false;
             }
             self.run_for(RETRY);
@@ -257,12 +274,12 @@ impl Rehearsal {
     /// Runs until nothing more is to be expected, but for at most `limit`. Returns whether the
     /// deployment is healthy.
     pub fn settle(&mut self, limit: Dur) -> bool {
-        let from = self.branch.world.now();
-        let calm = reaction_time(&self.branch.world);
-        while self.branch.world.now() < from + limit {
+        let from = self.now();
+        let calm = reaction_time(self.world());
+        while self.now() < from + limit {
             self.run_for(CHECK_INTERVAL);
             let lasts = |since: Option<SimTime>, time: Dur| {
-                since.is_some_and(|since| self.branch.world.now() >= since.max(from) + time)
+                since.is_some_and(|since| self.now() >= since.max(from) + time)
             };
             let needs_repair = self.last_diagnosis.problems.iter().any(|p| p.kind.needs_repair());
             if lasts(self.healthy_since, MIN_HEALTHY_TIME)
@@ -275,7 +292,7 @@ impl Rehearsal {
     }
 
     pub fn run_for(&mut self, time: Dur) {
-        let end = self.branch.world.now() + time;
+        let end = self.now() + time;
         while self.next_check <= end {
             self.branch.run_until(self.next_check);
             self.diagnose();
@@ -284,9 +301,9 @@ impl Rehearsal {
     }
 
     fn diagnose(&mut self) {
-        let now = self.branch.world.now();
+        let now = self.now();
         self.next_check = now + CHECK_INTERVAL;
-        let diagnosis = self.scope.first_problems(&self.branch.world);
+        let diagnosis = self.scope.first_problems(self.world());
         if diagnosis.service.is_stalled {
             return;
         }
@@ -299,25 +316,25 @@ impl Rehearsal {
 
     fn outcome(mut self, case: &Case, is_finished: bool) -> RehearsalOutcome {
         self.diagnose();
-        let diagnosis = case.diagnose(&self.branch.world);
+        let diagnosis = case.diagnose(self.world());
         let balance = self.branch.balance(&case.world, case.book.as_ref());
         let was_down = |master: &HostId| !case.world.hosts[*master].is_up();
-        let rivals =
-            self.scope.first_problems(&case.world).nodes(ProblemKind::TwoMasters).into_iter();
+        let mut demoted = self.scope.first_problems(&case.world).nodes(ProblemKind::TwoMasters);
+        demoted.retain(|master| !diagnosis.service.writers.contains(master));
         let after = |at: SimTime| at.since(self.began).saturating_sub(self.time_lost);
         RehearsalOutcome {
-            demoted: rivals.filter(|master| !diagnosis.service.writers.contains(master)).collect(),
+            demoted: BTreeSet::from_iter(demoted),
             standing: diagnosis.standing(),
-            gate: diagnosis.stall(&self.branch.world).map(|stall| stall.gate),
+            gate: diagnosis.stall(self.world()).map(|stall| stall.gate),
             is_finished,
             writable_after: self.writable_since.map(after),
             healthy_after: self.healthy_since.map(after),
             was_ever_writable: diagnosis.standing().is_writable(),
             lost: balance.map(|balance| balance.lost),
             still_lost: balance.map_or(0, |balance| balance.still_lost),
-            discards: loss::discards(case, &self.branch.world, &diagnosis),
+            discards: loss::discards(case, self.world(), &diagnosis),
             restarted: diagnosis.service.writers.iter().copied().filter(was_down).collect(),
-            resets: loss::count_resets(&case.world, &self.branch.world, &diagnosis.service.writers),
+            resets: loss::count_resets(&case.world, self.world(), &diagnosis.service.writers),
             problems: diagnosis.problems,
             roles: self.roles,
         }

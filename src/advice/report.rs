@@ -1,7 +1,9 @@
 //! The words for a diagnosis and for advice.
 
+use std::fmt;
+
 use super::clauses::{self, sentence};
-use super::copies::{Copies, CopySource};
+use super::copies::Copies;
 use super::diagnosis::{Diagnosis, Problem, ProblemKind, Standing};
 use super::directory::{Contact, Directory};
 use super::rehearsal::RehearsalOutcome;
@@ -87,7 +89,7 @@ impl Advice {
         Some(match self.idle.writable_after {
             Some(Dur::ZERO) => return None,
             Some(time) => {
-                let time = whole_seconds(time);
+                let time = Seconds::of(time);
                 tr!(
                     "Left alone, it accepts writes again within {time}.",
                     "即使不干预，它也会在 {time} 内恢复写入。"
@@ -206,7 +208,7 @@ impl RepairPlan {
         let summary =
             self.summary_after(copies.map(|_| tr!("copy the data", "备份数据")), directory);
         let losers = directory.names(&Vec::from_iter(self.outcome.discards.keys().copied()));
-        space_latin_words(&if let Some(finding) = &self.finding {
+        let text = if let Some(finding) = &self.finding {
             tr!("If {finding}: {summary}.", "如果{finding}：{summary}。")
         } else if losers.is_empty() {
             tr!("Way out: {summary}.", "出路：{summary}。")
@@ -215,7 +217,8 @@ impl RepairPlan {
                 "Way out: {summary}. That gives up any writes that are only on {losers}.",
                 "出路：{summary}。只存在于 {losers} 上的写入会被放弃。"
             )
-        })
+        };
+        space_latin_words(&text)
     }
 
     fn summary(&self, directory: &Directory) -> String {
@@ -248,7 +251,7 @@ impl RepairPlan {
 
     /// Says what the rehearsals have shown: the time to recover, and the cost.
     pub fn effect(&self, directory: &Directory) -> String {
-        let mut sentences = vec![describe_recovery(&self.outcome, directory)];
+        let mut sentences = vec![Recovery::of(&self.outcome, directory).describe()];
         if let Some(problem) = self.remaining_problem() {
             let left = problem.describe(directory);
             sentences.push(space_latin_words(&tr!("Still, {left}.", "但{left}。")));
@@ -281,41 +284,79 @@ fn space_latin_words(text: &str) -> String {
     spaced
 }
 
-fn describe_recovery(outcome: &RehearsalOutcome, directory: &Directory) -> String {
-    // No reply shows the settings and the files with which a silent server would come back.
-    let is_silent = |entry: &Contact| {
-        entry.holding.as_ref().is_some_and(|holding| holding.source == CopySource::Files)
-    };
-    let shows_health = !directory.entries.iter().any(is_silent);
-    let healthy_after = if shows_health { outcome.healthy_after } else { None };
-    let is_outage = outcome.writable_after > Some(Dur::ZERO);
-    match (outcome.writable_after.map(whole_seconds), healthy_after.map(whole_seconds)) {
-        (None, _) => {
-            tr!("In rehearsal, that does not end the outage.", "演练中，这样做不能恢复服务。")
+/// How a deployment has recovered in the rehearsals of a plan.
+enum Recovery {
+    Never,
+    OneMasterLeft(Seconds),
+    WritesThenHealth { writable: Seconds, healthy: Seconds },
+    Health(Seconds),
+    Writes(Seconds),
+    Uninterrupted,
+}
+
+impl Recovery {
+    fn of(outcome: &RehearsalOutcome, directory: &Directory) -> Recovery {
+        let Some(writable_after) = outcome.writable_after else { return Recovery::Never };
+        let writable = Seconds::of(writable_after);
+        if !outcome.demoted.is_empty() {
+            return Recovery::OneMasterLeft(writable);
         }
-        (Some(writable), _) if !outcome.demoted.is_empty() => tr!(
-            "In rehearsal, one master is left within {writable}.",
-            "演练中，{writable} 内只剩一个主节点。"
-        ),
-        (Some(writable), Some(healthy)) if is_outage && writable != healthy => tr!(
-            "In rehearsal, writes resume within {writable}, and all is healthy within {healthy}.",
-            "演练中，{writable} 内恢复写入，{healthy} 内完全恢复。"
-        ),
-        (_, Some(healthy)) => {
-            tr!("In rehearsal, all is healthy within {healthy}.", "演练中，{healthy} 内完全恢复。")
+        // No reply shows the settings and the files with which a silent server would come back.
+        let shows_health = !directory.entries.iter().any(Contact::is_silent_server);
+        let healthy_after = if shows_health { outcome.healthy_after } else { None };
+        let is_outage = writable_after > Dur::ZERO;
+        match healthy_after.map(Seconds::of) {
+            Some(healthy) if is_outage && writable != healthy => {
+                Recovery::WritesThenHealth { writable, healthy }
+            }
+            Some(healthy) => Recovery::Health(healthy),
+            None if is_outage => Recovery::Writes(writable),
+            None => Recovery::Uninterrupted,
         }
-        (Some(writable), None) if is_outage => {
-            tr!("In rehearsal, writes resume within {writable}.", "演练中，{writable} 内恢复写入。")
-        }
-        (Some(_), None) => {
-            tr!("In rehearsal, writes go on without a break.", "演练中，写入没有中断。")
+    }
+
+    fn describe(self) -> String {
+        match self {
+            Recovery::Never => {
+                tr!("In rehearsal, that does not end the outage.", "演练中，这样做不能恢复服务。")
+            }
+            Recovery::OneMasterLeft(writable) => tr!(
+                "In rehearsal, one master is left within {writable}.",
+                "演练中，{writable} 内只剩一个主节点。"
+            ),
+            Recovery::WritesThenHealth { writable, healthy } => tr!(
+                "In rehearsal, writes resume within {writable}, and all is healthy within {healthy}.",
+                "演练中，{writable} 内恢复写入，{healthy} 内完全恢复。"
+            ),
+            Recovery::Health(healthy) => tr!(
+                "In rehearsal, all is healthy within {healthy}.",
+                "演练中，{healthy} 内完全恢复。"
+            ),
+            Recovery::Writes(writable) => tr!(
+                "In rehearsal, writes resume within {writable}.",
+                "演练中，{writable} 内恢复写入。"
+            ),
+            Recovery::Uninterrupted => {
+                tr!("In rehearsal, writes go on without a break.", "演练中，写入没有中断。")
+            }
         }
     }
 }
 
-/// Rounds a time up to whole seconds.
-fn whole_seconds(time: Dur) -> String {
-    format!("{} s", time.as_ms().div_ceil(1000).max(1))
+/// A time that is rounded up to whole seconds, and is at least one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Seconds(u64);
+
+impl Seconds {
+    fn of(time: Dur) -> Seconds {
+        Seconds(time.as_ms().div_ceil(1000).max(1))
+    }
+}
+
+impl fmt::Display for Seconds {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} s", self.0)
+    }
 }
 
 fn describe_loss(outcome: &RehearsalOutcome, directory: &Directory) -> Option<String> {

@@ -15,21 +15,21 @@ pub(crate) fn scenario(history: &Scenario, case: &Case, plan: &RepairPlan) -> Sc
     rehearsal.follow(&plan.remedy);
     let formed = case.world.formed_at.unwrap_or_default();
     let now = case.world.now().since(formed);
-    // The scenario has its own names for the nodes, and only the remedy is told in them.
-    let told = RepairPlan { finding: None, ..plan.clone() };
+    // The caption names the nodes as the scenario does. The finding has the operator's names.
+    let unconditional = RepairPlan { finding: None, ..plan.clone() };
     let directory = Directory::of_run(&case.world);
-    let caption = Lang::ALL.map(|lang| lang.scope(|| told.headline(&directory)));
+    let caption = |lang: Lang| lang.scope(|| unconditional.headline(&directory));
 
     let mut scenario = history.clone();
-    let steps = Arc::make_mut(&mut scenario.plan);
-    steps.steps.retain(|step| step.at <= now);
-    steps.steps.push(Step { at: now, action: Action::Say { text: caption[0].clone() } });
-    steps.translations.push(caption);
+    let timeline = Arc::make_mut(&mut scenario.plan);
+    timeline.steps.retain(|step| step.at <= now);
+    timeline.steps.push(Step { at: now, action: Action::Say { text: caption(Lang::En) } });
+    timeline.translations.push(Lang::ALL.map(caption));
     for (at, action) in rehearsal.actions {
-        steps.steps.push(Step { at: at.since(formed), action });
+        timeline.steps.push(Step { at: at.since(formed), action });
     }
     scenario.seed = case.world.seed;
-    scenario.script.end =
-        Dur::secs(rehearsal.branch.world.now().since(formed).as_ms().div_ceil(1000));
+    let duration = rehearsal.branch.world.now().since(formed);
+    scenario.script.end = Dur::secs(duration.as_ms().div_ceil(1000));
     scenario
 }

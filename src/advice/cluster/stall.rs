@@ -9,13 +9,16 @@ use crate::explain::{is_outnumbered, last_owners, lost_master};
 use crate::redis::bus::Bus;
 use crate::redis::bus::node::{Flags, Row};
 use crate::redis::bus::nodes_conf::flags_text;
+use crate::slot::SLOTS;
 use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
+/// Looks at the lost masters first, then at the suspected ones, and then at slots without an owner.
 pub(in crate::advice) fn stall(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
     let lost_masters = diagnosis.nodes(ProblemKind::LostMaster);
+    let (owners, _free) = last_owners(w);
     let (lost, running): (Vec<_>, Vec<_>) =
-        last_owners(w).0.into_iter().partition(|(node, _)| lost_masters.contains(node));
+        owners.into_iter().partition(|(node, _)| lost_masters.contains(node));
     earliest_stall(w, diagnosis, &lost)
         .or_else(|| furthest_stall_of_suspected(w, diagnosis, &running))
         .or_else(|| unassigned(w, diagnosis))
@@ -67,6 +70,7 @@ fn stall_of(w: &World, diagnosis: &Diagnosis, master: HostId, id: NodeId) -> Opt
     }
     let mut opinions =
         Vec::from_iter(others().filter_map(|(node, bus)| Some((node, row(bus, id)?))));
+    // The gravest opinion counts, preferably of a node on the side of the majority.
     opinions.sort_by_key(|(_, row)| (!row.failed(), !row.timed_out(), !row.may_vote()));
     let &(witness, row) =
         opinions.iter().find(|(node, _)| !is_outnumbered(w, *node)).or(opinions.first())?;
@@ -85,6 +89,6 @@ fn stall_of(w: &World, diagnosis: &Diagnosis, master: HostId, id: NodeId) -> Opt
 
 fn unassigned(w: &World, diagnosis: &Diagnosis) -> Option<Stall> {
     let (witness, bus) = views(w, &diagnosis.members).find(|(_, bus)| bus.owners.unowned() > 0)?;
-    let assigned = crate::slot::SLOTS - bus.owners.unowned();
+    let assigned = SLOTS - bus.owners.unowned();
     Some(Stall { gate: Gate::Clients, witness, line: format!("cluster_slots_assigned:{assigned}") })
 }

@@ -64,67 +64,80 @@ pub(crate) enum Condition {
 impl Condition {
     pub fn holds_in(&self, w: &World) -> bool {
         match self {
-            Condition::Replies(node) => {
-                let rejects = w.server(*node).is_some_and(|server| {
-                    server.loading || server.refuses_stale_reads() || server.disk_error().is_some()
-                });
-                is_responsive(w, *node) && !rejects
-            }
-            Condition::IsMaster(nodes) => nodes
-                .iter()
-                .filter_map(|&node| responsive_server(w, node))
-                .any(|server| !server.repl.is_replica()),
+            Condition::Replies(node) => replies_to_ping(w, *node),
+            Condition::IsMaster(nodes) => nodes.iter().any(|&node| is_master(w, node)),
             Condition::IsReplica(node) => {
                 responsive_server(w, *node).is_some_and(|server| server.repl.is_replica())
             }
-            Condition::InSync(node) => responsive_server(w, *node)
-                .is_some_and(|server| server.repl.state == LinkState::Connected),
+            Condition::InSync(node) => is_in_sync(w, *node),
             Condition::ClusterOk(node) => responsive_bus(w, *node).is_some_and(|bus| bus.state_ok),
-            Condition::HasNewEpoch(node) => responsive_bus(w, *node).is_some_and(|bus| {
-                bus.me().is_master() || bus.current_epoch > bus.shown_epoch(bus.me())
-            }),
-            Condition::Knows { node, other } => responsive_bus(w, *node)
-                .zip(w.node_id(*other))
-                .is_some_and(|(bus, id)| bus.find(id).is_some()),
+            Condition::HasNewEpoch(node) => responsive_bus(w, *node).is_some_and(has_new_epoch),
+            Condition::Knows { node, other } => row_about(w, *node, *other).is_some(),
             Condition::Finds { node, other } => {
                 responsive_bus(w, *node).is_some_and(|bus| cluster::knows(w, bus, *other))
             }
             Condition::KnowsMaster { node, master } => {
                 row_about(w, *node, *master).is_some_and(|(_, row)| row.is_master())
             }
-            Condition::KnowsReplica { node, master, replica } => row_about(w, *node, *replica)
-                .is_some_and(|(bus, row)| {
-                    bus.master_of(row).is_some_and(|id| Some(id) == w.node_id(*master))
-                }),
+            Condition::KnowsReplica { node, master, replica } => {
+                knows_replica(w, *node, *master, *replica)
+            }
             Condition::Lists { sentinel, group, replica } => {
-                let Some((sentinel, group)) = monitored_group(w, *sentinel, group) else {
-                    return false;
-                };
-                group
-                    .replicas
-                    .iter()
-                    .any(|&i| w.host_at(sentinel.instances[i].addr) == Some(*replica))
+                lists_replica(w, *sentinel, group, *replica)
             }
             Condition::Counts { sentinel, group, count } => {
-                let Some((sentinel, group)) = monitored_group(w, *sentinel, group) else {
-                    return false;
-                };
-                let others = group
-                    .sentinels
-                    .iter()
-                    .filter(|&&i| !sentinel.instances[i].has_any(InstanceFlags::S_DOWN));
-                others.count() + 1 == *count
+                usable_sentinels(w, *sentinel, group) == Some(*count)
             }
             Condition::Monitors { sentinel, group, master } => {
-                let Some(state) = w.sentinel(*sentinel) else { return false };
-                let Some(group) = state.group(group) else { return false };
-                let named = state.master(group);
-                is_responsive(w, *sentinel)
-                    && !named.has_any(InstanceFlags::S_DOWN)
-                    && master.is_none_or(|master| w.host_at(named.addr) == Some(master))
+                monitors(w, *sentinel, group, *master)
             }
         }
     }
+}
+
+fn replies_to_ping(w: &World, node: HostId) -> bool {
+    let rejects = w.server(node).is_some_and(|server| {
+        server.loading || server.refuses_stale_reads() || server.disk_error().is_some()
+    });
+    is_responsive(w, node) && !rejects
+}
+
+fn is_master(w: &World, node: HostId) -> bool {
+    responsive_server(w, node).is_some_and(|server| !server.repl.is_replica())
+}
+
+fn is_in_sync(w: &World, node: HostId) -> bool {
+    responsive_server(w, node).is_some_and(|server| server.repl.state == LinkState::Connected)
+}
+
+fn has_new_epoch(bus: &Bus) -> bool {
+    bus.me().is_master() || bus.current_epoch > bus.shown_epoch(bus.me())
+}
+
+fn knows_replica(w: &World, node: HostId, master: HostId, replica: HostId) -> bool {
+    let Some((bus, row)) = row_about(w, node, replica) else { return false };
+    bus.master_of(row).is_some_and(|id| Some(id) == w.node_id(master))
+}
+
+fn lists_replica(w: &World, sentinel: HostId, group: &str, replica: HostId) -> bool {
+    let Some((sentinel, group)) = monitored_group(w, sentinel, group) else { return false };
+    group.replicas.iter().any(|&id| w.host_at(sentinel.instances[id].addr) == Some(replica))
+}
+
+/// Returns how many sentinels one of them does not see down, including itself.
+fn usable_sentinels(w: &World, sentinel: HostId, group: &str) -> Option<usize> {
+    let (sentinel, group) = monitored_group(w, sentinel, group)?;
+    let others = group.sentinels.iter().map(|&id| &sentinel.instances[id]);
+    Some(1 + others.filter(|other| !other.has_any(InstanceFlags::S_DOWN)).count())
+}
+
+fn monitors(w: &World, sentinel: HostId, group: &str, master: Option<HostId>) -> bool {
+    let Some(state) = w.sentinel(sentinel) else { return false };
+    let Some(group) = state.group(group) else { return false };
+    let named = state.master(group);
+    is_responsive(w, sentinel)
+        && !named.has_any(InstanceFlags::S_DOWN)
+        && master.is_none_or(|master| w.host_at(named.addr) == Some(master))
 }
 
 fn responsive_server(w: &World, node: HostId) -> Option<&Server> {

@@ -3,6 +3,8 @@
 //! Where sentinels watch, only they promote. To go around them, a remedy would first have to make
 //! them forget the master, and nobody would watch it if the remedy stopped there.
 
+use std::cmp::Reverse;
+
 use super::checks::{Permission, SENTINEL_PERMISSIONS, denies, is_in_sync};
 use super::set::{ReplicationSet, active_nodes, master_of};
 use crate::advice::diagnosis::Standing;
@@ -59,9 +61,9 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
 fn wait_for_the_switch(operator: &mut Operator<'_>, set: &ReplicationSet) -> Result<(), DeadEnd> {
     let w = operator.world();
     let master = set.masters(w).next().ok_or(DeadEnd)?;
-    let watchers = set.monitoring_sentinels(w).map(|monitor| monitor.host);
-    for sentinel in Vec::from_iter(watchers.filter(|&sentinel| !w.is_cut_between(sentinel, master)))
-    {
+    let mut watchers = set.watchers(w);
+    watchers.retain(|&sentinel| !w.is_cut_between(sentinel, master));
+    for sentinel in watchers {
         operator.wait_briefly(Condition::Monitors {
             sentinel,
             group: set.group.clone(),
@@ -131,9 +133,9 @@ fn request_failovers(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
         let reached = |sentinel: HostId| {
             heirs.iter().filter(|&&heir| !w.is_cut_between(sentinel, heir)).count()
         };
-        let watchers = set.monitoring_sentinels(w).map(|monitor| monitor.host);
+        let watchers = set.watchers(w).into_iter();
         let sentinel =
-            watchers.min_by_key(|&sentinel| std::cmp::Reverse(reached(sentinel))).ok_or(DeadEnd)?;
+            watchers.min_by_key(|&sentinel| Reverse(reached(sentinel))).ok_or(DeadEnd)?;
         // A sentinel refuses while its last INFO from the replicas is more than 5 s old.
         let arguments = vec![StepArgument::of(&set.group)];
         let command = RemedyStep::Command { node: sentinel, name: "SENTINEL FAILOVER", arguments };
@@ -256,9 +258,7 @@ fn second_master(w: &World, set: &ReplicationSet, candidates: &[HostId]) -> Opti
 fn authorize_sentinels(operator: &mut Operator<'_>, set: &ReplicationSet) {
     let head = set.expected_master(operator.world());
     let mut user = None;
-    for sentinel in
-        Vec::from_iter(set.monitoring_sentinels(operator.world()).map(|monitor| monitor.host))
-    {
+    for sentinel in set.watchers(operator.world()) {
         let Some(settings) = set.settings(operator.world(), sentinel) else { continue };
         let wanted = password(operator.world(), head);
         let is_wrong = !wanted.is_empty() && settings.auth_pass.as_deref() != Some(wanted);
@@ -272,9 +272,9 @@ fn authorize_sentinels(operator: &mut Operator<'_>, set: &ReplicationSet) {
     for &server in &set.servers {
         for Permission { example, rules, .. } in SENTINEL_PERMISSIONS {
             if denies(operator.world(), server, Some(&user), example) {
-                let words =
-                    [user.as_str()].into_iter().chain(rules.iter().copied()).map(StepArgument::of);
-                operator.command(server, "ACL SETUSER", Vec::from_iter(words));
+                let mut words = vec![StepArgument::of(&user)];
+                words.extend(rules.iter().map(StepArgument::of));
+                operator.command(server, "ACL SETUSER", words);
             }
         }
     }

@@ -67,6 +67,11 @@ impl ReplicationSet {
         })
     }
 
+    /// Like [`ReplicationSet::monitoring_sentinels`], without the records.
+    pub fn watchers(&self, w: &World) -> Vec<HostId> {
+        self.monitoring_sentinels(w).map(|monitor| monitor.host).collect()
+    }
+
     /// Returns the running servers that are not replicas.
     pub fn masters<'a>(&'a self, w: &'a World) -> impl Iterator<Item = HostId> {
         active_nodes(w, &self.servers)
@@ -93,6 +98,7 @@ impl ReplicationSet {
                 self.servers.iter().filter(|&&other| upstream(w, other) == Some(server));
             (is_master, w.hosts[server].is_active(), followers.count())
         };
+        // Of equal servers, the first one wins.
         self.servers.iter().copied().rev().max_by_key(weight)
     }
 

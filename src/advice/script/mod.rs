@@ -1,15 +1,17 @@
 //! A remedy as a shell script that checks each step, and as numbered steps for the screen.
 //!
-//! `library.sh` has the functions that a script calls. `commands` writes the plain commands.
+//! `library.sh` has the functions that a script calls. `commands` writes the plain commands, and
+//! `conditions` the tests of the waits.
 
 pub(crate) mod commands;
+mod conditions;
 pub(crate) mod listing;
 mod translation;
 
 use super::clauses::{describe_wait, instruction, sentence, settle};
 use super::copies::Copies;
 use super::directory::{Directory, StateSign};
-use super::rehearsal::Roles;
+use super::rehearsal::{Role, Roles};
 use super::remedy::{Condition, Remedy, RemedyStep, StepArgument};
 use crate::base::tr;
 use crate::files::shell_quote;
@@ -181,7 +183,7 @@ impl ScriptWriter<'_> {
                 roles_may_have_changed = false;
                 continue;
             };
-            for index in range.clone() {
+            for index in range {
                 let step = &steps[index];
                 if roles_may_have_changed && !step.is_wait() {
                     self.add_role_checks(branch.roles.get(index), &copies);
@@ -220,33 +222,25 @@ impl ScriptWriter<'_> {
 
     /// The deployment may have moved on while the operator was busy.
     fn add_role_checks(&mut self, roles: Option<&Roles>, copies: &Copies) {
-        for (is_master, role) in [(true, "master"), (false, "slave")] {
+        for (wanted, word) in [(Role::Master, "master"), (Role::Replica, "slave")] {
             let mut addresses = Vec::new();
-            for (&node, &was_master) in roles.into_iter().flatten() {
-                if was_master == is_master && copies.scope.contains(&node) {
+            for (&node, &role) in roles.into_iter().flatten() {
+                if role == wanted && copies.scope.contains(&node) {
                     addresses.push(self.address(node));
                 }
             }
             if !addresses.is_empty() {
-                self.add(format!("expect_role {role} {}", addresses.join(" ")));
+                self.add(format!("expect_role {word} {}", addresses.join(" ")));
             }
         }
     }
 
     fn add_step(&mut self, step: &RemedyStep) {
-        if let Some(heir) = step.cluster_heir() {
-            let line = format!("fail_over {} {}", self.address(heir), self.command(step));
-            return self.add(line);
-        }
         let line = match step {
+            _ if let Some(heir) = step.cluster_heir() => self.fail_over(&[heir], step),
+            RemedyStep::Retry(command, heirs) => self.fail_over(heirs, command),
             RemedyStep::Command { .. } if step.may_fail() => format!("try {}", self.command(step)),
             RemedyStep::Command { .. } => format!("run {}", self.command(step)),
-            RemedyStep::Retry(command, heirs) => {
-                let addresses = Vec::from_iter(heirs.iter().map(|&heir| self.address(heir)));
-                let line = format!("fail_over {} {}", addresses.join("\\ "), self.command(command));
-                self.add(line);
-                return self.add_step(&RemedyStep::Wait(Condition::IsMaster(heirs.clone())));
-            }
             RemedyStep::MoveKeys { slot, from, to } => {
                 format!("move_keys {slot} {} {}", self.address(*from), self.address(*to))
             }
@@ -263,7 +257,7 @@ impl ScriptWriter<'_> {
                 format!("pause {} {}", time.as_ms().div_ceil(1000), shell_quote(&message))
             }
             _ => {
-                // A new process is known by a variable, whose comment says where it belongs.
+                // This declares the variables for unknown addresses, with their comments.
                 for node in step.nodes() {
                     self.address(node);
                 }
@@ -271,6 +265,15 @@ impl ScriptWriter<'_> {
             }
         };
         self.add(line);
+        if let RemedyStep::Retry(_, heirs) = step {
+            self.add_step(&RemedyStep::Wait(Condition::IsMaster(heirs.clone())));
+        }
+    }
+
+    /// Returns the line that sends a command to promote one of the `heirs`.
+    fn fail_over(&mut self, heirs: &[HostId], command: &RemedyStep) -> String {
+        let addresses = Vec::from_iter(heirs.iter().map(|&heir| self.address(heir)));
+        format!("fail_over {} {}", addresses.join("\\ "), self.command(command))
     }
 
     fn add_main(&mut self, branches: &[ScriptBranch<'_>]) {
@@ -316,67 +319,5 @@ impl ScriptWriter<'_> {
             }
             _ => self.commands.word(word),
         }
-    }
-
-    /// Returns a command that succeeds if the condition holds.
-    fn condition(&mut self, condition: &Condition) -> String {
-        const REPLICATION: &str = "info replication";
-        const NODES: &str = "cluster nodes";
-        match condition {
-            Condition::IsMaster(nodes) => {
-                let addresses = Vec::from_iter(nodes.iter().map(|&node| self.address(node)));
-                format!("any_master {}", addresses.join(" "))
-            }
-            Condition::HasNewEpoch(node) => format!("has_new_epoch {}", self.address(*node)),
-            Condition::KnowsMaster { node, master } => {
-                let id = self.word(&StepArgument::Id(*master));
-                format!("lists_master {} {id}", self.address(*node))
-            }
-            Condition::Replies(node) => self.shows(*node, "PONG", "ping"),
-            Condition::IsReplica(node) => self.shows(*node, "role:slave", REPLICATION),
-            Condition::InSync(node) => self.shows(*node, "link_status:up", REPLICATION),
-            Condition::ClusterOk(node) => self.shows(*node, "state:ok", "cluster info"),
-            Condition::Knows { node, other } => {
-                let id = self.word(&StepArgument::Id(*other));
-                self.shows(*node, &id, NODES)
-            }
-            Condition::Finds { node, other } => {
-                let id = self.word(&StepArgument::Id(*other));
-                let text = format!("{id}' '{}@", self.address(*other));
-                self.shows(*node, &text, NODES)
-            }
-            Condition::KnowsReplica { node, master, replica } => {
-                let mark = if node == replica {
-                    StepArgument::of("myself")
-                } else {
-                    StepArgument::Id(*replica)
-                };
-                let text = self.word(&mark);
-                let question = self.words("cluster replicas", &[StepArgument::Id(*master)]);
-                self.shows(*node, &text, &question)
-            }
-            Condition::Lists { sentinel, group, replica } => {
-                let question = self.words("sentinel replicas", &[StepArgument::of(group)]);
-                let address = self.address(*replica);
-                self.shows(*sentinel, &address, &question)
-            }
-            Condition::Counts { sentinel, group, count } => {
-                let question = self.words("sentinel ckquorum", &[StepArgument::of(group)]);
-                self.shows(*sentinel, &format!("'{count} usable'"), &question)
-            }
-            Condition::Monitors { sentinel, group, master } => {
-                let mut text = format!("={},status=ok,", shell_quote(group));
-                if let Some(master) = master {
-                    let host = self.word(&StepArgument::Host(*master));
-                    text += &format!("address={host}:{},", self.word(&StepArgument::Port(*master)));
-                }
-                self.shows(*sentinel, &text, "info sentinel")
-            }
-        }
-    }
-
-    /// Returns a command that succeeds if a node's reply to the question contains the text.
-    fn shows(&mut self, node: HostId, text: &str, question: &str) -> String {
-        format!("shows {} {text} {question}", self.address(node))
     }
 }
