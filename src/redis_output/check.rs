@@ -1,7 +1,8 @@
 //! Converts the output of `redis-cli --cluster check` to a CLUSTER NODES table.
 
 use super::nodes::{
-    NodeFlags, NodeLine, NodesText, PORT, parse_flags, parse_name, parse_number, parse_slot_range,
+    BUS_PORT_OFFSET, NodeFlags, NodeLine, NodesText, PORT, parse_flags, parse_name, parse_number,
+    parse_slot_range,
 };
 use super::{Line, MAX_TEXT_ERRORS, TextError, split_lines};
 use crate::base::tr;
@@ -12,9 +13,8 @@ const MAX_DETAIL_LINES: usize = 3;
 /// Returns whether the text looks like the output of `redis-cli --cluster check` or a similar
 /// subcommand, which has lines that begin with `M: ` or `S: `.
 pub fn is_check(text: impl AsRef<[u8]>) -> bool {
-    String::from_utf8_lossy(text.as_ref())
-        .lines()
-        .any(|l| strip_role_prefix(&strip_colours(l)).is_some())
+    let text = String::from_utf8_lossy(text.as_ref());
+    text.lines().any(|line| split_role(&strip_colours(line)).is_some())
 }
 
 /// Parses the node list in the output of `redis-cli --cluster check`. Epochs and times are set to
@@ -27,22 +27,22 @@ pub fn is_check(text: impl AsRef<[u8]>) -> bool {
 /// Returns up to [`MAX_TEXT_ERRORS`] errors with their positions.
 pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> {
     // Strip colour codes first, so that error positions refer to the visible text.
-    let seen: Vec<u8> = strip_colours(&String::from_utf8_lossy(text.as_ref())).into_bytes();
-    let all = split_lines(&seen).map_err(|e| vec![e])?;
-    let mut found = NodesText { nodes: Vec::new(), vars: None };
+    let visible = strip_colours(&String::from_utf8_lossy(text.as_ref()));
+    let lines = split_lines(visible.as_bytes()).map_err(|error| vec![error])?;
+    let mut found = NodesText::default();
     let mut errors = Vec::new();
-    let mut node_line = 0;
-    for line in &all {
+    let mut last_detail_line = 0;
+    for line in &lines {
         if line.text.starts_with(">>> Performing Cluster Check") {
             found.nodes.clear();
         }
-        if let Some(rest) = strip_role_prefix(line.text) {
-            node_line = line.number;
-            match parse_node(line, rest) {
+        if let Some((role, rest)) = split_role(line.text) {
+            last_detail_line = line.number + MAX_DETAIL_LINES;
+            match parse_node(line, role, rest) {
                 Ok(node) => found.nodes.push(node),
                 Err(error) => errors.push(error),
             }
-        } else if line.number <= node_line + MAX_DETAIL_LINES
+        } else if line.number <= last_detail_line
             && let Some(node) = found.nodes.last_mut()
             && let Err(error) = parse_detail(line, node)
         {
@@ -67,11 +67,16 @@ fn strip_colours(text: &str) -> String {
     out + rest
 }
 
-fn strip_role_prefix(line: &str) -> Option<&str> {
-    line.strip_prefix("M: ").or_else(|| line.strip_prefix("S: "))
+/// Splits `M: ` or `S: ` off the line of a node.
+fn split_role(line: &str) -> Option<(NodeFlags, &str)> {
+    match line.split_once(": ")? {
+        ("M", rest) => Some((NodeFlags::MASTER, rest)),
+        ("S", rest) => Some((NodeFlags::SLAVE, rest)),
+        _ => None,
+    }
 }
 
-fn parse_node(line: &Line<'_>, rest: &str) -> Result<NodeLine, TextError> {
+fn parse_node(line: &Line<'_>, role: NodeFlags, rest: &str) -> Result<NodeLine, TextError> {
     let words: Vec<&str> = rest.split_ascii_whitespace().collect();
     let [id, addr] = words[..] else {
         return Err(line.error_at(
@@ -85,12 +90,12 @@ fn parse_node(line: &Line<'_>, rest: &str) -> Result<NodeLine, TextError> {
         );
     };
     let port: u16 = parse_number(line, port, PORT)?;
-    let role = if line.text.starts_with('M') { NodeFlags::MASTER } else { NodeFlags::SLAVE };
+
     Ok(NodeLine {
         name: parse_name(line, id)?,
         ip: ip.into(),
         port,
-        cport: port.saturating_add(10_000),
+        cport: port.saturating_add(BUS_PORT_OFFSET),
         hostname: String::new(),
         aux: Vec::new(),
         flags: role,
@@ -111,9 +116,8 @@ fn parse_detail(line: &Line<'_>, node: &mut NodeLine) -> Result<(), TextError> {
         node.master = Some(parse_name(line, id.trim_end())?);
     } else if let Some(rest) = text.strip_prefix("slots:") {
         let (list, rest) = rest.split_once(" (").unwrap_or((rest, ""));
-        for range in
-            list.split(',').map(|r| r.trim_matches(['[', ']', ' '])).filter(|r| !r.is_empty())
-        {
+        let ranges = list.split(',').map(|range| range.trim_matches(['[', ']', ' ']));
+        for range in ranges.filter(|range| !range.is_empty()) {
             node.slots.push(parse_slot_range(line, range)?);
         }
         if let Some((_, words)) = rest.split_once("slots)") {

@@ -5,6 +5,9 @@ use crate::resp::{Value, split_words};
 
 /// Maximum nesting depth.
 const MAX_DEPTH: usize = 64;
+/// The most spaces and digits that are read as the index of an item.
+const MAX_INDEX_SPACES: usize = 16;
+const MAX_INDEX_DIGITS: usize = 10;
 /// Separates a key of a map from its value.
 const ARROW: &str = " => ";
 
@@ -54,34 +57,35 @@ impl<'a> Reader<'a> {
 
     /// Parses an array, set or map whose indexes start at `column`.
     fn list(&mut self, column: usize, first: Index, depth: usize) -> Result<Value, TextError> {
-        let inner = column + first.width + 2;
+        let inner = column + first.width + ") ".len();
         let mut items = Vec::new();
         let mut pairs = Vec::new();
         loop {
-            if first.mark == b'#' {
+            if first.kind == ListKind::Map {
                 pairs.push(self.pair(inner, depth)?);
             } else {
                 items.push(self.value(inner, depth + 1)?);
             }
-            let Some(line) = self.lines.get(self.at) else { break };
-            let indent = line.text.bytes().take_while(|&b| b == b' ').count();
-            if indent < column {
-                break;
-            }
-            let Some(next) = line.text.get(column..).and_then(parse_index) else { break };
-            if next.width != first.width || next.mark != first.mark {
-                break;
-            }
-            if next.number != items.len() + pairs.len() + 1 {
-                let message = format!("expected item {} here", items.len() + pairs.len() + 1);
-                return Err(line.error(column, next.width, message));
+            let Some(next) = self.next_index(column, first) else { break };
+            let expected = items.len() + pairs.len() + 1;
+            if next.number != expected {
+                let message = format!("expected item {expected} here");
+                return Err(self.lines[self.at].error(column, next.width, message));
             }
         }
-        Ok(match first.mark {
-            b'#' => Value::Map(pairs),
-            b'~' => Value::Set(items),
-            _ => Value::Array(items),
+        Ok(match first.kind {
+            ListKind::Map => Value::Map(pairs),
+            ListKind::Set => Value::Set(items),
+            ListKind::Array => Value::Array(items),
         })
+    }
+
+    /// Returns the index on the next line, if it continues the list that began with `first`.
+    fn next_index(&self, column: usize, first: Index) -> Option<Index> {
+        let (indent, text) = self.lines.get(self.at)?.text.split_at_checked(column)?;
+        let next = parse_index(text)?;
+        let is_aligned = indent.bytes().all(|byte| byte == b' ') && next.width == first.width;
+        (is_aligned && next.kind == first.kind).then_some(next)
     }
 
     /// Parses `key => value`. The value may begin on the next line.
@@ -114,19 +118,29 @@ struct Index {
     number: usize,
     /// Width of the number, including leading spaces.
     width: usize,
-    mark: u8,
+    kind: ListKind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ListKind {
+    Array,
+    Set,
+    Map,
 }
 
 fn parse_index(text: &str) -> Option<Index> {
     let bytes = text.as_bytes();
-    let spaces = bytes.iter().take(16).take_while(|&&b| b == b' ').count();
-    let digits = bytes[spaces..].iter().take(10).take_while(|b| b.is_ascii_digit()).count();
+    let spaces = bytes.iter().take(MAX_INDEX_SPACES).take_while(|&&b| b == b' ').count();
+    let digits =
+        bytes[spaces..].iter().take(MAX_INDEX_DIGITS).take_while(|b| b.is_ascii_digit()).count();
     let width = spaces + digits;
-    let mark = *bytes.get(width).filter(|mark| matches!(mark, b')' | b'~' | b'#'))?;
-    if bytes.get(width + 1) != Some(&b' ') {
-        return None;
-    }
-    Some(Index { number: text[spaces..width].parse().ok()?, width, mark })
+    let kind = match text.get(width..width + 2)? {
+        ") " => ListKind::Array,
+        "~ " => ListKind::Set,
+        "# " => ListKind::Map,
+        _ => return None,
+    };
+    Some(Index { number: text[spaces..width].parse().ok()?, width, kind })
 }
 
 /// Finds ` => ` outside quotes.

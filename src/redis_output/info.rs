@@ -4,6 +4,9 @@ use std::fmt;
 
 use super::{Line, TextError, split_lines};
 
+/// The last field of CLUSTER INFO, added in Redis 7.0.
+const LINK_LIMIT_FIELD: &str = "total_cluster_links_buffer_limit_exceeded";
+
 /// A section of INFO: its title and its `name:value` lines, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InfoSection {
@@ -60,12 +63,10 @@ pub fn parse_info(text: impl AsRef<[u8]>) -> Result<Vec<InfoSection>, TextError>
     Ok(sections)
 }
 
-/// The last field of CLUSTER INFO, added in Redis 7.0.
-const LINK_LIMIT_FIELD: &str = "total_cluster_links_buffer_limit_exceeded";
-
 /// Parses CLUSTER INFO. Every Redis 7.0.15 field must be present and in order, except the last,
-/// which 6.2 lacks. Fields added in later versions are skipped. redis: cluster.c clusterCommand
-/// (INFO) @7.0.15
+/// which 6.2 lacks. Fields added in later versions are skipped.
+///
+/// redis: cluster.c clusterCommand (INFO) @7.0.15
 pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextError> {
     let mut found = ClusterInfo::default();
     let mut known = Vec::new();
@@ -77,17 +78,22 @@ pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextErr
             known.push(line);
         }
     }
-    // To find missing, repeated or misplaced fields, format the result and compare it with the
-    // input.
-    let written = found.to_string();
-    let mut want = written.lines();
-    for line in &known {
-        let want = want.next().unwrap_or_default();
-        if line.text != want {
-            return Err(line.error_at(line.text, format!("expected '{want}' here")));
+    check_order(&found, &known)?;
+    Ok(found)
+}
+
+/// Finds missing, repeated or misplaced fields, by comparing the `known` lines with those that
+/// Redis would write.
+fn check_order(info: &ClusterInfo, known: &[Line<'_>]) -> Result<(), TextError> {
+    let written = info.to_string();
+    let mut expected = written.lines();
+    for line in known {
+        let wanted = expected.next().unwrap_or_default();
+        if line.text != wanted {
+            return Err(line.error_at(line.text, format!("expected '{wanted}' here")));
         }
     }
-    match (want.next(), known.last()) {
+    match (expected.next(), known.last()) {
         (Some(missing), Some(last)) if !missing.starts_with(LINK_LIMIT_FIELD) => {
             Err(last.error(last.text.len(), 0, format!("expected '{missing}' after this")))
         }
@@ -95,7 +101,7 @@ pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextErr
             let nothing = Line { number: 1, start: 0, text: "" };
             Err(nothing.error(0, 0, "no field of CLUSTER INFO"))
         }
-        _ => Ok(found),
+        _ => Ok(()),
     }
 }
 

@@ -154,25 +154,18 @@ pub(crate) fn check_limits(text: &[u8]) -> Result<(), Error> {
 
 /// Splits the input into lines. Fails if it is too large or is binary data.
 fn split_lines(text: &[u8]) -> Result<Vec<Line<'_>>, TextError> {
-    let refuse = |start: usize, message: String| {
-        let line = 1 + text[..start].iter().filter(|&&b| b == b'\n').count();
-        let text = "";
-        TextError { start, ..Line { number: line, start, text }.error(0, 0, message) }
-    };
-    check_limits(text).map_err(|why| refuse(0, why.to_string()))?;
-    let binary = |&b: &u8| b < 0x20 && !matches!(b, b'\t' | b'\n' | b'\r' | 0x0b | 0x0c | 0x1b);
-    if let Some(at) = text.iter().position(binary) {
-        return Err(refuse(
-            at,
-            tr!(
-                "not a text file: it has the byte 0x{:02x}",
-                "不是文本文件：含有字节 0x{:02x}",
-                text[at]
-            ),
-        ));
+    check_limits(text).map_err(|why| unreadable(text, 0, why.to_string()))?;
+    if let Some(at) = text.iter().position(|&byte| is_binary(byte)) {
+        let message = tr!(
+            "not a text file: it has the byte 0x{:02x}",
+            "不是文本文件：含有字节 0x{:02x}",
+            text[at]
+        );
+        return Err(unreadable(text, at, message));
     }
-    let text = std::str::from_utf8(text)
-        .map_err(|e| refuse(e.valid_up_to(), tr!("not UTF-8", "不是 UTF-8 编码")))?;
+    let text = std::str::from_utf8(text).map_err(|error| {
+        unreadable(text, error.valid_up_to(), tr!("not UTF-8", "不是 UTF-8 编码"))
+    })?;
     let mut start = 0;
     let mut lines = Vec::new();
     for (index, line) in text.split('\n').enumerate() {
@@ -184,6 +177,17 @@ fn split_lines(text: &[u8]) -> Result<Vec<Line<'_>>, TextError> {
         start += line.len() + 1;
     }
     Ok(lines)
+}
+
+/// Returns whether a byte is a control character other than white space and ESC.
+fn is_binary(byte: u8) -> bool {
+    byte < b' ' && !matches!(byte, b'\t' | b'\n' | b'\r' | 0x0b | 0x0c | 0x1b)
+}
+
+/// Creates an error at byte `start` of an input whose lines cannot be shown.
+fn unreadable(text: &[u8], start: usize, message: String) -> TextError {
+    let number = 1 + text[..start].iter().filter(|&&byte| byte == b'\n').count();
+    Line { number, start, text: "" }.error(0, 0, message)
 }
 
 #[cfg(test)]

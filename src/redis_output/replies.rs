@@ -1,7 +1,8 @@
 //! Parses the replies to CLUSTER SLOTS, SHARDS and LINKS.
 //!
 //! Missing items and wrong types are errors. Unknown fields are assumed to come from later versions
-//! and are skipped.
+//! and are skipped. Each reader gets the path of its value, as in [`ReplyError::path`]. The path of
+//! the whole reply is empty.
 
 use super::nodes::NodeName;
 use crate::resp::Value;
@@ -78,13 +79,15 @@ type Read<T> = Result<T, ReplyError>;
 
 /// redis: cluster.c clusterReplyMultiBulkSlots @7.0.15
 pub fn parse_slots(reply: &Value) -> Read<Vec<SlotsRow>> {
-    parse_each(reply, "", |row, at| {
-        let items = array(row, at)?;
-        let [first, last, nodes @ ..] = items else { return error_at(at, "fewer than two items") };
-        let nodes = nodes.iter().enumerate().map(|(i, node)| endpoint(node, &join(at, i + 3)));
+    parse_each(reply, "", |row, path| {
+        let items = array(row, path)?;
+        let [first, last, nodes @ ..] = items else {
+            return error_at(path, "fewer than two items");
+        };
+        let nodes = (3..).zip(nodes).map(|(number, node)| endpoint(node, &join(path, number)));
         Ok(SlotsRow {
-            first: slot(first, &join(at, 1))?,
-            last: slot(last, &join(at, 2))?,
+            first: slot(first, &join(path, 1))?,
+            last: slot(last, &join(path, 2))?,
             nodes: nodes.collect::<Read<_>>()?,
         })
     })
@@ -92,15 +95,15 @@ pub fn parse_slots(reply: &Value) -> Read<Vec<SlotsRow>> {
 
 /// redis: cluster.c clusterReplyShards @7.0.15
 pub fn parse_shards(reply: &Value) -> Read<Vec<Shard>> {
-    parse_each(reply, "", |row, at| {
-        let mut fields = Fields::new(row, at)?;
-        let (slots, slots_at) = fields.require("slots")?;
-        let bounds = parse_each(slots, &slots_at, slot)?;
+    parse_each(reply, "", |row, path| {
+        let mut fields = Fields::new(row, path)?;
+        let (slots, slots_path) = fields.require("slots")?;
+        let bounds = parse_each(slots, &slots_path, slot)?;
         if bounds.len() % 2 == 1 {
-            return error_at(&slots_at, "a range without its end");
+            return error_at(&slots_path, "a range without its end");
         }
-        let (nodes, nodes_at) = fields.require("nodes")?;
-        let nodes = parse_each(nodes, &nodes_at, shard_node)?;
+        let (nodes, nodes_path) = fields.require("nodes")?;
+        let nodes = parse_each(nodes, &nodes_path, shard_node)?;
         let id = fields.read_optional("id", owned_text)?;
         Ok(Shard {
             id,
@@ -112,13 +115,13 @@ pub fn parse_shards(reply: &Value) -> Read<Vec<Shard>> {
 
 /// redis: cluster.c addReplyClusterLinkDescription @7.0.15
 pub fn parse_links(reply: &Value) -> Read<Vec<LinkRow>> {
-    parse_each(reply, "", |row, at| {
-        let mut fields = Fields::new(row, at)?;
+    parse_each(reply, "", |row, path| {
+        let mut fields = Fields::new(row, path)?;
         Ok(LinkRow {
-            to: fields.read("direction", |value, at| match text(value, at)? {
+            to: fields.read("direction", |value, path| match text(value, path)? {
                 "to" => Ok(true),
                 "from" => Ok(false),
-                other => error_at(at, format!("not a direction: '{other}'")),
+                other => error_at(path, format!("not a direction: '{other}'")),
             })?,
             node: fields.read("node", name)?,
             create_time: fields.read("create-time", int)?,
@@ -130,26 +133,26 @@ pub fn parse_links(reply: &Value) -> Read<Vec<LinkRow>> {
 }
 
 /// Parses a node entry in CLUSTER SLOTS. Redis 6.2 omits the map of additional endpoints.
-fn endpoint(value: &Value, at: &str) -> Read<Endpoint> {
-    let [endpoint, port, id, rest @ ..] = array(value, at)? else {
-        return error_at(at, "fewer than three items");
+fn endpoint(value: &Value, path: &str) -> Read<Endpoint> {
+    let [endpoint, port, id, rest @ ..] = array(value, path)? else {
+        return error_at(path, "fewer than three items");
     };
-    let at_others = join(at, 4);
+    let others_path = join(path, 4);
     let others = rest.first().map_or(Some(Vec::new()), Value::as_pairs);
-    let Some(others) = others else { return error_at(&at_others, "not a map") };
-    let others = others
-        .into_iter()
-        .map(|(kind, other)| Ok((owned_text(kind, &at_others)?, owned_text(other, &at_others)?)));
+    let Some(others) = others else { return error_at(&others_path, "not a map") };
+    let others = others.into_iter().map(|(kind, other)| {
+        Ok((owned_text(kind, &others_path)?, owned_text(other, &others_path)?))
+    });
     Ok(Endpoint {
-        endpoint: optional_text(endpoint, &join(at, 1))?,
-        port: int(port, &join(at, 2))?,
-        name: name(id, &join(at, 3))?,
+        endpoint: optional_text(endpoint, &join(path, 1))?,
+        port: int(port, &join(path, 2))?,
+        name: name(id, &join(path, 3))?,
         others: others.collect::<Read<_>>()?,
     })
 }
 
-fn shard_node(value: &Value, at: &str) -> Read<ShardNode> {
-    let mut fields = Fields::new(value, at)?;
+fn shard_node(value: &Value, path: &str) -> Read<ShardNode> {
+    let mut fields = Fields::new(value, path)?;
     Ok(ShardNode {
         name: fields.read("id", name)?,
         port: fields.read_optional("port", int)?,
@@ -158,48 +161,49 @@ fn shard_node(value: &Value, at: &str) -> Read<ShardNode> {
         endpoint: fields.read("endpoint", optional_text)?,
         hostname: fields.read_optional("hostname", owned_text)?,
         availability_zone: fields.read_optional("availability-zone", owned_text)?,
-        is_master: fields.read("role", |value, at| match text(value, at)? {
+        is_master: fields.read("role", |value, path| match text(value, path)? {
             "master" => Ok(true),
             "replica" => Ok(false),
-            other => error_at(at, format!("not a role: '{other}'")),
+            other => error_at(path, format!("not a role: '{other}'")),
         })?,
         replication_offset: fields.read("replication-offset", int)?,
-        health: fields.read("health", |value, at| match text(value, at)? {
+        health: fields.read("health", |value, path| match text(value, path)? {
             health @ ("online" | "fail" | "loading") => Ok(health.to_string()),
-            other => error_at(at, format!("not a health: '{other}'")),
+            other => error_at(path, format!("not a health: '{other}'")),
         })?,
     })
 }
 
 /// The fields of a map reply that have not been consumed yet.
 struct Fields<'a> {
-    at: String,
+    path: String,
     pairs: Vec<(&'a Value, &'a Value)>,
 }
 
 impl<'a> Fields<'a> {
-    fn new(value: &'a Value, at: &str) -> Read<Self> {
+    fn new(value: &'a Value, path: &str) -> Read<Self> {
         let Some(pairs) = value.as_pairs() else {
-            return error_at(at, "neither a map nor a flat list of pairs");
+            return error_at(path, "neither a map nor a flat list of pairs");
         };
-        Ok(Fields { at: at.into(), pairs })
+        Ok(Fields { path: path.into(), pairs })
     }
 
     fn take(&mut self, name: &str) -> Option<&'a Value> {
         let place = self.pairs.iter().position(|(key, _)| key.as_str() == Some(name))?;
-        Some(self.pairs.remove(place).1)
+        let (_, value) = self.pairs.remove(place);
+        Some(value)
     }
 
     fn require(&mut self, name: &str) -> Read<(&'a Value, String)> {
         let Some(value) = self.take(name) else {
-            return error_at(&self.at, format!("no field '{name}'"));
+            return error_at(&self.path, format!("no field '{name}'"));
         };
-        Ok((value, join(&self.at, name)))
+        Ok((value, join(&self.path, name)))
     }
 
     fn read<T>(&mut self, name: &str, read: impl FnOnce(&'a Value, &str) -> Read<T>) -> Read<T> {
-        let (value, at) = self.require(name)?;
-        read(value, &at)
+        let (value, path) = self.require(name)?;
+        read(value, &path)
     }
 
     fn read_optional<T>(
@@ -207,60 +211,60 @@ impl<'a> Fields<'a> {
         name: &str,
         read: impl FnOnce(&'a Value, &str) -> Read<T>,
     ) -> Read<Option<T>> {
-        let at = join(&self.at, name);
-        self.take(name).map(|value| read(value, &at)).transpose()
+        let path = join(&self.path, name);
+        self.take(name).map(|value| read(value, &path)).transpose()
     }
 }
 
 fn parse_each<'a, T>(
     value: &'a Value,
-    at: &str,
+    path: &str,
     read: impl Fn(&'a Value, &str) -> Read<T>,
 ) -> Read<Vec<T>> {
-    array(value, at)?.iter().enumerate().map(|(i, item)| read(item, &join(at, i + 1))).collect()
+    (1..).zip(array(value, path)?).map(|(number, item)| read(item, &join(path, number))).collect()
 }
 
-fn array<'a>(value: &'a Value, at: &str) -> Read<&'a [Value]> {
-    value.as_array().map_or_else(|| error_at(at, "not an array"), Ok)
+fn array<'a>(value: &'a Value, path: &str) -> Read<&'a [Value]> {
+    value.as_array().map_or_else(|| error_at(path, "not an array"), Ok)
 }
 
-fn slot(value: &Value, at: &str) -> Read<u16> {
-    let slot: u16 = int(value, at)?;
-    if slot < SLOTS { Ok(slot) } else { error_at(at, format!("not a slot: {slot}")) }
+fn slot(value: &Value, path: &str) -> Read<u16> {
+    let slot: u16 = int(value, path)?;
+    if slot < SLOTS { Ok(slot) } else { error_at(path, format!("not a slot: {slot}")) }
 }
 
-fn int<T: TryFrom<i64>>(value: &Value, at: &str) -> Read<T> {
+fn int<T: TryFrom<i64>>(value: &Value, path: &str) -> Read<T> {
     let number = value.as_int().and_then(|number| T::try_from(number).ok());
-    number.map_or_else(|| error_at(at, "not an integer in range"), Ok)
+    number.map_or_else(|| error_at(path, "not an integer in range"), Ok)
 }
 
-fn name(value: &Value, at: &str) -> Read<NodeName> {
-    NodeName::new(text(value, at)?).map_or_else(|| error_at(at, "not a node name"), Ok)
+fn name(value: &Value, path: &str) -> Read<NodeName> {
+    NodeName::new(text(value, path)?).map_or_else(|| error_at(path, "not a node name"), Ok)
 }
 
-fn text<'a>(value: &'a Value, at: &str) -> Read<&'a str> {
+fn text<'a>(value: &'a Value, path: &str) -> Read<&'a str> {
     match value {
         Value::Bulk(_) | Value::Status(_) => {
-            value.as_str().map_or_else(|| error_at(at, "not UTF-8"), Ok)
+            value.as_str().map_or_else(|| error_at(path, "not UTF-8"), Ok)
         }
-        _ => error_at(at, "not a string"),
+        _ => error_at(path, "not a string"),
     }
 }
 
-fn owned_text(value: &Value, at: &str) -> Read<String> {
-    text(value, at).map(str::to_string)
+fn owned_text(value: &Value, path: &str) -> Read<String> {
+    text(value, path).map(str::to_string)
 }
 
-fn optional_text(value: &Value, at: &str) -> Read<Option<String>> {
-    if *value == Value::Nil { Ok(None) } else { owned_text(value, at).map(Some) }
+fn optional_text(value: &Value, path: &str) -> Read<Option<String>> {
+    if *value == Value::Nil { Ok(None) } else { owned_text(value, path).map(Some) }
 }
 
-fn join(at: &str, next: impl std::fmt::Display) -> String {
-    if at.is_empty() { next.to_string() } else { format!("{at}.{next}") }
+fn join(path: &str, next: impl std::fmt::Display) -> String {
+    if path.is_empty() { next.to_string() } else { format!("{path}.{next}") }
 }
 
-fn error_at<T>(at: &str, why: impl Into<String>) -> Read<T> {
-    let path = if at.is_empty() { "reply" } else { at };
+fn error_at<T>(path: &str, why: impl Into<String>) -> Read<T> {
+    let path = if path.is_empty() { "reply" } else { path };
     Err(ReplyError { path: path.into(), why: why.into() })
 }
 

@@ -6,6 +6,49 @@ use super::shell::is_number;
 use crate::base::{Bilingual, listed, tr};
 use crate::params::directive;
 use crate::redis_output::NodeName;
+use crate::slot::SLOTS;
+
+const INFO_SECTIONS: &[&str] = &[
+    "Server",
+    "Clients",
+    "Memory",
+    "Persistence",
+    "Threads",
+    "Stats",
+    "Replication",
+    "CPU",
+    "Modules",
+    "Errorstats",
+    "Cluster",
+    "Keyspace",
+    "Sentinel",
+    "Commandstats",
+];
+
+const INFO_FIELDS: &[&str] = &[
+    "redis_version",
+    "valkey_version",
+    "redis_mode",
+    "run_id",
+    "connected_clients",
+    "used_memory",
+    "rdb_changes_since_last_save",
+    "total_connections_received",
+    "role",
+    "connected_slaves",
+    "master_replid",
+    "used_cpu_sys",
+    "cluster_enabled",
+    "sentinel_masters",
+];
+
+const CLUSTER_FIELDS: &[&str] = &[
+    "cluster_state",
+    "cluster_slots_assigned",
+    "cluster_slots_ok",
+    "cluster_known_nodes",
+    "cluster_size",
+];
 
 /// The kinds of text that people paste.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -213,48 +256,6 @@ pub(crate) fn kind_of_line(line: &str) -> Option<Kind> {
     Some(kind)
 }
 
-const INFO_SECTIONS: &[&str] = &[
-    "Server",
-    "Clients",
-    "Memory",
-    "Persistence",
-    "Threads",
-    "Stats",
-    "Replication",
-    "CPU",
-    "Modules",
-    "Errorstats",
-    "Cluster",
-    "Keyspace",
-    "Sentinel",
-    "Commandstats",
-];
-
-const INFO_FIELDS: &[&str] = &[
-    "redis_version",
-    "valkey_version",
-    "redis_mode",
-    "run_id",
-    "connected_clients",
-    "used_memory",
-    "rdb_changes_since_last_save",
-    "total_connections_received",
-    "role",
-    "connected_slaves",
-    "master_replid",
-    "used_cpu_sys",
-    "cluster_enabled",
-    "sentinel_masters",
-];
-
-const CLUSTER_FIELDS: &[&str] = &[
-    "cluster_state",
-    "cluster_slots_assigned",
-    "cluster_slots_ok",
-    "cluster_known_nodes",
-    "cluster_size",
-];
-
 /// Detects the replies to SENTINEL MASTERS, REPLICAS and SENTINELS, and to CLUSTER SHARDS, LINKS
 /// and SLOTS, in any redis-cli output format.
 fn kind_of_reply(text: &str) -> Option<Kind> {
@@ -271,7 +272,7 @@ fn kind_of_reply(text: &str) -> Option<Kind> {
         Kind::ClusterShards
     } else if has("send-buffer-allocated") {
         Kind::ClusterLinks
-    } else if words().any(is_id) && begins_with_slots(&mut words()) {
+    } else if words().any(is_id) && begins_with_slots(words()) {
         Kind::ClusterSlots
     } else {
         return None;
@@ -281,11 +282,12 @@ fn kind_of_reply(text: &str) -> Option<Kind> {
 
 /// Returns whether the text starts like a CLUSTER SLOTS reply: at least two numbers below 16,384
 /// before any other word. List indices such as `1)` count as numbers, and `(integer)` is skipped.
-fn begins_with_slots(words: &mut dyn Iterator<Item = &str>) -> bool {
+fn begins_with_slots<'a>(words: impl Iterator<Item = &'a str>) -> bool {
+    const MAX_WORDS: usize = 16;
     let mut numbers = 0;
-    for word in words.filter(|w| !w.is_empty() && *w != "integer").take(16) {
+    for word in words.filter(|w| !w.is_empty() && *w != "integer").take(MAX_WORDS) {
         match word.parse::<u16>() {
-            Ok(number) if number < crate::slot::SLOTS => numbers += 1,
+            Ok(number) if number < SLOTS => numbers += 1,
             _ => return numbers >= 2,
         }
     }
@@ -330,13 +332,8 @@ fn is_field(word: &str, names: &[&str]) -> bool {
 /// Returns whether the line is a TOML table header such as `[cluster]` or `[[step]]`, with an
 /// optional comment.
 fn is_table_header(line: &str) -> bool {
-    let name = line
-        .split('#')
-        .next()
-        .unwrap_or_default()
-        .trim()
-        .trim_start_matches('[')
-        .trim_end_matches(']');
+    let code = line.split('#').next().unwrap_or_default().trim();
+    let name = code.trim_start_matches('[').trim_end_matches(']');
     line.contains(']')
         && !name.is_empty()
         && name.split('.').all(is_bare_key)

@@ -40,11 +40,12 @@ pub struct Unwrapped<'a> {
 /// `tail` prints a file name only once for all the lines that follow.
 #[derive(Clone, Debug, Default)]
 pub struct Unwrapper {
+    /// The buffers that the result borrows. `from` is empty if no wrapper names a source.
     line: String,
     from: String,
     /// The name in the last heading, such as `==> FILE <==`.
     heading: Option<String>,
-    /// The container in which that `tail` runs, or nothing.
+    /// The container in which `tail` printed that heading. Empty if it has no such prefix.
     tail_label: String,
     /// Whether a line has been seen with both a syslog header and the server's own header. If so,
     /// the server is not logging to syslog directly, so lines with only a syslog header are not
@@ -227,17 +228,20 @@ fn convert_logfmt(text: &str) -> Option<String> {
 /// Returns whether `line` starts like a line in Redis's own log format, such as `12:M 2`, or
 /// `[12] 20 D` up to Redis 2.8.
 fn is_server_line(line: &[u8]) -> bool {
-    let bracket = usize::from(line.first() == Some(&b'['));
-    let digits = line[bracket..].iter().take_while(|b| b.is_ascii_digit()).count();
-    let rest = &line[bracket + digits..];
-    match rest {
-        _ if digits == 0 || digits > 10 => false,
-        [b':', b'M' | b'S' | b'X' | b'C', b' ', d, ..] => bracket == 0 && d.is_ascii_digit(),
-        [b']', b' ', d, e, b' ', m, ..] => {
-            bracket == 1 && d.is_ascii_digit() && e.is_ascii_digit() && m.is_ascii_uppercase()
-        }
-        _ => false,
+    if let Some(bracketed) = line.strip_prefix(b"[") {
+        return matches!(
+            after_pid(bracketed),
+            Some([b']', b' ', b'0'..=b'9', b'0'..=b'9', b' ', b'A'..=b'Z', ..])
+        );
     }
+    matches!(after_pid(line), Some([b':', b'M' | b'S' | b'X' | b'C', b' ', b'0'..=b'9', ..]))
+}
+
+/// Returns the rest of a text that starts with a process id.
+fn after_pid(text: &[u8]) -> Option<&[u8]> {
+    const MAX_DIGITS: usize = 10;
+    let digits = text.iter().take_while(|byte| byte.is_ascii_digit()).count();
+    (1..=MAX_DIGITS).contains(&digits).then(|| &text[digits..])
 }
 
 /// Returns the offset at which the server's own log line begins after an unknown prefix.

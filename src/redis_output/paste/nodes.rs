@@ -67,6 +67,7 @@ pub(crate) fn has_nodes(lines: &[(usize, &str)]) -> bool {
     })
 }
 
+/// The cluster as one node sees it.
 pub(crate) struct View {
     pub table: NodesText,
     /// Whether the table is from `redis-cli --cluster check`.
@@ -110,30 +111,26 @@ impl Views {
     }
 
     fn add_host(&mut self, lines: &[(usize, &str)]) -> Result<(), Vec<TextError>> {
-        let numbers = || lines.iter().map(|(number, _)| *number).collect::<Vec<_>>();
+        let numbers = Vec::from_iter(lines.iter().map(|&(number, _)| number));
+        let renumber = |errors| restore_line_numbers(errors, &numbers);
         if lines.iter().any(|(_, line)| is_check(line)) {
             let rows: Vec<String> = lines.iter().map(|(_, line)| self.with_long_id(line)).collect();
-            let table =
-                parse_check(rows.join("\n")).map_err(|e| restore_line_numbers(e, &numbers()))?;
+            let table = parse_check(rows.join("\n")).map_err(renumber)?;
             self.all.push(View { table, is_check: true });
             return Ok(());
         }
         let Some(found) = tables(lines) else {
-            let table =
-                parse_nodes(join_lines(lines)).map_err(|e| restore_line_numbers(e, &numbers()))?;
+            let table = parse_nodes(join_lines(lines)).map_err(renumber)?;
             self.all.push(View { table, is_check: false });
             return Ok(());
         };
         self.left_out.extend(found.left_out);
         self.aliases.extend(found.aliases);
-        let parse = |table: &Table| {
-            parse_nodes(table.rows.join("\n")).map_err(|e| restore_line_numbers(e, &table.lines))
-        };
         let last = found.tables.len() - 1;
-        for (i, table) in found.tables.iter().enumerate() {
-            match parse(table) {
+        for (index, Table { rows, lines }) in found.tables.iter().enumerate() {
+            match parse_nodes(rows.join("\n")) {
                 Ok(table) => self.all.push(View { table, is_check: false }),
-                Err(wrong) if i == last => return Err(wrong),
+                Err(errors) if index == last => return Err(restore_line_numbers(errors, lines)),
                 Err(_) => self.invalid += 1,
             }
         }
@@ -205,24 +202,22 @@ fn restore_line_numbers(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<Text
 /// If a tool such as pdsh prefixed every line with a host name, groups the lines by host and strips
 /// the prefixes.
 fn group_by_host<'a>(lines: &[(usize, &'a str)]) -> Vec<Vec<(usize, &'a str)>> {
-    let mut labelled = Vec::new();
+    let mut hosts = Vec::new();
+    let mut stripped = Vec::new();
     for &(number, line) in lines.iter().filter(|(_, line)| !line.trim().is_empty()) {
         let Some((host, rest)) = split_host_prefix(line) else { return vec![lines.to_vec()] };
-        labelled.push((host, number, rest));
+        hosts.push(host);
+        stripped.push((number, rest));
     }
-    if are_line_numbers(labelled.iter().map(|(label, ..)| *label)) {
-        return vec![labelled.into_iter().map(|(_, number, rest)| (number, rest)).collect()];
+    if are_line_numbers(hosts.iter().copied()) {
+        return vec![stripped];
     }
-    let mut known = BTreeMap::new();
-    let mut hosts: Vec<Vec<(usize, &str)>> = Vec::new();
-    for (host, number, rest) in labelled {
-        let at = *known.entry(host).or_insert(hosts.len());
-        if at == hosts.len() {
-            hosts.push(Vec::new());
-        }
-        hosts[at].push((number, rest));
+    let mut by_host: BTreeMap<&str, Vec<(usize, &str)>> = BTreeMap::new();
+    for (host, line) in hosts.iter().zip(stripped) {
+        by_host.entry(host).or_default().push(line);
     }
-    hosts
+    // The hosts come in the order in which they first appear.
+    hosts.iter().filter_map(|host| by_host.remove(host)).collect()
 }
 
 /// Splits `db1: text` or `db1 | text` into host and text. `M: ` and `S: ` are excluded, because

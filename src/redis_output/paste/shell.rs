@@ -22,7 +22,7 @@ const TOOL_MESSAGES: [&str; 7] = [
 pub(super) fn leave_out_shell_noise(lines: &mut [Line<'_>]) {
     let mut continues_command = false;
     let mut follows_prompt = false;
-    for line in lines.iter_mut().filter(|l| !l.is_removed) {
+    for line in lines.iter_mut().filter(|line| !line.is_removed) {
         let text = line.text.trim();
         // If the newline after a command was lost, the first row of the reply is on the same line.
         // Keep such lines.
@@ -52,7 +52,7 @@ pub fn is_shell_noise(line: &str) -> bool {
 /// Returns whether the line is a duration such as `(1.53s)`, which redis-cli prints after a slow
 /// reply.
 fn is_duration(line: &str) -> bool {
-    let number = line.strip_prefix('(').and_then(|l| l.strip_suffix("s)"));
+    let number = line.strip_prefix('(').and_then(|line| line.strip_suffix("s)"));
     number.is_some_and(|n| n.contains('.') && n.bytes().all(|b| b.is_ascii_digit() || b == b'.'))
 }
 
@@ -72,17 +72,25 @@ pub(super) fn split_cli_prompt(line: &str) -> Option<(&str, &str)> {
     if !command.is_empty() && !command.starts_with(' ') {
         return None;
     }
+    let place = place_in_prompt(head);
+    (is_socket_or_address(place) || place == "not connected").then(|| (place, command.trim_start()))
+}
+
+/// Removes the mode, the database and the program's name from the text before `>`.
+fn place_in_prompt(head: &str) -> &str {
     let head = head.strip_suffix("(TX)").unwrap_or(head);
     let head = head.strip_suffix("(subscribed mode)").unwrap_or(head);
-    let head = match head.strip_suffix(']').and_then(|h| h.rsplit_once('[')) {
-        Some((before, number)) if is_number(number) => before,
+    let head = match head.strip_suffix(']').and_then(|open| open.rsplit_once('[')) {
+        Some((before, database)) if is_number(database) => before,
         _ => head,
     };
-    let head = head.strip_prefix("redis ").unwrap_or(head);
-    let is_address = !head.contains(char::is_whitespace)
-        && (head.starts_with('/')
-            || head.rsplit_once(':').is_some_and(|(h, port)| !h.is_empty() && is_number(port)));
-    (is_address || head == "not connected").then(|| (head, command.trim_start()))
+    head.strip_prefix("redis ").unwrap_or(head)
+}
+
+fn is_socket_or_address(place: &str) -> bool {
+    let has_port =
+        place.rsplit_once(':').is_some_and(|(host, port)| !host.is_empty() && is_number(port));
+    !place.contains(char::is_whitespace) && (place.starts_with('/') || has_port)
 }
 
 /// Returns whether a command is one of those that people quote after a bare `>`.
@@ -95,7 +103,8 @@ fn is_question(command: &str) -> bool {
 /// `PS C:\> `, `C:\redis>`. A bare `#` or `%` is a prompt only if redis-cli follows, because
 /// comments and INFO section titles also start with `#`.
 pub(super) fn strip_shell_prompt(line: &str) -> Option<&str> {
-    if line.starts_with("PS ") || line.as_bytes().get(1..3) == Some(b":\\") {
+    let starts_with_drive = matches!(line.as_bytes(), [_, b':', b'\\', ..]);
+    if line.starts_with("PS ") || starts_with_drive {
         return line.split_once('>').map(|(_, command)| command.trim_start());
     }
     let (at, sign) = line.char_indices().find(|&(i, c)| {
@@ -148,32 +157,38 @@ pub(super) fn is_cli(word: &str) -> bool {
     matches!(name.strip_suffix(".exe").unwrap_or(name), "redis-cli" | "valkey-cli" | "keydb-cli")
 }
 
+/// Masks the passwords in a command line, so that it can be quoted.
 pub(super) fn without_password(command: &str) -> Cow<'_, str> {
-    let precedes_password =
-        |word: &str| matches!(word, "-a" | "--pass") || word.eq_ignore_ascii_case("auth");
-    let mut hidden = 0;
+    let mut secrets_left = 0;
     let mut words = Vec::new();
     for word in command.split(' ') {
-        if hidden > 0 && !word.is_empty() {
-            hidden -= 1;
+        if secrets_left > 0 && !word.is_empty() {
+            secrets_left -= 1;
             words.push("***".to_string());
             continue;
         }
-        if precedes_password(word) {
+        if matches!(word, "-a" | "--pass") {
+            secrets_left = 1;
+        } else if word.eq_ignore_ascii_case("auth") {
             // AUTH may have a user before the password.
-            hidden = if word.starts_with('-') { 1 } else { 2 };
+            secrets_left = 2;
         }
-        if let Some((name, _)) = word.split_once("CLI_AUTH=") {
-            words.push(format!("{name}CLI_AUTH=***"));
-        } else if let Some((scheme, _)) = word.split_once("://")
-            && let Some((_, place)) = word.rsplit_once('@')
-        {
-            words.push(format!("{scheme}://***@{place}"));
-        } else {
-            words.push(word.to_string());
-        }
+        words.push(without_inline_password(word));
     }
     words.join(" ").into()
+}
+
+/// Masks the password in an assignment to REDISCLI_AUTH, or in a URL.
+fn without_inline_password(word: &str) -> String {
+    if let Some((name, _)) = word.split_once("CLI_AUTH=") {
+        format!("{name}CLI_AUTH=***")
+    } else if let Some((scheme, _)) = word.split_once("://")
+        && let Some((_, place)) = word.rsplit_once('@')
+    {
+        format!("{scheme}://***@{place}")
+    } else {
+        word.to_string()
+    }
 }
 
 pub(super) fn is_number(text: &str) -> bool {

@@ -7,6 +7,7 @@ use crate::redis_output::{NodeFlags, NodeName};
 
 /// Length of a node id.
 const ID_LEN: usize = 40;
+const MIN_SHORT_ID_LEN: usize = 4;
 /// Maximum length of a deliberately abbreviated id. A longer incomplete id is rejected as corrupt.
 const MAX_SHORT_ID_LEN: usize = 20;
 
@@ -56,45 +57,69 @@ impl PastedRow {
 
 /// Finds the node tables in a list of numbered lines. Returns `None` if no line describes a node.
 pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
-    let width = lines.iter().map(|(_, l)| l.chars().count()).max()?;
-    let mut rows: Vec<PastedRow> = Vec::new();
-    let mut left_out: Vec<usize> = Vec::new();
-    let mut block = 0;
-    let mut previous_prefix = "";
-    let mut aliases = IdAliases::new();
-    // Whether the previous line was part of the most recent row.
-    let mut is_in_row = false;
-    for (i, &(number, full)) in lines.iter().enumerate() {
-        let start = if leading_id(full).is_some() { 0 } else { find_row(full).unwrap_or(0) };
-        let (prefix, line) = full.split_at(start);
-        let open_row = if is_in_row { rows.last_mut() } else { None };
-        if let Some(text) = begin_row(line, open_row.as_deref(), &mut aliases) {
-            if !is_in_row || prefix != previous_prefix {
-                block += 1;
-            }
-            rows.push(PastedRow { line: number, id: leading_id(&text), text, block });
-            is_in_row = true;
-            previous_prefix = prefix;
-        } else if let Some(row) = open_row.filter(|row| is_continuation(&row.text, line)) {
-            // If the previous line is shorter than the terminal width, its trailing space was
-            // trimmed, so restore it.
-            let (_, previous) = lines[i - 1];
-            let is_full = previous.chars().count() == width;
-            row.text += if is_full { "" } else { " " };
-            row.text += line;
-        } else {
-            is_in_row = false;
-            if is_damaged(line) || line.starts_with("vars ") {
-                rows.push(PastedRow { line: number, text: line.into(), id: None, block });
-            } else if !line.trim().is_empty() {
-                left_out.push(number);
-            }
-        }
+    let width = lines.iter().map(|(_, line)| line.chars().count()).max()?;
+    let mut finder = RowFinder::default();
+    for &(number, line) in lines {
+        finder.add_line(number, line);
+        finder.follows_full_line = line.chars().count() == width;
     }
+    let RowFinder { rows, left_out, aliases, .. } = finder;
     if rows.iter().all(|row| row.id.is_none()) {
         return None;
     }
     Some(Tables { tables: split_into_tables(rows), left_out, aliases })
+}
+
+/// Collects the rows of all tables, line by line.
+#[derive(Default)]
+struct RowFinder<'a> {
+    rows: Vec<PastedRow>,
+    left_out: Vec<usize>,
+    aliases: IdAliases,
+    block: usize,
+    /// The text before the latest row, such as the name of a host. `None` unless the previous line
+    /// was part of that row.
+    open_prefix: Option<&'a str>,
+    /// Whether the previous line is as wide as the terminal.
+    follows_full_line: bool,
+}
+
+impl<'a> RowFinder<'a> {
+    fn add_line(&mut self, number: usize, whole: &'a str) {
+        let start = if leading_id(whole).is_some() { 0 } else { find_row(whole).unwrap_or(0) };
+        let (prefix, line) = whole.split_at(start);
+        let open_row = if self.open_prefix.is_some() { self.rows.last_mut() } else { None };
+        if let Some(text) = begin_row(line, open_row.as_deref(), &mut self.aliases) {
+            if self.open_prefix != Some(prefix) {
+                self.block += 1;
+            }
+            self.rows.push(PastedRow {
+                line: number,
+                id: leading_id(&text),
+                text,
+                block: self.block,
+            });
+            self.open_prefix = Some(prefix);
+        } else if let Some(row) = open_row.filter(|row| is_continuation(&row.text, line)) {
+            // A shorter line ended with a space, which has been trimmed.
+            if !self.follows_full_line {
+                row.text.push(' ');
+            }
+            row.text += line;
+        } else {
+            self.open_prefix = None;
+            if is_damaged(line) || line.starts_with("vars ") {
+                self.rows.push(PastedRow {
+                    line: number,
+                    text: line.into(),
+                    id: None,
+                    block: self.block,
+                });
+            } else if !line.trim().is_empty() {
+                self.left_out.push(number);
+            }
+        }
+    }
 }
 
 /// If the line begins a new row, returns its text with ids of full length.
@@ -193,9 +218,8 @@ fn is_alias(word: &str) -> bool {
 /// dots.
 fn as_short_id(word: &str) -> Option<&str> {
     let start = word.trim_end_matches(['.', '…']);
-    ((4..=MAX_SHORT_ID_LEN).contains(&start.len())
-        && start.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')))
-    .then_some(start)
+    let is_hex = start.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
+    (is_hex && (MIN_SHORT_ID_LEN..=MAX_SHORT_ID_LEN).contains(&start.len())).then_some(start)
 }
 
 /// Replaces the words that stand for node ids in a row: its own, its master's, and those in open
@@ -224,14 +248,17 @@ pub(super) fn long_id(word: &str, aliases: &mut IdAliases) -> String {
         None if is_alias(word) => {
             let letters = word.chars().filter(char::is_ascii_alphanumeric).take(MAX_SHORT_ID_LEN);
             let start = letters.collect::<String>().to_lowercase();
-            let hash =
-                word.bytes().fold(0_u64, |sum, b| sum.wrapping_mul(257).wrapping_add(b.into()));
-            format!("{start:x<24}{hash:016x}")
+            // The hash tells words with the same letters apart, such as `M-1` and `m1`.
+            format!("{start:x<24}{:016x}", hash(word))
         }
         None => return word.into(),
     };
     aliases.extend(NodeName::new(&id).map(|name| (name, word.to_string())));
     id
+}
+
+fn hash(word: &str) -> u64 {
+    word.bytes().fold(0, |sum: u64, byte| sum.wrapping_mul(257).wrapping_add(byte.into()))
 }
 
 /// Returns whether a row has all the fields that precede the slots.

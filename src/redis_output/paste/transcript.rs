@@ -127,6 +127,7 @@ fn parse_question(line: &str) -> Option<Question> {
     Some(shell_question(machine, command))
 }
 
+/// Parses a command line that the shell on `machine` has run. `machine` is empty if it is unknown.
 fn shell_question(machine: &str, line: &str) -> Question {
     let words: Vec<String> = match split_words(line.as_bytes()) {
         Ok(words) => words.iter().map(|w| String::from_utf8_lossy(&w.bytes).into()).collect(),
@@ -138,18 +139,20 @@ fn shell_question(machine: &str, line: &str) -> Question {
             calls.push(parse_cli_arguments(&words[at + 1..]));
         }
     }
-    let Some(mut first) = calls.first().cloned() else { return Question::default() };
+    let Some(mut question) = calls.first().cloned() else { return Question::default() };
     let is_loop = words.iter().any(|word| word == "do" || word == "xargs");
-    if is_loop || calls.iter().any(|call| call.route != first.route) {
-        first.address = None;
-        first.route = line.into();
+    // The output of several different calls cannot be assigned to one process or command.
+    if is_loop || calls.iter().any(|call| call.route != question.route) {
+        question.address = None;
+        question.route = line.into();
     }
-    if calls.iter().any(|call| call.command != first.command) {
-        first.command.clear();
+    if calls.iter().any(|call| call.command != question.command) {
+        question.command.clear();
     }
     let wrapper = words.iter().take_while(|word| !is_cli(word)).map(String::as_str);
-    first.route = format!("{machine} {} {}", wrapper.collect::<Vec<_>>().join(" "), first.route);
-    first
+    question.route =
+        format!("{machine} {} {}", wrapper.collect::<Vec<_>>().join(" "), question.route);
+    question
 }
 
 /// Parses the arguments of redis-cli.
