@@ -2,7 +2,8 @@
 
 use std::{collections::BTreeSet, ops::Range, sync::Arc};
 
-use super::{catch_panic, run, signatures};
+use super::signature::{Signature, signatures_of};
+use super::{catch_panic, run};
 use crate::base::Dur;
 use crate::check::{Expect, Invariant, Outcome, ledger, ledger::longest_gaps};
 use crate::lab::parallel::{par_filter_map, par_map};
@@ -55,7 +56,7 @@ impl ClientImpact {
 pub(super) struct Defect<'a> {
     pub scenario: &'a Scenario,
     pub invariants: &'a [&'static Invariant],
-    violations: Vec<String>,
+    violations: Vec<Signature>,
     pub min_cost: ClientImpact,
 }
 
@@ -65,7 +66,7 @@ impl<'a> Defect<'a> {
         invariants: &'a [&'static Invariant],
         outcome: &Outcome,
     ) -> Defect<'a> {
-        let violations = signatures(&outcome.findings, invariants);
+        let violations = signatures_of(&outcome.findings, invariants);
         Defect {
             scenario,
             invariants,
@@ -88,7 +89,7 @@ impl<'a> Defect<'a> {
 
     /// Returns the number of lost writes, if a run shows the defect.
     pub(super) fn lost_writes_in(&self, outcome: &Outcome) -> Option<u64> {
-        if signatures(&outcome.findings, self.invariants) != self.violations {
+        if signatures_of(&outcome.findings, self.invariants) != self.violations {
             return None;
         }
         let cost = ClientImpact::of(outcome);

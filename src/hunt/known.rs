@@ -1,15 +1,16 @@
-//! Which violations count as the same, and which of them the user already knows.
+//! The violations that the user already knows, as the file of `--known` lists them.
 
 use std::collections::BTreeSet;
 
+use super::signature::{Signature, is_about};
 use super::{Verdict, breaks_all};
 use crate::base::{Error, SimTime, error};
 use crate::check::{Finding, Invariant, Judgement, invariant};
 
-/// Violations that the user already knows about. Two violations match if their descriptions differ
-/// only in numbers, such as those in node names.
+/// Violations that the user already knows about. A run shows one of them if it has a violation
+/// with the same [`Signature`].
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Known(BTreeSet<String>);
+pub(crate) struct Known(BTreeSet<Signature>);
 
 impl Known {
     /// Parses lines such as `one-win-per-epoch: n4 and n6 both won epoch 7`. Ignores blank lines
@@ -18,44 +19,18 @@ impl Known {
     /// # Errors
     /// If a line does not begin with the name of a check.
     pub(crate) fn parse(text: &str) -> Result<Known, Error> {
-        let mut entries: Vec<String> = Vec::new();
-        for line in text.split(['\n', '\r']).map(str::trim) {
-            if line.is_empty() || line.starts_with('#') {
-                continue;
-            }
-            if let Some(entry) = entries.last_mut()
-                && has_open_backtick(entry)
-                && Known::parse_entry(line).is_err()
-            {
-                entry.push(' ');
-                entry.push_str(line);
-            } else {
-                entries.push(line.into());
-            }
-        }
-        entries.iter().map(|entry| Known::parse_entry(entry)).collect::<Result<_, _>>().map(Known)
+        let signatures = entries(text).into_iter().map(|entry| parse_entry(&entry));
+        Ok(Known(signatures.collect::<Result<_, _>>()?))
     }
 
-    /// Returns the signature of an entry.
-    fn parse_entry(line: &str) -> Result<String, Error> {
-        let (check, seen) = line.trim_matches('`').split_once(':').ok_or_else(|| {
-            error!("no colon after the invariant in `{line}`", "`{line}` 中不变量的后面没有冒号")
-        })?;
-        let mut seen = seen.trim().to_string();
-        // The description itself may end with a word in backticks.
-        if seen.matches('`').count() % 2 == 1 {
-            seen.push('`');
-        }
-        Ok(signature(invariant::violable(check.trim())?.name, &seen))
-    }
-
-    pub(super) fn signatures(&self) -> Vec<String> {
-        self.0.iter().cloned().collect()
+    /// Returns the signatures as the folder of a search stores them.
+    pub(super) fn stored(&self) -> Vec<String> {
+        self.0.iter().cloned().map(String::from).collect()
     }
 
     /// Returns whether the finding is a known violation.
     pub(super) fn has(&self, finding: &Finding) -> bool {
-        signatures(std::slice::from_ref(finding), &[]).iter().any(|s| self.0.contains(s))
+        Signature::of_finding(finding).is_some_and(|signature| self.0.contains(&signature))
     }
 
     /// Returns the invariants to report a run for: all `targets`, or without targets the one with
@@ -69,8 +44,7 @@ impl Known {
         if targets.is_empty() {
             return Vec::from_iter(earliest(new).map(|finding| finding.invariant));
         }
-        let is_target = |f: &Finding| targets.iter().any(|target| target.name == f.invariant.name);
-        if breaks_all(&verdict.findings, targets) && new.any(is_target) {
+        if breaks_all(&verdict.findings, targets) && new.any(|finding| is_about(finding, targets)) {
             targets.to_vec()
         } else {
             Vec::new()
@@ -91,26 +65,47 @@ pub(super) fn earliest<'a>(findings: impl Iterator<Item = &'a Finding>) -> Optio
     })
 }
 
-fn has_open_backtick(entry: &str) -> bool {
-    entry.starts_with('`') && (!entry.ends_with('`') || entry.matches('`').count() % 2 == 1)
+/// Returns the entries of a file, each joined into one line.
+fn entries(text: &str) -> Vec<String> {
+    let mut entries: Vec<String> = Vec::new();
+    for line in text.split(['\n', '\r']).map(str::trim) {
+        if line.is_empty() || line.starts_with('#') {
+            continue;
+        }
+        if let Some(entry) = entries.last_mut()
+            && is_unfinished(entry)
+            && parse_entry(line).is_err()
+        {
+            entry.push(' ');
+            entry.push_str(line);
+        } else {
+            entries.push(line.into());
+        }
+    }
+    entries
 }
 
-/// Returns the signatures of the violations of the invariants in `among`, or of all invariants if
-/// it is empty.
-pub(super) fn signatures(findings: &[Finding], among: &[&'static Invariant]) -> Vec<String> {
-    let is_meant = |i: &Invariant| among.is_empty() || among.iter().any(|a| a.name == i.name);
-    let broken = findings.iter().filter(|f| f.is_broken() && is_meant(f.invariant));
-    let signature = |f: &Finding| match &f.held {
-        Judgement::No { seen, .. } => Some(signature(f.invariant.name, seen)),
-        _ => None,
+/// Returns whether an entry begins with a backtick that it has not closed yet.
+fn is_unfinished(entry: &str) -> bool {
+    entry.starts_with('`') && (!entry.ends_with('`') || has_unpaired_backtick(entry))
+}
+
+fn has_unpaired_backtick(text: &str) -> bool {
+    text.matches('`').count() % 2 == 1
+}
+
+/// Parses `INVARIANT: DESCRIPTION`, with or without backticks around it.
+fn parse_entry(line: &str) -> Result<Signature, Error> {
+    let Some((name, description)) = line.trim_matches('`').split_once(':') else {
+        return Err(error!(
+            "no colon after the invariant in `{line}`",
+            "`{line}` 中不变量的后面没有冒号"
+        ));
     };
-    broken.filter_map(signature).collect()
-}
-
-/// Returns a violation's description with the digits stripped, so that similar violations compare
-/// equal.
-pub(super) fn signature(check: &str, seen: &str) -> String {
-    let seen: Vec<&str> =
-        seen.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect();
-    format!("{check}: {}", seen.join("#"))
+    let mut description = description.trim().to_string();
+    // If the description ends with a word in backticks, its last backtick has been trimmed too.
+    if has_unpaired_backtick(&description) {
+        description.push('`');
+    }
+    Ok(Signature::new(invariant::violable(name.trim())?.name, &description))
 }

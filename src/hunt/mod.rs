@@ -22,6 +22,7 @@ pub(crate) mod results;
 pub(crate) mod search;
 mod seed;
 pub mod shrink;
+mod signature;
 mod store;
 mod stories;
 pub mod swarm;
@@ -41,7 +42,6 @@ use crate::trace::Level;
 use crate::world::World;
 
 pub(crate) use known::Known;
-use known::{earliest, signature, signatures};
 use seed::Damage;
 use swarm::Fault;
 
@@ -86,10 +86,9 @@ impl Searched {
         let (CheckedRun { outcome, invariants, .. }, downtime) = run_for_search(&scenario);
         let damage = Damage::of(&outcome, downtime);
         let verdict = Verdict { seed, findings: outcome.findings };
-        (
-            Searched { scenario, verdict, invariants, orders: 0, is_stray: false, damage },
-            outcome.world,
-        )
+        let searched =
+            Searched { scenario, verdict, invariants, orders: 0, is_stray: false, damage };
+        (searched, outcome.world)
     }
 }
 
@@ -276,11 +275,16 @@ pub fn smallest(
     verdicts: &[Verdict],
     wanted: &[&'static Invariant],
 ) -> Option<(u64, Vec<&'static Invariant>)> {
-    let caught = |v: &Verdict| match wanted {
-        [] => v.findings.iter().find(|f| f.is_broken()).map(|f| vec![f.invariant]),
-        _ => breaks_all(&v.findings, wanted).then(|| wanted.to_vec()),
-    };
-    verdicts.iter().filter_map(|v| Some((v.seed, caught(v)?))).min_by_key(|(seed, _)| *seed)
+    let mut hits = Vec::new();
+    for Verdict { seed, findings } in verdicts {
+        if wanted.is_empty() {
+            let first = findings.iter().find(|finding| finding.is_broken());
+            hits.extend(first.map(|finding| (*seed, vec![finding.invariant])));
+        } else if breaks_all(findings, wanted) {
+            hits.push((*seed, wanted.to_vec()));
+        }
+    }
+    hits.into_iter().min_by_key(|(seed, _)| *seed)
 }
 
 /// Returns whether a run violated all of these invariants.
@@ -308,14 +312,14 @@ pub fn reference_markdown() -> String {
          rare\nsituations the seeds have reached.\n\n## Checks\n\n| check | must hold | meaning \
          |\n| --- | --- | --- |\n",
     );
-    for i in INVARIANTS {
-        out += &format!("| `{}` | {} | {} |\n", i.name, i.kind.name(), i.doc);
+    for Invariant { name, kind, doc, .. } in INVARIANTS {
+        out += &format!("| `{name}` | {} | {doc} |\n", kind.name());
     }
     out += "\n## Faults\n\nAn odd seed uses about half of the kinds that suit the deployment, \
             but no story. An even seed has one or two stories.\n\n";
     out += "| fault | effect |\n| --- | --- |\n";
-    for f in swarm::FAULTS {
-        out += &format!("| `{}` | {} |\n", f.name, f.doc);
+    for Fault { name, doc, .. } in swarm::FAULTS {
+        out += &format!("| `{name}` | {doc} |\n");
     }
     out
 }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::seed::{SeedFindings, SeedOutcome, SeedRow, Symptom};
-use super::{Tally, catch_panic, run, run_for_search};
-use super::{signature, signatures, tally, wanted};
+use super::signature::{Signature, signatures, signatures_of};
+use super::{Tally, catch_panic, run, run_for_search, tally, wanted};
 use crate::check::invariant::{INVARIANTS, Kind};
 use crate::check::{Invariant, Violation};
 use crate::scenario::Scenario;
@@ -57,18 +57,18 @@ pub(crate) struct Way {
     /// one without an earlier violation.
     pub first: (u64, Violation),
     pub is_stray: bool,
-    /// The earlier violation in that seed, with the numbers removed.
+    /// The earlier violation in that seed.
     #[serde(default)]
-    cause: Option<String>,
+    cause: Option<Signature>,
     /// The damage in the worst of these seeds.
     #[serde(default)]
     pub damage: Damage,
 }
 
 impl Way {
-    fn signature(&self, invariant: &str) -> String {
+    fn signature(&self, invariant: &str) -> Signature {
         let (_, violation) = &self.first;
-        signature(invariant, &violation.stored())
+        Signature::of_violation(invariant, violation)
     }
 
     fn is_better_example_than(&self, other: &Way) -> bool {
@@ -83,6 +83,16 @@ pub(crate) struct RootCause {
     pub way: Way,
     /// The other invariants that are violated after it.
     pub consequences: BTreeSet<&'static str>,
+}
+
+impl RootCause {
+    fn new(invariant: &'static str, way: Way) -> RootCause {
+        RootCause { invariant, way, consequences: BTreeSet::new() }
+    }
+
+    fn leads_to(&self, other: &Way) -> bool {
+        other.cause == Some(self.way.signature(self.invariant))
+    }
 }
 
 impl SavedTally {
@@ -212,16 +222,17 @@ impl SearchResults {
         let mut followers = Vec::new();
         for (invariant, way) in self.violations() {
             let is_target = targets.iter().any(|target| target.name == invariant);
-            let list = if way.cause.is_none() || is_target { &mut causes } else { &mut followers };
-            list.push(RootCause { invariant, way, consequences: BTreeSet::new() });
+            if way.cause.is_none() || is_target {
+                causes.push(RootCause::new(invariant, way));
+            } else {
+                followers.push((invariant, way));
+            }
         }
-        for follower in followers {
-            let is_its_cause = |cause: &&mut RootCause| {
-                Some(cause.way.signature(cause.invariant)) == follower.way.cause
-            };
-            match causes.iter_mut().find(is_its_cause) {
-                Some(cause) => _ = cause.consequences.insert(follower.invariant),
-                None => causes.push(follower),
+        for (invariant, way) in followers {
+            if let Some(cause) = causes.iter_mut().find(|cause| cause.leads_to(&way)) {
+                cause.consequences.insert(invariant);
+            } else {
+                causes.push(RootCause::new(invariant, way));
             }
         }
         causes
@@ -229,14 +240,14 @@ impl SearchResults {
 
     /// Returns the results of each invariant.
     pub(crate) fn tally(&self) -> Vec<Tally> {
-        let filled = |t: Tally| match self.counts.get(t.invariant).cloned() {
-            Some(SavedTally { judged, hits, first, .. }) => {
-                let first = first.map(|(seed, violation)| (seed, violation.stored()));
-                Tally { judged, hits, first, ..t }
-            }
-            None => t,
-        };
-        tally(&[]).into_iter().map(filled).collect()
+        let mut tallies = tally(&[]);
+        for tally in &mut tallies {
+            let Some(saved) = self.counts.get(tally.invariant) else { continue };
+            tally.judged = saved.judged;
+            tally.hits = saved.hits;
+            tally.first = saved.first.as_ref().map(|(seed, violation)| (*seed, violation.stored()));
+        }
+        tallies
     }
 }
 
@@ -252,8 +263,8 @@ pub(crate) struct ReportedDefect {
     pub(super) is_repeatable: bool,
     /// The invariants that the reduced scenario must violate.
     pub(super) checks: Vec<String>,
-    /// Descriptions of all violations in the reduced scenario, with the numbers removed.
-    violations: Vec<String>,
+    /// All violations in the reduced scenario.
+    violations: Vec<Signature>,
     /// Whether it needs a command that no operator would send.
     #[serde(default)]
     pub is_stray: bool,
@@ -279,19 +290,19 @@ impl ReportedDefect {
         written: Written,
     ) -> ReportedDefect {
         let Written { is_repeatable, is_confirmed } = written;
-        let violations = signatures(&run(scenario).findings, &[]);
+        let violations = signatures(&run(scenario).findings);
         let checks = names(checks);
         ReportedDefect { name, seeds: 0, is_repeatable, checks, violations, is_stray, is_confirmed }
     }
 
     /// A defect that needs a stray command never stands for a run without one.
-    fn shows(&self, violation: &str, is_stray: bool) -> bool {
-        (is_stray || !self.is_stray) && self.violations.iter().any(|own| own == violation)
+    fn shows(&self, violation: &Signature, is_stray: bool) -> bool {
+        (is_stray || !self.is_stray) && self.violations.contains(violation)
     }
 
     /// Returns whether a reduced scenario shows all violations that this defect's report shows.
     pub(super) fn can_be_replaced_by(&self, scenario: &Scenario) -> bool {
-        let found = signatures(&run(scenario).findings, &[]);
+        let found = signatures(&run(scenario).findings);
         self.violations.iter().all(|violation| found.contains(violation))
     }
 
@@ -301,7 +312,7 @@ impl ReportedDefect {
         let Some((run, _)) = catch_panic(|| run_for_search(scenario)) else {
             return self.checks.is_empty();
         };
-        let found = signatures(&run.outcome.findings, &checks);
+        let found = signatures_of(&run.outcome.findings, &checks);
         found.len() == self.checks.len() && found.iter().all(|v| self.violations.contains(v))
     }
 }

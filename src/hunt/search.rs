@@ -330,29 +330,25 @@ impl Search {
     ) -> Result<ReportStatus, Error> {
         let is_stopped = || stop.load(Ordering::Relaxed);
         let old = self.results.defect(symptom);
-        let (name, scenario, broken) = match old {
-            Some(old) if old.is_repeatable || old.is_stray != symptom.is_stray => {
-                return Ok(ReportStatus::NotNeeded);
-            }
-            _ if is_stopped() => return Ok(ReportStatus::Stopped),
-            Some(old) => {
-                let scenario = keep_repeatable_steps(&self.scenario_of(seed));
-                if !old.is_reproduced_by(&scenario) {
-                    return Ok(ReportStatus::NotNeeded);
-                }
-                (old.name.clone(), scenario, invariants(&old.checks))
-            }
-            None => {
-                let name = format!("{}-{seed}", symptom.invariants[0].name);
-                (name, self.scenario_of(seed), symptom.invariants.clone())
-            }
+        if old.is_some_and(|old| old.is_repeatable || old.is_stray != symptom.is_stray) {
+            return Ok(ReportStatus::NotNeeded);
+        }
+        if is_stopped() {
+            return Ok(ReportStatus::Stopped);
+        }
+        let example = match old {
+            Some(old) => self.better_example_of(old, seed),
+            None => Some(self.first_example_of(symptom, seed)),
+        };
+        let Some(DefectExample { name, scenario, broken }) = example else {
+            return Ok(ReportStatus::NotNeeded);
         };
         let small = driver.shrink(&scenario, &broken);
         if is_stopped() {
             return Ok(ReportStatus::Stopped);
         }
-        let small =
-            prepare_for_saving(report::make_reproducible(&small, &broken, report::RUNS), &broken);
+        let small = report::make_reproducible(&small, &broken, report::RUNS);
+        let small = prepare_for_saving(small, &broken);
         if old.is_some_and(|old| !old.can_be_replaced_by(&small)) {
             return Ok(ReportStatus::NotNeeded);
         }
@@ -360,15 +356,40 @@ impl Search {
         if is_stopped() {
             return Ok(ReportStatus::Stopped);
         }
-        self.results.add_defect(ReportedDefect::new(
-            name,
-            &small,
-            &broken,
-            symptom.is_stray,
-            written,
-        ));
+        let defect = ReportedDefect::new(name, &small, &broken, symptom.is_stray, written);
+        self.results.add_defect(defect);
         Ok(ReportStatus::Written)
     }
+
+    fn first_example_of(&self, symptom: &Symptom, seed: u64) -> DefectExample {
+        DefectExample {
+            name: format!("{}-{seed}", symptom.invariants[0].name),
+            scenario: self.scenario_of(seed),
+            broken: symptom.invariants.clone(),
+        }
+    }
+
+    /// Returns the seed's run with only those steps that a script can repeat, if it still shows a
+    /// reported defect.
+    fn better_example_of(&self, defect: &ReportedDefect, seed: u64) -> Option<DefectExample> {
+        let scenario = keep_repeatable_steps(&self.scenario_of(seed));
+        if !defect.is_reproduced_by(&scenario) {
+            return None;
+        }
+        Some(DefectExample {
+            name: defect.name.clone(),
+            scenario,
+            broken: invariants(&defect.checks),
+        })
+    }
+}
+
+/// A run from which the folder of a defect is made.
+struct DefectExample {
+    /// Name of the folder.
+    name: String,
+    scenario: Scenario,
+    broken: Vec<&'static Invariant>,
 }
 
 #[derive(PartialEq)]

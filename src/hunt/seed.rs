@@ -1,12 +1,13 @@
 //! The result of one seed, as the journal of a search keeps it.
 
 use std::collections::BTreeMap;
-use std::slice::from_ref;
 
 use serde::{Deserialize, Serialize};
 
+use super::known::earliest;
 use super::results::names;
-use super::{Known, Searched, earliest, signature, signatures, wanted};
+use super::signature::{Signature, signatures};
+use super::{Known, Searched, wanted};
 use crate::check::invariant::{INVARIANTS, Kind};
 use crate::check::{Downtime, Finding, Invariant, InvariantStatus, Outcome, Violation, ledger};
 
@@ -35,8 +36,7 @@ pub(super) struct SeedFindings {
     /// The invariants that could be checked. Those that count as a hit in their tally have its
     /// violation, which is empty for a rare event.
     pub judged: BTreeMap<String, Option<Violation>>,
-    /// Descriptions of all violations, with the numbers removed.
-    pub violations: Vec<String>,
+    pub violations: Vec<Signature>,
     /// The invariants to report the run for. Empty if it is not what the search looks for.
     pub to_report: Vec<String>,
     /// Whether the violations need a command that no operator would send.
@@ -45,9 +45,9 @@ pub(super) struct SeedFindings {
     /// Whether the run also shows a known violation.
     #[serde(default)]
     pub has_known: bool,
-    /// The earliest violation, with the numbers removed.
+    /// The earliest violation.
     #[serde(default)]
-    earliest: Option<String>,
+    earliest: Option<Signature>,
     #[serde(default)]
     pub damage: Damage,
 }
@@ -70,8 +70,8 @@ impl Damage {
 /// What one report has to show.
 pub(super) struct Symptom {
     pub invariants: Vec<&'static Invariant>,
-    /// Descriptions of their new violations, with the numbers removed.
-    pub violations: Vec<String>,
+    /// Their new violations.
+    pub violations: Vec<Signature>,
     pub is_stray: bool,
 }
 
@@ -91,7 +91,7 @@ impl SeedFindings {
         let mut violations = Vec::new();
         for invariant in invariants {
             if let Some(violation) = self.violation_of(invariant) {
-                violations.push(signature(invariant.name, &violation.stored()));
+                violations.push(Signature::of_violation(invariant.name, violation));
             }
         }
         if violations.is_empty() {
@@ -113,8 +113,8 @@ impl SeedFindings {
     }
 
     /// Returns the earlier violation that is the likely cause of this one.
-    pub fn cause_of(&self, invariant: &str, violation: &Violation) -> Option<String> {
-        let own = signature(invariant, &violation.stored());
+    pub fn cause_of(&self, invariant: &str, violation: &Violation) -> Option<Signature> {
+        let own = Signature::of_violation(invariant, violation);
         let may_follow = wanted(invariant).is_ok_and(Invariant::is_often_a_consequence);
         self.earliest.clone().filter(|earliest| may_follow && *earliest != own)
     }
@@ -144,11 +144,11 @@ impl SeedOutcome {
         }
         SeedOutcome::Checked(SeedFindings {
             judged,
-            violations: signatures(&new, &[]),
+            violations: signatures(&new),
             to_report: names(&known.reportable(verdict, targets)),
             is_stray: searched.is_stray,
             has_known,
-            earliest: earliest(new.iter()).and_then(|f| signatures(from_ref(f), &[]).pop()),
+            earliest: earliest(new.iter()).and_then(Signature::of_finding),
             damage: searched.damage,
         })
     }

@@ -10,7 +10,7 @@ mod topology;
 
 use std::{ops::Range, sync::Arc};
 
-use super::{catch_panic, run, signatures};
+use super::{catch_panic, run, signature::signatures_of};
 use crate::base::Dur;
 use crate::check::Invariant;
 use crate::scenario::Scenario;
@@ -51,12 +51,12 @@ pub fn shrink(
 ) -> (Scenario, u64) {
     let mut best = scenario.clone();
     best.script.breaks = targets.to_vec();
-    let wanted = signatures(&run(&best).findings, targets);
+    let wanted = signatures_of(&run(&best).findings, targets);
     if wanted.len() < targets.len() {
         return (scenario.clone(), 0);
     }
     let is_kept = |candidate: &Scenario| {
-        catch_panic(|| signatures(&run(candidate).findings, targets)).as_ref() == Some(&wanted)
+        catch_panic(|| signatures_of(&run(candidate).findings, targets)).as_ref() == Some(&wanted)
     };
     shrink_while(&best, &is_kept, go_on)
 }
@@ -137,6 +137,18 @@ impl Shrinker<'_> {
         breaks
     }
 
+    /// Like [`Shrinker::try_change`], for a change that is always possible.
+    fn try_edit(&mut self, edit: impl FnOnce(&mut Scenario)) -> bool {
+        self.try_change(|scenario| {
+            edit(scenario);
+            true
+        })
+    }
+
+    fn try_plan_edit(&mut self, edit: impl FnOnce(&mut Plan)) -> bool {
+        self.try_edit(|scenario| edit(Arc::make_mut(&mut scenario.plan)))
+    }
+
     fn try_on_plan(&mut self, change: impl FnOnce(&mut Plan) -> bool) -> bool {
         self.try_change(|scenario| change(Arc::make_mut(&mut scenario.plan)))
     }
@@ -171,10 +183,7 @@ impl Shrinker<'_> {
             parts = parts.min(n);
             let size = n.div_ceil(parts);
             let has_dropped = (0..n).step_by(size).any(|from| {
-                self.try_on_plan(|plan| {
-                    drop_steps(&mut plan.steps, from..from + size);
-                    true
-                })
+                self.try_plan_edit(|plan| drop_steps(&mut plan.steps, from..from + size))
             });
             if has_dropped {
                 parts = (parts - 1).max(2);
@@ -190,10 +199,9 @@ impl Shrinker<'_> {
     /// show the impact.
     fn remove_clients(&mut self) {
         for k in (1..self.best.plan.clients.len()).rev() {
-            self.try_on_plan(|plan| {
+            self.try_plan_edit(|plan| {
                 let name = plan.clients.remove(k).name;
                 drop_mentions(plan, &name);
-                true
             });
         }
     }
@@ -229,7 +237,7 @@ impl Shrinker<'_> {
         for at in after.into_iter().chain(near) {
             // Shift the later steps by the same amount.
             if (before..now).contains(&at)
-                && self.try_change(|scenario| shift_earlier(scenario, k, now.0 - at.0))
+                && self.try_edit(|scenario| shift_earlier(scenario, k, now.0 - at.0))
             {
                 return true;
             }
@@ -241,11 +249,7 @@ impl Shrinker<'_> {
         let now = self.best.plan.steps[k].at;
         let next = self.best.plan.steps.get(k + 1).map_or(Dur::MAX, |step| step.at);
         for at in [round_up(now, SECOND), round_up(now, TENTH)] {
-            let set_time = |plan: &mut Plan| {
-                plan.steps[k].at = at;
-                true
-            };
-            if at != now && at <= next && self.try_on_plan(set_time) {
+            if at != now && at <= next && self.try_plan_edit(|plan| plan.steps[k].at = at) {
                 return;
             }
         }
@@ -255,14 +259,7 @@ impl Shrinker<'_> {
         let last = self.best.plan.steps.iter().map(|step| step.at).max().unwrap_or_default();
         for tail in TAILS_SECS {
             let end = round_up(last, SECOND) + Dur::secs(tail);
-            if end >= self.best.script.end {
-                return;
-            }
-            let done = self.try_change(|scenario| {
-                scenario.script.end = end;
-                true
-            });
-            if done {
+            if end >= self.best.script.end || self.try_edit(|scenario| scenario.script.end = end) {
                 return;
             }
         }
@@ -285,14 +282,18 @@ struct ScenarioSize {
 /// Drops a range of steps, along with any faults that they undo and any steps that only undo
 /// dropped faults.
 fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
-    let undos: Vec<Option<usize>> = (0..steps.len()).map(|i| undoing_step(steps, i)).collect();
-    let stays = |i: usize| !dropped.contains(&i) && undos[i].is_none_or(|j| !dropped.contains(&j));
-    let is_needed = |j: usize| {
-        let mut faults = (0..j).filter(|&i| undos[i] == Some(j)).peekable();
-        faults.peek().is_none() || faults.any(stays)
-    };
-    let kept = (0..steps.len()).filter(|&i| stays(i) && is_needed(i));
-    *steps = kept.map(|i| steps[i].clone()).collect();
+    let undone_by: Vec<Option<usize>> = (0..steps.len()).map(|i| undoing_step(steps, i)).collect();
+    let is_dropped =
+        |i: usize| dropped.contains(&i) || undone_by[i].is_some_and(|undo| dropped.contains(&undo));
+    let mut kept = Vec::new();
+    for (index, step) in steps.iter().enumerate() {
+        let faults = Vec::from_iter((0..index).filter(|&fault| undone_by[fault] == Some(index)));
+        let is_orphaned = !faults.is_empty() && faults.into_iter().all(is_dropped);
+        if !is_dropped(index) && !is_orphaned {
+            kept.push(step.clone());
+        }
+    }
+    *steps = kept;
 }
 
 /// Returns the index of the first later step that undoes a step.
@@ -302,46 +303,50 @@ fn undoing_step(steps: &[Step], fault: usize) -> Option<usize> {
 
 /// Returns whether `undo` reverses `fault`.
 fn is_undone_by(fault: &Action, undo: &Action) -> bool {
-    let covers =
-        |all: &[String], names: &[String]| all.is_empty() || names.iter().all(|n| all.contains(n));
     match (fault, undo) {
+        (Action::Cut { from, to, .. }, Action::Heal { from: healed_from, to: healed_to }) => {
+            covers(healed_from, from) && covers(healed_to, to)
+        }
         (
-            Action::Kill { node } | Action::Crash { node } | Action::Terminate { node },
-            Action::Start { node: again, .. },
-        )
-        | (Action::Pause { node }, Action::Resume { node: again }) => node == again,
-        (Action::Cut { from, to, .. }, Action::Heal { from: a, to: b }) => {
-            covers(a, from) && covers(b, to)
+            Action::Slow { from, to, extra },
+            Action::Slow { from: ended_from, to: ended_to, extra: Dur::ZERO },
+        ) => *extra > Dur::ZERO && covers(ended_from, from) && covers(ended_to, to),
+        (Action::Kill { node } | Action::Crash { node } | Action::Terminate { node }, _) => {
+            matches!(undo, Action::Start { node: other, .. } if other == node)
         }
-        (Action::Slow { from, to, extra }, Action::Slow { from: a, to: b, extra: Dur::ZERO }) => {
-            *extra > Dur::ZERO && covers(a, from) && covers(b, to)
+        (Action::Pause { node }, Action::Resume { node: other }) => node == other,
+        (Action::DiskFull { node, full: true }, Action::DiskFull { node: other, full: false }) => {
+            node == other
         }
-        (Action::DiskFull { node, full: true }, Action::DiskFull { node: again, full: false })
-        | (
-            Action::SlowDisk { node, extra: Dur(1..) },
-            Action::SlowDisk { node: again, extra: Dur::ZERO },
-        )
-        | (
-            Action::Error { node, error: Some(_), .. },
-            Action::Error { node: again, error: None, .. },
-        ) => node == again,
-        (Action::Command { node, words }, Action::Command { node: again, words: later }) => {
-            let is = |words: &[String], what: &str| {
-                words.get(1).is_some_and(|word| word.eq_ignore_ascii_case(what))
-            };
-            node == again && (is(words, "FORGET") || is(words, "RESET")) && is(later, "MEET")
+        (Action::SlowDisk { node, extra }, Action::SlowDisk { node: other, extra: Dur::ZERO }) => {
+            *extra > Dur::ZERO && node == other
+        }
+        (Action::Error { node, error, .. }, Action::Error { node: other, error: None, .. }) => {
+            error.is_some() && node == other
+        }
+        (Action::Command { node, words }, Action::Command { node: other, words: later }) => {
+            let forgets = has_subcommand(words, "FORGET") || has_subcommand(words, "RESET");
+            node == other && forgets && has_subcommand(later, "MEET")
         }
         _ => false,
     }
 }
 
+/// Returns whether a step for a `group` of hosts applies to all of these. An empty group means all.
+fn covers(group: &[String], hosts: &[String]) -> bool {
+    group.is_empty() || hosts.iter().all(|host| group.contains(host))
+}
+
+fn has_subcommand(words: &[String], name: &str) -> bool {
+    words.get(1).is_some_and(|word| word.eq_ignore_ascii_case(name))
+}
+
 /// Moves step `k`, all later steps and the end of the run earlier by `by` microseconds.
-fn shift_earlier(scenario: &mut Scenario, k: usize, by: u64) -> bool {
+fn shift_earlier(scenario: &mut Scenario, k: usize, by: u64) {
     for step in &mut Arc::make_mut(&mut scenario.plan).steps[k..] {
         step.at.0 -= by;
     }
     scenario.script.end.0 = scenario.script.end.0.saturating_sub(by);
-    true
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::Dur;
 use crate::check::{CheckedRun, Downtime, Violation, ledger};
-use crate::hunt::signature;
+use crate::hunt::signature::Signature;
 use crate::redis::data::keyspace::Databases;
 use crate::trace::{Fact, FailoverKind, sentinel};
 use crate::world::World;
@@ -63,8 +63,8 @@ impl Harm {
                 Harm::Violation { invariant, violation },
                 Harm::Violation { invariant: other_invariant, violation: other_violation },
             ) => {
-                let own = signature(invariant, &violation.stored());
-                let other = signature(other_invariant, &other_violation.stored());
+                let own = Signature::of_violation(invariant, violation);
+                let other = Signature::of_violation(other_invariant, other_violation);
                 // A real program also says how it has crashed, and the model only that it has.
                 let is_any_crash = violation.is_crash() || other_violation.is_crash();
                 own == other || is_any_crash && invariant == other_invariant

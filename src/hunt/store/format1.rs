@@ -5,11 +5,11 @@ use std::path::Path;
 
 use serde::Deserialize;
 
-use super::{SAVED, SearchProvenance};
+use super::{LoadedResults, SAVED, SearchProvenance};
 use crate::base::{Error, error, tr};
 use crate::check::invariant::Kind;
-use crate::hunt::{Hunt, results::SearchResults, search::SearchOptions, signature};
-use crate::lab::provenance::{Differences, refuse_if_different};
+use crate::hunt::{Hunt, results::SearchResults, search::SearchOptions, signature::Signature};
+use crate::lab::differences::{Differences, refuse_if_different};
 use crate::scenario;
 
 /// The contents of `search.json`.
@@ -35,7 +35,7 @@ impl Saved {
         now: &SearchProvenance,
         hunt: &Hunt,
         options: &SearchOptions,
-    ) -> Result<(SearchResults, Vec<String>), Error> {
+    ) -> Result<LoadedResults, Error> {
         let Some((then, first_run)) = self.provenance(now) else {
             let path = dir.join(SAVED);
             return Err(error!(
@@ -64,7 +64,7 @@ impl Saved {
         );
         let mut results = self.results;
         results.has_uncounted_orders = now.tries_orders;
-        Ok((results, vec![note]))
+        Ok(LoadedResults { results, notes: vec![note] })
     }
 
     /// Returns the provenance and the scenario of the first seed. Whatever format 1 lacks is taken
@@ -93,7 +93,7 @@ impl Saved {
         for tally in self.results.tally().into_iter().filter(|tally| tally.kind != Kind::Sometimes)
         {
             let Some((_, seen)) = tally.first else { continue };
-            let counted = signature(tally.invariant, &seen);
+            let counted = String::from(Signature::new(tally.invariant, &seen));
             if known.contains(&counted) {
                 found.lines("--known", &[], &[counted]);
             }

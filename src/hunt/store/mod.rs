@@ -15,9 +15,9 @@ use super::results::{SearchResults, names};
 use super::seed::SeedRow;
 use super::{Hunt, report, search::SearchOptions};
 use crate::base::{Error, text, tr};
-use crate::files;
-use crate::files::path_error;
-use crate::lab::provenance::{Differences, Files, read_saved, refuse_if_different, settings_of};
+use crate::files::{self, path_error};
+use crate::lab::differences::{Differences, refuse_if_different};
+use crate::lab::provenance::{Files, read_saved, settings_of};
 use crate::lab::{journal::Journal, report::pretty};
 use crate::scenario::{self, Directives, Source};
 use crate::trace::MODEL;
@@ -46,6 +46,13 @@ pub(super) struct OpenedSearch {
     pub notes: Vec<String>,
 }
 
+/// The results in a folder, and warnings about them.
+#[derive(Default)]
+struct LoadedResults {
+    results: SearchResults,
+    notes: Vec<String>,
+}
+
 /// The contents of `search.json`.
 #[derive(Serialize, Deserialize)]
 struct Saved {
@@ -69,7 +76,7 @@ struct SearchProvenance {
     faults: Vec<String>,
     tries_orders: bool,
     checks: Vec<String>,
-    /// The known violations, with the numbers removed.
+    /// The signatures of the known violations.
     known: Vec<String>,
     /// The real servers that reports are verified on.
     servers: Vec<String>,
@@ -94,7 +101,7 @@ impl SearchProvenance {
             faults: hunt.faults().iter().map(|f| f.name.into()).collect(),
             tries_orders: options.orders,
             checks: names(&options.targets),
-            known: options.known.signatures(),
+            known: options.known.stored(),
             servers,
             program: hunt.base.plan.real_program().map(|program| program.to_string()),
             scenario: source.text.clone(),
@@ -145,18 +152,18 @@ impl SearchStore {
         }
         let (journal, lines) =
             Journal::open(&dir.join(JOURNAL), text!("wait until it has ended", "请等它结束"))?;
-        let (results, notes, mut rows) = match read()? {
-            Some((results, mut notes)) => {
-                let (rows, damaged) = lines.parse::<SeedRow>("seed")?;
-                notes.extend(damaged);
-                (results, notes, rows)
-            }
-            None => {
-                // Without `search.json`, nothing says which search the journal belongs to.
-                journal.clear()?;
-                Default::default()
-            }
-        };
+        let loaded = read()?;
+        let is_new = loaded.is_none();
+        let LoadedResults { results, mut notes } = loaded.unwrap_or_default();
+        let mut rows = Vec::new();
+        if is_new {
+            // Without `search.json`, nothing says which search the journal belongs to.
+            journal.clear()?;
+        } else {
+            let (intact, damaged) = lines.parse::<SeedRow>("seed")?;
+            rows = intact;
+            notes.extend(damaged);
+        }
         // A process may have been killed after it saved the results, but before it emptied the
         // journal.
         let is_later = |i: u64| i >= results.seeds();
@@ -238,7 +245,7 @@ fn saved_scenario(dir: &Path) -> Option<String> {
     Some(saved.provenance.scenario)
 }
 
-/// Returns the results in the folder and warnings about them, or `None` if the folder is new.
+/// Returns the results in the folder, or `None` if the folder is new.
 ///
 /// # Errors
 /// If the results can't be read or belong to another search.
@@ -247,7 +254,7 @@ fn read_results(
     now: &SearchProvenance,
     hunt: &Hunt,
     options: &SearchOptions,
-) -> Result<Option<(SearchResults, Vec<String>)>, Error> {
+) -> Result<Option<LoadedResults>, Error> {
     let path = dir.join(SAVED);
     if !path.exists() {
         return Ok(None);
@@ -256,10 +263,7 @@ fn read_results(
         return old.migrate(dir, now, hunt, options).map(Some);
     }
     let saved: Saved = read_saved(&path, FORMAT)?;
-    refuse_if_different(
-        dir,
-        &tr!("search", "搜索"),
-        &saved.provenance.differences(now, hunt).sentences,
-    )?;
-    Ok(Some((saved.results, Vec::new())))
+    let differences = saved.provenance.differences(now, hunt);
+    refuse_if_different(dir, &tr!("search", "搜索"), &differences.sentences)?;
+    Ok(Some(LoadedResults { results: saved.results, notes: Vec::new() }))
 }
