@@ -4,6 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::rearrange::USUAL_PRIORITY;
 use super::sentinels::{ASKED, Part, Process, Watch};
 use crate::base::{Error, error, text, tr};
 use crate::files::lookalike;
@@ -15,9 +16,12 @@ use crate::what_if::evidence::{
 
 /// The default `failover-timeout` in ms.
 const FAILOVER_TIMEOUT: i64 = 180_000;
-/// A sentinel counts as running if its last hello message is at most this old, in ms. Sentinels
-/// send one every two seconds.
+/// A sentinel counts as running if its last hello message is at most this old, in ms.
 const MAX_HELLO_AGE_MS: i64 = 10_000;
+/// A short `down-after-milliseconds` lowers that limit, but not below this.
+const MIN_HELLO_AGE_MS: i64 = 2500;
+/// The time between two hello messages of a sentinel.
+const HELLO_PERIOD_MS: i64 = 2000;
 /// A replica cannot be promoted if its link to the master had already been down for longer than
 /// this multiple of `down-after-milliseconds` when the sentinel marked the master as down.
 ///
@@ -47,11 +51,8 @@ pub(super) fn read(reading: &Reading<'_>) -> Result<(Watch, Option<Address>), Ve
         }
     }
     let errors = first_errors.unwrap_or_else(|| {
-        vec![
-            evidence
-                .first_trouble(file)
-                .unwrap_or_else(|| missing_replies_error(file, &clean(text).text)),
-        ]
+        let missing = || missing_replies_error(file, &clean(text).text);
+        vec![evidence.first_trouble(file).unwrap_or_else(missing)]
     });
     Err(lookalike::explain(errors, file, text))
 }
@@ -66,12 +67,12 @@ impl<'a> Replies<'a> {
     /// Adds the lists that a sentinel lacks from the `partial` witnesses, which name no master.
     /// The prompts may not show that the three replies are from the same sentinel.
     fn completed(sentinel: &'a Witness, partial: &[&'a Witness]) -> Replies<'a> {
-        let mut records = numbered_records(sentinel);
+        let mut records = sentinel.records.numbered.clone();
         let mut address = sentinel.address.as_ref();
         for other in partial {
             let is_new = |new: &Fields| records.iter().all(|(_, old)| part(old) != part(new));
             if other.records.iter().all(is_new) {
-                records.extend(numbered_records(other));
+                records.extend(other.records.numbered.iter().cloned());
                 address = address.or(other.address.as_ref());
             }
         }
@@ -123,10 +124,6 @@ fn record_of(witness: &Witness, wanted: Part) -> Option<&Fields> {
     witness.records.iter().find(|record| part(record) == Some(wanted))
 }
 
-fn numbered_records(witness: &Witness) -> Vec<NumberedRecord> {
-    witness.record_lines.iter().copied().zip(witness.records.iter().cloned()).collect()
-}
-
 /// Returns the only record of a master, if the sentinel has had time to find the other processes.
 fn master_record<'a>(
     file: &str,
@@ -174,10 +171,12 @@ fn second_master_error(first: &Fields, second: &Fields) -> Error {
 /// After a restart or SENTINEL RESET, a sentinel's lists stay empty until it rediscovers the
 /// replicas and other sentinels.
 fn has_just_begun(master: &Fields) -> bool {
-    let is_young = get(master, "role-reported-time").parse().map(|ms: i64| ms < MAX_HELLO_AGE_MS);
     let knows_nobody =
-        ["num-slaves", "num-other-sentinels"].iter().all(|key| get(master, key) == "0");
-    is_unconnected(master) && is_young != Ok(false) || knows_nobody && is_young == Ok(true)
+        get(master, "num-slaves") == "0" && get(master, "num-other-sentinels") == "0";
+    match get(master, "role-reported-time").parse::<i64>() {
+        Ok(age_ms) => age_ms < MAX_HELLO_AGE_MS && (is_unconnected(master) || knows_nobody),
+        Err(_) => is_unconnected(master),
+    }
 }
 
 /// Builds the deployment from the records of one sentinel, without that sentinel itself.
@@ -185,14 +184,8 @@ fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
     let (at, master) = master_record(file, records).map_err(|error| vec![error])?;
     let mut errors = Vec::new();
     let mut number = |key: &str| {
-        get(master, key).parse::<i64>().unwrap_or_else(|_| {
-            errors.push(
-                error!(
-                    "the master's `{key}` is missing or not a number",
-                    "主节点的 `{key}` 缺失或不是数字"
-                )
-                .at(format!("{file}:{at}")),
-            );
+        required_number(master, key).unwrap_or_else(|error| {
+            errors.push(error.at(format!("{file}:{at}")));
             0
         })
     };
@@ -224,6 +217,12 @@ fn watch(file: &str, records: &[NumberedRecord]) -> Result<Watch, Vec<Error>> {
         ));
     }
     Ok(watch)
+}
+
+fn required_number(master: &Fields, key: &str) -> Result<i64, Error> {
+    get(master, key).parse().map_err(|_| {
+        error!("the master's `{key}` is missing or not a number", "主节点的 `{key}` 缺失或不是数字")
+    })
 }
 
 /// Adds a process for each valid record, and returns the mistakes in the others.
@@ -269,20 +268,27 @@ fn add_processes(
 /// Compares the listed processes with the numbers that the sentinel has counted.
 fn check_counts(watch: &Watch, sentinels: usize, replicas: usize) -> Result<(), Error> {
     let listed = |part| watch.processes.iter().filter(|process| process.part == part).count();
-    let (known, here, what, command) = if listed(Part::Sentinel) != sentinels {
-        (sentinels, listed(Part::Sentinel), text!("other sentinels", "其他哨兵"), "sentinels")
-    } else if listed(Part::Replica) < replicas {
-        (replicas, listed(Part::Replica), text!("replicas", "从节点"), "replicas")
-    } else {
-        return Ok(());
+    if listed(Part::Sentinel) != sentinels {
+        return Err(count_error(watch, Part::Sentinel, sentinels, listed(Part::Sentinel)));
+    }
+    if listed(Part::Replica) < replicas {
+        return Err(count_error(watch, Part::Replica, replicas, listed(Part::Replica)));
+    }
+    Ok(())
+}
+
+fn count_error(watch: &Watch, part: Part, known: usize, here: usize) -> Error {
+    let (what, command) = match part {
+        Part::Sentinel => (text!("other sentinels", "其他哨兵"), "sentinels"),
+        Part::Master | Part::Replica => (text!("replicas", "从节点"), "replicas"),
     };
     let name = &watch.name;
-    Err(error!(
+    error!(
         "the number of {what} of {name} is {known}, but the text has {here}: add \
          the reply to `sentinel {command} {name}`",
         "{name} 的{what}有 {known} 个，文本中却有 {here} 个：请附上 \
          `sentinel {command} {name}` 的回复"
-    ))
+    )
 }
 
 fn get<'a>(record: &'a Fields, key: &str) -> &'a str {
@@ -321,10 +327,37 @@ fn part(record: &Fields) -> Option<Part> {
     {
         return (has("master") || has("s_down") || has("o_down")).then_some(Part::Master);
     }
-    match (has("slave") || has("replica"), has("sentinel")) {
-        (true, _) => Some(Part::Replica),
-        (_, true) => Some(Part::Sentinel),
-        _ => None,
+    if has("slave") || has("replica") {
+        Some(Part::Replica)
+    } else {
+        has("sentinel").then_some(Part::Sentinel)
+    }
+}
+
+/// Something unusual in the record of a process.
+enum Oddity {
+    Unconnected,
+    OnlyGreets,
+    Stale { link_down_ms: i64 },
+}
+
+impl Oddity {
+    fn describe(self, addr: &str) -> String {
+        match self {
+            Oddity::Unconnected => tr!(
+                "{addr} is `disconnected`, but not marked as down",
+                "{addr} 处于 `disconnected` 状态，但未被标记为下线"
+            ),
+            Oddity::OnlyGreets => tr!(
+                "{addr} cannot be reached, but says hello, so it runs",
+                "{addr} 无法连接，但仍在发送 hello 消息，说明它在运行"
+            ),
+            Oddity::Stale { link_down_ms } => tr!(
+                "{addr} has had no link to its master for {} s, which is too long for a promotion",
+                "{addr} 与主节点断开已有 {} 秒，时间太长，不符合提升的条件",
+                link_down_ms / 1000
+            ),
+        }
     }
 }
 
@@ -332,37 +365,27 @@ impl Watch {
     fn add_process(&mut self, part: Part, addr: String, record: &Fields, master: &Fields) {
         let ms = |key: &str| get(record, key).parse::<i64>().ok();
         let down = is_down(record);
-        if is_unconnected(record) {
-            self.notes.push(tr!(
-                "{addr} is `disconnected`, but not marked as down",
-                "{addr} 处于 `disconnected` 状态，但未被标记为下线"
-            ));
-        }
         let greets = part == Part::Sentinel
             && down
             && ms("last-hello-message").is_some_and(|age| age < self.max_hello_age());
-        if greets {
-            self.notes.push(tr!(
-                "{addr} cannot be reached, but says hello, so it runs",
-                "{addr} 无法连接，但仍在发送 hello 消息，说明它在运行"
-            ));
-        }
-        let alone = ms("master-link-down-time").unwrap_or(0);
+        let link_down_ms = ms("master-link-down-time").unwrap_or(0);
         let stale = part == Part::Replica
             && !is_down(master)
             && get(record, "master-link-status") == "err"
-            && alone > MAX_LINK_DOWN_FACTOR * self.down_after_ms;
+            && link_down_ms > MAX_LINK_DOWN_FACTOR * self.down_after_ms;
+        if is_unconnected(record) {
+            self.notes.push(Oddity::Unconnected.describe(&addr));
+        }
+        if greets {
+            self.notes.push(Oddity::OnlyGreets.describe(&addr));
+        }
         if stale {
-            self.notes.push(tr!(
-                "{addr} has had no link to its master for {} s, which is too long for a promotion",
-                "{addr} 与主节点断开已有 {} 秒，时间太长，不符合提升的条件",
-                alone / 1000
-            ));
+            self.notes.push(Oddity::Stale { link_down_ms }.describe(&addr));
         }
         self.processes.push(Process {
             part,
             down,
-            priority: get(record, "slave-priority").parse().unwrap_or(100),
+            priority: get(record, "slave-priority").parse().unwrap_or(USUAL_PRIORITY),
             host: get(record, "ip").into(),
             addr,
             greets,
@@ -374,7 +397,7 @@ impl Watch {
     /// Returns the maximum age, in ms, at which a hello message still counts as evidence that its
     /// sentinel is running.
     fn max_hello_age(&self) -> i64 {
-        (self.down_after_ms - 2000).clamp(2500, MAX_HELLO_AGE_MS)
+        (self.down_after_ms - HELLO_PERIOD_MS).clamp(MIN_HELLO_AGE_MS, MAX_HELLO_AGE_MS)
     }
 
     /// Adds the queried sentinel, which does not list itself. If its host is unknown, it could be

@@ -43,7 +43,7 @@ pub(crate) use kind::{kind_of_line, wrong_kind};
 pub(crate) use kubernetes::KubernetesFile;
 pub(crate) use node_errors::errors_without_nodes;
 pub use nodes::nodes;
-pub(crate) use nodes::{Views, has_nodes, join_lines, try_nodes};
+pub(crate) use nodes::{View, Views, has_nodes, join_lines, try_nodes};
 pub(crate) use numbering::{are_line_numbers, line_number};
 pub use shell::is_shell_noise;
 pub(crate) use transcript::{CliLogin, Exchange, Question, Transcript};
@@ -92,7 +92,8 @@ impl Pasted<'_> {
     /// Returns the lines that [`clean`] kept, including empty ones, with their 1-based line
     /// numbers.
     pub fn lines(&self) -> impl Iterator<Item = (usize, &str)> {
-        let mut left_out = self.left_out.iter().flat_map(|l| l.lines.iter().copied()).peekable();
+        let mut left_out =
+            self.left_out.iter().flat_map(|removed| removed.lines.iter().copied()).peekable();
         let numbered = self.text.lines().enumerate().map(|(i, line)| (i + 1, line));
         numbered.filter(move |&(number, _)| left_out.next_if_eq(&number).is_none())
     }
@@ -155,12 +156,12 @@ fn without_clutter<'a>(lines: impl Iterator<Item = Cow<'a, str>>) -> Vec<Line<'a
 /// Puts the cleaned lines of `text` together again.
 fn join<'a>(text: &'a str, lines: &[Line<'_>]) -> Pasted<'a> {
     let numbers: Vec<usize> =
-        (1..).zip(lines).filter(|(_, l)| l.is_removed).map(|(number, _)| number).collect();
-    let first = numbers.first().map_or("", |n| &lines[n - 1].text).to_string();
+        (1..).zip(lines).filter(|(_, line)| line.is_removed).map(|(number, _)| number).collect();
+    let first = numbers.first().map_or("", |number| &lines[number - 1].text).to_string();
     let left_out = (!numbers.is_empty()).then_some(LeftOut { lines: numbers, first });
-    let is_unchanged = !text.contains('\r')
-        && left_out.is_none()
-        && lines.iter().map(|l| l.text.len() + 1).sum::<usize>() == text.len() + 1;
+    let length_with_line_ends: usize = lines.iter().map(|line| line.text.len() + 1).sum();
+    let is_unchanged =
+        !text.contains('\r') && left_out.is_none() && length_with_line_ends == text.len() + 1;
     if is_unchanged {
         return Pasted { text: Cow::Borrowed(text), left_out };
     }

@@ -50,24 +50,29 @@ impl Gap {
 
     /// Returns a sentence without a full stop.
     pub fn describe(&self) -> String {
-        let sign = match self {
-            Gap::NotJoined => {
-                return tr!(
-                    "the cluster has not formed: redis-cli is still waiting for the nodes to join. \
-                     Check that they reach each other's bus port, usually the port plus 10000",
-                    "集群还没有组建起来：redis-cli 仍在等待各节点加入。\
-                     请检查节点之间的总线端口是否连通，它通常是服务端口加 10000"
-                );
-            }
+        let sign = self.sign();
+        match self {
+            Gap::NotJoined | Gap::MissingRows(_) => sign,
+            Gap::PartialRow(_) => tr!("the text is incomplete: {sign}", "文本不完整：{sign}"),
+            _ => tr!("the text may be incomplete: {sign}", "文本可能不完整：{sign}"),
+        }
+    }
+
+    fn sign(&self) -> String {
+        match self {
+            Gap::NotJoined => tr!(
+                "the cluster has not formed: redis-cli is still waiting for the nodes to join. \
+                 Check that they reach each other's bus port, usually the port plus 10000",
+                "集群还没有组建起来：redis-cli 仍在等待各节点加入。\
+                 请检查节点之间的总线端口是否连通，它通常是服务端口加 10000"
+            ),
             Gap::PartialRow(line) => tr!("line {line} is cut off", "第 {line} 行被截断了"),
-            Gap::MissingRows(line) => {
-                return tr!(
-                    "the table that ends in line {line} lacks a master. The text is incomplete, \
-                     unless that master was removed with CLUSTER FORGET",
-                    "到第 {line} 行为止的节点表缺少某个主节点。除非它是被 CLUSTER FORGET 删除的，\
-                     否则文本不完整"
-                );
-            }
+            Gap::MissingRows(line) => tr!(
+                "the table that ends in line {line} lacks a master. The text is incomplete, \
+                 unless that master was removed with CLUSTER FORGET",
+                "到第 {line} 行为止的节点表缺少某个主节点。除非它是被 CLUSTER FORGET 删除的，\
+                 否则文本不完整"
+            ),
             Gap::NoMyself => tr!("no line has the flag `myself`", "没有任何一行带有 `myself` 标志"),
             Gap::PartialReply(line) => tr!(
                 "the last reply ends too early, in line {line}",
@@ -85,11 +90,7 @@ impl Gap {
                 "line {line} has no line end, so it may be cut off",
                 "第 {line} 行没有换行符，也许被截断了"
             ),
-        };
-        if self.hides_nodes() {
-            return tr!("the text is incomplete: {sign}", "文本不完整：{sign}");
         }
-        tr!("the text may be incomplete: {sign}", "文本可能不完整：{sign}")
     }
 }
 

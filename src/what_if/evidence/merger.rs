@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::records::NumberedRecord;
 use super::{Address, Complaint, Fields, Silence, Witness};
-use crate::redis_output::paste::Question;
-use crate::redis_output::{NodeName, NodesText};
+use crate::redis_output::NodeName;
+use crate::redis_output::paste::{Question, View};
 
 /// What a prompt says about the process that replied. The default says nothing.
 #[derive(Clone, Debug, Default)]
@@ -37,7 +37,7 @@ struct MergedWitness {
     sources: Vec<ReplySource>,
     /// The line that shows the witness's silence.
     silence_line: usize,
-    /// When the process was last mentioned.
+    /// The value of [`WitnessMerger::mentions`] when the process was last mentioned.
     last_mention: usize,
 }
 
@@ -75,8 +75,7 @@ impl MergedWitness {
         witness.fields.extend(later.witness.fields);
         witness.lists_all_masters |= later.witness.lists_all_masters;
         witness.refusals.extend(later.witness.refusals);
-        let lines = later.witness.record_lines;
-        replace_records(witness, lines.into_iter().zip(later.witness.records).collect());
+        replace_records(witness, later.witness.records.numbered);
         self.sources.extend(later.sources);
         self.last_mention = self.last_mention.max(later.last_mention);
     }
@@ -88,26 +87,27 @@ pub(super) struct WitnessMerger {
     entries: Vec<MergedWitness>,
     /// The error replies of processes that went on to answer other questions.
     passed_errors: Vec<Complaint>,
+    /// Counts the replies so far, to tell which of two is the later one.
     mentions: usize,
 }
 
 impl WitnessMerger {
     pub fn add_silence(&mut self, source: &ReplySource, line: usize, silence: Silence) {
-        let at = self.entry_of(source);
-        self.entries[at].witness.silence = Some(silence);
-        self.entries[at].silence_line = line;
+        let index = self.entry_of(source);
+        self.entries[index].witness.silence = Some(silence);
+        self.entries[index].silence_line = line;
     }
 
     pub fn add_refusal(&mut self, source: &ReplySource, command: &'static str, error: String) {
-        let at = self.entry_of(source);
-        self.entries[at].witness.refusals.insert(command, error);
+        let index = self.entry_of(source);
+        self.entries[index].witness.refusals.insert(command, error);
     }
 
     pub fn add_fields(&mut self, source: &ReplySource, fields: Fields) {
         let run_id = fields.get("run_id").cloned();
         let own = |entry: &MergedWitness| entry.witness.fields.get("run_id").cloned();
-        let at = self.find_or_add(source, |entry| differ(own(entry), run_id.clone()));
-        let witness = self.mark_replied(at);
+        let index = self.find_or_add(source, |entry| differ(own(entry), run_id.clone()));
+        let witness = self.mark_replied(index);
         // A new reply to INFO REPLICATION also replaces the fields that it lacks.
         if fields.contains_key("connected_slaves") {
             witness
@@ -116,47 +116,49 @@ impl WitnessMerger {
         }
         witness.fields.extend(fields);
         if run_id.is_some()
-            && let Some(duplicate) = self.find_duplicate(at, |entry| own(entry) == run_id)
+            && let Some(duplicate) = self.find_duplicate(index, |entry| own(entry) == run_id)
         {
-            self.merge(at, duplicate);
+            self.merge(index, duplicate);
         }
     }
 
-    pub fn add_table(&mut self, source: &ReplySource, table: NodesText, is_check: bool) {
+    pub fn add_table(&mut self, source: &ReplySource, view: &View) {
+        let View { table, is_check } = view;
         let id = table.myself().map(|me| me.name);
         let own_address = table.myself().and_then(Address::of_node);
         let mut source = source.clone();
         if source.address.is_none() && source.route.is_none() {
             source.address.clone_from(&own_address);
         }
-        let at = self.find_or_add(&source, |entry| differ(entry.id(), id));
-        let witness = self.mark_replied(at);
+        let index = self.find_or_add(&source, |entry| differ(entry.id(), id));
+        let witness = self.mark_replied(index);
+        // The list of `--cluster check` says less than a table, so it does not replace one.
         if !is_check || witness.table.is_none() || witness.is_check {
-            witness.table = Some(table);
-            witness.is_check = is_check;
+            witness.table = Some(table.clone());
+            witness.is_check = *is_check;
         }
         // A node that has moved may still give its old address as its own.
         let is_placed = source.address.as_ref().is_some_and(Address::is_remote_ip);
         let own = ReplySource { address: if is_placed { None } else { own_address }, route: None };
         let is_remote = own.address.as_ref().is_some_and(|address| !address.is_loopback());
-        self.entries[at].sources.push(own.clone());
-        let duplicate = self.find_duplicate(at, |entry| match entry.id() {
+        self.entries[index].sources.push(own.clone());
+        let duplicate = self.find_duplicate(index, |entry| match entry.id() {
             Some(other) => Some(other) == id,
             None => is_remote && entry.matches_source(&own),
         });
         if let Some(duplicate) = duplicate {
-            self.merge(at, duplicate);
+            self.merge(index, duplicate);
         }
     }
 
     pub fn add_records(&mut self, source: &ReplySource, records: Vec<NumberedRecord>) {
-        let at = self.entry_of(source);
-        replace_records(self.mark_replied(at), records);
+        let index = self.entry_of(source);
+        replace_records(self.mark_replied(index), records);
     }
 
     pub fn mark_all_masters_listed(&mut self, source: &ReplySource) {
-        let at = self.entry_of(source);
-        self.entries[at].witness.lists_all_masters = true;
+        let index = self.entry_of(source);
+        self.entries[index].witness.lists_all_masters = true;
     }
 
     /// Returns the witnesses, and adds the errors that they do not record to `complaints`.
@@ -182,31 +184,31 @@ impl WitnessMerger {
     /// Identifies the processes without an IP address: by the run ids that sentinels list, and by a
     /// sentinel's list of the other sentinels, which lacks only the sentinel itself.
     fn identify_by_records(&mut self) {
-        let mut at = 0;
-        while at < self.entries.len() {
-            match self.identify(at) {
+        let mut index = 0;
+        while index < self.entries.len() {
+            match self.identify(index) {
                 // The merged entry, or the next one, is at this position afterwards.
-                Some(duplicate) => self.merge(at, duplicate),
-                None => at += 1,
+                Some(duplicate) => self.merge(index, duplicate),
+                None => index += 1,
             }
         }
     }
 
     /// Gives an entry the address that sentinels list for it. Returns another entry of its process.
-    fn identify(&mut self, at: usize) -> Option<usize> {
-        let entry = &self.entries[at];
+    fn identify(&mut self, index: usize) -> Option<usize> {
+        let entry = &self.entries[index];
         if entry.addresses().any(Address::is_remote_ip) {
             return None;
         }
         let own_peers = peers(&entry.witness);
         let is_known_by_peers = entry.addresses().next().is_none() && own_peers.len() > 1;
         let listed = self.listed_address(&entry.witness).filter(|address| !entry.is_at(address));
-        let duplicate = self.find_duplicate(at, |other| {
+        let duplicate = self.find_duplicate(index, |other| {
             listed.as_ref().is_some_and(|address| other.is_at(address))
                 || is_known_by_peers && peers(&other.witness) == own_peers
         });
         if listed.is_some() {
-            self.entries[at].sources.push(ReplySource { address: listed, route: None });
+            self.entries[index].sources.push(ReplySource { address: listed, route: None });
         }
         duplicate
     }
@@ -230,41 +232,46 @@ impl WitnessMerger {
         source: &ReplySource,
         is_other: impl Fn(&MergedWitness) -> bool,
     ) -> usize {
-        let known = (0..self.entries.len()).filter(|&at| self.entries[at].matches_source(source));
+        let known =
+            (0..self.entries.len()).filter(|&index| self.entries[index].matches_source(source));
         let is_unique = source.address.as_ref().is_some_and(|address| !address.is_loopback());
-        let at = match known.max_by_key(|&at| self.entries[at].last_mention) {
-            Some(at) if is_unique || !is_other(&self.entries[at]) => at,
+        let index = match known.max_by_key(|&index| self.entries[index].last_mention) {
+            Some(index) if is_unique || !is_other(&self.entries[index]) => index,
             _ => {
                 self.entries.push(MergedWitness::default());
                 self.entries.len() - 1
             }
         };
         self.mentions += 1;
-        let entry = &mut self.entries[at];
+        let entry = &mut self.entries[index];
         entry.last_mention = self.mentions;
         if !entry.sources.iter().any(|s| s.address == source.address && s.route == source.route) {
             entry.sources.push(source.clone());
         }
-        at
+        index
     }
 
     /// Ends the silence of a process.
-    fn mark_replied(&mut self, at: usize) -> &mut Witness {
-        let entry = &mut self.entries[at];
+    fn mark_replied(&mut self, index: usize) -> &mut Witness {
+        let entry = &mut self.entries[index];
         if let Some(Silence::Error(text)) = entry.witness.silence.take() {
             self.passed_errors.push(Complaint { line: entry.silence_line, text });
         }
         &mut entry.witness
     }
 
-    fn find_duplicate(&self, at: usize, is_same: impl Fn(&MergedWitness) -> bool) -> Option<usize> {
-        (0..self.entries.len()).find(|&other| other != at && is_same(&self.entries[other]))
+    fn find_duplicate(
+        &self,
+        index: usize,
+        is_same: impl Fn(&MergedWitness) -> bool,
+    ) -> Option<usize> {
+        (0..self.entries.len()).find(|&other| other != index && is_same(&self.entries[other]))
     }
 
     /// Merges two entries of one process at the earlier position. The later replies win.
-    fn merge(&mut self, at: usize, other: usize) {
-        let mut later = self.entries.remove(at.max(other));
-        let kept = &mut self.entries[at.min(other)];
+    fn merge(&mut self, index: usize, other: usize) {
+        let mut later = self.entries.remove(index.max(other));
+        let kept = &mut self.entries[index.min(other)];
         if later.last_mention < kept.last_mention {
             std::mem::swap(kept, &mut later);
         }
@@ -309,9 +316,7 @@ fn list_of(record: &Fields) -> RecordList {
 /// Adds records, in place of those from earlier replies to the same commands.
 fn replace_records(witness: &mut Witness, new: Vec<NumberedRecord>) {
     let lists: BTreeSet<RecordList> = new.iter().map(|(_, record)| list_of(record)).collect();
-    let old = witness.record_lines.drain(..).zip(witness.records.drain(..));
-    let mut all: Vec<NumberedRecord> =
-        old.filter(|(_, old)| !lists.contains(&list_of(old))).collect();
-    all.extend(new);
-    (witness.record_lines, witness.records) = all.into_iter().unzip();
+    let records = &mut witness.records.numbered;
+    records.retain(|(_, old)| !lists.contains(&list_of(old)));
+    records.extend(new);
 }

@@ -5,6 +5,7 @@
 //! text from running processes.
 
 mod connection;
+mod fields;
 mod gap;
 pub(crate) mod live;
 mod merger;
@@ -26,7 +27,7 @@ use crate::redis_output::{NodeName, NodesText, subfields};
 pub(crate) use connection::Connection;
 pub(crate) use gap::Gap;
 pub(crate) use read::{Reading, is_about_sentinels, missing_replies_error};
-pub(crate) use records::NumberedRecord;
+pub(crate) use records::{NumberedRecord, Records};
 pub(crate) use skim::skim;
 pub(crate) use slots::{SlotClaims, count_field, counted_keys};
 pub(crate) use trouble::HUNG;
@@ -180,11 +181,9 @@ pub(crate) struct Witness {
     /// The fields of INFO, CLUSTER INFO and CONFIG GET, such as `slave_repl_offset` and `db0`.
     pub fields: Fields,
     /// The entries of SENTINEL MASTER, MASTERS, REPLICAS and SENTINELS.
-    pub records: Vec<Fields>,
+    pub records: Records,
     /// Whether `records` has the whole reply to SENTINEL MASTERS.
     pub lists_all_masters: bool,
-    /// The line on which each of `records` begins.
-    pub record_lines: Vec<usize>,
     /// The errors in reply to the questions that only add details, by command.
     pub refusals: BTreeMap<&'static str, String>,
 }

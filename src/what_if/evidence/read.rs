@@ -1,19 +1,20 @@
 //! Reads evidence from text: finds the replies in it, and passes each to the reader of its format.
 
+use super::fields::{short_reply, take_info};
 use super::gap::{self, Gap, last_line};
 use super::merger::{ReplySource, WitnessMerger};
 use super::records::{self, ANSWERS, NumberedRecord, has_records};
 use super::trouble::{TroubleLine, looks_like_trouble, shown, trouble};
-use super::{Address, Complaint, Evidence, Fields, HELLO, Silence, Witness, count_field};
+use super::{Address, Complaint, Evidence, Fields, Silence, Witness};
 use crate::base::{Error, error};
 use crate::files::lookalike;
 use crate::redis_output::paste::{CliLogin, KubernetesFile};
 use crate::redis_output::paste::{Exchange, Kind, LeftOut, Pasted, Question, Transcript, Views};
-use crate::redis_output::paste::{errors_without_nodes, has_nodes, kind, kind_of_line, wrong_kind};
-use crate::redis_output::{NodesText, check_limits, parse_info};
+use crate::redis_output::paste::{errors_without_nodes, has_nodes, kind, wrong_kind};
+use crate::redis_output::{NodesText, check_limits};
 
 /// A line with its number.
-type NumberedLine<'a> = (usize, &'a str);
+pub(super) type NumberedLine<'a> = (usize, &'a str);
 
 /// The reply that a command gets from a working process.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -95,30 +96,44 @@ fn read<'a>(name: &'a str, text: &'a str) -> Result<Reading<'a>, Vec<Error>> {
     let ReplyCollector { views, mut complaints, mut unused, table_gap, .. } = reader;
     let gap = table_gap.or_else(|| gap::in_replies(&witnesses, &exchanges, open_line));
     let has_reply = witnesses.iter().any(Witness::has_replied);
-    if witnesses.is_empty() || !has_reply && !unused.is_empty() && exchanges.len() == 1 {
+    // The first exchange is the text before any prompt.
+    let prompts = exchanges.len() - 1;
+    if witnesses.is_empty() || !has_reply && !unused.is_empty() && prompts == 0 {
         if is_sentinel_conf(&pasted.text) {
             return Err(vec![missing_replies_error(name, &pasted.text)]);
         }
         return Err(errors_without_nodes(name, &pasted.text));
     }
     unused.sort_unstable();
+    complaints.extend(complaints_in(pasted, &unused));
+    complaints.sort_by_key(|complaint| complaint.line);
+    // Only the prompts tell whose INFO or settings follow, so they have not been ignored.
+    let has_fields = |witness: &Witness| witness.address.is_some() && !witness.fields.is_empty();
+    let left_out = if prompts > 1 && witnesses.iter().any(has_fields) {
+        Pasted { text: pasted.text.as_ref().into(), left_out: None }.left_out_with(&unused)
+    } else {
+        pasted.left_out_with(&unused)
+    };
+    let login = first_login(&exchanges);
+    let evidence = Evidence { witnesses, complaints, words: views.aliases.clone(), gap, login };
+    Ok(Reading { name, text, evidence, views, left_out })
+}
+
+/// Returns those of the `unused` lines that seem to report trouble. `unused` is sorted.
+fn complaints_in(pasted: &Pasted<'_>, unused: &[usize]) -> Vec<Complaint> {
+    let mut complaints = Vec::new();
     for (line, text) in pasted.lines() {
         if unused.binary_search(&line).is_ok() && looks_like_trouble(text) {
             complaints.push(Complaint { line, text: shown(text) });
         }
     }
-    complaints.sort_by_key(|complaint| complaint.line);
-    // Only the prompts tell whose INFO or settings follow, so they have not been ignored.
-    let has_fields = |witness: &Witness| witness.address.is_some() && !witness.fields.is_empty();
-    let left_out = if exchanges.len() > 2 && witnesses.iter().any(has_fields) {
-        Pasted { text: pasted.text.as_ref().into(), left_out: None }.left_out_with(&unused)
-    } else {
-        pasted.left_out_with(&unused)
-    };
+    complaints
+}
+
+/// Returns the options of the first call of redis-cli that has a user or TLS.
+fn first_login(exchanges: &[Exchange<'_>]) -> CliLogin {
     let mut logins = exchanges.iter().map(|exchange| &exchange.question.login);
-    let login = logins.find(|login| **login != CliLogin::default()).cloned().unwrap_or_default();
-    let evidence = Evidence { witnesses, complaints, words: views.aliases.clone(), gap, login };
-    Ok(Reading { name, text, evidence, views, left_out })
+    logins.find(|login| **login != CliLogin::default()).cloned().unwrap_or_default()
 }
 
 fn is_sentinel_conf(text: &str) -> bool {
@@ -297,9 +312,12 @@ impl ReplyCollector<'_> {
         let known = self.views.all.len();
         let outcome = self.views.add(self.name, lines);
         self.unused.append(&mut self.views.left_out);
-        self.views.invalid += usize::from(self.broken_table.is_some());
+        if self.broken_table.is_some() {
+            self.views.invalid += 1;
+        }
         self.broken_table = outcome.err();
-        let last @ (last_number, _) = last_line(lines).unwrap_or_default();
+        let last = last_line(lines).unwrap_or_default();
+        let (last_number, _) = last;
         if let Some(errors) = &mut self.broken_table
             && self.open_line == Some(last_number)
             && Views::default().add(self.name, &lines[..lines.len() - 1]).is_ok()
@@ -308,10 +326,8 @@ impl ReplyCollector<'_> {
         }
         let added = &self.views.all[known..];
         for view in added {
-            self.table_gap = None;
-            if !view.is_check {
-                self.table_gap = gap::in_table(&view.table, last, self.open_line);
-            }
+            self.table_gap =
+                if view.is_check { None } else { gap::in_table(&view.table, last, self.open_line) };
             self.cut_tables.retain(|table| *table != view.table);
             if self.table_gap.is_some() {
                 self.cut_tables.push(view.table.clone());
@@ -321,7 +337,7 @@ impl ReplyCollector<'_> {
                 None if added.len() == 1 => source.clone(),
                 None => ReplySource::default(),
             };
-            self.merger.add_table(&source, view.table.clone(), view.is_check);
+            self.merger.add_table(&source, view);
         }
     }
 
@@ -345,93 +361,4 @@ impl ReplyCollector<'_> {
 fn checked_node(lines: &[NumberedLine<'_>]) -> Option<Address> {
     let (_, rest) = lines.iter().rev().find_map(|(_, line)| line.split_once("(using node "))?;
     Address::parse(rest.trim_end().strip_suffix(')')?)
-}
-
-/// Removes the replies to INFO and CLUSTER INFO from `lines`, and returns the fields of each.
-fn take_info(question: &Question, lines: &mut Vec<NumberedLine<'_>>) -> Vec<Fields> {
-    let is_asked = question.starts_with("info") || question.starts_with("cluster info");
-    let mut replies: Vec<Fields> = Vec::new();
-    let mut is_inside = false;
-    for (number, text) in std::mem::take(lines) {
-        let line = text.trim();
-        let begins = is_asked || matches!(kind_of_line(line), Some(Kind::Info | Kind::ClusterInfo));
-        let sections = if is_inside || begins { parse_info(line).ok() } else { None };
-        is_inside = sections.is_some() && !line.starts_with(['"', '{', '[']);
-        if !is_inside {
-            lines.push((number, text));
-            continue;
-        }
-        for section in sections.into_iter().flatten() {
-            if section.title == "Keyspace"
-                && let Some(fields) = replies.last_mut()
-            {
-                // INFO omits empty databases.
-                fields.entry("db0".into()).or_insert_with(|| "keys=0".into());
-            }
-            for (name, value) in section.fields {
-                add_info_field(&mut replies, name, value);
-            }
-        }
-    }
-    if replies.is_empty() && question.starts_with("info keyspace") && is_inside {
-        replies.push(Fields::from([("db0".into(), "keys=0".into())]));
-    }
-    replies
-}
-
-/// Adds a field to the last reply. If that has the field already, another reply begins.
-fn add_info_field(replies: &mut Vec<Fields>, name: String, value: String) {
-    // Each module has a line, and `db0` is presumed empty until its line comes.
-    let may_repeat = name == "module" || name == "db0";
-    match replies.last_mut() {
-        Some(fields) if may_repeat || !fields.contains_key(&name) => {
-            fields.insert(name, value);
-        }
-        _ => replies.push(Fields::from([(name, value)])),
-    }
-}
-
-/// Reads a reply such as that to CONFIG GET, DBSIZE or ROLE as fields, like those of INFO.
-fn short_reply(question: &Question, lines: &[NumberedLine<'_>]) -> Option<Fields> {
-    if question.starts_with("config get") {
-        let mut settings = records::settings(lines).ok()?;
-        settings.retain(|name, _| !name.contains("pass") && !name.ends_with("auth"));
-        return Some(settings);
-    }
-    let words = records::words(lines);
-    let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    if question.starts_with("cluster countkeysinslot") {
-        let slot = question.command.get(2)?.parse().ok()?;
-        let [count] = words[..] else { return None };
-        return Some(Fields::from([(count_field(slot), count.parse::<u64>().ok()?.to_string())]));
-    }
-    let keys;
-    let pairs = match (question.command.first()?.as_str(), &words[..]) {
-        ("ping", ["PONG"]) => Vec::new(),
-        ("sentinel", [id]) if question.starts_with("sentinel myid") => vec![("myid", *id)],
-        ("pubsub", [HELLO, count]) => vec![(HELLO, *count)],
-        ("dbsize", [count]) => {
-            keys = format!("keys={}", count.parse::<u64>().ok()?);
-            vec![("db0", keys.as_str())]
-        }
-        ("role", ["master", offset, ..]) => {
-            vec![("role", "master"), ("master_repl_offset", offset)]
-        }
-        ("role", ["slave", host, port, state, offset]) => {
-            let mut pairs = vec![
-                ("role", "slave"),
-                ("master_host", host),
-                ("master_port", port),
-                ("master_link_status", if *state == "connected" { "up" } else { "down" }),
-            ];
-            // Without a link, the offset is -1.
-            if *state == "connected" {
-                pairs.push(("slave_repl_offset", offset));
-            }
-            pairs
-        }
-        ("role", ["sentinel", ..]) => vec![("redis_mode", "sentinel")],
-        _ => return None,
-    };
-    Some(pairs.into_iter().map(|(name, value)| (name.into(), value.into())).collect())
 }

@@ -8,6 +8,10 @@
 //! - `--json`: `"name":"cache"`
 //! - the same, `-2`: `"name","cache"`
 
+use std::{iter, slice};
+
+use serde_json::Value;
+
 use super::Fields;
 use crate::base::{Bilingual, Error, text};
 use crate::files::lookalike::plain;
@@ -16,6 +20,31 @@ use crate::resp::split_words;
 
 /// The line number on which a process's record starts, and its fields keyed by name.
 pub(crate) type NumberedRecord = (usize, Fields);
+
+/// The entries in the replies of one sentinel.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Records {
+    pub numbered: Vec<NumberedRecord>,
+}
+
+impl Records {
+    pub fn iter(&self) -> impl Iterator<Item = &Fields> {
+        self.into_iter()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.numbered.is_empty()
+    }
+}
+
+impl<'a> IntoIterator for &'a Records {
+    type Item = &'a Fields;
+    type IntoIter = iter::Map<slice::Iter<'a, NumberedRecord>, fn(&NumberedRecord) -> &Fields>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.numbered.iter().map(|(_, fields)| fields)
+    }
+}
 
 /// The kinds of text that consist of records.
 pub(super) const ANSWERS: [Kind; 3] =
@@ -47,9 +76,9 @@ impl RecordError {
 
 /// A token parsed from a line of redis-cli output.
 enum CliToken {
-    /// A key or a value. `shown` is true if redis-cli quoted or numbered it. An empty line after
-    /// such a key is skipped instead of being read as its value.
-    Word { text: String, shown: bool },
+    /// A key or a value. `is_delimited` means that redis-cli quoted or numbered it. An empty line
+    /// after such a key is skipped instead of being read as its value.
+    Word { text: String, is_delimited: bool },
     /// A key with its value.
     Field(String, String),
     /// An empty line, which may be an empty value.
@@ -58,11 +87,10 @@ enum CliToken {
 
 /// A key whose value has not been read yet.
 struct OpenKey {
-    /// The line number.
-    at: usize,
+    line: usize,
     key: String,
     /// See [`CliToken::Word`].
-    shown: bool,
+    is_delimited: bool,
 }
 
 /// Returns whether the lines look like the reply of a sentinel.
@@ -161,7 +189,7 @@ impl RecordParser {
         if rest.starts_with("(empty") || rest == "(nil)" {
             return Vec::new();
         }
-        let word = |text: String| CliToken::Word { text, shown: true };
+        let word = |text: String| CliToken::Word { text, is_delimited: true };
         if rest.starts_with('"') && rest.ends_with('"') && rest.contains(CSV) {
             let cells =
                 rest[1..rest.len() - 1].split(CSV).map(|cell| unquoted(&format!("\"{cell}\"")));
@@ -178,35 +206,35 @@ impl RecordParser {
         if self.is_spaced {
             return vec![CliToken::Field(key.into(), value.into())];
         }
-        vec![CliToken::Word { text: line.into(), shown: false }]
+        vec![CliToken::Word { text: line.into(), is_delimited: false }]
     }
 
-    fn token(&mut self, number: usize, token: CliToken) -> Result<(), RecordError> {
-        match (token, self.open.take()) {
-            (CliToken::EmptyLine, None) => {}
-            (CliToken::EmptyLine, Some(key)) if key.shown => self.open = Some(key),
-            (CliToken::EmptyLine, Some(OpenKey { at, key, .. })) => {
-                self.field(at, key, String::new())?
-            }
-            (CliToken::Field(key, value), None) => self.field(number, key, value)?,
-            // The number of a record may stand on a line of its own.
-            (CliToken::Word { text, .. }, None) if text.is_empty() => {}
-            (CliToken::Word { text, shown }, None) => {
-                self.open = Some(OpenKey { at: number, key: text, shown })
-            }
+    fn token(&mut self, line: usize, token: CliToken) -> Result<(), RecordError> {
+        let Some(open) = self.open.take() else { return self.begin_field(line, token) };
+        match token {
+            CliToken::EmptyLine if open.is_delimited => self.open = Some(open),
+            CliToken::EmptyLine => self.field(open.line, open.key, String::new())?,
             // If blank lines were stripped from the paste, an empty `runid` is directly
             // followed by the key `flags`.
-            (CliToken::Word { text, shown }, Some(OpenKey { at, key, .. }))
-                if key == "runid" && text == "flags" =>
-            {
-                self.field(at, key, String::new())?;
-                self.open = Some(OpenKey { at: number, key: text, shown });
+            CliToken::Word { text, is_delimited } if open.key == "runid" && text == "flags" => {
+                self.field(open.line, open.key, String::new())?;
+                self.open = Some(OpenKey { line, key: text, is_delimited });
             }
-            (CliToken::Word { text, .. }, Some(OpenKey { at, key, .. })) => {
-                self.field(at, key, text)?
-            }
-            (CliToken::Field(..), Some(OpenKey { at, key, .. })) => {
-                return Err(RecordError::cut_off(at, &key));
+            CliToken::Word { text, .. } => self.field(open.line, open.key, text)?,
+            CliToken::Field(..) => return Err(RecordError::cut_off(open.line, &open.key)),
+        }
+        Ok(())
+    }
+
+    /// Reads a token while no key waits for its value.
+    fn begin_field(&mut self, line: usize, token: CliToken) -> Result<(), RecordError> {
+        match token {
+            CliToken::EmptyLine => {}
+            CliToken::Field(key, value) => self.field(line, key, value)?,
+            // The number of a record may stand on a line of its own.
+            CliToken::Word { text, .. } if text.is_empty() => {}
+            CliToken::Word { text, is_delimited } => {
+                self.open = Some(OpenKey { line, key: text, is_delimited })
             }
         }
         Ok(())
@@ -215,10 +243,10 @@ impl RecordParser {
     fn finish(mut self) -> Result<Vec<NumberedRecord>, RecordError> {
         match self.open.take() {
             // At the end of the text, the empty line after `runid` may be missing.
-            Some(OpenKey { at, key, shown: false }) if key == "runid" => {
-                self.field(at, key, String::new())?
+            Some(OpenKey { line, key, is_delimited: false }) if key == "runid" => {
+                self.field(line, key, String::new())?
             }
-            Some(OpenKey { at, key, .. }) => return Err(RecordError::cut_off(at, &key)),
+            Some(OpenKey { line, key, .. }) => return Err(RecordError::cut_off(line, &key)),
             None => {}
         }
         Ok(self.records)
@@ -251,7 +279,7 @@ impl RecordParser {
     /// Parses the output of `redis-cli --json`.
     fn json(&mut self, text: &str, lines: &[(usize, &str)]) -> Result<(), RecordError> {
         let number = |index: usize| lines.get(index).map_or(0, |&(number, _)| number);
-        let mut values = serde_json::Deserializer::from_str(text).into_iter::<serde_json::Value>();
+        let mut values = serde_json::Deserializer::from_str(text).into_iter::<Value>();
         loop {
             let from = text.len() - text[values.byte_offset()..].trim_start().len();
             let line = number(text[..from].matches('\n').count());
@@ -264,8 +292,7 @@ impl RecordParser {
         }
     }
 
-    fn value(&mut self, line: usize, value: &serde_json::Value) -> Result<(), RecordError> {
-        use serde_json::Value;
+    fn value(&mut self, line: usize, value: &Value) -> Result<(), RecordError> {
         let text = |v: &Value| v.as_str().map_or_else(|| v.to_string(), Into::into);
         match value {
             Value::Object(fields) => {

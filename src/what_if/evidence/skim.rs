@@ -1,7 +1,7 @@
 //! Picks the fields out of a text whose replies may lack their beginning, their end or their line
 //! breaks. That is enough for clues, but never for a verdict.
 
-use super::{Fields, Witness, records};
+use super::{Fields, Records, Witness, records};
 use crate::files::printable;
 use crate::redis_output::paste::Transcript;
 
@@ -31,7 +31,9 @@ pub(crate) fn skim(text: &str) -> Vec<Witness> {
     let mut witnesses = Vec::new();
     for exchange in transcript.exchanges() {
         let address = exchange.question.address;
-        let records = records_in(&records::words(&exchange.output));
+        let entries = records_in(&records::words(&exchange.output));
+        let numbered = entries.into_iter().map(|fields| (exchange.line, fields)).collect();
+        let records = Records { numbered };
         witnesses.push(Witness { address: address.clone(), records, ..Witness::default() });
         let words = exchange.output.iter().flat_map(|(_, line)| line.split_ascii_whitespace());
         let words = words.map(|word| word.trim_matches(['*', '`']));
@@ -46,13 +48,19 @@ fn records_in(lines: &[String]) -> Vec<Fields> {
     let words = lines.iter().flat_map(|line| line.split_ascii_whitespace());
     let words = Vec::from_iter(words.map(|word| word.trim_matches('"')));
     let mut pairs = Vec::new();
-    for (at, name) in words.iter().enumerate().filter(|(_, word)| RECORD_FIELDS.contains(word)) {
-        let is_punctuation = |word: &&&str| **word == "=>" || word.ends_with(')');
-        if let Some(value) = words[at + 1..].iter().find(|word| !is_punctuation(word)) {
-            pairs.push((*name, *value));
+    for (at, &name) in words.iter().enumerate() {
+        if RECORD_FIELDS.contains(&name)
+            && let Some(&value) = words[at + 1..].iter().find(|word| !is_punctuation(word))
+        {
+            pairs.push((name, value));
         }
     }
     split_at_repetitions(pairs.into_iter())
+}
+
+/// Returns whether a word is the arrow of a map, or the number of an item.
+fn is_punctuation(word: &str) -> bool {
+    word == "=>" || word.ends_with(')')
 }
 
 /// Begins a new reply whenever a name comes again.

@@ -36,7 +36,7 @@ fn witnesses(text: &str) -> Vec<String> {
             words.push(if witness.is_check { "check" } else { "table" }.into());
         }
         if !witness.records.is_empty() {
-            words.push(format!("{} records", witness.records.len()));
+            words.push(format!("{} records", witness.records.numbered.len()));
         }
         words.extend(witness.fields.iter().map(|(name, value)| format!("{name}={value}")));
         words.join(" ")

@@ -8,11 +8,25 @@ use crate::files::printable;
 pub(crate) const HUNG: &str = "Connected, but no reply in time";
 
 /// The error codes with which a process refuses to answer a question.
-const REFUSALS: &str = "ERR NOAUTH WRONGPASS NOPERM DENIED LOADING BUSY MASTERDOWN MISCONF";
+const REFUSALS: &[&str] =
+    &["ERR", "NOAUTH", "WRONGPASS", "NOPERM", "DENIED", "LOADING", "BUSY", "MASTERDOWN", "MISCONF"];
 /// The error codes that say something about the deployment.
-const OTHER_ERRORS: &str = "CLUSTERDOWN NOQUORUM NOGOODSLAVE NOREPLICAS READONLY OOM INPROG";
+const OTHER_ERRORS: &[&str] =
+    &["CLUSTERDOWN", "NOQUORUM", "NOGOODSLAVE", "NOREPLICAS", "READONLY", "OOM", "INPROG"];
 /// Parts of words by which a line of unknown format reports trouble.
-const SIGNS: &str = "error fail fatal warning refused denied unreachable timeout cannot can't";
+const SIGNS: &[&str] = &[
+    "error",
+    "fail",
+    "fatal",
+    "warning",
+    "refused",
+    "denied",
+    "unreachable",
+    "timeout",
+    "cannot",
+    "can't",
+    "timed out",
+];
 
 pub(super) enum TroubleLine {
     /// There was no connection to this address.
@@ -46,11 +60,10 @@ pub(super) fn trouble(line: &str) -> Option<TroubleLine> {
     }
     let error = line.trim_start_matches("(error) ").trim_start_matches("AUTH failed: ");
     let (code, _) = error.trim_start_matches('-').split_once(' ')?;
-    let is_in = |codes: &str| codes.split(' ').any(|known| known == code);
-    if is_in(REFUSALS) {
+    if REFUSALS.contains(&code) {
         return Some(TroubleLine::NoReply(Silence::Error(shown(error))));
     }
-    (is_in(OTHER_ERRORS) || error != line).then_some(TroubleLine::Complaint)
+    (OTHER_ERRORS.contains(&code) || error != line).then_some(TroubleLine::Complaint)
 }
 
 /// Parses `Redis at 10.0.0.1:6379: Connection refused`.
@@ -69,7 +82,7 @@ pub(super) fn looks_like_trouble(line: &str) -> bool {
         return false;
     }
     let line = line.to_lowercase();
-    line.contains("timed out") || SIGNS.split(' ').any(|sign| line.contains(sign))
+    SIGNS.iter().any(|sign| line.contains(sign))
 }
 
 /// Returns a line in a form that can be printed. A server repeats the arguments of an unknown

@@ -3,23 +3,23 @@
 //!
 //! [`script`] returns a shell script that does the same.
 
-use std::collections::BTreeSet;
-use std::io;
-use std::sync::Mutex;
-
-use super::{Address, Asked, Evidence, Fields, Silence, SlotClaims, Witness, questions};
-use crate::base::{Bilingual, Error, Lang, error, listed, text};
-use crate::files::{printable, shell_quote};
-use crate::platform::variable;
-use crate::redis_output::{MAX_TEXT_BYTES, NodeFlags, NodesText, subfields};
-pub(crate) use shell::script;
-pub(crate) use target::LiveTarget;
-use target::is_valid_address;
-use visit::{Login, query_process};
-
+mod logins;
+mod replies;
 mod shell;
 mod target;
 mod visit;
+
+use std::collections::BTreeSet;
+use std::sync::Mutex;
+
+use super::{Address, Asked, Fields, Silence, SlotClaims, questions};
+use crate::base::{Bilingual, Error, error, listed, text};
+use crate::files::{printable, shell_quote};
+use crate::redis_output::{MAX_TEXT_BYTES, subfields};
+use logins::Logins;
+use replies::{Lead, Visit};
+pub(crate) use shell::script;
+pub(crate) use target::LiveTarget;
 
 /// The timeout for a connection and for each reply, in seconds.
 const TIMEOUT_S: u64 = 3;
@@ -77,7 +77,9 @@ pub(crate) fn collect(
     }
     let user = logins.server.as_ref().and_then(|login| login.user.as_ref());
     let call = user.map(|user| format!("$ redis-cli --user {}\n", shell_quote(user)));
-    Ok(call.into_iter().chain(replies.into_iter().map(|reply| reply.transcript)).collect())
+    let mut transcript = call.unwrap_or_default();
+    transcript.extend(replies.into_iter().map(|reply| reply.transcript));
+    Ok(transcript)
 }
 
 /// Asks each distinct target for INFO, to learn what kind of process it is.
@@ -85,7 +87,7 @@ fn probe(targets: &[LiveTarget], logins: &Logins) -> Vec<Visit> {
     let mut seen = BTreeSet::new();
     let mut addresses = Vec::from_iter(targets.iter().map(|target| &target.address));
     addresses.retain(|&address| seen.insert(address));
-    in_parallel(&addresses, |address| Visit::of(address, &logins.of(None), &[vec!["info"]]))
+    in_parallel(&addresses, |address| Visit::of(address, &logins.all(), &[vec!["info"]]))
 }
 
 fn first_node_or_sentinel(probes: &[Visit]) -> Result<&Visit, Error> {
@@ -156,7 +158,7 @@ fn count_keys(replies: &mut [Visit], logins: &Logins) {
     if jobs.iter().map(|(_, slots)| usize::from(slots.len())).sum::<usize>() > most {
         return;
     }
-    let logins = logins.of(Some(Asked::ClusterNode));
+    let logins = logins.of(Asked::ClusterNode);
     let counts = in_parallel(&jobs, |(reply, slots)| {
         visit::count_keys(&reply.address, &logins, slots).unwrap_or_default()
     });
@@ -212,158 +214,6 @@ fn group_name(sentinel: &Address, info: &Fields, wanted: Option<&str>) -> Result
     Err(problem.with_help(help))
 }
 
-struct Logins {
-    server: Option<Login>,
-    sentinel: Option<Login>,
-}
-
-impl Logins {
-    fn from_environment(user: Option<String>) -> Result<Logins, Error> {
-        let password = variable("REDISCLI_AUTH").or_else(|| variable("VALKEYCLI_AUTH"));
-        if user.is_some() && password.is_none() {
-            return Err(error!(
-                "the URL has a user, but no password is set",
-                "URL 中有用户名，但没有设置密码"
-            )
-            .with_help(password_hint()));
-        }
-        let server = password.map(|password| Login { user, password });
-        let sentinel = match variable("SENTINEL_PASSWORD") {
-            Some(password) => Some(Login { user: variable("SENTINEL_USER"), password }),
-            None => server.clone(),
-        };
-        Ok(Logins { server, sentinel })
-    }
-
-    /// Returns the logins to try. `None` is a process of unknown kind.
-    fn of(&self, asked: Option<Asked<'_>>) -> Vec<&Login> {
-        let mut logins: Vec<&Login> = match asked {
-            None => self.sentinel.iter().chain(&self.server).collect(),
-            Some(Asked::Sentinel(_)) => self.sentinel.iter().collect(),
-            Some(_) => self.server.iter().collect(),
-        };
-        logins.dedup();
-        logins
-    }
-}
-
-fn password_hint() -> Bilingual {
-    text!(
-        "put the password in the environment variable REDISCLI_AUTH. If the sentinels have another \
-         one, put that in SENTINEL_PASSWORD",
-        "请把密码放在环境变量 REDISCLI_AUTH 中。如果哨兵的密码不同，请放在 SENTINEL_PASSWORD 中"
-    )
-}
-
-/// The replies of one process.
-struct Visit {
-    address: Address,
-    transcript: String,
-    /// Why the connection failed, if it did.
-    failure: Option<io::Error>,
-    witness: Witness,
-}
-
-impl Visit {
-    fn of(address: &Address, logins: &[&Login], questions: &[Vec<&str>]) -> Visit {
-        let mut transcript = String::new();
-        let outcome = Lang::En.scope(|| query_process(address, logins, questions, &mut transcript));
-        // A reply that cannot be read is reported with the whole transcript.
-        let witnesses = Evidence::read("", &transcript).unwrap_or_default().witnesses;
-        let witness = witnesses.into_iter().next().unwrap_or_default();
-        Visit { address: address.clone(), transcript, failure: outcome.err(), witness }
-    }
-
-    fn is_sentinel(&self) -> bool {
-        self.witness.fields.contains_key("sentinel_masters")
-    }
-
-    fn is_cluster_node(&self) -> bool {
-        self.witness.fields.get("cluster_enabled").is_some_and(|value| value == "1")
-    }
-
-    /// Returns the witness, or an error that says why the process has given no reply at all.
-    fn require_reply(&self) -> Result<&Witness, Error> {
-        let silence = match &self.witness.silence {
-            Some(silence) if !self.witness.has_replied() => silence,
-            _ => return Ok(&self.witness),
-        };
-        let problem = Error::new(Bilingual::new(|| silence.describe(&self.address.to_string())));
-        let another = text!(
-            "check the address, or pass that of another node or sentinel",
-            "请检查地址，或改用另一个节点或哨兵的地址"
-        );
-        Err(match silence {
-            Silence::Error(error) if error.starts_with("NOAUTH") || error.starts_with("WRONG") => {
-                problem.with_help(password_hint())
-            }
-            Silence::Error(_) => problem,
-            Silence::Unreachable => {
-                let why = self.failure.as_ref().map(io::Error::to_string).unwrap_or_default();
-                let why = printable(&why);
-                let problem = problem.within(|what| text!("{what}: {why}", "{what}：`{why}`"));
-                problem.with_help(script_hint(&self.address.to_string()))
-            }
-            _ => problem.with_help(another),
-        })
-    }
-
-    /// Returns the node id and the run id of the process.
-    fn ids(&self) -> impl Iterator<Item = String> {
-        let node = self.witness.table.as_ref().and_then(|table| table.myself());
-        let run_id = self.witness.fields.get("run_id").cloned();
-        node.map(|node| node.name.to_string()).into_iter().chain(run_id)
-    }
-
-    /// Returns the processes that the reply names. `first` is what the first process was asked.
-    fn named_processes<'a>(&self, first: Asked<'a>) -> Vec<Lead<'a>> {
-        let mut leads = Vec::new();
-        let mut add = |address: Option<Address>, id: Option<String>, asked| {
-            if let Some(address) = address {
-                leads.push(Lead { address, id, asked });
-            }
-        };
-        let Witness { table, records, fields, .. } = &self.witness;
-        for node in table.iter().flat_map(|table| &table.nodes) {
-            if !node.flags.has(NodeFlags::HANDSHAKE) && !node.flags.has(NodeFlags::NOADDR) {
-                add(Address::of_node(node), Some(node.name.to_string()), Asked::ClusterNode);
-            }
-        }
-        for record in records {
-            let is_sentinel = record.get("flags").is_some_and(|flags| flags.contains("sentinel"));
-            let asked = if is_sentinel { first } else { Asked::Server };
-            add(Address::of_record(record), record.get("runid").cloned(), asked);
-        }
-        let is_cluster = first == Asked::ClusterNode;
-        // A table has no address for a master that has come back as another node.
-        let lacks_address = |table: &NodesText| {
-            let master = table.myself().and_then(|me| table.node(me.master?));
-            master.is_some_and(|master| master.flags.has(NodeFlags::NOADDR))
-        };
-        if !is_cluster || table.as_ref().is_some_and(lacks_address) {
-            let asked = if is_cluster { first } else { Asked::Server };
-            add(Address::of_master(fields), None, asked);
-        }
-        if !is_cluster {
-            for replica in self.witness.connected_replicas() {
-                add(Some(replica), None, Asked::Server);
-            }
-        }
-        // Another host's loopback address would lead to this host.
-        leads.retain(|lead| self.address.is_loopback() || !lead.address.is_loopback());
-        leads.retain(|lead| is_valid_address(&lead.address));
-        leads
-    }
-}
-
-/// A process that a reply names.
-struct Lead<'a> {
-    address: Address,
-    /// Its node id or run id.
-    id: Option<String>,
-    asked: Asked<'a>,
-}
-
 /// Adds the replies of the processes that these replies name, directly or indirectly.
 fn ask_named_processes(
     mut replies: Vec<Visit>,
@@ -406,7 +256,7 @@ fn ask_named_processes(
 
 fn ask_all(leads: &[Lead<'_>], logins: &Logins) -> Vec<Visit> {
     in_parallel(leads, |Lead { address, asked, .. }| {
-        Visit::of(address, &logins.of(Some(*asked)), &questions(*asked))
+        Visit::of(address, &logins.of(*asked), &questions(*asked))
     })
 }
 
@@ -438,6 +288,7 @@ mod tests {
 
     use super::*;
     use crate::resp::{Protocol, Value};
+    use crate::what_if::evidence::Evidence;
 
     /// Replies to the questions for a cluster node, on one connection.
     fn answer(listener: &TcpListener, table: &str) {
