@@ -6,12 +6,12 @@ use crate::redis_output::NodesText;
 
 /// Tables printed at least this many ms apart may differ simply because the cluster changed in
 /// between.
-const APART: i64 = 10_000;
+const APART_MS: i64 = 10_000;
 
 /// Returns the latest ping or pong time in a node table, in Unix milliseconds. This approximates
 /// when the table was printed.
 fn time(view: &NodesText) -> i64 {
-    view.nodes.iter().map(|n| n.pong_received.max(n.ping_sent)).max().unwrap_or(0)
+    view.nodes.iter().map(|node| node.pong_received.max(node.ping_sent)).max().unwrap_or(0)
 }
 
 /// Returns the index of the most credible table. Among the most recent tables, prefers the one
@@ -19,11 +19,18 @@ fn time(view: &NodesText) -> i64 {
 /// peers.
 pub(super) fn most_credible(views: &[NodesText]) -> usize {
     let last = views.iter().map(time).max().unwrap_or(0);
-    let newest =
-        |v: &NodesText| v.nodes.iter().filter(|n| !n.slots.is_empty()).map(|n| n.epoch).max();
-    let reached = |v: &NodesText| v.nodes.iter().filter(|n| !is_failing(n)).count();
-    let latest = (0..views.len()).filter(|&i| last.saturating_sub(time(&views[i])) < APART);
-    latest.max_by_key(|&i| (newest(&views[i]), reached(&views[i]), i)).unwrap_or(0)
+    let recent =
+        views.iter().enumerate().filter(|(_, view)| last.saturating_sub(time(view)) < APART_MS);
+    let best = recent.max_by_key(|(_, view)| (newest_epoch(view), reached_nodes(view)));
+    best.map_or(0, |(index, _)| index)
+}
+
+fn newest_epoch(view: &NodesText) -> Option<u64> {
+    view.nodes.iter().filter(|node| !node.slots.is_empty()).map(|node| node.epoch).max()
+}
+
+fn reached_nodes(view: &NodesText) -> usize {
+    view.nodes.iter().filter(|node| !is_failing(node)).count()
 }
 
 #[cfg(test)]

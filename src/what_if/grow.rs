@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use super::layout::{Layout, Member};
 use super::moves::{Deed, Move};
 use super::procedure::cluster::{ClusterChange, procedure};
+use super::procedure::order::running_replicas;
 use super::rearrange::{NEW_HOST, THIRD_HOST};
 use crate::base::tr;
 use crate::redis::rules::majority;
@@ -25,16 +26,16 @@ pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
 
 /// Like [`grow`], but returns tasks.
 pub(crate) fn add_masters(layout: &Layout) -> Option<(Vec<ClusterChange>, Layout)> {
-    if layout.voters().count() >= MIN_MASTERS || layout.voters().all(|k| layout.members[k].failing)
-    {
+    if layout.voters().count() >= MIN_MASTERS || !has_running_master(layout) {
         return None;
     }
     let mut grown = layout.clone();
     let mut tasks = Vec::new();
     // `rebalance` gives slots to all masters that it reaches.
-    let takes_slots = |m: &Member| m.master.is_none() && !(m.failing && m.slots.is_empty());
+    let takes_slots =
+        |member: &Member| member.master.is_none() && !(member.failing && member.slots.is_empty());
     let mut masters: Vec<usize> =
-        (0..grown.members.len()).filter(|&k| takes_slots(&grown.members[k])).collect();
+        (0..grown.members.len()).filter(|&node| takes_slots(&grown.members[node])).collect();
     while masters.len() < MIN_MASTERS {
         if let Some(spare) = spare_replica(&grown) {
             grown.members[spare].master = None;
@@ -47,16 +48,13 @@ pub(crate) fn add_masters(layout: &Layout) -> Option<(Vec<ClusterChange>, Layout
         }
     }
     tasks.push(ClusterChange::Rebalance);
-    for (i, &k) in masters.iter().enumerate() {
-        let bound = |i: usize| (i * usize::from(SLOTS) / masters.len()) as u16;
-        grown.members[k].slots = vec![(bound(i), bound(i + 1) - 1)];
-    }
+    divide_slots(&mut grown, &masters);
     // Add a new replica for each master without one, unless a spare replica can move to it.
-    for k in masters {
-        if grown.replicas(k).next().is_none() && spare_replica(&grown).is_none() {
-            let host = least_loaded_host(&grown, k);
+    for master in masters {
+        if grown.replicas(master).next().is_none() && spare_replica(&grown).is_none() {
+            let host = least_loaded_host(&grown, master);
             let node = join(&mut grown, &mut tasks, host);
-            apply_move(&mut grown, &mut tasks, Move { node, deed: Deed::Replicate(k) });
+            apply_move(&mut grown, &mut tasks, Move { node, deed: Deed::Replicate(master) });
         }
     }
     Some((tasks, grown))
@@ -66,8 +64,8 @@ pub(crate) fn add_masters(layout: &Layout) -> Option<(Vec<ClusterChange>, Layout
 /// hosts, one of them is always needed for a majority. Returns `None` unless there are exactly two
 /// hosts.
 pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<ClusterChange>, Layout)> {
-    let hosts: BTreeSet<&str> = layout.members.iter().map(|m| m.host.as_str()).collect();
-    if hosts.len() != 2 || layout.voters().all(|k| layout.members[k].failing) {
+    let hosts: BTreeSet<&str> = layout.members.iter().map(|member| member.host.as_str()).collect();
+    if hosts.len() != 2 || !has_running_master(layout) {
         return None;
     }
     let mut grown = layout.clone();
@@ -75,7 +73,7 @@ pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<ClusterChange>, Layout)> 
     let mut tasks = Vec::new();
     for host in hosts {
         let masters: Vec<usize> =
-            grown.voters().filter(|&k| grown.members[k].host == host).collect();
+            grown.voters().filter(|&node| grown.members[node].host == host).collect();
         // Leave only a minority of the masters on this host, so that the others keep the majority
         // without it.
         for &master in masters.iter().skip(voters - majority(voters)) {
@@ -87,9 +85,22 @@ pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<ClusterChange>, Layout)> 
     (!tasks.is_empty()).then_some((tasks, grown))
 }
 
+/// Gives each of the masters an equal range of slots.
+fn divide_slots(layout: &mut Layout, masters: &[usize]) {
+    let first_slot = |share: usize| (share * usize::from(SLOTS) / masters.len()) as u16;
+    for (share, &master) in masters.iter().enumerate() {
+        layout.members[master].slots = vec![(first_slot(share), first_slot(share + 1) - 1)];
+    }
+}
+
+fn has_running_master(layout: &Layout) -> bool {
+    layout.voters().any(|master| !layout.members[master].failing)
+}
+
 /// Adds an empty master on a host, and returns its index.
 fn join(layout: &mut Layout, tasks: &mut Vec<ClusterChange>, host: String) -> usize {
     let number = 1 + tasks.iter().filter(|task| matches!(task, ClusterChange::Join(_))).count();
+    // The id sorts after all real ones, which are hexadecimal.
     let id = format!("{number:z>40}");
     let addr = tr!("new node {number}", "新节点 {number}");
     tasks.push(ClusterChange::Join(host.clone()));
@@ -105,26 +116,22 @@ fn apply_move(layout: &mut Layout, tasks: &mut Vec<ClusterChange>, change: Move)
 /// Picks a spare replica from the master with the most healthy replicas. Returns `None` if no
 /// master has more than one.
 fn spare_replica(layout: &Layout) -> Option<usize> {
-    let alive = |m: usize| layout.replicas(m).filter(|&r| !layout.members[r].failing);
-    let donor = layout
-        .voters()
-        .filter(|&m| alive(m).count() > 1)
-        .max_by_key(|&m| (alive(m).count(), Reverse(m)))?;
+    let donors = layout.voters().filter(|&master| running_replicas(layout, master).len() > 1);
+    let donor = donors.min_by_key(|&master| Reverse(running_replicas(layout, master).len()))?;
     // Prefer the replica whose host has the fewest nodes.
-    let nodes_on_host =
-        |r: usize| layout.members.iter().filter(|m| m.host == layout.members[r].host).count();
-    alive(donor).min_by_key(|&r| (nodes_on_host(r), r))
+    let replicas = running_replicas(layout, donor).into_iter();
+    replicas.min_by_key(|&replica| nodes_on(layout, &layout.members[replica].host))
+}
+
+fn nodes_on(layout: &Layout, host: &str) -> usize {
+    layout.members.iter().filter(|member| member.host == host).count()
 }
 
 /// Returns the host with the fewest nodes, excluding the one that `master` runs on.
 fn least_loaded_host(layout: &Layout, master: usize) -> String {
-    let nodes = |host: &str| layout.members.iter().filter(|m| m.host == host).count();
-    let others = layout
-        .members
-        .iter()
-        .map(|m| m.host.as_str())
-        .filter(|host| *host != layout.members[master].host);
-    others.min_by_key(|host| nodes(host)).unwrap_or(NEW_HOST).into()
+    let hosts = layout.members.iter().map(|member| member.host.as_str());
+    let others = hosts.filter(|host| *host != layout.members[master].host);
+    others.min_by_key(|host| nodes_on(layout, host)).unwrap_or(NEW_HOST).into()
 }
 
 #[cfg(test)]

@@ -50,7 +50,7 @@ impl Member {
 
     /// Returns the number of slots that the node owns.
     pub fn owned(&self) -> u32 {
-        self.slots.iter().map(|&(a, b)| u32::from(b - a) + 1).sum()
+        self.slots.iter().map(|&(first, last)| u32::from(last - first) + 1).sum()
     }
 }
 
@@ -87,14 +87,7 @@ impl Layout {
                 None => paste::errors_without_nodes(name, &paste::clean(text).text),
             });
         }
-        let believed = most_credible(&views);
-        let mut table = views.get(believed).cloned().unwrap_or_default();
-        // Each node lists only its own open slots, so collect them from all tables.
-        for me in views.iter().filter_map(NodesText::myself) {
-            for n in table.nodes.iter_mut().filter(|n| n.name == me.name) {
-                n.open.clone_from(&me.open);
-            }
-        }
+        let table = believed_table(&views);
         let layout = lang.scope(|| read(name, &table));
         let layout = layout.map_err(|errors| lookalike::explain(errors, name, text));
         if let Some(gap) = &evidence.gap
@@ -105,7 +98,7 @@ impl Layout {
             return Err(errors);
         }
         let mut layout = layout?;
-        reject_twins(name, layout.members.iter().map(|m| m.host.as_str()))?;
+        reject_twins(name, layout.members.iter().map(|member| member.host.as_str()))?;
         layout.notes.splice(0..0, note);
         layout.notes.splice(0..0, lang.scope(|| evidence.gap.as_ref().map(Gap::describe)));
         Ok(layout)
@@ -127,19 +120,19 @@ impl Layout {
         text: &str,
         lang: Lang,
     ) -> Result<(), Vec<Error>> {
-        let key = |m: &Member| ProcessNames {
-            addr: m.addr.clone(),
-            id: m.id.clone(),
-            hostname: m.hostname.clone(),
+        let key = |member: &Member| ProcessNames {
+            addr: member.addr.clone(),
+            id: member.id.clone(),
+            hostname: member.hostname.clone(),
         };
         let (found, notes) =
             places_of(name, text, &self.members.iter().map(key).collect::<Vec<_>>())?;
         self.notes.extend(notes.iter().map(|note| note.get(lang).to_string()));
-        for (m, at) in self.members.iter_mut().zip(found) {
-            m.host = at.host;
-            m.rack = at.rack;
-            m.zone = at.zone;
-            m.maybe.clear();
+        for (member, place) in self.members.iter_mut().zip(found) {
+            member.host = place.host;
+            member.rack = place.rack;
+            member.zone = place.zone;
+            member.maybe.clear();
         }
         Ok(())
     }
@@ -155,18 +148,30 @@ impl Layout {
 
     /// Returns the masters with slots, which are the voters.
     pub fn voters(&self) -> impl Iterator<Item = usize> + '_ {
-        (0..self.members.len())
-            .filter(|&k| self.members[k].master.is_none() && !self.members[k].slots.is_empty())
+        (0..self.members.len()).filter(|&node| {
+            self.members[node].master.is_none() && !self.members[node].slots.is_empty()
+        })
     }
 
     /// Returns the nodes whose host is unknown.
     pub(crate) fn unplaced(&self) -> impl Iterator<Item = usize> + '_ {
-        (0..self.members.len()).filter(|&k| !self.members[k].maybe.is_empty())
+        (0..self.members.len()).filter(|&node| !self.members[node].maybe.is_empty())
     }
 
     pub fn replicas(&self, master: usize) -> impl Iterator<Item = usize> + '_ {
-        (0..self.members.len()).filter(move |&k| self.members[k].master == Some(master))
+        (0..self.members.len()).filter(move |&node| self.members[node].master == Some(master))
     }
+}
+
+/// Returns the most credible table, with the open slots of all. Each node lists only its own.
+fn believed_table(views: &[NodesText]) -> NodesText {
+    let mut table = views[most_credible(views)].clone();
+    for own in views.iter().filter_map(NodesText::myself) {
+        for node in table.nodes.iter_mut().filter(|node| node.name == own.name) {
+            node.open.clone_from(&own.open);
+        }
+    }
+    table
 }
 
 #[cfg(test)]

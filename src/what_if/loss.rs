@@ -29,6 +29,14 @@ pub struct Unit {
     pub nodes: BTreeSet<usize>,
 }
 
+impl Unit {
+    /// Returns whether this is a host on which a node is only assumed to run. `host` is the one
+    /// that the node is listed under.
+    pub(super) fn is_guess_for(&self, node: usize, host: &str) -> bool {
+        self.kind == Kind::Host && self.nodes.contains(&node) && self.name != host
+    }
+}
+
 /// The loss of one node, host, rack or zone, or of two of them, either together or one after the
 /// other.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,7 +88,7 @@ impl Layout {
 
     /// Returns the nodes that are already down.
     pub fn failing(&self) -> BTreeSet<usize> {
-        (0..self.members.len()).filter(|&k| self.members[k].failing).collect()
+        (0..self.members.len()).filter(|&node| self.members[node].failing).collect()
     }
 }
 
@@ -104,39 +112,41 @@ pub(super) struct Placed<'a> {
     pub maybe: &'a [String],
 }
 
+impl<'a> Placed<'a> {
+    /// Returns the hosts, the rack and the zone with which the process goes down.
+    fn domains(&self) -> Vec<(Kind, &'a str)> {
+        let mut domains = vec![(Kind::Host, self.host)];
+        domains.extend(self.maybe.iter().map(|host| (Kind::Host, host.as_str())));
+        domains.extend(self.rack.map(|rack| (Kind::Rack, rack)));
+        domains.extend(self.zone.map(|zone| (Kind::Zone, zone)));
+        domains
+    }
+}
+
 /// Returns every failure domain: each process, each host with several processes, each rack and each
 /// zone.
 pub(super) fn units_of(all: &[Placed<'_>]) -> Vec<Unit> {
-    let node = |(k, process): (usize, &Placed<'_>)| Unit {
-        kind: Kind::Node,
-        name: process.addr.into(),
-        nodes: [k].into(),
-    };
-    let mut out: Vec<Unit> = all.iter().enumerate().map(node).collect();
-    for kind in [Kind::Host, Kind::Rack, Kind::Zone] {
-        let mut found: BTreeMap<&str, BTreeSet<usize>> = BTreeMap::new();
-        for (k, process) in all.iter().enumerate() {
-            let name = match kind {
-                Kind::Rack => process.rack,
-                Kind::Zone => process.zone,
-                _ => Some(process.host),
-            };
-            let maybe = if kind == Kind::Host { process.maybe } else { &[] };
-            for name in name.into_iter().chain(maybe.iter().map(String::as_str)) {
-                found.entry(name).or_default().insert(k);
-            }
+    let mut units = Vec::new();
+    let mut domains: BTreeMap<(Kind, &str), BTreeSet<usize>> = BTreeMap::new();
+    for (node, process) in all.iter().enumerate() {
+        units.push(Unit { kind: Kind::Node, name: process.addr.into(), nodes: [node].into() });
+        for domain in process.domains() {
+            domains.entry(domain).or_default().insert(node);
         }
-        // Skip hosts with a single node, because losing such a host is the same as losing its node.
-        found.retain(|_, nodes| kind != Kind::Host || nodes.len() > 1);
-        out.extend(found.into_iter().map(|(name, nodes)| Unit { kind, name: name.into(), nodes }));
     }
-    out
+    for ((kind, name), nodes) in domains {
+        // Losing a host with a single node is the same as losing that node.
+        if kind != Kind::Host || nodes.len() > 1 {
+            units.push(Unit { kind, name: name.into(), nodes });
+        }
+    }
+    units
 }
 
 /// Returns whether two units should be checked as a double failure. They must be of the same kind
 /// and have no nodes in common, apart from nodes whose host is unknown.
 pub(crate) fn are_two(a: &Unit, b: &Unit, unplaced: &BTreeSet<usize>) -> bool {
-    a.kind == b.kind && a.nodes.intersection(&b.nodes).all(|k| unplaced.contains(k))
+    a.kind == b.kind && a.nodes.intersection(&b.nodes).all(|node| unplaced.contains(node))
 }
 
 /// Determines the effect of all the nodes in `lost` failing simultaneously.
@@ -149,7 +159,7 @@ pub(crate) fn verdict(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) 
     let summary = shards.summarise_loss(lost);
     Verdict {
         class: summary.class,
-        masters: lost.iter().copied().filter(|&k| shards.is_voter(k)).collect(),
+        masters: lost.iter().copied().filter(|&node| shards.is_voter(node)).collect(),
         slots: summary.slots,
         stranded: summary.stranded,
         votes: summary.votes as usize,
@@ -204,14 +214,14 @@ struct Orphans {
 }
 
 fn orphans(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>) -> Option<Orphans> {
-    let gone = |k: usize| lost.contains(&k);
+    let gone = |node: usize| lost.contains(&node);
     let mut orphaned = lost
         .iter()
-        .filter(|&&m| shards.is_voter(m) && shards.promotable_replica(m, gone).is_none());
+        .filter(|&&node| shards.is_voter(node) && shards.promotable_replica(node, gone).is_none());
     let first = *orphaned.next()?;
     let cause = match shards.replicas(first) {
         [] => OrphanCause::NoReplica,
-        all if all.iter().any(|&r| !gone(r) && !layout.members[r].failing) => {
+        all if all.iter().any(|&replica| !gone(replica) && !layout.members[replica].failing) => {
             OrphanCause::Forbidden
         }
         _ => OrphanCause::AllCopiesFail,
@@ -316,9 +326,14 @@ impl Orphans {
 
     fn why(self, layout: &Layout, shards: &Shards) -> String {
         let Orphans { first, cause, others } = self;
-        let name = |k: usize| layout.members[k].addr.as_str();
+        let name = |node: usize| layout.members[node].addr.as_str();
         let master = name(first);
-        let names = shards.replicas(first).iter().map(|&r| name(r)).collect::<Vec<_>>().join(", ");
+        let names = shards
+            .replicas(first)
+            .iter()
+            .map(|&replica| name(replica))
+            .collect::<Vec<_>>()
+            .join(", ");
         let why = match cause {
             OrphanCause::NoReplica => format!("no replica: {master} has none"),
             OrphanCause::Forbidden => {
@@ -341,7 +356,7 @@ impl Orphans {
 pub fn judge_loss(layout: &Layout, loss: &Loss) -> Verdict {
     let shards = Shards::of(layout);
     let already = layout.failing();
-    let nodes = |u: &Unit| -> BTreeSet<usize> { u.nodes.union(&already).copied().collect() };
+    let nodes = |unit: &Unit| -> BTreeSet<usize> { unit.nodes.union(&already).copied().collect() };
     let mut result = verdict(layout, &shards, &loss.units.iter().flat_map(nodes).collect());
     if let [a, b] = &loss.units[..] {
         let one_by_one =

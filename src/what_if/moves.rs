@@ -37,8 +37,8 @@ impl Move {
         let ask = layout.members[self.node].cli_prefix();
         match self.deed {
             Deed::Failover => format!("{ask} cluster failover"),
-            Deed::Replicate(m) => {
-                format!("{ask} cluster replicate {}", shell_quote(&layout.members[m].id))
+            Deed::Replicate(master) => {
+                format!("{ask} cluster replicate {}", shell_quote(&layout.members[master].id))
             }
         }
     }
@@ -46,7 +46,7 @@ impl Move {
     pub fn apply(&self, layout: &mut Layout) {
         match self.deed {
             Deed::Failover => promote(layout, self.node),
-            Deed::Replicate(m) => layout.members[self.node].master = Some(m),
+            Deed::Replicate(master) => layout.members[self.node].master = Some(master),
         }
     }
 }
@@ -68,8 +68,8 @@ pub fn repair_while(
     let moves = drop_unnecessary(&start, greedy(&mut start.clone(), most, wanted));
     let mut exposure = start;
     let mut after = layout.clone();
-    for m in &moves {
-        exposure.apply(m);
+    for change in &moves {
+        exposure.apply(change);
     }
     exposure.shards.apply_to(&mut after);
     (moves, after)
@@ -80,11 +80,11 @@ pub fn repair_while(
 fn drop_unnecessary(start: &Exposure, mut moves: Vec<Move>) -> Vec<Move> {
     let fatal = |moves: &[Move]| {
         let mut exposure = start.clone();
-        for m in moves {
-            if !exposure.accepts(m) {
+        for change in moves {
+            if !exposure.accepts(change) {
                 return None;
             }
-            exposure.apply_undoably(m)?;
+            exposure.apply_undoably(change)?;
         }
         Some(exposure.fatal)
     };
@@ -110,6 +110,7 @@ struct Exposure {
     /// Nodes that are down and cannot execute commands.
     down: Vec<bool>,
     units: Vec<UnitCounts>,
+    /// The totals over all units. See [`SearchCost`].
     fatal: usize,
     stranded: u64,
 }
@@ -129,16 +130,16 @@ impl Exposure {
         let units = layout.units();
         let mut units_of_node = vec![SmallVec::new(); layout.members.len()];
         for (i, unit) in units.iter().enumerate() {
-            for &k in &unit.nodes {
-                units_of_node[k].push(i);
+            for &node in &unit.nodes {
+                units_of_node[node].push(i);
             }
         }
-        let down = layout.members.iter().map(|m| m.failing).collect();
+        let down = layout.members.iter().map(|member| member.failing).collect();
         let shards = Shards::of(layout);
         let units = vec![UnitCounts::default(); units.len()];
         let mut exposure = Exposure { shards, units_of_node, down, units, fatal: 0, stranded: 0 };
-        for m in exposure.shards.voters().collect::<Vec<_>>() {
-            exposure.add_master(m);
+        for master in exposure.shards.voters().collect::<Vec<_>>() {
+            exposure.add_master(master);
         }
         exposure
     }
@@ -161,7 +162,7 @@ impl Exposure {
         self.count_master(master, -1);
     }
 
-    /// Adds a master to the counts of all units that contain it, or removes it from them.
+    /// Adds a master to the counts of all units that contain it. A `sign` of -1 removes it.
     fn count_master(&mut self, master: usize, sign: i64) {
         if !self.shards.is_voter(master) {
             return;
@@ -172,7 +173,7 @@ impl Exposure {
             let before = self.stranded_if_lost(unit);
             let orphan = self
                 .shards
-                .promotable_replica(master, |r| self.units_of_node[r].contains(&unit))
+                .promotable_replica(master, |replica| self.units_of_node[replica].contains(&unit))
                 .is_none();
             let counts = &mut self.units[unit];
             counts.masters += sign;
@@ -220,12 +221,12 @@ impl Exposure {
     /// Changes the master of a node.
     fn set_master(&mut self, node: usize, to: Option<usize>) {
         let both = [self.shards.master(node), to];
-        for &m in both.iter().flatten() {
-            self.remove_master(m);
+        for &master in both.iter().flatten() {
+            self.remove_master(master);
         }
         self.shards.set_master(node, to);
-        for &m in both.iter().flatten() {
-            self.add_master(m);
+        for &master in both.iter().flatten() {
+            self.add_master(master);
         }
     }
 
@@ -233,7 +234,7 @@ impl Exposure {
     /// returning.
     fn cost_after(&mut self, moves: &[Move]) -> SearchCost {
         let undo: SmallVec<[Option<UndoMove>; 2]> =
-            moves.iter().map(|m| self.apply_undoably(m)).collect();
+            moves.iter().map(|change| self.apply_undoably(change)).collect();
         let cost = self.cost();
         for undo in undo.into_iter().rev().flatten() {
             match undo {
@@ -248,13 +249,86 @@ impl Exposure {
 
     /// Returns whether the loss of the node, its host, its rack or its zone is fatal. If not,
     /// moving the node to another shard cannot help.
-    fn is_threatened(&self, k: usize) -> bool {
-        self.units_of_node[k].iter().any(|&unit| self.stranded_if_lost(unit).is_some())
+    fn is_threatened(&self, node: usize) -> bool {
+        self.units_of_node[node].iter().any(|&unit| self.stranded_if_lost(unit).is_some())
     }
 
     /// Returns whether two nodes share a host, rack or zone.
     fn share_a_unit(&self, a: usize, b: usize) -> bool {
         self.units_of_node[a].iter().any(|unit| self.units_of_node[b].contains(unit))
+    }
+}
+
+/// The nodes from which the candidates of one round of the search are made.
+struct Choices {
+    /// A copy of the state, because trying a candidate changes the original for a moment.
+    exposure: Exposure,
+    /// The running replicas, each with its master.
+    replicas: Vec<(usize, usize)>,
+    /// The running masters with neither slots nor replicas.
+    idle: Vec<usize>,
+    masters: Vec<usize>,
+    /// For each node, see [`Exposure::is_threatened`].
+    threatened: Vec<bool>,
+}
+
+impl Choices {
+    fn of(exposure: &Exposure) -> Choices {
+        let shards = &exposure.shards;
+        let running = || (0..shards.len()).filter(|&node| !exposure.down[node]);
+        Choices {
+            exposure: exposure.clone(),
+            replicas: running().filter_map(|node| Some((node, shards.master(node)?))).collect(),
+            idle: running().filter(|&node| shards.is_idle(node)).collect(),
+            masters: shards.voters().collect(),
+            threatened: (0..shards.len()).map(|node| exposure.is_threatened(node)).collect(),
+        }
+    }
+
+    /// Lets a replica replace its threatened master.
+    fn failovers(&self) -> impl Iterator<Item = Move> {
+        let may_help = |master: usize| self.threatened[master] && !self.exposure.down[master];
+        let replicas = self.replicas.iter().filter(move |&&(_, master)| may_help(master));
+        replicas.map(|&(node, _)| Move { node, deed: Deed::Failover })
+    }
+
+    /// Makes an idle master the replica of a threatened one.
+    fn adoptions(&self) -> impl Iterator<Item = Move> {
+        self.idle.iter().flat_map(move |&node| {
+            let masters = self.masters.iter().filter(move |&&master| self.threatened[master]);
+            masters.map(move |&master| Move::replicate(node, master))
+        })
+    }
+
+    /// Gives a replica another master.
+    fn transfers(&self) -> impl Iterator<Item = Move> {
+        self.replicas.iter().flat_map(move |&(replica, old)| {
+            let masters = self.masters.iter().filter(move |&&new| self.may_help(replica, old, new));
+            masters.map(move |&new| Move::replicate(replica, new))
+        })
+    }
+
+    /// Exchanges two replicas, the first of which shares a host, rack or zone with its master.
+    fn swaps(&self) -> impl Iterator<Item = [Move; 2]> {
+        let misplaced = self
+            .replicas
+            .iter()
+            .filter(move |&&(replica, master)| self.exposure.share_a_unit(replica, master));
+        misplaced.flat_map(move |&(a, master_a)| {
+            let partners = self.replicas.iter().filter(move |&&(b, master_b)| {
+                self.may_help(a, master_a, master_b) && self.may_help(b, master_b, master_a)
+            });
+            partners.map(move |&(b, master_b)| {
+                [Move::replicate(a, master_b), Move::replicate(b, master_a)]
+            })
+        })
+    }
+
+    /// Returns whether it may help to move a replica from the master `old` to `new`.
+    fn may_help(&self, replica: usize, old: usize, new: usize) -> bool {
+        old != new
+            && (self.threatened[old] || self.threatened[new])
+            && !self.exposure.share_a_unit(replica, new)
     }
 }
 
@@ -274,52 +348,20 @@ impl SearchProblem for Exposure {
         SearchCost { fatal: self.fatal, stranded: self.stranded }
     }
 
-    /// Tries single commands first, then replica swaps in which one of the two replicas shares a
-    /// host, rack or zone with its master.
+    /// Tries single commands first, then swaps of replicas.
     fn candidates(&mut self, each: CandidateVisitor<'_, Move>) {
-        let running: Vec<usize> = (0..self.shards.len()).filter(|&k| !self.down[k]).collect();
-        let replicas: Vec<(usize, usize)> =
-            running.iter().filter_map(|&k| Some((k, self.shards.master(k)?))).collect();
-        let idle: Vec<usize> = running.into_iter().filter(|&k| self.shards.is_idle(k)).collect();
-        let masters: Vec<usize> = self.shards.voters().collect();
-        let threatened: Vec<bool> = (0..self.shards.len()).map(|k| self.is_threatened(k)).collect();
-        let mut ask =
-            |exposure: &mut Exposure, moves: &[Move]| each(moves, exposure.cost_after(moves));
-        let helps = |a: usize, b: usize| a != b && (threatened[a] || threatened[b]);
-        for &(node, master) in &replicas {
-            let may_help = threatened[master] && !self.down[master];
-            if may_help && !ask(self, &[Move { node, deed: Deed::Failover }]) {
+        let choices = Choices::of(self);
+        let failovers = choices.failovers();
+        let singles = failovers.chain(choices.adoptions()).chain(choices.transfers());
+        for single in singles {
+            let moves = [single];
+            if !each(&moves, self.cost_after(&moves)) {
                 return;
             }
         }
-        for &node in &idle {
-            for &master in &masters {
-                if threatened[master] && !ask(self, &[Move::replicate(node, master)]) {
-                    return;
-                }
-            }
-        }
-        for &(replica, old) in &replicas {
-            for &master in &masters {
-                let may_help = helps(master, old) && !self.share_a_unit(replica, master);
-                if may_help && !ask(self, &[Move::replicate(replica, master)]) {
-                    return;
-                }
-            }
-        }
-        for &(a, master_a) in &replicas {
-            if !self.share_a_unit(a, master_a) {
-                continue;
-            }
-            for &(b, master_b) in &replicas {
-                let may_help = helps(master_a, master_b)
-                    && !self.share_a_unit(a, master_b)
-                    && !self.share_a_unit(b, master_a);
-                if may_help
-                    && !ask(self, &[Move::replicate(a, master_b), Move::replicate(b, master_a)])
-                {
-                    return;
-                }
+        for moves in choices.swaps() {
+            if !each(&moves, self.cost_after(&moves)) {
+                return;
             }
         }
     }

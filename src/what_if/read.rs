@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::replace;
 
 use super::layout::{Layout, Member};
-use crate::base::{Error, error, listed, tr};
+pub(crate) use super::loopback::GuessedHosts;
+use super::loopback::{guess_hosts_of_loopback_nodes, place_loopback_nodes};
+use crate::base::{Error, error, tr};
 use crate::redis::rules::Version;
 use crate::redis_output::{NodeFlags, NodeLine, NodeName, NodesText, OpenSlot, is_loopback};
 use crate::report::grouped;
@@ -41,16 +43,13 @@ pub(super) fn read(file: &str, text: &NodesText) -> Result<Layout, Vec<Error>> {
         return Err(errors.into_iter().map(|error| error.at(file)).collect());
     }
     let index: BTreeMap<NodeName, usize> =
-        nodes.iter().enumerate().map(|(k, node)| (node.name, k)).collect();
-    let master = |node: &NodeLine| node.master.and_then(|m| index.get(&m).copied());
+        nodes.iter().enumerate().map(|(position, node)| (node.name, position)).collect();
+    let master = |node: &NodeLine| node.master.and_then(|id| index.get(&id).copied());
     let mut members: Vec<Member> = nodes.iter().map(|node| member(node, master(node))).collect();
     notes.extend(open_slots(&nodes));
-    let asked = nodes
-        .iter()
-        .zip(&members)
-        .find(|(node, _)| node.flags.has(NodeFlags::MYSELF))
-        .map(|(_, m)| m.host.clone());
-    match asked.filter(|host| !is_loopback(host)) {
+    let asked = nodes.iter().position(|node| node.flags.has(NodeFlags::MYSELF));
+    let asked_host = asked.map(|index| members[index].host.clone());
+    match asked_host.filter(|host| !is_loopback(host)) {
         Some(host) => notes.extend(place_loopback_nodes(&mut members, &host)),
         None => guess_hosts_of_loopback_nodes(&mut members),
     }
@@ -70,8 +69,13 @@ pub(super) fn is_failing(node: &NodeLine) -> bool {
     node.flags.has(NodeFlags::PFAIL) || node.flags.has(NodeFlags::FAIL) || has_no_address(node)
 }
 
+/// Returns enough of a node id to recognise it.
+fn short_id(id: &NodeName) -> &str {
+    &id.as_str()[..8]
+}
+
 fn leftover_note(node: &NodeLine) -> String {
-    let id = &node.name.as_str()[..8];
+    let id = short_id(&node.name);
     if node.flags.has(NodeFlags::HANDSHAKE) {
         let addr = format!("{}:{}", node.ip, node.port);
         return tr!(
@@ -92,7 +96,7 @@ fn leftover_note(node: &NodeLine) -> String {
 fn address(node: &NodeLine) -> String {
     let (port, _) = node.client_port();
     if has_no_address(node) {
-        let id = &node.name.as_str()[..8];
+        let id = short_id(&node.name);
         let was = if node.ip.is_empty() {
             tr!("no address", "无地址")
         } else {
@@ -211,7 +215,7 @@ struct Migration {
 fn migrations(nodes: &[&NodeLine]) -> BTreeMap<u16, Migration> {
     let name = |id: NodeName| match nodes.iter().find(|node| node.name == id) {
         Some(node) => address(node),
-        None => format!("{}...", &id.as_str()[..8]),
+        None => format!("{}...", short_id(&id)),
     };
     let mut by_slot = BTreeMap::new();
     for node in nodes {
@@ -235,15 +239,15 @@ fn open_slots(nodes: &[&NodeLine]) -> Option<String> {
     if all.is_empty() {
         return None;
     }
-    let (slot, verb, them) =
-        if all.len() == 1 { ("slot", "is", "it") } else { ("slots", "are", "them") };
+    let slots_are = if all.len() == 1 { "slot is" } else { "slots are" };
+    let them = if all.len() == 1 { "it" } else { "them" };
     let more = if all.len() > MAX_OPEN_SLOTS_SHOWN { ", ..." } else { "" };
     let shown = all.iter().take(MAX_OPEN_SLOTS_SHOWN).map(|(slot, Migration { from, to })| {
         tr!("{slot} (from {from} to {to})", "{slot}（从 {from} 到 {to}）")
     });
     let shown = Vec::from_iter(shown).join(", ");
     Some(tr!(
-        "{} {slot} {verb} open: {shown}{more}: a resharding runs, or was broken off; a \
+        "{} {slots_are} open: {shown}{more}: a resharding runs, or was broken off; a \
          failover loses track of {them}",
         "{} 个槽处于迁移状态：{shown}{more}。重新分片正在进行，或曾被中断。\
          故障转移会丢掉迁移状态",
@@ -251,96 +255,12 @@ fn open_slots(nodes: &[&NodeLine]) -> Option<String> {
     ))
 }
 
-/// Places nodes with a loopback address on the host of the node that printed the table, because no
-/// other host can reach such an address. Returns a note about this.
-fn place_loopback_nodes(members: &mut [Member], asked: &str) -> Option<String> {
-    let mut here: Vec<&mut Member> = members.iter_mut().filter(|m| is_loopback(&m.host)).collect();
-    for m in &mut here {
-        m.host = asked.into();
-    }
-    if here.is_empty() {
-        return None;
-    }
-    let names = listed(&here.iter().map(|m| &m.addr).collect::<Vec<_>>());
-    Some(tr!(
-        "{names} runs on {asked}, but is known by an address at which other hosts cannot reach it",
-        "{names} 运行在 {asked} 上，但集群记录的地址是其他主机连不上的"
-    ))
-}
-
-/// Records the candidate hosts for nodes with a loopback address: any host on which their ports are
-/// free. If no host qualifies, the nodes are assumed to have a host of their own.
-fn guess_hosts_of_loopback_nodes(members: &mut [Member]) {
-    let addrs = members.iter().map(|m| m.addr.rsplit_once(':').unwrap_or((&m.addr, "")));
-    let (here, others): (Vec<_>, Vec<_>) = addrs.partition(|(ip, _)| is_loopback(ip));
-    let mut is_taken: BTreeMap<&str, bool> = BTreeMap::new();
-    for (ip, port) in others {
-        *is_taken.entry(ip).or_default() |= here.iter().any(|(_, taken)| *taken == port);
-    }
-    let free = is_taken.into_iter().filter(|(_, is_taken)| !is_taken);
-    let maybe: Vec<String> = free.map(|(ip, _)| ip.into()).collect();
-    for m in members.iter_mut().filter(|m| is_loopback(&m.host)) {
-        m.maybe = maybe.clone();
-    }
-}
-
-/// The nodes with a loopback address, whose host had to be guessed.
-pub(crate) struct GuessedHosts<'a> {
-    names: String,
-    /// The hosts that they may run on. If there is none, they have a host of their own.
-    hosts: &'a [String],
-}
-
-impl<'a> GuessedHosts<'a> {
-    pub fn of(members: &'a [Member]) -> Option<GuessedHosts<'a>> {
-        let (here, others): (Vec<&Member>, Vec<&Member>) =
-            members.iter().partition(|m| is_loopback(&m.host));
-        if others.is_empty() {
-            return None;
-        }
-        let names = listed(&here.iter().map(|m| &m.addr).collect::<Vec<_>>());
-        Some(GuessedHosts { names, hosts: &here.first()?.maybe })
-    }
-
-    /// Returns the note for the report.
-    pub fn note(&self) -> String {
-        let names = &self.names;
-        if self.hosts.is_empty() {
-            return tr!(
-                "The host of {names} is unknown. A separate host is assumed, because the port is \
-                 taken on all others. Name the host in a --hosts file.",
-                "不知道 {names} 在哪台主机上。其他主机上的这个端口都已被占用，因此假定它独占一台。\
-                 请在 --hosts 文件中写明。"
-            );
-        }
-        tr!(
-            "The host of {names} is unknown, so the worst case is assumed. Name the host in a \
-             --hosts file.",
-            "不知道 {names} 在哪台主机上，因此按最坏情况计算。请在 --hosts 文件中写明。"
-        )
-    }
-
-    /// Returns the entry of `notes` in JSON.
-    pub fn json_note(&self) -> String {
-        let names = &self.names;
-        match self.hosts {
-            [] => format!(
-                "{names} is where the cluster was asked: it is taken to run on a host of its own, \
-                 since its port is taken on all others; --hosts FILE says otherwise"
-            ),
-            maybe => format!(
-                "{names} is where the cluster was asked: its host is unknown, and may be {}. The \
-                 worst case is taken until --hosts FILE names it",
-                maybe.join(" or ")
-            ),
-        }
-    }
-}
-
 fn new_cluster_note(members: &[Member]) -> Option<String> {
-    let idle =
-        members.iter().filter(|m| m.master.is_none() && m.slots.is_empty() && !m.failing).count();
-    let followed: BTreeSet<usize> = members.iter().filter_map(|m| m.master).collect();
+    let idle = members
+        .iter()
+        .filter(|member| member.master.is_none() && member.slots.is_empty() && !member.failing)
+        .count();
+    let followed: BTreeSet<usize> = members.iter().filter_map(|member| member.master).collect();
     let is_bare = |i: usize| !members[i].slots.is_empty() && !followed.contains(&i);
     let bare = (0..members.len()).any(is_bare);
     (idle > 0 && bare).then(|| {

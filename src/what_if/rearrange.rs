@@ -8,11 +8,13 @@
 
 use std::collections::BTreeSet;
 
+use super::layout::Place;
+use super::loss::{Class, Unit};
 use super::procedure::sentinel::procedure;
 use super::search::{CandidateVisitor, SearchCost, SearchProblem, greedy};
 use super::sentinels::{ASKED, Part, Process, Watch};
-use super::{Class, layout::Place};
 use crate::base::tr;
+use crate::redis::rules::majority;
 
 /// Placeholder name for a new host in the suggested changes.
 pub const NEW_HOST: &str = "another host";
@@ -20,6 +22,7 @@ pub const NEW_HOST: &str = "another host";
 pub(crate) const THIRD_HOST: &str = "a third host";
 /// The default priority of a replica.
 pub(super) const USUAL_PRIORITY: u32 = 100;
+/// The priority of a replica that has to be promoted before all others.
 pub(super) const FIRST_PRIORITY: u32 = 1;
 
 /// Returns a host's name. The placeholders for new hosts are translated.
@@ -58,11 +61,11 @@ pub fn repair(watch: &Watch, most: usize) -> (Vec<Change>, Watch) {
     let mut after = watch.clone();
     let changes = greedy(&mut after, most, &|| true);
     // Once sentinels have been added, lowering the quorum may no longer be necessary.
-    let lean: Vec<Change> =
-        changes.iter().filter(|c| !matches!(c, Change::Quorum(_))).cloned().collect();
-    let leaner = with_changes(watch, &lean);
-    let is_enough = lean.len() < changes.len() && leaner.cost() <= after.cost();
-    if is_enough { (lean, leaner) } else { (changes, after) }
+    let same_quorum: Vec<Change> =
+        changes.iter().filter(|change| !matches!(change, Change::Quorum(_))).cloned().collect();
+    let with_same_quorum = with_changes(watch, &same_quorum);
+    let is_enough = same_quorum.len() < changes.len() && with_same_quorum.cost() <= after.cost();
+    if is_enough { (same_quorum, with_same_quorum) } else { (changes, after) }
 }
 
 /// Returns the deployment after these changes.
@@ -104,16 +107,16 @@ impl SearchProblem for Watch {
 /// are already down.
 pub(crate) fn fatal_count(watch: &Watch) -> usize {
     let down = watch.down();
-    let units = watch.units().into_iter().filter(|u| !u.nodes.is_subset(&down));
-    units.filter(|u| watch.judge(&u.nodes).class == Class::Fatal).count()
+    let units = watch.units().into_iter().filter(|unit| !unit.nodes.is_subset(&down));
+    units.filter(|unit| watch.is_fatal(unit)).count()
 }
 
 /// For each replica that can be promoted, returns the deployment after a failover to it. The old
 /// master is then a replica.
 pub(crate) fn after_failovers(watch: &Watch) -> Vec<Watch> {
     (0..watch.processes.len())
-        .filter(|&i| watch.is_promotable(i))
-        .map(|i| with_changes(watch, &[Change::Failover(i)]))
+        .filter(|&index| watch.is_promotable(index))
+        .map(|index| with_changes(watch, &[Change::Failover(index)]))
         .collect()
 }
 
@@ -131,39 +134,42 @@ fn candidates(watch: &Watch) -> Vec<Vec<Change>> {
 fn single_changes(watch: &Watch) -> Vec<Change> {
     let places = destinations(watch);
     let up = |part| {
-        (0..watch.processes.len())
-            .filter(move |&i| watch.processes[i].part == part && !watch.processes[i].down)
+        (0..watch.processes.len()).filter(move |&index| {
+            watch.processes[index].part == part && !watch.processes[index].down
+        })
     };
-    let mut out = Vec::new();
+    let mut changes = Vec::new();
     if watch.processes.iter().any(|process| process.greets) {
-        out.push(Change::Admit);
+        changes.push(Change::Admit);
     }
     if watch.processes.iter().any(Process::is_dead_sentinel) {
-        out.push(Change::Forget);
+        changes.push(Change::Forget);
     }
-    for (i, process) in watch.processes.iter().enumerate() {
+    for (index, process) in watch.processes.iter().enumerate() {
         if process.part != Part::Sentinel && process.down {
-            out.push(Change::Start(i));
+            changes.push(Change::Start(index));
         }
     }
-    let majority =
-        watch.processes.iter().filter(|process| process.part == Part::Sentinel).count() / 2 + 1;
+    let sentinels = watch.processes.iter().filter(|process| process.part == Part::Sentinel);
+    let majority = majority(sentinels.count());
     if watch.quorum > majority {
-        out.push(Change::Quorum(majority));
+        changes.push(Change::Quorum(majority));
     }
-    out.extend(up(Part::Replica).filter(|&i| watch.processes[i].priority == 0).map(Change::Allow));
-    let heirs = up(Part::Replica).filter(|&i| watch.is_promotable(i));
-    out.extend(heirs.map(Change::Failover));
+    changes.extend(
+        up(Part::Replica).filter(|&index| watch.processes[index].priority == 0).map(Change::Allow),
+    );
+    let heirs = up(Part::Replica).filter(|&index| watch.is_promotable(index));
+    changes.extend(heirs.map(Change::Failover));
     for part in [Part::Sentinel, Part::Replica] {
-        for i in up(part).filter(|&i| watch.processes[i].maybe.is_empty()) {
-            let elsewhere = places.iter().filter(|at| at.host != watch.processes[i].host);
-            out.extend(elsewhere.map(|at| Change::Go(i, at.clone())));
+        for index in up(part).filter(|&index| watch.processes[index].maybe.is_empty()) {
+            let elsewhere = places.iter().filter(|place| place.host != watch.processes[index].host);
+            changes.extend(elsewhere.map(|place| Change::Go(index, place.clone())));
         }
     }
     for part in [Part::Sentinel, Part::Replica] {
-        out.extend(places.iter().map(|at| Change::Add(part, at.clone())));
+        changes.extend(places.iter().map(|place| Change::Add(part, place.clone())));
     }
-    out
+    changes
 }
 
 fn pairs(watch: &Watch, mut singles: Vec<Change>) -> Vec<Vec<Change>> {
@@ -178,8 +184,8 @@ fn pairs(watch: &Watch, mut singles: Vec<Change>) -> Vec<Vec<Change>> {
             pairs.push(vec![change.clone(), Change::Failover(moved)]);
         }
     }
-    for (i, first) in singles.iter().enumerate() {
-        for second in &singles[i + 1..] {
+    for (index, first) in singles.iter().enumerate() {
+        for second in &singles[index + 1..] {
             if !first.affects_same_process(second) {
                 pairs.push(vec![first.clone(), second.clone()]);
             }
@@ -194,13 +200,13 @@ fn destinations(watch: &Watch) -> Vec<Place> {
     // Without a host map, the host of the sentinel that replied is unknown, so nothing can be moved
     // there.
     for process in watch.processes.iter().filter(|process| process.host != ASKED) {
-        let at = Place {
+        let place = Place {
             host: process.host.clone(),
             rack: process.rack.clone(),
             zone: process.zone.clone(),
         };
-        if !places.contains(&at) {
-            places.push(at);
+        if !places.contains(&place) {
+            places.push(place);
         }
     }
     // Always offer one new host, and a second if that still makes fewer than three. With only two
@@ -217,8 +223,8 @@ fn destinations(watch: &Watch) -> Vec<Place> {
 impl Change {
     /// Returns whether both changes affect the same process.
     fn affects_same_process(&self, other: &Change) -> bool {
-        let about = |c: &Change| match c {
-            Change::Allow(i) | Change::Failover(i) | Change::Go(i, _) => Some(*i),
+        let about = |change: &Change| match change {
+            Change::Allow(index) | Change::Failover(index) | Change::Go(index, _) => Some(*index),
             _ => None,
         };
         about(self).is_some() && about(self) == about(other)
@@ -233,40 +239,46 @@ impl Change {
                     process.down = false;
                 }
             }
-            Change::Start(i) => watch.processes[*i].down = false,
-            Change::Quorum(n) => watch.quorum = *n,
-            Change::Allow(i) => watch.processes[*i].priority = USUAL_PRIORITY,
-            Change::Failover(i) => {
+            Change::Start(index) => watch.processes[*index].down = false,
+            Change::Quorum(quorum) => watch.quorum = *quorum,
+            Change::Allow(index) => watch.processes[*index].priority = USUAL_PRIORITY,
+            Change::Failover(index) => {
                 for process in
                     watch.processes.iter_mut().filter(|process| process.part == Part::Master)
                 {
                     process.part = Part::Replica;
                 }
-                watch.processes[*i].part = Part::Master;
-                watch.processes[*i].priority = FIRST_PRIORITY;
+                watch.processes[*index].part = Part::Master;
+                watch.processes[*index].priority = FIRST_PRIORITY;
             }
-            Change::Go(i, at) => {
-                let process = &mut watch.processes[*i];
-                let host = host_name(&at.host);
+            Change::Go(index, place) => {
+                let process = &mut watch.processes[*index];
+                let host = host_name(&place.host);
                 process.addr = match process.part {
                     Part::Sentinel => tr!("new sentinel on {host}", "新哨兵（{host}）"),
                     _ => tr!("new replica on {host}", "新从节点（{host}）"),
                 };
-                process.host = at.host.clone();
-                process.rack = at.rack.clone();
-                process.zone = at.zone.clone();
+                process.host = place.host.clone();
+                process.rack = place.rack.clone();
+                process.zone = place.zone.clone();
                 process.maybe = Vec::new();
                 process.stale = false;
             }
-            Change::Add(part, at) => {
+            Change::Add(part, place) => {
                 watch.processes.push(Process {
                     part: *part,
                     priority: USUAL_PRIORITY,
                     ..Process::default()
                 });
-                Change::Go(watch.processes.len() - 1, at.clone()).apply(watch);
+                Change::Go(watch.processes.len() - 1, place.clone()).apply(watch);
             }
         }
+    }
+}
+
+impl Watch {
+    fn is_fatal(&self, unit: &Unit) -> bool {
+        self.judge(&unit.nodes).class == Class::Fatal
     }
 }
 
@@ -285,35 +297,35 @@ pub fn commands(watch: &Watch, changes: &[Change]) -> Vec<String> {
 /// Simulates every loss that was fatal before the changes but no longer is. Returns the number of
 /// such losses, and how many of them left a running master (the old one or a promoted replica).
 pub fn prove(before: &Watch, after: &Watch, seed: u64) -> (usize, usize) {
-    let fatal: Vec<_> = before
-        .units()
-        .into_iter()
-        .filter(|u| before.judge(&u.nodes).class == Class::Fatal)
-        .collect();
-    let again = after.units().into_iter().filter(|u| {
-        fatal.iter().any(|f| (f.kind, &f.name) == (u.kind, &u.name))
-            && after.judge(&u.nodes).class != Class::Fatal
+    let mut was_fatal = before.units();
+    was_fatal.retain(|unit| before.is_fatal(unit));
+    let mut fixed = after.units();
+    fixed.retain(|unit| {
+        let is_same = |old: &Unit| old.kind == unit.kind && old.name == unit.name;
+        was_fatal.iter().any(is_same) && !after.is_fatal(unit)
     });
-    let again: Vec<_> = again.collect();
-    let is_master = |i: &usize| after.processes[*i].part == Part::Master;
+    let is_master = |&index: &usize| after.processes[index].part == Part::Master;
     let is_served =
         |lost: &BTreeSet<usize>| !lost.iter().any(is_master) || after.outage(lost, seed).is_some();
-    let served = again.iter().filter(|u| is_served(&u.nodes)).count();
-    (again.len(), served)
+    let served = fixed.iter().filter(|unit| is_served(&unit.nodes)).count();
+    (fixed.len(), served)
 }
 
 /// After each possible failover, simulates the loss of the largest host, rack or zone that contains
 /// the new master. Returns the number of possible failovers and the number of runs in which the
 /// sentinels failed over a second time.
 pub fn prove_next(after: &Watch, seed: u64) -> (usize, usize) {
-    let all = after_failovers(after);
-    let lose = |w: &Watch| {
-        let master = w.processes.iter().position(|p| p.part == Part::Master)?;
-        let units = w.units().into_iter().filter(|u| u.nodes.contains(&master));
-        let with_most = units.max_by_key(|u| u.nodes.len())?;
-        w.outage(&with_most.nodes, seed)
-    };
-    (all.len(), all.iter().filter(|w| lose(w).is_some()).count())
+    let successors = after_failovers(after);
+    let recovered = successors.iter().filter(|watch| outage_around_master(watch, seed).is_some());
+    (successors.len(), recovered.count())
+}
+
+/// Simulates the loss of the largest unit that contains the master. See [`Watch::outage`].
+fn outage_around_master(watch: &Watch, seed: u64) -> Option<f64> {
+    let master = watch.processes.iter().position(|process| process.part == Part::Master)?;
+    let units = watch.units().into_iter().filter(|unit| unit.nodes.contains(&master));
+    let largest = units.max_by_key(|unit| unit.nodes.len())?;
+    watch.outage(&largest.nodes, seed)
 }
 
 #[cfg(test)]

@@ -5,21 +5,16 @@
 //! any format (see `evidence`). The queried sentinel does not list itself, so it is given the
 //! placeholder name [`ASKED`].
 
-use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
+use std::collections::BTreeSet;
 
 use super::answers::read;
-use super::loss::{Class, ClassReason, Kind as UnitKind, Placed, Unit, units_of};
+use super::loss::{Class, ClassReason, Placed, Unit, units_of};
 use super::places::{ProcessNames, places_of, reject_twins};
-use crate::base::{Dur, Error, Lang, tr};
+use crate::base::{Error, Lang, tr};
 use crate::explain::watch::votes_needed;
-use crate::params::{Config, MonitorConf, ReplicaOf, SentinelConf};
-use crate::redis::rules::{Rules, Version};
+use crate::redis::rules::Version;
 use crate::report::counted;
-use crate::service::{Account, Service};
-use crate::trace::Level;
 use crate::what_if::evidence::{Address, Reading, is_about_sentinels};
-use crate::world::plan::{Action, Formation, NodeSpec, Plan, Start};
-use crate::world::{World, net::NetModel};
 
 /// Placeholder for the queried sentinel's address, which does not appear in its replies.
 pub const ASKED: &str = "asked";
@@ -180,7 +175,7 @@ impl Watch {
         lang: Lang,
     ) -> Result<(Watch, Option<Address>), Vec<Error>> {
         let (watch, asked) = lang.scope(|| read(reading))?;
-        reject_twins(reading.name, watch.processes.iter().map(|p| p.host.as_str()))?;
+        reject_twins(reading.name, watch.processes.iter().map(|process| process.host.as_str()))?;
         Ok((watch, asked))
     }
 
@@ -202,19 +197,19 @@ impl Watch {
     ) -> Result<(), Vec<Error>> {
         // The map can refer to the queried sentinel as `ASKED`, or by its IP address if that is
         // known.
-        let key = |p: &Process| ProcessNames {
-            addr: p.addr.clone(),
+        let key = |process: &Process| ProcessNames {
+            addr: process.addr.clone(),
             id: String::new(),
-            hostname: p.host.clone(),
+            hostname: process.host.clone(),
         };
         let (found, notes) =
             places_of(name, text, &self.processes.iter().map(key).collect::<Vec<_>>())?;
         self.notes.extend(notes.iter().map(|note| note.get(lang).to_string()));
-        for (p, at) in self.processes.iter_mut().zip(found) {
-            p.host = at.host;
-            p.rack = at.rack;
-            p.zone = at.zone;
-            p.maybe.clear();
+        for (process, at) in self.processes.iter_mut().zip(found) {
+            process.host = at.host;
+            process.rack = at.rack;
+            process.zone = at.zone;
+            process.maybe.clear();
         }
         Ok(())
     }
@@ -226,11 +221,11 @@ impl Watch {
 
     /// Returns the entries of `notes` in JSON that are about unusual data and assumptions.
     pub(crate) fn json_notes(&self) -> Vec<String> {
-        let guess = self.processes.iter().find(|p| !p.maybe.is_empty()).map(|p| {
+        let guess = self.processes.iter().find(|process| !process.maybe.is_empty()).map(|process| {
             format!(
                 "the place of the sentinel that was asked is unknown: it may run on {}. The worst \
                  case is taken until a line `{ASKED} HOST` in --hosts FILE names it",
-                p.maybe.join(" or ")
+                process.maybe.join(" or ")
             )
         });
         guess.into_iter().chain(self.notes.iter().cloned()).collect()
@@ -238,22 +233,23 @@ impl Watch {
 
     /// Returns the processes whose host is unknown.
     pub(crate) fn unplaced(&self) -> BTreeSet<usize> {
-        (0..self.processes.len()).filter(|&i| !self.processes[i].maybe.is_empty()).collect()
+        (0..self.processes.len()).filter(|&index| !self.processes[index].maybe.is_empty()).collect()
     }
 
     /// Returns the processes that are down.
     pub(crate) fn down(&self) -> BTreeSet<usize> {
-        (0..self.processes.len()).filter(|&i| self.processes[i].down).collect()
+        (0..self.processes.len()).filter(|&index| self.processes[index].down).collect()
     }
 
     pub(crate) fn is_master_down(&self) -> bool {
-        self.processes_of(Part::Master).any(|p| p.down)
+        self.processes_of(Part::Master).any(|process| process.down)
     }
 
     /// Determines the effect of losing `units`. If the loss is fatal and involves a process whose
     /// host was guessed, the reason mentions the guess.
     pub(crate) fn judge_units(&self, units: &[Unit]) -> Judged {
-        let mut judged = self.judge(&units.iter().flat_map(|u| u.nodes.iter().copied()).collect());
+        let mut judged =
+            self.judge(&units.iter().flat_map(|unit| unit.nodes.iter().copied()).collect());
         if judged.class == Class::Fatal && self.is_guess(units) {
             judged.why += ", if the sentinel that was asked runs there";
         }
@@ -262,20 +258,20 @@ impl Watch {
 
     /// Returns whether the queried sentinel is only assumed to run on one of these units.
     pub(crate) fn is_guess(&self, units: &[Unit]) -> bool {
-        let guessed = |u: &Unit, i: usize| {
-            u.kind == UnitKind::Host && u.nodes.contains(&i) && u.name != self.processes[i].host
+        let is_guessed = |&index: &usize| {
+            units.iter().any(|unit| unit.is_guess_for(index, &self.processes[index].host))
         };
-        self.unplaced().iter().any(|&i| units.iter().any(|u| guessed(u, i)))
+        self.unplaced().iter().any(is_guessed)
     }
 
-    /// Returns whether process `i` is a replica that is eligible for promotion.
-    pub(super) fn is_promotable(&self, i: usize) -> bool {
-        let p = &self.processes[i];
-        p.part == Part::Replica && p.priority > 0 && !p.stale && !p.down
+    /// Returns whether a process is a replica that is eligible for promotion.
+    pub(super) fn is_promotable(&self, index: usize) -> bool {
+        let process = &self.processes[index];
+        process.part == Part::Replica && process.priority > 0 && !process.stale && !process.down
     }
 
     fn processes_of(&self, part: Part) -> impl Iterator<Item = &Process> {
-        self.processes.iter().filter(move |p| p.part == part)
+        self.processes.iter().filter(move |process| process.part == part)
     }
 
     /// Determines the effect of losing these processes. Processes that are already down count as
@@ -312,16 +308,16 @@ impl Watch {
     }
 
     fn survivors(&self, lost: &BTreeSet<usize>) -> Survivors {
-        let lives = |i: usize| !lost.contains(&i) && !self.processes[i].down;
+        let lives = |index: usize| !lost.contains(&index) && !self.processes[index].down;
         let all = self.processes_of(Part::Sentinel).count();
-        let living = || (0..self.processes.len()).filter(|&i| lives(i));
+        let living = || (0..self.processes.len()).filter(|&index| lives(index));
         Survivors {
             all,
-            votes: living().filter(|&i| self.processes[i].part == Part::Sentinel).count(),
+            votes: living().filter(|&index| self.processes[index].part == Part::Sentinel).count(),
             needed: votes_needed(all, self.quorum),
-            promotable: living().filter(|&i| self.is_promotable(i)).count(),
+            promotable: living().filter(|&index| self.is_promotable(index)).count(),
             is_master_lost: (0..self.processes.len())
-                .any(|i| self.processes[i].part == Part::Master && !lives(i)),
+                .any(|index| self.processes[index].part == Part::Master && !lives(index)),
         }
     }
 
@@ -356,70 +352,6 @@ impl Watch {
                 "{sentinels}还剩 {votes} 个，有 {}可以提升",
                 counted(promotable, "replica", "个从节点")
             )),
-        }
-    }
-
-    /// Simulates the loss of these processes. Returns the outage in ms, which ends when a sentinel
-    /// names a new master. `None` if no master has replaced the old one in time.
-    pub fn outage(&self, lost: &BTreeSet<usize>, seed: u64) -> Option<f64> {
-        let mut w = World::new(Arc::new(self.plan()), seed, Level::Headline);
-        if !w.run_until_formed() {
-            return None;
-        }
-        w.run_for(Dur::secs(2) + Dur::ms(seed.wrapping_mul(137) % 1000));
-        let at = w.now();
-        let gone = |i: usize| lost.contains(&i) || self.processes[i].down;
-        for i in (0..self.processes.len()).filter(|&i| gone(i)) {
-            w.act(&Action::Kill { node: format!("p{i}") });
-        }
-        let limit = at
-            + Dur::ms((self.down_after_ms + 2 * self.failover_timeout_ms).max(0) as u64 + 30_000);
-        while w.now() < limit && !Service::of(&w).is_up() {
-            w.run_for(Dur::ms(500));
-        }
-        let outage = Account::of(&w).longest_outage()?.span;
-        outage.is_over.then(|| outage.length().0 as f64 / 1000.0)
-    }
-
-    /// Returns a plan of the deployment on a local network, with a separate address for each
-    /// process.
-    pub(super) fn plan(&self) -> Plan {
-        let ip = |i: usize| Ipv4Addr::new(10, 0, (i / 250) as u8, (i % 250 + 1) as u8);
-        let master =
-            self.processes.iter().position(|process| process.part == Part::Master).unwrap_or(0);
-        let rules = Arc::new(Rules::of(self.version));
-        let mut nodes = Vec::new();
-        for (i, process) in self.processes.iter().enumerate() {
-            let mut conf = Config::default();
-            conf.save.clear();
-            conf.port = if process.part == Part::Sentinel { 26_379 } else { 6379 };
-            conf.replica_priority = if process.stale { 0 } else { process.priority };
-            if process.part == Part::Replica {
-                conf.replicaof = Some(ReplicaOf { host: ip(master).to_string(), port: 6379 });
-            }
-            let mut spec = NodeSpec { ip: ip(i), ..NodeSpec::new(format!("p{i}"), conf) };
-            spec.start = Start::Random(Dur::ms(200));
-            spec.rules = rules.clone();
-            if process.part == Part::Sentinel {
-                let mut monitor = MonitorConf::new(
-                    &self.name,
-                    ip(master).to_string(),
-                    6379,
-                    self.quorum.max(1) as i64,
-                );
-                monitor.down_after_ms = self.down_after_ms.max(1);
-                monitor.failover_timeout_ms = self.failover_timeout_ms.max(1);
-                spec.sentinel = Some(Arc::new(SentinelConf {
-                    masters: vec![monitor],
-                    ..SentinelConf::default()
-                }));
-            }
-            nodes.push(spec);
-        }
-        Plan {
-            formation: Formation::Sentinel,
-            network: NetModel::LAN,
-            ..Plan::new("what if", nodes)
         }
     }
 }

@@ -6,7 +6,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{layout::Layout, loss::Class};
+use super::layout::{Layout, Member};
+use super::loss::Class;
 use crate::redis::rules::majority;
 
 /// The shards of a layout.
@@ -54,11 +55,11 @@ impl Shards {
     pub fn of(layout: &Layout) -> Shards {
         let mut by_name: Vec<usize> = (0..layout.members.len()).collect();
         by_name.sort_by_key(|&node| &layout.members[node].id);
-        let member = |(node, m): (usize, &super::Member)| ShardMember {
-            master: m.master,
-            slots: m.owned(),
+        let member = |(node, member): (usize, &Member)| ShardMember {
+            master: member.master,
+            slots: member.owned(),
             original_owner: node,
-            is_promotable: !m.no_failover && !m.failing,
+            is_promotable: !member.no_failover && !member.failing,
             rank: 0,
         };
         let mut nodes: Vec<ShardMember> = layout.members.iter().enumerate().map(member).collect();
@@ -79,16 +80,16 @@ impl Shards {
     fn recount(&mut self) {
         self.voters = self.voters().count() as u32;
         self.without_replica =
-            self.voters().filter(|&m| self.replicas[m].is_empty()).count() as u32;
+            self.voters().filter(|&master| self.replicas[master].is_empty()).count() as u32;
     }
 
     /// Applies these roles and slots to the layout.
     pub fn apply_to(&self, layout: &mut Layout) {
         let mut slots: Vec<_> =
-            layout.members.iter_mut().map(|m| std::mem::take(&mut m.slots)).collect();
-        for (m, n) in layout.members.iter_mut().zip(&self.nodes) {
-            m.master = n.master;
-            m.slots = std::mem::take(&mut slots[n.original_owner]);
+            layout.members.iter_mut().map(|member| std::mem::take(&mut member.slots)).collect();
+        for (member, node) in layout.members.iter_mut().zip(&self.nodes) {
+            member.master = node.master;
+            member.slots = std::mem::take(&mut slots[node.original_owner]);
         }
     }
 
@@ -129,7 +130,10 @@ impl Shards {
 
     /// Returns the master's first surviving replica that is eligible for promotion, if any.
     pub fn promotable_replica(&self, master: usize, gone: impl Fn(usize) -> bool) -> Option<usize> {
-        self.replicas[master].iter().copied().find(|&r| !gone(r) && self.nodes[r].is_promotable)
+        self.replicas[master]
+            .iter()
+            .copied()
+            .find(|&replica| !gone(replica) && self.nodes[replica].is_promotable)
     }
 
     /// Calculates the effect of losing all the nodes in `lost` simultaneously.
@@ -139,14 +143,14 @@ impl Shards {
         let gone = |node: usize| lost.contains(&node);
         let mut masters = 0;
         let mut slots = 0;
-        let mut orphaned = 0;
+        let mut orphaned_slots = 0;
         let mut orphans = 0;
-        for &m in lost.iter().filter(|&&node| self.is_voter(node)) {
+        for &master in lost.iter().filter(|&&node| self.is_voter(node)) {
             masters += 1;
-            slots += self.slots(m);
-            if self.promotable_replica(m, gone).is_none() {
+            slots += self.slots(master);
+            if self.promotable_replica(master, gone).is_none() {
                 orphans += 1;
-                orphaned += self.slots(m);
+                orphaned_slots += self.slots(master);
             }
         }
         let votes = self.voters - masters;
@@ -156,7 +160,7 @@ impl Shards {
             _ if votes < needed || orphans > 0 => Class::Fatal,
             _ => Class::Degraded,
         };
-        let stranded = if votes < needed { slots } else { orphaned };
+        let stranded = if votes < needed { slots } else { orphaned_slots };
         LossSummary {
             class,
             masters,
@@ -173,16 +177,24 @@ impl Shards {
     fn without_replica_after(&self, lost: &BTreeSet<usize>) -> u32 {
         let mut touched: Vec<usize> =
             lost.iter().map(|&node| self.master(node).unwrap_or(node)).collect();
-        touched.extend(lost.iter().copied().filter(|&node| self.master(node).is_some()));
+
         touched.sort();
         touched.dedup();
-        touched.retain(|&m| self.is_voter(m));
-        let before = touched.iter().filter(|&&m| self.replicas[m].is_empty()).count();
-        let is_bare = |&&m: &&usize| {
-            let left = self.replicas[m].iter().filter(|r| !lost.contains(r)).count();
-            left == usize::from(lost.contains(&m))
-        };
-        self.without_replica + touched.iter().filter(is_bare).count() as u32 - before as u32
+        touched.retain(|&master| self.is_voter(master));
+        let mut count = self.without_replica;
+        for master in touched {
+            let replicas = &self.replicas[master];
+            let survivors = replicas.iter().filter(|replica| !lost.contains(replica)).count();
+            let promoted = usize::from(lost.contains(&master));
+            if survivors == promoted {
+                count += 1;
+            }
+            // The shard has been counted already.
+            if replicas.is_empty() {
+                count -= 1;
+            }
+        }
+        count
     }
 
     /// Returns the shards after replicas have replaced the lost masters, and spare replicas have
@@ -192,8 +204,8 @@ impl Shards {
     pub fn recovered(&self, lost: &BTreeSet<usize>) -> Shards {
         let gone = |node: usize| lost.contains(&node);
         let mut after = self.clone();
-        for &m in lost.iter().filter(|&&m| self.is_voter(m)) {
-            if let Some(heir) = self.promotable_replica(m, gone) {
+        for &master in lost.iter().filter(|&&master| self.is_voter(master)) {
+            if let Some(heir) = self.promotable_replica(master, gone) {
                 after.promote(heir);
             }
         }
@@ -244,10 +256,10 @@ impl Shards {
     /// Makes `node` a replica of `master`, or a master without slots if `master` is `None`.
     pub fn set_master(&mut self, node: usize, master: Option<usize>) {
         if let Some(before) = std::mem::replace(&mut self.nodes[node].master, master) {
-            self.replicas[before].retain(|&r| r != node);
+            self.replicas[before].retain(|&replica| replica != node);
         }
-        if let Some(replicas) = master.map(|m| &mut self.replicas[m]) {
-            replicas.insert(replicas.partition_point(|&r| r < node), node);
+        if let Some(replicas) = master.map(|master| &mut self.replicas[master]) {
+            replicas.insert(replicas.partition_point(|&replica| replica < node), node);
         }
     }
 }
@@ -280,7 +292,6 @@ impl Aftermath {
 pub(super) mod tests {
     use proptest::prelude::*;
 
-    use super::super::Member;
     use super::super::loss::recovered;
     use super::*;
     use crate::base::fuzz;

@@ -51,6 +51,13 @@ struct LossGroup {
     outages: Outages,
 }
 
+/// Equivalent losses that a rearranged layout survives.
+struct FixedLosses {
+    /// The nodes that are down in the loss that is simulated.
+    first: BTreeSet<usize>,
+    count: usize,
+}
+
 impl Case {
     /// Returns the index of the first lost unit in [`Survey::units`].
     pub fn first(&self) -> usize {
@@ -168,17 +175,35 @@ impl<'a> Survey<'a> {
     fn down_nodes(&self, units: LostUnits) -> BTreeSet<usize> {
         let units = [Some(units.first), units.second].into_iter().flatten();
         units
-            .flat_map(|u| &self.units[u as usize].nodes)
+            .flat_map(|unit| &self.units[unit as usize].nodes)
             .chain(&self.already_down)
             .copied()
             .collect()
     }
 
     fn pairs(&self, goes_on: &(dyn Fn() -> bool + Sync)) -> Vec<Case> {
+        let in_turn = self.losses_in_turn(goes_on);
+        let count = self.units.len();
+        if in_turn.len() < count {
+            return Vec::new();
+        }
+        let pair = |a: usize, b: usize| {
+            let staggered = in_turn[a][b]?.max(in_turn[b][a]?);
+            let lost = LostUnits { first: a as u32, second: Some(b as u32) };
+            Some(self.judge_case(lost, Some(staggered)))
+        };
+        let cases = par_filter_map(count, |a| {
+            goes_on().then(|| Vec::from_iter((a + 1..count).filter_map(|b| pair(a, b))))
+        });
+        cases.into_iter().flatten().collect()
+    }
+
+    /// Returns, at `[a][b]`, the effect of losing unit `b` once the cluster has recovered from
+    /// losing `a`. It is `None` if they are no pair. Rows are missing if the job is cancelled.
+    fn losses_in_turn(&self, goes_on: &(dyn Fn() -> bool + Sync)) -> Vec<Vec<Option<Class>>> {
         let units = &self.units;
-        let gone: Vec<bool> = (0..units.len()).map(|u| self.is_gone(u)).collect();
-        // For each other unit, the effect of losing it after `a`, once the cluster has recovered.
-        let in_turn: Vec<Vec<Option<Class>>> = par_filter_map(units.len(), |a| {
+        let gone: Vec<bool> = (0..units.len()).map(|unit| self.is_gone(unit)).collect();
+        par_filter_map(units.len(), |a| {
             if !goes_on() {
                 return None;
             }
@@ -189,19 +214,7 @@ impl<'a> Survey<'a> {
                 classes.push(is_pair.then(|| end.class_after(&unit.nodes)));
             }
             Some(classes)
-        });
-        if in_turn.len() < units.len() {
-            return Vec::new();
-        }
-        let pair = |a: usize, b: usize| {
-            let staggered = in_turn[a][b]?.max(in_turn[b][a]?);
-            let lost = LostUnits { first: a as u32, second: Some(b as u32) };
-            Some(self.judge_case(lost, Some(staggered)))
-        };
-        let cases = par_filter_map(units.len(), |a| {
-            goes_on().then(|| (a + 1..units.len()).filter_map(|b| pair(a, b)).collect::<Vec<_>>())
-        });
-        cases.into_iter().flatten().collect()
+        })
     }
 
     /// If the job is cancelled, the pairs that have not been grouped are dropped.
@@ -304,14 +317,15 @@ impl<'a> Survey<'a> {
 
     /// Returns the simulated outages of this loss or an equivalent one.
     pub fn outages(&self, case: &Case) -> &Outages {
-        case.group.map_or(Outages::NONE, |k| &self.groups[k as usize].outages)
+        case.group.map_or(Outages::NONE, |group| &self.groups[group as usize].outages)
     }
 
-    /// Returns the nodes that are down, excluding slot-owning masters. The advice treats these
-    /// nodes as permanently lost. It assumes that slot-owning masters will come back, because no
+    /// Returns the nodes of a unit, and those that are down and own no slots. The advice treats the
+    /// latter as permanently lost. It assumes that slot-owning masters will come back, because no
     /// moves are possible without them.
-    fn dead(&self) -> impl Iterator<Item = usize> + '_ {
-        self.already_down.iter().copied().filter(|&k| !self.shards.is_voter(k))
+    fn with_dead(&self, unit: &Unit) -> BTreeSet<usize> {
+        let dead = self.already_down.iter().filter(|&&node| !self.shards.is_voter(node));
+        unit.nodes.iter().chain(dead).copied().collect()
     }
 
     /// Returns two counts: the units (nodes, hosts, racks or zones) whose loss is fatal now but not
@@ -329,28 +343,30 @@ impl<'a> Survey<'a> {
         let shards = Shards::of(after);
         let units = after.units();
         let now: BTreeMap<(UnitKind, &str), &Unit> =
-            units.iter().map(|u| ((u.kind, u.name.as_str()), u)).collect();
-        let mut fixed = 0;
-        let mut kinds = BTreeMap::new();
+            units.iter().map(|unit| ((unit.kind, unit.name.as_str()), unit)).collect();
+        let mut groups: BTreeMap<EquivalenceKey, FixedLosses> = BTreeMap::new();
         for unit in self.singles.iter().map(|case| &self.units[case.first()]) {
-            let with_dead = |u: &Unit| -> BTreeSet<usize> {
-                u.nodes.iter().copied().chain(self.dead()).collect()
-            };
-            if self.shards.summarise_loss(&with_dead(unit)).class != Class::Fatal {
+            if self.shards.summarise_loss(&self.with_dead(unit)).class != Class::Fatal {
                 continue;
             }
-            let lost = with_dead(now.get(&(unit.kind, unit.name.as_str())).unwrap_or(&unit));
+            let lost = self.with_dead(now.get(&(unit.kind, unit.name.as_str())).unwrap_or(&unit));
             if shards.summarise_loss(&lost).class != Class::Fatal {
-                fixed += 1;
-                let (count, _) = kinds.entry(equivalence_key(&shards, &lost)).or_insert((0, lost));
-                *count += 1;
+                let key = equivalence_key(&shards, &lost);
+                groups.entry(key).or_insert(FixedLosses { first: lost, count: 0 }).count += 1;
             }
         }
-        let (members, losses): (Vec<usize>, Vec<BTreeSet<usize>>) = kinds.into_values().unzip();
+        let losses = Vec::from_iter(groups.values().map(|group| group.first.clone()));
         observer.expects(losses.len() as u64);
-        let known = outages(after, &shards, &losses, node_timeout_ms, 1, observer)?;
-        let served = members.iter().zip(&known).filter(|(_, outages)| outages.has_recovery());
-        Ok((fixed, served.map(|(n, _)| n).sum()))
+        let simulated = outages(after, &shards, &losses, node_timeout_ms, 1, observer)?;
+        let mut fixed = 0;
+        let mut confirmed = 0;
+        for (group, outages) in groups.values().zip(&simulated) {
+            fixed += group.count;
+            if outages.has_recovery() {
+                confirmed += group.count;
+            }
+        }
+        Ok((fixed, confirmed))
     }
 
     /// Returns whether outages are simulated on extracts instead of the whole cluster. See
@@ -363,8 +379,8 @@ impl<'a> Survey<'a> {
     /// after `trials` runs.
     pub fn progress(&self, trials: u64) -> (u64, u64) {
         let all = || self.singles.iter().chain(&self.doubles);
-        let is_settled = |c: &&Case| {
-            c.summary.class != Class::Degraded || self.outages(c).trials() as u64 >= trials
+        let is_settled = |case: &&Case| {
+            case.summary.class != Class::Degraded || self.outages(case).trials() as u64 >= trials
         };
         (all().filter(is_settled).count() as u64, all().count() as u64 + self.untried)
     }
@@ -394,19 +410,18 @@ impl<'a> Survey<'a> {
     /// If this case is fatal, returns its nodes that are only assumed to run on the failed hosts.
     pub fn guessed(&self, case: &Case) -> Option<String> {
         let members = &self.layout.members;
-        let is_guess = |&&k: &&usize| {
-            self.lost(case).any(|u| {
-                u.kind == UnitKind::Host && u.nodes.contains(&k) && u.name != members[k].host
-            })
-        };
-        let guessed = self.unplaced.iter().filter(is_guess).map(|&k| members[k].addr.as_str());
-        let guessed: Vec<&str> = guessed.collect();
+        let mut guessed = Vec::new();
+        for &node in &self.unplaced {
+            if self.lost(case).any(|unit| unit.is_guess_for(node, &members[node].host)) {
+                guessed.push(members[node].addr.as_str());
+            }
+        }
         (case.summary.class == Class::Fatal && !guessed.is_empty()).then(|| listed(&guessed))
     }
 
     /// Returns the one or two units that are lost in this case.
     pub fn lost(&self, case: &Case) -> impl Iterator<Item = &Unit> {
-        [Some(case.first()), case.second()].into_iter().flatten().map(|u| &self.units[u])
+        [Some(case.first()), case.second()].into_iter().flatten().map(|unit| &self.units[unit])
     }
 }
 
@@ -423,14 +438,16 @@ pub(crate) struct Weakening {
 pub(crate) fn worst_weakening(layout: &Layout, observer: &impl Observer) -> Option<Weakening> {
     let shards = Shards::of(layout);
     let units = layout.units();
-    let is_fatal = |s: &Shards, u: &Unit| s.summarise_loss(&u.nodes).class == Class::Fatal;
-    let before: Vec<bool> = units.iter().map(|u| is_fatal(&shards, u)).collect();
+    let is_fatal =
+        |shards: &Shards, unit: &Unit| shards.summarise_loss(&unit.nodes).class == Class::Fatal;
+    let was_fatal: Vec<bool> = units.iter().map(|unit| is_fatal(&shards, unit)).collect();
     let after = |i: usize| {
         if !observer.goes_on() || shards.summarise_loss(&units[i].nodes).class != Class::Degraded {
             return None;
         }
-        let s = shards.recovered(&units[i].nodes);
-        let mut next = (0..units.len()).filter(|&k| !before[k] && is_fatal(&s, &units[k]));
+        let recovered = shards.recovered(&units[i].nodes);
+        let mut next =
+            (0..units.len()).filter(|&unit| !was_fatal[unit] && is_fatal(&recovered, &units[unit]));
         Some(Weakening {
             failed: units[i].clone(),
             first_fatal: units[next.next()?].clone(),
@@ -444,9 +461,11 @@ pub(crate) fn worst_weakening(layout: &Layout, observer: &impl Observer) -> Opti
 /// Returns the [`EquivalenceKey`] of an outage. `lost` contains all nodes that are down, including
 /// those that were down before.
 fn equivalence_key(shards: &Shards, lost: &BTreeSet<usize>) -> EquivalenceKey {
-    let left = |m: usize| shards.replicas(m).iter().filter(|r| !lost.contains(r)).count();
+    let left = |master: usize| {
+        shards.replicas(master).iter().filter(|replica| !lost.contains(replica)).count()
+    };
     let mut replicas_left: Vec<usize> =
-        lost.iter().copied().filter(|&k| shards.is_voter(k)).map(left).collect();
+        lost.iter().copied().filter(|&node| shards.is_voter(node)).map(left).collect();
     replicas_left.sort();
     let summary = shards.summarise_loss(lost);
     let spare_votes = summary.votes.saturating_sub(summary.needed).min(MANY_VOTES);

@@ -1,12 +1,15 @@
 //! Simulates the loss of nodes, with several seeds for each set of lost nodes.
 
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::extract::{Extract, extracts};
+use super::layout::{Layout, Member};
 use super::outages::{Downtime, Outages};
-use super::{layout::Layout, shards::Shards, survey::Observer};
+use super::shards::Shards;
+use super::survey::Observer;
 use crate::base::{Dur, Error, SimTime, error};
 use crate::lab::parallel::{par_map, try_par_map};
 use crate::params::Config;
@@ -16,6 +19,16 @@ use crate::slot::SlotSet;
 use crate::trace::Level;
 use crate::world::plan::{Action, Formation, NodeLayout, NodeSpec, Plan, Start};
 use crate::world::{FORMATION_LIMIT, World, net::NetModel};
+
+/// Clusters of up to this many nodes are simulated in full. Larger ones are simulated on extracts.
+pub(super) const SMALL: usize = 100;
+/// Number of trials that begin with copies of one cluster.
+const TRIALS_PER_CLUSTER: u64 = 10;
+/// Cap on the total number of node pairs across concurrent simulations of large clusters. A pair
+/// takes about 400 bytes.
+const MAX_NODE_PAIRS: usize = 1_000_000;
+/// Number of events to simulate between checks for cancellation.
+const EVENTS_PER_CHECK: u32 = 10_000;
 
 /// A fully formed simulated cluster, before any nodes are lost.
 #[derive(Clone, Debug)]
@@ -30,31 +43,34 @@ pub(super) enum ReplicaMigration {
     Off,
 }
 
-/// Number of events to simulate between checks for cancellation.
-const EVENTS_PER_CHECK: u32 = 10_000;
+/// Returns the address of the simulated node with this index.
+pub(super) fn node_ip(index: usize) -> Ipv4Addr {
+    const NODES_PER_SUBNET: usize = 250;
+    Ipv4Addr::new(10, 0, (index / NODES_PER_SUBNET) as u8, (index % NODES_PER_SUBNET + 1) as u8)
+}
 
 /// Returns a plan of the cluster on a local network, with a separate address for each node.
 pub(super) fn plan(layout: &Layout, node_timeout_ms: u64) -> Plan {
     let rules = Arc::new(Rules::of(layout.version));
-    let node = |k: usize| {
+    let node = |index: usize| {
         let mut conf = Config::default();
         conf.port = 7000;
         conf.cluster_enabled = true;
         conf.cluster_node_timeout = node_timeout_ms;
         conf.save.clear();
         NodeSpec {
-            ip: Ipv4Addr::new(10, 0, (k / 250) as u8, (k % 250 + 1) as u8),
+            ip: node_ip(index),
             start: Start::Random(Dur::secs(1)),
             rules: rules.clone(),
-            ..NodeSpec::new(format!("n{}", k + 1), conf)
+            ..NodeSpec::new(format!("n{}", index + 1), conf)
         }
     };
-    let node_layout = |m: &super::Member| {
+    let node_layout = |member: &Member| {
         let mut slots = SlotSet::default();
-        for &(first, last) in &m.slots {
+        for &(first, last) in &member.slots {
             slots.insert_range(first..=last);
         }
-        NodeLayout { slots, master: m.master.map(|k| k as u32) }
+        NodeLayout { slots, master: member.master.map(|index| index as u32) }
     };
     let mut plan = Plan {
         formation: Formation::Seats(layout.members.iter().map(node_layout).collect()),
@@ -89,9 +105,10 @@ impl Base {
             return Ok(None);
         }
         let mut plan = plan(layout, node_timeout_ms);
-        for node in &mut plan.nodes {
-            Arc::make_mut(&mut node.conf).cluster_allow_replica_migration &=
-                migration == ReplicaMigration::On;
+        if migration == ReplicaMigration::Off {
+            for node in &mut plan.nodes {
+                Arc::make_mut(&mut node.conf).cluster_allow_replica_migration = false;
+            }
         }
         let mut world = World::new(Arc::new(plan), seed, Level::Headline);
         while world.formed_at.is_none() {
@@ -137,34 +154,26 @@ impl Base {
     ) -> Option<Downtime> {
         let mut w = self.world;
         let at = w.now();
-        for &k in lost {
-            w.act(&Action::Kill { node: w.plan.nodes[k].name.clone() });
+        for &index in lost {
+            w.act(&Action::Kill { node: w.plan.nodes[index].name.clone() });
         }
         // Allow time for failure detection, an election, and one retry after 4 x node-timeout.
         let limit = at + Dur(self.timeout.0 * 8) + Dur::secs(10);
-        let mut t = at;
+        let mut checked = at;
         while !Service::of(&w).is_up() {
-            if t >= limit {
+            if checked >= limit {
                 return Some(Downtime::Endless);
             }
             if !wanted() {
                 return None;
             }
-            t += Dur::ms(500);
-            w.run_until(t);
+            checked += Dur::ms(500);
+            w.run_until(checked);
         }
         let outage = Account::of(&w).longest_outage().map(|outage| outage.span.length());
         Some(Downtime::Ms(outage.unwrap_or_default().0 as f64 / 1000.0))
     }
 }
-
-/// Clusters of up to this many nodes are simulated in full. Larger ones are simulated on extracts.
-pub(super) const SMALL: usize = 100;
-/// Number of trials that begin with copies of one cluster.
-const TRIALS_PER_CLUSTER: u64 = 10;
-/// Cap on the total number of node pairs across concurrent simulations of large clusters. A pair
-/// takes about 400 bytes.
-const MAX_NODE_PAIRS: usize = 1_000_000;
 
 /// Simulates the loss of each set of nodes several times, and returns the outages of each. Trials
 /// are missing if `observer` cancels the job.

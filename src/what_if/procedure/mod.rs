@@ -4,7 +4,7 @@
 
 pub(crate) mod cluster;
 mod extract;
-mod order;
+pub(super) mod order;
 mod participants;
 pub(crate) mod sentinel;
 

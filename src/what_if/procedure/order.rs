@@ -65,7 +65,7 @@ fn can_leave(layout: &Layout, node: usize) -> bool {
     layout.members[node].master.is_none_or(|master| running_replicas(layout, master).len() > 1)
 }
 
-pub(super) fn running_replicas(layout: &Layout, master: usize) -> Vec<usize> {
+pub(crate) fn running_replicas(layout: &Layout, master: usize) -> Vec<usize> {
     layout.replicas(master).filter(|&k| !layout.members[k].failing).collect()
 }
 

@@ -1,0 +1,96 @@
+//! Simulates the loss of processes in a Sentinel deployment.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::sentinels::{Part, Process, Watch};
+use super::trial::node_ip;
+use crate::base::Dur;
+use crate::params::{Config, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf};
+use crate::redis::rules::Rules;
+use crate::service::{Account, Service};
+use crate::trace::Level;
+use crate::world::World;
+use crate::world::net::NetModel;
+use crate::world::plan::{Action, Formation, NodeSpec, Plan, Start};
+
+const SERVER_PORT: u16 = 6379;
+/// The time that a failover may take beyond its timeouts.
+const MARGIN_MS: u64 = 30_000;
+const CHECK_INTERVAL: Dur = Dur::ms(500);
+
+impl Watch {
+    /// Simulates the loss of these processes. Returns the outage in ms, which ends when a sentinel
+    /// names a new master. `None` if no master has replaced the old one in time.
+    pub fn outage(&self, lost: &BTreeSet<usize>, seed: u64) -> Option<f64> {
+        let mut w = World::new(Arc::new(self.plan()), seed, Level::Headline);
+        if !w.run_until_formed() {
+            return None;
+        }
+        w.run_for(time_before_loss(seed));
+        let timeouts_ms = (self.down_after_ms + 2 * self.failover_timeout_ms).max(0) as u64;
+        let limit = w.now() + Dur::ms(timeouts_ms + MARGIN_MS);
+        for (index, process) in self.processes.iter().enumerate() {
+            if lost.contains(&index) || process.down {
+                w.act(&Action::Kill { node: node_name(index) });
+            }
+        }
+        while w.now() < limit && !Service::of(&w).is_up() {
+            w.run_for(CHECK_INTERVAL);
+        }
+        let outage = Account::of(&w).longest_outage()?.span;
+        outage.is_over.then(|| outage.length().0 as f64 / 1000.0)
+    }
+
+    /// Returns a plan of the deployment on a local network, with a separate address for each
+    /// process.
+    pub(super) fn plan(&self) -> Plan {
+        let master = self.processes.iter().position(|process| process.part == Part::Master);
+        let master_ip = node_ip(master.unwrap_or(0)).to_string();
+        let rules = Arc::new(Rules::of(self.version));
+        let mut nodes = Vec::new();
+        for (index, process) in self.processes.iter().enumerate() {
+            let mut spec = NodeSpec::new(node_name(index), config(process, &master_ip));
+            spec.ip = node_ip(index);
+            spec.start = Start::Random(Dur::ms(200));
+            spec.rules = rules.clone();
+            if process.part == Part::Sentinel {
+                spec.sentinel = Some(Arc::new(self.sentinel_conf(&master_ip)));
+            }
+            nodes.push(spec);
+        }
+        Plan {
+            formation: Formation::Sentinel,
+            network: NetModel::LAN,
+            ..Plan::new("what if", nodes)
+        }
+    }
+
+    fn sentinel_conf(&self, master_ip: &str) -> SentinelConf {
+        let quorum = self.quorum.max(1) as i64;
+        let mut monitor = MonitorConf::new(&self.name, master_ip, SERVER_PORT, quorum);
+        monitor.down_after_ms = self.down_after_ms.max(1);
+        monitor.failover_timeout_ms = self.failover_timeout_ms.max(1);
+        SentinelConf { masters: vec![monitor], ..SentinelConf::default() }
+    }
+}
+
+fn config(process: &Process, master_ip: &str) -> Config {
+    let mut conf = Config::default();
+    conf.save.clear();
+    conf.port = if process.part == Part::Sentinel { SENTINEL_PORT } else { SERVER_PORT };
+    conf.replica_priority = if process.stale { 0 } else { process.priority };
+    if process.part == Part::Replica {
+        conf.replicaof = Some(ReplicaOf { host: master_ip.into(), port: SERVER_PORT });
+    }
+    conf
+}
+
+fn node_name(index: usize) -> String {
+    format!("p{index}")
+}
+
+/// Spreads the losses of consecutive seeds over the second between two pings of a sentinel.
+fn time_before_loss(seed: u64) -> Dur {
+    Dur::secs(2) + Dur::ms(seed.wrapping_mul(137) % 1000)
+}
