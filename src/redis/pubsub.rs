@@ -36,14 +36,19 @@ pub enum Table {
 impl Table {
     const ALL: [Table; 3] = [Table::Channels, Table::Patterns, Table::Shards];
 
-    fn reply_name(self, on: bool) -> &'static str {
-        match (self, on) {
-            (Table::Channels, true) => "subscribe",
-            (Table::Channels, false) => "unsubscribe",
-            (Table::Patterns, true) => "psubscribe",
-            (Table::Patterns, false) => "punsubscribe",
-            (Table::Shards, true) => "ssubscribe",
-            (Table::Shards, false) => "sunsubscribe",
+    fn subscribe_name(self) -> &'static str {
+        match self {
+            Table::Channels => "subscribe",
+            Table::Patterns => "psubscribe",
+            Table::Shards => "ssubscribe",
+        }
+    }
+
+    fn unsubscribe_name(self) -> &'static str {
+        match self {
+            Table::Channels => "unsubscribe",
+            Table::Patterns => "punsubscribe",
+            Table::Shards => "sunsubscribe",
         }
     }
 }
@@ -113,7 +118,7 @@ impl PubSub {
             send_confirmation(
                 cx,
                 conn,
-                which.reply_name(true),
+                which.subscribe_name(),
                 Value::bulk(name),
                 self.count(conn, which),
             );
@@ -131,7 +136,7 @@ impl PubSub {
             send_confirmation(
                 cx,
                 conn,
-                which.reply_name(false),
+                which.unsubscribe_name(),
                 Value::bulk(name),
                 self.count(conn, which),
             );
@@ -140,7 +145,7 @@ impl PubSub {
             send_confirmation(
                 cx,
                 conn,
-                which.reply_name(false),
+                which.unsubscribe_name(),
                 Value::Nil,
                 self.count(conn, which),
             );

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 
 use crate::base::{Address, Dur, Hex, Id as _, Release, Rng};
 use crate::id_type;
@@ -79,6 +80,12 @@ impl std::fmt::Debug for NodeName {
     }
 }
 
+#[derive(Clone, Debug)]
+struct NamedHost {
+    name: String,
+    ip: Address,
+}
+
 /// Maps the node names, endpoints and slot sets of a run to small ids.
 #[derive(Clone, Debug)]
 pub struct Registry {
@@ -86,10 +93,10 @@ pub struct Registry {
     by_name: BTreeMap<NodeName, NodeId>,
     endpoints: Vec<Endpoint>,
     by_endpoint: BTreeMap<Endpoint, EndpointId>,
-    claims: Vec<std::sync::Arc<SlotSet>>,
-    by_claim: BTreeMap<std::sync::Arc<SlotSet>, ClaimId>,
+    claims: Vec<Arc<SlotSet>>,
+    by_claim: BTreeMap<Arc<SlotSet>, ClaimId>,
     claim_len: Vec<u16>,
-    hosts: Vec<(String, Address)>,
+    hosts: Vec<NamedHost>,
     /// The addresses that hosts have left, in chronological order.
     former: Vec<(HostId, Address)>,
     /// Additional names of hosts.
@@ -113,7 +120,7 @@ pub struct Registry {
 
 impl Default for Registry {
     fn default() -> Self {
-        let mut r = Registry {
+        let mut registry = Registry {
             former: Vec::new(),
             nodes: Vec::new(),
             by_name: BTreeMap::new(),
@@ -131,9 +138,9 @@ impl Default for Registry {
             releases: BTreeMap::new(),
             shards: BTreeMap::new(),
         };
-        r.claim(&SlotSet::EMPTY);
-        r.endpoint(Endpoint { ip: None, port: 0, cport: 0 });
-        r
+        registry.claim(&SlotSet::EMPTY);
+        registry.endpoint(Endpoint { ip: None, port: 0, cport: 0 });
+        registry
     }
 }
 
@@ -170,13 +177,13 @@ impl Registry {
             return id;
         }
         let id = ClaimId(self.claims.len() as u32);
-        let shared = std::sync::Arc::new(slots.clone());
+        let shared = Arc::new(slots.clone());
         self.claim_len.push(slots.len());
         self.claims.push(shared.clone());
         self.by_claim.insert(shared, id);
         id
     }
-    pub fn slots(&self, id: ClaimId) -> &std::sync::Arc<SlotSet> {
+    pub fn slots(&self, id: ClaimId) -> &Arc<SlotSet> {
         &self.claims[id.0 as usize]
     }
     /// The number of slots in the set.
@@ -185,14 +192,14 @@ impl Registry {
     }
 
     pub fn add_host(&mut self, name: &str, ip: Address) -> HostId {
-        self.hosts.push((name.to_string(), ip));
+        self.hosts.push(NamedHost { name: name.to_string(), ip });
         HostId(self.hosts.len() as u32 - 1)
     }
     pub fn host_name(&self, id: HostId) -> &str {
-        self.hosts.get(id.0 as usize).map_or("world", |(n, _)| n.as_str())
+        self.hosts.get(id.0 as usize).map_or("world", |host| host.name.as_str())
     }
     pub fn find_host(&self, name: &str) -> Option<HostId> {
-        self.hosts.iter().position(|(h, _)| h == name).map(|i| HostId(i as u32))
+        self.hosts.iter().position(|host| host.name == name).map(|i| HostId(i as u32))
     }
     /// Registers `name` as an alias for `host`.
     pub fn add_alias(&mut self, name: &str, host: HostId) {
@@ -238,11 +245,11 @@ impl Registry {
     }
 
     pub fn rename_host(&mut self, id: HostId, name: &str) {
-        self.hosts[id.0 as usize].0 = name.into();
+        self.hosts[id.0 as usize].name = name.into();
     }
     /// Changes the address of a host.
     pub fn move_host(&mut self, id: HostId, ip: Address) {
-        let former = std::mem::replace(&mut self.hosts[id.0 as usize].1, ip);
+        let former = std::mem::replace(&mut self.hosts[id.0 as usize].ip, ip);
         self.former.push((id, former));
     }
     /// Returns the hosts that have moved away from an address, the latest first.
@@ -251,7 +258,7 @@ impl Registry {
     }
     /// The source address of the host's outgoing connections.
     pub fn host_ip(&self, id: HostId) -> Address {
-        self.hosts[id.0 as usize].1
+        self.hosts[id.0 as usize].ip
     }
     pub fn set_owner(&mut self, node: NodeId, host: HostId) {
         self.owner[node.0 as usize] = Some(host);
@@ -303,7 +310,7 @@ impl crate::trace::Names for Registry {
         self.shards.get(&node).map(|&shard| self.node_name(shard).of_shard().to_string())
     }
     fn ip(&self, host: HostId) -> Option<Ipv4Addr> {
-        self.hosts.get(host.index()).map(|&(_, ip)| ip.into())
+        self.hosts.get(host.index()).map(|host| host.ip.into())
     }
     fn release(&self, host: HostId, pid: u32) -> Release {
         self.releases.get(&(host, pid)).copied().unwrap_or_default()

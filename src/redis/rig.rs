@@ -23,7 +23,7 @@ pub struct Rig {
     pub out: Vec<Effect>,
     nodes_conf: Option<super::NodesFile>,
     trace: Trace,
-    /// The number of trace events already consumed by `news`.
+    /// The number of trace events that have already been returned.
     reported: usize,
     conns: ConnIds,
     pub rules: Rules,

@@ -51,9 +51,37 @@ struct Permissions {
     /// The command rules since the last `+@all` or `-@all`, deduplicated. `-@all` itself is
     /// omitted.
     rules: Vec<String>,
-    /// Key patterns, each with its access flags: `R` for read and `W` for write.
-    keys: Vec<(String, Bytes)>,
+    keys: Vec<KeyPattern>,
     channels: Vec<Bytes>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct KeyPattern {
+    /// The access flags as the rule ordered them: `R` for read and `W` for write.
+    access: String,
+    pattern: Bytes,
+}
+
+impl KeyPattern {
+    fn read_write(pattern: &str) -> KeyPattern {
+        KeyPattern { access: "RW".into(), pattern: pattern.into() }
+    }
+
+    /// Returns whether a command may use `key`. `flags` are the letters of its key specification.
+    fn allows(&self, key: &[u8], flags: &str) -> bool {
+        let reads = flags.contains('A');
+        let writes = flags.contains(['U', 'I', 'D']);
+        (!reads || self.access.contains('R'))
+            && (!writes || self.access.contains('W'))
+            && glob_match(&self.pattern, key, false)
+    }
+
+    fn to_rule(&self) -> String {
+        match self.access.as_str() {
+            access @ ("R" | "W") => format!("%{access}~{}", arg_text(&self.pattern)),
+            _ => format!("~{}", arg_text(&self.pattern)),
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -133,8 +161,8 @@ impl Users {
         keys: &[(usize, &str)],
     ) -> Option<Denial> {
         let user = self.all.get(user)?;
-        let all = std::iter::once(&user.permissions).chain(&user.selectors);
-        let denials = all.map(|permissions| permissions.denial(command, words, keys));
+        let denials =
+            user.all_permissions().map(|permissions| permissions.denial(command, words, keys));
         denials.collect::<Option<Vec<Denial>>>()?.into_iter().max()
     }
 
@@ -194,8 +222,8 @@ impl Users {
     pub fn forbids_subscriptions(&self, user: Option<&str>, pubsub: &PubSub, conn: ConnId) -> bool {
         let Some(user) = self.all.get(user.unwrap_or(DEFAULT)) else { return false };
         pubsub.subscriptions(conn).any(|(table, name)| {
-            let mut all = std::iter::once(&user.permissions).chain(&user.selectors);
-            !all.any(|permissions| permissions.has_channel(name, table == Table::Patterns))
+            let is_pattern = table == Table::Patterns;
+            !user.all_permissions().any(|permissions| permissions.has_channel(name, is_pattern))
         })
     }
 
@@ -284,23 +312,12 @@ impl User {
             ("reset", _) => *self = User::new(all_channels),
             ("sanitize-payload" | "skip-sanitize-payload", _) => {}
             ("clearselectors", _) => self.selectors.clear(),
-            (_, Some((sign @ (">" | "#" | "<" | "!"), password))) => {
-                let is_hash = password.len() == 64
-                    && password.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
-                let hashed = match sign {
-                    ">" | "<" => hash_password(password.as_bytes()),
-                    _ if is_hash => password.into(),
-                    _ => return Err(BAD_HASH.into()),
-                };
-                if matches!(sign, ">" | "#") {
-                    self.nopass = false;
-                    self.passwords.insert(hashed);
-                } else if !self.passwords.remove(&hashed) {
-                    return Err("The password you are trying to remove from the user does not \
-                                exist"
-                        .into());
-                }
+            (_, Some((">", password))) => self.add_password(hash_password(password.as_bytes())),
+            (_, Some(("#", hash))) => self.add_password(check_hash(hash)?.into()),
+            (_, Some(("<", password))) => {
+                self.remove_password(&hash_password(password.as_bytes()))?
             }
+            (_, Some(("!", hash))) => self.remove_password(check_hash(hash)?)?,
             (_, Some(("(", rules))) => {
                 let mut selector = Permissions::new(all_channels);
                 for rule in rules.trim_end_matches(')').split_whitespace() {
@@ -311,6 +328,23 @@ impl User {
             _ => self.permissions.apply(rule)?,
         }
         Ok(())
+    }
+
+    fn add_password(&mut self, hash: String) {
+        self.nopass = false;
+        self.passwords.insert(hash);
+    }
+
+    fn remove_password(&mut self, hash: &str) -> Result<(), &'static str> {
+        if !self.passwords.remove(hash) {
+            return Err("The password you are trying to remove from the user does not exist");
+        }
+        Ok(())
+    }
+
+    /// Returns the user's own permissions, then its selectors.
+    fn all_permissions(&self) -> impl Iterator<Item = &Permissions> {
+        std::iter::once(&self.permissions).chain(&self.selectors)
     }
 }
 
@@ -335,7 +369,7 @@ impl Permissions {
         self.commands == Commands::All && self.has_all_keys() && self.has_all_channels()
     }
     fn has_all_keys(&self) -> bool {
-        self.keys.iter().any(|(access, pattern)| access == "RW" && *pattern == *b"*")
+        self.keys.iter().any(|key| key.access == "RW" && *key.pattern == *b"*")
     }
     fn has_all_channels(&self) -> bool {
         self.channels.iter().any(|pattern| *pattern == *b"*")
@@ -351,7 +385,7 @@ impl Permissions {
         };
         let lower = rule.to_ascii_lowercase();
         match (lower.as_str(), rule.split_at_checked(1)) {
-            ("allkeys" | "~*", _) => self.keys = vec![("RW".into(), "*".into())],
+            ("allkeys" | "~*", _) => self.keys = vec![KeyPattern::read_write("*")],
             ("resetkeys", _) => self.keys.clear(),
             ("allchannels" | "&*", _) => self.channels = vec!["*".into()],
             ("resetchannels", _) => self.channels.clear(),
@@ -366,14 +400,14 @@ impl Permissions {
             (_, Some(("~" | "%", _))) if self.has_all_keys() => {
                 return useless("allkeys", "resetkeys", "patterns");
             }
-            (_, Some(("~", pattern))) => self.keys.push(("RW".into(), pattern.into())),
+            (_, Some(("~", pattern))) => self.keys.push(KeyPattern::read_write(pattern)),
             (_, Some(("%", rest))) => {
                 let (access, pattern) = rest.split_once('~').unwrap_or_default();
                 let access = access.to_ascii_uppercase();
                 if !matches!(access.as_str(), "R" | "W" | "RW" | "WR") {
                     return Err("Syntax error".into());
                 }
-                self.keys.push((access, pattern.into()));
+                self.keys.push(KeyPattern { access, pattern: pattern.into() });
             }
             (_, Some(("&", _))) if self.has_all_channels() => {
                 return useless("allchannels", "resetchannels", "channels");
@@ -403,18 +437,11 @@ impl Permissions {
         if matches!(&self.commands, Commands::Some(known) if !known.contains(command)) {
             return Some(Denial::Command);
         }
-        let may_use = |&(at, flags): &(usize, &str)| {
-            let reads = flags.contains('A');
-            let writes = flags.contains(['U', 'I', 'D']);
-            let allows = |access: &str| {
-                (!reads || access.contains('R')) && (!writes || access.contains('W'))
-            };
-            self.keys
-                .iter()
-                .any(|(access, pattern)| allows(access) && glob_match(pattern, &words[at], false))
-        };
-        if let Some(&(at, _)) = keys.iter().find(|key| !key.1.contains('N') && !may_use(key)) {
-            return Some(Denial::Key(at));
+        for &(at, flags) in keys {
+            let is_key = !flags.contains('N');
+            if is_key && !self.keys.iter().any(|pattern| pattern.allows(&words[at], flags)) {
+                return Some(Denial::Key(at));
+            }
         }
         let channels = match command {
             "publish" | "spublish" => words.get(1..2).unwrap_or_default(),
@@ -427,23 +454,14 @@ impl Permissions {
 
     /// Returns the ACL GETUSER fields that describe these permissions.
     fn describe(&self) -> [(&'static str, Value); 3] {
-        let none =
-            self.rules.first().is_none_or(|rule| rule != "+@all").then(|| "-@all".to_string());
-        let keys = self.keys.iter().map(|(access, pattern)| match access.len() {
-            1 => format!("%{access}~{}", arg_text(pattern)),
-            _ => format!("~{}", arg_text(pattern)),
-        });
+        let mut commands = self.rules.clone();
+        if commands.first().is_none_or(|rule| rule != "+@all") {
+            commands.insert(0, "-@all".to_string());
+        }
+        let keys = self.keys.iter().map(KeyPattern::to_rule).collect();
+        let channels = self.channels.iter().map(|name| format!("&{}", arg_text(name))).collect();
         let line = |words: Vec<String>| Value::bulk(words.join(" "));
-        [
-            ("commands", line(none.into_iter().chain(self.rules.clone()).collect())),
-            ("keys", line(keys.collect())),
-            (
-                "channels",
-                line(
-                    self.channels.iter().map(|pattern| format!("&{}", arg_text(pattern))).collect(),
-                ),
-            ),
-        ]
+        [("commands", line(commands)), ("keys", line(keys)), ("channels", line(channels))]
     }
 }
 
@@ -490,14 +508,15 @@ impl Denial {
 ///
 /// redis: acl.c ACLMergeSelectorArguments @7.0.15
 fn merge_selectors(rules: &[Bytes]) -> Result<Vec<String>, String> {
+    let is_unclosed = |rule: &str| rule.starts_with('(') && !rule.ends_with(')');
     let mut all: Vec<String> = Vec::new();
     for rule in rules.iter().map(|rule| arg_text(rule)) {
-        match all.last_mut().filter(|last| last.starts_with('(') && !last.ends_with(')')) {
+        match all.last_mut().filter(|last| is_unclosed(last)) {
             Some(open) => *open = format!("{open} {rule}"),
             None => all.push(rule),
         }
     }
-    let Some(open) = all.last().filter(|last| last.starts_with('(') && !last.ends_with(')')) else {
+    let Some(open) = all.last().filter(|last| is_unclosed(last)) else {
         return Ok(all);
     };
     let first = open.split(' ').next().unwrap_or_default();
@@ -521,6 +540,12 @@ fn expand_command_rule(rule: &str) -> Option<BTreeSet<String>> {
         || is_unsupported(rule)
         || ["@geo", "@hyperloglog", "@stream"].contains(&rule);
     is_known.then_some(names)
+}
+
+/// Returns `hash` if it has the form that [`hash_password`] produces.
+fn check_hash(hash: &str) -> Result<&str, &'static str> {
+    let is_valid = hash.len() == 64 && hash.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
+    if is_valid { Ok(hash) } else { Err(BAD_HASH) }
 }
 
 fn hash_password(password: &[u8]) -> String {

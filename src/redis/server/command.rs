@@ -18,7 +18,7 @@ bitflags::bitflags! {
     pub struct CommandFlags: u32 {
         const WRITE = 1;
         const READONLY = 1 << 1;
-        /// Redis rejects the command when it is out of memory. The simulator never does.
+        /// The command is rejected when the server is out of memory.
         const DENYOOM = 1 << 2;
         const ADMIN = 1 << 3;
         const PUBSUB = 1 << 4;

@@ -74,43 +74,40 @@ impl Manifest {
 
     /// redis: aofLoadManifestFromFile @7.0.15
     pub fn read(text: &[u8]) -> Result<Manifest, FileError> {
-        let mut found = Manifest::default();
-        let fail = |line, text: &str| {
-            Err(FileError { position: Position::Line(line), ..FileError::at(0, text) })
-        };
+        let error_at =
+            |line, why: &str| FileError { position: Position::Line(line), ..FileError::at(0, why) };
         if text.is_empty() {
-            return fail(1, "the manifest is empty");
+            return Err(error_at(1, "the manifest is empty"));
         }
+        let mut manifest = Manifest::default();
         for (i, line) in text.split_inclusive(|&b| b == b'\n').enumerate() {
-            let wrong = |text: &str| fail(i + 1, text);
-            if line.starts_with(b"#") {
-                continue;
-            }
-            if line.len() > MAX_LINE || !line.ends_with(b"\n") {
-                return wrong("the line has no line break within 1024 bytes");
-            }
-            let Some((part, kind)) = parse_line(line) else {
-                return wrong("expected a line like 'file appendonly.aof.1.incr.aof seq 1 type i'");
-            };
-            if part.file.contains(['/', '\\']) {
-                return wrong("the file must be in the folder of the manifest");
-            }
-            match kind {
-                b'b' if found.base.is_some() => return wrong("there is a second base (type b)"),
-                b'b' => found.base = Some(part),
-                b'h' => found.history.push(part),
-                b'i' if found
-                    .incremental
-                    .last()
-                    .is_some_and(|last| last.sequence >= part.sequence) =>
-                {
-                    return wrong("files of type i must be in ascending order of seq");
-                }
-                b'i' => found.incremental.push(part),
-                _ => return wrong("the type must be b (base), h (history) or i (incremental)"),
-            }
+            manifest.add_line(line).map_err(|why| error_at(i + 1, why))?;
         }
-        Ok(found)
+        Ok(manifest)
+    }
+
+    fn add_line(&mut self, line: &[u8]) -> Result<(), &'static str> {
+        if line.starts_with(b"#") {
+            return Ok(());
+        }
+        if line.len() > MAX_LINE || !line.ends_with(b"\n") {
+            return Err("the line has no line break within 1024 bytes");
+        }
+        let (part, kind) = parse_line(line)
+            .ok_or("expected a line like 'file appendonly.aof.1.incr.aof seq 1 type i'")?;
+        if part.file.contains(['/', '\\']) {
+            return Err("the file must be in the folder of the manifest");
+        }
+        let is_ascending = self.incremental.last().is_none_or(|last| last.sequence < part.sequence);
+        match kind {
+            b'b' if self.base.is_some() => return Err("there is a second base (type b)"),
+            b'b' => self.base = Some(part),
+            b'h' => self.history.push(part),
+            b'i' if is_ascending => self.incremental.push(part),
+            b'i' => return Err("files of type i must be in ascending order of seq"),
+            _ => return Err("the type must be b (base), h (history) or i (incremental)"),
+        }
+        Ok(())
     }
 }
 

@@ -166,10 +166,6 @@ impl RdbFile {
         Ok((found, end + 8))
     }
 
-    fn repl_info_mut(&mut self) -> &mut (ReplId, i64, u32) {
-        self.rdb.repl.get_or_insert_default()
-    }
-
     /// Applies an auxiliary field. Unknown fields are ignored.
     fn set_field(&mut self, name: &[u8], value: &[u8]) {
         let text = std::str::from_utf8(value).unwrap_or_default();
@@ -178,11 +174,18 @@ impl RdbFile {
             b"ctime" => self.created_at = number,
             b"used-mem" => self.used_memory = number,
             b"aof-base" => self.is_base = number != 0,
-            b"repl-stream-db" => self.repl_info_mut().2 = number as u32,
-            b"repl-offset" => self.repl_info_mut().1 = number as i64,
+            b"repl-stream-db" => {
+                let (_, _, db) = self.rdb.repl.get_or_insert_default();
+                *db = number as u32;
+            }
+            b"repl-offset" => {
+                let (_, offset, _) = self.rdb.repl.get_or_insert_default();
+                *offset = number as i64;
+            }
             b"repl-id" => {
-                if let Some(id) = NodeName::from_hex(text) {
-                    self.repl_info_mut().0 = id.0;
+                if let Some(NodeName(digits)) = NodeName::from_hex(text) {
+                    let (id, _, _) = self.rdb.repl.get_or_insert_default();
+                    *id = digits;
                 }
             }
             _ => {}
@@ -316,28 +319,27 @@ impl RdbReader {
         let before = self.offset;
         let len = rest.len();
         let offset = |input: &Input<'_>| before + (len - input.0.len()) as u64;
-        let mut item =
-            next_item(&mut input, &mut db).map_err(|reason| (reason, "an entry".to_string()));
-        if let Ok(Item::Key(entry)) = &mut item {
+        let mut item = next_item(&mut input, &mut db)
+            .map_err(|reason| read_error(offset(&input), "an entry", reason))?;
+        if let Item::Key(entry) = &mut item {
             entry.offset = offset(&input);
-            match input.skip_value(entry.kind) {
-                Ok(value) => entry.value = value,
-                Err(reason) => item = Err((reason, format!("the value of key {}", entry.name()))),
-            }
+            entry.value = input.skip_value(entry.kind).map_err(|reason| {
+                read_error(offset(&input), &format!("the value of key {}", entry.name()), reason)
+            })?;
         }
-        let at = offset(&input);
-        match item {
-            Ok(item) => {
-                self.offset = at;
-                self.db = db;
-                *rest = input.0;
-                Ok(item)
-            }
-            Err((TRUNCATED, what)) => {
-                Err(FileError::truncated(at, format!("the file ends in the middle of {what}")))
-            }
-            Err((reason, what)) => Err(FileError::at(at, format!("{what} is invalid: {reason}"))),
-        }
+        self.offset = offset(&input);
+        self.db = db;
+        *rest = input.0;
+        Ok(item)
+    }
+}
+
+/// The error for `what`, which could not be read beyond the offset `at`.
+fn read_error(at: u64, what: &str, reason: Reason) -> FileError {
+    if reason == TRUNCATED {
+        FileError::truncated(at, format!("the file ends in the middle of {what}"))
+    } else {
+        FileError::at(at, format!("{what} is invalid: {reason}"))
     }
 }
 

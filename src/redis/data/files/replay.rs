@@ -69,6 +69,14 @@ pub struct Replay {
     env: Env,
 }
 
+/// A MULTI whose EXEC has not been read yet.
+struct OpenTransaction {
+    /// The offset of the MULTI in the file.
+    start: usize,
+    /// The queued commands, each with its offset.
+    queue: Vec<(usize, Command)>,
+}
+
 /// Owns the values that a [`Cx`] borrows. The server is the only process, so there are no other
 /// hosts.
 struct Env {
@@ -146,36 +154,36 @@ impl Replay {
             reader.offset = len;
             self.server.db = Arc::unwrap_or_clone(base.rdb.data);
         }
-        let mut transaction: Option<(usize, Vec<(usize, Command)>)> = None;
+        let mut transaction: Option<OpenTransaction> = None;
         let error = loop {
             let at = reader.offset;
             match reader.next_command() {
                 Ok(Some(command)) if command[0].eq_ignore_ascii_case(b"multi") => {
-                    transaction.get_or_insert((at, Vec::new()));
+                    transaction.get_or_insert(OpenTransaction { start: at, queue: Vec::new() });
                 }
                 Ok(Some(command)) if command[0].eq_ignore_ascii_case(b"exec") => {
-                    let queue = transaction.take().map_or(Vec::new(), |(_, queue)| queue);
+                    let queue = transaction.take().map_or(Vec::new(), |open| open.queue);
                     for (at, command) in &queue {
                         self.run(*at, command)?;
                     }
                 }
                 Ok(Some(command)) => match &mut transaction {
-                    Some((_, queue)) => queue.push((at, command)),
+                    Some(open) => open.queue.push((at, command)),
                     None => self.run(at, &command)?,
                 },
                 Ok(None) => break None,
                 Err(error) => break Some(error),
             }
         };
-        let (at, error) = match (transaction, error) {
-            (None, None) => return Ok(file.len()),
-            (Some((at, _)), None) => {
-                (at, FileError::truncated(at as u64, "this transaction has no EXEC"))
+        let valid_len = transaction.as_ref().map_or(reader.offset, |open| open.start);
+        let error = match (error, transaction) {
+            (Some(error), _) => error,
+            (None, Some(open)) => {
+                FileError::truncated(open.start as u64, "this transaction has no EXEC")
             }
-            (Some((at, _)), Some(error)) => (at, error),
-            (None, Some(error)) => (reader.offset, error),
+            (None, None) => return Ok(file.len()),
         };
-        if error.truncated && allow_truncated { Ok(at) } else { Err(error) }
+        if error.truncated && allow_truncated { Ok(valid_len) } else { Err(error) }
     }
 
     /// Returns the restored data.

@@ -10,6 +10,11 @@ pub type Reason = &'static str;
 pub const TRUNCATED: Reason = "it is truncated";
 const CORRUPT: Reason = "its listpack, ziplist or intset is corrupt";
 
+/// The last byte of a listpack or ziplist.
+const END: u8 = 0xff;
+/// The length of a listpack's header: its total length in 4 bytes, and its number of entries in 2.
+const LISTPACK_HEADER_LEN: usize = 6;
+
 /// The bytes that have not been parsed yet.
 #[derive(Clone, Copy, Debug)]
 pub struct Input<'a>(pub &'a [u8]);
@@ -54,7 +59,7 @@ pub struct Listpack {
 
 impl Default for Listpack {
     fn default() -> Self {
-        Listpack { out: vec![0; 6], count: 0 }
+        Listpack { out: vec![0; LISTPACK_HEADER_LEN], count: 0 }
     }
 }
 
@@ -109,10 +114,11 @@ impl Listpack {
         self.count += 1;
     }
     pub fn finish(mut self) -> Vec<u8> {
-        self.out.push(0xff);
+        self.out.push(END);
         let total = self.out.len() as u32;
         self.out[..4].copy_from_slice(&total.to_le_bytes());
-        self.out[4..6].copy_from_slice(&(self.count.min(0xffff) as u16).to_le_bytes());
+        self.out[4..LISTPACK_HEADER_LEN]
+            .copy_from_slice(&(self.count.min(0xffff) as u16).to_le_bytes());
         self.out
     }
 }
@@ -134,31 +140,33 @@ fn backlen_size(len: usize) -> usize {
 pub fn from_listpack(blob: &[u8]) -> Result<Vec<Bytes>, Reason> {
     let mut input = Input(blob);
     input.check_len()?;
-    input.take(2)?;
+    let _count = input.take(2)?;
     let mut words = Vec::new();
-    loop {
+    while input.0 != [END] {
         let before = input.0.len();
-        let code = input.byte()?;
-        let len = match code {
-            0xff if input.0.is_empty() => return Ok(words),
-            0x80..0xc0 => Some(usize::from(code & 0x3f)),
-            0xe0..0xf0 => Some(usize::from(code & 0xf) << 8 | usize::from(input.byte()?)),
-            0xf0 => Some(u32::from_le_bytes(input.array()?) as usize),
-            _ => None,
-        };
-        words.push(match (len, code) {
-            (Some(len), _) => Bytes::from(input.take(len)?),
-            (None, 0..0x80) => decimal(i64::from(code)),
-            (None, 0xc0..0xe0) => {
-                let n = i64::from(code & 0x1f) << 8 | i64::from(input.byte()?);
-                decimal(if n > 4095 { n - 8192 } else { n })
-            }
-            (None, 0xf1..=0xf3) => decimal(input.integer(usize::from(code - 0xf1) + 2)?),
-            (None, 0xf4) => decimal(input.integer(8)?),
-            _ => return Err(CORRUPT),
-        });
+        words.push(listpack_entry(&mut input)?);
         input.take(backlen_size(before - input.0.len()))?;
     }
+    Ok(words)
+}
+
+/// Reads an entry up to its `backlen` field. It is either an integer or a string.
+fn listpack_entry(input: &mut Input<'_>) -> Result<Bytes, Reason> {
+    let code = input.byte()?;
+    let len = match code {
+        0..0x80 => return Ok(decimal(i64::from(code))),
+        0xc0..0xe0 => {
+            let n = i64::from(code & 0x1f) << 8 | i64::from(input.byte()?);
+            return Ok(decimal(if n > 4095 { n - 8192 } else { n }));
+        }
+        0xf1..=0xf3 => return input.integer(usize::from(code - 0xf1) + 2).map(decimal),
+        0xf4 => return input.integer(8).map(decimal),
+        0x80..0xc0 => usize::from(code & 0x3f),
+        0xe0..0xf0 => usize::from(code & 0xf) << 8 | usize::from(input.byte()?),
+        0xf0 => u32::from_le_bytes(input.array()?) as usize,
+        _ => return Err(CORRUPT),
+    };
+    input.take(len).map(Bytes::from)
 }
 
 // ---- ziplists -----------------------------------------------------------------------------------
@@ -169,36 +177,38 @@ pub fn from_listpack(blob: &[u8]) -> Result<Vec<Bytes>, Reason> {
 pub fn from_ziplist(blob: &[u8]) -> Result<Vec<Bytes>, Reason> {
     let mut input = Input(blob);
     input.check_len()?;
-    input.take(6)?;
+    let _tail_offset_and_count = input.take(6)?;
     let mut words = Vec::new();
     loop {
         // Skip the length of the previous entry: one byte, or 0xfe and four bytes.
         match input.byte()? {
-            0xff if input.0.is_empty() => return Ok(words),
-            0xff => return Err(CORRUPT),
+            END if input.0.is_empty() => return Ok(words),
+            END => return Err(CORRUPT),
             0xfe => {
                 input.take(4)?;
             }
             _ => {}
         }
-        let code = input.byte()?;
-        let len = match code {
-            0..0x40 => Some(usize::from(code)),
-            0x40..0x80 => Some(usize::from(code & 0x3f) << 8 | usize::from(input.byte()?)),
-            0x80 => Some(u32::from_be_bytes(input.array()?) as usize),
-            _ => None,
-        };
-        words.push(match (len, code) {
-            (Some(len), _) => Bytes::from(input.take(len)?),
-            (None, 0xc0) => decimal(input.integer(2)?),
-            (None, 0xd0) => decimal(input.integer(4)?),
-            (None, 0xe0) => decimal(input.integer(8)?),
-            (None, 0xf0) => decimal(input.integer(3)?),
-            (None, 0xfe) => decimal(input.integer(1)?),
-            (None, 0xf1..=0xfd) => decimal(i64::from(code & 0xf) - 1),
-            _ => return Err(CORRUPT),
-        });
+        words.push(ziplist_entry(&mut input)?);
     }
+}
+
+/// Reads an entry from its encoding onwards. It is either an integer or a string.
+fn ziplist_entry(input: &mut Input<'_>) -> Result<Bytes, Reason> {
+    let code = input.byte()?;
+    let len = match code {
+        0xf1..=0xfd => return Ok(decimal(i64::from(code & 0xf) - 1)),
+        0xfe => return input.integer(1).map(decimal),
+        0xc0 => return input.integer(2).map(decimal),
+        0xf0 => return input.integer(3).map(decimal),
+        0xd0 => return input.integer(4).map(decimal),
+        0xe0 => return input.integer(8).map(decimal),
+        0..0x40 => usize::from(code),
+        0x40..0x80 => usize::from(code & 0x3f) << 8 | usize::from(input.byte()?),
+        0x80 => u32::from_be_bytes(input.array()?) as usize,
+        _ => return Err(CORRUPT),
+    };
+    input.take(len).map(Bytes::from)
 }
 
 // ---- intsets ------------------------------------------------------------------------------------

@@ -153,7 +153,7 @@ impl Keyspace {
 }
 
 impl Databases {
-    /// Starts the journal if needed, and returns a marker from which [`as_of`](Self::at) can
+    /// Starts the journal if needed, and returns a marker from which [`as_of`](Self::as_of) can
     /// restore the current state.
     pub fn mark_moment(&mut self) -> Moment {
         let number = self.selected_number();

@@ -158,7 +158,7 @@ impl Object {
             Object::String(_) | Object::List(_) => (0, Vec::new()),
         }
     }
-    /// Returns the approximate size in an RDB file, in bytes. See `stored`.
+    /// Returns the approximate size in an RDB file, in bytes.
     pub fn bytes(&self) -> u64 {
         match self {
             Object::String(string) => rdb_string_size(string.len()),
@@ -270,7 +270,7 @@ impl Hash {
             self.convert_to_table();
         }
     }
-    fn convert_to_table(&mut self) {
+    pub(super) fn convert_to_table(&mut self) {
         if let Fields::Listpack(pairs) = &mut self.fields {
             self.fields = Fields::Table(pairs.drain(..).collect());
         }

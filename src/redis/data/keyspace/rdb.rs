@@ -395,7 +395,7 @@ fn pairs(words: &[Bytes]) -> Result<&[[Bytes; 2]], Reason> {
 fn hash_of(words: &[Bytes]) -> Result<Object, Reason> {
     let mut hash = Hash::default();
     if words.len() / 2 > HASH_LISTPACK_ENTRIES {
-        hash.convert_if_too_long(std::iter::once(&[0; 65][..]));
+        hash.convert_to_table();
     }
     for [field, value] in pairs(words)? {
         if !hash.set(field.clone(), value.clone()) {

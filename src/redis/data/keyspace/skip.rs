@@ -13,6 +13,11 @@ mod module {
     pub const STRING: u64 = 5;
 }
 
+/// In a sorted set with textual scores, a length from here up stands for NaN or an infinity.
+const FIRST_SPECIAL_SCORE: u8 = 253;
+const STREAM_ID_LEN: u64 = 16;
+const TIME_LEN: u64 = 8;
+
 impl<'a> Input<'a> {
     /// Skips a value of type `kind` and returns its raw bytes.
     pub fn skip_value(&mut self, kind: u8) -> Result<&'a [u8], Reason> {
@@ -28,7 +33,7 @@ impl<'a> Input<'a> {
             kind::ZSET => self.skip_each(|input| {
                 input.skip_string()?;
                 let len = input.byte()?;
-                input.skip(if len < 253 { u64::from(len) } else { 0 })
+                input.skip(if len < FIRST_SPECIAL_SCORE { u64::from(len) } else { 0 })
             })?,
             kind::ZSET_2 => self.skip_each(|input| {
                 input.skip_string()?;
@@ -87,19 +92,23 @@ impl<'a> Input<'a> {
         // The stream's entries are stored as listpacks, each preceded by the ID of its first entry.
         self.skip_each(Input::skip_pair)?;
         let newer = kind != kind::STREAM;
+        // The length and the last ID. Newer formats add the first ID, the greatest deleted ID and
+        // the number of entries ever added. An ID takes two counts.
         self.skip_counts(if newer { 8 } else { 3 })?;
         for _group in 0..self.count()? {
             self.skip_string()?;
+            // The last delivered ID. Newer formats add the number of entries read.
             self.skip_counts(if newer { 3 } else { 2 })?;
             // The pending entries of the consumer group: ID, delivery time and delivery count.
             self.skip_each(|input| {
-                input.skip(16 + 8)?;
+                input.skip(STREAM_ID_LEN + TIME_LEN)?;
                 input.skip_counts(1)
             })?;
             for _consumer in 0..self.count()? {
                 self.skip_string()?;
-                self.skip(if kind == kind::STREAM_3 { 16 } else { 8 })?;
-                self.skip_each(|input| input.skip(16))?;
+                // When the consumer was last seen and, in the newest format, last active.
+                self.skip(if kind == kind::STREAM_3 { 2 * TIME_LEN } else { TIME_LEN })?;
+                self.skip_each(|input| input.skip(STREAM_ID_LEN))?;
             }
         }
         Ok(())

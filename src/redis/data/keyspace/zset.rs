@@ -17,6 +17,11 @@ pub struct ZSet {
     pub(super) bytes: u64,
 }
 
+/// Returns the size of a member and its binary score in an RDB file.
+fn rdb_entry_size(member: &[u8]) -> u64 {
+    rdb_string_size(member.len()) + size_of::<f64>() as u64
+}
+
 impl ZSet {
     pub fn len(&self) -> usize {
         self.order.len()
@@ -31,14 +36,14 @@ impl ZSet {
     pub fn set(&mut self, member: &[u8], score: Score) -> bool {
         if let Some(old) = self.scores.get_mut(member) {
             let before = std::mem::replace(old, score);
-            let shared =
+            let (_, shared) =
                 self.order.take(&(before, Bytes::from(member))).expect("both have each member");
-            self.order.insert((score, shared.1));
+            self.order.insert((score, shared));
             return false;
         }
         let member: Bytes = Bytes::from(member);
         self.skiplist |= member.len() > LISTPACK_VALUE || self.len() >= ZSET_LISTPACK_ENTRIES;
-        self.bytes += rdb_string_size(member.len()) + 8;
+        self.bytes += rdb_entry_size(&member);
         self.scores.insert(member.clone(), score);
         self.order.insert((score, member));
         true
@@ -46,7 +51,7 @@ impl ZSet {
     pub fn remove(&mut self, member: &[u8]) -> bool {
         let Some(score) = self.scores.remove(member) else { return false };
         self.order.remove(&(score, Bytes::from(member)));
-        self.bytes -= rdb_string_size(member.len()) + 8;
+        self.bytes -= rdb_entry_size(member);
         true
     }
     /// Iterates in ascending order of score, then of member.

@@ -54,47 +54,55 @@ impl RunCtx<'_, '_> {
         let whose = self.cx.rules.texts.command_of_whom;
         let renamed = &self.server.sessions.access.renamed;
         let words = if renamed.is_empty() { Some(words) } else { renamed.resolve(&words) };
-        let Some(words) = words else {
-            return refuse(&format!("Unknown{whose} command called from script"));
-        };
+        let unknown = || format!("Unknown{whose} command called from script");
+        let Some(words) = words else { return refuse(&unknown()) };
         let Some(found) = find(&words).filter(|found| found.exists_in(self.cx.rules.version))
         else {
-            return match unsupported_error(&words, release) {
-                Some(text) => refuse(&text),
-                None => refuse(&format!("Unknown{whose} command called from script")),
-            };
+            return refuse(&unsupported_error(&words, release).unwrap_or_else(unknown));
         };
         let spec = found.spec;
-        let verdict = if !found.accepts_arity(words.len(), release) {
-            refuse(&format!("Wrong number of args calling{whose} command from script"))
-        } else if spec.has_any(CommandFlags::NOSCRIPT) {
-            refuse("This Redis command is not allowed from script")
-        } else if spec.name == "migrate" {
-            refuse("In this simulator MIGRATE is not allowed from script")
-        } else if self.server.refuses_stale_reads() && !spec.has_any(CommandFlags::STALE) {
-            refuse("Can not execute the command on a stale replica")
-        } else if let Some(why) = self.acl_error(&found, &words) {
-            refuse(&why)
-        } else if self.read_only && spec.has_any(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE)
-        {
-            refuse("Write commands are not allowed from read-only scripts.")
-        } else if spec.has_any(CommandFlags::WRITE) && !self.has_written {
-            self.check_write()
-        } else {
-            Ok(())
-        };
-        let verdict = verdict.and_then(|()| {
-            self.check_memory(spec)?;
-            self.has_written |= spec.has_any(CommandFlags::WRITE);
-            self.check_slots(spec, &words)
-        });
-        if let Err(why) = verdict {
+        if let Err(why) = self.admit(&found, &words) {
             self.server.stats.calls_mut(spec).rejected += 1;
             return Err(why);
         }
         let reply = self.server.call(self.cx, self.caller, spec, &words);
         self.server.halt_if_needed();
         Ok(reply.unwrap_or(resp::Value::Nil))
+    }
+
+    /// Makes the checks that precede a command, in Redis's order, and notes whether it writes.
+    fn admit(
+        &mut self,
+        found: &ResolvedCommand,
+        words: &Command,
+    ) -> std::result::Result<(), String> {
+        let spec = found.spec;
+        if !found.accepts_arity(words.len(), self.cx.release()) {
+            let whose = self.cx.rules.texts.command_of_whom;
+            return refuse(&format!("Wrong number of args calling{whose} command from script"));
+        }
+        if spec.has_any(CommandFlags::NOSCRIPT) {
+            return refuse("This Redis command is not allowed from script");
+        }
+        if spec.name == "migrate" {
+            return refuse("In this simulator MIGRATE is not allowed from script");
+        }
+        if self.server.refuses_stale_reads() && !spec.has_any(CommandFlags::STALE) {
+            return refuse("Can not execute the command on a stale replica");
+        }
+        if let Some(why) = self.acl_error(found, words) {
+            return refuse(&why);
+        }
+        if self.read_only && spec.has_any(CommandFlags::WRITE | CommandFlags::MAY_REPLICATE) {
+            return refuse("Write commands are not allowed from read-only scripts.");
+        }
+        let writes = spec.has_any(CommandFlags::WRITE);
+        if writes && !self.has_written {
+            self.check_write()?;
+        }
+        self.check_memory(spec)?;
+        self.has_written |= writes;
+        self.check_slots(spec, words)
     }
 
     /// Returns the error if ACL rules forbid the script's user to run this command.

@@ -16,7 +16,7 @@ use crate::redis::data::keyspace::Score;
 pub const FUNCTIONS: &[(&str, LibraryFn)] = &[
     ("decode", decode),
     ("decode_invalid_numbers", |args| {
-        args.results(enum_option(args, 1, |o| &mut o.decode_invalid, &["off", "on"])?)
+        args.results(enum_option(args, 1, |o| &mut o.decode_invalid, OFF_ON)?)
     }),
     ("decode_max_depth", |args| {
         args.results(integer_option(args, 1, |o| &mut o.decode_depth, 1, i32::MAX)?)
@@ -26,7 +26,7 @@ pub const FUNCTIONS: &[(&str, LibraryFn)] = &[
         args.results(enum_option(args, 1, |o| &mut o.encode_invalid, &["off", "on", "null"])?)
     }),
     ("encode_keep_buffer", |args| {
-        args.results(enum_option(args, 1, |o| &mut o.keep_buffer, &["off", "on"])?)
+        args.results(enum_option(args, 1, |o| &mut o.keep_buffer, OFF_ON)?)
     }),
     ("encode_max_depth", |args| {
         args.results(integer_option(args, 1, |o| &mut o.encode_depth, 1, i32::MAX)?)
@@ -35,7 +35,7 @@ pub const FUNCTIONS: &[(&str, LibraryFn)] = &[
         args.results(integer_option(args, 1, |o| &mut o.precision, 1, 14)?)
     }),
     ("encode_sparse_array", |args| {
-        let convert = enum_option(args, 1, |o| &mut o.sparse_convert, &["off", "on"])?;
+        let convert = enum_option(args, 1, |o| &mut o.sparse_convert, OFF_ON)?;
         let ratio = integer_option(args, 2, |o| &mut o.sparse_ratio, 0, i32::MAX)?;
         args.results((
             convert,
@@ -46,8 +46,14 @@ pub const FUNCTIONS: &[(&str, LibraryFn)] = &[
     ("new", new),
 ];
 
+/// The values of an option that is set by name, which are indexes into its list of names.
+const OFF: i32 = 0;
+const ON: i32 = 1;
+const AS_NULL: i32 = 2;
+const OFF_ON: &[&str] = &["off", "on"];
+
 const MARK_ARRAYS: (&str, LibraryFn) = ("decode_array_with_array_mt", |args| {
-    args.results(enum_option(args, 1, |o| &mut o.mark_arrays, &["off", "on"])?)
+    args.results(enum_option(args, 1, |o| &mut o.mark_arrays, OFF_ON)?)
 });
 /// The field of a metatable that makes even an empty table an array.
 const ARRAY_MARK: &str = "__is_cjson_array";
@@ -102,7 +108,8 @@ pub struct Options {
     sparse_safe: i32,
     encode_depth: i32,
     decode_depth: i32,
-    /// How to encode NaN and infinity. 0: fail; 1: write `nan` or `inf`; 2: write `null`.
+    /// How to encode NaN and infinity. `OFF` fails, `ON` writes `nan` or `inf`, and `AS_NULL`
+    /// writes `null`.
     encode_invalid: i32,
     decode_invalid: i32,
     precision: i32,
@@ -113,16 +120,16 @@ pub struct Options {
 impl Default for Options {
     fn default() -> Options {
         Options {
-            sparse_convert: 0,
+            sparse_convert: OFF,
             sparse_ratio: 2,
             sparse_safe: 10,
             encode_depth: 1000,
             decode_depth: 1000,
-            encode_invalid: 0,
-            decode_invalid: 1,
+            encode_invalid: OFF,
+            decode_invalid: ON,
             precision: 14,
-            keep_buffer: 1,
-            mark_arrays: 0,
+            keep_buffer: ON,
+            mark_arrays: OFF,
         }
     }
 }
@@ -161,7 +168,7 @@ fn enum_option(args: &Args<'_>, n: usize, field: Field, names: &[&str]) -> Resul
         *field
     });
     match current {
-        0 | 1 => Ok(Value::Boolean(current == 1)),
+        OFF | ON => Ok(Value::Boolean(current == ON)),
         other => args.new_string(names[other as usize]),
     }
 }
@@ -289,7 +296,7 @@ impl Encoder<'_> {
         let ratio = i64::from(options.sparse_ratio);
         let safe = i64::from(options.sparse_safe);
         let sparse = ratio > 0 && max > items * ratio && max > safe;
-        if sparse && options.sparse_convert == 0 {
+        if sparse && options.sparse_convert == OFF {
             return self.error(&Value::Table(table.clone()), "excessively sparse array");
         }
         Ok((!sparse && max > 0).then_some(max))
@@ -309,8 +316,8 @@ impl Encoder<'_> {
             other => return self.error(other, "type not supported"),
         };
         match (number.is_finite(), self.options.encode_invalid) {
-            (false, 0) => self.error(value, "must not be NaN or Inf"),
-            (false, 2) => self.write_raw("null"),
+            (false, OFF) => self.error(value, "must not be NaN or Inf"),
+            (false, AS_NULL) => self.write_raw("null"),
             _ => match Score::from_bits(number.to_bits()) {
                 Some(number) => self.write_raw(&number.format(self.options.precision as usize)),
                 None => self.write_raw("nan"),
@@ -569,93 +576,142 @@ fn decode(args: &Args<'_>) -> Result<MultiValue> {
         return Err(lua_error(lua, "JSON parser does not support UTF-16 or UTF-32"));
     }
     let options = with(lua, |state| state.json);
-    let mut reader =
-        Reader { text, at: 0, token_start: 0, invalid_numbers: options.decode_invalid == 1 };
-    let expected = |reader: &Reader<'_>, what: &str, got: &Token| {
-        let text = format!(
-            "Expected {what} but found {} at character {}",
-            got.name(),
-            reader.token_start + 1
-        );
-        lua_error(lua, text)
-    };
-    // Converts a key token to a Lua string and consumes the colon that follows.
-    let key = |reader: &mut Reader<'_>, token: Token| match token {
-        Token::String(key) => match reader.next() {
-            Token::Punctuation(b':') => args.new_string(key),
-            other => Err(expected(reader, "colon", &other)),
-        },
-        other => Err(expected(reader, "object key string", &other)),
-    };
-    // The stack of tables still being parsed, each with the key of its current element.
-    let mut open: Vec<(Table, Value)> = Vec::new();
-    let mut token = reader.next();
-    loop {
-        let mut value = match token {
-            Token::String(text) => args.new_string(text)?,
+    let reader =
+        Reader { text, at: 0, token_start: 0, invalid_numbers: options.decode_invalid == ON };
+    args.results(Decoder { lua, options, reader, open: Vec::new() }.document()?)
+}
+
+/// Decodes without recursion, since a script chooses the limit on nesting.
+struct Decoder<'a> {
+    lua: &'a Lua,
+    options: Options,
+    reader: Reader<'a>,
+    /// The tables still being parsed, each with the place of its current element.
+    open: Vec<(Table, Place)>,
+}
+
+enum Place {
+    Index(i64),
+    Key(Value),
+}
+
+/// What the decoder has to handle next.
+enum Step {
+    /// A value begins with this token.
+    Begin(Token),
+    /// This value is complete.
+    Complete(Value),
+}
+
+impl Decoder<'_> {
+    fn document(&mut self) -> Result<Value> {
+        let mut step = Step::Begin(self.reader.next());
+        loop {
+            step = match step {
+                Step::Begin(token) => self.begin_value(token)?,
+                Step::Complete(value) => match self.open.pop() {
+                    Some((table, Place::Index(i))) => self.add_to_array(table, i, value)?,
+                    Some((table, Place::Key(key))) => self.add_to_object(table, key, value)?,
+                    None => return self.expect_end().map(|()| value),
+                },
+            };
+        }
+    }
+
+    fn begin_value(&mut self, token: Token) -> Result<Step> {
+        let scalar = match token {
+            Token::Punctuation(b'{') => return self.begin_object(),
+            Token::Punctuation(b'[') => return self.begin_array(),
+            Token::String(text) => Value::String(self.lua.create_string(text)?),
             Token::Number(number) => Value::Number(number),
             Token::Boolean(yes) => Value::Boolean(yes),
             Token::Null => Value::NULL,
-            Token::Punctuation(byte @ (b'{' | b'[')) => {
-                let depth = open.len() + 1;
-                if depth > options.decode_depth as usize {
-                    let text = format!(
-                        "Found too many nested data structures ({depth}) at character {}",
-                        reader.at
-                    );
-                    return Err(lua_error(lua, text));
-                }
-                let table = lua.create_table()?;
-                if byte == b'[' && options.mark_arrays == 1 {
-                    table.set_metatable(Some(lua.create_table_from([(ARRAY_MARK, true)])?))?;
-                }
-                token = reader.next();
-                match token {
-                    Token::Punctuation(b'}') if byte == b'{' => Value::Table(table),
-                    Token::Punctuation(b']') if byte == b'[' => Value::Table(table),
-                    first if byte == b'{' => {
-                        let name = key(&mut reader, first)?;
-                        open.push((table, name));
-                        token = reader.next();
-                        continue;
-                    }
-                    first => {
-                        open.push((table, Value::Integer(1)));
-                        token = first;
-                        continue;
-                    }
-                }
-            }
-            other => return Err(expected(&reader, "value", &other)),
+            other => return Err(self.expected("value", &other)),
         };
-        token = loop {
-            let next = reader.next();
-            let Some((table, name)) = open.last_mut() else {
-                return match next {
-                    Token::End => args.results(value),
-                    other => Err(expected(&reader, "the end", &other)),
-                };
-            };
-            table.raw_set(&*name, value)?;
-            match (&mut *name, next) {
-                (Value::Integer(i), Token::Punctuation(b',')) => {
-                    *i += 1;
-                    break reader.next();
-                }
-                (Value::Integer(_), Token::Punctuation(b']')) => {}
-                (Value::Integer(_), other) => {
-                    return Err(expected(&reader, "comma or array end", &other));
-                }
-                (name, Token::Punctuation(b',')) => {
-                    let next = reader.next();
-                    *name = key(&mut reader, next)?;
-                    break reader.next();
-                }
-                (_, Token::Punctuation(b'}')) => {}
-                (_, other) => return Err(expected(&reader, "comma or object end", &other)),
+        Ok(Step::Complete(scalar))
+    }
+
+    fn begin_array(&mut self) -> Result<Step> {
+        let table = self.nested_table()?;
+        if self.options.mark_arrays == ON {
+            table.set_metatable(Some(self.lua.create_table_from([(ARRAY_MARK, true)])?))?;
+        }
+        match self.reader.next() {
+            Token::Punctuation(b']') => Ok(Step::Complete(Value::Table(table))),
+            first => {
+                self.open.push((table, Place::Index(1)));
+                Ok(Step::Begin(first))
             }
-            value = open.pop().map_or(Value::Nil, |(table, _)| Value::Table(table));
+        }
+    }
+
+    fn add_to_array(&mut self, table: Table, index: i64, value: Value) -> Result<Step> {
+        table.raw_set(Value::Integer(index), value)?;
+        match self.reader.next() {
+            Token::Punctuation(b',') => {
+                self.open.push((table, Place::Index(index + 1)));
+                Ok(Step::Begin(self.reader.next()))
+            }
+            Token::Punctuation(b']') => Ok(Step::Complete(Value::Table(table))),
+            other => Err(self.expected("comma or array end", &other)),
+        }
+    }
+
+    fn begin_object(&mut self) -> Result<Step> {
+        let table = self.nested_table()?;
+        match self.reader.next() {
+            Token::Punctuation(b'}') => Ok(Step::Complete(Value::Table(table))),
+            key => self.begin_member(table, key),
+        }
+    }
+
+    fn add_to_object(&mut self, table: Table, key: Value, value: Value) -> Result<Step> {
+        table.raw_set(key, value)?;
+        match self.reader.next() {
+            Token::Punctuation(b',') => {
+                let key = self.reader.next();
+                self.begin_member(table, key)
+            }
+            Token::Punctuation(b'}') => Ok(Step::Complete(Value::Table(table))),
+            other => Err(self.expected("comma or object end", &other)),
+        }
+    }
+
+    /// Takes the key of an object's member, and consumes the colon that follows.
+    fn begin_member(&mut self, table: Table, token: Token) -> Result<Step> {
+        let key = match token {
+            Token::String(key) => key,
+            other => return Err(self.expected("object key string", &other)),
         };
+        let colon = self.reader.next();
+        if !matches!(colon, Token::Punctuation(b':')) {
+            return Err(self.expected("colon", &colon));
+        }
+        self.open.push((table, Place::Key(Value::String(self.lua.create_string(key)?))));
+        Ok(Step::Begin(self.reader.next()))
+    }
+
+    /// Creates a table, unless it would be nested too deeply.
+    fn nested_table(&self) -> Result<Table> {
+        let depth = self.open.len() + 1;
+        if depth > self.options.decode_depth as usize {
+            let at = self.reader.at;
+            let text = format!("Found too many nested data structures ({depth}) at character {at}");
+            return Err(lua_error(self.lua, text));
+        }
+        self.lua.create_table()
+    }
+
+    fn expect_end(&mut self) -> Result<()> {
+        match self.reader.next() {
+            Token::End => Ok(()),
+            other => Err(self.expected("the end", &other)),
+        }
+    }
+
+    fn expected(&self, what: &str, found: &Token) -> mlua::Error {
+        let at = self.reader.token_start + 1;
+        lua_error(self.lua, format!("Expected {what} but found {} at character {at}", found.name()))
     }
 }
 

@@ -37,7 +37,7 @@ fn encode(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<()> {
     match value {
         Value::String(text) => {
             let text = text.as_bytes();
-            encode_len(out, text.len(), (0xa0, 31), [Some(0xd9), Some(0xda), Some(0xdb)]);
+            encode_len(out, text.len(), &STRING);
             out.extend_from_slice(&text);
         }
         Value::Boolean(yes) => out.push(0xc2 | u8::from(*yes)),
@@ -49,14 +49,14 @@ fn encode(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<()> {
         Value::Number(n) => out.extend([0xcb].into_iter().chain(n.to_be_bytes())),
         Value::Table(table) if depth < MAX_PACK_DEPTH => match array_len(table)? {
             Some(len) => {
-                encode_len(out, len, (0x90, 15), [None, Some(0xdc), Some(0xdd)]);
+                encode_len(out, len, &ARRAY);
                 for i in 1..=len {
                     encode(&table.get::<Value>(i)?, depth + 1, out)?;
                 }
             }
             None => {
                 let len = table.pairs::<Value, Value>().count();
-                encode_len(out, len, (0x80, 15), [None, Some(0xde), Some(0xdf)]);
+                encode_len(out, len, &MAP);
                 for pair in table.pairs::<Value, Value>() {
                     let (key, value) = pair?;
                     encode(&key, depth + 1, out)?;
@@ -69,14 +69,36 @@ fn encode(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<()> {
     Ok(())
 }
 
-/// Writes a type byte and a length. A length up to `max` is packed into the type byte `short`.
-/// `long` holds the type bytes for 8-, 16- and 32-bit lengths.
-fn encode_len(out: &mut Vec<u8>, len: usize, (short, max): (u8, usize), long: [Option<u8>; 3]) {
-    match (len, long) {
-        _ if len <= max => out.push(short | len as u8),
-        (..=0xff, [Some(code), ..]) => out.extend([code, len as u8]),
-        (..=0xffff, [_, Some(code), _]) => out.extend([code, (len >> 8) as u8, len as u8]),
-        (_, [.., code]) => out.extend(code.into_iter().chain((len as u32).to_be_bytes())),
+/// The type bytes of a kind of value that has a length.
+struct TypeBytes {
+    /// A length up to `max_short` is packed into this byte.
+    short: u8,
+    max_short: usize,
+    /// Precedes an 8-bit length, which only strings have.
+    len8: Option<u8>,
+    len16: u8,
+    len32: u8,
+}
+
+const STRING: TypeBytes =
+    TypeBytes { short: 0xa0, max_short: 31, len8: Some(0xd9), len16: 0xda, len32: 0xdb };
+const ARRAY: TypeBytes =
+    TypeBytes { short: 0x90, max_short: 15, len8: None, len16: 0xdc, len32: 0xdd };
+const MAP: TypeBytes =
+    TypeBytes { short: 0x80, max_short: 15, len8: None, len16: 0xde, len32: 0xdf };
+
+/// Writes a type byte and a length, in the shortest form.
+fn encode_len(out: &mut Vec<u8>, len: usize, types: &TypeBytes) {
+    if len <= types.max_short {
+        out.push(types.short | len as u8);
+    } else if let (Some(code), Ok(len)) = (types.len8, u8::try_from(len)) {
+        out.extend([code, len]);
+    } else if let Ok(len) = u16::try_from(len) {
+        out.push(types.len16);
+        out.extend(len.to_be_bytes());
+    } else {
+        out.push(types.len32);
+        out.extend((len as u32).to_be_bytes());
     }
 }
 

@@ -98,32 +98,43 @@ pub fn handle_uncaught(lua: &Lua, error: Value) -> Result<Table> {
             table
         }
     };
-    if let Some((source, line)) = position(lua) {
-        error.raw_set("source", source)?;
-        error.raw_set("line", line)?;
+    if let Some(frame) = raising_frame(lua) {
+        error.raw_set("source", frame.source)?;
+        error.raw_set("line", frame.line)?;
     }
     Ok(error)
 }
 
-/// Returns the source name and line at which an error was raised. For a C function, returns its
-/// caller's position.
-fn position(lua: &Lua) -> Option<(String, i64)> {
-    let frame_at = |level| {
+/// A frame of the Lua stack.
+struct Frame {
+    source: String,
+    /// The `what` of Lua's debug interface, such as `Lua`, `C` or `tail`.
+    kind: &'static str,
+    line: i64,
+}
+
+impl Frame {
+    fn at(lua: &Lua, level: usize) -> Option<Frame> {
         lua.inspect_stack(level, |frame| {
             let line = frame.current_line().map_or(-1, |line| line as i64);
-            let source = frame.source();
-            (source.source.unwrap_or_default().into_owned(), source.what, line)
+            let info = frame.source();
+            Frame { source: info.source.unwrap_or_default().into_owned(), kind: info.what, line }
         })
-    };
-    let mut level = 1;
-    if frame_at(level)?.1 == "C" {
+    }
+}
+
+/// Returns the frame in which an error was raised. For a C function, returns its caller's.
+fn raising_frame(lua: &Lua) -> Option<Frame> {
+    let mut level = if Frame::at(lua, 1)?.kind == "C" { 2 } else { 1 };
+    loop {
+        let frame = Frame::at(lua, level)?;
+        // Skip the prelude's stack frames, because Redis implements those functions in C.
+        let is_hidden = frame.source == PRELUDE || (level > 2 && frame.kind == "tail");
+        if !is_hidden {
+            return Some(frame);
+        }
         level += 1;
     }
-    // Skip the prelude's stack frames, because Redis implements those functions in C.
-    while frame_at(level)?.0 == PRELUDE || (level > 2 && frame_at(level)?.1 == "tail") {
-        level += 1;
-    }
-    frame_at(level).map(|(source, _, line)| (source, line))
 }
 
 /// Returns the reply for a failed script, and whether its error has already been counted in INFO.

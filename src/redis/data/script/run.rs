@@ -56,8 +56,10 @@ impl Server {
         if flags.contains(ScriptFlags::NO_CLUSTER) && self.cluster_enabled {
             return Some("ERR Can not run script on cluster, 'no-cluster' flag is set.");
         }
-        let writes = read_only && !flags.contains(ScriptFlags::NO_WRITES);
-        writes.then_some("ERR Can not execute a script with write flag using *_ro command.")
+        if read_only && !flags.contains(ScriptFlags::NO_WRITES) {
+            return Some("ERR Can not execute a script with write flag using *_ro command.");
+        }
+        None
     }
 
     /// Runs a script to completion, then restores the client's database and protocol.
@@ -134,37 +136,43 @@ fn interpret(run: RunCtx<'_, '_>, request: &Request<'_>) -> mlua::Result<ScriptR
         Err(_) => Err(mlua::Error::RecursiveMutCallback),
     };
     let outcome = lua.scope(|scope| {
-        let globals = lua.globals();
-        let redis: Table = globals.raw_get("redis")?;
+        let redis: Table = lua.globals().raw_get("redis")?;
         redis.raw_set("call", scope.create_function(|lua, words| call(lua, words, false))?)?;
         redis.raw_set("pcall", scope.create_function(|lua, words| call(lua, words, true))?)?;
         redis.raw_set("acl_check_cmd", scope.create_function(may_run)?)?;
-        let list = |words: &[Bytes]| {
-            let list = lua.create_table()?;
-            for (i, word) in words.iter().enumerate() {
-                list.raw_set(i + 1, lua.create_string(&**word)?)?;
-            }
-            Ok::<_, mlua::Error>(list)
-        };
-        let xpcall: Function = state::with(&lua, |state| state.xpcall.clone());
-        protect_globals(&lua, list(request.keys)?, list(request.args)?)?;
-        let script = compile(&lua, &request.script.source)?;
-        let (ok, value): (bool, Value) =
-            xpcall.call((script, lua.create_function(handle_uncaught)?))?;
-        let resp3 = state::with(&lua, |state| state.resp3);
-        let reply = if ok { to_reply(&lua, &value, resp3, 0) } else { Err(raise(value.clone())) };
-        let (reply, counted) = match reply {
-            Ok(reply) => (reply, has_counted_error(&value)),
-            Err(error) => {
-                failure_reply(&lua, request.sha1, &to_value(&lua, Value::Error(Box::new(error)))?)
-            }
-        };
-        let (random, time) = state::with(&lua, |state| (state.random, state.elapsed()));
-        Ok(ScriptResult { reply, counted, random, time })
+        execute(&lua, request)
     })?;
     let mut run = run.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
     if !outcome.counted {
         run.count_last_error();
     }
     Ok(outcome)
+}
+
+/// Runs the script in an interpreter that has its `redis` functions, and converts the result.
+fn execute(lua: &Lua, request: &Request<'_>) -> mlua::Result<ScriptResult> {
+    let xpcall: Function = state::with(lua, |state| state.xpcall.clone());
+    protect_globals(lua, string_list(lua, request.keys)?, string_list(lua, request.args)?)?;
+    let script = compile(lua, &request.script.source)?;
+    let (ok, value): (bool, Value) =
+        xpcall.call((script, lua.create_function(handle_uncaught)?))?;
+    let resp3 = state::with(lua, |state| state.resp3);
+    let reply = if ok { to_reply(lua, &value, resp3, 0) } else { Err(raise(value.clone())) };
+    let (reply, counted) = match reply {
+        Ok(reply) => (reply, has_counted_error(&value)),
+        Err(error) => {
+            failure_reply(lua, request.sha1, &to_value(lua, Value::Error(Box::new(error)))?)
+        }
+    };
+    let (random, time) = state::with(lua, |state| (state.random, state.elapsed()));
+    Ok(ScriptResult { reply, counted, random, time })
+}
+
+/// Creates the table for KEYS or ARGV.
+fn string_list(lua: &Lua, words: &[Bytes]) -> mlua::Result<Table> {
+    let list = lua.create_table()?;
+    for (i, word) in words.iter().enumerate() {
+        list.raw_set(i + 1, lua.create_string(&**word)?)?;
+    }
+    Ok(list)
 }
