@@ -7,7 +7,7 @@ use crate::base::tr;
 use crate::check::{Book, Outcome};
 use crate::explain::blame::Blame;
 use crate::explain::outage::names;
-use crate::explain::summary::{Lost, MAX_NAMES, Summary, abbreviated_names};
+use crate::explain::summary::{Lost, Summary, abbreviated_names};
 use crate::report::{Report, Tone, counted};
 use crate::service::Account;
 use crate::world::World;
@@ -156,8 +156,7 @@ impl<'a> Ending<'a> {
                 let name = &self.directory.entry(node).name;
                 lost.iter().any(|lost| lost.masters.contains(name))
             }),
-            // A finding that abbreviates its list of sentinels stays beside the cause.
-            ProblemKind::Tilt if problem.nodes.len() <= MAX_NAMES => {
+            ProblemKind::Tilt => {
                 let sentinels: Vec<String> =
                     problem.nodes.iter().map(|&node| self.directory.names(&[node])).collect();
                 lost.iter().any(|lost| lost.in_tilt == sentinels)

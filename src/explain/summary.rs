@@ -29,7 +29,7 @@ use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
 /// The number of names from which on a list ends with "and N more".
-pub(crate) const MAX_NAMES: usize = 4;
+const MAX_NAMES: usize = 4;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Summary {
