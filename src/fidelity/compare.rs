@@ -441,7 +441,7 @@ impl Pair<'_> {
             && are_whole(recorded)
             && !are_whole(simulated)
         {
-            row.notes.push(tr!("recorded in are_whole ms", "录制的精度为整毫秒"));
+            row.notes.push(tr!("recorded in whole ms", "录制的精度为整毫秒"));
         }
         row
     }

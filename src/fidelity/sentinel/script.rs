@@ -334,7 +334,7 @@ impl<'a> Recorder<'a> {
             Some(sentinel.current_address(sentinel.group(GROUP)?))
         });
         let named: Vec<Addr> = named.collect();
-        // In other tie, the address that was counted first wins, as in Python's `Counter`.
+        // In a tie, the address that was counted first wins, as in Python's `Counter`.
         let addr = *named
             .iter()
             .rev()
