@@ -1,25 +1,27 @@
 //! Chooses the chart that suits an experiment.
 
-use std::collections::BTreeMap;
+mod comparison;
+mod series;
 
-use super::chart::{Axis, Bar, Bars, Chart, Estimate, Grid, Histogram, Line, Lines};
+use super::chart::{Axis, Bar, Bars, Chart, Estimate, Histogram, Line, Lines};
 use super::chart::{MAX_BARS, MAX_LINES, MAX_STRIPS, Plot};
 use super::conclusion::{Conclusion, Sentence};
 use super::format::capitalised;
 use super::numeric::NumericSweep;
-use super::scorecard::{self, Role, Row, Side, Strength};
+use super::scorecard::{self, Role, Row, Strength};
 use super::sheets::usual_phases;
 use super::statistic::Measure;
 use super::study::Study;
 use super::takeaway::Exhibit;
-use super::{Scale, availability, course, dots};
+use super::{Scale, course, dots};
 use crate::base::tr;
-use crate::lab::binomial::share_interval;
 use crate::lab::bounds::{Sample, Value};
-use crate::lab::metric::{EndDependence, Metric};
+use crate::lab::metric::Metric;
+use crate::trace::phase::Phase;
+use comparison::best_plot;
+pub(super) use comparison::{bars, grid};
+pub(super) use series::Series;
 
-/// A heat map with more rows or columns has no room for its numbers.
-const MAX_CELLS: usize = 20;
 /// The number of steps to which a cumulative distribution is reduced.
 const STEPS: usize = 500;
 
@@ -41,7 +43,7 @@ pub(super) fn main_chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
         && let Some(allowed) = metric.allowed_downtime()
     {
         let series = Series::of_incidents(study, metric, sentence.exhibits[0].row, allowed);
-        return with_titles(study, &series, title, comparison(study, &series));
+        return with_titles(study, &series, title, best_plot(study, &series));
     }
     chart(study, sentence)
 }
@@ -84,7 +86,7 @@ pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
         dots::chart(study, sentence)
     } else {
         let series = Series::of_row(study, row, measure);
-        with_titles(study, &series, title, comparison(study, &series))
+        with_titles(study, &series, title, best_plot(study, &series))
     }
 }
 
@@ -111,94 +113,6 @@ pub(super) fn axis(study: &Study<'_>, row: &Row) -> Axis {
         capitalised(&scorecard::label(study, row))
     };
     Axis { title, scale: row.metric.scale() }
-}
-
-/// One figure for each of some points of the grid.
-pub(super) struct Series {
-    axis: Axis,
-    /// What the figure is, and what its spread is.
-    centre: String,
-    spread: Option<String>,
-    estimates: BTreeMap<usize, Estimate>,
-}
-
-impl Series {
-    fn new(axis: Axis, centre: String, spread: Option<String>) -> Series {
-        Series { axis, centre, spread, estimates: BTreeMap::new() }
-    }
-
-    fn of_row(study: &Study<'_>, row: &Row, measure: Measure) -> Series {
-        if matches!(measure, Measure::Typical | Measure::Mean) {
-            let centre = tr!("typical trial", "典型的试验");
-            let mut series = Series::new(axis(study, row), centre, Some(all_trials()));
-            series.estimates.extend(row.measured().filter_map(|it| Some((it.point, typical(it)?))));
-            return series;
-        }
-        let mut title = capitalised(&scorecard::label(study, row));
-        if let Measure::ShareFrom(level) = measure {
-            title =
-                tr!("{title}: at least {}", "{title}：至少 {}", row.metric.scale().exact(level));
-        }
-        let mut series = Series::new(
-            Axis { title, scale: Scale::Share },
-            tr!("share of trials", "试验所占的比例"),
-            Some(tr!("95% confidence interval", "95% 置信区间")),
-        );
-        for side in row.measured() {
-            let count = measure.count(row, side);
-            let interval = share_interval(count, side.trials.len());
-            let share = Estimate::of(Value::Exact(count as f64 / side.trials.len() as f64));
-            let spread = Some((interval.low, interval.high));
-            series.estimates.insert(side.point, Estimate { spread, ..share });
-        }
-        series
-    }
-
-    fn of_incidents(study: &Study<'_>, metric: &Metric, row: &Row, allowed: f64) -> Series {
-        let axis = Axis { title: capitalised(&study.label(metric)), scale: Scale::Number };
-        let mut series =
-            Series::new(axis, tr!("from the mean downtime", "按平均不可用时长计算"), None);
-        for side in row.measured() {
-            let count = availability::incidents(side, allowed).unwrap_or(0.0);
-            if count.is_finite() {
-                let not_recovered = side.never_recovered();
-                let estimate = Estimate { not_recovered, ..Estimate::of(Value::Exact(count)) };
-                series.estimates.insert(side.point, estimate);
-            }
-        }
-        series
-    }
-
-    /// Returns the median of a metric at each point, or its mean if it is a count.
-    pub fn of_centres(study: &Study<'_>, metric: &Metric) -> Series {
-        let centre = match metric.dependence() {
-            EndDependence::Count | EndDependence::Flag => tr!("mean", "平均值"),
-            EndDependence::Time | EndDependence::Total => tr!("median", "中位数"),
-        };
-        let axis = Axis { title: capitalised(&study.label(metric)), scale: metric.scale() };
-        let mut series = Series::new(axis, centre, Some(all_trials()));
-        for point in study.points() {
-            let sample = study.sample(point, metric);
-            let estimate = Estimate::median(&sample, sample.len() - sample.exact().len());
-            if let Some((estimate, value)) = estimate.zip(study.centre(point, metric)) {
-                series.estimates.insert(point, Estimate { value, ..estimate });
-            }
-        }
-        series
-    }
-
-    fn at(&self, point: usize) -> Option<Estimate> {
-        self.estimates.get(&point).copied()
-    }
-}
-
-fn all_trials() -> String {
-    tr!("lowest to highest trial", "最低到最高的试验")
-}
-
-fn typical(side: &Side) -> Option<Estimate> {
-    let estimate = Estimate::median(&side.sample(), side.never_recovered())?;
-    Some(Estimate { value: side.typical().unwrap_or(estimate.value), ..estimate })
 }
 
 pub(super) fn with_titles(study: &Study<'_>, series: &Series, title: String, plot: Plot) -> Chart {
@@ -231,145 +145,33 @@ pub(super) fn with_titles(study: &Study<'_>, series: &Series, title: String, plo
     Chart { title, subtitle: study.subject(), caption, plot }
 }
 
-/// The values of one sweep, in one colour for each value of another sweep.
-struct SweepLayout {
-    sweep: usize,
-    legend_title: String,
-    colours: Vec<ColourGroup>,
-}
-
-struct ColourGroup {
-    name: String,
-    /// One for each value of the sweep.
-    estimates: Vec<Option<Estimate>>,
-}
-
-fn comparison(study: &Study<'_>, series: &Series) -> Plot {
-    let layout = match study.keys().len() {
-        1 => {
-            let estimates = (0..study.results.grid.points.len()).map(|it| series.at(it)).collect();
-            let colours = vec![ColourGroup { name: String::new(), estimates }];
-            SweepLayout { sweep: 0, legend_title: String::new(), colours }
-        }
-        2 if study.faults.is_empty() => by_other_sweep(study, series),
-        _ => return bars(study, series),
-    };
-    let colours = layout.colours.len();
-    let count = colours * study.values(layout.sweep).len();
-    let numeric =
-        NumericSweep::of(study, layout.sweep).filter(|sweep| sweep.is_spread() || count > MAX_BARS);
-    match numeric {
-        Some(numeric) if colours <= MAX_LINES => lines(series, layout, numeric),
-        _ if colours > 1 && colours <= MAX_LINES && count <= MAX_BARS => {
-            grouped_bars(study, series, layout)
-        }
-        _ => grid(study, series).unwrap_or_else(|| bars(study, series)),
-    }
-}
-
-fn by_other_sweep(study: &Study<'_>, series: &Series) -> SweepLayout {
-    let rank = |sweep: usize| (NumericSweep::of(study, sweep).is_some(), study.values(sweep).len());
-    let (sweep, other) = if rank(1) > rank(0) { (1, 0) } else { (0, 1) };
-    let names = study.values(other).into_iter();
-    let mut colours = Vec::from_iter(names.map(|name| ColourGroup { name, estimates: Vec::new() }));
-    for (index, point) in study.results.grid.points.iter().enumerate() {
-        colours[point.at[other]].estimates.push(series.at(index));
-    }
-    SweepLayout { sweep, legend_title: study.keys().swap_remove(other), colours }
-}
-
-fn lines(series: &Series, layout: SweepLayout, numeric: NumericSweep) -> Plot {
-    let line = |ColourGroup { name, estimates }| {
-        let points = numeric.values.iter().filter_map(|it| Some((it.number, estimates[it.index]?)));
-        Line { name, points: points.collect() }
-    };
-    Plot::Lines(Lines {
-        lines: layout.colours.into_iter().map(line).collect(),
-        x: numeric.axis,
-        y: series.axis.clone(),
-        legend_title: layout.legend_title,
-        guides: Vec::new(),
-    })
-}
-
-fn grouped_bars(study: &Study<'_>, series: &Series, layout: SweepLayout) -> Plot {
-    let mut bars = Vec::new();
-    for (index, label) in study.values(layout.sweep).into_iter().enumerate() {
-        for (colour, ColourGroup { estimates, .. }) in layout.colours.iter().enumerate() {
-            bars.push(Bar { series: colour, ..Bar::new(label.clone(), estimates[index]) });
-        }
-    }
-    Plot::Bars(Bars {
-        axis: series.axis.clone(),
-        labels_title: study.keys().swap_remove(layout.sweep),
-        legend_title: layout.legend_title,
-        legend: layout.colours.into_iter().map(|colour| colour.name).collect(),
-        bars,
-    })
-}
-
-/// Draws one bar for each point.
-pub(super) fn bars(study: &Study<'_>, series: &Series) -> Plot {
-    let bar = |(&point, &estimate)| Bar::new(study.values_label(point), Some(estimate));
-    Plot::Bars(Bars {
-        axis: series.axis.clone(),
-        labels_title: study.keys().join(" / "),
-        legend_title: String::new(),
-        legend: Vec::new(),
-        bars: series.estimates.iter().take(MAX_BARS).map(bar).collect(),
-    })
-}
-
-/// Draws a heat map. `None` unless there are two sweeps that fit.
-pub(super) fn grid(study: &Study<'_>, series: &Series) -> Option<Plot> {
-    let [rows_title, columns_title] = study.keys().try_into().ok()?;
-    let rows = study.values(0);
-    let columns = study.values(1);
-    if rows.len().max(columns.len()) > MAX_CELLS {
-        return None;
-    }
-    let cells = (0..rows.len() * columns.len()).map(|p| series.at(p)).collect();
-    Some(Plot::Grid(Grid {
-        scale: series.axis.scale,
-        rows_title,
-        rows,
-        columns_title,
-        columns,
-        cells,
-    }))
-}
-
 /// Draws the median length of each phase of the outage. `None` if no trial has one.
 pub(super) fn phases(study: &Study<'_>) -> Option<Chart> {
     let mut points = study.points();
     points.truncate(MAX_BARS);
-    let usual = Vec::from_iter(points.iter().map(|&point| usual_phases(study, point)));
-    let mut phases: Vec<_> = usual.iter().flatten().map(|(phase, _)| *phase).collect();
+    let mut phases = Vec::new();
+    for &point in &points {
+        phases.extend(usual_phases(study, point).into_iter().map(|(phase, _)| phase));
+    }
     phases.sort();
     phases.dedup();
     let mut bars = Vec::new();
-    for (point, usual) in points.into_iter().zip(&usual) {
+    for point in points {
         let label = study.values_label(point);
-        let length = |phase| match usual.iter().find(|(other, _)| other == phase) {
-            Some((_, metric)) => study.centre(point, metric)?.exact(),
-            None => Some(0.0),
-        };
-        let parts: Option<Vec<f64>> = phases.iter().map(length).collect();
-        bars.push(match parts {
-            Some(parts) if !usual.is_empty() => {
+        bars.push(match phase_lengths(study, point, &phases) {
+            Some(parts) => {
                 let total = Estimate::of(Value::Exact(parts.iter().sum()));
                 Bar { parts, ..Bar::new(label, Some(total)) }
             }
-            _ => Bar::new(label, None),
+            None => Bar::new(label, None),
         });
     }
     if bars.iter().all(|bar| bar.estimate.is_none()) {
         return None;
     }
+    let title = tr!("Time since the fault", "故障后经过的时间");
     let plot = Plot::Bars(Bars {
-        axis: Axis {
-            title: tr!("Time since the fault", "故障后经过的时间"), scale: Scale::Time
-        },
+        axis: Axis { title, scale: Scale::Time },
         labels_title: study.keys().join(" / "),
         legend_title: String::new(),
         legend: phases.iter().map(|phase| phase.name().to_string()).collect(),
@@ -384,6 +186,20 @@ pub(super) fn phases(study: &Study<'_>) -> Option<Chart> {
         ),
         plot,
     })
+}
+
+/// Returns the median length of each phase at a point, or 0 for one that is unusual there. `None`
+/// if the point has no phases, or if one of its medians is not known.
+fn phase_lengths(study: &Study<'_>, point: usize, phases: &[Phase]) -> Option<Vec<f64>> {
+    let usual = usual_phases(study, point);
+    if usual.is_empty() {
+        return None;
+    }
+    let length = |phase: &Phase| match usual.iter().find(|(other, _)| other == phase) {
+        Some((_, metric)) => study.centre(point, metric)?.exact(),
+        None => Some(0.0),
+    };
+    phases.iter().map(length).collect()
 }
 
 /// Draws the cumulative distribution of a metric in each variant. `None` if no variant has it, or
