@@ -14,21 +14,7 @@ use crate::report::grouped;
 
 pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
     let sides = &sentence.exhibits[0].row.sides;
-    let mut exhibits = sentence.exhibits.clone();
-    exhibits.dedup_by(|a, b| std::ptr::eq(drawn_row(study, a.row), drawn_row(study, b.row)));
-    let mut panels = Vec::new();
-    for drawn in exhibits.iter().map(|exhibit| drawn_row(study, exhibit.row)) {
-        let is_of_panel = |it: &&Exhibit<'_>| std::ptr::eq(drawn_row(study, it.row), drawn);
-        let findings = sentence.exhibits.iter().filter(is_of_panel).filter_map(|it| it.finding);
-        panels.push(panel(study, drawn, &Vec::from_iter(findings)));
-    }
-    // The same harm under two faults is drawn to one scale.
-    if let [first, second] = &mut panels[..]
-        && first.axis.title == second.axis.title
-    {
-        first.highest = first.highest.max(second.highest);
-        second.highest = first.highest;
-    }
+    let panels = panels(study, &sentence.exhibits);
     let mut caption = tr!("Each dot is a trial.", "每个点是一次试验。");
     if panels.iter().flat_map(|panel| &panel.strips).any(|strip| strip.is_worse) {
         caption = tr!("{caption} Orange: worse in this respect.", "{caption}橙色：在这方面较差。");
@@ -40,6 +26,26 @@ pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
         panels,
     });
     Chart { title: sentence.text.clone(), subtitle: study.subject(), caption, plot }
+}
+
+/// Returns a panel for each row that is drawn, with all findings about it.
+fn panels(study: &Study<'_>, exhibits: &[Exhibit<'_>]) -> Vec<StripPanel> {
+    let mut rows = Vec::from_iter(exhibits.iter().map(|exhibit| drawn_row(study, exhibit.row)));
+    rows.dedup_by(|a, b| std::ptr::eq(*a, *b));
+    let mut panels = Vec::new();
+    for row in rows {
+        let about_row = exhibits.iter().filter(|it| std::ptr::eq(drawn_row(study, it.row), row));
+        let findings = Vec::from_iter(about_row.filter_map(|exhibit| exhibit.finding));
+        panels.push(panel(study, row, &findings));
+    }
+    // The same harm under two faults is drawn to one scale.
+    if let [first, second] = &mut panels[..]
+        && first.axis.title == second.axis.title
+    {
+        first.highest = first.highest.max(second.highest);
+        second.highest = first.highest;
+    }
+    panels
 }
 
 /// Returns the row whose values are drawn for a row. Trials that never recover are drawn at the

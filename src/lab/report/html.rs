@@ -31,17 +31,9 @@ pub fn page(results: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
 pub(crate) fn render(study: &Study<'_>) -> String {
     let conclusion = Conclusion::of(study);
     let mut page = HtmlReport::default();
-    page.element("h1", &conclusion.first().text);
-    for sentence in &conclusion.sentences[1..] {
-        page.paragraph("second", &sentence.text);
-    }
-    page.paragraph("aside", &study.subject());
-    let scorecard = scorecard::sheet(study, &conclusion, Some(SCORECARD_LINES));
-    page.sheet(&scorecard);
-    if let Some(legend) = scorecard::verdict_legend(study, &scorecard) {
-        page.paragraph("aside", &legend);
-    }
     let failures = Failures::of(study);
+    let scorecard = scorecard::sheet(study, &conclusion, Some(SCORECARD_LINES));
+    add_answer(&mut page, study, &conclusion, &scorecard);
     if let Some(failures) = &failures {
         page.paragraph("failed", &failures.summary);
     }
@@ -49,28 +41,12 @@ pub(crate) fn render(study: &Study<'_>) -> String {
     for warning in verdict::warnings(study).iter().chain(&study.notes).chain(&idle_sweeps) {
         page.paragraph("warning", warning);
     }
-    page.figure(&plots::main_chart(study, conclusion.first()), "conclusion");
-    for sheet in availability::sheets(study) {
-        page.sheet(&sheet);
-    }
-    if let Some(remark) = verdict::client_remark(study) {
-        page.paragraph("aside", &remark);
-    }
-    if let Some(ReplayHint { intro, command }) = worst_trial(study, &conclusion) {
-        page.element("p", &intro);
-        page.preformatted(&command);
-    }
+    add_evidence(&mut page, study, &conclusion);
     if let Some(failures) = &failures {
         page.element("h2", &tr!("Why trials failed", "未通过的原因"));
         page.sheet(&failures.sheet(tr!("reason", "原因"), usize::MAX));
     }
-    let heading = tr!("Requests over time", "请求随时间的变化");
-    if !plots::is_about_requests(&study.asked_metrics)
-        && let Some(chart) = plots::requests(study, heading.clone())
-    {
-        page.element("h2", &heading);
-        page.figure(&chart, "requests");
-    }
+    add_requests(&mut page, study);
     let whole = scorecard::sheet(study, &conclusion, None);
     if whole.rows.len() > scorecard.rows.len() {
         page.element("h2", &tr!("The whole scorecard", "完整的记分卡"));
@@ -78,14 +54,50 @@ pub(crate) fn render(study: &Study<'_>) -> String {
     }
     sections(&mut page, study, &conclusion);
     appendix(&mut page, study);
-    format!(
-        "<!doctype html>\n<html lang=\"{}\"><head><meta charset=\"utf-8\">\
-         <meta name=\"viewport\" content=\"width=device-width\">\n<title>{}</title>\n\
-         <style>\n{STYLE}</style></head>\n<body>\n{}</body></html>\n",
-        Lang::current().name(),
-        escape(&study.subject()),
-        page.body
-    )
+    page.into_document(&study.subject())
+}
+
+fn add_answer(
+    page: &mut HtmlReport,
+    study: &Study<'_>,
+    conclusion: &Conclusion<'_>,
+    scorecard: &Sheet,
+) {
+    page.element("h1", &conclusion.first().text);
+    for sentence in &conclusion.sentences[1..] {
+        page.paragraph("second", &sentence.text);
+    }
+    page.paragraph("aside", &study.subject());
+    page.sheet(scorecard);
+    if let Some(legend) = scorecard::verdict_legend(study, scorecard) {
+        page.paragraph("aside", &legend);
+    }
+}
+
+/// Adds the main chart, and what a reader needs in order to check it.
+fn add_evidence(page: &mut HtmlReport, study: &Study<'_>, conclusion: &Conclusion<'_>) {
+    page.figure(&plots::main_chart(study, conclusion.first()), "conclusion");
+    for sheet in availability::sheets(study) {
+        page.sheet(&sheet);
+    }
+    if let Some(remark) = verdict::client_remark(study) {
+        page.paragraph("aside", &remark);
+    }
+    if let Some(ReplayHint { intro, command }) = worst_trial(study, conclusion) {
+        page.element("p", &intro);
+        page.preformatted(&command);
+    }
+}
+
+/// Adds the requests over time, unless they were asked for and so belong in the main chart.
+fn add_requests(page: &mut HtmlReport, study: &Study<'_>) {
+    let heading = tr!("Requests over time", "请求随时间的变化");
+    if !plots::is_about_requests(&study.asked_metrics)
+        && let Some(chart) = plots::requests(study, heading.clone())
+    {
+        page.element("h2", &heading);
+        page.figure(&chart, "requests");
+    }
 }
 
 /// Adds a section for each metric that matters.
@@ -103,17 +115,21 @@ fn sections(page: &mut HtmlReport, study: &Study<'_>, conclusion: &Conclusion<'_
         page.sheet(&sheets::details(study, metric));
         page.sheet(&sheets::differences(study, metric));
         if *metric == study.downtime {
-            if let Some(chart) = plots::phases(study) {
-                page.element("h3", &chart.title);
-                page.figure(&chart, "phases");
-            }
-            if study.is_comparison()
-                && let Some(chart) = plots::cumulative(study, metric)
-            {
-                page.element("h3", &chart.title);
-                page.figure(&chart, "distribution");
-            }
+            add_downtime_charts(page, study);
         }
+    }
+}
+
+fn add_downtime_charts(page: &mut HtmlReport, study: &Study<'_>) {
+    if let Some(chart) = plots::phases(study) {
+        page.element("h3", &chart.title);
+        page.figure(&chart, "phases");
+    }
+    if study.is_comparison()
+        && let Some(chart) = plots::cumulative(study, &study.downtime)
+    {
+        page.element("h3", &chart.title);
+        page.figure(&chart, "distribution");
     }
 }
 
@@ -156,6 +172,17 @@ struct HtmlReport {
 }
 
 impl HtmlReport {
+    fn into_document(self, title: &str) -> String {
+        format!(
+            "<!doctype html>\n<html lang=\"{}\"><head><meta charset=\"utf-8\">\
+             <meta name=\"viewport\" content=\"width=device-width\">\n<title>{}</title>\n\
+             <style>\n{STYLE}</style></head>\n<body>\n{}</body></html>\n",
+            Lang::current().name(),
+            escape(title),
+            self.body
+        )
+    }
+
     fn element(&mut self, tag: &str, text: &str) {
         let _ = writeln!(self.body, "<{tag}>{}</{tag}>", markup(text));
     }

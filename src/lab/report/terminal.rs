@@ -12,6 +12,8 @@ use crate::base::tr;
 use crate::lab::metric::{EndDependence, Metric};
 use crate::report::{DEFAULT_WIDTH, Report, Tone, counted, wrap::wrap};
 
+/// The number of lines with which a report begins.
+const ANSWER_LINES: usize = 3;
 /// The numbers of rows and of reasons for failures that fit on one screen with the rest.
 const ROWS: usize = 12;
 const REASONS: usize = 3;
@@ -21,11 +23,9 @@ pub(super) const VARIANTS: usize = 12;
 pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
     let conclusion = Conclusion::of(study);
     let failures = Failures::of(study);
-    let lines = if failures.is_some() { 2 } else { 3 };
-    let mut shown = conclusion.sentences.len();
-    while shown > 1 && wrap(&conclusion.text(shown), DEFAULT_WIDTH).len() > lines {
-        shown -= 1;
-    }
+    // The line on failures takes the place of one line of the conclusion.
+    let lines = if failures.is_some() { ANSWER_LINES - 1 } else { ANSWER_LINES };
+    let shown = sentences_that_fit(&conclusion, lines);
     report.answer(Tone::Strong, conclusion.text(shown));
     if let Some(failures) = &failures {
         report.answer(Tone::Bad, &failures.summary);
@@ -49,10 +49,7 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
     }
     remarks(report, study);
     if let Some(failures) = &failures {
-        report.blank();
-        let title = tr!("reason for exit code 1", "退出码为 1 的原因");
-        let most = if is_verbose { usize::MAX } else { REASONS };
-        table(report, &failures.sheet(title, most));
+        add_failures(report, failures);
     }
     if is_verbose && study.is_comparison() {
         comparison_details(report, study);
@@ -64,6 +61,19 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
         report.text(intro);
         report.command(command);
     }
+}
+
+/// Returns how many sentences of the conclusion fit into these lines, but at least 1.
+fn sentences_that_fit(conclusion: &Conclusion<'_>, lines: usize) -> usize {
+    let fits = |&count: &usize| wrap(&conclusion.text(count), DEFAULT_WIDTH).len() <= lines;
+    (2..=conclusion.sentences.len()).rfind(fits).unwrap_or(1)
+}
+
+fn add_failures(report: &mut Report, failures: &Failures) {
+    let title = tr!("reason for exit code 1", "退出码为 1 的原因");
+    let most = if report.is_verbose() { usize::MAX } else { REASONS };
+    report.blank();
+    table(report, &failures.sheet(title, most));
 }
 
 fn add_scorecard(report: &mut Report, study: &Study<'_>, conclusion: &Conclusion<'_>) {
@@ -185,25 +195,39 @@ pub(super) struct ReplayHint {
     pub command: String,
 }
 
+/// Suggests replaying the trial with the worst harm, or else the first one that failed.
 pub(super) fn worst_trial(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Option<ReplayHint> {
-    let differs =
-        |it: &&Exhibit<'_>| it.finding.is_some_and(|it| it.strength >= Strength::Suspected);
-    let cited = conclusion.first().exhibits.iter().filter(differs).map(|exhibit| exhibit.row);
-    let is_harm = |row: &&Row| row.is_judged() && row.role != Role::Cost;
-    for row in cited.chain(&study.scorecard.rows).filter(is_harm) {
-        if let Some((side, amount)) = highest(row) {
-            let seed = study.results.grid.identity.first_seed.wrapping_add(amount.trial);
-            let intro = tr!("Replay the worst trial:", "回放最差的一次试验：");
-            return Some(ReplayHint { intro, command: study.replay_command(side.point, seed) });
+    if let Some(command) = replay_of_worst_harm(study, conclusion) {
+        return Some(ReplayHint {
+            intro: tr!("Replay the worst trial:", "回放最差的一次试验："),
+            command,
+        });
+    }
+    let command = replay_of_first_failure(study)?;
+    let intro = tr!("Replay the first trial that failed:", "回放第一次未通过的试验：");
+    Some(ReplayHint { intro, command })
+}
+
+/// Prefers the harms in which the first sentence finds a difference.
+fn replay_of_worst_harm(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Option<String> {
+    let mut rows = Vec::new();
+    for Exhibit { row, finding } in &conclusion.first().exhibits {
+        if finding.is_some_and(|finding| finding.strength >= Strength::Suspected) {
+            rows.push(*row);
         }
     }
-    for point in study.checked_points() {
-        if let Some(row) = study.trials(point).iter().find(|row| !row.ok) {
-            let intro = tr!("Replay the first trial that failed:", "回放第一次未通过的试验：");
-            return Some(ReplayHint { intro, command: study.replay_command(point, row.seed) });
-        }
-    }
-    None
+    rows.extend(&study.scorecard.rows);
+    rows.retain(|row| row.is_judged() && row.role != Role::Cost);
+    let (side, amount) = rows.into_iter().find_map(highest)?;
+    let seed = study.results.grid.identity.first_seed.wrapping_add(amount.trial);
+    Some(study.replay_command(side.point, seed))
+}
+
+fn replay_of_first_failure(study: &Study<'_>) -> Option<String> {
+    study.checked_points().into_iter().find_map(|point| {
+        let failed = study.trials(point).iter().find(|row| !row.ok)?;
+        Some(study.replay_command(point, failed.seed))
+    })
 }
 
 /// Returns the first trial with the highest value of a row, unless that is zero.

@@ -8,6 +8,12 @@ use crate::base::tr;
 use crate::lab::report::Scale;
 use crate::lab::report::charts::{INK, SOFT};
 
+/// In pixels.
+const MAX_LABEL_WIDTH: f64 = 300.0;
+const CELL_GAP: f64 = 3.0;
+/// A cell above this share of the highest value is so dark that its text is white.
+const DARK_SHARE: f64 = 0.55;
+
 pub(crate) struct Grid {
     pub scale: Scale,
     pub rows_title: String,
@@ -25,7 +31,7 @@ impl Grid {
         area.top += 34.0;
         area.bottom -= X_AXIS_HEIGHT;
         let widest = self.rows.iter().map(|label| title.width(label)).fold(0.0, f64::max);
-        let label_room = widest.min(300.0);
+        let label_room = widest.min(MAX_LABEL_WIDTH);
         area.left += label_room + 20.0;
         let width = (area.right - area.left) / self.columns.len() as f64;
         let height = (area.bottom - area.top) / self.rows.len() as f64;
@@ -43,24 +49,43 @@ impl Grid {
         let middle = f64::midpoint(area.left, area.right);
         canvas.text(&self.columns_title, title.centred(), (middle, area.bottom + 56.0));
 
-        let high = self.cells.iter().flatten().map(|cell| cell.value.low()).fold(0.0, f64::max);
-        for (i, cell) in self.cells.iter().enumerate() {
-            let x = area.left + width * (i % self.columns.len()) as f64;
-            let y = area.top + height * (i / self.columns.len()) as f64;
-            let value = cell.map(|cell| cell.value);
-            let share = value.map_or(0.0, |value| value.low() / high.max(f64::MIN_POSITIVE));
-            let right = x + width - 3.0;
-            canvas.rectangle((x, y), (right, y + height - 3.0), shade(share).to_rgba());
-            if cell.is_some_and(Estimate::is_open) {
-                let corner = [(right - size, y), (right, y), (right, y + size)];
-                canvas.polygon(&corner, WARNING.to_rgba());
-            }
-            let ink = Font::new(size, if share > 0.55 { WHITE } else { INK }).centred();
-            let is_endless = cell.is_some_and(|cell| cell.never_recovers);
-            let text =
-                if is_endless { tr!("no end", "无法恢复") } else { self.scale.cell(value) };
-            canvas.text(&text, ink, (x + width / 2.0, y + height / 2.0));
+        let highest = self.cells.iter().flatten().map(|cell| cell.value.low()).fold(0.0, f64::max);
+        for (i, &estimate) in self.cells.iter().enumerate() {
+            let left = area.left + width * (i % self.columns.len()) as f64;
+            let top = area.top + height * (i / self.columns.len()) as f64;
+            let share = estimate.map_or(0.0, |it| it.value.low() / highest.max(f64::MIN_POSITIVE));
+            let cell = GridCell { left, top, width, height, text_size: size };
+            cell.draw(canvas, estimate, share, self.scale);
         }
+    }
+}
+
+/// The place of one value, in pixels.
+struct GridCell {
+    left: f64,
+    top: f64,
+    width: f64,
+    height: f64,
+    text_size: f64,
+}
+
+impl GridCell {
+    /// `share` is the ratio of the value to the highest one.
+    fn draw(&self, canvas: &Canvas<'_, '_>, estimate: Option<Estimate>, share: f64, scale: Scale) {
+        let GridCell { left, top, width, height, text_size } = *self;
+        let right = left + width - CELL_GAP;
+        canvas.rectangle((left, top), (right, top + height - CELL_GAP), shade(share).to_rgba());
+        if estimate.is_some_and(Estimate::is_open) {
+            let corner = [(right - text_size, top), (right, top), (right, top + text_size)];
+            canvas.polygon(&corner, WARNING.to_rgba());
+        }
+        let text = match estimate {
+            Some(estimate) if estimate.never_recovers => tr!("no end", "无法恢复"),
+            _ => scale.cell(estimate.map(|estimate| estimate.value)),
+        };
+        let ink = if share > DARK_SHARE { WHITE } else { INK };
+        let centre = (left + width / 2.0, top + height / 2.0);
+        canvas.text(&text, Font::new(text_size, ink).centred(), centre);
     }
 }
 

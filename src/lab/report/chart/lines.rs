@@ -11,6 +11,10 @@ use crate::report::wrap::wrap;
 pub(crate) const MAX_LINES: usize = COLOURS.len();
 /// A line with more points has no dots, except for hollow ones.
 const MAX_DOTS: usize = 16;
+/// The room before the first and after the last point, in pixels.
+const X_MARGIN: f64 = 80.0;
+/// Points that are at least this many pixels apart get a tick and a label each.
+const LABEL_ROOM: f64 = 64.0;
 
 pub(crate) struct Lines {
     pub x: Axis,
@@ -42,6 +46,14 @@ impl Lines {
         self.points().any(|(_, estimate)| estimate.is_open())
     }
 
+    /// Returns the x of all points in ascending order, each once.
+    fn x_values(&self) -> Vec<f64> {
+        let mut values: Vec<f64> = self.points().map(|(x, _)| *x).collect();
+        values.sort_by(f64::total_cmp);
+        values.dedup();
+        values
+    }
+
     fn y_limit(&self) -> f64 {
         let mut high = self.points().map(|(_, estimate)| estimate.top()).fold(0.0, f64::max);
         for guide in &self.guides {
@@ -59,15 +71,14 @@ impl Lines {
         canvas.legend(&mut area, &self.legend_title, &names);
         let y = canvas.y_axis(&mut area, &self.y, self.y_limit());
 
-        let mut xs: Vec<f64> = self.points().map(|(x, _)| *x).collect();
-        xs.sort_by(f64::total_cmp);
-        xs.dedup();
+        let xs = self.x_values();
         let range = (xs.first().copied().unwrap_or(0.0), xs.last().copied().unwrap_or(1.0));
-        let x = Ruler::new(&self.x, range, (area.left + 80.0, area.right - 80.0));
+        let x = Ruler::new(&self.x, range, (area.left + X_MARGIN, area.right - X_MARGIN));
         let gaps = xs.windows(2).map(|pair| x.pixel_of(pair[1]) - x.pixel_of(pair[0]));
         let room = gaps.fold(f64::INFINITY, f64::min);
-        let is_sparse = room >= 64.0;
-        canvas.x_axis(area, &x, &if is_sparse { xs } else { x.ticks(10) });
+        let is_sparse = room >= LABEL_ROOM;
+        let ticks = if is_sparse { xs } else { x.ticks(10) };
+        canvas.x_axis(area, &x, &ticks);
 
         let place = |at: f64, value: f64| (x.pixel_of(at), y.pixel_of(value));
         for (i, line) in self.lines.iter().enumerate() {

@@ -181,19 +181,9 @@ impl Chart {
 
     /// Returns where the plot may begin.
     fn draw_title(&self, canvas: &Canvas<'_, '_>) -> f64 {
-        let mut font = Font::new(30.0, INK).bold();
-        for (lines, size) in [(2, 25.0), (3, 22.0)] {
-            if wrap(&self.title, font.columns(TEXT_WIDTH)).len() > lines {
-                font = Font::new(size, INK).bold();
-            }
-        }
+        let font = title_font(&self.title);
         let mut top = 54.0;
-        // Lines of similar length look better than a full one and a single word.
-        let most = font.columns(TEXT_WIDTH);
-        let count = wrap(&self.title, most).len();
-        let columns =
-            (most * 2 / 3..most).find(|&columns| wrap(&self.title, columns).len() == count);
-        for line in wrap(&self.title, columns.unwrap_or(most)) {
+        for line in wrap_evenly(&self.title, font.columns(TEXT_WIDTH)) {
             canvas.text(&line, font, (MARGIN, top));
             top += font.size * 1.3;
         }
@@ -221,4 +211,24 @@ impl Chart {
         }
         bottom - 4.0
     }
+}
+
+/// Returns the font of a title. A long one gets a smaller font.
+fn title_font(title: &str) -> Font {
+    let lines = |font: Font| wrap(title, font.columns(TEXT_WIDTH)).len();
+    let mut font = Font::new(30.0, INK).bold();
+    if lines(font) > 2 {
+        font.size = 25.0;
+    }
+    if lines(font) > 3 {
+        font.size = 22.0;
+    }
+    font
+}
+
+/// Wraps a text into lines of similar length, which look better than a full one and a single word.
+fn wrap_evenly(text: &str, most: usize) -> Vec<String> {
+    let greedy = wrap(text, most);
+    let mut narrower = (most * 2 / 3..most).map(|columns| wrap(text, columns));
+    narrower.find(|lines| lines.len() == greedy.len()).unwrap_or(greedy)
 }

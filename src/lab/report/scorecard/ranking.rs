@@ -39,17 +39,10 @@ impl Scorecard {
         let mut is_before_lead = true;
         for row in self.rows.iter().filter(|row| row.is_judged()) {
             is_before_lead &= row.metric != lead.row.metric;
-            let winner = &row.sides[lead.low.variant];
-            let mut prices = Vec::from_iter(row.measured().flat_map(|it| row.findings(winner, it)));
-            prices.retain(|finding| {
-                let is_graver =
-                    is_before_lead || std::ptr::eq(row, lead.row) && finding.level > lead.level;
-                finding.high.variant == winner.variant && is_price(finding, lead, is_graver)
-            });
-            if let Some(price) = self.against_best_rival(prices) {
-                all.extend(
-                    self.gain_over(price.low.variant, lead).map(|gain| TradeOff { gain, price }),
-                );
+            if let Some(price) = self.against_best_rival(prices_in(row, lead, is_before_lead))
+                && let Some(gain) = self.gain_over(price.low.variant, lead)
+            {
+                all.push(TradeOff { gain, price });
             }
         }
         all.into_iter().min_by_key(|TradeOff { price, .. }| {
@@ -108,6 +101,21 @@ fn higher_on<'a>(rows: &[&'a Row], high: usize, low: usize) -> impl Iterator<Ite
 
 fn is_about_data(metric: &Metric) -> bool {
     matches!(metric, Metric::DataWiped | Metric::Lost | Metric::TwoMasters | Metric::StaleReads)
+}
+
+/// Returns the findings of a row that count against the low side of the `lead`. A row before that
+/// of the lead has a graver harm, and so has a higher level in the lead's own row.
+fn prices_in<'a>(row: &'a Row, lead: &Finding<'_>, is_before_lead: bool) -> Vec<Finding<'a>> {
+    let winner = &row.sides[lead.low.variant];
+    let is_row_of_lead = std::ptr::eq(row, lead.row);
+    let mut prices = Vec::new();
+    for finding in row.measured().flat_map(|side| row.findings(winner, side)) {
+        let is_graver = is_before_lead || is_row_of_lead && finding.level > lead.level;
+        if finding.high.variant == winner.variant && is_price(&finding, lead, is_graver) {
+            prices.push(finding);
+        }
+    }
+    prices
 }
 
 /// Returns whether a finding against the winner is worth weighing against the `lead`.
