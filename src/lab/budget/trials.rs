@@ -108,32 +108,44 @@ impl TimeoutTrials {
 
     pub fn add_pauses(&mut self, count: usize, tick: Tick<'_>) {
         let done = self.failed_over.len();
-        let pauses = par_map_while(count, |index| tick().then(|| self.pause(done + index))?);
+        let pauses =
+            par_map_while(count, |index| if tick() { self.pause(done + index) } else { None });
         self.failed_over.extend(pauses);
+    }
+
+    fn sample(&self, metric: &Metric) -> Sample {
+        self.runs.iter().filter_map(|run| metric.value(run)).collect()
+    }
+
+    /// Returns the lengths of each phase that some run has, by the phase's key.
+    fn phases(&self) -> Vec<(&'static str, Sample)> {
+        let mut phases = Vec::new();
+        for key in metric::phase_keys() {
+            let lengths = self.sample(&Metric::Phase(key.into()));
+            if !lengths.is_blank() {
+                phases.push((key, lengths));
+            }
+        }
+        phases
+    }
+
+    fn runs_with_new_master(&self) -> usize {
+        let has_sentinels = self.scenario.plan.has_sentinels();
+        let takeover = if has_sentinels { Metric::NewMaster } else { Metric::SlotsServed };
+        self.sample(&takeover).exact().len()
     }
 
     pub fn measure(self) -> MeasuredCost {
         let runs = &self.runs;
-        let sample =
-            |metric: Metric| Sample::from_iter(runs.iter().filter_map(|it| metric.value(it)));
-        let outage = sample(Metric::Outage);
-        let new_master = if self.scenario.plan.has_sentinels() {
-            Metric::NewMaster
-        } else {
-            Metric::SlotsServed
-        };
-        let keys = metric::phase_keys().into_iter();
-        let mut phases = Vec::from_iter(keys.map(|key| (key, sample(Metric::Phase(key.into())))));
-        phases.retain(|(_, lengths)| !lengths.is_blank());
+        let outage = self.sample(&Metric::Outage);
+        let phases = self.phases();
+        let exact_phases = phases.iter().map(|(key, all)| (key.to_string(), all.exact().to_vec()));
         let paused = self.failed_over.len();
         let failovers = self.failed_over.iter().filter(|&&failed_over| failed_over).count();
         let long_pauses = self.long_pauses_per_week();
         let cost = Cost {
             timeout: self.timeout,
-            phases: phases
-                .iter()
-                .map(|(key, all)| (key.to_string(), all.exact().to_vec()))
-                .collect(),
+            phases: exact_phases.collect(),
             unserved: runs.len() - outage.exact().len(),
             outage: outage.exact().to_vec(),
             paused,
@@ -145,7 +157,7 @@ impl TimeoutTrials {
             runs: runs.len(),
             not_recovered: runs.iter().filter(|run| !metric::has_recovered(run)).count(),
             with_failover: runs.iter().filter(|run| Metric::Failovers.is_positive(run)).count(),
-            with_new_master: sample(new_master).exact().len(),
+            with_new_master: self.runs_with_new_master(),
             has_result: runs.iter().any(metric::has_failover_or_ended_outage),
             false_per_week_at_most: long_pauses * share_interval(failovers, paused).high,
             outage,

@@ -138,10 +138,8 @@ fn add_request_metrics(metrics: &mut Metrics, experience: &Experience) {
         metrics.insert(Metric::LatencyMax.name(), Some(ms(max)));
     }
     if experience.reads > 0 {
-        metrics.insert(
-            Metric::StaleAge.name(),
-            Some(ms(experience.stale_ages.max().unwrap_or_default())),
-        );
+        let oldest = experience.stale_ages.max().unwrap_or_default();
+        metrics.insert(Metric::StaleAge.name(), Some(ms(oldest)));
     }
 }
 
@@ -210,7 +208,8 @@ fn add_client_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
             gaps.map(|(_, gap)| gap.unwrap_or((w.now() + wait).since(formed))).max()
         };
         let gap = longest_after(Dur::ZERO);
-        let is_growing = longest_after(Dur(10)) != gap;
+        // A gap that is not over would be longer a moment later.
+        let is_growing = longest_after(Dur::us(10)) != gap;
         if is_growing || !metric::has_recovered(metrics) {
             metrics.insert(Metric::GapOf(group.into()).name(), None);
             metrics.insert(Metric::GapAtLeast(group.into()).name(), gap.map(ms));

@@ -115,13 +115,14 @@ impl Metric {
     /// Reads the name under which trials store a metric.
     pub(crate) fn parse(name: &str) -> Metric {
         let known = match name.split_once(": ") {
-            Some((family, argument)) => METRICS
-                .iter()
-                .find(|known| known.name.split_once(": ").is_some_and(|(it, _)| it == family))
-                .map(|known| (known.new)(argument.into())),
+            Some((family, argument)) => {
+                let definition = METRICS.iter().find(|known| family_of(known.name) == Some(family));
+                definition.map(|known| (known.new)(argument.into()))
+            }
             None if name.starts_with('#') => Metric::parse_later(name),
             None => {
-                METRICS.iter().find(|known| known.name == name).map(|it| (it.new)(String::new()))
+                let definition = METRICS.iter().find(|known| known.name == name);
+                definition.map(|known| (known.new)(String::new()))
             }
         };
         known.unwrap_or_else(|| Metric::Other(name.into()))
@@ -132,7 +133,9 @@ impl Metric {
         let (number, moment) = name.strip_prefix('#')?.split_once(' ')?;
         let number = number.parse().ok().filter(|&number| number > 1)?;
         let (moment, _) = Times::default().moments().into_iter().find(|(it, _)| *it == moment)?;
-        Some(Metric::Later(number, Box::new(Metric::parse(moment)))).filter(|it| it.name() == name)
+        let metric = Metric::Later(number, Box::new(Metric::parse(moment)));
+        // Other spellings of the number, such as `#02`, are not names.
+        (metric.name() == name).then_some(metric)
     }
 
     /// Returns the name under which trials store the metric.
@@ -142,8 +145,8 @@ impl Metric {
         }
         let argument = self.argument().unwrap_or_default();
         let Some(known) = self.definition() else { return argument.into() };
-        match known.name.split_once(": ") {
-            Some((family, _)) => format!("{family}: {argument}"),
+        match family_of(known.name) {
+            Some(family) => format!("{family}: {argument}"),
             None => known.name.into(),
         }
     }
@@ -313,6 +316,11 @@ impl Metric {
         let percent: f64 = target.strip_suffix('%')?.trim().parse().ok()?;
         (0.0..100.0).contains(&percent).then(|| (MONTH * (100.0 - percent) / 100.0).round())
     }
+}
+
+/// Returns the part of a name before its placeholder, such as `stuck` of `stuck: CLIENT`.
+fn family_of(name: &str) -> Option<&str> {
+    name.split_once(": ").map(|(family, _)| family)
 }
 
 impl From<SyncCause> for Metric {

@@ -21,7 +21,7 @@ use super::metric::{self, Metric};
 use super::parallel::par_map_while;
 use crate::base::{Dur, Error, Lang, error, listed, text, tr};
 use crate::check::recovery::RunLength;
-use crate::check::{InvariantStatus, Run, Violation};
+use crate::check::{CheckedRun, InvariantStatus, Run, Violation};
 use crate::scenario::Scenario;
 pub use ending::{Ending, Operator};
 use events::headline_events;
@@ -205,14 +205,31 @@ pub(crate) fn examine_runs_of_length(
         Some(true) => {}
         Some(false) => {
             let others = OtherSeeds::run(question, length, go);
-            return if go(0) {
-                Err(other_outcome_error(question, &seen, others))
-            } else {
-                Ok(None)
-            };
+            if !go(0) {
+                return Ok(None);
+            }
+            return Err(other_outcome_error(question, &seen, others));
         }
         None => return Err(undecided_error(question, end, &seen)),
     }
+    Ok(search_branches(question, length, OriginalRun { formed, whole, end }, go))
+}
+
+/// A run that has the requested outcome.
+struct OriginalRun {
+    /// Its state when the deployment was formed.
+    formed: Run,
+    whole: CheckedRun,
+    end: Dur,
+}
+
+/// Returns `None` if the search is stopped before every branch point has a completed branch.
+fn search_branches(
+    question: &Question<'_>,
+    length: RunLength,
+    OriginalRun { formed, whole, end }: OriginalRun,
+    go: &(dyn Fn(u64) -> bool + Sync),
+) -> Option<Examined> {
     // The answer is also JSON, so it is in English.
     let seen = Lang::En.scope(|| question.ending.evidence(&whole));
     let violation = match question.ending.invariant_status(&whole) {
@@ -223,7 +240,7 @@ pub(crate) fn examine_runs_of_length(
     let mut search = BranchSearch::new(question, length, &events, go);
     let futures_run = search.survey(formed, end);
     if futures_run == 0 {
-        return Ok(None);
+        return None;
     }
     let leaps = search.find_leaps();
     // If the survey was stopped early, there are too few branches to call anything certain.
@@ -232,7 +249,7 @@ pub(crate) fn examine_runs_of_length(
     let BranchSearch { moments, unfinished, is_stopped, .. } = search;
     let stopped = is_stopped.then_some(Stopped { futures_run, futures: question.futures });
     let answer = Answer { seen, end_us: end.0, moments, leaps, certain_from_us, stopped };
-    Ok(Some(Examined { answer, unfinished, violation }))
+    Some(Examined { answer, unfinished, violation })
 }
 
 fn undecided_error(question: &Question<'_>, end: Dur, seen: &str) -> Error {
