@@ -174,10 +174,8 @@ fn introduction(defect: &Defect, example: &Scenario, first: Option<&Violation>) 
     let Defect { scenario, invariants, .. } = defect;
     // A generated scenario's description just restates its invariants, whereas a hand-written one
     // has a real title and explanation.
-    let story =
-        scenario.teaches.iter().filter(|text| invariants.iter().all(|i| i.doc != text.as_str()));
-    let story: Vec<String> =
-        story.zip(1..).map(|(text, n)| format!("{n}. {}\n", escape_markdown(text))).collect();
+    let mut story = Vec::from_iter(&scenario.teaches);
+    story.retain(|text| invariants.iter().all(|invariant| invariant.doc != text.as_str()));
     let heading = match first {
         Some(violation) if story.is_empty() => &violation.title(),
         _ => &scenario.title,
@@ -187,8 +185,10 @@ fn introduction(defect: &Defect, example: &Scenario, first: Option<&Violation>) 
     if story.is_empty() {
         out += &numbered_steps(&scenario.plan);
     }
-    let _ = writeln!(out, "{}", story.concat());
-    out
+    for (number, text) in (1..).zip(story) {
+        let _ = writeln!(out, "{number}. {}", escape_markdown(text));
+    }
+    out + "\n"
 }
 
 fn cost(scenario: &Scenario, outcome: &Outcome) -> String {
@@ -244,19 +244,17 @@ pub(super) fn numbered_steps(plan: &Plan) -> String {
 pub(super) fn node_table(scenario: &Scenario) -> String {
     let mut w = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
     w.run_until_formed();
-    let rows = scenario.plan.nodes.iter().map(|n| {
-        let role = match role_of(&w, &n.name) {
-            _ if n.sentinel.is_some() => "sentinel".into(),
+    let mut table = String::from("| node | address | role at the start |\n| --- | --- | --- |");
+    for node in &scenario.plan.nodes {
+        let role = match role_of(&w, &node.name) {
+            _ if node.sentinel.is_some() => "sentinel".into(),
             Role::ReplicaOf(master) => format!("replica of {}", escape_markdown(&master)),
             Role::Down => "not started".into(),
             Role::Master | Role::Replica => "master".into(),
         };
-        format!("\n| {} | {} | {role} |", escape_markdown(&n.name), n.addr())
-    });
-    format!(
-        "| node | address | role at the start |\n| --- | --- | --- |{}",
-        rows.collect::<String>()
-    )
+        let _ = write!(table, "\n| {} | {} | {role} |", escape_markdown(&node.name), node.addr());
+    }
+    table
 }
 
 /// Describes an action in plain English, for readers who don't know the scenario syntax.

@@ -8,7 +8,7 @@ use crate::check::{CheckedRun, InvariantResult, run_checked};
 use crate::files::printable;
 use crate::redis::registry::NodeName;
 use crate::scenario::Scenario;
-use crate::trace::{Fact, Level, LogLevel, Names as _, log::Logger, read};
+use crate::trace::{Fact, HostId, Level, LogLevel, Names as _, NodeId, log::Logger, read};
 use crate::world::World;
 
 /// Stands in the column of nodes for steps and violations.
@@ -65,16 +65,8 @@ fn sorted_rows<'a>(scenario: &Scenario, run: &'a CheckedRun) -> Vec<TimelineRow<
 
 /// Returns the log lines of all nodes, with names instead of node ids.
 fn log_rows(w: &World) -> Vec<TimelineRow<'_>> {
-    // A node that is down when the run ends has no bus state, so take its id from other nodes'
-    // PFAIL events.
-    let suspected = w.trace.events.iter().filter_map(|e| match e.fact {
-        Fact::Pfail { node } => Some((w.names.owner(node)?, node)),
-        _ => None,
-    });
-    let ids: BTreeSet<_> =
-        w.node_hosts().filter_map(|h| Some((h, w.node_id(h)?))).chain(suspected).collect();
     let mut rows = if w.is_real() { real_lines(w) } else { simulated_lines(w) };
-    for (host, id) in ids {
+    for (host, id) in node_ids(w) {
         let hex = w.names.node_hex(id).to_string();
         let name = format!("<{}>", w.names.host_name(host));
         for row in &mut rows {
@@ -84,17 +76,28 @@ fn log_rows(w: &World) -> Vec<TimelineRow<'_>> {
     rows
 }
 
+fn node_ids(w: &World) -> BTreeSet<(HostId, NodeId)> {
+    // A node that is down when the run ends has no bus state, so take its id from other nodes'
+    // PFAIL events.
+    let suspected = w.trace.events.iter().filter_map(|e| match e.fact {
+        Fact::Pfail { node } => Some((w.names.owner(node)?, node)),
+        _ => None,
+    });
+    let running = w.node_hosts().filter_map(|host| Some((host, w.node_id(host)?)));
+    running.chain(suspected).collect()
+}
+
 fn simulated_lines(w: &World) -> Vec<TimelineRow<'_>> {
     let mut all = Vec::new();
     let mut logger = Logger::default();
     let mut lines = Vec::new();
     for (i, e) in w.trace.events.iter().enumerate() {
         logger.lines(&w.trace.events, i, &w.names, &mut lines);
-        for line in
-            lines.drain(..).filter(|line| is_important(&e.fact) && line.level >= LogLevel::Notice)
-        {
-            let nodes = vec![w.names.host_name(e.host)];
-            all.push(TimelineRow { at: e.at, nodes, text: line.text });
+        for line in lines.drain(..) {
+            if is_important(&e.fact) && line.level >= LogLevel::Notice {
+                let nodes = vec![w.names.host_name(e.host)];
+                all.push(TimelineRow { at: e.at, nodes, text: line.text });
+            }
         }
     }
     all

@@ -33,20 +33,39 @@ pub(crate) fn scenario(seed: u64, version: Version) -> Result<Scenario, Error> {
     let name = &servers[rng.below(servers.len() as u32) as usize].name;
     let begin = Dur::ms(rng.below64(WINDOW.as_ms() / 2));
     let end = begin + Dur::ms(rng.below64(LONGEST_FAULT.as_ms()));
-    let [fault, repair] = disk_fault(name, &mut rng);
+    let DiskFault { fault, repair } = DiskFault::draw(name, &mut rng);
     plan.steps.extend([Step { at: begin, action: fault }, Step { at: end, action: repair }]);
     plan.steps.sort_by_key(|step| step.at);
     scenario.script.end = scenario.script.end.max(end + plan.recovery_time());
     Ok(scenario)
 }
 
-/// Returns a fault, and the action that ends it.
-fn disk_fault(name: &str, rng: &mut Rng) -> [Action; 2] {
-    let node = || name.to_string();
-    match rng.below(4) {
-        0 => [true, false].map(|full| Action::DiskFull { node: node(), full }),
-        1 => [Dur::ms(300), Dur::ZERO].map(|extra| Action::SlowDisk { node: node(), extra }),
-        2 => [Action::Crash { node: node() }, Action::Start { node: node(), wipe: false }],
-        _ => [Action::Terminate { node: node() }, Action::Restart { node: node(), wipe: false }],
+/// A fault after which the contents or the speed of a disk matter, and the action that ends it.
+struct DiskFault {
+    fault: Action,
+    repair: Action,
+}
+
+impl DiskFault {
+    fn draw(name: &str, rng: &mut Rng) -> DiskFault {
+        let node = || name.to_string();
+        match rng.below(4) {
+            0 => DiskFault {
+                fault: Action::DiskFull { node: node(), full: true },
+                repair: Action::DiskFull { node: node(), full: false },
+            },
+            1 => DiskFault {
+                fault: Action::SlowDisk { node: node(), extra: Dur::ms(300) },
+                repair: Action::SlowDisk { node: node(), extra: Dur::ZERO },
+            },
+            2 => DiskFault {
+                fault: Action::Crash { node: node() },
+                repair: Action::Start { node: node(), wipe: false },
+            },
+            _ => DiskFault {
+                fault: Action::Terminate { node: node() },
+                repair: Action::Restart { node: node(), wipe: false },
+            },
+        }
     }
 }

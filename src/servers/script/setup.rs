@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
+use std::sync::Arc;
 
 use super::templates::{WRITERS, fill};
 use super::{port_of, sleep_command};
@@ -9,7 +10,7 @@ use crate::base::Dur;
 use crate::check::{Outcome, Role, ledger, role_of};
 use crate::files::shell_quote;
 use crate::scenario::Scenario;
-use crate::slot::key_slot;
+use crate::slot::{SlotSet, key_slot};
 use crate::world::World;
 use crate::world::plan::{Formation, NodeSpec, Plan};
 
@@ -34,14 +35,15 @@ pub(super) fn formation_commands(w: &World, plan: &Plan) -> String {
     let nodes = plan.nodes.iter().filter(|node| node.start.is_by_itself());
     let ports = Vec::from_iter(nodes.clone().map(|node| node.conf.port.to_string()));
     let members = Vec::from_iter(nodes.filter(|node| node.conf.cluster_enabled));
-    let mut lines = vec![
+    let mut lines = Vec::new();
+    if let Some(password) = plan.password() {
+        lines.push(format!("export REDISCLI_AUTH={}", shell_quote(&password)));
+    }
+    lines.extend([
         format!("started=\"{}\"", ports.join(" ")),
         format!("{EACH} start \"$p\"; done"),
         format!("{EACH} logged 'Ready to accept|Sentinel ID' \"$p\"; done"),
-    ];
-    if let Some(password) = plan.password() {
-        lines.insert(0, format!("export REDISCLI_AUTH={}", shell_quote(&password)));
-    }
+    ]);
     let mut calm = Dur::ZERO;
     if let Some(first) = members.first() {
         lines.extend(cluster_commands(w, plan, &members));
@@ -75,23 +77,15 @@ fn cluster_commands(w: &World, plan: &Plan, members: &[&NodeSpec]) -> Vec<String
         }
         epoch += 1;
         lines.push(format!("ask {port} cluster set-config-epoch {epoch}"));
-        let claim = w
-            .host(&node.name)
-            .and_then(|host| w.bus(host))
-            .map(|bus| w.names.slots(bus.me().slots));
-        for range in claim.map(|slots| slots.ranges()).unwrap_or_default() {
-            lines.push(format!(
-                "ask {port} cluster addslots $(seq {} {})",
-                range.start(),
-                range.end()
-            ));
+        for range in slots_of(w, &node.name).map(|slots| slots.ranges()).unwrap_or_default() {
+            let (first, last) = range.into_inner();
+            lines.push(format!("ask {port} cluster addslots $(seq {first} {last})"));
         }
     }
-    lines.push(format!("{EACH} ask \"$p\" cluster meet 127.0.0.1 {}; done", members[0].conf.port));
-    lines.push(format!(
-        "{EACH} await \"$p\" cluster_known_nodes:{} cluster info; done",
-        members.len()
-    ));
+    let first_port = members[0].conf.port;
+    let count = members.len();
+    lines.push(format!("{EACH} ask \"$p\" cluster meet 127.0.0.1 {first_port}; done"));
+    lines.push(format!("{EACH} await \"$p\" cluster_known_nodes:{count} cluster info; done"));
     lines.push(format!("{EACH} ask \"$p\" cluster myid > \"$dir/$p/id\"; done"));
     lines.extend(replicas.into_iter().chain(synced));
     lines.push(format!("{EACH} await \"$p\" cluster_state:ok cluster info; done"));
@@ -120,15 +114,16 @@ pub(super) fn writers(
 
 /// Returns a key that belongs to the node's shard.
 fn key_in_shard(formed: &World, node: &NodeSpec) -> Option<String> {
-    let master = if let Role::ReplicaOf(name) = role_of(formed, &node.name) {
-        name
-    } else {
-        node.name.clone()
+    let slots = match role_of(formed, &node.name) {
+        Role::ReplicaOf(master) => slots_of(formed, &master),
+        _ => slots_of(formed, &node.name),
     };
-    let slots = formed
-        .host(&master)
-        .and_then(|host| formed.bus(host))
-        .map(|bus| formed.names.slots(bus.me().slots));
     let mut keys = (0..1_000_000).map(|k| format!("k{k}"));
-    keys.find(|key| slots.as_ref().is_none_or(|slots| slots.contains(key_slot(key.as_bytes()))))
+    keys.find(|key| slots.is_none_or(|slots| slots.contains(key_slot(key.as_bytes()))))
+}
+
+/// Returns the slots that a node claims. `None` outside a cluster.
+fn slots_of<'a>(w: &'a World, node: &str) -> Option<&'a Arc<SlotSet>> {
+    let bus = w.bus(w.host(node)?)?;
+    Some(w.names.slots(bus.me().slots))
 }
