@@ -155,6 +155,16 @@ impl Judgement {
             Judgement::Differs(rows.into_iter().map(text::difference).collect())
         }
     }
+
+    fn table_cell(&self) -> String {
+        match self {
+            Judgement::Agrees => "agrees".into(),
+            Judgement::Differs(metrics) => {
+                format!("**differs**: {}", metrics[0].replace('|', "\\|"))
+            }
+            Judgement::CannotRun(_) => "cannot run".into(),
+        }
+    }
 }
 
 /// The results of many scenarios.
@@ -177,7 +187,7 @@ pub(crate) struct Judged {
 }
 
 /// How many scenarios agree with a program, differ from it, and cannot run on it.
-#[derive(Default)]
+#[derive(Clone, Copy, Default)]
 struct Counts {
     agree: usize,
     differ: usize,
@@ -207,16 +217,19 @@ impl Agreement {
         !self.differences().is_empty()
     }
 
-    fn counts(&self, program: usize) -> Counts {
-        let mut counts = Counts::default();
+    /// Returns the counts of each program.
+    fn counts(&self) -> Vec<Counts> {
+        let mut all = vec![Counts::default(); self.titles.len()];
         for Judged { results, .. } in &self.scenarios {
-            match results[program] {
-                Judgement::Agrees => counts.agree += 1,
-                Judgement::Differs(_) => counts.differ += 1,
-                Judgement::CannotRun(_) => counts.cannot_run += 1,
+            for (counts, result) in all.iter_mut().zip(results) {
+                match result {
+                    Judgement::Agrees => counts.agree += 1,
+                    Judgement::Differs(_) => counts.differ += 1,
+                    Judgement::CannotRun(_) => counts.cannot_run += 1,
+                }
             }
         }
-        counts
+        all
     }
 
     fn differences(&self) -> Vec<Difference<'_>> {
@@ -233,7 +246,7 @@ impl Agreement {
 
     pub fn describe(&self, report: &mut Report) {
         let differences = self.differences();
-        let counts = Vec::from_iter((0..self.titles.len()).map(|program| self.counts(program)));
+        let counts = self.counts();
         let compared = counts.iter().map(|counts| counts.agree + counts.differ).sum::<usize>();
         let agree = compared - differences.len();
         let compared = counted(compared, "comparison", "次比较");
@@ -273,42 +286,57 @@ impl Agreement {
 
     /// Returns the tables of the book's page.
     pub fn markdown(&self) -> String {
-        let titles = self.titles.join(" | ");
-        let rule = |cell: &str| cell.repeat(self.titles.len());
-        let mut out = format!(
-            "Each comparison begins with {} real and {} simulated trials. The programs are `{}`.\n\n\
-             | scenarios that | {titles} |\n| --- |{}\n",
+        let introduction = format!(
+            "Each comparison begins with {} real and {} simulated trials. The programs are `{}`.\n",
             self.real_trials,
             self.simulated_trials,
-            self.programs.join("`, `"),
-            rule(" ---: |")
+            self.programs.join("`, `")
         );
-        let counts = Vec::from_iter((0..self.titles.len()).map(|program| self.counts(program)));
+        [introduction, self.counts_table(), self.results_table(), self.obstacles_table()].join("\n")
+    }
+
+    /// Begins a table that has a column for each program.
+    fn table_head(&self, first_title: &str, alignment: &str) -> String {
+        let titles = self.titles.join(" | ");
+        let rules = format!(" {alignment} |").repeat(self.titles.len());
+        format!("| {first_title} | {titles} |\n| --- |{rules}\n")
+    }
+
+    fn counts_table(&self) -> String {
+        let counts = self.counts();
         let cells = |count: fn(&Counts) -> usize| {
             Vec::from_iter(counts.iter().map(|counts| count(counts).to_string())).join(" | ")
         };
+        let mut out = self.table_head("scenarios that", "---:");
         let _ = writeln!(out, "| agree | {} |", cells(|counts| counts.agree));
         let _ = writeln!(out, "| differ | {} |", cells(|counts| counts.differ));
         let _ = writeln!(out, "| cannot run | {} |", cells(|counts| counts.cannot_run));
-        let _ = writeln!(out, "\n| scenario | {titles} |\n| --- |{}", rule(" --- |"));
-        let mut obstacles: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        out
+    }
+
+    fn results_table(&self) -> String {
+        let mut out = self.table_head("scenario", "---");
         for Judged { name, results } in &self.scenarios {
             let _ = write!(out, "| `{name}` |");
             for result in results {
-                let _ = match result {
-                    Judgement::Agrees => write!(out, " agrees |"),
-                    Judgement::Differs(metrics) => {
-                        write!(out, " **differs**: {} |", metrics[0].replace('|', "\\|"))
-                    }
-                    Judgement::CannotRun(why) => {
-                        obstacles.entry(&why[0]).or_default().insert(name);
-                        write!(out, " cannot run |")
-                    }
-                };
+                let _ = write!(out, " {} |", result.table_cell());
             }
             out.push('\n');
         }
-        out += "\n| cannot run on real servers | because |\n| --- | --- |\n";
+        out
+    }
+
+    /// Lists the scenarios that cannot run, by their first reason.
+    fn obstacles_table(&self) -> String {
+        let mut obstacles: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for Judged { name, results } in &self.scenarios {
+            for result in results {
+                if let Judgement::CannotRun(why) = result {
+                    obstacles.entry(&why[0]).or_default().insert(name);
+                }
+            }
+        }
+        let mut out = String::from("| cannot run on real servers | because |\n| --- | --- |\n");
         for (why, names) in obstacles {
             let _ = writeln!(out, "| `{}` | {why} |", Vec::from_iter(names).join("`, `"));
         }

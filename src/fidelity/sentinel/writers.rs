@@ -1,5 +1,6 @@
 //! Metrics about the acknowledged writes of the simulated clients.
 
+use crate::base::NodeTime;
 use crate::lab::measure::{Metrics, round1};
 use crate::redis::{Addr, tools::clients::sentinel::SentinelClient};
 use crate::trace::HostId;
@@ -9,28 +10,33 @@ use crate::world::World;
 pub fn report(w: &World, writer: HostId, final_master: Option<HostId>, metrics: &mut Metrics) {
     let Some(client) = w.sentinel_client(writer) else { return };
     let name = &client.spec.prefix;
-    let gaps = client.acks.windows(2).map(|pair| pair[1].1.since(pair[0].1).0 as f64 / 1000.0);
-    let gap = gaps.fold(0.0, f64::max);
-    if let Some(db) = final_master.and_then(|h| w.db(h)) {
-        let kept = |n: u64| db.get(format!("{name}:{n}").as_bytes()).is_some();
-        let lost = client.acks.iter().filter(|(n, _, _)| !kept(*n)).count();
+    let times = Vec::from_iter(client.acks.iter().map(|&(_, at, _)| at));
+    let gaps = times.windows(2).map(|pair| pair[1].since(pair[0]).0 as f64 / 1000.0);
+    let longest_gap = gaps.fold(0.0, f64::max);
+    metrics.insert(format!("longest_ack_gap:{name}"), Some(round1(longest_gap)));
+    if let Some(db) = final_master.and_then(|master| w.db(master)) {
+        let keys = client.acks.iter().map(|(number, ..)| format!("{name}:{number}"));
+        let lost = keys.filter(|key| db.get(key.as_bytes()).is_none()).count();
         metrics.insert(format!("acked_lost:{name}"), Some(lost as f64));
     }
-    metrics.insert(format!("longest_ack_gap:{name}"), Some(round1(gap)));
 }
 
 /// Returns when a node other than the old master first acknowledged a write after `t0`, in ms since
 /// `t0`.
 pub fn first_write_elsewhere(client: &SentinelClient, old: Addr, t0: f64) -> Option<f64> {
-    let at = |t: crate::base::NodeTime| t.0 as f64 / 1000.0;
-    client
-        .acks
-        .iter()
-        .find(|(_, t, a)| client.addrs[*a] != old && at(*t) >= t0)
-        .map(|(_, t, _)| round1(at(*t) - t0))
+    for &(_, at, addr_index) in &client.acks {
+        if client.addrs[addr_index] != old && ms(at) >= t0 {
+            return Some(round1(ms(at) - t0));
+        }
+    }
+    None
 }
 
 /// Returns the times of all acknowledgements in ms since `t0`.
 pub fn ack_times(client: &SentinelClient, t0: f64) -> Vec<f64> {
-    client.acks.iter().map(|(_, t, _)| t.0 as f64 / 1000.0 - t0).collect()
+    client.acks.iter().map(|&(_, at, _)| ms(at) - t0).collect()
+}
+
+fn ms(clock: NodeTime) -> f64 {
+    clock.0 as f64 / 1000.0
 }
