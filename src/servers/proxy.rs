@@ -47,8 +47,12 @@ fn both_ways(from: &[String], to: &[String]) -> BTreeSet<Link> {
 /// What has been read from a connection, and waits to be forwarded.
 struct HeldMessage {
     due: Instant,
-    /// `None` for the end of the connection.
-    bytes: Option<Vec<u8>>,
+    message: Message,
+}
+
+enum Message {
+    Data(Vec<u8>),
+    Closed,
 }
 
 #[derive(Default)]
@@ -90,6 +94,7 @@ impl Proxy {
             .collect();
         for (i, (node, home)) in plan.nodes.iter().zip(homes).enumerate() {
             let ip = own_ip(i);
+            // The configuration is the first file of a node's folder.
             let (_, conf) = &mut home.files[0];
             TcpListener::bind((ip, 0)).map_err(|e| {
                 error!(
@@ -220,34 +225,45 @@ impl Network {
     }
 
     /// Forwards messages in order, holding each one until its delay has elapsed and the link is up.
-    fn forward(&self, mut from: &TcpStream, mut to: &TcpStream, link: &Link) {
+    fn forward(&self, from: &TcpStream, mut to: &TcpStream, link: &Link) {
         let _ = to.set_nodelay(true);
         let mut held: VecDeque<HeldMessage> = VecDeque::new();
         let mut buffer = vec![0; 65_536];
         loop {
             let wait = held.front().map(|next| next.due.saturating_duration_since(Instant::now()));
             if wait == Some(Duration::ZERO) && !self.is_cut(link) {
-                let Some(bytes) = held.pop_front().and_then(|next| next.bytes) else { break };
+                let Some(Message::Data(bytes)) = held.pop_front().map(|next| next.message) else {
+                    break;
+                };
                 if to.write_all(&bytes).is_err() {
                     break;
                 }
                 continue;
             }
+            // A message that is due but still held waits for its link to heal.
             let wait = wait.map(|wait| if wait.is_zero() { POLL } else { wait });
-            if held.back().is_some_and(|last| last.bytes.is_none()) {
+            if held.back().is_some_and(|last| matches!(last.message, Message::Closed)) {
                 sleep(wait.unwrap_or(POLL));
                 continue;
             }
-            let bytes = match from.set_read_timeout(wait).and_then(|()| from.read(&mut buffer)) {
-                Err(e) if matches!(e.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {
-                    continue;
-                }
-                Ok(0) | Err(_) => None,
-                Ok(count) => Some(buffer[..count].to_vec()),
-            };
-            held.push_back(HeldMessage { due: Instant::now() + self.delay(link), bytes });
+            if let Some(message) = read_within(from, wait, &mut buffer) {
+                held.push_back(HeldMessage { due: Instant::now() + self.delay(link), message });
+            }
         }
         let _ = to.shutdown(Shutdown::Both);
+    }
+}
+
+/// Returns `None` if nothing arrives before the timeout.
+fn read_within(
+    mut from: &TcpStream,
+    timeout: Option<Duration>,
+    buffer: &mut [u8],
+) -> Option<Message> {
+    match from.set_read_timeout(timeout).and_then(|()| from.read(buffer)) {
+        Err(e) if matches!(e.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => None,
+        Ok(0) | Err(_) => Some(Message::Closed),
+        Ok(count) => Some(Message::Data(buffer[..count].to_vec())),
     }
 }
 
