@@ -6,9 +6,10 @@ use std::path::Path;
 
 use serde_json::Value;
 use slotscope::scenario;
+use slotscope::tui::lesson::progress::Progress;
 
 use super::lists::{self, files, released_names};
-use super::versions_with;
+use super::{versions, versions_with};
 use crate::support::program::{output, program};
 use crate::support::sweep;
 
@@ -98,11 +99,27 @@ fn names_of_invariants_and_faults_still_exist() {
 
 #[test]
 fn every_stored_scenario_and_lesson_opens() {
-    for version in super::versions() {
+    for version in versions() {
         for file in files(&version) {
             if file.extension().is_some_and(|extension| extension == "toml") {
                 scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));
             }
+        }
+    }
+}
+
+#[test]
+fn reads_the_progress_of_a_learner() {
+    for version in versions() {
+        let file = version.join("lessons");
+        let text = fs::read_to_string(&file).expect("the file of progress");
+        let done = Progress::load(&file);
+        assert_eq!(done.0.len(), text.lines().count());
+        assert_eq!(done.passed(), text.matches(" passed ").count());
+        assert!(done.passed() > 0);
+        for name in done.0.keys() {
+            let lesson = scenario::load(Path::new(name));
+            assert!(lesson.is_ok_and(|s| s.lesson.is_some()), "{name} is no lesson any more");
         }
     }
 }

@@ -1,0 +1,83 @@
+//! Scenarios that a release saved, such as findings, sessions and branches, still tell their story.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::Value;
+
+use super::{copy_to_temp_dir, json, rows, versions_with, whole_lines};
+use crate::support::program::{output, program};
+
+#[track_caller]
+fn assert_passes(scenario: &Path) {
+    let run = output(program(["run"]).arg(scenario));
+    assert_eq!(run.code, Some(0), "{}: {}", scenario.display(), run.text());
+}
+
+/// These scenarios expect a broken check, so they succeed as long as the engine behaves the same.
+#[test]
+fn a_saved_finding_still_breaks_its_check() {
+    for file in [
+        "hunt.toml",
+        "half-hunt/no-ghost-keys-11/scenario.toml",
+        "half-hunt/no-lost-time-8/scenario.toml",
+        "report/scenario.toml",
+        "two-builds/valkey-9.1.0+a54269a7/seed-1/scenario.toml",
+    ] {
+        for version in versions_with(file) {
+            assert_passes(&version.join(file));
+        }
+    }
+}
+
+#[test]
+fn scenarios_with_the_new_keys_of_a_release_pass() {
+    for version in versions_with("new") {
+        for entry in fs::read_dir(version.join("new")).expect("a folder") {
+            assert_passes(&entry.expect("an entry").path());
+        }
+    }
+}
+
+#[test]
+fn a_copied_scenario_finds_its_configuration_files() {
+    for version in versions_with("copied") {
+        assert_passes(&version.join("copied/14-sentinel-config.toml"));
+    }
+}
+
+/// The digest covers the commands of the clients, but only the same model repeats it.
+#[test]
+fn replays_a_session_of_real_clients() {
+    for version in versions_with("session.toml") {
+        let report = json(&version, &["run", "session.toml", "--format", "json"], &[0]);
+        let stored = fs::read_to_string(version.join("session.json")).expect("the stored report");
+        let stored: Value = serde_json::from_str(&stored).expect("JSON");
+        assert_eq!(report["failovers"][0]["victim"], stored["failovers"][0]["victim"]);
+        assert!(report["service"]["outage_ms"].as_f64() > Some(0.0), "n1 is killed");
+        if report["model"] == stored["model"] {
+            assert_eq!(report["digest"], stored["digest"]);
+        }
+    }
+}
+
+/// The saved actions contradict some of the scenario's expectations. Since release 3, the player
+/// replaces those.
+#[test]
+fn a_saved_branch_keeps_its_actions() {
+    for version in versions_with("branch.toml") {
+        let dir = copy_to_temp_dir(&version);
+        let words = ["run", "branch.toml", "--format", "json", "--trace", "trace.jsonl"];
+        let text = fs::read_to_string(version.join("branch.toml")).expect("a scenario");
+        let is_adapted = text.contains("# not true in this run:");
+        let report = json(dir.path(), &words, &[if is_adapted { 0 } else { 1 }]);
+        let verdicts = report["expectations"].as_array().expect("expectations");
+        let failed = verdicts.iter().filter(|v| v["ok"] == false).count();
+        assert!(failed < verdicts.len(), "{failed} of {}", verdicts.len());
+        assert_eq!(failed == 0, is_adapted);
+        let trace = rows(&whole_lines(&dir.path().join("trace.jsonl")));
+        let has =
+            |host: &str, fact: &str| trace.iter().any(|e| e["host"] == host && e["fact"] == fact);
+        assert!(has("n2", "Killed") && has("n3", "Command") && has("world", "LinkCut"));
+    }
+}
