@@ -10,6 +10,7 @@ mod ledger;
 mod libraries;
 mod library;
 mod links;
+mod old_names;
 mod outputs;
 mod pages;
 mod shape;
