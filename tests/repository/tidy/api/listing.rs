@@ -42,12 +42,45 @@ pub fn field_name(position: usize, field: &syn::Field) -> String {
     field.ident.as_ref().map_or_else(|| position.to_string(), ToString::to_string)
 }
 
+/// The `impl` blocks of each type with the modules that they are in, by the type's module and name.
+type Impls<'a> = BTreeMap<(String, String), Vec<(&'a str, &'a syn::ItemImpl)>>;
+
+fn impls_by_type(library: &Library) -> Impls<'_> {
+    let mut impls = Impls::new();
+    for (path, module) in &library.modules {
+        for item in &module.items {
+            let syn::Item::Impl(block) = item else { continue };
+            let syn::Type::Path(of) = &*block.self_ty else { continue };
+            if let Some((home, item)) = library.find_type(path, &segments(&of.path)) {
+                let name = name_of(item).unwrap_or_default();
+                impls.entry((home.to_string(), name)).or_default().push((path.as_str(), block));
+            }
+        }
+    }
+    impls
+}
+
+fn meanings_of_names(library: &Library) -> BTreeMap<String, BTreeSet<Tokens>> {
+    let mut names: BTreeMap<String, BTreeSet<Tokens>> = BTreeMap::new();
+    for (path, module) in &library.modules {
+        let own = module.items.iter().filter_map(name_of);
+        let renamed = module.renamed().map(str::to_string);
+        for name in own.chain(renamed) {
+            let meaning = resolved(library, path, std::slice::from_ref(&name));
+            names.entry(name).or_default().insert(meaning);
+        }
+    }
+    for (old, new) in RENAMED {
+        let meanings = names.get(new).cloned().unwrap_or_default();
+        names.entry(old.to_string()).or_default().extend(meanings);
+    }
+    names
+}
+
 /// The public items of the library.
 pub struct Listing<'a> {
     library: &'a Library,
-    /// The `impl` blocks of each type with the modules that they are in, by the type's module and
-    /// name.
-    impls: BTreeMap<(String, String), Vec<(&'a str, &'a syn::ItemImpl)>>,
+    impls: Impls<'a>,
     /// Lines for a new list.
     pub lines: BTreeSet<String>,
     /// The public types, by the path of their definition.
@@ -62,36 +95,14 @@ pub struct Listing<'a> {
 
 impl<'a> Listing<'a> {
     pub fn new(library: &'a Library) -> Listing<'a> {
-        let mut impls: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        let mut names: BTreeMap<String, BTreeSet<Tokens>> = BTreeMap::new();
-        for (path, module) in &library.modules {
-            let own = module.items.iter().filter_map(name_of);
-            let renamed = module.renamed().map(str::to_string);
-            for name in own.chain(renamed) {
-                let means = resolved(library, path, std::slice::from_ref(&name));
-                names.entry(name).or_default().insert(means);
-            }
-            for item in &module.items {
-                let syn::Item::Impl(block) = item else { continue };
-                let syn::Type::Path(of) = &*block.self_ty else { continue };
-                if let Some((home, item)) = library.find_type(path, &segments(&of.path)) {
-                    let name = name_of(item).unwrap_or_default();
-                    impls.entry((home.to_string(), name)).or_default().push((path.as_str(), block));
-                }
-            }
-        }
-        for (old, new) in RENAMED {
-            let means = names.get(new).cloned().unwrap_or_default();
-            names.entry(old.to_string()).or_default().extend(means);
-        }
         let mut listing = Listing {
             library,
-            impls,
+            impls: impls_by_type(library),
             lines: BTreeSet::new(),
             public_types: BTreeMap::new(),
             is_promising: true,
             types: BTreeMap::new(),
-            names,
+            names: meanings_of_names(library),
         };
         listing.add_module("", "", None);
         listing.add_exposed_types();
@@ -229,28 +240,27 @@ impl<'a> Listing<'a> {
                 self.add(home, format!("trait {path}"));
                 for part in &item.items {
                     if let syn::TraitItem::Fn(method) = part {
-                        self.add(
-                            home,
-                            format!("fn {path}::{}{}", method.sig.ident, signature(&method.sig)),
-                        );
+                        self.add_method(home, &path, &method.sig);
                     }
                 }
             }
             syn::Item::Struct(item) => {
                 self.add(home, format!("struct {path}{}", generics(&item.generics)));
-                self.add_fields(home, &item.fields, &path, false);
+                for (position, field) in item.fields.iter().enumerate() {
+                    if is_public(&field.vis) {
+                        self.add_field(home, &path, position, field);
+                    }
+                }
                 self.add_impls(home, &own, &path, attributes);
             }
             syn::Item::Enum(item) => {
                 self.add(home, format!("enum {path}{}", generics(&item.generics)));
                 for variant in &item.variants {
-                    self.add(home, format!("variant {path}::{}", variant.ident));
-                    self.add_fields(
-                        home,
-                        &variant.fields,
-                        &format!("{path}::{}", variant.ident),
-                        true,
-                    );
+                    let path = format!("{path}::{}", variant.ident);
+                    self.add(home, format!("variant {path}"));
+                    for (position, field) in variant.fields.iter().enumerate() {
+                        self.add_field(home, &path, position, field);
+                    }
                 }
                 self.add_impls(home, &own, &path, attributes);
             }
@@ -258,14 +268,13 @@ impl<'a> Listing<'a> {
         }
     }
 
-    /// Adds the fields that other crates can name: the public ones, and all fields of a variant.
-    fn add_fields(&mut self, home: &str, fields: &syn::Fields, path: &str, all: bool) {
-        for (position, field) in
-            fields.iter().enumerate().filter(|(_, field)| all || is_public(&field.vis))
-        {
-            let name = field_name(position, field);
-            self.add(home, format!("field {path}.{name}: {}", one_line(&field.ty)));
-        }
+    fn add_field(&mut self, home: &str, owner: &str, position: usize, field: &syn::Field) {
+        let name = field_name(position, field);
+        self.add(home, format!("field {owner}.{name}: {}", one_line(&field.ty)));
+    }
+
+    fn add_method(&mut self, home: &str, owner: &str, method: &syn::Signature) {
+        self.add(home, format!("fn {owner}::{}{}", method.ident, signature(method)));
     }
 
     /// Adds the methods, constants and traits of a type.
@@ -288,10 +297,7 @@ impl<'a> Listing<'a> {
             for part in &block.items {
                 match part {
                     syn::ImplItem::Fn(method) if is_public(&method.vis) => {
-                        self.add(
-                            module,
-                            format!("fn {path}::{}{}", method.sig.ident, signature(&method.sig)),
-                        );
+                        self.add_method(module, path, &method.sig);
                     }
                     syn::ImplItem::Const(constant) if is_public(&constant.vis) => {
                         self.add(
