@@ -10,6 +10,9 @@ use super::truth::Truth;
 /// After this many seconds, the operator gives up on a wait.
 const PATIENCE: u32 = 200;
 
+/// A command has failed or a wait has timed out, so the script ends.
+struct Stopped;
+
 pub struct Shell<'a> {
     pub truth: &'a mut Truth,
     /// Variables such as `${HOST1:?}`, with their values.
@@ -35,7 +38,7 @@ impl Shell<'_> {
     pub fn follow(&mut self, script: &[&str]) -> Result<(), String> {
         let body = script.iter().skip_while(|line| **line != "plan_1() {").skip(1);
         for line in body.take_while(|line| **line != "}") {
-            if self.run(line.trim()).is_none() {
+            if self.run(line.trim()).is_err() {
                 return Err(line.to_string());
             }
         }
@@ -61,13 +64,13 @@ impl Shell<'_> {
         output
     }
 
-    fn run(&mut self, line: &str) -> Option<()> {
+    fn run(&mut self, line: &str) -> Result<(), Stopped> {
         if let Some((variable, value)) = line.split_once("=$(") {
-            let value = self.words(&format!("\"$({value}\""))?.concat();
+            let value = self.words(&format!("\"$({value}\"")).ok_or(Stopped)?.concat();
             self.variables.push((format!("${variable}"), value));
-            return Some(());
+            return Ok(());
         }
-        let words = self.words(line)?;
+        let words = self.words(line).ok_or(Stopped)?;
         match Vec::from_iter(words.iter().map(String::as_str))[..] {
             ["check_state" | "step", ..] => {}
             ["rescue_memory" | "copy_memory" | "copy_files", ..] => {}
@@ -75,8 +78,10 @@ impl Shell<'_> {
             ["manually", instruction] => {
                 self.take_manual_step(instruction.trim_end_matches('.'))?
             }
-            ["pause", seconds, _] => self.truth.advance(Dur::secs(seconds.parse().ok()?)),
-            ["run", address, ref command @ ..] => drop(self.send(address, command)?),
+            ["pause", seconds, _] => {
+                self.truth.advance(Dur::secs(seconds.parse().map_err(|_| Stopped)?))
+            }
+            ["run", address, ref command @ ..] => drop(self.send(address, command).ok_or(Stopped)?),
             ["try", address, ref command @ ..] => drop(self.send(address, command)),
             ["wait_for", _, ref condition @ ..] => self.wait(|shell| shell.holds(condition))?,
             ["expect_role", role, ref addresses @ ..] => {
@@ -97,11 +102,13 @@ impl Shell<'_> {
                     ["--cluster"].iter().chain(arguments).map(|word| word.to_string()).collect();
                 self.truth.world.act(&Action::RedisCli { words, answers: Vec::new() });
                 let is_done = |truth: &Truth| truth.world.tools().all(|tool| tool.is_done());
-                self.truth.wait_until(is_done).then_some(())?;
+                if !self.truth.wait_until(is_done) {
+                    return Err(Stopped);
+                }
             }
             _ => panic!("an unknown line: {line}"),
         }
-        Some(())
+        Ok(())
     }
 
     /// Expands and splits a line.
@@ -157,75 +164,91 @@ impl Shell<'_> {
         }
     }
 
-    fn wait(&mut self, mut is_over: impl FnMut(&mut Self) -> bool) -> Option<()> {
+    fn wait(&mut self, mut is_over: impl FnMut(&mut Self) -> bool) -> Result<(), Stopped> {
         for _ in 0..PATIENCE {
             if is_over(self) {
-                return Some(());
+                return Ok(());
             }
             self.truth.advance(Dur::secs(1));
         }
-        None
+        Err(Stopped)
     }
 
-    fn move_keys(&mut self, slot: &str, from: &str, to: &str) -> Option<()> {
-        let keys = self.send(from, &["cluster", "getkeysinslot", slot, "100000"])?;
-        let (host, port) = to.split_once(':')?;
+    fn move_keys(&mut self, slot: &str, from: &str, to: &str) -> Result<(), Stopped> {
+        let keys = self.send(from, &["cluster", "getkeysinslot", slot, "100000"]).ok_or(Stopped)?;
+        let (host, port) = to.split_once(':').ok_or(Stopped)?;
         let mut command = vec!["migrate", host, port, "", "0", "10000", "replace", "keys"];
         command.extend(keys.split_whitespace());
         if !keys.trim().is_empty() {
-            self.send(from, &command)?;
+            self.send(from, &command).ok_or(Stopped)?;
         }
-        Some(())
+        Ok(())
     }
 
-    fn take_manual_step(&mut self, instruction: &str) -> Option<()> {
-        let world = &self.truth.world;
-        let mut everybody: Vec<String> = world.hosts.iter().map(|host| host.name.clone()).collect();
-        everybody.retain(|name| !name.starts_with("redis-cli"));
-        let name = |verb: &str| {
-            let name = instruction.strip_prefix(verb)?.split(',').next()?.split(" if ").next()?;
-            let alias = self.aliases.iter().find(|(alias, _)| alias == name);
-            let node = alias.map(|(_, node)| *node).or(self.truth.node(name))?;
-            Some(world.names.host_name(node).to_string())
-        };
-        let reconnect = |from: Vec<String>| {
-            let slow = Action::Slow { from: from.clone(), to: everybody.clone(), extra: Dur::ZERO };
-            vec![Action::Heal { from, to: everybody.clone() }, slow]
-        };
-        let actions = if instruction.starts_with("Repair the network of ") {
-            reconnect(everybody.clone())
-        } else if let Some(node) = name("Start, resume or reconnect ") {
-            let revive = [
-                Action::Resume { node: node.clone() },
-                Action::Start { node: node.clone(), wipe: false },
-            ];
-            [&reconnect(vec![node])[..], &revive].concat()
-        } else if let Some(node) = name("Resume or reconnect ") {
-            [reconnect(vec![node.clone()]), vec![Action::Resume { node }]].concat()
-        } else if let Some(node) = name("Kill ") {
-            let mut actions = Vec::new();
-            if !self.truth.is_running(world.host(&node)?) {
-                actions.push(Action::Restart { node: node.clone(), wipe: false });
-            }
-            [actions, reconnect(vec![node])].concat()
-        } else if let Some(node) = name("Start ") {
-            let mut actions = vec![Action::Start { node: node.clone(), wipe: false }];
-            if instruction.ends_with("its network works") {
-                actions.extend(reconnect(vec![node]));
-            }
-            actions
-        } else if let Some(node) = name("Resume ") {
-            vec![Action::Resume { node }]
-        } else if let Some(node) = name("Free memory on ") {
-            let words = ["CONFIG", "SET", "maxmemory", "0"].map(String::from).into();
-            vec![Action::Command { node, words }]
-        } else {
-            vec![Action::DiskFull { node: name("Free disk space on ")?, full: false }]
-        };
+    fn take_manual_step(&mut self, instruction: &str) -> Result<(), Stopped> {
+        let actions = self.actions_for(instruction).ok_or(Stopped)?;
         self.truth.advance(Dur::ms(10));
         for action in actions {
             self.truth.world.act(&action);
         }
-        Some(())
+        Ok(())
+    }
+
+    /// Returns what an operator does on reading an instruction, or `None` if it makes no sense.
+    fn actions_for(&self, instruction: &str) -> Option<Vec<Action>> {
+        let node_after = |verb: &str| self.first_node(instruction.strip_prefix(verb)?);
+        let mut actions = Vec::new();
+        if instruction.starts_with("Repair the network of ") {
+            actions.extend(self.reconnect(self.all_hosts()));
+        } else if let Some(node) = node_after("Start, resume or reconnect ") {
+            actions.extend(self.reconnect(vec![node.clone()]));
+            actions.push(Action::Resume { node: node.clone() });
+            actions.push(Action::Start { node, wipe: false });
+        } else if let Some(node) = node_after("Resume or reconnect ") {
+            actions.extend(self.reconnect(vec![node.clone()]));
+            actions.push(Action::Resume { node });
+        } else if let Some(node) = node_after("Kill ") {
+            if !self.truth.is_running(self.truth.world.host(&node)?) {
+                actions.push(Action::Restart { node: node.clone(), wipe: false });
+            }
+            actions.extend(self.reconnect(vec![node]));
+        } else if let Some(node) = node_after("Start ") {
+            actions.push(Action::Start { node: node.clone(), wipe: false });
+            if instruction.ends_with("its network works") {
+                actions.extend(self.reconnect(vec![node]));
+            }
+        } else if let Some(node) = node_after("Resume ") {
+            actions.push(Action::Resume { node });
+        } else if let Some(node) = node_after("Free memory on ") {
+            let words = ["CONFIG", "SET", "maxmemory", "0"].map(String::from).into();
+            actions.push(Action::Command { node, words });
+        } else {
+            let node = node_after("Free disk space on ")?;
+            actions.push(Action::DiskFull { node, full: false });
+        }
+        Some(actions)
+    }
+
+    /// Returns the name of the node whose address or alias begins the text.
+    fn first_node(&self, text: &str) -> Option<String> {
+        let name = text.split(',').next()?.split(" if ").next()?;
+        let node = match self.aliases.iter().find(|(alias, _)| alias == name) {
+            Some((_, node)) => *node,
+            None => self.truth.node(name)?,
+        };
+        Some(self.truth.world.names.host_name(node).to_string())
+    }
+
+    /// Returns the names of all hosts except those of redis-cli.
+    fn all_hosts(&self) -> Vec<String> {
+        let names = self.truth.world.hosts.iter().map(|host| host.name.clone());
+        names.filter(|name| !name.starts_with("redis-cli")).collect()
+    }
+
+    /// Returns the actions that end all cuts and delays of these hosts.
+    fn reconnect(&self, from: Vec<String>) -> [Action; 2] {
+        let to = self.all_hosts();
+        let heal = Action::Heal { from: from.clone(), to: to.clone() };
+        [heal, Action::Slow { from, to, extra: Dur::ZERO }]
     }
 }
