@@ -1,6 +1,6 @@
 //! Invariants that no saved scenario violates.
 
-use slotscope::check::Judgement;
+use slotscope::check::{Judgement, Outcome};
 use slotscope::trace::Level;
 
 use super::parse;
@@ -11,6 +11,11 @@ fn violation(text: &str, invariant: &str) -> String {
     let found =
         findings.iter().find(|finding| finding.is_broken() && finding.invariant.name == invariant);
     found.unwrap_or_else(|| panic!("{invariant} holds")).to_string()
+}
+
+fn judgement<'a>(outcome: &'a Outcome, invariant: &str) -> &'a Judgement {
+    let found = outcome.findings.iter().find(|finding| finding.invariant.name == invariant);
+    &found.unwrap_or_else(|| panic!("{invariant} is not checked")).held
 }
 
 #[test]
@@ -69,17 +74,11 @@ fn a_replica_without_a_rival_must_win_its_first_election() {
     let seen = violation(text, "no-needless-election");
     assert!(seen.contains("n6 needed another election to replace n1"), "{seen}");
 
+    // A voter that has just started is a reason for another election.
     let late = text.replace(r#"by = "0ms""#, r#"by = "1400ms""#);
-    let findings = parse(&late).run(1, Level::Headline).findings;
-    let held = |name| {
-        findings
-            .iter()
-            .any(|finding| finding.invariant.name == name && finding.held == Judgement::Yes)
-    };
-    assert!(
-        held("election-repeated") && held("no-needless-election"),
-        "a voter that has just started is a reason"
-    );
+    let outcome = parse(&late).run(1, Level::Headline);
+    assert_eq!(judgement(&outcome, "election-repeated"), &Judgement::Yes);
+    assert_eq!(judgement(&outcome, "no-needless-election"), &Judgement::Yes);
 }
 
 #[test]
@@ -118,12 +117,11 @@ fn nodes_need_not_agree_while_links_are_slow() {
         at = "1s"
         do.slow = { from = "n1", extra = "100ms" }
     "#;
-    let findings = parse(text).run(1, Level::Headline).findings;
-    let agree = findings
-        .iter()
-        .find(|finding| finding.invariant.name == "views-converge")
-        .expect("a check");
-    assert_eq!(agree.held, Judgement::Unjudged("links are slow at the end"));
+    let outcome = parse(text).run(1, Level::Headline);
+    assert_eq!(
+        judgement(&outcome, "views-converge"),
+        &Judgement::Unjudged("links are slow at the end")
+    );
 }
 
 #[test]
@@ -169,10 +167,42 @@ fn a_new_replica_may_wait_for_a_long_sync_delay() {
         at = "5s"
         do.command = { node = "n4", run = "CLUSTER REPLICATE {n2.id}" }
     "#;
-    let findings = parse(text).run(1, Level::Headline).findings;
-    let found = findings
-        .iter()
-        .find(|finding| finding.invariant.name == "commands-succeed")
-        .expect("a check");
-    assert_eq!(found.held, Judgement::Yes);
+    let outcome = parse(text).run(1, Level::Headline);
+    assert_eq!(judgement(&outcome, "commands-succeed"), &Judgement::Yes);
+}
+
+/// n7 hears last that n4 has replaced n1. From Redis 7.4 on, it may then keep following n1, which
+/// is a replica, and all nodes agree.
+#[test]
+fn a_replica_of_a_replica_breaks_an_invariant() {
+    let scenario = parse(
+        r#"
+        title = "A replica hears late of a failover"
+        end = "35s"
+        [cluster]
+        form = "nodes.conf"
+        replicas-per-master = 2
+        version = "redis-7.2"
+        config = { cluster-node-timeout = 5000 }
+        [[step]]
+        at = "2s"
+        do.slow = { from = "n4", to = "n7", extra = "2500ms" }
+        [[step]]
+        at = "3s"
+        do.command = { node = "n4", run = "CLUSTER FAILOVER" }
+        [[step]]
+        at = "7s"
+        do.slow = { from = "n4", to = "n7", extra = "0ms" }
+        "#,
+    );
+    let broken = |seed| {
+        let findings = scenario.run(seed, Level::Headline).findings;
+        findings
+            .iter()
+            .filter(|finding| finding.is_broken())
+            .map(|finding| finding.invariant.name)
+            .collect::<Vec<_>>()
+    };
+    // It happens with one seed in seven.
+    assert!((10..60).any(|seed| broken(seed) == ["replicas-follow-owner", "no-sub-replicas"]));
 }

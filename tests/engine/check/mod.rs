@@ -50,6 +50,13 @@ fn assert_adds_up(name: &str, ledger: &Ledger) {
     assert!(ledger.sent >= ledger.acked + ledger.refused + ledger.unknown, "{name}: {ledger:?}");
 }
 
+/// Runs a scenario, and returns its ledger after checking that it adds up.
+fn ledger_after(scenario: &str) -> Ledger {
+    let ledger = all(&parse(scenario).run(1, Level::Headline));
+    assert_adds_up(scenario, &ledger);
+    ledger
+}
+
 #[test]
 fn incidents_meet_their_expectations_and_explain_every_loss() {
     for scenario in sweep::every(4, incidents()) {
@@ -260,13 +267,6 @@ fn replicaof_drops_writes_that_only_the_old_master_had() {
     assert!((240..=260).contains(&ledger.lost), "{ledger:?}");
 }
 
-/// Runs a scenario, and returns its ledger after checking that it adds up.
-fn ledger_after(scenario: &str) -> Ledger {
-    let ledger = all(&parse(scenario).run(1, Level::Headline));
-    assert_adds_up(scenario, &ledger);
-    ledger
-}
-
 /// Its replica was cut off for two seconds with 100 writes each, and the machine cannot send them
 /// after it has lost its power.
 #[test]
@@ -391,40 +391,4 @@ fn a_newer_go_redis_notices_a_dead_master_later() {
     };
     assert!(gap("go-redis") < Dur::secs(20));
     assert!(gap("go-redis-9.22") > Dur::secs(45));
-}
-
-/// n7 hears last that n4 has replaced n1. From Redis 7.4 on, it may then keep following n1, which
-/// is a replica, and all nodes agree.
-#[test]
-fn a_replica_of_a_replica_breaks_an_invariant() {
-    let scenario = parse(
-        r#"
-        title = "A replica hears late of a failover"
-        end = "35s"
-        [cluster]
-        form = "nodes.conf"
-        replicas-per-master = 2
-        version = "redis-7.2"
-        config = { cluster-node-timeout = 5000 }
-        [[step]]
-        at = "2s"
-        do.slow = { from = "n4", to = "n7", extra = "2500ms" }
-        [[step]]
-        at = "3s"
-        do.command = { node = "n4", run = "CLUSTER FAILOVER" }
-        [[step]]
-        at = "7s"
-        do.slow = { from = "n4", to = "n7", extra = "0ms" }
-        "#,
-    );
-    let broken = |seed| {
-        let findings = scenario.run(seed, Level::Headline).findings;
-        findings
-            .iter()
-            .filter(|finding| finding.is_broken())
-            .map(|finding| finding.invariant.name)
-            .collect::<Vec<_>>()
-    };
-    // It happens with one seed in seven.
-    assert!((10..60).any(|seed| broken(seed) == ["replicas-follow-owner", "no-sub-replicas"]));
 }
