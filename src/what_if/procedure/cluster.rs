@@ -3,20 +3,21 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::super::layout::{Layout, Member};
-use super::super::moves::{Deed, Move};
-use super::super::survey::Observer;
-use super::super::trial::{self, SMALL};
+use super::contacts::{add_data, existing_contact, is_remote, new_contact};
 use super::extract::extract;
 use super::order::{ordered, orphans, running_replicas};
-use super::{Procedure, RehearsedProcedure, add_data, entry, is_remote, new_entry};
+use super::{Procedure, RehearsedProcedure};
 use crate::advice::copies::CopySource;
 use crate::advice::directory::Contact;
 use crate::advice::remedy::{Condition, RemedyStep, StepArgument};
 use crate::base::{Dur, Id as _, tr};
 use crate::params::Config;
 use crate::trace::HostId;
-use crate::world::plan::{Action, Formation, Start};
+use crate::what_if::layout::{Layout, Member};
+use crate::what_if::moves::{Deed, Move};
+use crate::what_if::survey::Observer;
+use crate::what_if::trial::{self, SMALL};
+use crate::world::plan::{Action, Formation, Plan, Start};
 
 const MIGRATION: &str = "cluster-allow-replica-migration";
 
@@ -41,9 +42,11 @@ impl ClusterChange {
             }
             ClusterChange::Detach(node) => layout.members[*node].master = None,
             ClusterChange::Rebalance => {
-                for master in layout.members.iter_mut().filter(|m| m.master.is_none() && !m.failing)
-                {
-                    master.slots = vec![(0, 0)];
+                for member in &mut layout.members {
+                    if member.master.is_none() && !member.failing {
+                        // One slot is enough to make it a voter.
+                        member.slots = vec![(0, 0)];
+                    }
                 }
             }
             ClusterChange::Move(change) => change.apply(layout),
@@ -86,7 +89,7 @@ fn write(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u64) -> Proc
     let mut writer = ClusterStepWriter {
         procedure: empty_procedure(layout, tasks, node_timeout_ms),
         layout: layout.clone(),
-        contact: layout.voters().find(|&k| !layout.members[k].failing).unwrap_or(0),
+        contact: layout.voters().find(|&index| !layout.members[index].failing).unwrap_or(0),
         new_masters: BTreeSet::new(),
         reassigned: BTreeSet::new(),
         departures: Vec::new(),
@@ -103,14 +106,28 @@ fn write(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u64) -> Proc
 
 /// Returns a procedure without steps, for the cluster and the nodes that will join it.
 fn empty_procedure(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u64) -> Procedure {
-    let has_remote = layout.members.iter().any(|m| is_remote(&m.addr));
+    let mut procedure =
+        Procedure::new(plan(layout, tasks, node_timeout_ms), contacts(layout, tasks));
+    for node in layout.failing() {
+        let kill = Action::Kill { node: procedure.name(HostId::new(node)) };
+        procedure.prologue.push((kill, Dur::ZERO));
+    }
+    // The others need time to notice the failures.
+    if let Some((_, time)) = procedure.prologue.last_mut() {
+        *time = Dur::ms(2 * node_timeout_ms);
+    }
+    procedure
+}
+
+fn contacts(layout: &Layout, tasks: &[ClusterChange]) -> Vec<Contact> {
+    let has_remote = layout.members.iter().any(|member| is_remote(&member.addr));
     let mut entries = Vec::new();
     for (node, member) in layout.members.iter().enumerate() {
         let mut contact = Contact {
             id: Some(member.id.clone()),
             is_tls: member.tls,
             machine: member.maybe.is_empty().then(|| member.host.clone()),
-            ..entry(&member.addr, has_remote)
+            ..existing_contact(&member.addr, has_remote)
         };
         let source = match member.master {
             _ if member.failing => CopySource::Files,
@@ -120,16 +137,23 @@ fn empty_procedure(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u6
         add_data(&mut contact, member.master.unwrap_or(node), source);
         entries.push(contact);
     }
-    let old = entries.len();
-    let is_tls = layout.members.iter().any(|m| m.tls);
-    let mut all = layout.clone();
+    let is_tls = layout.members.iter().any(|member| member.tls);
     for task in tasks {
         if let ClusterChange::Join(host) = task {
-            task.apply(&mut all);
-            let number = all.members.len() - old;
+            let number = entries.len() - layout.members.len() + 1;
             let name = tr!("new node {number}", "新节点 {number}");
-            entries.push(Contact { is_tls, ..new_entry(&name, host) });
+            entries.push(Contact { is_tls, ..new_contact(&name, host) });
         }
+    }
+    entries
+}
+
+/// Returns a plan in which the nodes that will join exist, but do not start.
+fn plan(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u64) -> Plan {
+    let old = layout.members.len();
+    let mut all = layout.clone();
+    for join in tasks.iter().filter(|task| matches!(task, ClusterChange::Join(_))) {
+        join.apply(&mut all);
     }
     let mut plan = trial::plan(&all, node_timeout_ms);
     if let Formation::Seats(seats) = &mut plan.formation {
@@ -141,15 +165,15 @@ fn empty_procedure(layout: &Layout, tasks: &[ClusterChange], node_timeout_ms: u6
     for node in &mut plan.nodes[old..] {
         node.start = Start::Never;
     }
-    let mut procedure = Procedure::new(plan, entries);
-    for node in layout.failing() {
-        let kill = Action::Kill { node: procedure.name(HostId::new(node)) };
-        procedure.prologue.push((kill, Dur::ZERO));
-    }
-    if let Some((_, time)) = procedure.prologue.last_mut() {
-        *time = Dur::ms(2 * node_timeout_ms);
-    }
-    procedure
+    plan
+}
+
+/// A node that was sent CLUSTER REPLICATE.
+#[derive(Clone, Copy)]
+struct Departure {
+    node: usize,
+    /// The master that it left. `None` if it was an empty master.
+    former_master: Option<usize>,
 }
 
 struct ClusterStepWriter {
@@ -162,8 +186,7 @@ struct ClusterStepWriter {
     new_masters: BTreeSet<usize>,
     /// The replicas that have a new master, which the others may not know yet.
     reassigned: BTreeSet<usize>,
-    /// Each node that was sent CLUSTER REPLICATE, and the master that it left.
-    departures: Vec<(usize, Option<usize>)>,
+    departures: Vec<Departure>,
     /// The former masters. Until a node hears from one, its successor may seem to have no replica.
     demoted: BTreeSet<usize>,
     /// The nodes on which replica migration is turned off.
@@ -218,7 +241,8 @@ impl ClusterStepWriter {
 
     fn join(&mut self, node: usize) {
         self.procedure.start(HostId::new(node));
-        let arguments = [node, self.contact].map(|k| StepArgument::Address(HostId::new(k))).into();
+        let arguments =
+            [node, self.contact].map(|index| StepArgument::Address(HostId::new(index))).into();
         self.procedure.steps.push(RemedyStep::Tool { name: "add-node", arguments });
         self.procedure.wait(Condition::ClusterOk(HostId::new(node)));
         self.new_masters.insert(node);
@@ -277,7 +301,7 @@ impl ClusterStepWriter {
         self.wait_until_known(node, master, node);
         self.procedure.wait(Condition::InSync(HostId::new(node)));
         self.reassigned.insert(node);
-        self.departures.push((node, former));
+        self.departures.push(Departure { node, former_master: former });
     }
 
     fn fail_over(&mut self, node: usize) {
@@ -301,9 +325,9 @@ impl ClusterStepWriter {
     /// Turns migration off on the spare replicas, if another master lacks a replica or seems to.
     /// They would move there after five seconds, which is less than a sync or the gossip takes.
     fn disable_migration(&mut self, after: &Layout) {
-        let mut lures = orphans(after);
-        lures.extend(self.demoted.iter().map(|&node| after.members[node].master.unwrap_or(node)));
-        let donors = after.voters().filter(|master| lures.iter().any(|lure| lure != master));
+        let mut targets = orphans(after);
+        targets.extend(self.demoted.iter().map(|&node| after.members[node].master.unwrap_or(node)));
+        let donors = after.voters().filter(|master| targets.iter().any(|target| target != master));
         let shards = donors.map(|master| running_replicas(after, master));
         for replica in shards.filter(|replicas| replicas.len() > 1).flatten() {
             if self.migration_disabled.insert(replica) {
@@ -313,27 +337,33 @@ impl ClusterStepWriter {
         }
     }
 
-    /// Restores the setting, once no replica has an outdated view that would make it migrate.
+    /// Waits until a replica has no outdated view that would make it migrate.
+    fn wait_for_current_view(&mut self, layout: &Layout, node: usize) {
+        let Some(own) = layout.members[node].master else { return };
+        let is_spare = running_replicas(layout, own).len() > 1;
+        for Departure { node: other, former_master } in self.departures.clone() {
+            let Some(master) = layout.members[other].master else { continue };
+            let is_alone = running_replicas(layout, master) == [other];
+            if other != node && (former_master == Some(own) || is_spare && is_alone) {
+                self.wait_until_known(node, master, other);
+            }
+        }
+        for other in self.demoted.clone() {
+            let Some(master) = layout.members[other].master else { continue };
+            if is_spare && master != own {
+                self.wait_until_known(node, master, other);
+            }
+        }
+    }
+
+    /// Restores the setting, once that makes no replica migrate.
     fn restore_migration(&mut self) {
         let layout = self.layout.clone();
         let pinned = self.migration_disabled.clone();
         for &node in &pinned {
-            let Some(own) = layout.members[node].master else { continue };
-            let is_spare = running_replicas(&layout, own).len() > 1;
-            for (other, former) in self.departures.clone() {
-                let Some(master) = layout.members[other].master else { continue };
-                let is_alone = running_replicas(&layout, master) == [other];
-                if other != node && (former == Some(own) || is_spare && is_alone) {
-                    self.wait_until_known(node, master, other);
-                }
-            }
-            for other in self.demoted.clone() {
-                let Some(master) = layout.members[other].master else { continue };
-                if is_spare && master != own {
-                    self.wait_until_known(node, master, other);
-                }
-            }
+            self.wait_for_current_view(&layout, node);
         }
+        // The original value is read from a node that exists before the first step.
         let exists = |&node: &usize| self.procedure.directory.entries[node].id.is_some();
         let sample = HostId::new(pinned.iter().copied().find(exists).unwrap_or(self.contact));
         for node in pinned {
@@ -345,8 +375,11 @@ impl ClusterStepWriter {
     fn finish(self) -> Procedure {
         let mut procedure = self.procedure;
         procedure.goal.masters = self.layout.voters().map(HostId::new).collect();
-        for (k, member) in self.layout.members.iter().enumerate().filter(|(_, m)| !m.failing) {
-            let node = HostId::new(k);
+        for (index, member) in self.layout.members.iter().enumerate() {
+            if member.failing {
+                continue;
+            }
+            let node = HostId::new(index);
             procedure.goal.signs.push(Condition::ClusterOk(node));
             if let Some(master) = member.master {
                 procedure.goal.replicas.push((node, HostId::new(master)));

@@ -3,37 +3,35 @@
 //! `cluster` and `sentinel` write a [`Procedure`]. Only its rehearsal yields a script.
 
 pub(crate) mod cluster;
+mod contacts;
 mod extract;
+mod goal;
 pub(super) mod order;
 mod participants;
 pub(crate) mod sentinel;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::is_loopback;
-use super::rearrange::host_name;
 use super::survey::Observer;
 use crate::advice::Case;
-use crate::advice::copies::{CopySource, Holding};
-use crate::advice::directory::{Contact, Directory, StateSign};
+use crate::advice::directory::{Contact, Directory};
 use crate::advice::hazards::{self, hazards};
 use crate::advice::rehearsal::Rehearsal;
 use crate::advice::remedy::{Condition, Remedy, RemedyStep, StepArgument};
 use crate::advice::script::{self, ScriptBranch, commands, listing};
 use crate::base::{Dur, Id as _, Lang, Localized, localized, tr};
-use crate::files::printable;
-use crate::redis::repl::LinkState;
 use crate::report::Report;
 use crate::scenario::{EPOCH_US, Scenario};
 use crate::slot::key_slot;
 use crate::trace::{HostId, Level};
-use crate::what_if::evidence::{Address, Evidence};
+use crate::what_if::evidence::Evidence;
 use crate::what_if::trouble::history::scenario;
 use crate::world::World;
 use crate::world::plan::{self, Action, Plan};
+use goal::{IntendedState, serving_masters};
 
 const CAPTION: Localized = localized("The script starts here.", "脚本从这里开始。");
 const KEYS_PER_MASTER: usize = 4;
@@ -56,47 +54,6 @@ pub(crate) struct Procedure {
     goal: IntendedState,
     /// What the operator has to know before the first step, as sentences.
     remarks: Vec<String>,
-}
-
-/// The intended state.
-#[derive(Default)]
-struct IntendedState {
-    /// The masters that serve keys.
-    masters: Vec<HostId>,
-    /// Each running replica, with its master.
-    replicas: Vec<(HostId, HostId)>,
-    signs: Vec<Condition>,
-    /// The running sentinels.
-    sentinels: Vec<IntendedSentinel>,
-}
-
-struct IntendedSentinel {
-    host: HostId,
-    quorum: usize,
-    /// The most sentinels that it may know, including itself.
-    max_known: usize,
-}
-
-impl IntendedSentinel {
-    fn is_reached(&self, w: &World) -> bool {
-        let group = w.sentinel(self.host).and_then(|s| Some(&s.groups[*s.group_order.first()?]));
-        group.is_some_and(|group| {
-            group.quorum == self.quorum as i64 && group.sentinels.len() < self.max_known
-        })
-    }
-}
-
-fn keys_of(w: &World, node: HostId) -> BTreeSet<Vec<u8>> {
-    let keys = w.server(node).into_iter().flat_map(|server| server.db.iter());
-    keys.map(|(key, _)| key.to_vec()).collect()
-}
-
-/// Returns whether a replica is connected to this master, and has the same keys.
-fn follows(w: &World, replica: HostId, master: HostId) -> bool {
-    let is_connected = w.server(replica).zip(w.server(master)).is_some_and(|(replica, master)| {
-        replica.repl.state == LinkState::Connected && replica.repl.replid == master.repl.replid
-    });
-    is_connected && keys_of(w, replica) == keys_of(w, master)
 }
 
 /// A procedure that has reached its goal in a simulation, with all keys.
@@ -227,6 +184,7 @@ impl Procedure {
         &self.directory.entry(node).name
     }
 
+    /// Returns the name that a node has in the simulation.
     fn name(&self, node: HostId) -> String {
         self.plan.nodes[node.index()].name.clone()
     }
@@ -262,13 +220,14 @@ impl Procedure {
 
     /// Writes the keys, and brings the deployment into the real state.
     fn run_prologue(&self, rehearsal: &mut Rehearsal, keys: &BTreeMap<String, HostId>) {
-        let write = |(key, &master): (&String, &HostId)| {
+        let mut prologue = Vec::new();
+        for (key, &master) in keys {
             let words = vec!["SET".into(), key.clone(), "1".into()];
-            (Action::Command { node: self.name(master), words }, Dur::ms(1))
-        };
-        let caption = (Action::Say { text: CAPTION.en.into() }, Dur::ZERO);
-        let prologue = keys.iter().map(write).chain(self.prologue.iter().cloned());
-        for (action, time) in prologue.chain([caption]) {
+            prologue.push((Action::Command { node: self.name(master), words }, Dur::ms(1)));
+        }
+        prologue.extend(self.prologue.iter().cloned());
+        prologue.push((Action::Say { text: CAPTION.en.into() }, Dur::ZERO));
+        for (action, time) in prologue {
             rehearsal.run_for(Dur::ms(1));
             rehearsal.branch.world.act(&action);
             rehearsal.actions.push((rehearsal.branch.world.now(), action));
@@ -324,73 +283,11 @@ fn take(rehearsal: &mut Rehearsal, step: &RemedyStep) -> bool {
 fn some_keys(w: &World) -> BTreeMap<String, HostId> {
     let mut keys = BTreeMap::new();
     for master in serving_masters(w) {
-        let is_own =
-            |key: &String| w.claimed(master).is_none_or(|s| s.contains(key_slot(key.as_bytes())));
+        let is_own = |key: &String| {
+            w.claimed(master).is_none_or(|slots| slots.contains(key_slot(key.as_bytes())))
+        };
         let names = (0..KEY_NAMES).map(|number| format!("key:{number}"));
         keys.extend(names.filter(is_own).take(KEYS_PER_MASTER).map(|key| (key, master)));
     }
     keys
-}
-
-/// Returns the running masters, except those of a cluster that have no slots.
-fn serving_masters(w: &World) -> Vec<HostId> {
-    let has_slots = |node: HostId| w.claimed(node).is_some_and(|slots| !slots.is_empty());
-    let masters = w.servers().filter(|(_, server)| !server.repl.is_replica());
-    masters.map(|(node, _)| node).filter(|&node| !w.is_cluster() || has_slots(node)).collect()
-}
-
-impl IntendedState {
-    fn is_reached(&self, w: &World, written: &BTreeSet<Vec<u8>>) -> bool {
-        let kept: BTreeSet<Vec<u8>> =
-            self.masters.iter().flat_map(|&node| keys_of(w, node)).collect();
-        serving_masters(w) == self.masters
-            && kept == *written
-            && self.replicas.iter().all(|&(replica, master)| follows(w, replica, master))
-            && self.sentinels.iter().all(|sentinel| sentinel.is_reached(w))
-            && self.signs.iter().all(|sign| sign.holds_in(w))
-    }
-}
-
-/// Returns the entry of an existing process. Among remote processes, a loopback address says
-/// nothing about where it runs.
-fn entry(address: &str, has_remote: bool) -> Contact {
-    let known = Address::parse(address).filter(|at| !(has_remote && at.is_loopback()));
-    Contact { name: address.into(), address: known, ..Contact::default() }
-}
-
-/// Tells the script what to copy of an existing server, and how to check its role. `shard` is its
-/// master, or the server itself.
-fn add_data(entry: &mut Contact, shard: usize, source: CopySource) {
-    let lines = match source {
-        CopySource::Memory => vec!["role:master".into()],
-        CopySource::Master => vec!["role:slave".into(), "master_link_status:up".into()],
-        CopySource::Files => Vec::new(),
-    };
-    if !lines.is_empty() {
-        entry.signs.push(StateSign::Reply { question: "info replication".into(), lines });
-    }
-    entry.holding = Some(Holding {
-        shard: HostId::new(shard),
-        source,
-        is_troubled: false,
-        is_contested: false,
-        keys: None,
-        bytes: None,
-        is_unlinked: false,
-    });
-}
-
-fn is_remote(address: &str) -> bool {
-    address.rsplit_once(':').is_some_and(|(host, _)| !is_loopback(host))
-}
-
-/// Returns the entry of a process that the operator starts on a host.
-fn new_entry(name: &str, host: &str) -> Contact {
-    let shown = host_name(host).replace('\n', " ");
-    Contact {
-        name: tr!("{name} on {}", "{name}（{}）", printable(&shown)),
-        is_new: true,
-        machine: Some(host.into()),
-        ..Contact::default()
-    }
 }

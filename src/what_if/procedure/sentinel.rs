@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::super::rearrange::{Change, FIRST_PRIORITY, USUAL_PRIORITY};
-use super::super::sentinels::{Part, Process, Watch};
+use super::Procedure;
+use super::contacts::{add_data, existing_contact, is_remote, new_contact};
+use super::goal::IntendedSentinel;
 use super::participants::{Origin, Participant, Participants, TrackedWatch};
-use super::{IntendedSentinel, Procedure, add_data, entry, is_remote, new_entry};
 use crate::advice::copies::CopySource;
 use crate::advice::directory::Contact;
 use crate::advice::remedy::{Condition, RemedyStep, StepArgument};
@@ -13,8 +13,12 @@ use crate::base::{Dur, Id as _, tr};
 use crate::params::Config;
 use crate::trace::HostId;
 use crate::what_if::evidence::Address;
+use crate::what_if::rearrange::{Change, FIRST_PRIORITY, USUAL_PRIORITY};
+use crate::what_if::sentinels::{Part, Process, Watch};
 use crate::world::plan::{Action, NodeSpec, Start};
 
+/// The master comes first among the [`Participants`].
+const MASTER: usize = 0;
 /// The time within which a sentinel has asked each server for INFO.
 const REFRESH: Dur = Dur::secs(11);
 
@@ -51,9 +55,9 @@ fn empty_procedure(
         configure(&mut plan.nodes[node.index()], participant, numbering.all);
         let contact = if participant.is_new() {
             numbering.new += 1;
-            new_entry(&newcomer_name(process.part, numbering.new), &process.host)
+            new_contact(&newcomer_name(process.part, numbering.new), &process.host)
         } else {
-            existing_entry(process, asked, has_remote)
+            contact_of(process, asked, has_remote)
         };
         let machine = process.maybe.is_empty().then(|| process.host.clone());
         entries.push(Contact { is_sentinel, machine, ..contact });
@@ -87,10 +91,10 @@ fn newcomer_name(part: Part, number: usize) -> String {
     }
 }
 
-fn existing_entry(process: &Process, asked: Option<&Address>, has_remote: bool) -> Contact {
+fn contact_of(process: &Process, asked: Option<&Address>, has_remote: bool) -> Contact {
     let address = process.listed_address().map(String::from).or(asked.map(Address::to_string));
     let mut contact = match address {
-        Some(address) => entry(&address, has_remote),
+        Some(address) => existing_contact(&address, has_remote),
         None => Contact {
             name: tr!("the sentinel that was asked", "被询问的哨兵"),
             ..Contact::default()
@@ -102,7 +106,7 @@ fn existing_entry(process: &Process, asked: Option<&Address>, has_remote: bool) 
         Part::Master => CopySource::Memory,
         Part::Replica => CopySource::Master,
     };
-    add_data(&mut contact, 0, source);
+    add_data(&mut contact, MASTER, source);
     contact
 }
 
@@ -132,9 +136,9 @@ fn prologue(
         }
     }
     let detection = Dur::ms(watch.down_after_ms.max(0) as u64) + Dur::secs(2);
-    for i in watch.down() {
-        let node = procedure.name(participants.node(Origin::Existing(i)));
-        let fault = if watch.processes[i].greets {
+    for position in watch.down() {
+        let node = procedure.name(participants.node(Origin::Existing(position)));
+        let fault = if watch.processes[position].greets {
             let others = present.iter().chain(&future).filter(|it| **it != node).cloned().collect();
             Action::Cut { from: vec![node], to: others, both: true }
         } else {
@@ -186,33 +190,26 @@ impl SentinelStepWriter {
                 self.procedure.steps.push(RemedyStep::RepairNetwork(shut_out));
                 self.wait_for_sentinels(&self.running(Part::Sentinel));
             }
-            Change::Start(i) => {
-                let node = self.node(&before, i);
+            Change::Start(position) => {
+                let node = self.node(&before, position);
                 self.procedure.steps.push(RemedyStep::BringBack(node));
-                self.procedure.wait(match before.watch().processes[i].part {
+                self.procedure.wait(match before.watch().processes[position].part {
                     Part::Master => Condition::Replies(node),
                     _ => Condition::InSync(node),
                 });
             }
-            Change::Quorum(quorum) => {
-                for sentinel in self.running(Part::Sentinel) {
-                    let words = [
-                        StepArgument::of(self.group()),
-                        StepArgument::of("quorum"),
-                        StepArgument::of(quorum),
-                    ];
-                    self.procedure.command(sentinel, "SENTINEL SET", words);
-                }
-            }
-            Change::Allow(i) => {
-                let node = self.node(&before, i);
+            Change::Quorum(quorum) => self.set_quorum(quorum),
+            Change::Allow(position) => {
+                let node = self.node(&before, position);
                 self.set_priority(node, USUAL_PRIORITY);
                 self.procedure.command(node, "CONFIG REWRITE", []);
             }
-            Change::Failover(i) => self.fail_over(self.node(&before, i), self.master(&before)),
-            Change::Go(i, _) => {
-                let old = self.node(&before, i);
-                self.launch(i, Some(old));
+            Change::Failover(position) => {
+                self.fail_over(self.node(&before, position), self.master(&before))
+            }
+            Change::Go(position, _) => {
+                let old = self.node(&before, position);
+                self.launch(position, Some(old));
                 self.procedure.command(old, "SHUTDOWN", []);
                 self.reset();
             }
@@ -241,9 +238,9 @@ impl SentinelStepWriter {
     }
 
     /// Starts a process, and waits until it can do the work of the one that it relieves.
-    fn launch(&mut self, i: usize, relieved: Option<HostId>) {
-        let node = self.node(&self.state, i);
-        let Process { part, priority, .. } = self.state.watch().processes[i];
+    fn launch(&mut self, position: usize, relieved: Option<HostId>) {
+        let node = self.node(&self.state, position);
+        let Process { part, priority, .. } = self.state.watch().processes[position];
         self.procedure.start(node);
         if part == Part::Sentinel {
             self.set_up_sentinel(node, relieved);
@@ -314,6 +311,17 @@ impl SentinelStepWriter {
     fn wait_for_replicas(&mut self, sentinel: HostId) {
         if let Some(&replica) = self.running(Part::Replica).first() {
             self.procedure.wait(Condition::Lists { sentinel, group: self.group(), replica });
+        }
+    }
+
+    fn set_quorum(&mut self, quorum: usize) {
+        for sentinel in self.running(Part::Sentinel) {
+            let words = [
+                StepArgument::of(self.group()),
+                StepArgument::of("quorum"),
+                StepArgument::of(quorum),
+            ];
+            self.procedure.command(sentinel, "SENTINEL SET", words);
         }
     }
 
