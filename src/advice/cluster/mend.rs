@@ -72,7 +72,8 @@ fn drop_stale_claims(operator: &mut Operator<'_>, members: &[HostId]) {
         let knows_nobody = |node: HostId| w.bus(node).is_some_and(|bus| bus.nodes.len() == 1);
         let Some(claimed) = w.claimed(node) else { continue };
         let mut own = claimed.clone();
-        for slots in members.iter().filter(|&&m| !knows_nobody(m)).filter_map(|&m| w.claimed(m)) {
+        let others = members.iter().filter(|&&member| !knows_nobody(member));
+        for slots in others.filter_map(|&other| w.claimed(other)) {
             own.remove_all(slots);
         }
         if knows_nobody(node) {
@@ -168,18 +169,10 @@ fn meet_arguments(w: &World, node: HostId) -> Vec<StepArgument> {
 /// Gives every slot that no master claims to one, and makes all nodes accept each claim.
 fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
     let w = operator.world();
+    let mut doubted = doubted_masters(w, members);
     let mut free = SlotSet::from_range(0..=SLOTS - 1);
-    let mut doubted = BTreeSet::new();
-    for (master, own) in views(w, members) {
-        let Some(slots) = w.claimed(master) else { continue };
+    for slots in views(w, members).filter_map(|(node, _)| w.claimed(node)) {
         free.remove_all(slots);
-        let lacks_some = |bus: &Bus| {
-            let row = bus.find(own.me().id).map(|row| bus.row(row));
-            row.is_some_and(|row| !slots.without(w.names.slots(row.slots)).is_empty())
-        };
-        if views(w, members).any(|(_, bus)| lacks_some(bus)) {
-            doubted.insert(master);
-        }
     }
     let mut assignments: BTreeMap<HostId, SlotSet> = BTreeMap::new();
     for slot in free.iter() {
@@ -200,6 +193,22 @@ fn assign_slots(operator: &mut Operator<'_>, members: &[HostId]) {
     for master in doubted {
         operator.command(master, "CLUSTER BUMPEPOCH", []);
     }
+}
+
+/// Returns the masters that some node credits with fewer slots than they claim.
+fn doubted_masters(w: &World, members: &[HostId]) -> BTreeSet<HostId> {
+    let mut doubted = BTreeSet::new();
+    for (master, own) in views(w, members) {
+        let Some(slots) = w.claimed(master) else { continue };
+        let lacks_some = |bus: &Bus| {
+            let row = bus.find(own.me().id).map(|row| bus.row(row));
+            row.is_some_and(|row| !slots.without(w.names.slots(row.slots)).is_empty())
+        };
+        if views(w, members).any(|(_, bus)| lacks_some(bus)) {
+            doubted.insert(master);
+        }
+    }
+    doubted
 }
 
 /// Returns those of the slots for which a node knows an owner.
@@ -269,7 +278,7 @@ fn attach_replicas(operator: &mut Operator<'_>, diagnosis: &Diagnosis) -> Result
         let master = [own, above, fewest_replicas]
             .into_iter()
             .flatten()
-            .find(|&m| has_slots(w, m))
+            .find(|&member| has_slots(w, member))
             .ok_or(DeadEnd)?;
         let is_master_with_keys =
             w.server(node).is_some_and(|server| server.is_master() && server.db.has_keys());
@@ -338,27 +347,7 @@ fn finish_migration(
     let w = operator.world();
     let owns = |node: &HostId| w.claimed(*node).is_some_and(|slots| slots.contains(slot));
     let source = members.iter().copied().find(owns).ok_or(DeadEnd)?;
-    let mut holders = Vec::new();
-    let mut importer = None;
-    for (node, bus) in views(w, members) {
-        if node == source || !bus.me().is_master() {
-            continue;
-        }
-        if w.server(node).is_some_and(|server| server.db.has_keys_in_slot(slot)) {
-            holders.push(node);
-        } else if bus.importing_from.contains_key(&slot) {
-            importer = Some(node);
-        }
-    }
-    // A target that was replaced has passed its keys on, but not the open slot.
-    let destination = w.bus(source).and_then(|bus| node_with_id(w, *bus.migrating_to.get(&slot)?));
-    let successor = destination.map(|node| master_of(w, node).unwrap_or(node));
-    let target = match (&holders[..], importer.or(successor).filter(|&node| node != source)) {
-        (&[holder], _) => holder,
-        ([], Some(importer)) => importer,
-        ([], None) => return Ok(()),
-        _ => return Err(DeadEnd),
-    };
+    let Some(target) = migration_target(w, members, slot, source)? else { return Ok(()) };
     let set = |state: &str, node: HostId| {
         [StepArgument::of(slot), StepArgument::of(state), StepArgument::Id(node)]
     };
@@ -376,4 +365,33 @@ fn finish_migration(
     operator.command(source, "CLUSTER SETSLOT", set("node", target));
     // Replicas close the slot when their masters' commands reach them.
     operator.wait(Condition::ClusterOk(source))
+}
+
+/// Returns the master to which a slot of `source` has to move. `None` if the slot can stay.
+fn migration_target(
+    w: &World,
+    members: &[HostId],
+    slot: u16,
+    source: HostId,
+) -> Result<Option<HostId>, DeadEnd> {
+    let mut holders = Vec::new();
+    let mut importer = None;
+    for (node, bus) in views(w, members) {
+        if node == source || !bus.me().is_master() {
+            continue;
+        }
+        if w.server(node).is_some_and(|server| server.db.has_keys_in_slot(slot)) {
+            holders.push(node);
+        } else if bus.importing_from.contains_key(&slot) {
+            importer = Some(node);
+        }
+    }
+    // A target that was replaced has passed its keys on, but not the open slot.
+    let destination = w.bus(source).and_then(|bus| node_with_id(w, *bus.migrating_to.get(&slot)?));
+    let successor = destination.map(|node| master_of(w, node).unwrap_or(node));
+    match holders[..] {
+        [] => Ok(importer.or(successor).filter(|&node| node != source)),
+        [holder] => Ok(Some(holder)),
+        _ => Err(DeadEnd),
+    }
 }
