@@ -77,6 +77,18 @@ pub(super) struct HostMap {
     ignored_columns: Option<Bilingual>,
 }
 
+impl HostMap {
+    fn note_ignored_columns(&mut self, ignored: Bilingual, header: &Header) {
+        self.notes.push(text!(
+            "{ignored}; only the node, port, host, rack and zone are read",
+            "{ignored}；只读取节点、端口、主机、机架和可用区"
+        ));
+        if Column::Rack.position(header).is_none() || Column::Zone.position(header).is_none() {
+            self.ignored_columns = Some(ignored);
+        }
+    }
+}
+
 /// Fails if a gate could pass only because the racks or zones are in a column that is ignored.
 /// Other mistakes are reported when the map is matched with the nodes.
 pub(crate) fn check_for_gate(text: &str) -> Result<(), Error> {
@@ -113,7 +125,7 @@ fn read_table(text: &str, shape: &Shape) -> Result<HostMap, Error> {
     }
     let mut rows = shape.rows(text.as_bytes()).map_err(|e| e.to_string())?;
     let mut map = HostMap::default();
-    let mut filled = BTreeSet::new();
+    let mut filled_columns = BTreeSet::new();
     while let Some(row) = rows.next().map_err(|e| e.to_string())? {
         if is_comment(&String::from_utf8_lossy(row.get(0).unwrap_or(b""))) {
             continue;
@@ -124,21 +136,15 @@ fn read_table(text: &str, shape: &Shape) -> Result<HostMap, Error> {
         for (column, cell) in row.cells().enumerate() {
             let cell = String::from_utf8_lossy(cell);
             if !cell.trim().is_empty() && !is_comment(&cell) {
-                filled.insert(column);
+                filled_columns.insert(column);
             }
         }
     }
     if let Some(header) = &shape.header {
-        filled.retain(|&column| !header.columns.contains(&Some(column)));
+        filled_columns.retain(|&column| !header.columns.contains(&Some(column)));
         let names = shape.column_names(text.as_bytes(), &COLUMNS);
-        if let Some(ignored) = describe_ignored_columns(&filled, &names) {
-            map.notes.push(text!(
-                "{ignored}; only the node, port, host, rack and zone are read",
-                "{ignored}；只读取节点、端口、主机、机架和可用区"
-            ));
-            if Column::Rack.position(header).is_none() || Column::Zone.position(header).is_none() {
-                map.ignored_columns = Some(ignored);
-            }
+        if let Some(ignored) = describe_ignored_columns(&filled_columns, &names) {
+            map.note_ignored_columns(ignored, header);
         }
     }
     Ok(map)

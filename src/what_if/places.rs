@@ -28,6 +28,9 @@ pub(super) struct ProcessNames {
 
 /// The expected format of a line, for error messages.
 const LINE_FORMAT: &str = "`NODE HOST [RACK [ZONE]]`";
+const MAX_FIELDS: usize = 4;
+/// A shorter name is not treated as the beginning of a node id.
+const MIN_ID_PREFIX: usize = 4;
 
 /// Parses a host map with lines of the form `NODE HOST [RACK [ZONE]]`. NODE is `ip:port`, a bare
 /// `ip` for all nodes at that address, or a node id prefix. `#` starts a comment. The map may also
@@ -81,7 +84,9 @@ fn match_lines(file: &str, text: &str, keys: &[ProcessNames]) -> Result<Matched,
     if !errors.is_empty() {
         return Err(errors);
     }
-    let names = places.iter().flat_map(|p| [Some(&p.host), p.rack.as_ref(), p.zone.as_ref()]);
+    let names = places
+        .iter()
+        .flat_map(|place| [Some(&place.host), place.rack.as_ref(), place.zone.as_ref()]);
     reject_twins(file, names.flatten().map(String::as_str))?;
     reject_variants(file, &places)?;
     complete_hosts(&mut places);
@@ -176,8 +181,8 @@ impl<'a> Matcher<'a> {
 
 /// Returns the node that a line names, and its place.
 fn parse_fields(fields: &[String]) -> Result<(&str, Place), Error> {
-    let mut names = fields.iter().map(|field| (!field.is_empty()).then_some(field));
-    let [node, host, rack, zone] = std::array::from_fn(|_| names.next().flatten());
+    let field = |position: usize| fields.get(position).filter(|field| !field.is_empty());
+    let [node, host, rack, zone] = std::array::from_fn::<_, MAX_FIELDS, _>(field);
     let (Some(node), Some(host)) = (node, host) else {
         let first = fields.iter().find(|field| !field.is_empty()).map_or("", String::as_str);
         let lacks = if node.is_some() { text!("host", "主机") } else { text!("node", "节点") };
@@ -186,7 +191,7 @@ fn parse_fields(fields: &[String]) -> Result<(&str, Place), Error> {
             "`{first}` 缺少{lacks}：请写成 {LINE_FORMAT}"
         ));
     };
-    if names.next().is_some() {
+    if fields.len() > MAX_FIELDS {
         return Err(error!(
             "too many words: write {LINE_FORMAT}. If names contain spaces, separate the cells \
              with semicolons or tabs",
@@ -238,9 +243,9 @@ fn conflict(addr: &str, place: &Place, earlier: &Assignment) -> Error {
 
 /// Rejects two hosts, racks or zones that are probably the same.
 fn reject_variants(file: &str, places: &[Place]) -> Result<(), Vec<Error>> {
-    let hosts = lookalike::variants(places.iter().map(|p| p.host.as_str()));
-    let racks = lookalike::variants(places.iter().filter_map(|p| p.rack.as_deref()));
-    let zones = lookalike::variants(places.iter().filter_map(|p| p.zone.as_deref()));
+    let hosts = lookalike::variants(places.iter().map(|place| place.host.as_str()));
+    let racks = lookalike::variants(places.iter().filter_map(|place| place.rack.as_deref()));
+    let zones = lookalike::variants(places.iter().filter_map(|place| place.zone.as_deref()));
     match hosts.or(racks).or(zones) {
         Some(found) => Err(vec![
             error!(
@@ -268,17 +273,19 @@ pub(super) fn reject_twins<'a>(
 /// the map has exactly one match.
 fn complete_hosts(places: &mut [Place]) {
     let mut full: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for host in places.iter().map(|p| &p.host).filter(|host| host.parse::<IpAddr>().is_err()) {
-        if let Some((short, _)) = host.split_once('.') {
+    for Place { host, .. } in places.iter() {
+        if host.parse::<IpAddr>().is_err()
+            && let Some((short, _)) = host.split_once('.')
+        {
             full.entry(normalize_name(short)).or_default().insert(host.clone());
         }
     }
-    for p in places.iter_mut().filter(|p| !p.host.contains('.')) {
-        if let Some(names) = full.get(&normalize_name(&p.host))
+    for place in places.iter_mut().filter(|place| !place.host.contains('.')) {
+        if let Some(names) = full.get(&normalize_name(&place.host))
             && names.len() == 1
             && let Some(name) = names.first()
         {
-            p.host.clone_from(name);
+            place.host.clone_from(name);
         }
     }
 }
@@ -293,17 +300,17 @@ struct NameIndex<'a> {
 impl<'a> NameIndex<'a> {
     fn new(keys: &'a [ProcessNames]) -> NameIndex<'a> {
         let mut names = NameIndex { hosts: BTreeMap::new(), ids: BTreeMap::new() };
-        for (k, key) in keys.iter().enumerate() {
+        for (process, key) in keys.iter().enumerate() {
             let (ip, port) = key.addr.rsplit_once(':').unwrap_or((&key.addr, ""));
             let mut add = |name: &str, precision| {
-                names.hosts.entry(normalize_name(name)).or_default().push((k, precision))
+                names.hosts.entry(normalize_name(name)).or_default().push((process, precision))
             };
             add(&key.addr, Precision::Process);
             for host in [ip, &key.hostname].into_iter().filter(|host| !host.is_empty()) {
                 add(&format!("{host}:{port}"), Precision::Process);
                 add(host, Precision::Host);
             }
-            names.ids.insert(&key.id, k);
+            names.ids.insert(&key.id, process);
         }
         names
     }
@@ -311,11 +318,11 @@ impl<'a> NameIndex<'a> {
     /// Returns the processes whose address or hostname is `name`, or whose node id starts with it.
     fn find(&self, name: &str) -> Vec<(usize, Precision)> {
         let name = normalize_name(name);
-        let ids =
-            self.ids.range(&*name..).take_while(|(id, _)| name.len() >= 4 && id.starts_with(&name));
-        let hosts = self.hosts.get(&name).into_iter().flatten().copied();
-        let mut found: Vec<(usize, Precision)> =
-            ids.map(|(_, &k)| (k, Precision::Process)).chain(hosts).collect();
+        let mut found = self.hosts.get(&name).cloned().unwrap_or_default();
+        if name.len() >= MIN_ID_PREFIX {
+            let ids = self.ids.range(&*name..).take_while(|(id, _)| id.starts_with(&name));
+            found.extend(ids.map(|(_, &process)| (process, Precision::Process)));
+        }
         found.sort_unstable();
         found.dedup();
         found

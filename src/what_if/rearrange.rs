@@ -155,9 +155,8 @@ fn single_changes(watch: &Watch) -> Vec<Change> {
     if watch.quorum > majority {
         changes.push(Change::Quorum(majority));
     }
-    changes.extend(
-        up(Part::Replica).filter(|&index| watch.processes[index].priority == 0).map(Change::Allow),
-    );
+    let barred = up(Part::Replica).filter(|&index| watch.processes[index].priority == 0);
+    changes.extend(barred.map(Change::Allow));
     let heirs = up(Part::Replica).filter(|&index| watch.is_promotable(index));
     changes.extend(heirs.map(Change::Failover));
     for part in [Part::Sentinel, Part::Replica] {

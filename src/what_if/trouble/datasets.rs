@@ -117,7 +117,7 @@ impl Deployment {
 
     /// Returns the masters whose shards have datasets between which the operator has to choose.
     fn contested_shards(&self) -> impl Iterator<Item = (usize, Vec<usize>)> {
-        let masters = self.masters().into_iter().filter(|&master| self.is_troubled(master));
+        let masters = self.troubled_masters().into_iter();
         let shards = masters.map(|master| (master, self.rival_datasets(master)));
         shards.filter(|(_, rivals)| rivals.len() > 1)
     }

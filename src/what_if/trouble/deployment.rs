@@ -132,6 +132,11 @@ impl Deployment {
         self.indices_where(ObservedNode::heads_shard)
     }
 
+    /// Returns the masters in whose shards anything is wrong.
+    pub fn troubled_masters(&self) -> Vec<usize> {
+        self.masters().into_iter().filter(|&master| self.is_troubled(master)).collect()
+    }
+
     pub fn replicas(&self, master: usize) -> Vec<usize> {
         self.indices_where(|node| node.master == Some(master))
     }

@@ -62,9 +62,7 @@ impl Guess {
     /// and so on.
     fn choices(deployment: &Deployment, fate: SilentFate) -> Vec<Guess> {
         let mut shards = Vec::new();
-        for master in
-            deployment.masters().into_iter().filter(|&master| deployment.is_troubled(master))
-        {
+        for master in deployment.troubled_masters() {
             let mut rivals = deployment.rival_datasets(master);
             let head = &deployment.nodes[master];
             let is_listed = rivals.first() == Some(&master);

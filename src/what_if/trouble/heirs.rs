@@ -61,6 +61,7 @@ impl Succession {
             return None;
         }
         let left = self.heirs.iter().filter(|heir| !lost.contains(&heir.node));
+        // The heir that would be promoted comes first. Of equal ones, a flawed one is assumed.
         let first = left.min_by_key(|heir| {
             let is_silent = heir.flaw == Some(Flaw::Silent);
             (heir.rank.is_none(), is_silent, heir.rank, heir.flaw.is_none())

@@ -89,22 +89,25 @@ impl<'a> HealthyDeployment<'a> {
         }
         world.run_until(formed + history.now);
         let plan = Plan { steps: history.steps, ..Plan::clone(&self.world.plan) };
-        let case = Case {
+        Reconstruction { case: self.case(guess, world), history: scenario(plan, history.now) }
+    }
+
+    fn case(&self, guess: &Guess, world: World) -> Case {
+        let deployment = self.deployment;
+        let hosts_where = |test: fn(&ObservedNode) -> bool| hosts(&deployment.indices_where(test));
+        Case {
             is_real: true,
             kept: hosts(&guess.kept),
             slots_in_doubt: deployment.doubts.slots.clone(),
-            silent: hosts(&deployment.indices_where(|node| node.presence.is_unsure())),
-            masters: hosts(
-                &deployment.indices_where(|node| node.presence.is_unsure() && node.heads_shard()),
-            ),
-            dispensable: hosts(&deployment.indices_where(|node| node.is_dispensable)),
-            may_lack_epoch: hosts(&deployment.indices_where(|node| !node.knows_higher_epoch())),
+            silent: hosts_where(|node| node.presence.is_unsure()),
+            masters: hosts_where(|node| node.presence.is_unsure() && node.heads_shard()),
+            dispensable: hosts_where(|node| node.is_dispensable),
+            may_lack_epoch: hosts_where(|node| !node.knows_higher_epoch()),
             unchecked: unchecked(deployment, guess),
             supposition: guess.supposition(deployment),
             finding: guess.finding(deployment),
             ..Case::of_world(world)
-        };
-        Reconstruction { case, history: scenario(plan, history.now) }
+        }
     }
 }
 
@@ -127,8 +130,7 @@ pub(crate) fn scenario(plan: Plan, end: Dur) -> Scenario {
 /// Returns, for each server of a troubled shard, the servers that certainly have all its writes.
 fn unchecked(deployment: &Deployment, guess: &Guess) -> BTreeMap<HostId, Vec<HostId>> {
     let mut unchecked = BTreeMap::new();
-    for master in deployment.masters().into_iter().filter(|&master| deployment.is_troubled(master))
-    {
+    for master in deployment.troubled_masters() {
         let shard = deployment.shard(master);
         for &node in &shard {
             let mut holders = shard.clone();
@@ -156,8 +158,7 @@ struct HistoryWriter<'a> {
 impl HistoryWriter<'_> {
     fn write(&mut self) {
         let deployment = self.deployment;
-        let mut masters = deployment.masters();
-        masters.retain(|&master| deployment.is_troubled(master));
+        let masters = deployment.troubled_masters();
         self.prepare();
         self.write_old_keys(&masters);
         self.hold_back_replicas(&masters);
@@ -179,14 +180,13 @@ impl HistoryWriter<'_> {
     fn prepare(&mut self) {
         let deployment = self.deployment;
         // Forbidding a takeover spares simulating the age of a replica.
+        let forbid = if deployment.is_cluster() {
+            "CONFIG SET cluster-replica-no-failover yes"
+        } else {
+            "CONFIG SET replica-priority 0"
+        };
         for replica in deployment.indices_where(|node| node.faults.is_too_old) {
-            self.command(
-                replica,
-                match deployment.group {
-                    Some(_) => "CONFIG SET replica-priority 0",
-                    None => "CONFIG SET cluster-replica-no-failover yes",
-                },
-            );
+            self.command(replica, forbid);
         }
         // Sentinels need this time to find the replicas, unless the formation has waited for them.
         if deployment.formation == Formation::Replicas {
@@ -316,17 +316,17 @@ impl HistoryWriter<'_> {
     fn take_away(&mut self, nodes: &[usize]) {
         let deployment = self.deployment;
         let mut apart = Vec::new();
-        for &i in nodes {
-            let node = deployment.simulated_name(i);
-            match (self.node(i).presence, self.guess.fate) {
+        for &index in nodes {
+            let node = deployment.simulated_name(index);
+            match (self.node(index).presence, self.guess.fate) {
                 (Presence::Gone, _) => {
-                    self.command(i, "CLUSTER RESET HARD");
+                    self.command(index, "CLUSTER RESET HARD");
                     self.act(Action::Kill { node });
                 }
                 (Presence::Frozen, _) | (Presence::Silent, SilentFate::Frozen) => {
                     self.act(Action::Pause { node });
                 }
-                (presence, fate) if fate.stops(self.node(i)) => {
+                (presence, fate) if fate.stops(self.node(index)) => {
                     // A host that is off is noticed later than a process that has ended.
                     let is_refused = presence == Presence::Stopped;
                     self.act(if is_refused {
@@ -334,11 +334,11 @@ impl HistoryWriter<'_> {
                     } else {
                         Action::Crash { node }
                     });
-                    if !self.guess.has_files && self.node(i).heads_shard() {
-                        self.remove_data(i);
+                    if !self.guess.has_files && self.node(index).heads_shard() {
+                        self.remove_data(index);
                     }
                 }
-                _ => apart.push(i),
+                _ => apart.push(index),
             }
         }
         let others = deployment.indices_where(|node| !node.presence.is_unsure());
@@ -346,50 +346,50 @@ impl HistoryWriter<'_> {
     }
 
     /// Injects the faults that explain the symptoms of a running node.
-    fn reproduce_symptoms(&mut self, i: usize) {
+    fn reproduce_symptoms(&mut self, index: usize) {
         let deployment = self.deployment;
-        let node = &deployment.nodes[i];
-        let name = deployment.simulated_name(i);
+        let node = &deployment.nodes[index];
+        let name = deployment.simulated_name(index);
         let is_orphan = node.master.is_some_and(|master| !deployment.nodes[master].is_running());
         let has_data = |replica: usize| deployment.nodes[replica].keys() > Some(0);
-        if node.faults.is_emptied && deployment.replicas(i).into_iter().any(has_data) {
-            self.act(Action::Move { node: name, ip: ip(NEW_NETWORK, i), wipe: true });
+        if node.faults.is_emptied && deployment.replicas(index).into_iter().any(has_data) {
+            self.act(Action::Move { node: name, ip: ip(NEW_NETWORK, index), wipe: true });
         } else if node.faults.is_emptied {
             self.act(Action::Restart { node: name, wipe: true });
         } else if node.faults.has_moved {
-            self.act(Action::Move { node: name, ip: ip(NEW_NETWORK, i), wipe: false });
+            self.act(Action::Move { node: name, ip: ip(NEW_NETWORK, index), wipe: false });
         } else if is_orphan && node.keys() == Some(0) && node.has_restarted() {
             self.act(Action::Kill { node: name.clone() });
-            self.remove_data(i);
+            self.remove_data(index);
             self.act(Action::Start { node: name, wipe: false });
         } else if is_orphan && node.has_restarted() {
-            self.command(i, "SAVE");
+            self.command(index, "SAVE");
             self.act(Action::Restart { node: name, wipe: false });
         } else if node.faults.is_locked_out {
-            self.command(i, "CONFIG SET masterauth wrong");
-            self.command(i, "CLIENT KILL TYPE master");
+            self.command(index, "CONFIG SET masterauth wrong");
+            self.command(index, "CLIENT KILL TYPE master");
         } else if node.field("aof_last_write_status") == Some("err") {
-            self.command(i, "CONFIG SET appendfsync everysec");
+            self.command(index, "CONFIG SET appendfsync everysec");
             self.act(Action::DiskFull { node: name, full: true });
-            self.set(node.master.unwrap_or(i), "unsaved");
+            self.set(node.master.unwrap_or(index), "unsaved");
         } else if node.has_disk_error() {
             self.act(Action::DiskFull { node: name, full: true });
-            self.command(i, "BGSAVE");
+            self.command(index, "BGSAVE");
         }
     }
 
     /// Makes the passwords of sentinels and servers disagree, if a node shows that they do.
-    fn reproduce_rejection(&mut self, i: usize) {
+    fn reproduce_rejection(&mut self, index: usize) {
         let deployment = self.deployment;
-        let node = &deployment.nodes[i];
+        let node = &deployment.nodes[index];
         if let Some(group) = &deployment.group
             && node.faults.is_rejecting
         {
             if node.is_sentinel() {
-                self.command(i, &format!("SENTINEL SET {group} auth-pass wrong"));
+                self.command(index, &format!("SENTINEL SET {group} auth-pass wrong"));
             } else {
-                self.command(i, "CONFIG SET requirepass changed");
-                self.command(i, "CLIENT KILL TYPE normal");
+                self.command(index, "CONFIG SET requirepass changed");
+                self.command(index, "CLIENT KILL TYPE normal");
             }
         }
     }

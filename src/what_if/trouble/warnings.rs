@@ -64,10 +64,10 @@ fn describe_wiping_start(deployment: &Deployment, masters: &[usize], victims: &[
     let keys = total_keys(deployment, victims);
     let amount = keys.map(|keys| tr!(" ({})", "（{}）", counted(keys, "key", "个键")));
     let amount = amount.unwrap_or_default();
-    let [its, it_starts] = match masters.len() {
-        1 => ["its", "it starts empty, it wipes"],
-        _ => ["their", "they start empty, they wipe"],
-    };
+    let is_one = masters.len() == 1;
+    let its = if is_one { "its" } else { "their" };
+    let it_starts =
+        if is_one { "it starts empty, it wipes" } else { "they start empty, they wipe" };
     let masters = deployment.names(masters);
     let victims = deployment.names(victims);
     tr!(

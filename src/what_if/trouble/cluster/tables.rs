@@ -10,6 +10,8 @@ use crate::what_if::evidence::{Evidence, Witness};
 
 /// A PING that is older than this has been lost.
 const OVERDUE: Dur = Dur::secs(2);
+/// A PONG within this time shows that a node with the flag FAIL is back.
+const RECENT: Dur = Dur::secs(30);
 
 pub(super) struct TableViews<'a> {
     pub views: Vec<TableView<'a>>,
@@ -130,20 +132,24 @@ impl<'a> TableView<'a> {
     }
 
     fn is_recent(&self, line: &NodeLine) -> bool {
-        self.time.saturating_sub(line.pong_received) < Dur::secs(30).as_ms() as i64
+        self.time.saturating_sub(line.pong_received) < RECENT.as_ms() as i64
     }
 
     /// Returns for how long the writer of the table has not heard from another node.
     pub fn time_since_pong(&self, line: &NodeLine) -> Option<Dur> {
-        let ms = self.time.saturating_sub(line.pong_received).clamp(0, u32::MAX.into());
-        (line.pong_received > 0).then_some(Dur::ms(ms as u64))
+        self.time_since(line.pong_received)
     }
 
     /// Returns for how long the writer of the table has been waiting for a node.
     pub fn silence(&self, line: &NodeLine) -> Dur {
         let since = if line.ping_sent > 0 { line.ping_sent } else { line.pong_received };
-        let ms = self.time.saturating_sub(since).clamp(0, u32::MAX.into());
-        if since > 0 { Dur::ms(ms as u64) } else { Dur::ZERO }
+        self.time_since(since).unwrap_or(Dur::ZERO)
+    }
+
+    /// Returns `None` for the time 0, which Redis prints if there is none.
+    fn time_since(&self, unix_ms: i64) -> Option<Dur> {
+        let ms = self.time.saturating_sub(unix_ms).clamp(0, u32::MAX.into());
+        (unix_ms > 0).then_some(Dur::ms(ms as u64))
     }
 }
 

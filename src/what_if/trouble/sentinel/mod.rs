@@ -43,7 +43,8 @@ pub(super) fn read_deployment(evidence: &Evidence, assumed: &Assumptions) -> Opt
     add_shared_ids(&mut deployment);
     deployment.group = roster.oldest_view().master.get("name").cloned();
     add_running_failover(&mut deployment, &roster);
-    deployment.is_cut_short = roster.views.iter().all(|view| lacks_records(view, roster.servers));
+    deployment.is_cut_short =
+        roster.views.iter().all(|view| lacks_records(view, roster.server_count));
     add_links(&mut deployment, &roster);
     add_age(&mut deployment, &roster);
     deployment.add_broken_links();
@@ -69,7 +70,7 @@ fn add_running_failover(deployment: &mut Deployment, roster: &SentinelRoster<'_>
         let mut records = roster.records(server);
         records.any(|(_, record)| has_flag(record, "promoted") && !is_replica(record, evidence))
     };
-    if let Some(server) = (0..roster.servers).find(is_promoted)
+    if let Some(server) = (0..roster.server_count).find(is_promoted)
         && roster.views.iter().all(|view| roster.named_by(view) != Some(server))
     {
         add_fact(deployment, GroupFact::FailoverUnderWay, &[server]);
@@ -273,7 +274,7 @@ fn add_resets(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
 
 /// Returns whether the text has all records of the list in which a process would be.
 fn has_whole_list(view: &SentinelReplies<'_>, roster: &SentinelRoster<'_>, process: usize) -> bool {
-    if process < roster.servers {
+    if process < roster.server_count {
         number(view.master, "num-slaves") == Some(count_records(view, "slave"))
     } else {
         number(view.master, "num-other-sentinels") == Some(count_records(view, "sentinel"))

@@ -32,7 +32,7 @@ pub(super) fn node(
     if roster.is_sentinel(process) {
         make_sentinel(
             &mut node,
-            process - roster.servers,
+            process - roster.server_count,
             own.unwrap_or(roster.oldest_view()).master,
         );
         node.named_master = own.and_then(|view| Address::of_record(view.master));

@@ -5,6 +5,8 @@ use crate::what_if::evidence::{Address, Evidence, Fields};
 
 /// A sentinel pings once per second, so a process that has replied within this time runs.
 const FRESH_MS: i64 = 2000;
+/// Sentinels pass over a replica whose link has been down for this many `down-after-milliseconds`.
+const MAX_LINK_DOWN_FACTOR: i64 = 10;
 
 pub(crate) fn has_flag(record: &Fields, flag: &str) -> bool {
     record.get("flags").is_some_and(|flags| flags.split(',').any(|set| set == flag))
@@ -35,7 +37,7 @@ pub(super) fn is_rejected(record: &Fields) -> bool {
 pub(super) fn is_too_old(replica: &Fields, master: &Fields) -> bool {
     let times = number(master, "s-down-time").zip(number(master, "down-after-milliseconds"));
     times.is_some_and(|(down, down_after)| {
-        let limit = down.saturating_add(down_after.saturating_mul(10));
+        let limit = down.saturating_add(down_after.saturating_mul(MAX_LINK_DOWN_FACTOR));
         number(replica, "master-link-down-time") > Some(limit)
     })
 }

@@ -41,8 +41,7 @@ pub(super) struct SentinelRoster<'a> {
     pub views: Vec<SentinelReplies<'a>>,
     /// `None` for a sentinel that has replied without showing its address.
     pub addresses: Vec<Option<Address>>,
-    /// The number of servers.
-    pub servers: usize,
+    pub server_count: usize,
     /// The position of each view's sentinel in `addresses`.
     owners: Vec<usize>,
 }
@@ -62,14 +61,14 @@ impl<'a> SentinelRoster<'a> {
         for address in silent_servers {
             add_address(&mut addresses, Some(address));
         }
-        let servers = addresses.len();
+        let server_count = addresses.len();
         for record in views.iter().flat_map(SentinelReplies::sentinels) {
             add_address(&mut addresses, Address::of_record(record));
         }
         let mut owners = Vec::new();
         for view in &views {
-            if let Some(listed) = owner(view, &addresses[servers..]) {
-                owners.push(servers + listed);
+            if let Some(listed) = owner(view, &addresses[server_count..]) {
+                owners.push(server_count + listed);
             } else {
                 owners.push(addresses.len());
                 addresses.push(view.witness.address.clone());
@@ -78,11 +77,11 @@ impl<'a> SentinelRoster<'a> {
         for address in silent_sentinels {
             add_address(&mut addresses, Some(address));
         }
-        Some(SentinelRoster { evidence, views, addresses, servers, owners })
+        Some(SentinelRoster { evidence, views, addresses, server_count, owners })
     }
 
     pub fn is_sentinel(&self, process: usize) -> bool {
-        process >= self.servers
+        process >= self.server_count
     }
 
     /// Returns the replies that name the [`MASTER`].

@@ -39,10 +39,13 @@ fn signs(deployment: &Deployment, roster: &SentinelRoster<'_>) -> Vec<UnlistedSi
         return Vec::new();
     }
     let mut signs = Vec::new();
-    if roster.servers == 1 && !deployment.nodes[MASTER].is_running() && !deployment.is_cut_short {
+    if roster.server_count == 1
+        && !deployment.nodes[MASTER].is_running()
+        && !deployment.is_cut_short
+    {
         signs.push(UnlistedSign::NoReplica);
     }
-    let known = roster.addresses.len() - roster.servers;
+    let known = roster.addresses.len() - roster.server_count;
     let is_stopped =
         |node: &&ObservedNode| node.is_sentinel() && node.presence == Presence::Stopped;
     let connected = known - deployment.nodes.iter().filter(is_stopped).count();
