@@ -9,6 +9,7 @@ mod same_logs;
 mod search;
 mod settings;
 mod stories;
+mod story;
 mod work;
 
 use std::path::PathBuf;

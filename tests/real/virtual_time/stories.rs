@@ -3,20 +3,9 @@
 
 use slotscope::redis_output::parse_nodes;
 
-use super::{Folder, servers};
+use super::Folder;
+use super::story::{Story, VERSIONS, holds};
 use crate::support::program::{output, program};
-
-pub(super) const PAIR: &str = r#"
-    [replication]
-    replicas = 1
-"#;
-pub(super) const CLUSTER: &str = r#"
-    [cluster]
-    masters = 3
-    replicas-per-master = 1
-    form = "nodes.conf"
-"#;
-pub(super) const VERSIONS: [&str; 3] = ["redis-7.0", "redis-8.8", "valkey-9.1"];
 
 /// Makes a replica copy 10,000 keys from its master, which takes ten seconds from the third on.
 const SLOW_SYNC: &str = "\
@@ -27,123 +16,80 @@ const SLOW_SYNC: &str = "\
     3s n2 REPLICAOF {n1.ip} {n1.port}
 ";
 
-/// Returns a scenario. Each line of `story` has a time, and then either a line of TOML, or a node
-/// and a command. `=> TEXT` after a command expects that text in the reply.
-pub(super) fn scenario(deployment: &str, config: &str, story: &str) -> String {
-    let mut text = format!("title = 'A story'\n{deployment}");
-    text += "config = { enable-debug-command = 'yes', save = '', repl-diskless-sync-delay = 0";
-    text += &format!("{}{config} }}\n", if config.is_empty() { "" } else { ", " });
-    for line in story.lines().map(str::trim).filter(|line| !line.is_empty()) {
-        let (at, rest) = line.split_once(' ').expect("a time");
-        text += &format!("[[step]]\nat = '{at}'\n");
-        if rest.starts_with("do.") || rest.starts_with("expect.") {
-            text += &format!("{rest}\n");
-            continue;
-        }
-        let (node, command) = rest.split_once(' ').expect("a node");
-        let (command, reply) = command.split_once(" => ").unwrap_or((command, ""));
-        text += &format!("do.command = {{ node = '{node}', run = '{command}' }}\n");
-        if !reply.is_empty() {
-            text += &format!("expect.reply = {{ node = '{node}', contains = '{reply}' }}\n");
-        }
-    }
-    text
-}
-
-fn holds_on_the_model(version: &str, scenario: &str) {
-    let folder = Folder::with(scenario);
-    let mut command = program(["run", "s.toml", "-v", "--version", version]);
-    let run = output(command.current_dir(folder.path(".")));
-    assert_eq!(run.code, Some(0), "{version}: {}", run.text());
-}
-
-/// Runs a scenario on the model of each version, and on the real programs of these versions.
-pub(super) fn holds(versions: &[&str], scenario: &str) {
-    let servers = servers();
-    for version in versions {
-        holds_on_the_model(version, scenario);
-        let (_, series) = version.split_once('-').expect("a series");
-        for server in servers.iter().filter(|server| server.version.starts_with(series)) {
-            let run = Folder::with(scenario).run("run", &server.path, &["-v"]);
-            assert_eq!(run.code, Some(0), "{}: {}", server.path, run.text());
-        }
-    }
-}
-
 #[test]
 fn a_diskless_load_gives_up_when_its_master_is_silent() {
-    let story = "\
+    let steps = "\
         5s do.pause = 'n1'
         15s n2 PING => PONG
         16s n2 GET diverged => 1";
     let config = "repl-diskless-load = 'swapdb', repl-timeout = 8, repl-ping-replica-period = 1";
-    holds(&VERSIONS, &scenario(PAIR, config, &format!("{SLOW_SYNC}{story}")));
+    Story::pair(SLOW_SYNC).then(steps).config(config).holds(&VERSIONS);
 }
 
 #[test]
 fn a_paused_replica_holds_back_the_stream() {
-    let story = "\
+    let steps = "\
         1s n2 CLIENT PAUSE 3000 WRITE
         2s n1 SET k v
         3s expect.key = { node = 'n2', name = 'k' }
         5s expect.key = { node = 'n2', name = 'k', value = 'v' }";
-    holds(&VERSIONS, &scenario(PAIR, "", story));
+    Story::pair(steps).holds(&VERSIONS);
 }
 
 #[test]
 fn a_full_synchronisation_of_valkey_brings_the_open_slots() {
-    let story = "\
+    let steps = "\
         2s n2 CLUSTER SETSLOT 609 IMPORTING {n1.id}
         2500ms n1 CLUSTER SETSLOT 609 MIGRATING {n2.id}
         3s n6 CLUSTER REPLICATE {n1.id}
         15s n6 CLUSTER FAILOVER
-        17s n6 GET {aga}x => REPLY";
-    holds(&["valkey-9.1"], &scenario(CLUSTER, "", &story.replace("REPLY", "ASK 609")));
+        17s n6 GET {aga}x";
+    Story::cluster(steps).last_reply("ASK 609").holds(&["valkey-9.1"]);
     // In Redis 7.0, the cluster never agrees on this slot again.
-    let until_the_reply = scenario(CLUSTER, "", &story.replace("REPLY", "nil"));
-    holds(&["redis-7.0"], &format!("end = '18s'\n{until_the_reply}"));
+    Story::cluster(steps).with("end = '18s'").last_reply("nil").holds(&["redis-7.0"]);
 }
 
 /// Real servers in virtual time can always send, so only the model shows this and the next.
 #[test]
 fn a_frozen_replica_stalls_a_diskless_transfer_until_it_is_dropped() {
-    let story = "\
+    let steps = "\
         3100ms do.pause = 'n2'
         7s n1 INFO replication => state=wait_bgsave
         12s n1 INFO replication => connected_slaves:0
         12500ms n1 INFO persistence => rdb_bgsave_in_progress:0";
     let config = "repl-timeout = 2, repl-ping-replica-period = 1";
-    holds_on_the_model("redis-7.0", &scenario(PAIR, config, &format!("{SLOW_SYNC}{story}")));
+    Story::pair(SLOW_SYNC).then(steps).config(config).holds_on_the_model("redis-7.0");
 }
 
 #[test]
 fn a_link_to_a_frozen_node_is_closed_at_the_limit_of_its_send_buffer() {
-    let publish = "2s n1 EVAL \"redis.call([[PUBLISH]], 1, string.rep(1, 1e6))\" 0\n";
+    let publish_1_mb = r#"2s n1 EVAL "redis.call([[PUBLISH]], 1, string.rep(1, 1e6))" 0"#;
     for (megabytes, closed) in [(3, 0), (6, 1)] {
-        let story = format!(
-            "1s do.pause = 'n2'\n{}3s n1 CLUSTER INFO => buffer_limit_exceeded:{closed}",
-            publish.repeat(megabytes)
-        );
-        let config = "cluster-link-sendbuf-limit = '1mb'";
-        holds_on_the_model("redis-7.0", &scenario(CLUSTER, config, &story));
+        let mut story =
+            Story::cluster("1s do.pause = 'n2'").config("cluster-link-sendbuf-limit = '1mb'");
+        for _ in 0..megabytes {
+            story = story.then(publish_1_mb);
+        }
+        let check = format!("3s n1 CLUSTER INFO => buffer_limit_exceeded:{closed}");
+        story.then(&check).holds_on_the_model("redis-7.0");
     }
 }
 
 #[test]
 fn flushall_ends_a_running_transfer() {
-    let story = "\
+    let steps = "\
         5s n1 FLUSHALL
         8s expect.link = { n2 = 'up' }";
-    holds(&VERSIONS, &scenario(PAIR, "", &format!("{SLOW_SYNC}{story}")));
+    Story::pair(SLOW_SYNC).then(steps).holds(&VERSIONS);
 }
 
 #[test]
 fn all_nodes_of_valkey_list_the_replicas_of_a_master_in_the_same_order() {
-    let story = "\
+    let steps = "\
         1s n5 CLUSTER REPLICATE {n1.id}
         2s n6 CLUSTER REPLICATE {n1.id}
         12s n2 CLUSTER REPLICAS {n1.id}";
-    let scenario = scenario(&format!("{CLUSTER}version = 'valkey-9.1'\n"), "", story);
+    let scenario = Story::cluster(steps).version("valkey-9.1").scenario();
     let scenario = slotscope::scenario::parse("s", &scenario, "".as_ref()).expect("a scenario");
     for seed in 1..=3 {
         let outcome = scenario.run(seed, slotscope::trace::Level::Headline);
@@ -156,36 +102,36 @@ fn all_nodes_of_valkey_list_the_replicas_of_a_master_in_the_same_order() {
 
 #[test]
 fn later_replicas_publish_to_their_shard_in_a_transaction() {
-    let story = "\
+    let steps = "\
         1s n6 MULTI
         1s n6 SPUBLISH foo x
-        1s n6 EXEC => REPLY";
-    holds(&["redis-7.0"], &scenario(CLUSTER, "", &story.replace("REPLY", "MOVED")));
-    holds(&VERSIONS[1..], &scenario(CLUSTER, "", &story.replace("REPLY", "(integer) 0")));
+        1s n6 EXEC";
+    Story::cluster(steps).last_reply("MOVED").holds(&["redis-7.0"]);
+    Story::cluster(steps).last_reply("(integer) 0").holds(&VERSIONS[1..]);
 }
 
 #[test]
 fn later_replicas_unsubscribe_their_clients_when_they_change_shards() {
-    let story = "\
+    let steps = "\
         1s n6 HELLO 3
         1s n6 SSUBSCRIBE foo
         2s n6 CLUSTER REPLICATE {n1.id}
-        3s n6 PUBSUB SHARDNUMSUB foo => (integer) REPLY";
-    holds(&["redis-7.0"], &scenario(CLUSTER, "", &story.replace("REPLY", "1")));
-    holds(&VERSIONS[1..], &scenario(CLUSTER, "", &story.replace("REPLY", "0")));
+        3s n6 PUBSUB SHARDNUMSUB foo";
+    Story::cluster(steps).last_reply("(integer) 1").holds(&["redis-7.0"]);
+    Story::cluster(steps).last_reply("(integer) 0").holds(&VERSIONS[1..]);
 }
 
 #[test]
 fn a_writable_replica_expires_its_own_keys() {
-    let story = "\
+    let steps = "\
         1s n2 SET own 1 PX 200
         3s n2 INFO stats => expired_keys:1";
-    holds(&VERSIONS, &scenario(PAIR, "replica-read-only = 'no'", story));
+    Story::pair(steps).config("replica-read-only = 'no'").holds(&VERSIONS);
 }
 
 #[test]
 fn a_replica_that_loads_beside_its_old_data_cannot_be_promoted() {
-    let story = "\
+    let steps = "\
         1s do.cut = { from = 'n1', to = 'n2' }
         1s n1 CLIENT KILL TYPE replica
         2s n1 DEBUG POPULATE 10000 k 1024
@@ -200,20 +146,20 @@ fn a_replica_that_loads_beside_its_old_data_cannot_be_promoted() {
         9500ms expect.reply = { node = 'n2', contains = 'LOADING' }";
     let config = "repl-diskless-load = 'swapdb', repl-backlog-size = '16kb', \
                   loading-process-events-interval-bytes = 1024";
-    holds(&["redis-7.0"], &scenario(PAIR, config, story));
+    Story::pair(steps).config(config).holds(&["redis-7.0"]);
 }
 
 #[test]
 fn a_new_epoch_is_broadcast_since_redis_8_6() {
-    let story = "\
+    let steps = "\
         1s n1 CLUSTER BUMPEPOCH => BUMPED
         1050ms expect.epoch = { all = 7 }";
-    holds(&VERSIONS[1..], &scenario(CLUSTER, "", story));
+    Story::cluster(steps).holds(&VERSIONS[1..]);
 }
 
 #[test]
 fn a_replica_answers_nobody_while_it_waits_for_a_diskless_transfer() {
-    let story = "\
+    let steps = "\
         1s n4 CLUSTER REPLICATE {n2.id}
         3s n1 DEBUG POPULATE 10000 k 1024
         3s n1 CONFIG SET rdb-key-save-delay 1000 rdbcompression no
@@ -222,12 +168,12 @@ fn a_replica_answers_nobody_while_it_waits_for_a_diskless_transfer() {
         15s expect.happened = { what = 'pfail', on = 'n3', about = 'n4' }
         16s do.kill = 'n4'";
     let config = "repl-diskless-load = 'swapdb', cluster-node-timeout = 4000";
-    holds(&VERSIONS, &scenario(CLUSTER, config, story));
+    Story::cluster(steps).config(config).holds(&VERSIONS);
 }
 
 #[test]
 fn a_restarted_master_drops_expired_keys_and_tells_its_replica() {
-    let story = "\
+    let steps = "\
         1s n1 SET short 1 PX 2000
         1s n1 SET long 1 EX 100
         2s n1 SHUTDOWN SAVE
@@ -236,55 +182,55 @@ fn a_restarted_master_drops_expired_keys_and_tells_its_replica() {
         8s n1 INFO persistence => rdb_last_load_keys_loaded:1
         9s n1 INFO stats => sync_partial_ok:1
         10s n2 DBSIZE => (integer) 1";
-    holds(&VERSIONS, &scenario(PAIR, "", story));
+    Story::pair(steps).holds(&VERSIONS);
 }
 
 #[test]
 fn the_backlog_shrinks_when_a_waiting_replica_leaves() {
-    let story = "\
+    let steps = "\
         4s n1 EVAL \"for i = 1, 2000 do redis.call([[SET]], i, string.rep(1, 1000)) end\" 0
         5s n1 INFO replication => repl_backlog_histlen:2
         6s do.kill = 'n2'
         7s n1 INFO replication => repl_backlog_histlen:1";
-    holds(&["redis-7.0"], &scenario(PAIR, "", &format!("{SLOW_SYNC}{story}")));
+    Story::pair(SLOW_SYNC).then(steps).holds(&["redis-7.0"]);
 }
 
 #[test]
 fn a_replica_goes_on_or_aborts_when_a_command_of_its_master_fails() {
-    let story = "\
+    let steps = "\
         1s n1 DEBUG REPLICATE no-such-command
         2s n1 SET k v
-        3s n1 INFO replication => REPLY";
-    holds(&VERSIONS, &scenario(PAIR, "", &story.replace("REPLY", "connected_slaves:1")));
+        3s n1 INFO replication";
+    Story::pair(steps).last_reply("connected_slaves:1").holds(&VERSIONS);
     let config = "propagation-error-behavior = 'panic'";
-    holds_on_the_model(
-        "redis-7.0",
-        &scenario(PAIR, config, &story.replace("REPLY", "connected_slaves:0")),
-    );
+    Story::pair(steps)
+        .config(config)
+        .last_reply("connected_slaves:0")
+        .holds_on_the_model("redis-7.0");
 }
 
 #[test]
 fn valkey_tells_clients_the_address_that_a_node_announces_for_them() {
-    let story = "\
+    let steps = "\
         1s n3 CONFIG SET cluster-announce-client-ipv4 banana => Invalid IPv4 address
         2s n3 CONFIG SET cluster-announce-client-ipv4 192.0.2.3 => OK
         20s n1 GET foo => MOVED 12182 192.0.2.3:
         21s n1 CLUSTER NODES => 192.0.2.3:
         22s n1 CLUSTER SLOTS => 192.0.2.3
         23s expect.cluster-state = { all = 'ok' }";
-    holds(&["valkey-9.1"], &scenario(CLUSTER, "", story));
+    Story::cluster(steps).holds(&["valkey-9.1"]);
 }
 
 #[test]
 fn valkey_pings_its_first_replica_at_once() {
-    let story = "3s n1 INFO replication => master_repl_offset:REPLY";
-    holds(&["redis-7.0"], &scenario(PAIR, "", &story.replace("REPLY", "0")));
-    holds(&["valkey-9.1"], &scenario(PAIR, "", &story.replace("REPLY", "14")));
+    let steps = "3s n1 INFO replication";
+    Story::pair(steps).last_reply("master_repl_offset:0").holds(&["redis-7.0"]);
+    Story::pair(steps).last_reply("master_repl_offset:14").holds(&["valkey-9.1"]);
 }
 
 #[test]
 fn a_replica_of_valkey_says_at_once_what_it_waits_for() {
-    let story = "\
+    let steps = "\
         1s n4 CONFIG SET cluster-replica-validity-factor 1 repl-ping-replica-period 1
         2s do.cut = { from = 'n1', to = 'n4' }
         2s n4 CLIENT KILL TYPE master
@@ -292,19 +238,19 @@ fn a_replica_of_valkey_says_at_once_what_it_waits_for() {
         17s expect.happened = { what = 'cannot-fail-over', on = 'n4' }
         17s do.start = 'n1'
         17s do.heal = 'all'";
-    holds(&["valkey-9.1"], &scenario(CLUSTER, "cluster-node-timeout = 2000", story));
+    Story::cluster(steps).config("cluster-node-timeout = 2000").holds(&["valkey-9.1"]);
 }
 
 #[test]
 fn a_cluster_node_of_later_redis_has_one_database() {
-    let story = "1s n1 CONFIG GET databases => REPLY";
-    holds(&["redis-7.0", "valkey-9.1"], &scenario(CLUSTER, "", &story.replace("REPLY", "\"16\"")));
-    holds(&["redis-8.8"], &scenario(CLUSTER, "", &story.replace("REPLY", "\"1\"")));
+    let steps = "1s n1 CONFIG GET databases";
+    Story::cluster(steps).last_reply("\"16\"").holds(&["redis-7.0", "valkey-9.1"]);
+    Story::cluster(steps).last_reply("\"1\"").holds(&["redis-8.8"]);
 }
 
 #[test]
 fn later_redis_counts_the_saves_that_fail_in_a_row() {
-    let story = "\
+    let steps = "\
         1s do.fill-disk = 'n2'
         2s n2 BGSAVE
         3s n2 BGSAVE
@@ -312,16 +258,16 @@ fn later_redis_counts_the_saves_that_fail_in_a_row() {
         5s do.free-disk = 'n2'
         6s n2 BGSAVE
         7s n2 INFO persistence => rdb_saves_consecutive_failures:0";
-    holds_on_the_model("redis-8.8", &scenario(PAIR, "", story));
+    Story::pair(steps).holds_on_the_model("redis-8.8");
 }
 
 #[test]
 fn a_master_of_valkey_notes_that_its_last_slot_is_gone() {
-    let story = "\
+    let steps = "\
         1s n1 CLUSTER DELSLOTSRANGE 1 5460
         2s n1 CLUSTER SETSLOT 0 NODE {n2.id}";
     let config = "cluster-allow-replica-migration = 'no'";
-    let scenario = scenario(&format!("{CLUSTER}version = 'valkey-8.0'\n"), config, story);
+    let scenario = Story::cluster(steps).version("valkey-8.0").config(config).scenario();
     let folder = Folder::with(&scenario);
     output(program(["run", "s.toml", "--log", "logs"]).current_dir(folder.path(".")));
     let log = std::fs::read_to_string(folder.path("logs/n1.log")).expect("a log");

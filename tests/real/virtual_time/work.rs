@@ -1,29 +1,24 @@
 //! Real servers pay for their work, and their disks can fail.
 
-use super::stories::{CLUSTER, PAIR, VERSIONS, holds, scenario};
+use super::story::{Story, VERSIONS};
 use super::{Folder, servers};
 use crate::support::program::{output, program};
 
-const SINGLE: &str = r#"
-    [replication]
-    replicas = 0
-"#;
-
 #[test]
 fn declared_data_takes_its_time_to_dump_send_and_load() {
-    let story = "\
+    let steps = "\
         1s do.restart = { node = 'n2', disk = 'empty' }
         4400ms n2 PING
         4500ms expect.reply = { node = 'n2', contains = 'LOADING' }
         6500ms expect.link = { n2 = 'down' }
         8500ms expect.link = { n2 = 'up' }";
     let data = "data = { size = '1gb', dump-rate = '512mb', load-rate = '256mb' }";
-    holds(&VERSIONS, &scenario(&format!("{data}{PAIR}"), "", story));
+    Story::pair(steps).with(data).holds(&VERSIONS);
 }
 
 #[test]
 fn a_master_that_loads_its_file_for_longer_than_the_node_timeout_is_replaced() {
-    let story = "\
+    let steps = "\
         1s n1 SAVE
         2s do.restart = { node = 'n1' }
         4s n1 PING
@@ -31,12 +26,12 @@ fn a_master_that_loads_its_file_for_longer_than_the_node_timeout_is_replaced() {
         7s expect.failover = { of = 'n1', by = 'n4' }
         9s expect.role = { n1 = 'replica of n4' }";
     let data = "data = { size = '60mb', load-rate = '10mb' }";
-    holds(&VERSIONS, &scenario(&format!("{data}{CLUSTER}"), "cluster-node-timeout = 2000", story));
+    Story::cluster(steps).with(data).config("cluster-node-timeout = 2000").holds(&VERSIONS);
 }
 
 #[test]
 fn a_server_that_is_stopped_while_it_loads_keeps_its_dump() {
-    let story = "\
+    let steps = "\
         1s n1 SET k v
         1100ms n1 SAVE
         2s do.restart = { node = 'n1' }
@@ -46,12 +41,12 @@ fn a_server_that_is_stopped_while_it_loads_keeps_its_dump() {
         8s n1 EXISTS k => 1";
     let data = "data = { size = '30mb', load-rate = '10mb' }";
     let config = "shutdown-on-sigterm = 'save'";
-    holds(&VERSIONS, &scenario(&format!("{data}{SINGLE}"), config, story));
+    Story::single(steps).with(data).config(config).holds(&VERSIONS);
 }
 
 #[test]
 fn a_full_disk_stops_saves_and_downloads_until_there_is_room() {
-    let story = "\
+    let steps = "\
         1s do.fill-disk = 'n2'
         1s n2 SAVE => ERR
         1100ms n2 REPLICAOF NO ONE
@@ -60,54 +55,54 @@ fn a_full_disk_stops_saves_and_downloads_until_there_is_room() {
         2s expect.link = { n2 = 'down' }
         2s do.free-disk = 'n2'
         4s expect.link = { n2 = 'up' }";
-    holds(&VERSIONS, &scenario(PAIR, "", story));
+    Story::pair(steps).holds(&VERSIONS);
 }
 
 #[test]
 fn a_save_to_a_full_disk_fails_at_once() {
-    let story = "\
+    let steps = "\
         1s do.fill-disk = 'n1'
         1s n1 BGSAVE
         1500ms n1 INFO persistence => rdb_last_bgsave_status:err
         2s n1 SAVE => ERR";
     let data = "data = { size = '100mb', dump-rate = '10mb' }";
-    holds(&VERSIONS, &scenario(&format!("{data}{SINGLE}"), "", story));
+    Story::single(steps).with(data).holds(&VERSIONS);
 }
 
 #[test]
 fn a_replica_is_online_for_its_master_while_it_loads() {
-    let story = "\
+    let steps = "\
         1s do.restart = { node = 'n2', disk = 'empty' }
         4s n1 INFO replication => state=online
         4s n2 PING
         4500ms expect.reply = { node = 'n2', contains = 'LOADING' }";
     let data = "data = { size = '100mb', load-rate = '10mb' }";
-    holds(&VERSIONS, &scenario(&format!("{data}{PAIR}"), "", story));
+    Story::pair(steps).with(data).holds(&VERSIONS);
 }
 
 #[test]
 fn a_replica_that_its_master_has_dropped_is_no_longer_a_client() {
-    let story = "\
+    let steps = "\
         1s do.pause = 'n2'
         6s n1 CLIENT KILL TYPE normal => 0";
-    holds(&VERSIONS, &scenario(PAIR, "repl-timeout = 2, repl-ping-replica-period = 1", story));
+    Story::pair(steps).config("repl-timeout = 2, repl-ping-replica-period = 1").holds(&VERSIONS);
 }
 
 #[test]
 fn a_dump_for_a_replica_ends_with_that_replica_and_one_by_command_goes_on() {
-    let story = "\
+    let steps = "\
         1s do.restart = { node = 'n2', disk = 'empty' }
         2s do.kill = 'n2'
         2400ms n1 INFO persistence => rdb_bgsave_in_progress:0
         3s n1 BGSAVE
         6s n1 INFO persistence => rdb_bgsave_in_progress:1";
     let data = "data = { size = '50mb', dump-rate = '10mb' }";
-    holds(&VERSIONS, &scenario(&format!("{data}{PAIR}"), "", story));
+    Story::pair(steps).with(data).holds(&VERSIONS);
 }
 
 #[test]
 fn a_master_that_waits_to_shut_down_holds_back_the_messages_of_sentinels_and_is_replaced() {
-    let story = "\
+    let steps = "\
         1s do.pause = 'n3'
         1100ms n1 SET k v
         2s do.stop = 'n1'
@@ -118,13 +113,13 @@ fn a_master_that_waits_to_shut_down_holds_back_the_messages_of_sentinels_and_is_
         [replication]
         replicas = 2
     "#;
-    holds(&VERSIONS, &scenario(deployment, "", story));
+    Story::new(deployment, steps).holds(&VERSIONS);
 }
 
 #[test]
 fn a_power_loss_takes_only_what_was_not_synced() {
     for (policy, reply) in [("always", "1"), ("no", "0")] {
-        let story = format!(
+        let steps = format!(
             "\
             1s n1 SET k v
             2s do.power-loss = 'n1'
@@ -132,44 +127,44 @@ fn a_power_loss_takes_only_what_was_not_synced() {
             3s n1 EXISTS k => {reply}"
         );
         let config = format!("appendonly = 'yes', appendfsync = '{policy}'");
-        holds(&VERSIONS, &scenario(SINGLE, &config, &story));
+        Story::single(&steps).config(&config).holds(&VERSIONS);
     }
 }
 
 #[test]
 fn messages_stay_out_of_the_append_only_file() {
-    let story = "\
+    let steps = "\
         1s do.fill-disk = 'n1'
         1s n1 PUBLISH news hello
         2s n1 INFO persistence => aof_last_write_status:ok
         3s n1 SET k v
         5s n1 INFO persistence => aof_last_write_status:err";
-    holds(&VERSIONS, &scenario(SINGLE, "appendonly = 'yes'", story));
+    Story::single(steps).config("appendonly = 'yes'").holds(&VERSIONS);
 }
 
 #[test]
 fn the_keys_of_a_master_can_be_read_while_its_child_is_slow() {
-    let story = "\
+    let steps = "\
         100ms n1 DEBUG POPULATE 50
         200ms do.restart = { node = 'n2', disk = 'empty' }
         2s expect.key = { node = 'n1', name = 'key:1', value = 'value:1' }";
-    holds(&VERSIONS, &scenario(PAIR, "rdb-key-save-delay = 100000", story));
+    Story::pair(steps).config("rdb-key-save-delay = 100000").holds(&VERSIONS);
 }
 
 #[test]
 fn a_sync_that_ends_with_a_line_of_its_own_version_is_noticed() {
     let config = "dual-channel-replication-enabled = 'yes', repl-diskless-load = 'swapdb'";
-    let deployment = format!("{PAIR}version = 'valkey-9.1'\n");
-    holds(&["valkey-9.1"], &scenario(&deployment, config, "1s expect.link = { n2 = 'up' }"));
+    let story = Story::pair("1s expect.link = { n2 = 'up' }");
+    story.version("valkey-9.1").config(config).holds(&["valkey-9.1"]);
 }
 
 #[test]
 fn a_real_master_whose_append_only_file_is_full_has_an_outage() {
-    let story = "\
+    let steps = "\
         1s do.fill-disk = 'n1'
         1s n1 SET k v
         3s do.free-disk = 'n1'";
-    let folder = Folder::with(&scenario(SINGLE, "appendonly = 'yes'", story));
+    let folder = Folder::with(&Story::single(steps).config("appendonly = 'yes'").scenario());
     for server in servers() {
         folder.run("run", &server.path, &[]).has(&["Outage: 2."]);
     }
