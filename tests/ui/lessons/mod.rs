@@ -1,15 +1,15 @@
-//! The files of lessons. `checks` plays them.
+//! The files of lessons. `checks` plays them, and `errors` breaks them.
 
 mod checks;
+mod errors;
 
 use std::sync::OnceLock;
 
 use rayon::prelude::*;
 use slotscope::base::Dur;
 use slotscope::scenario::lesson::exam::Truth;
-use slotscope::scenario::lesson::shown::SPEEDS;
 use slotscope::scenario::lesson::{Answer, Lang};
-use slotscope::scenario::{self, Lesson, Scenario, library};
+use slotscope::scenario::{Lesson, Scenario, library};
 
 use crate::support::program::{output, program};
 use crate::support::sweep;
@@ -106,109 +106,6 @@ fn lesson_texts_are_narrated_in_the_run() {
                 "{name}"
             );
         }
-    }
-}
-
-#[test]
-fn rejects_a_text_without_a_translation() {
-    let text = changed(&[(", zh = \"小\"", "")]);
-    let mistakes =
-        scenario::parse("lesson.toml", &text, std::path::Path::new("")).expect_err("a mistake");
-    let mistakes = mistakes.to_string();
-    assert!(mistakes.contains("`title` has no `zh`"), "{mistakes}");
-    assert!(mistakes.contains("lesson.toml:"), "{mistakes}");
-}
-
-/// A text can choose the panel, node and speed. A note names a section of the textbook.
-#[test]
-fn validates_what_a_text_shows() {
-    let parse = |more: &str| {
-        let text = format!("{SMALL}\n{more}\n");
-        scenario::parse("lesson.toml", &text, std::path::Path::new(""))
-    };
-    let say = r#"
-        [[lesson.say]]
-        at = "6s"
-        text = { en = "so", zh = "是" }
-    "#;
-    let note = r#"
-        [[lesson.note]]
-        section = "5.6.1"
-        text = { en = "so", zh = "是" }
-    "#;
-    let shown = r#"
-        panel = "writes"
-        node = "n1"
-        speed = "1/100"
-    "#;
-    let scenario = parse(&format!("{say}{shown}{note}"));
-    let scenario = scenario.unwrap_or_else(|e| panic!("{e}"));
-    let shown = lesson_of(&scenario).says.last().expect("it").shown;
-    let speed = shown.speed.map(|i| SPEEDS[i]);
-    assert_eq!(
-        (shown.panel.map(|panel| panel.name()), shown.node, speed),
-        (Some("Writes"), Some(0), Some((1, 100)))
-    );
-    assert_eq!(lesson_of(&scenario).notes.last().map(|n| n.section.as_str()), Some("5.6.1"));
-    for (more, wanted) in [
-        (format!("{say}panel = \"vots\""), ["no panel `vots`", "did you mean `Votes`?"]),
-        (format!("{say}node = \"n99\""), ["no node `n99`", "n1"]),
-        (format!("{say}speed = \"1/3\""), ["no speed `1/3`", "1/1000, 1/500"]),
-        (format!("{say}speed = 3"), ["no speed `3`", "1, 2, 5"]),
-        (
-            note.replace("section = \"5.6.1\"\n", ""),
-            ["missing key `section`", "section = \"5.6.1\""],
-        ),
-    ] {
-        let mistakes = parse(&more).expect_err(&more).to_string();
-        assert!(mistakes.contains("lesson.toml:"), "{mistakes}");
-        for wanted in wanted {
-            assert!(mistakes.contains(wanted), "no `{wanted}` in {mistakes}");
-        }
-    }
-}
-
-#[test]
-fn explains_errors_in_pointers_dials_bugs_and_goals() {
-    for (old, new, wanted) in [
-        ("points = \"slots\"", "points = [\"n1\", \"wal\"]", "did you mean `wall`?"),
-        ("points = \"slots\"", "points = \"view n9\"", "there is no node `n9`"),
-        ("first = \"cart\",", "", "missing key `first`"),
-        ("setting = \"cluster-node-timeout", "setting = \"cluster-node-timeuot", "did you mean"),
-        ("start = 1000", "start = 1000\nalso = [\"quorum\"]", "is not KEY=VALUE"),
-        ("start = 1000", "start = 3", "there is no value `3`"),
-        ("values = [1000, 60000]", "values = [1000]", "2 to 7 entries, not 1"),
-        ("wrong = 'print", "wrong = 'say", "these lines occur 0 times"),
-        ("\"n1> PING\"", "\"ping n1\"", "a script cannot do `ping n1`"),
-        ("\"n1> PING\"", "\"n9> PING\"", "there is no node `n9`"),
-        ("\"sleep 0.2\"", "\"sleep 0.9\"", "the script is checked before it ends"),
-        ("\"sleep 0.2\"", "\"sleep long\"", "a script cannot sleep `long`"),
-        ("goal = { en = \"One", "gaol = { en = \"One", "did you mean `goal`?"),
-        ("goal = { en = \"One", "# ", "missing key `goal`"),
-        ("sent = {", "is = 2\nsent = {", "missing key `number`"),
-        ("sent = {", "prints = \"x\"\nsent = {", "an exercise has none"),
-        ("pause = \"1s\"", "pause = \"1500ms\"", "earlier than the pause"),
-    ] {
-        let text = changed(&[(old, new)]);
-        let errors = scenario::parse("small", &text, std::path::Path::new("")).expect_err(new);
-        assert!(errors.to_string().contains(wanted), "no `{wanted}` in {errors}");
-    }
-}
-
-#[test]
-fn explains_each_error_in_an_incident_once() {
-    let exam = include_str!("../../../scenarios/lessons/23-exam.toml");
-    for (old, new, wanted) in [
-        ("do.pause = \"$master\"", "do.pause = \"$mister\"", "there is no node `$mister`"),
-        ("do.pause = \"$sentinel\"", "do.pause = \"s9\"", "there is no node `s9`"),
-        ("group = \"keys\"", "group = \"fourth\"", "4 groups of faults need 4 places"),
-        ("group = \"keys\"", "gruop = \"keys\"", "did you mean `group`?"),
-        (", lacks = \"OOM\"", "", "missing key `contains`"),
-        ("\"25s\", do.heal", "\"5s\", do.heal", "earlier than the pause"),
-    ] {
-        let text = exam.replacen(old, new, 1);
-        let errors = scenario::parse("exam", &text, std::path::Path::new("")).expect_err(new);
-        assert_eq!(errors.to_string().matches(wanted).count(), 1, "`{wanted}` in {errors}");
     }
 }
 
