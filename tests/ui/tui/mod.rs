@@ -20,6 +20,7 @@ mod screen;
 mod session;
 mod stage;
 mod story;
+mod styles;
 mod terminal;
 mod vocabulary;
 
@@ -27,7 +28,7 @@ use std::path::Path;
 
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use ratatui::buffer::{Buffer, Cell};
+use ratatui::buffer::Buffer;
 use ratatui::crossterm::event::{
     Event, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
@@ -133,46 +134,4 @@ fn assert_drawn(size: (u16, u16), screen: &str) {
 fn rows(buffer: &Buffer) -> Vec<String> {
     let row = |y| (0..buffer.area.width).map(|x| buffer[(x, y)].symbol()).collect::<String>();
     (0..buffer.area.height).map(|y| row(y).trim_end().to_string()).collect()
-}
-
-fn look(cell: &Cell) -> String {
-    let mut out =
-        format!("{:?} on {:?} {:?}", cell.fg, cell.bg, cell.modifier).replace("Reset", "default");
-    for empty in [" on default", " NONE"] {
-        out = out.replace(empty, "");
-    }
-    out
-}
-
-/// Returns the characters, a grid with a letter for each cell's style, and a legend.
-fn picture(buffer: &Buffer) -> String {
-    let mut looks: Vec<String> = Vec::new();
-    let mut styles = String::new();
-    for y in 0..buffer.area.height {
-        let mut line = String::new();
-        for x in 0..buffer.area.width {
-            let cell = &buffer[(x, y)];
-            let name = look(cell);
-            let i = looks.iter().position(|l| *l == name).unwrap_or_else(|| {
-                looks.push(name.clone());
-                looks.len() - 1
-            });
-            let plain = name == "default" || cell.symbol() == " " && !name.contains("REVERSED");
-            line.push(if plain {
-                ' '
-            } else {
-                char::from_u32('A' as u32 + i as u32).unwrap_or('~')
-            });
-        }
-        styles.push_str(line.trim_end());
-        styles.push('\n');
-    }
-    let mut out = rows(buffer).join("\n");
-    out.push_str("\n\n---- styles ----\n");
-    out.push_str(&styles);
-    out.push_str("---- letters ----\n");
-    for (i, l) in looks.iter().enumerate().filter(|(_, l)| *l != "default") {
-        out.push_str(&format!("{} {l}\n", char::from_u32('A' as u32 + i as u32).unwrap_or('~')));
-    }
-    out
 }

@@ -9,7 +9,8 @@ use slotscope::tui::theme::{Depth, Palette, Theme};
 use slotscope::tui::{Model, layout, picture as svg, press};
 use slotscope::world::probe::view::Observer;
 
-use super::{assert_drawn, draw, picture, rows, screen, settle, story, type_keys};
+use super::styles::picture;
+use super::{assert_drawn, draw, rows, screen, settle, story, type_keys};
 use crate::support::sweep;
 
 /// Returns n3's view while it suspects n1.
