@@ -64,7 +64,7 @@ impl Diagnosis {
         let stall = self.stall(w);
         DiagnosisJson {
             standing: self.standing().name(),
-            problems: self.findings(directory, true),
+            problems: self.findings(directory),
             gate: stall.as_ref().map(|stall| stall.gate.name()),
             evidence: stall.map(|stall| CitationJson {
                 from: directory.entry(stall.witness).name.clone(),

@@ -16,8 +16,6 @@ use crate::report::{Report, Tone, counted};
 use crate::trace::HostId;
 use crate::world::World;
 
-/// The number of problems that a report lists without `-v`.
-const MAX_PROBLEMS: usize = 3;
 /// The number of clauses in the summary of a plan, besides the one about a copy.
 const MAX_CLAUSES: usize = 4;
 
@@ -28,9 +26,8 @@ impl Diagnosis {
     }
 
     /// Describes the root causes.
-    pub fn findings(&self, directory: &Directory, all: bool) -> Vec<String> {
-        let most = if all { usize::MAX } else { MAX_PROBLEMS };
-        self.root_causes().into_iter().take(most).map(|p| p.describe(directory)).collect()
+    pub fn findings(&self, directory: &Directory) -> Vec<String> {
+        self.root_causes().into_iter().map(|problem| problem.describe(directory)).collect()
     }
 
     /// Says where the failover is stuck, and cites the line that shows it.

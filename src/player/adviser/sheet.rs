@@ -8,6 +8,8 @@ use crate::advice::diagnosis::Standing;
 use crate::base::{Lang, tr};
 use crate::player::{panels::Ink, stage::format_clock};
 
+const MAX_FINDINGS: usize = 3;
+
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct SheetEntry {
     pub part: SheetPart,
@@ -64,7 +66,8 @@ impl Consultation {
         };
         let verdict = tr!("At {}: {}", "{} 时：{}", self.time(), self.diagnosis.verdict());
         let mut sheet = vec![SheetEntry::sentence(verdict, ink)];
-        let mut findings = self.diagnosis.findings(&self.directory, false);
+        let mut findings = self.diagnosis.findings(&self.directory);
+        findings.truncate(MAX_FINDINGS);
         if let Some(stall) = &self.stall {
             findings.push(stall.gate.cite(&self.directory.entry(stall.witness).name, &stall.line));
         }
