@@ -19,7 +19,7 @@ pub(crate) mod extract;
 pub mod grow;
 pub(crate) mod host_map;
 pub mod layout;
-mod loopback;
+pub(crate) mod loopback;
 pub mod loss;
 pub mod moves;
 pub(crate) mod outages;

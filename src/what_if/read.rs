@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::replace;
 
 use super::layout::{Layout, Member};
-pub(crate) use super::loopback::GuessedHosts;
 use super::loopback::{guess_hosts_of_loopback_nodes, place_loopback_nodes};
 use crate::base::{Error, error, tr};
 use crate::redis::rules::Version;

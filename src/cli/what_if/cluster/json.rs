@@ -10,8 +10,8 @@ use crate::cli::what_if::repair::Proof;
 use crate::cli::what_if::report::Interruption;
 use crate::cli::what_if::rows::CLASSES;
 use crate::what_if::Class;
+use crate::what_if::loopback::GuessedHosts;
 use crate::what_if::procedure::{ProcedureJson, RehearsedProcedure, Rejection};
-use crate::what_if::read::GuessedHosts;
 use crate::what_if::survey::Case;
 
 /// The report as JSON. The cases are serialised one by one, because there may be half a million.

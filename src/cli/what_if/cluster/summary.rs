@@ -9,8 +9,8 @@ use crate::cli::what_if::report::{Doubles, SurveySummary};
 use crate::cli::what_if::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
 use crate::cli::what_if::{already_down_note, assumptions};
 use crate::report::{counted, grouped};
+use crate::what_if::loopback::GuessedHosts;
 use crate::what_if::loss::Unit;
-use crate::what_if::read::GuessedHosts;
 use crate::what_if::survey::{Case, MOST_NODES, Weakening};
 
 /// What a cluster has too few of to keep a majority after a failure.
