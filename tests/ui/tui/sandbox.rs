@@ -226,7 +226,7 @@ fn a_saved_branch_expects_its_own_outcome() {
     assert!(text.contains("[lesson]"));
     // Without actions, the expectations stay as they are.
     let text = saved("@/sentinel/chapter-sentinel.toml", Lang::En, "", &dir.path().join("e.toml"));
-    assert!(!text.contains("not so"), "{text}");
+    assert!(!text.contains("not true in this run"), "{text}");
 }
 
 #[test]
