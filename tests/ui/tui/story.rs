@@ -1,4 +1,6 @@
 //! A made-up failover: six nodes that never run, their events, and what an observer would see.
+//!
+//! Nodes are numbered as in their names, from 1 to 6.
 
 use std::sync::Arc;
 
@@ -33,7 +35,7 @@ fn conf(port: u16) -> Config {
 }
 
 fn plan() -> Plan {
-    let nodes = (0..6u16).map(|i| NodeSpec::new(format!("n{}", i + 1), conf(7000 + i)));
+    let nodes = (1..=6).map(|node| NodeSpec::new(format!("n{node}"), conf(port(node))));
     Plan::new("A master dies", nodes.collect())
 }
 
@@ -42,16 +44,31 @@ struct TraceBuilder {
 }
 
 impl TraceBuilder {
-    /// Adds an event at a time in ms. Nodes are numbered from 1; 0 is the world.
+    /// Adds an event of a node at a time in ms.
     fn add(&mut self, ms: u64, node: u32, cause: FactId, fact: Fact) -> FactId {
-        let host = HostId(node.wrapping_sub(1));
+        self.push(ms, host(node), cause, fact)
+    }
+
+    /// Adds a remark of the narrator, which belongs to no node.
+    fn say(&mut self, ms: u64, text: &str) {
+        self.push(ms, HostId(u32::MAX), FactId::NONE, Fact::Say { text: text.into() });
+    }
+
+    fn push(&mut self, ms: u64, host: HostId, cause: FactId, fact: Fact) -> FactId {
         let at = SimTime(ms * 1000);
         self.world.trace.events.push(Event { at, clock: at.0, host, cause, fact });
         FactId(self.world.trace.events.len() as u32 - 1)
     }
 }
 
-/// Returns the id of a node, numbered from 1.
+fn host(node: u32) -> HostId {
+    HostId(node - 1)
+}
+
+fn port(node: u32) -> u16 {
+    7000 + host(node).0 as u16
+}
+
 fn id(node: u32) -> NodeId {
     NodeId(node - 1)
 }
@@ -75,7 +92,7 @@ fn epoch_of(node: u32) -> u64 {
 fn healthy_node(node: u32) -> NodeView {
     let master = master_of(node);
     NodeView {
-        host: Some(HostId(node - 1)),
+        host: Some(host(node)),
         name: format!("n{node}"),
         role: if master.is_some() { Role::Replica } else { Role::Master },
         master: master.map(|master| format!("n{master}")),
@@ -97,15 +114,15 @@ fn healthy_node(node: u32) -> NodeView {
 /// n1 is killed at 3 s, and n5 takes over by 6 s. n2 is paused later.
 fn world() -> World {
     let mut trace = TraceBuilder { world: World::new(Arc::new(plan()), 1, Level::Debug) };
-    for i in 0..6 {
-        let node = trace.world.names.node(NodeName([i as u8 + 0xa0; 20]));
-        trace.world.names.set_owner(node, HostId(i));
+    for n in 1..=6 {
+        let node = trace.world.names.node(NodeName([0xa0 + host(n).0 as u8; 20]));
+        trace.world.names.set_owner(node, host(n));
     }
     trace.world.run_until(SimTime::ZERO);
     let none = FactId::NONE;
     for n in 1..=6 {
         trace.add(0, n, none, Fact::Started { boot: 1, pid: 1000 + n });
-        trace.add(0, n, none, Fact::Ready { port: 6999 + n as u16 });
+        trace.add(0, n, none, Fact::Ready { port: port(n) });
         trace.add(0, n, none, Fact::StateChanged { ok: true });
         if n <= 3 {
             trace.add(0, n, none, Fact::Promoted { from: id(n) });
@@ -113,7 +130,7 @@ fn world() -> World {
     }
     let said =
         "n1 is killed. Nobody knows yet: watch the ping column, then the suspicions on its lane.";
-    trace.add(3000, 0, none, Fact::Say { text: said.into() });
+    trace.say(3000, said);
     let killed = trace.add(3000, 1, none, Fact::Killed);
     let lost = trace.add(3001, 5, killed, Fact::MasterLinkLost);
     trace.add(3100, 2, none, Fact::Pinged { node: id(3) });
@@ -178,16 +195,18 @@ pub fn as_n3_sees_it() -> ClusterView {
         ..healthy_node(3)
     };
     let lagging = NodeView { lag: Some(14), ..healthy_node(6) };
+    // A run names its owner by its index in `nodes`.
+    let [n1, n2, n3] = [0, 1, 2];
     let run = |first, last, owner, state| SlotRun { first, last, owner: Some(owner), state };
     ClusterView {
         at: SimTime(4_750_000),
-        observer: Observer::Node(HostId(2)),
+        observer: Observer::Node(host(3)),
         observer_runs: true,
         nodes: vec![killed, healthy_node(2), observer, healthy_node(4), healthy_node(5), lagging],
         slots: vec![
-            run(0, 5460, 0, SlotState::Suspected),
-            run(5461, 10922, 1, SlotState::Served),
-            run(10923, 16383, 2, SlotState::Served),
+            run(0, 5460, n1, SlotState::Suspected),
+            run(5461, 10922, n2, SlotState::Served),
+            run(10923, 16383, n3, SlotState::Served),
         ],
         health: Health {
             level: HealthLevel::Healthy,
@@ -207,7 +226,7 @@ fn beliefs() -> Beliefs {
         opinion: if suspected(of, by) { Opinion::Suspected } else { Opinion::Fine },
         role: if of <= 3 { Role::Master } else { Role::Replica },
         epoch: epoch_of(of),
-        master: master_of(of).map(|master| HostId(master - 1)),
+        master: master_of(of).map(host),
         reports: u32::from(of == 1),
         pong_age: (of != by).then_some(Dur::ms(130 * u64::from(of))),
         is_self: of == by,
@@ -219,8 +238,8 @@ fn beliefs() -> Beliefs {
 /// Returns what each running node believes about a slot of `owner`.
 fn owners(owner: u32) -> Vec<SlotBelief> {
     let slot = |by: u32| SlotBelief {
-        believer: HostId(by - 1),
-        owner: Some(HostId(owner - 1)),
+        believer: host(by),
+        owner: Some(host(owner)),
         epoch: u64::from(owner),
         migrating_to: None,
         importing_from: None,
@@ -231,8 +250,8 @@ fn owners(owner: u32) -> Vec<SlotBelief> {
 
 fn link(a: u32, b: u32) -> LinkView {
     LinkView {
-        a: HostId(a - 1),
-        b: HostId(b - 1),
+        a: host(a),
+        b: host(b),
         bus: if a == 1 { 0 } else { 2 },
         moving: [a == 2 && b == 5, false],
         cut: [a == 3 && b == 4, false],
@@ -244,8 +263,8 @@ fn link(a: u32, b: u32) -> LinkView {
 fn flight(from: u32, to: u32, kind: Kind, offset_us: u64) -> Flight {
     let sent = SimTime(4_749_100 + offset_us);
     Flight {
-        from: HostId(from - 1),
-        to: Some(HostId(to - 1)),
+        from: host(from),
+        to: Some(host(to)),
         kind: kind as u16,
         bytes: 2256,
         sent: Some(sent),
@@ -286,7 +305,7 @@ fn sentinel(n: u32) -> SentinelView {
         waits: vec![Wait { name: "no new try", passed: Dur::secs(20), whole: Dur::secs(60) }],
     };
     SentinelView {
-        host: HostId(n - 1),
+        host: host(n),
         name: format!("n{n}"),
         process: Process::Up,
         current_epoch: 1,
@@ -324,14 +343,14 @@ pub fn details() -> Details {
             flight(4, 6, Kind::Ping, 2000),
             flight(6, 4, Kind::Pong, 2200),
         ],
-        health: (0..6)
-            .map(|i| {
+        health: (1..=6)
+            .map(|node| {
                 let info = ClusterInfo {
-                    state_ok: i != 2,
+                    state_ok: node != 3,
                     slots_assigned: 16384,
                     ..ClusterInfo::default()
                 };
-                (i > 0).then(|| health::Health::of(&info))
+                (node != 1).then(|| health::Health::of(&info))
             })
             .collect(),
         ..Details::default()
