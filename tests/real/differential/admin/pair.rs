@@ -1,5 +1,4 @@
-//! `redis-cli --cluster` against real and simulated servers. Every node must receive the same
-//! commands in the same order, and output, exit codes and the resulting clusters must match.
+//! Runs redis-cli against real and simulated servers, and collects the differences.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -8,25 +7,19 @@ use std::time::{Duration, Instant};
 
 use slotscope::base::Dur;
 use slotscope::params::{Config, Source};
-use slotscope::redis::File;
-use slotscope::redis_output::{NodeFlags, parse_nodes};
 use slotscope::resp::split_args;
 use slotscope::slot::key_slot;
 use slotscope::trace::{Fact, Level};
 use slotscope::world::World;
 use slotscope::world::plan::{NodeSpec, Plan, Start};
 
-use super::proxy::{Proxies, Words};
-use super::real::{self, Servers};
-use crate::support::{Cluster, SETTINGS, skip};
+use super::super::proxy::{Proxies, Words};
+use super::super::real::{self, Servers};
+use super::normalise::{printed, requests, shape};
+use super::{MEMBERS, N1};
+use crate::support::{Cluster, SETTINGS};
 
 const NODES: usize = 8;
-/// The first six nodes form the cluster.
-const MEMBERS: usize = 6;
-// The indexes of the nodes that commands call `{n1}`, `{n2}` and `{n7}`.
-const N1: usize = 0;
-const N2: usize = 1;
-const N7: usize = 6;
 /// Maximum duration of one run.
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -38,166 +31,27 @@ struct Run {
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Side {
+pub enum Side {
     Real,
     Sim,
 }
 
-const SIDES: [Side; 2] = [Side::Real, Side::Sim];
+pub const SIDES: [Side; 2] = [Side::Real, Side::Sim];
 
 /// Eight real servers behind proxies, and eight simulated ones on the same ports.
-struct Pair {
+pub struct Pair {
     servers: Servers,
     proxies: Proxies,
-    sim: Cluster,
-    ports: Vec<u16>,
+    pub sim: Cluster,
+    pub ports: Vec<u16>,
     /// Number of nodes in the cluster, counted from the first.
-    members: usize,
-    differences: Vec<String>,
-    compared: usize,
-}
-
-#[test]
-fn redis_cli_sends_the_same_commands_as_the_real_one() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
-    let mut pair = Pair::start();
-    let six: Vec<String> = (1..=MEMBERS).map(|n| format!("{{n{n}}}")).collect();
-    pair.run(&format!("--cluster create {} --cluster-replicas 1 --cluster-yes", six.join(" ")));
-    pair.settle();
-    for slot in 0..300 {
-        pair.fill(slot, 2);
-    }
-    pair.run("--cluster check {n1}");
-    pair.run("--cluster info {n2}");
-    pair.run("--cluster add-node {n7} {n1}");
-    pair.members = 7;
-    pair.settle();
-    pair.run(
-        "--cluster reshard {n1} --cluster-from {n1.id} --cluster-to {n7.id} --cluster-slots 1000 \
-         --cluster-yes",
-    );
-    pair.settle();
-    fix_half_moved_slot(&mut pair);
-    fix_uncovered_slot(&mut pair);
-    pair.run("--cluster rebalance {n1} --cluster-use-empty-masters --cluster-threshold 1");
-    pair.settle();
-    pair.run("--cluster rebalance {n1}");
-    backup(&mut pair);
-    pair.run("--cluster add-node {n8} {n1} --cluster-slave --cluster-master-id {n7.id}");
-    pair.members = 8;
-    pair.settle();
-    pair.run("--cluster call {n1} CLUSTER COUNTKEYSINSLOT 3 --cluster-only-masters");
-    pair.run("--cluster call {n1} NONSENSE");
-    pair.run("--cluster del-node {n1} {n1.id}");
-    pair.run("--cluster del-node {n1} {n8.id}");
-    pair.members = 7;
-    pair.run("--cluster set-timeout {n1} 2500");
-    pair.compare_views();
-    let shown = pair.differences.join("\n");
-    assert!(
-        pair.differences.is_empty(),
-        "{} of {} differ:\n{shown}",
-        pair.differences.len(),
-        pair.compared
-    );
-    println!("{} commands compared", pair.compared);
-}
-
-/// An interrupted migration: both nodes still have the slot open, and half of its keys have moved.
-fn fix_half_moved_slot(pair: &mut Pair) {
-    let slot = 2_000;
-    let keys = pair.fill(slot, 4);
-    pair.ask(N7, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
-    pair.ask(N1, &format!("CLUSTER SETSLOT {slot} MIGRATING {{n7.id}}"));
-    let port = pair.ports[N7];
-    pair.ask(N1, &format!("MIGRATE 127.0.0.1 {port} \"\" 0 5000 KEYS {} {}", keys[0], keys[1]));
-    pair.run("--cluster check {n1}");
-    pair.run(
-        "--cluster reshard {n1} --cluster-from {n1.id} --cluster-to {n7.id} --cluster-slots 1 \
-         --cluster-yes",
-    );
-    pair.run("--cluster fix {n1}");
-    pair.settle();
-    pair.run("--cluster check {n7}");
-    // The owner migrates a slot that no node imports.
-    pair.ask(N1, "CLUSTER SETSLOT 2100 MIGRATING {n7.id}");
-    pair.run("--cluster fix {n1}");
-    // A node imports a slot and has keys in it, but the owner does not migrate it.
-    let slot = 2_200;
-    pair.fill(slot, 2);
-    pair.ask(N2, &format!("CLUSTER SETSLOT {slot} IMPORTING {{n1.id}}"));
-    pair.run("--cluster fix {n1}");
-    pair.settle();
-}
-
-/// Backs up a healthy cluster, and one with an open slot.
-fn backup(pair: &mut Pair) {
-    for broken in [false, true] {
-        if broken {
-            pair.ask(N1, "CLUSTER SETSLOT 2100 MIGRATING {n7.id}");
-        }
-        let dir = tempfile::tempdir().expect("a temporary folder");
-        let path = dir.path().to_str().expect("a plain path").to_string();
-        pair.run(&format!("--cluster backup {{n1}} {path}"));
-        let files = std::fs::read_dir(&path).expect("a folder");
-        let mut real: Vec<String> =
-            files.map(|f| f.expect("a file").file_name().to_string_lossy().into_owned()).collect();
-        let [real_ids, sim_ids] = SIDES.map(|side| pair.names(side));
-        real = real.iter().map(|f| rename(f, &real_ids)).collect();
-        let prefix = format!("{path}/");
-        let sim = pair.sim.world.files.keys().filter_map(|f| f.strip_prefix(&prefix));
-        let mut sim: Vec<String> = sim.map(|f| rename(f, &sim_ids)).collect();
-        real.sort();
-        sim.sort();
-        assert_eq!(real, sim, "the files of the backup");
-        let layout = format!("{path}/nodes.json");
-        let real = std::fs::read_to_string(&layout).expect("the layout");
-        let Some(File::Text(sim)) = pair.sim.world.files.get(&layout) else { panic!("no layout") };
-        assert_eq!(nodes_json(&real, &real_ids), nodes_json(sim, &sim_ids));
-        if broken {
-            pair.ask(N1, "CLUSTER SETSLOT 2100 STABLE");
-        }
-    }
-}
-
-/// Returns the nodes in a backup's layout, sorted. Which master a replica follows is random, so
-/// that and its epoch are left out.
-fn nodes_json(text: &str, names: &[String]) -> Vec<String> {
-    let text = rename(text, names);
-    let mut nodes: Vec<String> = text
-        .split("  {\n")
-        .map(|node| {
-            let follows = node.contains("\"replicate\": \"");
-            let drawn = |line: &&str| {
-                follows && (line.contains("replicate") || line.contains("current_epoch"))
-            };
-            let lines =
-                node.trim_end_matches([' ', ',', '}', ']', '\n']).lines().filter(|l| !drawn(l));
-            lines.collect::<Vec<_>>().join("\n")
-        })
-        .collect();
-    nodes.sort();
-    nodes
-}
-
-/// Removes the owner of a slot, once with keys and once without.
-fn fix_uncovered_slot(pair: &mut Pair) {
-    let slot = 3_000;
-    pair.fill(slot, 2);
-    for n in 0..pair.members {
-        pair.ask(n, &format!("CLUSTER DELSLOTS {slot}"));
-    }
-    pair.run("--cluster fix {n1}");
-    pair.run_with_input("--cluster fix {n1}", "yes\n");
-    pair.settle();
-    pair.run("--cluster check {n1}");
+    pub members: usize,
+    pub differences: Vec<String>,
+    pub compared: usize,
 }
 
 impl Pair {
-    fn start() -> Pair {
+    pub fn start() -> Pair {
         let all = real::free_ports(2 * NODES);
         let (fronts, backs) = all.split_at(NODES);
         let servers = Servers::start_behind(backs, fronts);
@@ -240,7 +94,7 @@ impl Pair {
     }
 
     /// Sends a command to both sides, bypassing the proxies.
-    fn ask(&mut self, n: usize, line: &str) {
+    pub fn ask(&mut self, n: usize, line: &str) {
         let real = self.fill_in(Side::Real, line);
         let sim = self.fill_in(Side::Sim, line);
         let words = |line: &str| -> Vec<String> {
@@ -255,7 +109,7 @@ impl Pair {
     }
 
     /// Writes keys to a slot of n1 on both sides, and returns them.
-    fn fill(&mut self, slot: u16, count: usize) -> Vec<String> {
+    pub fn fill(&mut self, slot: u16, count: usize) -> Vec<String> {
         let mut tags = (0..).map(|i| format!("t{i}"));
         let tag = tags.find(|tag| key_slot(tag.as_bytes()) == slot).expect("a tag");
         let keys: Vec<String> = (0..count).map(|i| format!("{{{tag}}}:{i}")).collect();
@@ -266,11 +120,11 @@ impl Pair {
     }
 
     /// Runs redis-cli on both sides and compares the results.
-    fn run(&mut self, line: &str) {
+    pub fn run(&mut self, line: &str) {
         self.run_with_input(line, "");
     }
 
-    fn run_with_input(&mut self, line: &str, input: &str) {
+    pub fn run_with_input(&mut self, line: &str, input: &str) {
         let real = self.run_real(line, input);
         let sim = self.run_sim(line, input);
         if real.code != sim.code {
@@ -340,12 +194,12 @@ impl Pair {
     }
 
     /// Returns the node ids of one side.
-    fn names(&mut self, side: Side) -> Vec<String> {
+    pub fn names(&mut self, side: Side) -> Vec<String> {
         (0..NODES).map(|n| self.text(side, n, &["CLUSTER", "MYID"])).collect()
     }
 
     /// Waits until all members agree about slots and replication is in sync, on both sides.
-    fn settle(&mut self) {
+    pub fn settle(&mut self) {
         let deadline = Instant::now() + PATIENCE;
         for side in SIDES {
             while !self.is_settled(side) {
@@ -382,7 +236,7 @@ impl Pair {
     }
 
     /// Compares CLUSTER NODES of every member.
-    fn compare_views(&mut self) {
+    pub fn compare_views(&mut self) {
         self.settle();
         for n in 0..self.members {
             let [real, sim] = SIDES.map(|side| {
@@ -397,83 +251,6 @@ impl Pair {
             }
         }
     }
-}
-
-/// Returns the masters with their slots and epochs, and the replicas. Which master a replica
-/// follows is random.
-fn shape(text: &str, names: &[String]) -> Vec<String> {
-    let nodes = parse_nodes(text).expect("CLUSTER NODES").nodes;
-    let mut lines: Vec<String> = nodes
-        .iter()
-        .map(|n| {
-            let slave = n.flags.has(NodeFlags::SLAVE);
-            let epoch = if slave { 0 } else { n.epoch };
-            let role = if slave { "replica" } else { "master" };
-            let name = rename(n.name.as_str(), names);
-            format!(
-                "{name} {}@{} {role} epoch {epoch} {:?} {:?}",
-                n.port,
-                n.cport,
-                n.slots,
-                n.open.len()
-            )
-        })
-        .collect();
-    lines.sort();
-    lines
-}
-
-fn rename(text: &str, names: &[String]) -> String {
-    names.iter().enumerate().fold(text.to_string(), |text, (n, id)| {
-        text.replace(id, &format!("<n{}>", n + 1)).replace(&id[..8], &format!("<n{}..>", n + 1))
-    })
-}
-
-/// Formats requests, without replication traffic. redis-cli polls CLUSTER NODES, so consecutive
-/// requests count once.
-fn requests(list: &[Words], names: &[String]) -> Vec<String> {
-    let mut out: Vec<String> = Vec::new();
-    for words in list {
-        let name = String::from_utf8_lossy(&words[0]).to_uppercase();
-        if ["PING", "REPLCONF", "PSYNC"].contains(&name.as_str()) {
-            continue;
-        }
-        let words: Vec<String> = words.iter().map(|w| w.escape_ascii().to_string()).collect();
-        let mut line = rename(&words.join(" "), names);
-        // Which master a replica gets is random.
-        if line.starts_with("CLUSTER REPLICATE <n") {
-            line = "CLUSTER REPLICATE <some node>".into();
-        }
-        if !(line == "CLUSTER NODES" && out.last() == Some(&line)) {
-            out.push(line);
-        }
-    }
-    out
-}
-
-/// Sorts the output, because nodes are listed in hash table order.
-fn printed(text: &str, names: &[String]) -> Vec<String> {
-    let mut lines: Vec<String> = text
-        .lines()
-        .map(|line| {
-            let line = rename(line, names);
-            let replicates = line.trim_start().starts_with("replicates <n");
-            // Random assignment. Elsewhere, each round of waiting prints a dot.
-            if replicates {
-                return "replicates".into();
-            }
-            // Real dump files are larger than the model's.
-            match line.split_once(" bytes to '") {
-                Some((before, name)) => {
-                    format!("{} {name}", before.trim_end_matches(|c: char| c.is_ascii_digit()))
-                }
-                None => line.trim_end_matches('.').to_string(),
-            }
-        })
-        .filter(|line| !line.starts_with("   ") || !line.contains("additional replica(s)"))
-        .collect();
-    lines.sort();
-    lines
 }
 
 fn plan(ports: &[u16]) -> Plan {
