@@ -1,0 +1,84 @@
+//! Branching inside a lesson.
+
+use std::path::Path;
+
+use ratatui::crossterm::event::{Event as TermEvent, KeyCode, KeyEvent};
+use slotscope::base::Dur;
+use slotscope::scenario::lesson::Lang;
+use slotscope::scenario::{self, load};
+use slotscope::trace::HostId;
+use slotscope::tui::Msg;
+use slotscope::tui::lesson::{LessonPlayer, Stage};
+use slotscope::tui::theme::{Depth, Theme};
+use slotscope::world::probe::view::Process;
+
+use super::super::rows;
+use super::assert_same_run;
+
+fn finish_work(player: &mut LessonPlayer) {
+    while player.model.is_working() {
+        player.update(Msg::Work(10_000));
+    }
+    player.update(Msg::Present);
+}
+
+fn press(player: &mut LessonPlayer, code: KeyCode) {
+    player.update(Msg::Term(TermEvent::Key(KeyEvent::from(code))));
+    finish_work(player);
+}
+
+fn type_in(player: &mut LessonPlayer, text: &str) {
+    for letter in text.chars() {
+        press(player, KeyCode::Char(letter));
+    }
+}
+
+/// Kills a node at 11 s in a lesson, compares both branches, and saves the new one, which has the
+/// same digest.
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn branches_of_a_lesson_save_the_same_run() {
+    for (name, victim) in [("13-sentinel", "n2"), ("18-automatic-failover", "n5")] {
+        let scenario = scenario::load(Path::new(name)).expect("a lesson");
+        let file = scenario::library::find(name).expect("a lesson of the program");
+        let theme = Theme::new(Depth::Sixteen);
+        let mut player =
+            LessonPlayer::new(&scenario, scenario.seed, 23, Lang::En, theme, (120, 40))
+                .expect("a lesson");
+        player.model.source = scenario::source(Path::new(&file)).ok();
+        finish_work(&mut player);
+        press(&mut player, KeyCode::Enter);
+        type_in(&mut player, "$");
+        assert_eq!(player.stage, Stage::Watch, "{name}");
+        // On the stage, a letter would begin a command.
+        press(&mut player, KeyCode::Tab);
+        type_in(&mut player, "g11");
+        press(&mut player, KeyCode::Enter);
+        assert_eq!(player.now(), Dur::secs(11));
+        type_in(&mut player, &format!(":kill {victim}"));
+        press(&mut player, KeyCode::Enter);
+        press(&mut player, KeyCode::Esc);
+        type_in(&mut player, "g14");
+        press(&mut player, KeyCode::Enter);
+        press(&mut player, KeyCode::Char('|'));
+        let mut terminal =
+            ratatui::Terminal::new(ratatui::backend::TestBackend::new(120, 40)).expect("memory");
+        terminal.draw(|frame| player.draw(frame)).expect("memory");
+        let text = rows(terminal.backend().buffer()).join("\n");
+        let parted =
+            text.contains("the original run") && text.contains("first difference at +11.0000");
+        assert!(parted && text.contains(&format!("kill {victim}")), "{name}:\n{text}");
+        let other = player.model.compared().expect("the other future");
+        assert_eq!(other.now(), player.model.now(), "{name}: aligned on time");
+        let host = player.model.timeline().world().plan.nodes.iter().position(|n| n.name == victim);
+        let host = HostId(host.expect("the node") as u32);
+        assert_eq!(other.world().process(host), Process::Up, "{name}");
+        assert_eq!(player.model.timeline().world().process(host), Process::Stopped, "{name}");
+
+        let dir = tempfile::tempdir().expect("a folder");
+        let saved = dir.path().join("forked.toml");
+        player.update(Msg::Line(format!("save {}", saved.display())));
+        let saved = load(&saved).unwrap_or_else(|e| panic!("{name}: {:?}: {e}", player.model.note));
+        assert_same_run(&player.model, &saved);
+    }
+}

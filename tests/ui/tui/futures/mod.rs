@@ -1,0 +1,92 @@
+//! Branching: actions in the past, comparing branches, and saving them as scenarios.
+
+mod actions;
+mod files;
+mod jumps;
+mod lessons;
+
+use std::sync::Arc;
+
+use ratatui::crossterm::event::KeyCode;
+use slotscope::base::SimTime;
+use slotscope::scenario::{self, load};
+use slotscope::trace::{Fact, HostId, Level, MODEL};
+use slotscope::tui::Model;
+use slotscope::tui::model::{Row, merged};
+use slotscope::tui::panel::Panel;
+use slotscope::world::World;
+use slotscope::world::probe::view::Process;
+
+use super::{CHAPTER, assert_note, go, key, line, play, screen, type_keys};
+
+fn assert_same_run(model: &Model, saved: &scenario::Scenario) {
+    let mut straight = World::new(Arc::clone(&saved.plan), saved.seed, Level::Headline);
+    straight.run_until(model.now());
+    assert_eq!(straight.trace.digest, model.timeline().world().trace.digest);
+}
+
+#[test]
+fn keeps_both_branches_and_saves_the_same_run() {
+    let mut model = play(CHAPTER);
+    go(&mut model, 30_000);
+    let old_record = model.record().len();
+    go(&mut model, 11_000);
+    line(&mut model, "kill n5");
+    go(&mut model, 30_000);
+    assert_eq!(model.futures.len(), 2);
+    type_keys(&mut model, "|");
+    assert_eq!(model.panel, Panel::Futures);
+    let other = model.compared().expect("the other future");
+    assert_eq!(other.now(), model.now(), "aligned on time");
+    assert!(other.record().len() >= old_record, "what was known of it is kept");
+    let n5 = HostId(4);
+    assert_eq!(
+        (other.world().process(n5), model.timeline().world().process(n5)),
+        (Process::Up, Process::Stopped)
+    );
+    let rows_of_both =
+        merged(other.record(), model.record(), |e| e.fact.level() == Level::Headline);
+    let first = rows_of_both.iter().find(|r| !matches!(r, Row::Both(..))).expect("a difference");
+    let Row::Right(i) = *first else { panic!("the first difference is what was done: {first:?}") };
+    assert_eq!((model.record()[i].host, &model.record()[i].fact), (n5, &Fact::Killed));
+    let text = screen(&model);
+    assert!(
+        text.contains("the original run")
+            && text.contains("kill n5")
+            && text.contains("first difference at +11.0000")
+    );
+
+    // The saved branch is a scenario with the same run.
+    let dir = tempfile::tempdir().expect("a folder");
+    let file = dir.path().join("forked.toml");
+    line(&mut model, &format!("save {}", file.display()));
+    let saved = load(&file).expect("what was saved is a scenario");
+    assert_eq!(saved.model, Some(MODEL));
+    // A mistyped folder is not created.
+    line(&mut model, &format!("save {}", dir.path().join("fodler/forked.toml").display()));
+    assert_note(&model, "There is no folder");
+    assert_same_run(&model, &saved);
+
+    // Back to the other branch.
+    type_keys(&mut model, "X");
+    assert_eq!(model.timeline().world().process(n5), Process::Up);
+    type_keys(&mut model, "X");
+    assert_eq!(model.timeline().world().process(n5), Process::Stopped);
+}
+
+#[test]
+fn undo_returns_to_just_before_the_action() {
+    let mut model = play(CHAPTER);
+    go(&mut model, 2_000);
+    line(&mut model, "pause n2");
+    let at = model.timeline().actions()[0].0;
+    go(&mut model, 4_000);
+    key(&mut model, KeyCode::Backspace);
+    assert_eq!(model.now(), SimTime(at.0 - 1));
+    assert_eq!(model.timeline().world().process(HostId(1)), Process::Up);
+    // Another action here replaces it.
+    line(&mut model, "kill n3");
+    go(&mut model, 4_000);
+    assert_eq!(model.timeline().actions().len(), 1);
+    assert_eq!(model.timeline().world().process(HostId(1)), Process::Up);
+}
