@@ -3,6 +3,7 @@
 use rayon::prelude::*;
 use serde_json::Value;
 
+use super::story::Story;
 use super::{Folder, servers};
 use crate::support::{skip, sweep};
 
@@ -10,92 +11,112 @@ use crate::support::{skip, sweep};
 /// cron that releases paused writes.
 const TOLERANCE_MS: f64 = 400.0;
 
-const CLUSTER: &str = "
-    cluster.form = 'nodes.conf'
-    cluster.config.cluster-node-timeout = 1000
-";
-const CLUSTER_FAULTS: &[&str] = &[
-    "step = [{ at = '2s', do.kill = 'n1' }]",
-    "step = [{ at = '2s', do.crash = 'n2' }]",
-    "step = [{ at = '2s', do.pause = 'n1' }, { at = '9s', do.resume = 'n1' }]",
-    "step = [{ at = '2s', do.pause = 'n1' }, { at = '3s', do.kill = 'n1' }]",
-    "step = [{ at = '2s', do.restart = { node = 'n3' } }]",
-    "step = [
-         { at = '2s', do.kill = 'n1' },
-         { at = '7s', do.kill = 'n4' },
-         { at = '11s', do.start = 'n4' },
-     ]",
-    "step = [{ at = '2s', do.kill = ['n1', 'n2'] }, { at = '7s', do.start = ['n1', 'n2'] }]",
-    "step = [{ at = '2s', do.kill = ['n1', 'n4'] }]",
-    "step = [{ at = '2s', do.kill = 'n4' }]",
-    "step = [{ at = '2s', do.cut.from = ['n1'] }]",
-    "step = [{ at = '2s', do.command = { node = 'n4', run = 'CLUSTER FAILOVER' } }]",
-    "step = [{ at = '2s', do.command = { node = 'n1', run = 'CLIENT PAUSE 3000 WRITE' } }]",
-    "step = [{ at = '2s', do.command = { node = 'n1', run = 'SHUTDOWN NOSAVE' } }]",
-    "step = [
-         { at = '2s', do.kill = 'n5' },
-         { at = '3s', do.command = { node = 'n2', run = 'CONFIG SET maxmemory 1' } },
-     ]",
-    "cluster.config.min-replicas-to-write = 1
-     step = [{ at = '2s', do.kill = 'n1' }]",
-    "cluster.config.min-replicas-to-write = 1
-     step = [{ at = '2s', do.kill = 'n4' }, { at = '5s', do.start = 'n4' }]",
-    "cluster.config.cluster-require-full-coverage = 'no'
-     step = [{ at = '2s', do.kill = 'n2' }]",
-    "cluster.config.cluster-replica-no-failover = 'yes'
-     step = [{ at = '2s', do.kill = 'n1' }, { at = '8s', do.start = 'n1' }]",
-];
+const BUSY_CLIENT: &str = r#"
+    end = "16s"
+    [[client]]
+    kind = "app"
+    name = "c"
+    rate = 200
+    in-flight = 1000
+    timeout = "50ms"
+    connect-timeout = "50ms"
+"#;
 
-const SENTINEL: &str = "
-    replication.replicas = 2
-    sentinel = { down-after-milliseconds = 1000, failover-timeout = 3000 }
-";
-const SENTINEL_FAULTS: &[&str] = &[
-    "step = [{ at = '2s', do.kill = 'n1' }]",
-    "step = [{ at = '2s', do.crash = 'n1' }]",
-    "step = [{ at = '2s', do.pause = 'n1' }]",
-    "step = [{ at = '2s', do.cut.from = ['n1'] }]",
-    "step = [
-         { at = '1s', do.kill = ['s1', 's2'] },
-         { at = '2s', do.kill = 'n1' },
-         { at = '6s', do.start = 'n1' },
-     ]",
-    "step = [{ at = '2s', do.kill = ['s1', 's2', 's3'] }]",
-    "replication.config.replica-priority = 0
-     step = [{ at = '2s', do.kill = 'n1' }]",
-    "replication.config.min-replicas-to-write = 2
-     step = [{ at = '2s', do.kill = 'n3' }, { at = '6s', do.start = 'n3' }]",
-];
+fn cluster(steps: &str) -> Story {
+    Story::cluster(steps).config("cluster-node-timeout = 1000")
+}
 
-const PLAIN: &str = "replication.replicas = 1";
-const PLAIN_FAULTS: &[&str] = &[
-    "step = [{ at = '2s', do.kill = 'n1' }, { at = '6s', do.start = 'n1' }]",
-    "step = [
-         { at = '2s', do.kill = 'n1' },
-         { at = '5s', do.command = { node = 'n2', run = 'REPLICAOF NO ONE' } },
-     ]",
-    "step = [{ at = '2s', do.command = { node = 'n1', run = 'CLIENT PAUSE 2000 ALL' } }]",
-    "replication.config.min-replicas-to-write = 1
-     replication.config.min-replicas-max-lag = 2
-     step = [{ at = '2s', do.pause = 'n2' }, { at = '9s', do.resume = 'n2' }]",
-];
+/// The master n1, its replicas n2 and n3, and the sentinels s1 to s3.
+fn sentinel(steps: &str) -> Story {
+    Story::new("replication.replicas = 2", steps)
+        .with("sentinel = { down-after-milliseconds = 1000, failover-timeout = 3000 }")
+}
 
-fn with_busy_client(deployment: &str, faults: &str) -> String {
-    format!(
-        r#"
-        title = "A busy client"
-        end = "16s"
-        {deployment}
-        {faults}
-        [[client]]
-        kind = "app"
-        name = "c"
-        rate = 200
-        in-flight = 1000
-        timeout = "50ms"
-        connect-timeout = "50ms"
-        "#
-    )
+fn cluster_faults() -> Vec<Story> {
+    vec![
+        cluster("2s do.kill = 'n1'"),
+        cluster("2s do.crash = 'n2'"),
+        cluster(
+            "2s do.pause = 'n1'
+             9s do.resume = 'n1'",
+        ),
+        cluster(
+            "2s do.pause = 'n1'
+             3s do.kill = 'n1'",
+        ),
+        cluster("2s do.restart = { node = 'n3' }"),
+        cluster(
+            "2s do.kill = 'n1'
+             7s do.kill = 'n4'
+             11s do.start = 'n4'",
+        ),
+        cluster(
+            "2s do.kill = ['n1', 'n2']
+             7s do.start = ['n1', 'n2']",
+        ),
+        cluster("2s do.kill = ['n1', 'n4']"),
+        cluster("2s do.kill = 'n4'"),
+        cluster("2s do.cut.from = ['n1']"),
+        cluster("2s n4 CLUSTER FAILOVER"),
+        cluster("2s n1 CLIENT PAUSE 3000 WRITE"),
+        cluster("2s n1 SHUTDOWN NOSAVE"),
+        cluster(
+            "2s do.kill = 'n5'
+             3s n2 CONFIG SET maxmemory 1",
+        ),
+        cluster("2s do.kill = 'n1'").config("min-replicas-to-write = 1"),
+        cluster(
+            "2s do.kill = 'n4'
+             5s do.start = 'n4'",
+        )
+        .config("min-replicas-to-write = 1"),
+        cluster("2s do.kill = 'n2'").config("cluster-require-full-coverage = 'no'"),
+        cluster(
+            "2s do.kill = 'n1'
+             8s do.start = 'n1'",
+        )
+        .config("cluster-replica-no-failover = 'yes'"),
+    ]
+}
+
+fn sentinel_faults() -> Vec<Story> {
+    vec![
+        sentinel("2s do.kill = 'n1'"),
+        sentinel("2s do.crash = 'n1'"),
+        sentinel("2s do.pause = 'n1'"),
+        sentinel("2s do.cut.from = ['n1']"),
+        sentinel(
+            "1s do.kill = ['s1', 's2']
+             2s do.kill = 'n1'
+             6s do.start = 'n1'",
+        ),
+        sentinel("2s do.kill = ['s1', 's2', 's3']"),
+        sentinel("2s do.kill = 'n1'").config("replica-priority = 0"),
+        sentinel(
+            "2s do.kill = 'n3'
+             6s do.start = 'n3'",
+        )
+        .config("min-replicas-to-write = 2"),
+    ]
+}
+
+fn plain_faults() -> Vec<Story> {
+    vec![
+        Story::pair(
+            "2s do.kill = 'n1'
+             6s do.start = 'n1'",
+        ),
+        Story::pair(
+            "2s do.kill = 'n1'
+             5s n2 REPLICAOF NO ONE",
+        ),
+        Story::pair("2s n1 CLIENT PAUSE 2000 ALL"),
+        Story::pair(
+            "2s do.pause = 'n2'
+             9s do.resume = 'n2'",
+        )
+        .config("min-replicas-to-write = 1, min-replicas-max-lag = 2"),
+    ]
 }
 
 fn assert_outage_is_longest_gap(scenario: &str) {
@@ -111,10 +132,9 @@ fn the_outage_on_real_servers_is_the_gap_of_a_busy_client() {
     if !servers().iter().any(|server| server.path == "redis-server") {
         return skip("outages on real servers need redis-server");
     }
-    let mut scenarios = Vec::new();
-    scenarios.extend(CLUSTER_FAULTS.iter().map(|faults| with_busy_client(CLUSTER, faults)));
-    scenarios.extend(SENTINEL_FAULTS.iter().map(|faults| with_busy_client(SENTINEL, faults)));
-    scenarios.extend(PLAIN_FAULTS.iter().map(|faults| with_busy_client(PLAIN, faults)));
+    let stories = [cluster_faults(), sentinel_faults(), plain_faults()].concat();
+    let scenarios: Vec<String> =
+        stories.into_iter().map(|story| story.with(BUSY_CLIENT).scenario()).collect();
     sweep::every(14, scenarios).par_iter().for_each(|text| assert_outage_is_longest_gap(text));
 }
 
