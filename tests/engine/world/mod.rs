@@ -3,8 +3,9 @@
 //!
 //! `.ci/run determinism` also compares the traces of debug and release builds.
 
-mod engine;
+mod cost;
 mod faults;
+mod levels;
 mod settled;
 mod shortcuts;
 
@@ -92,7 +93,7 @@ fn compare_runs(file: &Path) {
             world.trace.digest, straight.trace.digest,
             "{name}: compare the traces of two runs"
         );
-        engine::assert_same_data(&name, &world, &straight);
+        levels::assert_same_data(&name, &world, &straight);
     }
 
     let mut timeline = Timeline::with_checkpoint_interval(

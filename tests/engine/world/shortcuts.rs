@@ -12,7 +12,7 @@ use slotscope::world::World;
 use slotscope::world::host::Program;
 use slotscope::world::plan::Plan;
 
-use super::engine::assert_same_data;
+use super::levels::assert_same_data;
 use super::settled::parse_cluster;
 use super::{files, load};
 use crate::support::sweep;
