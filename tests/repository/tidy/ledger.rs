@@ -76,6 +76,33 @@ impl Names {
     }
 }
 
+/// Returns the file that defines a word of a remark, or `None` if the word is prose. `named_file`
+/// is the last file that the remark has named.
+fn file_of(word: &str, named_file: Option<&str>, names: &Names) -> Result<Option<String>, String> {
+    let files = names.files(word);
+    if let Some(file) = named_file
+        && files.contains(file)
+    {
+        return Ok(Some(file.to_string()));
+    }
+    if !is_code(word) {
+        return Ok(None);
+    }
+    let Some(first) = files.first() else {
+        if names.is_suffix_of_a_name(word) {
+            return Ok(None);
+        }
+        return Err(format!("{} has no `{word}`", names.title));
+    };
+    if let Some(file) = named_file {
+        return Err(format!("`{word}` is not in {file} but in {first}"));
+    }
+    if files.len() > 1 && !word.contains('*') {
+        return Err(format!("`{word}` is in several files: name one of {files:?}"));
+    }
+    Ok(Some(first.clone()))
+}
+
 /// Whether a word looks like an identifier, and so must exist in Redis.
 fn is_code(word: &str) -> bool {
     let hump =
@@ -86,41 +113,21 @@ fn is_code(word: &str) -> bool {
 /// Checks the text between `redis:` and the version. Returns it with the names of its files.
 fn source(text: &str, names: &Names) -> Result<String, String> {
     let mut named_file: Option<&str> = None;
-    let mut printed_file = String::new();
-    let mut has_function = false;
+    let mut last_file: Option<String> = None;
     let mut out = Vec::new();
     for raw in text.split_whitespace() {
         let word = raw.trim_matches([',', ';', '(', ')', '`', '+', '.', ':']);
-        out.push(raw.to_string());
         if word.ends_with(".c") || word.ends_with(".h") {
             named_file = Some(word);
-            continue;
-        }
-        let files = names.files(word);
-        let here = named_file.is_some_and(|f| files.contains(f));
-        if files.is_empty() && is_code(word) && !names.is_suffix_of_a_name(word) {
-            return Err(format!("{} has no `{word}`", names.title));
-        }
-        if files.is_empty() || !(here || is_code(word)) {
-            continue;
-        }
-        match (named_file, files.first()) {
-            (Some(file), Some(first)) if !here => {
-                return Err(format!("`{word}` is not in {file} but in {first}"));
+        } else if let Some(file) = file_of(word, named_file, names)? {
+            if named_file.is_none() && last_file.as_ref() != Some(&file) {
+                out.push(file.clone());
             }
-            (None, Some(_)) if files.len() > 1 && !word.contains('*') => {
-                return Err(format!("`{word}` is in several files: name one of {files:?}"));
-            }
-            (None, Some(file)) if printed_file != *file => {
-                printed_file.clone_from(file);
-                let last = out.len() - 1;
-                out.insert(last, file.clone());
-            }
-            _ => {}
+            last_file = Some(file);
         }
-        has_function = true;
+        out.push(raw.to_string());
     }
-    if !has_function {
+    if last_file.is_none() {
         return Err(format!("`{text}` names no function of {}", names.title));
     }
     Ok(out.join(" "))
