@@ -1,6 +1,6 @@
 //! Writes types as text, and reads them in a form that does not depend on their spelling.
 
-use proc_macro2::{Delimiter, TokenStream, TokenTree};
+use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use syn::spanned::Spanned;
 
 use crate::repository::tidy::library::{Library, Meaning, join, name_of, segments};
@@ -74,59 +74,67 @@ pub fn split(line: &str) -> (String, &str) {
 pub fn tokens(ty: &str, word: &mut impl FnMut(&[String]) -> Tokens) -> Tokens {
     let stream: TokenStream = ty.parse().unwrap_or_else(|e| panic!("{ty}: {e}"));
     let mut out = Tokens::new();
-    add_tokens(stream, word, &mut out);
+    add_tokens(&Vec::from_iter(stream), word, &mut out);
     out
 }
 
-fn add_tokens(stream: TokenStream, word: &mut impl FnMut(&[String]) -> Tokens, out: &mut Tokens) {
-    let all: Vec<TokenTree> = stream.into_iter().collect();
-    let is =
-        |i: usize, c: char| matches!(all.get(i), Some(TokenTree::Punct(p)) if p.as_char() == c);
-    let mut i = 0;
-    while let Some(token) = all.get(i) {
-        i += 1;
+fn add_tokens(
+    mut rest: &[TokenTree],
+    word: &mut impl FnMut(&[String]) -> Tokens,
+    out: &mut Tokens,
+) {
+    while let Some(token) = rest.split_off_first() {
+        let follows_bracket = out.last().is_some_and(|last| last == "<");
         match token {
             TokenTree::Ident(name) => {
                 let mut path = vec![name.to_string()];
-                while is(i, ':') && is(i + 1, ':') {
-                    let Some(TokenTree::Ident(name)) = all.get(i + 2) else { break };
-                    path.push(name.to_string());
-                    i += 3;
+                while let Some(segment) = take_segment(&mut rest) {
+                    path.push(segment);
                 }
                 out.extend(word(&path));
             }
-            TokenTree::Group(group) => {
-                let (open, close) = match group.delimiter() {
-                    Delimiter::Bracket => ("[", "]"),
-                    _ => ("(", ")"),
-                };
-                out.push(open.into());
-                // An array may get longer.
-                let length = |t: &TokenTree| matches!(t, TokenTree::Punct(p) if p.as_char() == ';');
-                add_tokens(
-                    group.stream().into_iter().take_while(|t| !length(t)).collect(),
-                    word,
-                    out,
-                );
-                out.push(close.into());
-            }
-            TokenTree::Punct(p) if p.as_char() == '\'' => {
-                if all.get(i).is_some_and(|name| name.to_string() == "static") {
+            TokenTree::Group(group) => add_group(group, word, out),
+            _ if is_punct(token, '\'') => {
+                let lifetime = rest.split_off_first();
+                if matches!(lifetime, Some(TokenTree::Ident(name)) if name == "static") {
                     out.push("'static".into());
                 }
-                i += 1;
             }
-            // Left over from a dropped lifetime.
-            TokenTree::Punct(p)
-                if p.as_char() == ',' && out.last().is_some_and(|last| last == "<") => {}
-            TokenTree::Punct(p)
-                if p.as_char() == '>' && out.last().is_some_and(|last| last == "<") =>
-            {
+            // A dropped lifetime leaves `<,` or `<>` behind.
+            _ if follows_bracket && is_punct(token, ',') => {}
+            _ if follows_bracket && is_punct(token, '>') => {
                 out.pop();
             }
-            other => out.push(other.to_string()),
+            _ => out.push(token.to_string()),
         }
     }
+}
+
+/// Adds a tuple, a slice or an array. An array may get longer, so its length is left out.
+fn add_group(group: &Group, word: &mut impl FnMut(&[String]) -> Tokens, out: &mut Tokens) {
+    let (open, close) = match group.delimiter() {
+        Delimiter::Bracket => ("[", "]"),
+        _ => ("(", ")"),
+    };
+    let inner: Vec<_> = group.stream().into_iter().take_while(|t| !is_punct(t, ';')).collect();
+    out.push(open.into());
+    add_tokens(&inner, word, out);
+    out.push(close.into());
+}
+
+/// Removes a leading `::name`, and returns the name.
+fn take_segment(rest: &mut &[TokenTree]) -> Option<String> {
+    match *rest {
+        [a, b, TokenTree::Ident(name), after @ ..] if is_punct(a, ':') && is_punct(b, ':') => {
+            *rest = after;
+            Some(name.to_string())
+        }
+        _ => None,
+    }
+}
+
+fn is_punct(token: &TokenTree, c: char) -> bool {
+    matches!(token, TokenTree::Punct(punct) if punct.as_char() == c)
 }
 
 /// Returns the type that a path means in a module. Aliases are resolved.
