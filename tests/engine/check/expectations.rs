@@ -10,28 +10,12 @@ use slotscope::world::World;
 
 use super::parse;
 
-/// n2 is elected, and n3 later migrates to it. This version logs at once why a replica waits.
-const CLUSTER: &str = "
-cluster = { nodes = 6, version = 'valkey-8.0', config.cluster-node-timeout = 500 }
-node = [
-    { name = 'n2', replica-of = 'n1' },
-    { name = 'n3', replica-of = 'n4' },
-    { name = 'n6', replica-of = 'n4' },
-]
-";
-/// The sentinel can only promote n2.
-const SENTINEL: &str = "
-replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
-sentinel = { sentinels = 1, quorum = 1, down-after-milliseconds = 1500 }
-node = [{ name = 'n3', config.replica-priority = 0 }]
-";
-const PLAIN: &str = "
-replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
-";
+// In each story, n1 dies, n2 replaces it, and n3 follows n2.
+const CLUSTER: &str = include_str!("stories/cluster.toml");
+const SENTINEL: &str = include_str!("stories/sentinel.toml");
+const PLAIN: &str = include_str!("stories/plain.toml");
 
-const APP: &str = "client = [{ kind = 'app', name = 'app', rate = 5 }]";
-
-/// A kind of expectation, with a value that holds after [`story`] and one that fails.
+/// A kind of expectation, with a value that holds after each story and one that fails.
 struct Kind {
     key: &'static str,
     holds: &'static str,
@@ -127,32 +111,6 @@ fn step(at: &str, line: &str) -> String {
     )
 }
 
-fn command(at: &str, node: &str, run: &str) -> String {
-    step(at, &format!("do.command = {{ node = '{node}', run = '{run}' }}"))
-}
-
-/// Returns a scenario in which n1 dies, n2 replaces it, and n3 follows n2.
-fn story(deployment: &str) -> String {
-    let mut text = format!(
-        r#"
-        title = "A failover"
-        end = "16s"
-        {APP}
-        {deployment}
-    "#
-    );
-    text += &step("1s", "do.kill = 'n1'");
-    if deployment == PLAIN {
-        text += &command("2s", "n2", "REPLICAOF NO ONE");
-        text += &command("2s", "n3", "REPLICAOF {n2.ip} {n2.port}");
-    }
-    if deployment == CLUSTER {
-        text += &command("13s", "n2", "CLUSTER FORGET {n1.id}");
-    }
-    text += &step("13s", "do.redis-cli.run = '-p {n2.port} PING'");
-    text + &command("14s", "n2", "SET b 1")
-}
-
 /// Returns the error for a scenario with one more expectation, with its help.
 fn refusal(start: &str, expectation: &str) -> Option<String> {
     let text = start.to_string() + &step("16s", &format!("expect.{expectation}"));
@@ -174,33 +132,33 @@ fn documented_kinds() -> BTreeSet<String> {
 fn every_kind_passes_and_fails_or_is_refused() {
     let tested = BTreeSet::from(KINDS.map(|kind| kind.key.to_string()));
     assert_eq!(tested, documented_kinds(), "each kind of expectation needs a row");
-    for deployment in [CLUSTER, SENTINEL, PLAIN] {
-        let start = story(deployment);
+    for story in [CLUSTER, SENTINEL, PLAIN] {
         let mut passing = Vec::new();
         let mut failing = Vec::new();
         for Kind { key, holds, fails, instead } in KINDS {
             if let Some(instead) = instead
-                && deployment != CLUSTER
+                && story != CLUSTER
             {
-                let error = refusal(&start, &format!("{key} = {holds}")).expect(key);
+                let error = refusal(story, &format!("{key} = {holds}")).expect(key);
                 assert!(error.ends_with(&format!("use `expect.{instead}` instead")), "{error}");
             } else {
                 passing.push(step("15s", &format!("expect.{key} = {holds}")));
                 failing.push(step("15010ms", &format!("expect.{key} = {fails}")));
             }
         }
-        let mut text = start.clone() + &passing.concat();
-        if deployment == CLUSTER {
+        let mut text = story.to_string() + &passing.concat();
+        if story == CLUSTER {
             // `agreement` has only one value, so the nodes must disagree.
-            text += &command("15001ms", "n5", "CLUSTER SETSLOT 0 NODE {n4.id}");
+            let disagree = "do.command = { node = 'n5', run = 'CLUSTER SETSLOT 0 NODE {n4.id}' }";
+            text += &step("15001ms", disagree);
         }
         text += &failing.concat();
         let outcome = parse(&text).run(1, Level::Headline);
         assert_eq!(outcome.verdicts.len(), passing.len() + failing.len());
         for (i, verdict) in outcome.verdicts.iter().enumerate() {
-            assert_eq!(verdict.ok, i < passing.len(), "{deployment}{verdict:?}");
+            assert_eq!(verdict.ok, i < passing.len(), "{story}{verdict:?}");
         }
-        assert_accepts_its_events(&start, &outcome.world);
+        assert_accepts_its_events(story, &outcome.world);
     }
 }
 
@@ -217,44 +175,103 @@ fn assert_accepts_its_events(start: &str, world: &World) {
     assert_eq!(refusal(start, &format!("order = [{}]", String::from_iter(events))), None);
 }
 
+/// Checks that an expectation is refused with this advice.
+#[track_caller]
+fn assert_advises(scenario: &str, expectation: &str, advice: &str) {
+    let error = refusal(scenario, expectation).expect(expectation);
+    assert!(error.contains(advice), "{expectation}: {error}");
+}
+
 #[test]
-fn refuses_events_and_hosts_that_cannot_apply() {
-    let with_app = &format!("{PLAIN}{APP}");
-    let with_prober = &format!("{PLAIN}client = [{{ kind = 'prober', node = 'n1' }}]");
-    let with_writer = &format!("{PLAIN}client = [{{ kind = 'writer', node = 'n1' }}]");
-    for (deployment, expectation, advice) in [
-        (SENTINEL, "happened = { what = 'promoted', times = 0 }", "use `+promoted-slave`"),
-        (SENTINEL, "order = [{ what = 'killed' }, { what = 'pfail' }]", "use `+sdown`"),
-        (CLUSTER, "happened = { what = '+odown', times = 0 }", "use `fail`"),
-        (PLAIN, "happened = { what = 'promoted' }", "use `expect.failover`"),
-        (PLAIN, "happened = { what = '+switch-master' }", "use `expect.failover`"),
-        (SENTINEL, "happened = { what = '+sdown', on = 'n1' }", "such as s1"),
-        (SENTINEL, "happened = { what = '+odown', about = 's1' }", "such as n1"),
-        (SENTINEL, "happened = { what = 'full-resync', on = 's1' }", "such as n1"),
-        (SENTINEL, "happened = { what = '+tilt', about = 's1' }", "write `on = \"s1\"`"),
-        (PLAIN, "happened = { what = 'file-copied', on = 'n1' }", "remove `on`"),
-        (with_app, "happened = { what = 'killed', on = 'app' }", "such as n1"),
-        (with_app, "happened = { what = 'write-refused', about = 'n1' }", "such as app"),
-        (with_app, "happened = { what = 'write-refused', on = 'n1', about = 'app' }", "remove one"),
-        (SENTINEL, "no-failover = 's1'", "such as n1"),
-        (SENTINEL, "failover = { of = 'n1', by = 's1' }", "such as n1"),
-        (SENTINEL, "link.s1 = 'down'", "such as n1"),
-        (SENTINEL, "role.s1 = 'master'", "such as n1"),
-        (SENTINEL, "role.n2 = 'replica of s1'", "such as n1"),
-        (SENTINEL, "key = { node = 's1', name = 'b' }", "such as n1"),
-        (CLUSTER, "forgotten.n1 = 'n1'", "another node"),
-        (CLUSTER, "writes.lost = 0", "[[client]]"),
-        (with_prober, "writes.lost = 0", "[[client]]"),
-        (with_writer, "writes.stale-reads = 0", "[[client]]"),
-        (with_app, "writes.stale-reads = 0", "`reads` above 0"),
-        (with_app, "writes.lost-by.'forced failover' = 0", "use `expect.writes.lost`"),
-    ] {
-        let error = refusal(&format!("title = 'A'{deployment}"), expectation).expect(expectation);
-        assert!(error.contains(advice), "{expectation}: {error}");
-    }
+fn refuses_what_cannot_apply_under_sentinels() {
+    let sentinel = r#"
+        title = "A"
+        replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
+        sentinel = { sentinels = 1, quorum = 1, down-after-milliseconds = 1500 }
+        node = [{ name = "n3", config.replica-priority = 0 }]
+    "#;
+    assert_advises(
+        sentinel,
+        "happened = { what = 'promoted', times = 0 }",
+        "use `+promoted-slave`",
+    );
+    assert_advises(sentinel, "order = [{ what = 'killed' }, { what = 'pfail' }]", "use `+sdown`");
+    assert_advises(sentinel, "happened = { what = '+sdown', on = 'n1' }", "such as s1");
+    assert_advises(sentinel, "happened = { what = '+odown', about = 's1' }", "such as n1");
+    assert_advises(sentinel, "happened = { what = 'full-resync', on = 's1' }", "such as n1");
+    assert_advises(sentinel, "happened = { what = '+tilt', about = 's1' }", "write `on = \"s1\"`");
+    assert_advises(sentinel, "no-failover = 's1'", "such as n1");
+    assert_advises(sentinel, "failover = { of = 'n1', by = 's1' }", "such as n1");
+    assert_advises(sentinel, "link.s1 = 'down'", "such as n1");
+    assert_advises(sentinel, "role.s1 = 'master'", "such as n1");
+    assert_advises(sentinel, "role.n2 = 'replica of s1'", "such as n1");
+    assert_advises(sentinel, "key = { node = 's1', name = 'b' }", "such as n1");
+}
+
+#[test]
+fn accepts_a_sentinel_that_is_down() {
     for expectation in ["role.s1 = 'down'", "happened = { what = '+sdown', about = 's1' }"] {
-        assert_eq!(refusal(&story(SENTINEL), expectation), None);
+        assert_eq!(refusal(SENTINEL, expectation), None);
     }
+}
+
+#[test]
+fn refuses_what_cannot_apply_to_a_cluster() {
+    let cluster = r#"
+        title = "A"
+        cluster = { nodes = 6, version = "valkey-8.0", config.cluster-node-timeout = 500 }
+        node = [
+            { name = "n2", replica-of = "n1" },
+            { name = "n3", replica-of = "n4" },
+            { name = "n6", replica-of = "n4" },
+        ]
+    "#;
+    assert_advises(cluster, "happened = { what = '+odown', times = 0 }", "use `fail`");
+    assert_advises(cluster, "forgotten.n1 = 'n1'", "another node");
+    assert_advises(cluster, "writes.lost = 0", "[[client]]");
+}
+
+#[test]
+fn refuses_what_cannot_apply_to_plain_replication() {
+    let plain = r#"
+        title = "A"
+        replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
+    "#;
+    assert_advises(plain, "happened = { what = 'promoted' }", "use `expect.failover`");
+    assert_advises(plain, "happened = { what = '+switch-master' }", "use `expect.failover`");
+    assert_advises(plain, "happened = { what = 'file-copied', on = 'n1' }", "remove `on`");
+}
+
+#[test]
+fn refuses_what_cannot_apply_to_a_client() {
+    let with_app = r#"
+        title = "A"
+        replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
+        client = [{ kind = "app", name = "app", rate = 5 }]
+    "#;
+    assert_advises(with_app, "happened = { what = 'killed', on = 'app' }", "such as n1");
+    assert_advises(with_app, "happened = { what = 'write-refused', about = 'n1' }", "such as app");
+    assert_advises(
+        with_app,
+        "happened = { what = 'write-refused', on = 'n1', about = 'app' }",
+        "remove one",
+    );
+    assert_advises(with_app, "writes.stale-reads = 0", "`reads` above 0");
+    assert_advises(with_app, "writes.lost-by.'forced failover' = 0", "use `expect.writes.lost`");
+
+    let with_prober = r#"
+        title = "A"
+        replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
+        client = [{ kind = "prober", node = "n1" }]
+    "#;
+    assert_advises(with_prober, "writes.lost = 0", "[[client]]");
+
+    let with_writer = r#"
+        title = "A"
+        replication = { replicas = 2, config.repl-diskless-sync-delay = 0 }
+        client = [{ kind = "writer", node = "n1" }]
+    "#;
+    assert_advises(with_writer, "writes.stale-reads = 0", "[[client]]");
 }
 
 #[test]
