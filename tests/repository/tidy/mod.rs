@@ -11,6 +11,8 @@ mod libraries;
 mod library;
 mod links;
 mod old_names;
+mod output_fields;
+mod output_list;
 mod outputs;
 mod pages;
 mod shape;
