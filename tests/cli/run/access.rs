@@ -5,16 +5,12 @@ use slotscope::world::World;
 
 use super::layouts::check;
 
-fn server(version: &str, config: &str) -> World {
-    let text = format!(
-        r#"
-        end = "1s"
-        replication = {{ replicas = 0, version = "{version}", config = {{ {config} }} }}
-        "#
-    );
-    check(&text).run(1, Level::Headline).world
+/// Runs a scenario to its end.
+fn world_after(scenario: &str) -> World {
+    check(scenario).run(1, Level::Headline).world
 }
 
+/// Sends a command to n1, and checks that its reply contains `part`.
 #[track_caller]
 fn assert_reply(world: &mut World, line: &str, part: &str) {
     let words: Vec<&str> = line.split(' ').collect();
@@ -24,7 +20,16 @@ fn assert_reply(world: &mut World, line: &str, part: &str) {
 
 #[test]
 fn commands_are_renamed_or_disabled() {
-    let mut world = server("redis-7.0", r#"rename-command = "CONFIG cfg\nSLAVEOF ''\nSET put""#);
+    let mut world = world_after(
+        r#"
+        end = "1s"
+
+        [replication]
+        replicas = 0
+        version = "redis-7.0"
+        config.rename-command = "CONFIG cfg\nSLAVEOF ''\nSET put"
+        "#,
+    );
     for (line, reply) in [
         ("config get port", "unknown command 'config', with args beginning with: 'get' 'port'"),
         ("CFG get port", "7000"),
@@ -39,27 +44,88 @@ fn commands_are_renamed_or_disabled() {
     ] {
         assert_reply(&mut world, line, reply);
     }
-    let renamed = &world.servers().next().expect("n1").1.sessions.access.renamed;
-    let names = ["config", "SLAVEOF", "REPLICAOF"].map(|command| renamed.name_of(command));
-    assert_eq!(names, [Some("cfg"), None, Some("REPLICAOF")]);
+    let (_, server) = world.servers().next().expect("n1");
+    let renamed = &server.sessions.access.renamed;
+    assert_eq!(renamed.name_of("config"), Some("cfg"));
+    assert_eq!(renamed.name_of("SLAVEOF"), None);
+    assert_eq!(renamed.name_of("REPLICAOF"), Some("REPLICAOF"));
+}
+
+#[derive(PartialEq)]
+enum Channels {
+    All,
+    None,
+}
+
+/// Checks which channels the default user has, and that denying SLAVEOF leaves it REPLICAOF.
+#[track_caller]
+fn assert_default_user_has(channels: Channels, scenario: &str) {
+    let mut world = world_after(scenario);
+    let reply = match channels {
+        Channels::All => "0",
+        Channels::None => "NOPERM",
+    };
+    assert_reply(&mut world, "publish news x", reply);
+
+    let (_, server) = world.servers().next().expect("n1");
+    let access = &server.sessions.access;
+    assert_eq!(access.allows_channel("default", "news"), channels == Channels::All);
+    assert!(access.allows("default", &["REPLICAOF", "NO", "ONE"]));
+    assert!(!access.allows("default", &["SLAVEOF", "NO", "ONE"]));
 }
 
 #[test]
-fn the_channels_of_a_new_user_depend_on_the_version() {
-    let user = "user = 'default on nopass ~* +@all -slaveof'";
-    for (version, more, is_allowed) in [
-        ("redis-6.2", "", true),
-        ("redis-6.2", ", acl-pubsub-default = 'resetchannels'", false),
-        ("redis-7.0", "", false),
-        ("redis-7.0", ", acl-pubsub-default = 'allchannels'", true),
-    ] {
-        let mut world = server(version, &format!("{user}{more}"));
-        assert_reply(&mut world, "publish news x", if is_allowed { "0" } else { "NOPERM" });
-        let access = &world.servers().next().expect("n1").1.sessions.access;
-        assert_eq!(access.allows_channel("default", "news"), is_allowed, "{version}{more}");
-        assert!(access.allows("default", &["REPLICAOF", "NO", "ONE"]));
-        assert!(!access.allows("default", &["SLAVEOF", "NO", "ONE"]));
-    }
+fn a_new_user_has_all_channels_in_redis_6() {
+    let scenario = r#"
+        end = "1s"
+
+        [replication]
+        replicas = 0
+        version = "redis-6.2"
+        config.user = "default on nopass ~* +@all -slaveof"
+    "#;
+    assert_default_user_has(Channels::All, scenario);
+}
+
+#[test]
+fn redis_6_can_be_told_to_give_a_new_user_no_channels() {
+    let scenario = r#"
+        end = "1s"
+
+        [replication]
+        replicas = 0
+        version = "redis-6.2"
+        config.user = "default on nopass ~* +@all -slaveof"
+        config.acl-pubsub-default = "resetchannels"
+    "#;
+    assert_default_user_has(Channels::None, scenario);
+}
+
+#[test]
+fn a_new_user_has_no_channels_in_redis_7() {
+    let scenario = r#"
+        end = "1s"
+
+        [replication]
+        replicas = 0
+        version = "redis-7.0"
+        config.user = "default on nopass ~* +@all -slaveof"
+    "#;
+    assert_default_user_has(Channels::None, scenario);
+}
+
+#[test]
+fn redis_7_can_be_told_to_give_a_new_user_all_channels() {
+    let scenario = r#"
+        end = "1s"
+
+        [replication]
+        replicas = 0
+        version = "redis-7.0"
+        config.user = "default on nopass ~* +@all -slaveof"
+        config.acl-pubsub-default = "allchannels"
+    "#;
+    assert_default_user_has(Channels::All, scenario);
 }
 
 #[test]
@@ -69,7 +135,7 @@ fn only_subscribers_that_lose_a_channel_are_disconnected() {
         replication.replicas = 0
         sentinel.sentinels = 1
     "#;
-    let mut world = check(text).run(1, Level::Headline).world;
+    let mut world = world_after(text);
     assert_reply(&mut world, "acl setuser default resetchannels &__sentinel__:*", "OK");
     assert_reply(&mut world, "pubsub numsub __sentinel__:hello", "(integer) 1");
     assert_reply(&mut world, "acl setuser default resetchannels &news", "OK");
