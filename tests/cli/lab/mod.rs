@@ -2,16 +2,20 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
-mod charts;
 mod compare;
 mod ends;
 mod folder;
 mod interrupted;
 mod model;
 mod offered;
+mod older_trials;
 mod outages;
+mod page;
 mod questions;
+mod recommendation;
 mod recovery;
+mod stale_reads;
+mod sweeps;
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -26,6 +30,7 @@ transcripts![
     availability,
     budget,
     changed_files,
+    charts,
     conclusions,
     fail_if_worse,
     failed_trials,
@@ -126,6 +131,11 @@ impl Lab {
 
 fn json(text: &str) -> Value {
     serde_json::from_str(text).unwrap_or_else(|e| panic!("{e}: {text}"))
+}
+
+#[track_caller]
+fn number(value: &Value) -> f64 {
+    value.as_f64().unwrap_or_else(|| panic!("{value} is not a number"))
 }
 
 /// Returns a report with all its words on one line.
