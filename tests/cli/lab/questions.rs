@@ -4,6 +4,15 @@ use serde_json::Value;
 
 use super::{CLUSTER, Lab, NO_PAUSES};
 
+fn timeout_ms(row: &Value) -> u64 {
+    row["timeout_ms"].as_u64().expect("a timeout")
+}
+
+/// Returns whether the outages of a timeout meet `--max-outage 2.5s`.
+fn is_within_limit(row: &Value) -> bool {
+    row["outage_ms"]["p99"].as_f64().is_some_and(|ms| ms <= 2500.0)
+}
+
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn budget_finds_the_longest_round_timeout_within_a_limit() {
@@ -15,14 +24,15 @@ fn budget_finds_the_longest_round_timeout_within_a_limit() {
         let lab = Lab::new(&[deployment]);
         let report = lab.json(&format!("budget t.toml --max-outage 2.5s --trials 2 {NO_PAUSES}"));
         let rows = report["prices"].as_array().expect("rows");
-        let chosen = rows.iter().position(|row| row["timeout_ms"] == report["recommended_ms"]);
-        let rows = &rows[chosen.expect("the timeout was simulated")..];
-        let is_within =
-            |row: &Value| row["outage_ms"]["p99"].as_f64().is_some_and(|ms| ms <= 2500.0);
-        assert!(is_within(&rows[0]) && !rows[1..].iter().any(is_within), "{report}");
-        let timeout = |row: &Value| row["timeout_ms"].as_u64().expect("a timeout");
-        let step = if timeout(&rows[0]) < 2000 { 100 } else { 500 };
-        assert_eq!(timeout(&rows[1]), timeout(&rows[0]) + step, "{report}");
+        let mut rows = rows.iter().skip_while(|row| row["timeout_ms"] != report["recommended_ms"]);
+        let recommended = rows.next().expect("the timeout was simulated");
+        let longer: Vec<&Value> = rows.collect();
+        assert!(is_within_limit(recommended), "{report}");
+        assert!(!longer.iter().copied().any(is_within_limit), "{report}");
+
+        // The next round timeout was tried, too.
+        let step = if timeout_ms(recommended) < 2000 { 100 } else { 500 };
+        assert_eq!(timeout_ms(longer[0]), timeout_ms(recommended) + step, "{report}");
     }
 }
 
