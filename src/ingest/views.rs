@@ -263,11 +263,8 @@ impl LoggedView {
                 self.reset = Some(line);
             }
             // An earlier failure says more than the beginning of the next attempt.
-            Kind::TryFailover | Kind::Elected => {
-                if self.failure.progress.as_ref().is_none_or(|step| step.kind == Kind::TryFailover)
-                {
-                    self.failure.progress = Some(AttemptStep { kind, line });
-                }
+            Kind::TryFailover | Kind::Elected if !self.has_got_past_trying() => {
+                self.failure.progress = Some(AttemptStep { kind, line });
             }
             Kind::AbortNotElected
             | Kind::AbortNoGoodSlave
@@ -275,6 +272,11 @@ impl LoggedView {
             | Kind::AbortMasterTimeout => self.failure.progress = Some(AttemptStep { kind, line }),
             _ => {}
         }
+    }
+
+    /// Returns whether an attempt at a failover has been won or given up.
+    fn has_got_past_trying(&self) -> bool {
+        self.failure.progress.as_ref().is_some_and(|step| step.kind != Kind::TryFailover)
     }
 
     /// Returns whether an event about a replica shows that the master answers. A sentinel learns of
