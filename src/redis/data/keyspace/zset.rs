@@ -19,7 +19,8 @@ pub struct ZSet {
 
 /// Returns the size of a member and its binary score in an RDB file.
 fn rdb_entry_size(member: &[u8]) -> u64 {
-    rdb_string_size(member.len()) + size_of::<f64>() as u64
+    const SCORE_LEN: u64 = 8;
+    rdb_string_size(member.len()) + SCORE_LEN
 }
 
 impl ZSet {
