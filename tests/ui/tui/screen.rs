@@ -267,9 +267,7 @@ fn svg_pictures_are_reproducible_and_complete() {
     let drawing = svg::picture(&model);
     assert_eq!(drawing, svg::picture(&model));
     assert!(drawing.starts_with("<svg ") && drawing.ends_with("</svg>\n"));
-    assert!(
-        drawing.contains(">suspected</text>") || drawing.contains("suspected"),
-        "its words are text"
-    );
+    let mut texts = drawing.lines().filter(|line| line.starts_with("<text "));
+    assert!(texts.any(|text| text.contains("suspected")), "its words are text");
     assert!(drawing.contains("#56b4e9"), "its colours are the palette's");
 }
