@@ -2,6 +2,7 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // waits for real processes
 
+mod buffers;
 mod experiments;
 mod failures;
 mod outages;
@@ -10,6 +11,7 @@ mod search;
 mod settings;
 mod stories;
 mod story;
+mod triggers;
 mod work;
 
 use std::path::PathBuf;
