@@ -28,8 +28,23 @@ pub(super) struct Writers {
 #[derive(Clone, Debug)]
 struct WriterTag {
     /// The text that a collector has put before them, such as the name of a container.
-    label: String,
+    label: Option<String>,
     pid: Option<u32>,
+}
+
+impl WriterTag {
+    /// Appends `#pid` to `name`, if writers are told apart by pid.
+    fn with_pid(&self, name: String) -> String {
+        match self.pid {
+            Some(pid) => format!("{name}#{pid}"),
+            None => name,
+        }
+    }
+
+    /// Splits a label of the form `host/program`.
+    fn host_and_program(&self) -> Option<(&str, &str)> {
+        self.label.as_ref()?.split_once('/')
+    }
 }
 
 impl Writers {
@@ -42,54 +57,74 @@ impl Writers {
     }
 
     /// Returns the index of the process that wrote a line. Adds the process if it is new.
-    pub fn index_of(&mut self, label: Option<&str>, pid: u32) -> usize {
-        let label = label.filter(|label| !self.is_numbered || line_number(label).is_none());
+    pub fn index_of(&mut self, prefix: Option<&str>, pid: u32) -> usize {
+        let label = prefix.filter(|prefix| !self.is_line_number(prefix));
         if self.tags.is_empty() && label.is_none() && pid >= LOWEST_DISTINCT_PID {
             self.unnamed_pid = Some(pid);
         }
-        let label = if self.unnamed_pid == Some(pid) { "" } else { label.unwrap_or("") };
-        let pid = self.by_pid.then_some(pid);
-        let fits = |tag: &WriterTag| tag.pid == pid && tag.label == label;
-        if !self.tags.get(self.last).is_some_and(fits) {
-            self.last = self.tags.iter().position(fits).unwrap_or(self.tags.len());
-            if self.last == self.tags.len() {
-                self.tags.push(WriterTag { label: label.into(), pid });
-            }
-        }
+        let is_unnamed = self.unnamed_pid == Some(pid) || label == Some("");
+        let tag_label = if is_unnamed { None } else { label };
+        self.last = self.find_or_add(tag_label, self.by_pid.then_some(pid));
         self.last
     }
 
+    fn is_line_number(&self, prefix: &str) -> bool {
+        self.is_numbered && line_number(prefix).is_some()
+    }
+
+    fn find_or_add(&mut self, label: Option<&str>, pid: Option<u32>) -> usize {
+        let fits = |tag: &WriterTag| tag.pid == pid && tag.label.as_deref() == label;
+        if self.tags.get(self.last).is_some_and(fits) {
+            return self.last;
+        }
+        if let Some(index) = self.tags.iter().position(fits) {
+            return index;
+        }
+        self.tags.push(WriterTag { label: label.map(String::from), pid });
+        self.tags.len() - 1
+    }
+
     /// Returns `label` or `label#pid` for each writer.
+    #[cfg(test)]
     pub fn names(&self) -> Vec<String> {
-        let name = |WriterTag { label, pid }: &WriterTag| match pid {
-            Some(pid) => format!("{label}#{pid}"),
-            None => label.clone(),
-        };
-        self.tags.iter().map(name).collect()
+        self.tags.iter().map(|tag| tag.with_pid(tag.label.clone().unwrap_or_default())).collect()
     }
 
     /// Returns the names for reports. A sole writer, or one without a label, is named after `log`.
     pub fn display_names(&self, log: &str) -> Vec<String> {
-        let names = self.names();
-        if names.len() == 1 {
+        if self.tags.len() == 1 {
             return vec![log.into()];
         }
-        let mut names = hosts_of_one_program(&names).unwrap_or(names);
-        for name in names.iter_mut().filter(|name| name.is_empty() || name.starts_with('#')) {
-            name.insert_str(0, log);
+        if let Some(hosts) = self.hosts_of_one_program() {
+            return hosts.into_iter().map(|host| full_name(host, log)).collect();
         }
-        names
+        let name = |tag: &WriterTag| match &tag.label {
+            Some(label) => tag.with_pid(full_name(label, log)),
+            None => tag.with_pid(log.into()),
+        };
+        self.tags.iter().map(name).collect()
+    }
+
+    /// Returns the hosts, if all labels have the form `host/program` and the writers differ only in
+    /// the host.
+    fn hosts_of_one_program(&self) -> Option<Vec<&str>> {
+        let first = self.tags.first()?;
+        let (_, first_program) = first.host_and_program()?;
+        let mut hosts = Vec::new();
+        for tag in &self.tags {
+            let (host, program) = tag.host_and_program()?;
+            if program != first_program || tag.pid != first.pid {
+                return None;
+            }
+            hosts.push(host);
+        }
+        Some(hosts)
     }
 }
 
-/// Returns the hosts, if all names have the form `host/program` with the same program.
-fn hosts_of_one_program(names: &[String]) -> Option<Vec<String>> {
-    let (_, common) = names.first()?.split_once('/')?;
-    let host = |name: &String| {
-        let (host, program) = name.split_once('/')?;
-        (program == common).then(|| host.to_string())
-    };
-    names.iter().map(host).collect()
+/// Puts `log` before a name that says too little by itself, such as `#2`.
+fn full_name(name: &str, log: &str) -> String {
+    if name.is_empty() || name.starts_with('#') { format!("{log}{name}") } else { name.into() }
 }
 
 /// Follows the pids in a log, to tell processes that take turns from one that restarts.
