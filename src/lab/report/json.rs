@@ -5,7 +5,7 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 
-use super::rows::write_json_with;
+use super::rows::write_json_with_extra_fields;
 use super::scorecard::{Row, Side, Verdict};
 use super::study::Study;
 use crate::lab::binomial::{CONFIDENCE, quantile_ranks};
@@ -111,7 +111,7 @@ pub(crate) fn write(study: &Study<'_>, out: &mut impl Write) -> io::Result<()> {
         more.push(("notes", serde_json::to_string(&results.notes)?));
     }
     more.push(("scorecard", serde_json::to_string(&scores)?));
-    write_json_with(out, &results.rows, &points, results.stopped_at(), &more)
+    write_json_with_extra_fields(out, &results.rows, &points, results.stopped_at(), &more)
 }
 
 /// Returns the confidence of each interval that has too few values for 95%, by its field.

@@ -60,20 +60,24 @@ impl TrialRow {
             && other.confirms_metrics_of(self)
     }
 
+    /// Returns whether this row is consistent with every metric that `other` has.
     fn confirms_metrics_of(&self, other: &TrialRow) -> bool {
-        let are_alike = metric::has_account(&self.metrics) == metric::has_account(&other.metrics);
+        let measure_alike =
+            metric::has_account(&self.metrics) == metric::has_account(&other.metrics);
         other.metrics.iter().all(|(name, theirs)| {
             let metric = Metric::parse(name);
-            match self.metrics.get(name) {
-                _ if matches!(metric, Metric::Lag | Metric::LagBytes) => true,
-                Some(mine) if are_alike => mine == theirs,
-                None if are_alike => metric.is_missing_in_old_releases(),
-                Some(Some(mine)) if !metric.is_corrected_by_account() => {
-                    theirs.is_none_or(|theirs| theirs == *mine)
-                }
-                // The releases differ in which values they consider final.
-                _ => true,
+            if matches!(metric, Metric::Lag | Metric::LagBytes) {
+                return true;
             }
+            let Some(mine) = self.metrics.get(name) else {
+                return !measure_alike || metric.is_missing_in_old_releases();
+            };
+            if measure_alike {
+                return mine == theirs;
+            }
+            // The releases differ in which values they consider final, so either may have none.
+            let both_have_values = mine.is_some() && theirs.is_some();
+            !both_have_values || metric.is_corrected_by_account() || mine == theirs
         })
     }
 }
@@ -119,16 +123,16 @@ pub fn write_json_of<T: Serialize>(
     summary: &impl Serialize,
     stopped: Option<Progress>,
 ) -> io::Result<()> {
-    write_json_with(out, trials, summary, stopped, &[])
+    write_json_with_extra_fields(out, trials, summary, stopped, &[])
 }
 
 /// Like [`write_json_of`], with more fields, each given by its name and its value as JSON.
-pub(crate) fn write_json_with<T: Serialize>(
+pub(crate) fn write_json_with_extra_fields<T: Serialize>(
     out: &mut impl Write,
     trials: impl IntoIterator<Item = T>,
     summary: &impl Serialize,
     stopped: Option<Progress>,
-    more: &[(&str, String)],
+    extra_fields: &[(&str, String)],
 ) -> io::Result<()> {
     let out: &mut dyn Write = out;
     write!(out, "{{\"trials\":[")?;
@@ -141,7 +145,7 @@ pub(crate) fn write_json_with<T: Serialize>(
     if let Some(Progress { finished, planned, .. }) = stopped {
         write!(out, ",\"finished\":{finished},\"planned\":{planned}")?;
     }
-    for (name, json) in more {
+    for (name, json) in extra_fields {
         write!(out, ",\"{name}\":{json}")?;
     }
     writeln!(out, "}}")
@@ -163,18 +167,33 @@ pub fn write_json_lines<T: Serialize>(
     Ok(())
 }
 
+/// Sorts newer metrics last, so that the CSV columns of earlier releases keep their positions. The
+/// fields go from the newest group of metrics to the oldest.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct ColumnOrder {
+    is_of_experience: bool,
+    needs_account: bool,
+    is_missing_in_old_releases: bool,
+}
+
+impl ColumnOrder {
+    fn of(metric: &Metric) -> ColumnOrder {
+        ColumnOrder {
+            is_of_experience: metric.is_of_experience(),
+            needs_account: metric.needs_account(),
+            is_missing_in_old_releases: metric.is_missing_in_old_releases(),
+        }
+    }
+}
+
 /// Writes CSV (RFC 4180, but with LF line endings).
 ///
 /// # Errors
 /// If writing fails.
 pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
-    let metrics: BTreeSet<&String> = trials.iter().flat_map(|trial| trial.metrics.keys()).collect();
-    // The columns of earlier releases keep their positions.
-    let mut metrics: Vec<&String> = metrics.into_iter().collect();
-    metrics.sort_by_key(|name| {
-        let metric = Metric::parse(name);
-        (metric.is_of_experience(), metric.needs_account(), metric.is_missing_in_old_releases())
-    });
+    let names: BTreeSet<&String> = trials.iter().flat_map(|trial| trial.metrics.keys()).collect();
+    let mut metrics: Vec<&String> = names.into_iter().collect();
+    metrics.sort_by_key(|name| ColumnOrder::of(&Metric::parse(name)));
     write!(out, "trial,seed,variant,ok,digest")?;
     for metric in &metrics {
         write!(out, ",{}", csv_field(metric))?;
@@ -190,9 +209,9 @@ pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
             trial.ok,
             csv_field(&trial.digest)
         )?;
-        for m in &metrics {
-            match trial.metrics.get(*m) {
-                Some(Some(v)) => write!(out, ",{v}")?,
+        for metric in &metrics {
+            match trial.metrics.get(*metric) {
+                Some(Some(value)) => write!(out, ",{value}")?,
                 _ => write!(out, ",")?,
             }
         }
@@ -201,7 +220,8 @@ pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
     Ok(())
 }
 
-/// Formats the summary as one table for each variant.
+/// Formats the summary as one table for each variant. The tables have no charts, so the glyphs are
+/// ignored. The parameter is there because the signature is released.
 pub fn summary_text(samples: &Samples, table: &SummaryTable, _: Glyphs) -> String {
     let mut report = Report::default();
     describe_summary(&mut report, samples, table);
