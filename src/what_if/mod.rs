@@ -25,6 +25,7 @@ pub mod moves;
 pub(crate) mod outages;
 mod places;
 pub(crate) mod procedure;
+pub(crate) mod proof;
 pub(crate) mod read;
 pub mod rearrange;
 mod search;
@@ -34,6 +35,7 @@ pub(crate) mod shards;
 pub(crate) mod survey;
 pub mod trial;
 pub(crate) mod trouble;
+pub(crate) mod weakening;
 
 pub(crate) use crate::redis_output::is_loopback;
 pub use layout::{Layout, Member};

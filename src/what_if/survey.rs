@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::layout::Layout;
 use super::loss::{Class, ClassReason, Kind as UnitKind, Unit, Verdict, are_two, reason, verdict};
 use super::outages::Outages;
+use super::proof::Proof;
 use super::shards::{Aftermath, LossSummary, Shards};
 use super::trial::{SMALL, outages};
 use super::trouble::{Examiner, Objection};
@@ -30,7 +31,7 @@ pub struct Case {
     group: Option<u32>,
 }
 
-/// Positions in [`Survey::units`].
+/// Positions in [`Survey::units`]. They are stored as `u32` to keep a [`Case`] small.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct LostUnits {
     first: u32,
@@ -38,8 +39,24 @@ struct LostUnits {
 }
 
 impl LostUnits {
-    fn single(first: u32) -> LostUnits {
-        LostUnits { first, second: None }
+    fn single(unit: usize) -> LostUnits {
+        LostUnits { first: unit as u32, second: None }
+    }
+
+    fn pair(first: usize, second: usize) -> LostUnits {
+        LostUnits { first: first as u32, second: Some(second as u32) }
+    }
+
+    fn first(self) -> usize {
+        self.first as usize
+    }
+
+    fn second(self) -> Option<usize> {
+        self.second.map(|unit| unit as usize)
+    }
+
+    fn positions(self) -> impl Iterator<Item = usize> {
+        std::iter::once(self.first()).chain(self.second())
     }
 }
 
@@ -61,11 +78,11 @@ struct FixedLosses {
 impl Case {
     /// Returns the index of the first lost unit in [`Survey::units`].
     pub fn first(&self) -> usize {
-        self.units.first as usize
+        self.units.first()
     }
 
     pub fn second(&self) -> Option<usize> {
-        self.units.second.map(|b| b as usize)
+        self.units.second()
     }
 }
 
@@ -136,7 +153,7 @@ impl<'a> Survey<'a> {
             objections: BTreeMap::new(),
             untried: 0,
         };
-        let lost_now = (0..survey.units.len() as u32).filter(|&a| !survey.is_gone(a as usize));
+        let lost_now = (0..survey.units.len()).filter(|&a| !survey.is_gone(a));
         survey.singles = lost_now.map(|a| survey.judge_case(LostUnits::single(a), None)).collect();
         // A small cluster is surveyed in milliseconds, so don't check for cancellation.
         let goes_on = || layout.members.len() <= SMALL || observer.goes_on();
@@ -173,24 +190,20 @@ impl<'a> Survey<'a> {
 
     /// Returns the nodes of these units, and the nodes that were already down.
     fn down_nodes(&self, units: LostUnits) -> BTreeSet<usize> {
-        let units = [Some(units.first), units.second].into_iter().flatten();
         units
-            .flat_map(|unit| &self.units[unit as usize].nodes)
+            .positions()
+            .flat_map(|unit| &self.units[unit].nodes)
             .chain(&self.already_down)
             .copied()
             .collect()
     }
 
     fn pairs(&self, goes_on: &(dyn Fn() -> bool + Sync)) -> Vec<Case> {
-        let in_turn = self.losses_in_turn(goes_on);
+        let Some(in_turn) = self.losses_in_turn(goes_on) else { return Vec::new() };
         let count = self.units.len();
-        if in_turn.len() < count {
-            return Vec::new();
-        }
         let pair = |a: usize, b: usize| {
             let staggered = in_turn[a][b]?.max(in_turn[b][a]?);
-            let lost = LostUnits { first: a as u32, second: Some(b as u32) };
-            Some(self.judge_case(lost, Some(staggered)))
+            Some(self.judge_case(LostUnits::pair(a, b), Some(staggered)))
         };
         let cases = par_filter_map(count, |a| {
             goes_on().then(|| Vec::from_iter((a + 1..count).filter_map(|b| pair(a, b))))
@@ -199,22 +212,26 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns, at `[a][b]`, the effect of losing unit `b` once the cluster has recovered from
-    /// losing `a`. It is `None` if they are no pair. Rows are missing if the job is cancelled.
-    fn losses_in_turn(&self, goes_on: &(dyn Fn() -> bool + Sync)) -> Vec<Vec<Option<Class>>> {
+    /// losing `a`. An entry is `None` if they are no pair. Returns `None` if the job is cancelled.
+    fn losses_in_turn(
+        &self,
+        goes_on: &(dyn Fn() -> bool + Sync),
+    ) -> Option<Vec<Vec<Option<Class>>>> {
         let units = &self.units;
         let gone: Vec<bool> = (0..units.len()).map(|unit| self.is_gone(unit)).collect();
-        par_filter_map(units.len(), |a| {
+        let rows = par_map(units.len(), |a| {
             if !goes_on() {
                 return None;
             }
-            let end = Aftermath::new(&self.shards, self.down_nodes(LostUnits::single(a as u32)));
+            let end = Aftermath::new(&self.shards, self.down_nodes(LostUnits::single(a)));
             let mut classes = Vec::with_capacity(units.len());
             for (b, unit) in units.iter().enumerate() {
                 let is_pair = !gone[a] && !gone[b] && are_two(&units[a], unit, &self.unplaced);
                 classes.push(is_pair.then(|| end.class_after(&unit.nodes)));
             }
             Some(classes)
-        })
+        });
+        rows.into_iter().collect()
     }
 
     /// If the job is cancelled, the pairs that have not been grouped are dropped.
@@ -274,10 +291,8 @@ impl<'a> Survey<'a> {
                 case.summary.stranded = case.summary.slots;
                 case.group = None;
             }
-            let is_fatal_alone = |unit: u32| objections.contains_key(&LostUnits::single(unit));
-            if let LostUnits { first, second: Some(second) } = case.units
-                && (is_fatal_alone(first) || is_fatal_alone(second))
-            {
+            let is_fatal_alone = |unit: usize| objections.contains_key(&LostUnits::single(unit));
+            if case.second().is_some() && case.units.positions().any(is_fatal_alone) {
                 case.staggered = Some(Class::Fatal);
             }
         }
@@ -328,18 +343,17 @@ impl<'a> Survey<'a> {
         unit.nodes.iter().chain(dead).copied().collect()
     }
 
-    /// Returns two counts: the units (nodes, hosts, racks or zones) whose loss is fatal now but not
-    /// in the rearranged layout `after`, and those among them for which a simulation confirms that
-    /// all slots recover.
+    /// Counts the units (nodes, hosts, racks or zones) whose loss is fatal now but not in the
+    /// rearranged layout `after`, and simulates these losses to confirm that all slots recover.
     ///
     /// # Errors
     /// See [`Base::new`].
-    pub fn prove(
+    pub(crate) fn prove(
         &self,
         after: &Layout,
         node_timeout_ms: u64,
         observer: &impl Observer,
-    ) -> Result<(usize, usize), Error> {
+    ) -> Result<Proof, Error> {
         let shards = Shards::of(after);
         let units = after.units();
         let now: BTreeMap<(UnitKind, &str), &Unit> =
@@ -358,15 +372,14 @@ impl<'a> Survey<'a> {
         let losses = Vec::from_iter(groups.values().map(|group| group.first.clone()));
         observer.expects(losses.len() as u64);
         let simulated = outages(after, &shards, &losses, node_timeout_ms, 1, observer)?;
-        let mut fixed = 0;
-        let mut confirmed = 0;
+        let mut proof = Proof::default();
         for (group, outages) in groups.values().zip(&simulated) {
-            fixed += group.count;
+            proof.losses += group.count;
             if outages.has_recovery() {
-                confirmed += group.count;
+                proof.served_again += group.count;
             }
         }
-        Ok((fixed, confirmed))
+        Ok(proof)
     }
 
     /// Returns whether outages are simulated on extracts instead of the whole cluster. See
@@ -421,41 +434,8 @@ impl<'a> Survey<'a> {
 
     /// Returns the one or two units that are lost in this case.
     pub fn lost(&self, case: &Case) -> impl Iterator<Item = &Unit> {
-        [Some(case.first()), case.second()].into_iter().flatten().map(|unit| &self.units[unit])
+        case.units.positions().map(|unit| &self.units[unit])
     }
-}
-
-/// A temporary failure whose failovers make the loss of other units fatal.
-pub(crate) struct Weakening {
-    pub failed: Unit,
-    /// The first unit whose loss has become fatal.
-    pub first_fatal: Unit,
-    /// The number of such units.
-    pub fatal_count: usize,
-}
-
-/// Finds the node, host, rack or zone whose temporary failure weakens the cluster the most.
-pub(crate) fn worst_weakening(layout: &Layout, observer: &impl Observer) -> Option<Weakening> {
-    let shards = Shards::of(layout);
-    let units = layout.units();
-    let is_fatal =
-        |shards: &Shards, unit: &Unit| shards.summarise_loss(&unit.nodes).class == Class::Fatal;
-    let was_fatal: Vec<bool> = units.iter().map(|unit| is_fatal(&shards, unit)).collect();
-    let after = |i: usize| {
-        if !observer.goes_on() || shards.summarise_loss(&units[i].nodes).class != Class::Degraded {
-            return None;
-        }
-        let recovered = shards.recovered(&units[i].nodes);
-        let mut next =
-            (0..units.len()).filter(|&unit| !was_fatal[unit] && is_fatal(&recovered, &units[unit]));
-        Some(Weakening {
-            failed: units[i].clone(),
-            first_fatal: units[next.next()?].clone(),
-            fatal_count: 1 + next.count(),
-        })
-    };
-    let found = par_map(units.len(), after).into_iter().flatten();
-    found.min_by_key(|weakening| std::cmp::Reverse(weakening.fatal_count))
 }
 
 /// Returns the [`EquivalenceKey`] of an outage. `lost` contains all nodes that are down, including

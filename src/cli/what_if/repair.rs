@@ -1,35 +1,15 @@
 //! The part of the report that says how to remove the single points of failure.
 
-use serde::Serialize;
-
 use super::WhatIfArgs;
 use super::report::SurveySummary;
 use crate::advice::clauses::sentence;
 use crate::base::tr;
 use crate::report::{Report, Tone, counted};
 use crate::what_if::procedure::{RehearsedProcedure, Rejection};
+use crate::what_if::proof::Proof;
 
 /// The number of changes that a report names without its steps.
 const MAX_CHANGES: usize = 4;
-
-/// The result of simulating failures again with the suggested changes. This is also its JSON.
-#[derive(Clone, Copy, Default, Serialize)]
-pub(super) struct Proof {
-    pub losses: usize,
-    pub served_again: usize,
-}
-
-impl From<(usize, usize)> for Proof {
-    fn from((losses, served_again): (usize, usize)) -> Proof {
-        Proof { losses, served_again }
-    }
-}
-
-impl Proof {
-    pub fn is_complete(self) -> bool {
-        self.served_again == self.losses
-    }
-}
 
 /// The number of single points of failure before and after the changes.
 #[derive(Clone, Copy, Default)]

@@ -3,15 +3,17 @@
 use super::is_master_down;
 use crate::base::Error;
 use crate::cli::progress::Job;
-use crate::cli::what_if::repair::{FatalCounts, Proof};
+use crate::cli::what_if::repair::FatalCounts;
 use crate::cli::what_if::{MAX_MOVES, WhatIfArgs};
 use crate::what_if::evidence::Evidence;
 use crate::what_if::grow::{add_host, add_masters};
 use crate::what_if::moves::repair_while;
 use crate::what_if::procedure::cluster::{ClusterChange, rehearse};
 use crate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
+use crate::what_if::proof::Proof;
 use crate::what_if::shards::Shards;
-use crate::what_if::survey::{Observer as _, Survey, Weakening, worst_weakening};
+use crate::what_if::survey::{Observer as _, Survey};
+use crate::what_if::weakening::{Weakening, worst_weakening};
 use crate::what_if::{Class, Layout};
 
 /// Commands that remove single points of failure, and how well they work in simulations.
@@ -65,7 +67,7 @@ pub(super) fn find_advice(
         rejection: None,
         needs_host,
         fatal_counts: FatalCounts { before, after: fatal_count(&after) },
-        confirmed: survey.prove(&after, args.node_timeout(), job)?.into(),
+        confirmed: survey.prove(&after, args.node_timeout(), job)?,
         relapse: worst_weakening(&after, job),
     })
 }

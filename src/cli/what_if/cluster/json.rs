@@ -6,12 +6,12 @@ use super::{ClusterFindings, failing_addresses};
 use crate::cli::what_if::already_down_note;
 use crate::cli::what_if::json::{OutagesJson, UnitJson, version_name};
 use crate::cli::what_if::present::PresentJson;
-use crate::cli::what_if::repair::Proof;
 use crate::cli::what_if::report::Interruption;
 use crate::cli::what_if::rows::CLASSES;
 use crate::what_if::Class;
 use crate::what_if::loopback::GuessedHosts;
 use crate::what_if::procedure::{ProcedureJson, RehearsedProcedure, Rejection};
+use crate::what_if::proof::Proof;
 use crate::what_if::survey::Case;
 
 /// The report as JSON. The cases are serialised one by one, because there may be half a million.

@@ -11,7 +11,8 @@ use crate::cli::what_if::{already_down_note, assumptions};
 use crate::report::{counted, grouped};
 use crate::what_if::loopback::GuessedHosts;
 use crate::what_if::loss::Unit;
-use crate::what_if::survey::{Case, MOST_NODES, Weakening};
+use crate::what_if::survey::{Case, MOST_NODES};
+use crate::what_if::weakening::Weakening;
 
 /// What a cluster has too few of to keep a majority after a failure.
 enum Shortage {

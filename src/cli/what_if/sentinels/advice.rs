@@ -3,10 +3,10 @@
 
 use crate::cli::progress::Job;
 use crate::cli::what_if::MAX_MOVES;
-use crate::cli::what_if::repair::Proof;
 use crate::what_if::evidence::{Address, Evidence};
 use crate::what_if::procedure::sentinel::procedure;
 use crate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
+use crate::what_if::proof::Proof;
 use crate::what_if::rearrange::{after_failovers, fatal_count, prove, prove_next, repair};
 use crate::what_if::sentinels::Watch;
 
