@@ -3,6 +3,8 @@
 #[cfg(unix)]
 #[allow(unsafe_code)]
 mod edges;
+#[cfg(unix)]
+mod server;
 
 use super::*;
 
@@ -280,67 +282,4 @@ mod any {
             assert_matches_reference(&keys.into_iter().map(String::into_bytes).collect::<Vec<_>>());
         }
     }
-}
-
-/// Checks the slots against CLUSTER KEYSLOT on a real server.
-#[test]
-#[cfg(unix)]
-fn agrees_with_a_running_server() {
-    use std::io::{BufRead, BufReader, Write};
-    use std::process::{Command, Stdio};
-
-    let dir = tempfile::tempdir().unwrap();
-    // A Unix socket in the server's own folder cannot be taken by another program.
-    let socket = dir.path().join("socket");
-    let free = || std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-    let started = Command::new("redis-server")
-        .args(["--port", "0", "--bind", "127.0.0.1", "--unixsocket", "socket"])
-        .args(["--cluster-enabled", "yes", "--cluster-port", &free().to_string()])
-        .args(["--save", "", "--appendonly", "no", "--logfile", "server.log"])
-        .current_dir(dir.path())
-        .stdout(Stdio::null())
-        .spawn();
-    let Ok(mut server) = started else {
-        let why = "redis-server is not installed";
-        assert!(std::env::var_os("SLOTSCOPE_REQUIRE_TOOLS").is_none(), "{why}");
-        // The harness hides what a passing test prints, but not this.
-        let _ = writeln!(std::io::stderr(), "skipped: {why}");
-        return;
-    };
-    let mut connection = None;
-    for _ in 0..2400 {
-        connection = std::os::unix::net::UnixStream::connect(&socket).ok();
-        if connection.is_some() || server.try_wait().unwrap().is_some() {
-            break;
-        }
-        std::thread::sleep(std::time::Duration::from_millis(25));
-    }
-    let asked = connection.map(|stream| -> std::io::Result<()> {
-        stream.set_read_timeout(Some(std::time::Duration::from_secs(20)))?;
-        let mut keys: Vec<Vec<u8>> = KNOWN.iter().map(|(k, _)| k.to_vec()).collect();
-        keys.extend((0..=255).map(|b| vec![b]));
-        for (seed, max_len) in [(11, 20), (12, 70), (13, 1200)] {
-            keys.extend(random_keys(seed, 1000, max_len));
-        }
-        let mut replies = BufReader::new(stream.try_clone()?);
-        for some in keys.chunks(100) {
-            let mut request = Vec::new();
-            for key in some {
-                write!(request, "*3\r\n$7\r\nCLUSTER\r\n$7\r\nKEYSLOT\r\n${}\r\n", key.len())?;
-                request.extend_from_slice(key);
-                request.extend_from_slice(b"\r\n");
-            }
-            (&stream).write_all(&request)?;
-            for key in some {
-                let mut line = String::new();
-                replies.read_line(&mut line)?;
-                assert_eq!(line, format!(":{}\r\n", key_slot(key)), "{}", key.escape_ascii());
-            }
-        }
-        Ok(())
-    });
-    let _ = server.kill();
-    let _ = server.wait();
-    let log = std::fs::read_to_string(dir.path().join("server.log")).unwrap_or_default();
-    asked.unwrap_or_else(|| panic!("redis-server does not answer: {log}")).unwrap();
 }
