@@ -1,5 +1,7 @@
 //! What the stage draws, beside what other readers of the same run find.
 
+use std::ops::RangeInclusive;
+
 use serde_json::{Value, json};
 
 use super::{ask, finish, items, open, see};
@@ -11,27 +13,49 @@ use crate::world::World;
 use crate::world::plan::Action;
 use crate::world::probe::messages::{Flight, flights};
 
-/// Opens a run, and types lines at times in milliseconds.
-fn played(name: &str, lines: &[(u64, &str)]) -> Session {
-    let mut session = open(name);
-    for (ms, line) in lines {
-        while ask(&mut session, json!({"do": "work"}))["known"].as_u64() < Some(ms * 1000) {}
-        ask(&mut session, json!({"do": "line", "t": ms * 1000, "line": line}));
+/// How far each run is played.
+const LENGTH: Dur = Dur::secs(20);
+/// When the cluster sandbox is cut in two.
+const CUT_AT: Dur = Dur::secs(12);
+/// How long ago a packet on the stage may have been sent, unless TCP had to repeat it.
+const MAX_PACKET_AGE: Dur = Dur::ms(900);
+
+fn work_until(session: &mut Session, t: Dur) {
+    loop {
+        let progress = ask(session, json!({"do": "work"}));
+        // Negative until the deployment has formed.
+        let known = progress["known"].as_i64().expect("how far the run is known");
+        if known >= t.0 as i64 {
+            return;
+        }
     }
-    while ask(&mut session, json!({"do": "work"}))["known"].as_u64() < Some(LENGTH_US) {}
+}
+
+/// Opens a run, and types each line at its time.
+fn played(name: &str, lines: &[(Dur, &str)]) -> Session {
+    let mut session = open(name);
+    for &(t, line) in lines {
+        work_until(&mut session, t);
+        ask(&mut session, json!({"do": "line", "t": t.0, "line": line}));
+    }
+    work_until(&mut session, LENGTH);
     session
 }
 
-const LENGTH_US: u64 = 20_000_000;
-
-/// Returns times all over the run, in an order that often goes back.
-fn moments() -> impl Iterator<Item = u64> {
-    (0..60).map(|index| index * 37 % 60 * (LENGTH_US / 61) + 7_000)
+/// Returns evenly spaced times all over the run, in an order that often goes back.
+fn moments() -> impl Iterator<Item = Dur> {
+    const COUNT: u64 = 60;
+    // Has no factor in common with `COUNT`, so each step is visited once.
+    const STRIDE: u64 = 37;
+    const FIRST: Dur = Dur::ms(7);
+    let spacing = LENGTH.0 / (COUNT + 1);
+    let steps = (0..COUNT).map(|index| index * STRIDE % COUNT);
+    steps.map(move |step| Dur::us(FIRST.0 + step * spacing))
 }
 
 /// Does not wait for the marks of the masters.
-fn stage_at(session: &mut Session, t: u64) -> Value {
-    ask(session, json!({"do": "see", "t": t}))["stage"].take()
+fn stage_at(session: &mut Session, t: Dur) -> Value {
+    ask(session, json!({"do": "see", "t": t.0}))["stage"].take()
 }
 
 fn host(number: &Value) -> HostId {
@@ -53,44 +77,71 @@ fn carriers(label: &str) -> &'static [&'static str] {
     }
 }
 
-#[test]
-fn every_message_on_the_stage_of_a_cluster_is_a_packet_of_the_run() {
-    let faults = [(1_000, "kill n1"), (12_000, "cut n2 app"), (15_000, "heal")];
+/// The packets that the nodes of a run have really sent.
+struct Traffic {
+    formed: SimTime,
+    flights: Vec<Flight>,
+}
+
+impl Traffic {
+    fn contains(&self, ends: &Value, kinds: &[&str], sent: RangeInclusive<SimTime>) -> bool {
+        self.flights.iter().any(|flight| {
+            flight.from == host(&ends["from"])
+                && flight.to == Some(host(&ends["to"]))
+                && kinds.contains(&packet_kind(flight.kind))
+                && sent.contains(&flight.begins())
+        })
+    }
+
+    fn assert_has_packet(&self, packet: &Value, t: Dur) {
+        let now = self.formed + t;
+        // After the cut, TCP may send a packet again, long after the node has.
+        let earliest = if t > CUT_AT { self.formed } else { SimTime(now.0 - MAX_PACKET_AGE.0) };
+        let kind = label_of(packet).to_lowercase();
+        assert!(self.contains(&packet["choice"], &[&kind], earliest..=now), "{packet} at {t}");
+    }
+
+    fn assert_has_carrier(&self, arrow: &Value, t: Dur) {
+        let label = label_of(arrow);
+        // A node that hears of another one contacts it in its next cron.
+        let delay = if label == "so I PING" { Dur::ms(200) } else { Dur::ZERO };
+        let latest = self.formed + t + delay;
+        assert!(self.contains(arrow, carriers(label), self.formed..=latest), "{arrow} at {t}");
+    }
+}
+
+fn label_of(drawn: &Value) -> &str {
+    drawn["label"].as_str().expect("a label")
+}
+
+/// Checks the messages that are drawn against the traffic of the run, and returns their labels.
+fn check_messages(mut session: Session) -> Vec<String> {
+    let formed = session.branch().formed_at();
+    let flights = flights(session.branch().timeline(), SimTime::ZERO, formed + LENGTH);
+    let traffic = Traffic { formed, flights };
+    let nodes = session.plan.nodes.len();
     let mut labels = Vec::new();
-    for mut session in [played("cluster/sandbox", &faults), played("lessons/05-by-hand", &[])] {
-        let formed = session.branch().formed_at();
-        let end = formed + Dur(LENGTH_US);
-        let logged: Vec<Flight> = flights(session.branch().timeline(), SimTime::ZERO, end);
-        let is_logged = |ends: &Value, kinds: &[&str], from: SimTime, to: SimTime| {
-            logged.iter().any(|flight| {
-                (flight.from, flight.to) == (host(&ends["from"]), Some(host(&ends["to"])))
-                    && kinds.contains(&packet_kind(flight.kind))
-                    && (from..=to).contains(&flight.begins())
-            })
-        };
-        let nodes = session.plan.nodes.len();
-        for t in moments() {
-            let now = formed + Dur(t);
-            let stage = stage_at(&mut session, t);
-            for packet in items(&stage["packets"]) {
-                let label = packet["label"].as_str().expect("a label");
-                // TCP may send a packet again, long after the node has.
-                let from = if t > 12_000_000 { formed } else { SimTime(now.0 - 900_000) };
-                let kind = label.to_lowercase();
-                assert!(is_logged(&packet["choice"], &[&kind], from, now), "{packet} at {t}");
-                labels.push(label.to_string());
-            }
-            for arrow in items(&stage["arrows"]) {
-                if arrow["kind"] == "message" && host(&arrow["from"]).index() < nodes {
-                    let label = arrow["label"].as_str().expect("a label");
-                    // A node that hears of another one contacts it in its next cron.
-                    let to = now + Dur::ms(if label == "so I PING" { 200 } else { 0 });
-                    assert!(is_logged(arrow, carriers(label), formed, to), "{arrow} at {t}");
-                    labels.push(label.to_string());
-                }
+    for t in moments() {
+        let stage = stage_at(&mut session, t);
+        for packet in items(&stage["packets"]) {
+            traffic.assert_has_packet(packet, t);
+            labels.push(label_of(packet).to_string());
+        }
+        for arrow in items(&stage["arrows"]) {
+            if arrow["kind"] == "message" && host(&arrow["from"]).index() < nodes {
+                traffic.assert_has_carrier(arrow, t);
+                labels.push(label_of(arrow).to_string());
             }
         }
     }
+    labels
+}
+
+#[test]
+fn every_message_on_the_stage_of_a_cluster_is_a_packet_of_the_run() {
+    let faults = [(Dur::secs(1), "kill n1"), (CUT_AT, "cut n2 app"), (Dur::secs(15), "heal")];
+    let mut labels = check_messages(played("cluster/sandbox", &faults));
+    labels.extend(check_messages(played("lessons/05-by-hand", &[])));
     for label in ["PING", "PONG", "MEET", "n1 seems down", "n1 is FAIL", "so I PING"] {
         assert!(labels.iter().any(|seen| seen == label), "no {label} was drawn");
     }
@@ -98,7 +149,7 @@ fn every_message_on_the_stage_of_a_cluster_is_a_packet_of_the_run() {
 
 #[test]
 fn every_heartbeat_of_a_sentinel_is_one_that_it_has_counted() {
-    let mut session = played("sentinel/sandbox", &[(1_000, "kill n1")]);
+    let mut session = played("sentinel/sandbox", &[(Dur::secs(1), "kill n1")]);
     let mut packets = Vec::new();
     for t in moments() {
         packets.extend(items(&stage_at(&mut session, t)["packets"]).to_vec());
@@ -120,11 +171,11 @@ fn every_heartbeat_of_a_sentinel_is_one_that_it_has_counted() {
 fn a_followed_key_is_shown_exactly_on_the_nodes_that_have_it() {
     // The key belongs to n1, which takes it while it is cut off, and loses it afterwards.
     let lines = [
-        (1_000, "cut n1 app"),
-        (2_000, "n1> SET ticket 1"),
-        (11_000, "heal"),
-        (17_000, "redis-cli -c -p 7001 SET ticket 2"),
-        (19_000, "kill n4"),
+        (Dur::secs(1), "cut n1 app"),
+        (Dur::secs(2), "n1> SET ticket 1"),
+        (Dur::secs(11), "heal"),
+        (Dur::secs(17), "redis-cli -c -p 7001 SET ticket 2"),
+        (Dur::secs(19), "kill n4"),
     ];
     let mut session = played("cluster/sandbox", &lines);
     let mut states = Vec::new();
@@ -160,9 +211,9 @@ fn watching_changes_no_digest() {
     for name in ["lessons/20-lost-writes", "lessons/13-sentinel"] {
         let mut session = open(name);
         finish(&mut session);
-        for t in [9_000_000, 3_000_000, 11_000_000] {
-            let packet = see(&mut session, t)["stage"]["packets"][0]["choice"].take();
-            let opened = ask(&mut session, json!({"do": "see", "t": t, "packet": packet}));
+        for t in [Dur::secs(9), Dur::secs(3), Dur::secs(11)] {
+            let packet = see(&mut session, t.0)["stage"]["packets"][0]["choice"].take();
+            let opened = ask(&mut session, json!({"do": "see", "t": t.0, "packet": packet}));
             assert!(opened["stage"]["figures"][0].to_string().contains(" → "), "{name} at {t}");
         }
         let watched = session.branch().current_timeline().world();
