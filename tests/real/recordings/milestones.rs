@@ -1,5 +1,8 @@
 //! The order of the important log lines, compared with recordings: two replicas of one master (S2),
 //! the three forms of CLUSTER FAILOVER (S4), and a majority that returns (S5).
+//!
+//! The nodes of each role must log the same events in the same order as in the recording, apart
+//! from what `without_chance` evens out. Where a recording has gaps, its test says what is left.
 
 use std::collections::BTreeMap;
 
@@ -12,51 +15,96 @@ use super::worlds::{cluster, kill, logs_since, run, start};
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/oracle");
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Event {
+    MarkedFail,
+    StateFail,
+    StateOk,
+    ManualAccepted,
+    ForceAccepted,
+    TakenOver,
+    WritesStopped,
+    OffsetKnown,
+    CaughtUp,
+    Scheduled,
+    ElectionStarted,
+    Voted,
+    Won,
+    EpochSet,
+    Demoted,
+    NewHistory,
+    OwnHistoryKept,
+    ResyncRequested,
+    PartialResync,
+    FullResync,
+}
+
+/// What a node does in a failover.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Role {
+    Winner,
+    Returner,
+    Victim,
+    Voter,
+    Rival,
+    Other,
+}
+
 /// Maps a part of a log line to its event.
-type Milestones = [(&'static str, &'static str)];
+type Milestones = [(&'static str, Event)];
 /// The distinct orders of events that the nodes of each role have logged.
-type OrdersByRole = BTreeMap<&'static str, Vec<Vec<&'static str>>>;
+type OrdersByRole = BTreeMap<Role, Vec<Vec<Event>>>;
 
-/// Which node declares FAIL depends on chance.
-const ELECTION: [(&str, &str); 16] = [
-    ("as failing (quorum reached)", "FAIL"),
-    ("FAIL message received", "FAIL"),
-    ("Cluster state changed: fail", "state fail"),
-    ("Cluster state changed: ok", "state ok"),
-    ("Manual failover user request accepted", "asked for"),
-    ("Forced failover user request accepted", "forced"),
-    ("Taking over the master", "taken over"),
-    ("Manual failover requested by replica", "writes stop"),
-    ("Received replication offset", "offset known"),
-    ("All master replication stream processed", "caught up"),
-    ("Start of election delayed", "scheduled"),
-    ("Starting a failover election", "election"),
-    ("Failover auth granted", "vote"),
-    ("Failover election won", "won"),
-    ("configEpoch set to", "epoch"),
-    ("Configuration change detected", "demoted"),
+/// Both lines are one event, because which node declares FAIL depends on chance.
+const DETECTION: &Milestones = &[
+    ("as failing (quorum reached)", Event::MarkedFail),
+    ("FAIL message received", Event::MarkedFail),
 ];
-const RESYNC: [(&str, &str); 5] = [
-    ("Setting secondary replication ID", "new history"),
-    ("Before turning into a replica", "own history kept"),
-    ("Trying a partial resynchronization", "asks"),
-    ("Successful partial resynchronization", "continues"),
-    ("Full resync from master", "starts anew"),
+const ELECTION: &Milestones = &[
+    ("Cluster state changed: fail", Event::StateFail),
+    ("Cluster state changed: ok", Event::StateOk),
+    ("Manual failover user request accepted", Event::ManualAccepted),
+    ("Forced failover user request accepted", Event::ForceAccepted),
+    ("Taking over the master", Event::TakenOver),
+    ("Manual failover requested by replica", Event::WritesStopped),
+    ("Received replication offset", Event::OffsetKnown),
+    ("All master replication stream processed", Event::CaughtUp),
+    ("Start of election delayed", Event::Scheduled),
+    ("Starting a failover election", Event::ElectionStarted),
+    ("Failover auth granted", Event::Voted),
+    ("Failover election won", Event::Won),
+    ("configEpoch set to", Event::EpochSet),
+    ("Configuration change detected", Event::Demoted),
+];
+const RESYNC: &Milestones = &[
+    ("Setting secondary replication ID", Event::NewHistory),
+    ("Before turning into a replica", Event::OwnHistoryKept),
+    ("Trying a partial resynchronization", Event::ResyncRequested),
+    ("Successful partial resynchronization", Event::PartialResync),
+    ("Full resync from master", Event::FullResync),
 ];
 
-fn milestones(log: &str, kinds: &[&Milestones]) -> Vec<&'static str> {
+fn milestones(log: &str, kinds: &[&Milestones]) -> Vec<Event> {
     let kinds = kinds.concat();
-    let name =
+    let event_in =
         |line: &str| kinds.iter().find(|(words, _)| line.contains(words)).map(|(_, event)| *event);
-    let mut all: Vec<&str> = log.lines().filter_map(name).collect();
+    log.lines().filter_map(event_in).collect()
+}
+
+/// Evens out what differs by chance between two runs of the same failover.
+fn without_chance(mut events: Vec<Event>, role: Role) -> Vec<Event> {
     // If the cron runs in the turn that reads the FAIL message, the election is scheduled before
     // the state is updated.
-    for i in 1..all.len() {
-        if (all[i - 1], all[i]) == ("scheduled", "state fail") {
-            all.swap(i - 1, i);
+    for i in 1..events.len() {
+        if (events[i - 1], events[i]) == (Event::Scheduled, Event::StateFail) {
+            events.swap(i - 1, i);
         }
     }
-    all
+    // The old master may learn about its successor before it receives the vote request.
+    if role == Role::Victim {
+        events.retain(|event| *event != Event::Voted);
+    }
+    events
 }
 
 /// Returns the logs of a recorded trial, n1 first.
@@ -79,39 +127,34 @@ fn replica_of(world: &World, master: &str) -> String {
     world.names.host_name(host).to_string()
 }
 
-/// Returns the role of a node in the failover, judging by its log.
-fn part(log: &str) -> &'static str {
+fn role_of(log: &str) -> Role {
     let has = |words: &str| log.contains(words);
     if has("Failover election won") || has("Taking over the master") {
-        "winner"
+        Role::Winner
     } else if has("Redis is starting") {
-        "returner"
+        Role::Returner
     } else if has("Manual failover requested by") {
-        "victim"
+        Role::Victim
     } else if has("Failover auth granted") {
-        "voter"
+        Role::Voter
     } else if has("Start of election delayed") {
-        "rival"
+        Role::Rival
     } else {
-        "other"
+        Role::Other
     }
 }
 
 fn milestones_by_role(logs: &[String], kinds: &[&Milestones]) -> OrdersByRole {
-    let mut out: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    let mut by_role = OrdersByRole::new();
     for log in logs {
-        let list: &mut Vec<_> = out.entry(part(log)).or_default();
-        let mut got = milestones(log, kinds);
-        if part(log) == "victim" {
-            // Whether it receives the vote request before it learns about its successor depends on
-            // chance.
-            got.retain(|m| *m != "vote");
-        }
-        if !list.contains(&got) {
-            list.push(got);
+        let role = role_of(log);
+        let order = without_chance(milestones(log, kinds), role);
+        let orders = by_role.entry(role).or_default();
+        if !orders.contains(&order) {
+            orders.push(order);
         }
     }
-    out
+    by_role
 }
 
 fn command(world: &mut World, node: &str, words: &[&str]) {
@@ -121,51 +164,68 @@ fn command(world: &mut World, node: &str, words: &[&str]) {
     });
 }
 
+/// A form of CLUSTER FAILOVER, and the circumstances in which it was recorded.
+struct Form {
+    recording: &'static str,
+    command: &'static [&'static str],
+    master_is_down: bool,
+}
+
+const FORMS: [Form; 3] = [
+    Form { recording: "manual", command: &["CLUSTER", "FAILOVER"], master_is_down: false },
+    Form { recording: "force", command: &["CLUSTER", "FAILOVER", "FORCE"], master_is_down: true },
+    Form {
+        recording: "takeover",
+        command: &["CLUSTER", "FAILOVER", "TAKEOVER"],
+        master_is_down: true,
+    },
+];
+
 #[test]
 fn manual_failovers_follow_the_recorded_order() {
-    for (variant, words) in
-        [("manual", &[][..]), ("force", &["FORCE"]), ("takeover", &["TAKEOVER"])]
-    {
-        let kinds: &[&[_]] = &[&ELECTION, &RESYNC];
-        let want = milestones_by_role(&recorded(&format!("example_S4/{variant}")), kinds);
-        assert!(want.contains_key("winner"), "{variant}: {want:?}");
+    let kinds = &[DETECTION, ELECTION, RESYNC];
+    for form in FORMS {
+        let name = form.recording;
+        let want = milestones_by_role(&recorded(&format!("example_S4/{name}")), kinds);
+        assert!(want.contains_key(&Role::Winner), "{name}: {want:?}");
         for seed in 1..=6 {
             let mut world = formed(1, seed);
             let replica = replica_of(&world, "n1");
             let from = world.trace.events.len();
-            if variant != "manual" {
+            if form.master_is_down {
                 world.act(&kill("n1"));
                 world.run_for(Dur::ms(200));
             }
-            command(&mut world, &replica, &[&["CLUSTER", "FAILOVER"], words].concat());
+            command(&mut world, &replica, form.command);
             world.run_for(Dur::ms(1200));
-            if variant != "manual" {
+            if form.master_is_down {
                 world.act(&start("n1"));
                 world.run_for(Dur::secs(7));
             }
             let got = milestones_by_role(&logs_since(&world, from), kinds);
-            assert_eq!(got, want, "{variant}, seed {seed}");
+            assert_eq!(got, want, "{name}, seed {seed}");
         }
     }
 }
 
-/// The beginning of the winner's recorded log is missing, so the comparison starts with the
-/// election.
+/// Drops what the winner logged before its election.
+fn from_election(mut by_role: OrdersByRole) -> OrdersByRole {
+    for order in by_role.get_mut(&Role::Winner).into_iter().flatten() {
+        let election = order.iter().position(|event| *event == Event::ElectionStarted);
+        order.drain(..election.expect("it stood for election"));
+    }
+    by_role
+}
+
+/// The beginning of the winner's recorded log is missing, so the detection is left out, and the
+/// winner is compared from its election on.
 #[test]
 fn an_election_between_two_replicas_follows_the_recorded_order() {
-    let kinds: &[&[_]] = &[&ELECTION[2..], &RESYNC];
-    let from_election = |mut by: OrdersByRole| {
-        for list in by.get_mut("winner").into_iter().flatten() {
-            let at = list.iter().position(|m| *m == "election").expect("it stood for election");
-            list.drain(..at);
-        }
-        by
-    };
+    let kinds = &[ELECTION, RESYNC];
     let want = from_election(milestones_by_role(&recorded("example_S2_nt2000/lag"), kinds));
-    assert!(
-        ["winner", "rival", "voter", "returner", "other"].iter().all(|p| want.contains_key(p)),
-        "{want:?}"
-    );
+    for role in [Role::Winner, Role::Rival, Role::Voter, Role::Returner, Role::Other] {
+        assert!(want.contains_key(&role), "no {role:?} in {want:?}");
+    }
     let mut split = 0;
     for seed in 1..=8 {
         let mut world = formed(2, seed);
@@ -185,14 +245,23 @@ fn an_election_between_two_replicas_follows_the_recorded_order() {
     assert!(split < 3, "{split} of 8 elections were split");
 }
 
+/// Returns whether `order` ends with the last events of one of the recorded orders.
+fn ends_as_recorded(order: &[Event], recorded: &[Vec<Event>]) -> bool {
+    const COMPARED_EVENTS: usize = 5;
+    recorded.iter().any(|events| {
+        let first = events.len().saturating_sub(COMPARED_EVENTS);
+        order.ends_with(&events[first..])
+    })
+}
+
 /// The cluster state goes to ok when the majority returns, then to fail because only now can the
 /// dead master be marked FAIL, and back to ok after the promotion.
 #[test]
 fn a_returning_majority_follows_the_recorded_order() {
     // The middle of the recorded logs is missing, so only their last events are compared.
-    let kinds: &[&[_]] = &[&ELECTION];
+    let kinds = &[DETECTION, ELECTION];
     let mut want = milestones_by_role(&recorded("example_S5"), kinds);
-    want.remove("other");
+    want.remove(&Role::Other);
     for seed in 1..=6 {
         let mut world = formed(1, seed);
         let from = world.trace.events.len();
@@ -202,12 +271,11 @@ fn a_returning_majority_follows_the_recorded_order() {
         world.act(&start("n2"));
         world.run_for(Dur::ms(5500));
         let got = milestones_by_role(&logs_since(&world, from), kinds);
-        for (part, recorded) in &want {
-            let ends = |have: &Vec<&str>| {
-                recorded.iter().any(|r| have.ends_with(&r[r.len().saturating_sub(5)..]))
-            };
-            let same = got.get(part).is_some_and(|list| list.iter().all(ends));
-            assert!(same, "seed {seed}, {part}: {got:?}\n{want:?}");
+        for (role, recorded) in &want {
+            let context = format!("seed {seed}, {role:?}: {got:?}\n{want:?}");
+            for order in got.get(role).expect(&context) {
+                assert!(ends_as_recorded(order, recorded), "{context}");
+            }
         }
     }
 }
