@@ -1,6 +1,7 @@
 //! Generates the book's page on machine-readable output.
 
 use syn::visit::{self, Visit};
+use syn::{Expr, ExprLit, ExprStruct, Lit, Member};
 
 use super::library::Library;
 use super::output_list::{facts, outputs, reader};
@@ -50,35 +51,50 @@ fn table(rows: &[Field]) -> String {
     out
 }
 
-/// The string literals of each `Definition { .. }` in a file, except for those in macros.
+/// A row of the table of metrics for each `Definition { .. }` in a file.
 #[derive(Default)]
-struct Definitions {
-    all: Vec<Vec<String>>,
-    literals: Vec<String>,
+struct MetricRows(String);
+
+impl Visit<'_> for MetricRows {
+    fn visit_expr_struct(&mut self, expr: &ExprStruct) {
+        if expr.path.is_ident("Definition") {
+            let name = string(field(expr, "name")).expect("a metric's `name` is a literal");
+            let Some(meaning) = english(field(expr, "meaning")) else {
+                panic!("the `meaning` of `{name}` is not `localized` with literals");
+            };
+            self.0.push_str(&format!("| `{name}` | {meaning} |\n"));
+        }
+        visit::visit_expr_struct(self, expr);
+    }
 }
 
-impl Visit<'_> for Definitions {
-    fn visit_expr_struct(&mut self, definition: &syn::ExprStruct) {
-        self.literals.clear();
-        visit::visit_expr_struct(self, definition);
-        self.all.push(self.literals.clone());
+fn field<'a>(definition: &'a ExprStruct, name: &str) -> &'a Expr {
+    for field in &definition.fields {
+        if matches!(&field.member, Member::Named(ident) if ident == name) {
+            return &field.expr;
+        }
     }
+    panic!("a `Definition` has no field `{name}`");
+}
 
-    fn visit_lit_str(&mut self, literal: &syn::LitStr) {
-        self.literals.push(literal.value());
+fn string(expr: &Expr) -> Option<String> {
+    match expr {
+        Expr::Lit(ExprLit { lit: Lit::Str(literal), .. }) => Some(literal.value()),
+        _ => None,
     }
+}
+
+/// Returns the first argument of `localized(english, chinese)`.
+fn english(localized: &Expr) -> Option<String> {
+    let Expr::Call(call) = localized else { return None };
+    string(call.args.first()?)
 }
 
 fn metrics() -> String {
     let source = syn::parse_file(&read("src/lab/metric/definitions.rs")).expect("Rust");
-    let mut definitions = Definitions::default();
-    definitions.visit_file(&source);
-    let mut text = String::from(METRICS_INTRODUCTION);
-    for definition in definitions.all {
-        let [name, meaning, _] = &definition[..] else { panic!("{definition:?}") };
-        text.push_str(&format!("| `{name}` | {meaning} |\n"));
-    }
-    text
+    let mut rows = MetricRows::default();
+    rows.visit_file(&source);
+    format!("{METRICS_INTRODUCTION}{}", rows.0)
 }
 
 #[test]
