@@ -4,7 +4,7 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::os::unix::net::UnixStream;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tempfile::TempDir;
 
@@ -13,7 +13,8 @@ use super::{KNOWN, key_slot, random_keys};
 /// A Unix socket in the server's own folder cannot be taken by another program.
 const SOCKET: &str = "socket";
 const LOG: &str = "server.log";
-const START_TIMEOUT: Duration = Duration::from_secs(60);
+const CONNECT_ATTEMPTS: u32 = 2400;
+const CONNECT_INTERVAL: Duration = Duration::from_millis(25);
 const REPLY_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A redis-server in cluster mode, which is stopped when it is dropped.
@@ -38,13 +39,15 @@ impl Server {
 
     /// Waits until the server listens.
     fn connect(&mut self) -> UnixStream {
-        let deadline = Instant::now() + START_TIMEOUT;
-        while Instant::now() < deadline && self.process.try_wait().unwrap().is_none() {
+        for _ in 0..CONNECT_ATTEMPTS {
+            if self.process.try_wait().unwrap().is_some() {
+                break;
+            }
             if let Ok(stream) = UnixStream::connect(self.dir.path().join(SOCKET)) {
                 stream.set_read_timeout(Some(REPLY_TIMEOUT)).unwrap();
                 return stream;
             }
-            std::thread::sleep(Duration::from_millis(25));
+            std::thread::sleep(CONNECT_INTERVAL);
         }
         let log = std::fs::read_to_string(self.dir.path().join(LOG)).unwrap_or_default();
         panic!("redis-server does not answer: {log}");
