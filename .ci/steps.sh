@@ -43,6 +43,12 @@ step_clippy() {
     cargo clippy --locked --profile test --all-targets --workspace -- -D warnings
 }
 
+step_wasm() {
+    local triple=wasm32-unknown-unknown
+    standard_library $triple || return 0
+    cargo check --locked --profile test --lib --target $triple --no-default-features --features engine
+}
+
 step_lint() {
     .ci/lint
 }
@@ -203,6 +209,12 @@ step_macos() {
 }
 
 # ---- the book ------------------------------------------------------------------------------------
+
+# These few pages are quick enough without an optimised program.
+step_readme() {
+    install_test_tools
+    SLOTSCOPE_PAGES=README,first-steps cargo test --locked --test main -- --ignored book::
+}
 
 step_commands() {
     install_test_tools
