@@ -46,7 +46,7 @@ step_clippy() {
 step_wasm() {
     local triple=wasm32-unknown-unknown
     standard_library $triple || return 0
-    cargo check --locked --profile test --lib --target $triple --no-default-features --features engine
+    cargo check --locked --lib --target $triple --no-default-features --features engine
 }
 
 step_lint() {
