@@ -46,7 +46,8 @@ step_clippy() {
 step_wasm() {
     local triple=wasm32-unknown-unknown
     standard_library $triple || return 0
-    cargo check --locked --lib --target $triple --no-default-features --features engine
+    # A folder of its own, so that it need not wait for the build of the tests.
+    CARGO_TARGET_DIR=$target/systems cargo check --locked --lib --target $triple --no-default-features --features engine
 }
 
 step_lint() {
