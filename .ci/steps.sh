@@ -211,12 +211,6 @@ step_macos() {
 
 # ---- the book ------------------------------------------------------------------------------------
 
-# These few pages are quick enough without an optimised program.
-step_readme() {
-    install_test_tools
-    SLOTSCOPE_PAGES=README,first-steps cargo test --locked --test main -- --ignored book::
-}
-
 step_commands() {
     install_test_tools
     build_release
