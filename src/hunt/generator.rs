@@ -239,7 +239,10 @@ impl<'a> FaultGenerator<'a> {
         let any = self.rng.below(SLOTS.into()) as u16;
         let wants_written = self.one_in(2);
         let index = self.rng.below(self.plan.clients.len() as u32) as usize;
-        let Some(client) = self.plan.clients.get(index).filter(|_| wants_written) else {
+        if !wants_written {
+            return any;
+        }
+        let Some(client) = self.plan.clients.get(index) else {
             return any;
         };
         match &client.spec {

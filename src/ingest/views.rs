@@ -188,7 +188,7 @@ impl LoggedView {
 
     /// Returns when it logged `+sdown` for its master, if that is the one at `address`.
     pub fn suspected_at(&self, address: &str) -> Option<u64> {
-        self.failure.suspected_at.filter(|_| self.master == address)
+        if self.master == address { self.failure.suspected_at } else { None }
     }
 
     /// Returns whether it has lost another sentinel that, by its own log, has not lost this one.

@@ -214,7 +214,7 @@ pub fn has(path: &str) -> bool {
 /// alias or a lesson number.
 pub fn find(name: &str) -> Option<String> {
     let is_number = name.bytes().all(|b| b.is_ascii_digit());
-    let lesson: Option<u32> = name.parse().ok().filter(|_| is_number);
+    let lesson: Option<u32> = if is_number { name.parse().ok() } else { None };
     let name = name.strip_suffix(".toml").unwrap_or(name);
     let name = ALIASES.iter().find(|(alias, _)| *alias == name).map_or(name, |(_, path)| path);
     all_paths().find(|path| {

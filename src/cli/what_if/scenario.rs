@@ -67,10 +67,8 @@ impl ScenarioDeployment {
     pub fn of(scenario: &Scenario, path: &Path) -> Result<ScenarioDeployment, Error> {
         let name = path.display().to_string();
         let mut w = progress::form(scenario);
-        let is_formed = w.formed_at.is_some();
-        let asked =
-            w.node_hosts().find(|&host| w.bus(host).is_some() || w.sentinel(host).is_some());
-        let Some(asked) = asked.filter(|_| is_formed) else {
+        let asked = if w.formed_at.is_some() { host_to_ask(&w) } else { None };
+        let Some(asked) = asked else {
             return Err(error!(
                 "{name} has no cluster and no sentinels that are ready when its steps begin",
                 "{name} 的步骤开始时，没有已就绪的集群或哨兵"
@@ -89,6 +87,11 @@ impl ScenarioDeployment {
             world: w,
         })
     }
+}
+
+/// Returns the first cluster node or sentinel.
+fn host_to_ask(w: &World) -> Option<HostId> {
+    w.node_hosts().find(|&host| w.bus(host).is_some() || w.sentinel(host).is_some())
 }
 
 fn replies(w: &mut World, asked: HostId) -> String {

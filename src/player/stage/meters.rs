@@ -58,7 +58,7 @@ impl<'a> Watch<'a> {
 
     /// Returns the sentinel that it has voted for in this epoch.
     fn vote_in(self, epoch: u64) -> Option<&'a str> {
-        self.group.leader.as_deref().filter(|_| self.group.leader_epoch == epoch)
+        if self.group.leader_epoch == epoch { self.group.leader.as_deref() } else { None }
     }
 }
 

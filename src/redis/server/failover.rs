@@ -48,7 +48,8 @@ impl Server {
         };
         let is_late = failover.deadline_ms.is_some_and(|deadline| deadline <= cx.now.ms());
         let to = if is_late {
-            let Some(to) = failover.to.filter(|_| failover.force) else {
+            let forced_to = if failover.force { failover.to } else { None };
+            let Some(to) = forced_to else {
                 self.abort_failover(cx, "Replica never caught up before timeout");
                 return;
             };
