@@ -77,8 +77,8 @@ struct Claim {
 enum Harm {
     /// The slots of this master were down at this time, in an outage that began at `began_ms`.
     Outage { master: Value, time: Range<f64>, began_ms: f64 },
-    /// Lost writes that these nodes have acknowledged, the last of them at about this time.
-    Loss { acked_by: Vec<Value>, last_ack_ms: f64 },
+    /// Lost writes that these nodes have acknowledged, the last of them at this time or later.
+    Loss { acked_by: Vec<Value>, since_ms: f64 },
 }
 
 impl Harm {
@@ -92,9 +92,9 @@ impl Harm {
                     sum += (end_ms(cause).min(time.end) - from).max(0.0);
                 }
             }
-            Harm::Loss { acked_by, last_ack_ms } => {
+            Harm::Loss { acked_by, since_ms } => {
                 for loss in list(&report["losses"]) {
-                    let is_earlier = number(&loss["last_ack_ms"]) < last_ack_ms - JITTER_MS;
+                    let is_earlier = number(&loss["last_ack_ms"]) < *since_ms;
                     if !is_earlier && list(&loss["acked_by"]).iter().any(|it| acked_by.contains(it))
                     {
                         sum += number(&loss["writes"]);
@@ -116,6 +116,20 @@ enum Ruling {
     NotTheCause,
     /// This step makes no difference, with or without any of the other blamed ones.
     Innocent(u64),
+}
+
+/// Returns how early the last of these writes can be acknowledged with another seed. Writes from
+/// before a restart of their node are a different loss.
+fn earliest_last_ack_ms(report: &Value, loss: &Value) -> f64 {
+    let last_ack_ms = number(&loss["last_ack_ms"]);
+    let mut earliest_ms = last_ack_ms - JITTER_MS;
+    for cause in causes(report) {
+        let is_same_node = list(&loss["acked_by"]).contains(&cause["master"]);
+        if is_same_node && cause["reason"] == "down" && end_ms(cause) < last_ack_ms {
+            earliest_ms = earliest_ms.max(end_ms(cause));
+        }
+    }
+    earliest_ms
 }
 
 fn claims(report: &Value) -> Vec<Claim> {
@@ -149,7 +163,7 @@ fn claims(report: &Value) -> Vec<Claim> {
         if amount >= MIN_LOST_WRITES {
             let until_ms = number(&loss["at_ms"]);
             let acked_by = list(&loss["acked_by"]).to_vec();
-            let harm = Harm::Loss { acked_by, last_ack_ms: number(&loss["last_ack_ms"]) };
+            let harm = Harm::Loss { acked_by, since_ms: earliest_last_ack_ms(report, loss) };
             claims.push(Claim { harm, amount, until_ms, blamed: blamed(loss) });
         }
     }
@@ -190,7 +204,7 @@ impl Claim {
     fn matters(&self, case: &Case, step: u64, margin: f64) -> bool {
         // Alone, a fault may do its harm earlier, or cause only the start of a long outage.
         let (harm, margin) = match self.harm.clone() {
-            Harm::Loss { acked_by, .. } => (Harm::Loss { acked_by, last_ack_ms: 0.0 }, margin),
+            Harm::Loss { acked_by, .. } => (Harm::Loss { acked_by, since_ms: 0.0 }, margin),
             Harm::Outage { master, time, began_ms } => {
                 let harm = Harm::Outage { master, time: began_ms..time.end, began_ms };
                 (harm, margin.min(MIN_OUTAGE_MS))
@@ -232,6 +246,29 @@ fn the_judge_rejects_a_fault_that_came_after_the_loss() {
     assert!(matches!(claim.harm, Harm::Loss { .. }) && claim.blamed == [1000], "{claim:?}");
     assert_eq!(claim.judge(&case), Ruling::Confirmed);
     assert_eq!(Claim { blamed: vec![20_000], ..claim }.judge(&case), Ruling::NotTheCause);
+}
+
+/// Without the kill, n1 comes back empty and wipes n2, which loses the writes before the restart.
+/// With the kill, n2 keeps those, and the writes after the restart are lost.
+#[test]
+fn the_judge_tells_the_writes_before_a_restart_from_those_after_it() {
+    let deployment = r#"
+        title = "t"
+        [replication]
+        replicas = 1
+        config.save = ""
+        [sentinel]
+        down-after-milliseconds = 2000
+        [[client]]
+        kind = "app"
+        rate = 30
+    "#;
+    let restart = Step { at_ms: 2000, keys: "do.kill = 'n1'\nfor = '500ms'".into() };
+    let kill = Step { at_ms: 3000, keys: "do.kill = 'n1'".into() };
+    let case = Case { deployment: deployment.into(), steps: vec![restart, kill] };
+    let claim = claims(&run(&case, 1, &[])).pop().expect("a claim");
+    assert!(matches!(claim.harm, Harm::Loss { .. }) && claim.blamed == [3000], "{claim:?}");
+    assert_eq!(claim.judge(&case), Ruling::Confirmed);
 }
 
 #[test]
