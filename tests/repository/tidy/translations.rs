@@ -17,7 +17,7 @@ const DESCRIPTIONS: &[&str] = &[
     "src/explain/steps.rs",
     "src/trace/phase.rs",
     "src/world/probe/health.rs",
-    "src/world/probe/inspect.rs",
+    "src/world/probe/inspect/mod.rs",
     "src/world/probe/no_cluster.rs",
     "src/world/probe/view.rs",
 ];

@@ -265,7 +265,7 @@ fn enter_leads_through_a_lesson_to_the_next_one() {
 
 #[test]
 fn a_blind_exercise_has_no_details_and_no_buttons() {
-    let text = include_str!("../../scenarios/lessons/18-automatic-failover.toml");
+    let text = include_str!("../../../scenarios/lessons/18-automatic-failover.toml");
     let text = text.replace("[lesson.exercise]\n", "[lesson.exercise]\nblind = true\n");
     let source = source(&json!({"name": "exam", "text": text})).expect("a scenario");
     let mut session = Session::open(source, None, Lang::En).expect("a scenario");
