@@ -11,6 +11,8 @@ mod deprecated;
 #[doc(hidden)]
 pub mod dist;
 mod error;
+pub(crate) mod escape;
+pub(crate) mod excerpt;
 #[cfg(test)]
 pub(crate) mod fuzz;
 pub(crate) mod halt;
@@ -20,6 +22,7 @@ mod histogram;
 pub mod id;
 #[doc(hidden)]
 pub mod lang;
+pub(crate) mod lookalike;
 pub(crate) mod placeholder;
 #[doc(hidden)]
 pub mod release;
@@ -29,6 +32,7 @@ mod sparse;
 pub(crate) mod sweep;
 #[doc(hidden)]
 pub mod time;
+pub(crate) mod wording;
 
 pub use address::Address;
 pub use bytes::Bytes;

@@ -4,8 +4,8 @@ use std::fmt;
 
 use super::wording::{Wording, list, worded};
 use super::{happening::Pattern, ledger::Cause};
+use crate::base::wording::grouped;
 use crate::base::{Dur, Lang, Localized, listed, localized, tr};
-use crate::report::grouped;
 use crate::slot::SlotSet;
 use crate::trace::CantFailover;
 use crate::world::probe::health::Overall;

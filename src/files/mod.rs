@@ -5,7 +5,6 @@
 mod deprecated;
 mod inputs;
 mod lock;
-pub(crate) mod lookalike;
 mod number;
 mod read;
 pub mod table;
@@ -17,14 +16,17 @@ use std::io::{self, ErrorKind};
 
 use crate::base::{Bilingual, Error, tr};
 
+pub use crate::base::escape::{acts, printable};
+pub use crate::base::wording::size;
+pub(crate) use crate::base::{lookalike, wording::too_large};
 #[doc(hidden)]
 pub use deprecated::*;
 pub(crate) use inputs::{note_input, open_input, protect_inputs};
 pub use lock::lock_within;
+pub use read::Text;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use read::read_limited;
-pub use read::{Text, size};
-pub(crate) use read::{decode_lossy, decode_text, load_text, read_bytes, too_large};
+pub(crate) use read::{decode_lossy, decode_text, load_text, read_bytes};
 pub use utf16::Utf16;
 pub use write::Output;
 #[cfg(all(feature = "lab", feature = "terminal"))]
@@ -33,30 +35,6 @@ pub(crate) use write::{
     create_if_absent, ensure_writable, remove_leftovers, replace_file, replace_with,
     replace_without_sync, update_state,
 };
-
-/// Returns whether a terminal would interpret the character instead of displaying it. This covers
-/// control characters other than newline and tab, as well as bidirectional formatting marks.
-pub fn acts(c: char) -> bool {
-    c.is_control() && !matches!(c, '\n' | '\t')
-        || matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-}
-
-/// Escapes all characters that a terminal would interpret (see [`acts`]). Turns CRLF into LF.
-pub fn printable(text: &str) -> Cow<'_, str> {
-    if !text.contains(acts) {
-        return Cow::Borrowed(text);
-    }
-    let mut out = String::with_capacity(text.len() + 8);
-    for (i, c) in text.char_indices() {
-        match c {
-            '\r' if text[i + 1..].starts_with('\n') => {}
-            c if acts(c) && c.is_ascii() => out += &format!("\\x{:02x}", u32::from(c)),
-            c if acts(c) => out.extend(c.escape_unicode()),
-            c => out.push(c),
-        }
-    }
-    Cow::Owned(out)
-}
 
 /// Describes an error of the operating system in the current language, without its number. Rare
 /// errors keep the system's own words.
@@ -112,13 +90,6 @@ pub fn shell_quote(word: &str) -> Cow<'_, str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn escapes_what_a_terminal_would_interpret() {
-        assert_eq!(printable("a\x1b]0;owned\x07b\u{202e}c"), "a\\x1b]0;owned\\x07b\\u{202e}c");
-        assert_eq!(printable("one\r\ntwo\rthree\u{9b}2J"), "one\ntwo\\x0dthree\\u{9b}2J");
-        assert!(matches!(printable("主节点 n1\tis down\n"), Cow::Borrowed(_)));
-    }
 
     #[test]
     fn a_shell_reads_quoted_words_back() {

@@ -7,7 +7,8 @@ use std::path::Path;
 
 use encoding_rs::{Encoding, GB18030, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
-use crate::base::{Bilingual, Error, error, tr};
+use super::too_large;
+use crate::base::{Bilingual, Error, error};
 
 const DELETE: u8 = 0x7f;
 /// The number of code units from which UTF-16 is detected.
@@ -45,11 +46,6 @@ pub(crate) fn read_limited(input: impl Read, limit: u64) -> Result<Vec<u8>, Erro
         return Err(Bilingual::new(|| too_large(limit)).into());
     }
     Ok(bytes)
-}
-
-/// Returns the message for a file of more than `limit` bytes.
-pub(crate) fn too_large(limit: u64) -> String {
-    tr!("larger than {}, which is the limit", "超过了 {} 的大小上限", size(limit))
 }
 
 fn unreadable(e: io::Error) -> Error {
@@ -147,15 +143,6 @@ fn decode_strictly(encoding: &'static Encoding, bytes: &[u8]) -> Result<Text, Er
 /// Returns whether this is a control character other than white space or the escape of a colour.
 fn is_binary(c: char) -> bool {
     c < ' ' && !matches!(c, '\t' | '\n' | '\r' | '\x0c' | '\x1b')
-}
-
-/// Formats a number of bytes in whole KiB, MiB or GiB, rounded down.
-pub fn size(bytes: u64) -> String {
-    match bytes {
-        _ if bytes >= 1 << 30 => format!("{} GiB", bytes >> 30),
-        _ if bytes >= 1 << 20 => format!("{} MiB", bytes >> 20),
-        _ => format!("{} KiB", bytes >> 10),
-    }
 }
 
 #[cfg(test)]

@@ -5,7 +5,8 @@ use std::fmt;
 use super::reader::ConfReader;
 use super::{Config, Directive, SentinelConf, did_you_mean};
 use crate::base::Error;
-use crate::report::{excerpt, reported_by};
+use crate::base::excerpt::excerpt;
+use crate::base::wording::reported_by;
 
 /// Maximum size of a configuration file, about ten times the size of the largest one that ships
 /// with Redis.

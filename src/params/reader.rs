@@ -15,10 +15,9 @@ use super::{
     MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting, Source, Unmodelled, any_directive, c_string,
     directive, nearest,
 };
+use crate::base::lookalike::{self, Lookalike};
 use crate::base::tr;
-use crate::files::lookalike::{self, Lookalike};
-use crate::files::too_large;
-use crate::report::{counted, reported_by};
+use crate::base::wording::{counted, reported_by, too_large};
 use crate::resp::{Unbalanced, Word, split_words};
 
 /// Maximum number of characters that an error message quotes from a line of the file.

@@ -45,9 +45,10 @@ pub use replies::{
 
 use std::fmt;
 
+use crate::base::excerpt::excerpt;
+use crate::base::lookalike;
+use crate::base::wording::too_large;
 use crate::base::{Bilingual, Error, error, tr};
-use crate::files::{lookalike, too_large};
-use crate::report::excerpt;
 
 /// Maximum input size in bytes for every parser in this module.
 pub const MAX_TEXT_BYTES: usize = 16 << 20;

@@ -3,8 +3,8 @@
 use std::fmt;
 
 use super::{Line, MAX_TEXT_ERRORS, TextError, split_lines};
+use crate::base::wording::counted;
 use crate::base::{Localized, localized, tr};
-use crate::report::counted;
 use crate::resp::split_words;
 use crate::slot::SLOTS;
 

@@ -4,8 +4,6 @@
 //! next command. This layer does the rest. It fits the text to the terminal, colours it, escapes
 //! what users wrote, and leaves out everything but the answer for `-q`.
 
-mod errors;
-mod excerpt;
 mod notice;
 mod number;
 mod table;
@@ -13,18 +11,14 @@ pub(crate) mod wrap;
 
 use anstyle::{AnsiColor, Style};
 
+pub(crate) use crate::base::excerpt::{DEFAULT_WIDTH, excerpt};
+pub(crate) use crate::base::wording::{counted, first_few, grouped, reported_by};
 use crate::base::{Error, tr};
 use crate::files::printable;
-pub(crate) use errors::{first_few, reported_by};
-pub(crate) use excerpt::excerpt;
 pub(crate) use notice::{Severity, notice};
-pub(crate) use number::{
-    ProgressTrack, ascii, bar, bytes, counted, fine_percent, grouped, percent,
-};
+pub(crate) use number::{ProgressTrack, ascii, bar, bytes, fine_percent, percent};
 pub(crate) use table::{Cell, Column, Table};
 
-/// The width of a report that is not printed to a terminal.
-pub(crate) const DEFAULT_WIDTH: usize = 80;
 /// The number of lines that a report should not exceed without `-v`.
 const SCREEN_LINES: usize = 24;
 const INDENT: &str = "  ";

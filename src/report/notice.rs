@@ -1,6 +1,7 @@
 //! The one form in which errors, warnings and notes are printed.
 
-use super::{INDENT, Screen, Tone, excerpt, wrap};
+use super::{INDENT, Screen, Tone, wrap};
+use crate::base::excerpt::MARGIN;
 use crate::base::{Bilingual, Error, Lang, Message, tr};
 use crate::files::printable;
 
@@ -73,7 +74,7 @@ fn paragraph(label: &NoticeLabel, text: &Bilingual, screen: Screen) -> Vec<Strin
 fn body(text: &str, screen: Screen) -> Vec<String> {
     let mut lines = Vec::new();
     for line in text.lines() {
-        if let Some(painted) = excerpt::paint_line(line, screen) {
+        if let Some(painted) = paint_excerpt(line, screen) {
             lines.push(painted);
         } else if line.is_empty() || line.starts_with(' ') {
             lines.push(line.to_string());
@@ -82,6 +83,14 @@ fn body(text: &str, screen: Screen) -> Vec<String> {
         }
     }
     lines
+}
+
+/// Colours a line of an excerpt. Returns `None` for any other line.
+fn paint_excerpt(line: &str, screen: Screen) -> Option<String> {
+    let content = line.strip_prefix(MARGIN)?;
+    let is_carets = content.trim_start().chars().all(|c| c == '^');
+    let tone = if is_carets { Tone::Bad } else { Tone::Plain };
+    Some(screen.paint(Tone::Dim, MARGIN) + &screen.paint(tone, content))
 }
 
 #[cfg(test)]

@@ -1,43 +1,6 @@
-//! Numbers, plurals and bars. Times are written by [`Dur::readable`](crate::base::Dur::readable).
-
-use crate::base::Lang;
+//! Shares, sizes and bars. Times are written by [`Dur::readable`](crate::base::Dur::readable).
 
 const EIGHTHS: [&str; 8] = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"];
-
-/// Writes a number with a comma between thousands: `16,384`.
-pub(crate) fn grouped(number: impl TryInto<u64>) -> String {
-    let digits = number.try_into().unwrap_or(0).to_string();
-    let mut out = String::new();
-    for (i, digit) in digits.char_indices() {
-        if i > 0 && (digits.len() - i) % 3 == 0 {
-            out.push(',');
-        }
-        out.push(digit);
-    }
-    out
-}
-
-/// Writes a number with its noun: `1 trial`, `6,000 writes`, `3 次试验`. `en` is the singular of a
-/// regular noun, and `zh` begins with its measure word.
-pub(crate) fn counted(number: impl TryInto<u64>, en: &str, zh: &str) -> String {
-    let number = number.try_into().unwrap_or(0);
-    let noun = match Lang::current() {
-        Lang::Zh => zh.into(),
-        Lang::En if number == 1 => en.into(),
-        Lang::En => plural(en),
-    };
-    format!("{} {noun}", grouped(number))
-}
-
-fn plural(noun: &str) -> String {
-    if let Some(stem) = noun.strip_suffix('y')
-        && !stem.ends_with(['a', 'e', 'o', 'u'])
-    {
-        return format!("{stem}ies");
-    }
-    let is_sibilant = ["s", "x", "sh", "tch", "nch"].iter().any(|end| noun.ends_with(end));
-    format!("{noun}{}", if is_sibilant { "es" } else { "s" })
-}
 
 /// Writes a share in whole per cent. Only none and all are `0%` and `100%`.
 pub(crate) fn percent(part: u64, whole: u64) -> String {
@@ -122,16 +85,6 @@ mod tests {
         assert_eq!(sizes, ["0 B", "1000 B", "1.50 KiB", "20 GiB", "11.7 MiB", "330 MiB"]);
         let shares = [0, 1, 410, 520_000, 1_200_000].map(|part| fine_percent(part, 10_000_000));
         assert_eq!(shares, ["0%", "<0.0001%", "0.0041%", "5.2%", "12%"]);
-    }
-
-    #[test]
-    fn nouns_agree_with_their_numbers() {
-        assert_eq!(counted(1, "trial", "次试验"), "1 trial");
-        assert_eq!(counted(1_234_567, "key", "个键"), "1,234,567 keys");
-        assert_eq!(counted(0, "copy", "份副本"), "0 copies");
-        assert_eq!(counted(2, "branch", "个分支"), "2 branches");
-        assert_eq!(counted(2, "epoch", "个纪元"), "2 epochs");
-        assert_eq!(Lang::Zh.scope(|| counted(3, "trial", "次试验")), "3 次试验");
     }
 
     #[test]

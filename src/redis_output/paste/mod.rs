@@ -48,8 +48,9 @@ pub(crate) use numbering::{are_line_numbers, line_number};
 pub use shell::is_shell_noise;
 pub(crate) use transcript::{CliLogin, Exchange, Question, Transcript};
 
+use crate::base::escape::printable;
+use crate::base::lookalike;
 use crate::base::tr;
-use crate::files::{lookalike, printable};
 
 /// Pasted text after [`clean`] has removed prompts, `>` quote prefixes and other clutter.
 #[derive(Clone, Debug, PartialEq, Eq)]

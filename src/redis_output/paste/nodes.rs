@@ -6,8 +6,8 @@ use super::kind::is_id;
 use super::node_errors::error_messages;
 use super::table::{IdAliases, Table, find_row, long_id, tables};
 use super::{Kind, LeftOut, are_line_numbers, clean, kind};
+use crate::base::lookalike;
 use crate::base::{Error, tr};
-use crate::files::lookalike;
 use crate::redis_output::{NodesText, TextError, check_limits, is_check, parse_check, parse_nodes};
 use crate::resp::split_words;
 

@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use super::{Line, table::find_row};
-use crate::files::lookalike;
+use crate::base::lookalike;
 
 /// Prefixes of messages that command-line tools print before or after a reply.
 const TOOL_MESSAGES: [&str; 7] = [

@@ -1,7 +1,7 @@
 //! How real processes end, and the record of those that do so against the plan.
 
+use crate::base::escape::printable;
 use crate::base::{Error, SimTime};
-use crate::files::printable;
 use crate::real_server::End;
 use crate::redis::Effect;
 use crate::trace::{HostId, read};

@@ -276,7 +276,7 @@ fn parse_host(args: &[String]) -> Result<Addr, Error> {
 
 /// Returns an error in the words of the real redis-cli.
 fn cli_error(message: &str) -> Error {
-    Error::new(Bilingual::new(|| crate::report::reported_by("redis-cli", message)))
+    Error::new(Bilingual::new(|| crate::base::wording::reported_by("redis-cli", message)))
 }
 
 pub(super) fn unrecognized_option(option: &str) -> Error {

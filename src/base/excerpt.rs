@@ -2,10 +2,12 @@
 
 use unicode_width::UnicodeWidthChar as _;
 
-use super::{DEFAULT_WIDTH, Screen, Tone};
-use crate::files::acts;
+use super::escape::acts;
 
-const MARGIN: &str = "  | ";
+/// The width of a message or report that is not printed to a terminal.
+pub(crate) const DEFAULT_WIDTH: usize = 80;
+/// What both lines of an excerpt begin with.
+pub(crate) const MARGIN: &str = "  | ";
 const ELLIPSIS: &str = "...";
 /// The columns for the line itself, if neither of its ends is cut.
 const LINE_WIDTH: usize = DEFAULT_WIDTH - MARGIN.len();
@@ -37,14 +39,6 @@ pub(crate) fn excerpt(line: &str, start: usize, length: usize) -> String {
     format!("{MARGIN}{head}{text}{tail}\n{MARGIN}{gap}{carets}")
 }
 
-/// Colours a line of an excerpt. Returns `None` for any other line.
-pub(super) fn paint_line(line: &str, screen: Screen) -> Option<String> {
-    let content = line.strip_prefix(MARGIN)?;
-    let is_carets = content.trim_start().chars().all(|c| c == '^');
-    let tone = if is_carets { Tone::Bad } else { Tone::Plain };
-    Some(screen.paint(Tone::Dim, MARGIN) + &screen.paint(tone, content))
-}
-
 fn columns(chars: &[char]) -> usize {
     chars.iter().map(|c| c.width().unwrap_or(0)).sum()
 }
@@ -62,8 +56,9 @@ fn count_fitting<'a>(chars: impl Iterator<Item = &'a char>, room: usize) -> usiz
 
 #[cfg(test)]
 mod tests {
+    use unicode_width::UnicodeWidthStr as _;
+
     use super::*;
-    use crate::report::wrap::width;
 
     #[test]
     fn carets_are_under_the_marked_part_of_any_line() {
@@ -74,9 +69,9 @@ mod tests {
                     let shown = excerpt(&line, before, 2);
                     let (text, carets) = shown.split_once('\n').expect("two lines");
                     let (left, _) = text.split_once('X').expect("the marked part is shown");
-                    assert_eq!(carets.find('^'), Some(width(left)), "{shown}");
+                    assert_eq!(carets.find('^'), Some(left.width()), "{shown}");
                     assert_eq!(carets.matches('^').count(), 3, "{shown}");
-                    assert!(width(text) <= DEFAULT_WIDTH, "{shown}");
+                    assert!(text.width() <= DEFAULT_WIDTH, "{shown}");
                 }
             }
         }
