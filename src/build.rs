@@ -32,10 +32,15 @@ fn compile_preloaded_library(out: &Path) {
     if target != "x86_64-unknown-linux-gnu" || !has_program {
         return;
     }
-    println!("cargo::rerun-if-changed=src/preload/library");
-    println!("cargo::rerun-if-changed=src/real_server/wire.rs");
+    let source = env::var("DEP_SLOTSCOPE_ENGINE_REAL_SERVER").expect("the engine names its folder");
+    println!("cargo::rerun-if-changed={source}");
     let mut rustc = Command::new(env::var("RUSTC").expect("cargo names the compiler"));
-    rustc.args(["src/preload/library/lib.rs", "--crate-name=preload", "--crate-type=cdylib"]);
+    rustc.args([
+        &format!("{source}/library/lib.rs"),
+        "--crate-name=preload",
+        "--crate-type=cdylib",
+    ]);
+    rustc.arg(format!("--remap-path-prefix={source}=real_server"));
     rustc.args(["--edition=2024", "--target", &target]);
     rustc.args(["-Copt-level=2", "-Cpanic=abort", "-Cstrip=symbols"]);
     rustc.args(env::var("RUSTC_LINKER").map(|linker| format!("-Clinker={linker}")));

@@ -5,7 +5,7 @@
 //!
 //! | feature | contents | requires |
 //! | --- | --- | --- |
-//! | none | [`slot`]: hash slots of keys, using the processor's fastest instructions | no crate |
+//! | none | [`slot`]: hash slots of keys, using the processor's fastest instructions | |
 //! | `engine` | simulated deployments: [`scenario`], [`world`], [`explain`] | |
 //! | `lab` | experiments with many runs: [`lab`] | `engine` |
 //! | `terminal` | screens and sockets: [`tui`], `serve`; with `lab` also `cli` | `engine` |
@@ -103,21 +103,21 @@
 //!
 //! This documentation shows the entry points and the types that they need, and hides the other
 //! public items. All public items keep their path and meaning in later releases. If one is renamed,
-//! the old name stays as a deprecated alias. The only exception is `redis`, the internals of the
-//! engine, which may change apart from the types that public items of other modules name.
+//! the old name stays as a deprecated alias. Only the internals of the engine may change:
+//!
+//! - the module `redis`, apart from the types that public items of other modules name
+//! - the methods, fields and constants of a type that are `#[doc(hidden)]`
+//! - whatever the crate `slotscope-engine` has, and this one does not export
 //!
 //! # Layers
 //!
 //! The modules are layers. A module only imports from modules above it in this table, which a test
-//! checks.
+//! checks. `slot` and the engine are crates of their own.
 //!
 //! | layer | module | contents |
 //! | --- | --- | --- |
+//! | L0 | [`slot`] | hash slots of keys, and sets of slots |
 //! | L0 | [`base`] | time, random streams, distributions, typed ids, addresses |
-//! | L0 | `platform` | the differences between Linux, macOS and Windows |
-//! | L0 | `files` | reading and writing users' files, and escaping text for terminals |
-//! | L0 | `report` | reports and errors for people: width, colour, tables and plurals |
-//! | L1 | [`slot`] | hash slots of keys, and sets of slots |
 //! | L1 | [`resp`] | RESP values, quoting, and the output format of redis-cli |
 //! | L1 | [`params`] | the directives of redis.conf |
 //! | L1 | [`redis_output`] | parsers for CLUSTER NODES, nodes.conf, INFO, SLOTS, SHARDS and LINKS |
@@ -128,6 +128,9 @@
 //! | L4 | `service` | when slots accepted writes, and otherwise why not |
 //! | L4 | [`check`] | expectations of a scenario, and invariants of every run |
 //! | L4 | `rerun` | what would happen if: a plan with a change, or a copy of a world |
+//! | L4 | `platform` | the differences between Linux, macOS and Windows |
+//! | L4 | `files` | reading and writing users' files, and escaping text for terminals |
+//! | L4 | `report` | reports and errors for people: width, colour, tables and plurals |
 //! | L4 | [`explain`] | the phases, causes and votes of each failover |
 //! | L5 | [`scenario`] | scenario files |
 //! | L5 | `hindsight` | the changes that would have reduced the harm of a run |
@@ -157,12 +160,6 @@
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 mod advice;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod base;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod check;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 #[doc(hidden)]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the world outside: clocks, files
@@ -172,6 +169,8 @@ mod deprecated;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 pub mod explain;
+#[cfg(feature = "engine")]
+mod exports;
 #[cfg(feature = "lab")]
 #[doc(hidden)]
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
@@ -202,9 +201,6 @@ mod keys;
 pub mod lab;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod params;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 mod platform;
 #[cfg(feature = "engine")]
 #[doc(hidden)]
@@ -213,23 +209,7 @@ pub mod player;
 mod preload;
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-mod real_server;
-#[cfg(feature = "engine")]
-#[doc(hidden)]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod redis;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod redis_output;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 mod report;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-mod rerun;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod resp;
 #[cfg(feature = "engine")]
 pub mod scenario;
 #[cfg(feature = "terminal")]
@@ -239,14 +219,6 @@ pub mod serve;
 #[cfg(feature = "lab")]
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 mod servers;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-mod service;
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod slot;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod trace;
 #[cfg(feature = "terminal")]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the wall clock of the player
 pub mod tui;
@@ -257,10 +229,18 @@ pub mod web;
 #[doc(hidden)]
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 pub mod what_if;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod world;
 
 #[cfg(feature = "engine")]
 #[doc(hidden)]
 pub use deprecated::*;
+#[cfg(feature = "engine")]
+pub use exports::{base, check, params, redis_output, resp, trace, world};
+#[cfg(feature = "engine")]
+pub use slotscope_engine::id_type;
+#[cfg(feature = "engine")]
+#[doc(hidden)]
+pub use slotscope_engine::redis;
+#[cfg(feature = "engine")]
+use slotscope_engine::{real_server, rerun, service};
+#[doc(inline)]
+pub use slotscope_slot as slot;

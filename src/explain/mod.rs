@@ -51,7 +51,6 @@ pub mod sentinel;
 mod steps;
 mod story;
 pub(crate) mod summary;
-mod syncs;
 mod timing;
 mod votes;
 pub(crate) mod watch;

@@ -151,7 +151,7 @@ mod tests {
 
     #[test]
     fn rows_name_violations_rules_and_values_that_exist() {
-        let violations = include_str!("../check/violation.rs");
+        let violations = include_str!("../engine/check/violation.rs");
         for known in KNOWN_DEFECTS {
             assert!(violations.contains(&format!("\n    {}(", known.symptom)), "{}", known.symptom);
             let Some(FaultyRule { key, values }) = known.cause else { continue };

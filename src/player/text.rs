@@ -2,7 +2,7 @@
 
 use crate::base::{Dur, Lang, Localized, localized, tr};
 pub(crate) use crate::report::wrap::padded;
-use crate::trace::text::write_error;
+use crate::trace::client_error::write_error;
 use crate::trace::{Event, Fact, HostId, Level, Names, text::headline_in};
 use crate::world::{NO_HOST, timeline::Timeline};
 

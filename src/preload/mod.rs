@@ -2,8 +2,7 @@
 //! randomness and their network.
 //!
 //! [`find`] checks a program. `process` is the [`Machine`](crate::real_server::Machine) that starts
-//! it, `channel` leads to it, `folder` has its files, `processor` is where it runs, and `library`
-//! is the crate that is preloaded.
+//! it, `channel` leads to it, `folder` has its files, and `processor` is where it runs.
 
 #[cfg(has_preload)]
 mod channel;

@@ -156,6 +156,7 @@ pub fn kernels() -> Vec<Kernel> {
 /// feature.
 ///
 /// ```
+/// # mod slotscope { pub use slotscope_slot as slot; }
 /// for (name, here) in slotscope::slot::features() {
 ///     println!("{name}: {}", if here { "yes" } else { "no" });
 /// }

@@ -160,7 +160,7 @@ fn movable_slots(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::slot::Load;
+    use crate::Load;
 
     #[test]
     fn splits_slots_like_redis_cli() {

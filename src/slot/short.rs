@@ -97,7 +97,7 @@ fn load_two_words(bytes: &[u8]) -> Option<Short> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::slot::hash_tag;
+    use crate::hash_tag;
 
     fn number(short: Short) -> u128 {
         match short {

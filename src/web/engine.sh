@@ -9,7 +9,7 @@ built=${CARGO_TARGET_DIR:-target}/wasm32-unknown-unknown/web
 new=$built/engine.js
 # Removes local paths from the engine.
 export RUSTFLAGS="--remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=cargo ${RUSTFLAGS:-}"
-cargo rustc --locked --lib --crate-type cdylib --profile web --target wasm32-unknown-unknown --no-default-features --features engine
+cargo rustc --locked -p slotscope --lib --crate-type cdylib --profile web --target wasm32-unknown-unknown --no-default-features --features engine
 {
     printf 'window.SLOTSCOPE_ENGINE="'
     gzip -9 -n -c "$built/slotscope.wasm" | base64 -w 0

@@ -7,7 +7,7 @@ pub mod files;
 pub mod memory;
 pub mod program;
 pub mod settled;
-#[path = "../../src/base/sweep.rs"]
+#[path = "../../src/engine/base/sweep.rs"]
 pub mod sweep;
 pub mod transcript;
 

@@ -38,6 +38,8 @@ fn collect_licence_texts(folder: &Path, found: &mut Vec<String>) -> Result<(), B
 pub fn of_libraries() -> Result<String, Box<dyn Error>> {
     let tree = [
         "tree",
+        "--package",
+        "slotscope",
         "--edges",
         "normal,no-proc-macro",
         "--prefix",
@@ -47,7 +49,8 @@ pub fn of_libraries() -> Result<String, Box<dyn Error>> {
         "{p}",
     ];
     let linked = cargo(&tree)?;
-    let linked: BTreeSet<&str> = linked.lines().skip(1).map(str::trim).collect();
+    let mut linked: BTreeSet<&str> = linked.lines().map(str::trim).collect();
+    linked.retain(|name| !name.starts_with("slotscope"));
     let known: Value = serde_json::from_str(&cargo(&["metadata", "--format-version", "1"])?)?;
     let mut out = String::from("Slotscope contains these libraries:\n\n");
     // Compares words only, because line breaks differ.

@@ -58,7 +58,7 @@ fn digest(run: &str) -> u64 {
 fn changed_results_need_a_new_model_version() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let table = root.join("tests/cli/lab/model.txt");
-    let source = root.join("src/trace/digest.rs");
+    let source = root.join("src/engine/trace/digest.rs");
     let runs = sweep::choose(&SCENARIOS[..QUICK], SCENARIOS);
     let rows: Vec<String> =
         runs.par_iter().map(|run| format!("{:016x} {run}\n", digest(run))).collect();

@@ -13,7 +13,7 @@ use crate::support::skip;
 use wire::Note;
 
 #[allow(dead_code)]
-#[path = "../../../src/real_server/wire.rs"]
+#[path = "../../../src/engine/real_server/wire.rs"]
 mod wire;
 
 const LIBRARY: &str = concat!(env!("OUT_DIR"), "/preload.so");

@@ -5,7 +5,7 @@ use std::mem::offset_of;
 
 // A declaration that no test here mentions is dead code, so none can be forgotten.
 #[deny(dead_code)]
-#[path = "../../../src/preload/library/c.rs"]
+#[path = "../../../src/engine/real_server/library/c.rs"]
 mod c;
 
 macro_rules! assert_values {

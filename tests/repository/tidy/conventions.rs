@@ -38,7 +38,7 @@ fn comments_are_no_wider_than_code() {
 /// Files that may use `unsafe`: the slot-hashing kernels, their test at memory boundaries, the
 /// library that is preloaded into real servers, and the exports for the browser.
 const UNSAFE_ALLOWED: &[&str] = &[
-    "src/preload/library/",
+    "src/engine/real_server/library/",
     "src/slot/arm/",
     "src/slot/lookup.rs",
     "src/slot/tests/edges.rs",

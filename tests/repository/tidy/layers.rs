@@ -25,11 +25,16 @@ pub fn table() -> Vec<Layer> {
     rows.collect()
 }
 
-/// Returns the top-level module of a file. `None` for `lib.rs`, `main.rs`, old names and the
-/// separate crates, which belong to no layer.
+/// Returns the path of a file below the root of the engine, or else below `src`.
+fn inside_crate(path: &str) -> &str {
+    path.trim_start_matches("src/").trim_start_matches("engine/")
+}
+
+/// Returns the top-level module of a file. `None` for `lib.rs`, `main.rs`, lists of names and the
+/// crates that belong to no layer.
 fn module_of(path: &str) -> Option<&str> {
-    let inside = path.strip_prefix("src/")?;
-    if ["build.rs", "deprecated.rs", "packages/", "preload/library/"]
+    let inside = inside_crate(path);
+    if ["build.rs", "deprecated.rs", "exports/", "packages/", "real_server/library/"]
         .iter()
         .any(|other| inside.starts_with(other))
     {
@@ -44,7 +49,7 @@ fn module_of(path: &str) -> Option<&str> {
 
 /// Returns the module depth of a file: 1 for `src/a.rs` and `src/a/mod.rs`, 2 for `src/a/b.rs`.
 fn depth_of(path: &str) -> usize {
-    let parts = path.trim_start_matches("src/").split('/').count();
+    let parts = inside_crate(path).split('/').count();
     if path.ends_with("/mod.rs") { parts - 1 } else { parts }
 }
 
@@ -207,6 +212,7 @@ fn finds_every_kind_of_import() {
         0
     );
     assert_eq!(down("src/world/mod.rs", "use crate::{base, slot};"), 0);
+    assert_eq!(down("src/engine/resp/mod.rs", "use super::world::World;"), 1);
     assert_eq!(down("src/attic/mod.rs", ""), 1, "not in the table");
     assert_eq!(down("src/lib.rs", "pub mod anything;"), 0);
     assert_eq!(down("src/packages/share/main.rs", ""), 0, "a package of its own");
@@ -222,9 +228,10 @@ fn declared_module(line: &str) -> Option<&str> {
 #[test]
 fn the_layer_table_has_every_module_in_order() {
     let table = table();
-    let lib = read("src/lib.rs");
-    let mut declared: Vec<&str> = lib.lines().filter_map(declared_module).collect();
-    declared.retain(|&module| module != "deprecated");
+    let roots = read("src/lib.rs") + &read("src/engine/lib.rs");
+    let mut declared: Vec<&str> = roots.lines().filter_map(declared_module).collect();
+    declared.retain(|module| !["deprecated", "exports"].contains(module));
+    declared.push("slot");
     let mut listed: Vec<&str> = table.iter().map(|row| row.module.as_str()).collect();
     assert!(table.is_sorted_by_key(|row| &row.layer), "the table goes from L0 to L6");
     listed.sort_unstable();
@@ -235,21 +242,19 @@ fn the_layer_table_has_every_module_in_order() {
 
 #[test]
 fn layers_up_to_l4_enable_the_determinism_lint() {
+    const LINT: &str = "[deny(clippy::disallowed_types, clippy::disallowed_methods)]";
+    for root in ["src/slot/lib.rs", "src/engine/lib.rs"] {
+        assert!(read(root).contains(&format!("#!{LINT}")), "{root} needs #!{LINT}");
+    }
+    let mut layers = table();
+    layers.retain(|row| row.layer.as_str() <= "L4");
     let lib = read("src/lib.rs");
-    let lines: Vec<&str> = lib.lines().collect();
     let mut mistakes = Vec::new();
-    for row in table().iter().filter(|row| row.layer.as_str() <= "L4") {
-        let at = lines
-            .iter()
-            .position(|line| declared_module(line) == Some(&row.module))
-            .expect("in the table");
-        if lines[at - 1] != "#[deny(clippy::disallowed_types, clippy::disallowed_methods)]" {
-            mistakes.push(format!("{} ({})", row.module, row.layer));
+    for (above, line) in lib.lines().zip(lib.lines().skip(1)) {
+        let needs_lint = layers.iter().any(|row| declared_module(line) == Some(&row.module));
+        if needs_lint && above != format!("#{LINT}") {
+            mistakes.push(line.to_string());
         }
     }
-    no_mistakes(
-        "These modules of src/lib.rs need #[deny(clippy::disallowed_types, \
-         clippy::disallowed_methods)]:",
-        &mistakes,
-    );
+    no_mistakes(&format!("These modules of src/lib.rs need #{LINT}:"), &mistakes);
 }

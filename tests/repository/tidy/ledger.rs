@@ -206,7 +206,7 @@ fn stray_deviations(file: &str, text: &str) -> Vec<String> {
 
 /// Returns a path as shown in the book: `redis/bus/failover.rs`.
 fn short(file: &str) -> &str {
-    file.trim_start_matches("src/")
+    file.trim_start_matches("src/").trim_start_matches("engine/")
 }
 
 fn item_label(item: &Item) -> String {

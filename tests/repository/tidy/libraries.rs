@@ -127,7 +127,7 @@ fn the_page_of_client_libraries_is_up_to_date() {
     let frozen = simulate(folder.path(), CLUSTER, "pause");
     let measured = read("tests/packages/clients/gaps.py");
     let mut text = format!(
-        "<!-- Generated from src/redis/tools/clients/presets.rs by tests/repository/tidy/libraries.rs. Do not \
+        "<!-- Generated from src/engine/redis/tools/clients/presets.rs by tests/repository/tidy/libraries.rs. Do not \
          edit. -->\n# Client libraries in a failover\n\n\
          How long one worker cannot write after its master was killed or frozen, with the defaults \
          of each library. The cluster has three\nmasters with a replica each, and a node timeout of \

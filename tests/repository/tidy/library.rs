@@ -5,7 +5,11 @@ use std::collections::BTreeMap;
 use super::{read, root};
 
 /// Ends the search for a name among glob imports that form a cycle.
-const MAX_STEPS: u8 = 16;
+const MAX_STEPS: u8 = 24;
+
+/// The library's other crates: their names and folders.
+const CRATES: [(&str, &str); 2] = [(ENGINE, "src/engine"), ("slotscope_slot", "src/slot")];
+pub const ENGINE: &str = "slotscope_engine";
 
 /// The items of a module, without tests.
 pub struct Module {
@@ -23,7 +27,8 @@ pub struct Import {
     pub path: Vec<String>,
 }
 
-/// All modules by path. The root has an empty path.
+/// All modules by path. The root of `slotscope` has an empty path, and that of another crate its
+/// name.
 pub struct Library {
     pub modules: BTreeMap<String, Module>,
 }
@@ -43,9 +48,12 @@ pub fn join(module: &str, name: &str) -> String {
 
 /// Whether an item exists only in tests.
 fn is_test_only(attributes: &[syn::Attribute]) -> bool {
-    let is_test =
-        |a: &syn::Attribute| a.parse_args::<syn::Path>().is_ok_and(|p| p.is_ident("test"));
-    attributes.iter().any(|a| a.path().is_ident("cfg") && is_test(a))
+    has_attribute(attributes, "cfg", "test")
+}
+
+fn has_attribute(attributes: &[syn::Attribute], name: &str, argument: &str) -> bool {
+    let mut named = attributes.iter().filter(|a| a.path().is_ident(name));
+    named.any(|a| a.parse_args::<syn::Path>().is_ok_and(|path| path.is_ident(argument)))
 }
 
 /// Returns the attributes, visibility and name of a named item.
@@ -69,6 +77,16 @@ pub fn name_of(item: &syn::Item) -> Option<String> {
 
 pub fn is_public(visibility: &syn::Visibility) -> bool {
     matches!(visibility, syn::Visibility::Public(_))
+}
+
+/// Whether programs may use a field, method or constant of a public type. Hidden ones are internal.
+pub fn is_public_member(visibility: &syn::Visibility, attributes: &[syn::Attribute]) -> bool {
+    is_public(visibility) && !has_attribute(attributes, "doc", "hidden")
+}
+
+/// Returns the path of the crate that a module is in.
+pub fn crate_of(module: &str) -> &'static str {
+    CRATES.iter().map(|(name, _)| *name).find(|name| module.starts_with(name)).unwrap_or("")
 }
 
 fn imports(tree: &syn::UseTree, path: &[String], public: bool, found: &mut Vec<Import>) {
@@ -130,8 +148,11 @@ impl Module {
 impl Library {
     pub fn read() -> Library {
         let mut library = Library { modules: BTreeMap::new() };
-        let code = syn::parse_file(&read("src/lib.rs")).expect("Rust");
-        library.add("", "src/lib.rs", "src", code.items);
+        for (name, folder) in CRATES.into_iter().chain([("", "src")]) {
+            let file = format!("{folder}/lib.rs");
+            let code = syn::parse_file(&read(&file)).expect("Rust");
+            library.add(name, &file, folder, code.items);
+        }
         library
     }
 
@@ -198,7 +219,8 @@ impl Library {
         let Some((first, rest)) = path.split_first() else { return Some(Meaning::Module(key)) };
         let depth = depth.checked_sub(1)?;
         match first.as_str() {
-            "crate" => return self.find_within("", rest, depth),
+            "crate" => return self.find_within(crate_of(module), rest, depth),
+            name if name == crate_of(name) => return self.find_within(name, rest, depth),
             "self" => return self.find_within(module, rest, depth),
             "super" => {
                 let above = module.rsplit_once("::").map_or("", |(above, _)| above);

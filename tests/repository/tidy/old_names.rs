@@ -42,7 +42,8 @@ fn uses_of_old_names(mut library: Library) -> Vec<String> {
     for (name, module) in library.modules.iter().filter(|(name, _)| !has_old_names(name)) {
         let mut paths = Paths::default();
         for import in &module.imports {
-            let is_re_export = import.public && import.path.iter().any(|name| name == DEPRECATED);
+            let names_old_module = import.path.iter().any(|name| name == DEPRECATED);
+            let is_re_export = import.public && (names_old_module || name.starts_with("exports::"));
             if !is_re_export {
                 paths.add(&import.path);
             }

@@ -95,10 +95,10 @@ impl Output {
 
 /// Returns the types of each field of a fact, by field name.
 pub fn facts(reader: &mut Reader<'_>) -> Vec<Field> {
-    let Some((_, syn::Item::Enum(fact))) =
-        reader.library.find_type("trace::fact", &["Fact".into()])
+    let Some((module, syn::Item::Enum(fact))) =
+        reader.library.find_type("", &["trace".into(), "Fact".into()])
     else {
-        panic!("trace::fact has no enum Fact")
+        panic!("trace has no enum Fact")
     };
     let mut all: BTreeMap<String, Field> = BTreeMap::new();
     for field in fact.variants.iter().flat_map(|variant| &variant.fields) {
@@ -109,7 +109,7 @@ pub fn facts(reader: &mut Reader<'_>) -> Vec<Field> {
             ));
             continue;
         };
-        reader.field("trace::fact", &field.ty, &name, &meaning);
+        reader.field(module, &field.ty, &name, &meaning);
         let mut rows = std::mem::take(&mut reader.rows).into_iter();
         let Some(row) = rows.next() else { continue };
         for below in rows {

@@ -20,14 +20,15 @@ fn generated_header(what: &str) -> String {
 
 #[test]
 fn the_page_of_directives_is_up_to_date() {
-    let text = generated_header("src/params/table.rs") + &slotscope::params::reference_markdown();
+    let text =
+        generated_header("src/engine/params/table.rs") + &slotscope::params::reference_markdown();
     page("book/src/reference/directives.md", &text);
 }
 
 #[test]
 fn the_page_of_versions_is_up_to_date() {
-    let text =
-        generated_header("src/redis/rules/") + &slotscope::redis::rules::reference_markdown();
+    let text = generated_header("src/engine/redis/rules/")
+        + &slotscope::redis::rules::reference_markdown();
     page("book/src/reference/versions.md", &text);
 }
 
@@ -42,7 +43,7 @@ fn the_page_of_scenario_files_is_up_to_date() {
 
 #[test]
 fn the_page_of_faults_and_checks_is_up_to_date() {
-    let text = generated_header("src/hunt/swarm.rs and src/check/invariant")
+    let text = generated_header("src/hunt/swarm.rs and src/engine/check/invariant")
         + &slotscope::hunt::reference_markdown();
     page("book/src/reference/checks.md", &text);
 }
@@ -109,15 +110,15 @@ fn level(table: &str, fact: &str) -> String {
 }
 
 fn facts() -> String {
-    let text = read("src/trace/fact.rs");
+    let text = read("src/engine/trace/fact.rs");
     let code = syn::parse_file(&text).expect("Rust");
     let fact = code.items.iter().find_map(|item| match item {
         syn::Item::Enum(e) if e.ident == "Fact" => Some(e),
         _ => None,
     });
-    let table = read("src/trace/table.rs");
+    let table = read("src/engine/trace/table.rs");
     let mut sections = sections(&text).into_iter().peekable();
-    let mut out = generated_header("src/trace/fact.rs");
+    let mut out = generated_header("src/engine/trace/fact.rs");
     out.push_str(FACTS_INTRODUCTION);
     for variant in &fact.expect("the enum Fact").variants {
         let line = variant.ident.span().start().line;

@@ -11,15 +11,15 @@ use super::{files_ending, no_mistakes, read};
 const SCREENS: &[&str] = &["src/player", "src/tui", "src/web"];
 /// The files whose descriptions of a run appear on the screens.
 const DESCRIPTIONS: &[&str] = &[
-    "src/check/expect.rs",
-    "src/check/observation.rs",
+    "src/engine/check/expect.rs",
+    "src/engine/check/observation.rs",
     "src/explain/sentinel/steps.rs",
     "src/explain/steps.rs",
-    "src/trace/phase.rs",
-    "src/world/probe/health.rs",
-    "src/world/probe/inspect/mod.rs",
-    "src/world/probe/no_cluster.rs",
-    "src/world/probe/view.rs",
+    "src/engine/trace/phase.rs",
+    "src/engine/world/probe/health.rs",
+    "src/engine/world/probe/inspect/mod.rs",
+    "src/engine/world/probe/no_cluster.rs",
+    "src/engine/world/probe/view.rs",
 ];
 
 /// Tests, and files whose texts only the command line prints.
@@ -256,7 +256,7 @@ fn texts_about_a_run_are_translated() {
 fn events_are_translated() {
     let mut report = Report::default();
     for name in ["table", "text", "sentinel", "thought"] {
-        let path = format!("src/trace/{name}.rs");
+        let path = format!("src/engine/trace/{name}.rs");
         report.add(&path, &translated(&texts_in_file(&path, &read(&path))));
     }
     no_mistakes("Events without a valid translation:", &report.mistakes);

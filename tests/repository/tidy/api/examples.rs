@@ -65,6 +65,7 @@ fn finds_types_that_grew_or_changed() {
         ("Ipv4Addr", "Ipv4Addr, port: u16", "redis::Addr has a new field: port"),
         ("pub fn text", "fn text", "fn redis::Addr::text(&self)"),
         ("at: u64", "at: crate::redis::Addr", "field world::Step.at: u64"),
+        ("pub fn text", "#[doc(hidden)] pub fn text", "fn redis::Addr::text(&self)"),
         ("pub i8", "pub u8", "field _::Token.0: i8"),
     ] {
         assert_eq!(breaks_after(old, new), [message]);

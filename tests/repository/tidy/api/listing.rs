@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::macros::collect_declared_names;
 use super::spelling::{Tokens, full_name, generics, one_line, resolved, signature, split, tokens};
 use crate::repository::tidy::library::{
-    Library, Meaning, head, is_public, join, name_of, segments, split_path,
+    Library, Meaning, head, is_public, is_public_member, join, name_of, segments, split_path,
 };
 
 /// The module that may change, except for the types that other modules expose.
@@ -104,7 +104,7 @@ impl<'a> Listing<'a> {
             types: BTreeMap::new(),
             names: meanings_of_names(library),
         };
-        listing.add_module("", "", None);
+        listing.add_module("", "");
         listing.add_exposed_types();
         listing
     }
@@ -113,9 +113,9 @@ impl<'a> Listing<'a> {
     fn add_exposed_types(&mut self) {
         let words = self.types.values().flatten().flatten();
         let exposed: BTreeSet<String> = words.filter(|word| word.contains("::")).cloned().collect();
-        if self.library.modules.contains_key(INTERNAL) {
+        if let Some(Meaning::Module(internal)) = self.library.find("", &split_path(INTERNAL)) {
             self.is_promising = false;
-            self.add_module(INTERNAL, INTERNAL, None);
+            self.add_module(internal, INTERNAL);
             self.is_promising = true;
         }
         for definition in exposed {
@@ -170,39 +170,59 @@ impl<'a> Listing<'a> {
             .map_or_else(|| vec!["Self".into()], |(home, item)| full_name(home, item))
     }
 
-    /// Adds all public items of a module under the path `shown`. `by` is the module that re-exports
-    /// them with a glob; its own names take precedence.
-    fn add_module(&mut self, module: &str, shown: &str, by: Option<&str>) {
+    /// Adds all public items of a module under the path `shown`.
+    fn add_module(&mut self, module: &str, shown: &str) {
+        self.add_names(module, shown, &|_| true);
+    }
+
+    /// Adds some public items of a module under the path `shown`.
+    fn add_names(&mut self, module: &str, shown: &str, is_wanted: &dyn Fn(&str) -> bool) {
         let library = self.library;
-        let hidden = |name: &str| by.is_some_and(|by| library.modules[by].declares(name));
         for item in &library.modules[module].items {
             match item {
                 syn::Item::Macro(m) if !m.mac.path.is_ident("macro_rules") => {
                     let mut names = Vec::new();
                     collect_declared_names(m.mac.tokens.clone(), &mut names);
-                    for name in &names {
+                    for name in names.iter().filter(|name| is_wanted(name)) {
                         self.add(module, format!("made {}", join(shown, name)));
                     }
                 }
                 item if head(item)
-                    .is_some_and(|(_, vis, name)| is_public(vis) && !hidden(&name)) =>
+                    .is_some_and(|(_, vis, name)| is_public(vis) && is_wanted(&name)) =>
                 {
                     self.add_item(module, item, shown, None)
                 }
                 _ => {}
             }
         }
-        for (name, path) in library.exports(module).filter(|(name, _)| !hidden(name)) {
-            match library.find(module, path) {
-                Some(Meaning::Module(m)) if name == "*" => self.add_module(m, shown, Some(module)),
-                Some(Meaning::Module(m)) => {
-                    let path = join(shown, name);
-                    self.add(module, format!("mod {path}"));
-                    self.add_module(m, &path, None);
-                }
-                Some(Meaning::Item(home, item)) => self.add_item(home, item, shown, Some(name)),
-                None => self.add(module, format!("made {}", join(shown, name))),
+        for (name, path) in library.exports(module) {
+            if name == "*"
+                && let Some(Meaning::Module(from)) = library.find(module, path)
+            {
+                // The module's own names take precedence.
+                let own = &library.modules[module];
+                self.add_names(from, shown, &|name| is_wanted(name) && !own.declares(name));
+            } else if is_wanted(name) {
+                self.add_re_export(module, path, shown, name);
             }
+        }
+    }
+
+    /// Adds what `pub use path as name` exports from `module`.
+    fn add_re_export(&mut self, module: &str, path: &[String], shown: &str, name: &str) {
+        match self.library.find(module, path) {
+            // A function may have the name of its module, and either of them may be private.
+            Some(Meaning::Module(_)) if path[0] == ENGINE => {
+                let parent = path[..path.len() - 1].join("::");
+                self.add_names(&parent, shown, &|other| other == name);
+            }
+            Some(Meaning::Module(exported)) => {
+                let path = join(shown, name);
+                self.add(module, format!("mod {path}"));
+                self.add_module(exported, &path);
+            }
+            Some(Meaning::Item(home, item)) => self.add_item(home, item, shown, Some(name)),
+            None => self.add(module, format!("made {}", join(shown, name))),
         }
     }
 
@@ -220,7 +240,7 @@ impl<'a> Listing<'a> {
             syn::Item::Mod(_) if path == INTERNAL => {}
             syn::Item::Mod(_) => {
                 self.add(home, format!("mod {path}"));
-                self.add_module(&join(home, &own), &path, None);
+                self.add_module(&join(home, &own), &path);
             }
             syn::Item::Const(item) => {
                 self.add(home, format!("const {path}: {}", one_line(&*item.ty)))
@@ -247,7 +267,7 @@ impl<'a> Listing<'a> {
             syn::Item::Struct(item) => {
                 self.add(home, format!("struct {path}{}", generics(&item.generics)));
                 for (position, field) in item.fields.iter().enumerate() {
-                    if is_public(&field.vis) {
+                    if is_public_member(&field.vis, &field.attrs) {
                         self.add_field(home, &path, position, field);
                     }
                 }
@@ -296,10 +316,12 @@ impl<'a> Listing<'a> {
             }
             for part in &block.items {
                 match part {
-                    syn::ImplItem::Fn(method) if is_public(&method.vis) => {
+                    syn::ImplItem::Fn(method) if is_public_member(&method.vis, &method.attrs) => {
                         self.add_method(module, path, &method.sig);
                     }
-                    syn::ImplItem::Const(constant) if is_public(&constant.vis) => {
+                    syn::ImplItem::Const(constant)
+                        if is_public_member(&constant.vis, &constant.attrs) =>
+                    {
                         self.add(
                             module,
                             format!("const {path}::{}: {}", constant.ident, one_line(&constant.ty)),

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::listing::{Listing, field_name};
-use crate::repository::tidy::library::is_public;
+use crate::repository::tidy::library::is_public_member;
 
 struct Shape {
     /// `variant` or `field`.
@@ -75,7 +75,8 @@ fn shapes_of(path: &str, item: &syn::Item) -> Vec<(String, Shape)> {
     let mut found = Vec::new();
     if let syn::Item::Struct(item) = item {
         let mut shape = Shape::of_fields(&item.fields, &item.attrs);
-        shape.has_private_field = item.fields.iter().any(|field| !is_public(&field.vis));
+        shape.has_private_field =
+            item.fields.iter().any(|field| !is_public_member(&field.vis, &field.attrs));
         found.push((path.to_string(), shape));
     }
     if let syn::Item::Enum(item) = item {

@@ -1,0 +1,8 @@
+//! Tells the program's build script where the source of the preloaded library is. In packaged
+//! crates, no relative path leads there.
+
+fn main() {
+    let crate_folder = std::env::current_dir().expect("cargo runs this in the crate's folder");
+    println!("cargo::metadata=real_server={}", crate_folder.join("real_server").display());
+    println!("cargo::rerun-if-changed=build.rs");
+}

@@ -1,0 +1,25 @@
+//! The engine of Slotscope: Redis and Sentinel as state machines, the world that they run in, and
+//! the checks of a run.
+//!
+//! **This crate is internal. Use the package `slotscope` instead.** That exports the items which
+//! releases keep. Everything else here is public only for Slotscope's own tools, and may change in
+//! any release. So may the methods, fields and constants that are `#[doc(hidden)]`.
+//!
+//! It is a crate of its own so that it can be optimised while the tools are not.
+
+#![deny(unsafe_code)]
+#![deny(clippy::disallowed_types, clippy::disallowed_methods)]
+
+pub mod base;
+pub mod check;
+pub mod params;
+pub mod real_server;
+pub mod redis;
+pub mod redis_output;
+pub mod rerun;
+pub mod resp;
+pub mod service;
+pub mod trace;
+pub mod world;
+
+use slotscope_slot as slot;

@@ -1,0 +1,28 @@
+//! L4: what would happen if? Repeats a plan with a change, or continues a copy of a world, and
+//! measures the [`Harm`]. This module has no sentences.
+//!
+//! | question | start with |
+//! | --- | --- |
+//! | What would the run have cost with another plan? | [`Repeat`] |
+//! | Is that less than before, or only chance? | `gain` |
+//! | What happens if I do this now? | [`Branch`] |
+//! | Would it survive the loss of a master, host or zone? | `readiness` |
+//!
+//! A [`Budget`] limits the work. It counts events, so that an answer is the same on every machine
+//! and with any number of threads.
+
+mod branch;
+mod budget;
+pub mod gain;
+mod harm;
+pub mod readiness;
+mod repeat;
+mod sliced;
+mod workers;
+
+pub use branch::{Branch, continue_run};
+pub use budget::Budget;
+pub use harm::{Amount, Harm, HarmKind};
+pub use repeat::{Repeat, Rerun};
+pub use sliced::SlicedRun;
+pub use workers::{OneByOne, Workers, map_with};

@@ -1,0 +1,112 @@
+//! If a master, host or zone died now, would writes come back, and with the data? This finds out by
+//! killing it in a copy of the world. Nobody repairs anything there, and no further step happens.
+
+mod drill;
+mod ties;
+
+use std::collections::BTreeSet;
+
+use super::Budget;
+use super::budget::Spent;
+use crate::base::{Dur, Id as _};
+use crate::service::{Reason, RunningAccount, Service};
+use crate::trace::HostId;
+use crate::world::{World, plan::Place};
+use drill::Death;
+
+pub use drill::Drill;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Victim {
+    /// Its process is killed.
+    Master(HostId),
+    /// Its machines lose power, as do those of a zone.
+    Host(String),
+    Zone(String),
+}
+
+/// The best comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Readiness {
+    Ready {
+        downtime: Dur,
+    },
+    /// Writes come back, on a successor that lacks a part of its master's stream.
+    LosesData {
+        downtime: Dur,
+    },
+    NoRecovery,
+}
+
+impl Victim {
+    /// Returns the present masters, and the hosts and zones in which something runs.
+    pub fn all(w: &World) -> Vec<Victim> {
+        let masters = masters(&Service::of(w));
+        let mut victims = BTreeSet::from_iter(masters.into_iter().map(Victim::Master));
+        for node in w.node_hosts().filter(|&node| w.hosts[node].is_up()) {
+            let Place { host, zone, .. } = &w.plan.nodes[node.index()].place;
+            victims.extend(host.clone().map(Victim::Host));
+            victims.extend(zone.clone().map(Victim::Zone));
+        }
+        Vec::from_iter(victims)
+    }
+
+    fn includes(&self, w: &World, node: HostId) -> bool {
+        let place = &w.plan.nodes[node.index()].place;
+        match self {
+            Victim::Master(master) => *master == node,
+            Victim::Host(name) => place.host.as_ref() == Some(name),
+            Victim::Zone(name) => place.zone.as_ref() == Some(name),
+        }
+    }
+}
+
+/// Returns the readiness for each victim. `None` if the budget has run out before.
+pub fn readiness(w: &World, victims: &[Victim], budget: &mut Budget<'_>) -> Vec<Option<Readiness>> {
+    budget.spend(victims, w.dispatched(), |victim, limit| kill(w, victim, limit))
+}
+
+/// What has come of killing some processes.
+#[derive(Clone, Copy, Debug)]
+pub struct Aftermath {
+    pub readiness: Readiness,
+    /// Why writes fail in the end, if they do.
+    pub reason: Option<Reason>,
+}
+
+/// Like [`readiness`], for any sets of processes. Where chance would choose between replicas with
+/// different settings, each gets its turn, and the worst outcome counts.
+pub fn readiness_without(
+    w: &World,
+    losses: &[Vec<HostId>],
+    budget: &mut Budget<'_>,
+) -> Vec<Option<Aftermath>> {
+    budget.spend(losses, w.dispatched(), |nodes, limit| worst_aftermath(w, nodes, limit))
+}
+
+fn worst_aftermath(w: &World, nodes: &[HostId], limit: u64) -> Spent<Aftermath> {
+    let mut aftermaths = Vec::new();
+    let mut events = 0;
+    for passed_over in ties::ways_to_break_ties(w, nodes) {
+        let before = ties::without_failover_by(w, &passed_over);
+        let mut drill = Drill::strike(&before, nodes, Death::Kill, RunningAccount::default());
+        let readiness = drill.advance(&before, limit.saturating_sub(events), |_| {});
+        events += drill.world.dispatched() - w.dispatched();
+        let Some(readiness) = readiness else { return Spent { answer: None, events } };
+        let reason = drill.service().causes.first().map(|cause| cause.reason);
+        aftermaths.push(Aftermath { readiness, reason });
+    }
+    Spent { answer: aftermaths.into_iter().max_by_key(|it| it.readiness), events }
+}
+
+/// Returns the masters to which clients can write.
+pub fn masters(service: &Service) -> Vec<HostId> {
+    let writers = service.writers.iter().copied();
+    writers.filter(|master| !service.cut_off_rivals.contains(master)).collect()
+}
+
+fn kill(original: &World, victim: &Victim, limit: u64) -> Spent<Readiness> {
+    let mut drill = Drill::begin(original, victim, RunningAccount::default());
+    let answer = drill.advance(original, limit, |_| {});
+    Spent { answer, events: drill.world.dispatched() - original.dispatched() }
+}

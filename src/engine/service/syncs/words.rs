@@ -1,0 +1,48 @@
+//! The words for the causes of full synchronisations.
+
+use super::SyncCause;
+use crate::base::{Localized, localized};
+
+impl SyncCause {
+    /// The English one is used in JSON and in the names of metrics.
+    pub fn name(self) -> Localized {
+        match self {
+            SyncCause::NoHistory => localized("no history", "没有复制历史"),
+            SyncCause::OtherHistory => localized("other history", "复制历史不同"),
+            SyncCause::Backlog => localized("backlog", "积压缓冲区不足"),
+            SyncCause::OutputBuffer => localized("output buffer", "输出缓冲区已满"),
+            SyncCause::Timeout => localized("timeout", "超时"),
+            SyncCause::Interrupted => localized("interrupted", "被中断"),
+            SyncCause::Unknown => localized("unknown", "原因不明"),
+        }
+    }
+
+    pub fn clause(self) -> Localized {
+        match self {
+            SyncCause::NoHistory => localized(
+                "the replica had no offset to continue from",
+                "从节点没有可以接续的偏移量",
+            ),
+            SyncCause::OtherHistory => localized(
+                "the replication id and offset of the replica were not in its master's history",
+                "从节点的复制 ID 和偏移量不在主节点的复制历史里",
+            ),
+            SyncCause::Backlog => localized(
+                "the replica had missed more than `repl-backlog-size` holds",
+                "从节点落下的数据超过了 `repl-backlog-size`",
+            ),
+            SyncCause::OutputBuffer => localized(
+                "`client-output-buffer-limit` ended the one before",
+                "上一次同步因 `client-output-buffer-limit` 而中止",
+            ),
+            SyncCause::Timeout => localized(
+                "`repl-timeout` ended the one before",
+                "上一次同步因 `repl-timeout` 而中止",
+            ),
+            SyncCause::Interrupted => {
+                localized("the one before lost its connection", "上一次同步的连接断开了")
+            }
+            SyncCause::Unknown => localized("see the logs (`--log`)", "请查看日志（`--log`）"),
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Matches log messages against patterns.
+//!
+//! `%` matches a number, `@` a node id with an optional name in brackets, and `~` any text. One
+//! pattern covers all versions: `master` also matches `primary`, `replica` matches `slave`, `redis`
+//! matches `valkey`, and case is ignored. Trailing text is ignored unless the pattern ends with
+//! `$`.
+
+/// The number of hex digits in the id of a node or a sentinel.
+const ID_LEN: usize = 40;
+
+/// Synonyms. If a pattern contains the first word of a pair, the second word also matches.
+const SYNONYMS: [(&[u8], &[u8]); 3] =
+    [(b"master", b"primary"), (b"replica", b"slave"), (b"redis", b"valkey")];
+
+fn matches_phrase<'a>(mut phrase: &[u8], mut text: &'a str, captured: &mut Captures<'a>) -> bool {
+    loop {
+        let Some((&first, rest)) = phrase.split_first() else { return true };
+        match first {
+            b'$' => return text.is_empty(),
+            b'%' => {
+                let sign_len = usize::from(text.starts_with('-'));
+                let digits = text[sign_len..].bytes().take_while(u8::is_ascii_digit).count();
+                let Ok(number) = text[..sign_len + digits].parse() else { return false };
+                captured.numbers[captured.filled.numbers] = number;
+                captured.filled.numbers += 1;
+                text = &text[sign_len + digits..];
+            }
+            b'@' => {
+                let Some(id) = text.get(..ID_LEN).filter(|id| is_id(id)) else { return false };
+                captured.ids[captured.filled.ids] = id;
+                captured.filled.ids += 1;
+                text = &text[ID_LEN..];
+                if text.starts_with(" (")
+                    && let Some((_, after_name)) = text.split_once(')')
+                {
+                    text = after_name;
+                }
+            }
+            b'~' => return matches_after_any_text(rest, text, captured),
+            _ => {
+                let synonym = SYNONYMS.iter().find(|(word, synonym)| {
+                    starts_with_word(phrase, word) && starts_with_word(text.as_bytes(), synonym)
+                });
+                if let Some((word, synonym)) = synonym {
+                    phrase = &phrase[word.len()..];
+                    text = &text[synonym.len()..];
+                    continue;
+                }
+                if !text.as_bytes().first().is_some_and(|b| b.eq_ignore_ascii_case(&first)) {
+                    return false;
+                }
+                text = &text[1..];
+            }
+        }
+        phrase = rest;
+    }
+}
+
+/// The text captured by a pattern's placeholders, in order.
+#[derive(Default)]
+pub struct Captures<'a> {
+    ids: [&'a str; 2],
+    pub words: [&'a str; 2],
+    pub numbers: [i64; 3],
+    filled: Filled,
+}
+
+/// The number of captures of each kind so far.
+#[derive(Clone, Copy, Default)]
+struct Filled {
+    ids: usize,
+    words: usize,
+    numbers: usize,
+}
+
+impl<'a> Captures<'a> {
+    pub(super) fn ids(&self) -> &[&'a str] {
+        &self.ids[..self.filled.ids]
+    }
+}
+
+/// Matches a text against a pattern.
+pub fn captures<'a>(phrase: &str, text: &'a str) -> Option<Captures<'a>> {
+    let mut captured = Captures::default();
+    matches_phrase(phrase.as_bytes(), text, &mut captured).then_some(captured)
+}
+
+/// Matches `~`, which captures the shortest text that lets the `rest` of the pattern match.
+fn matches_after_any_text<'a>(rest: &[u8], text: &'a str, captured: &mut Captures<'a>) -> bool {
+    let before = captured.filled;
+    for end in text.char_indices().map(|(i, _)| i).chain([text.len()]) {
+        captured.filled = Filled { words: before.words + 1, ..before };
+        if matches_phrase(rest, &text[end..], captured) {
+            if let Some(word) = captured.words.get_mut(before.words) {
+                *word = &text[..end];
+            }
+            return true;
+        }
+    }
+    false
+}
+
+fn starts_with_word(text: &[u8], word: &[u8]) -> bool {
+    text.len() >= word.len() && text[..word.len()].eq_ignore_ascii_case(word)
+}
+
+/// Returns whether the word is a node or sentinel id: 40 hex digits.
+pub fn is_id(word: &str) -> bool {
+    word.len() == ID_LEN && word.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'))
+}

@@ -1,0 +1,71 @@
+//! The data that a node has in memory, or would load from its files.
+
+use super::World;
+use crate::base::Id as _;
+use crate::params::Config;
+use crate::redis::data::keyspace::Databases;
+use crate::redis::{ReplId, StoredData};
+use crate::trace::HostId;
+
+/// The data of a running node, or the data that a stopped node would load.
+#[derive(Clone, Copy, Default)]
+pub struct Dataset<'a> {
+    pub data: Option<&'a Databases>,
+    /// The replication id and offset of the data, if known.
+    pub position: Option<(ReplId, i64)>,
+}
+
+impl Dataset<'_> {
+    pub fn keys(self) -> u64 {
+        self.data.map_or(0, |data| data.keys_and_bytes().0)
+    }
+}
+
+impl World {
+    /// Returns the keys and values of a running server.
+    #[doc(hidden)]
+    pub fn db(&self, host: HostId) -> Option<&Databases> {
+        let server = self.server(host)?;
+        match &self.hosts[host].real {
+            Some(real) => real.data().map(|data| &**data),
+            None => Some(&server.db),
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn dataset(&self, host: HostId) -> Dataset<'_> {
+        let disk = &self.hosts[host].disk;
+        if let Some(s) = self.server(host).filter(|s| !s.loading) {
+            return Dataset { data: self.db(host), position: Some((s.repl.replid, s.repl.offset)) };
+        }
+        // With `appendonly yes`, Redis ignores the dump file.
+        if self.saved_config(host).appendonly {
+            let data = match disk.aof.as_ref().map(|aof| &aof.written) {
+                Some(StoredData::Data(data)) => Some(&**data),
+                _ => None,
+            };
+            return Dataset { data, position: None };
+        }
+        let Some(rdb) = &disk.rdb else { return Dataset::default() };
+        Dataset { data: Some(&rdb.data), position: rdb.repl.map(|(id, offset, _)| (id, offset)) }
+    }
+
+    /// Returns whether the replication stream of a running node has passed through a dataset.
+    #[doc(hidden)]
+    pub fn continues_stream(&self, node: HostId, earlier: Dataset<'_>) -> bool {
+        let (Some(server), Some((id, offset))) = (self.server(node), earlier.position) else {
+            return false;
+        };
+        let repl = &server.repl;
+        let is_in_current_history = id == repl.replid && offset <= repl.offset;
+        let is_in_previous_history =
+            id == repl.replid2 && repl.second_offset.is_some_and(|end| offset < end);
+        is_in_current_history || is_in_previous_history
+    }
+
+    /// Returns the configuration with which a node would start.
+    #[doc(hidden)]
+    pub fn saved_config(&self, host: HostId) -> &Config {
+        self.hosts[host].disk.conf.as_ref().unwrap_or(&self.plan.nodes[host.index()].conf)
+    }
+}

@@ -1,0 +1,333 @@
+//! The history of a run for the timeline chart: one lane per node, and the phases of each failover.
+//!
+//! It is built from recorded facts only, incrementally as the run continues.
+
+mod disagreements;
+mod failovers;
+mod read;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+
+use super::view::{Process, Role};
+use crate::base::{Id, SimTime};
+use crate::redis::{Addr, registry::Registry};
+use crate::trace::phase::{Milestones, Phase};
+use crate::trace::{Event, FactId, HostId, sentinel::Place};
+use crate::world::plan::{NodeSpec, Plan};
+use crate::world::timeline::Timeline;
+
+/// How sure an observer is that a node has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Doubt {
+    Pfail,
+    Fail,
+}
+
+impl Doubt {
+    /// Reads an opinion of [`Lane::opinions`].
+    fn of(is_fail: bool) -> Doubt {
+        if is_fail { Doubt::Fail } else { Doubt::Pfail }
+    }
+}
+
+/// A node's state during one interval of the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LaneState {
+    pub process: Process,
+    pub role: Role,
+    /// Whether the node reports cluster_state:ok.
+    pub state_ok: bool,
+    /// Whether a full resynchronisation is in progress.
+    pub syncing: bool,
+    /// Number of running nodes that consider this node PFAIL.
+    pub suspected_by: u16,
+    /// Number of running nodes that consider this node FAIL.
+    pub failed_by: u16,
+}
+
+/// The kind of event that a mark on a lane represents.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MarkKind {
+    /// The process was killed or exited, or its machine crashed.
+    Down,
+    Started,
+    Paused,
+    Resumed,
+    Command,
+    ElectionStarted,
+    Voted,
+    Won,
+    /// A master became a replica.
+    Demoted,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Mark {
+    pub at: SimTime,
+    pub kind: MarkKind,
+    pub fact: FactId,
+}
+
+/// The history of one node.
+#[derive(Clone, Debug, Default)]
+pub struct Lane {
+    /// The node's states, each with its start time.
+    pub states: Vec<(SimTime, LaneState)>,
+    pub marks: Vec<Mark>,
+    /// Changes in other nodes' opinions of this one, as (time, other node, opinion). The opinion is
+    /// `Some(true)` for FAIL, `Some(false)` for PFAIL and `None` for neither.
+    pub opinions: Vec<(SimTime, HostId, Option<bool>)>,
+}
+
+/// The timestamps of one failover's phases. Each is `None` if the phase has not been reached or was
+/// not observed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct FailoverPhases {
+    pub victim: HostId,
+    pub winner: Option<HostId>,
+    /// When the fault that caused the failover happened, if one was recorded.
+    pub fault: Option<SimTime>,
+    /// When a node first considered the failed master PFAIL.
+    pub suspected: Option<SimTime>,
+    /// When a node first considered the failed master FAIL.
+    pub failed: Option<SimTime>,
+    /// When the winner's election began. With sentinels, when the latest election began, even if
+    /// nobody has won yet.
+    pub election: Option<SimTime>,
+    pub won: Option<SimTime>,
+    /// The last time a node or sentinel learned of the new master, or a node's cluster state
+    /// returned to ok.
+    pub spread: Option<SimTime>,
+}
+
+impl FailoverPhases {
+    /// Returns the name, start and end of each phase.
+    pub fn phases(&self) -> Vec<(&'static str, SimTime, SimTime)> {
+        let name = |phase: Phase| match phase {
+            Phase::Agreement | Phase::Detection => "agree",
+            Phase::ElectionDelay => "delay",
+            Phase::Votes => "vote",
+            Phase::Propagation => "spread",
+            _ => phase.key(false),
+        };
+        let phases = self.milestones().phases().into_iter();
+        phases.map(|time| (name(time.phase), time.from, time.to)).collect()
+    }
+
+    /// With sentinels, the votes last until the promotion.
+    fn milestones(&self) -> Milestones {
+        Milestones {
+            began: self.fault,
+            suspected: self.suspected,
+            failed: self.failed,
+            asked: self.election,
+            promoted: self.won,
+            propagated: self.spread,
+            ..Milestones::default()
+        }
+    }
+
+    /// Returns the earliest and latest of the known timestamps.
+    pub fn extent(&self) -> Option<(SimTime, SimTime)> {
+        let times = [self.fault, self.suspected, self.failed, self.election, self.won, self.spread];
+        times.into_iter().flatten().next().zip(times.into_iter().flatten().next_back())
+    }
+
+    fn is_over(&self) -> bool {
+        self.won.is_some()
+    }
+}
+
+/// Data for the timeline chart: a lane for each node, and the phases of each failover.
+#[derive(Clone, Debug, Default)]
+pub struct Lanes {
+    pub lanes: Vec<Lane>,
+    pub failovers: Vec<FailoverPhases>,
+    /// The winner and the milestones of each completed failover, from an analysis of the whole
+    /// trace. The layers above fill this in.
+    #[doc(hidden)]
+    pub explained: Vec<(HostId, Milestones)>,
+    /// In the order of `lanes`.
+    nodes: Vec<PlannedNode>,
+    /// Events that started a disagreement between nodes about a failure, the owner of slots, or the
+    /// cluster state.
+    pub disagreements: Vec<FactId>,
+    /// Nodes about which the others currently disagree.
+    disputed: BTreeSet<HostId>,
+    states_differ: bool,
+    /// Number of facts processed so far.
+    done: usize,
+    /// Current suspicions, keyed by (suspected node, observer).
+    opinions: BTreeMap<(HostId, HostId), Doubt>,
+    /// When each node stopped responding.
+    faults: BTreeMap<HostId, SimTime>,
+    /// When each link was cut, keyed by (sender, receiver).
+    cuts: BTreeMap<(HostId, HostId), SimTime>,
+    /// When each replica last began an election.
+    elections: BTreeMap<HostId, SimTime>,
+}
+
+/// What the lanes need to know about a node beyond the trace.
+#[derive(Clone, Debug)]
+struct PlannedNode {
+    addr: Addr,
+    has_cluster_state: bool,
+}
+
+impl PlannedNode {
+    fn of(node: &NodeSpec) -> PlannedNode {
+        let has_cluster_state = node.conf.cluster_enabled && node.sentinel.is_none();
+        PlannedNode { addr: node.addr(), has_cluster_state }
+    }
+}
+
+impl Lanes {
+    pub fn new(plan: &Plan) -> Lanes {
+        let nodes = plan.nodes.len();
+        let state = LaneState {
+            process: Process::Stopped,
+            role: Role::Master,
+            state_ok: false,
+            syncing: false,
+            suspected_by: 0,
+            failed_by: 0,
+        };
+        let lane = Lane { states: vec![(SimTime::ZERO, state)], ..Lane::default() };
+        Lanes {
+            lanes: vec![lane; nodes],
+            nodes: plan.nodes.iter().map(PlannedNode::of).collect(),
+            ..Lanes::default()
+        }
+    }
+
+    /// Returns the failovers with at least one complete phase.
+    pub fn shown_failovers(&self) -> impl Iterator<Item = &FailoverPhases> {
+        self.failovers.iter().filter(|f| !self.milestones(f).outage_phases().is_empty())
+    }
+
+    /// Returns the milestones of a failover: the explained ones or, until then, those seen here.
+    #[doc(hidden)]
+    pub fn milestones(&self, failover: &FailoverPhases) -> Milestones {
+        let is_it = |(winner, times): &&(HostId, Milestones)| {
+            failover.winner == Some(*winner) && failover.won == times.promoted
+        };
+        self.explained.iter().find(is_it).map_or_else(|| failover.milestones(), |(_, times)| *times)
+    }
+
+    /// Returns the number of facts processed so far.
+    pub fn done(&self) -> usize {
+        self.done
+    }
+
+    /// Returns a node's state at time `t`.
+    pub fn at(&self, node: usize, t: SimTime) -> LaneState {
+        let states = &self.lanes[node].states;
+        let later = states.partition_point(|(at, _)| *at <= t);
+        let (_, state) = states[later.saturating_sub(1)];
+        state
+    }
+
+    /// Returns the history of `node` as seen by `by`, except for the role, which is always the
+    /// actual one.
+    ///
+    /// The process is shown as up while `by` is running, and as off otherwise. `suspected_by` and
+    /// `failed_by` are 1 if `by` considers the node PFAIL or FAIL, respectively.
+    pub fn as_seen(&self, node: usize, by: usize) -> Vec<(SimTime, LaneState)> {
+        let lane = &self.lanes[node];
+        if node == by {
+            let mine = |s: &LaneState| LaneState { suspected_by: 0, failed_by: 0, ..*s };
+            return lane.states.iter().map(|(at, s)| (*at, mine(s))).collect();
+        }
+        let mut opinions = Vec::new();
+        for &(at, holder, is_fail) in &lane.opinions {
+            if holder.index() == by {
+                opinions.push((at, is_fail.map(Doubt::of)));
+            }
+        }
+        let mut times = BTreeSet::from_iter(opinions.iter().map(|(at, _)| *at));
+        times.extend(lane.states.iter().chain(&self.lanes[by].states).map(|(at, _)| *at));
+
+        let mut opinions = opinions.into_iter().peekable();
+        let mut opinion = None;
+        let mut out: Vec<(SimTime, LaneState)> = Vec::new();
+        for at in times {
+            while let Some((_, newer)) = opinions.next_if(|(since, _)| *since <= at) {
+                opinion = newer;
+            }
+            let holder_runs = self.at(by, at).process.runs();
+            let state = LaneState {
+                process: if holder_runs { Process::Up } else { Process::Off },
+                role: self.at(node, at).role,
+                state_ok: true,
+                syncing: false,
+                suspected_by: u16::from(holder_runs && opinion == Some(Doubt::Pfail)),
+                failed_by: u16::from(holder_runs && opinion == Some(Doubt::Fail)),
+            };
+            if out.last().is_none_or(|(_, last)| *last != state) {
+                out.push((at, state));
+            }
+        }
+        out
+    }
+
+    /// Reads all events up to the formation of the deployment, then sets the nodes' initial roles,
+    /// which are not in the trace.
+    pub fn begin(&mut self, run: &Timeline, formed: SimTime, roles: &[Role]) {
+        let upto = run.record().partition_point(|e| e.at <= formed);
+        self.read(&run.record()[..upto], run.names());
+        for (i, &role) in roles.iter().enumerate().filter(|(_, r)| **r != Role::Unknown) {
+            self.set_role(i, formed, role);
+        }
+    }
+
+    /// Sets a node's role from time `at` onwards.
+    pub fn set_role(&mut self, node: usize, at: SimTime, role: Role) {
+        self.update_state(HostId::new(node), at, |state| state.role = role);
+    }
+
+    /// Processes the facts added since the last call. `events` is the run's complete trace.
+    pub fn read(&mut self, events: &[Event], names: &Registry) {
+        for (i, e) in events.iter().enumerate().skip(self.done) {
+            self.read_fact(FactId::new(i), e, names);
+            self.note_disagreement(FactId::new(i), &e.fact, names);
+        }
+        self.done = self.done.max(events.len());
+    }
+
+    fn has_lane(&self, host: HostId) -> bool {
+        host.index() < self.lanes.len()
+    }
+
+    fn host_at(&self, place: Place) -> Option<HostId> {
+        let addr = Addr::from(place);
+        self.nodes.iter().position(|node| node.addr == addr).map(HostId::new)
+    }
+
+    fn current_state(&self, host: HostId) -> LaneState {
+        let (_, state) = self.lanes[host.index()].states.last().expect("a lane has a first state");
+        *state
+    }
+
+    fn update_state(&mut self, host: HostId, at: SimTime, update: impl Fn(&mut LaneState)) {
+        let Some(lane) = self.lanes.get_mut(host.index()) else { return };
+        // The end of a slow command is recorded in advance, so there may already be later states.
+        // Apply the change to those too.
+        let later = lane.states.partition_point(|(since, _)| *since <= at);
+        for (_, state) in &mut lane.states[later..] {
+            update(state);
+        }
+        let (last_at, last) = lane.states[later - 1];
+        let mut state = last;
+        update(&mut state);
+        if last_at == at {
+            lane.states[later - 1] = (at, state);
+        } else if state != last {
+            lane.states.insert(later, (at, state));
+        }
+    }
+}
+
+fn pairs_starting_with(host: HostId) -> RangeInclusive<(HostId, HostId)> {
+    (host, HostId(0))..=(host, HostId(u32::MAX))
+}
