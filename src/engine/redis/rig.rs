@@ -4,6 +4,7 @@
 //! A script consists of blocks separated by empty lines. A block has one or more inputs, a `----`
 //! line and the expected output. The program keeps its state between blocks. Run
 //! `SLOTSCOPE_BLESS=1 cargo test --lib steps` to update the expected output, then review the diff.
+//! That never changes the scripts in a folder `recorded`, whose output is that of a real server.
 
 use std::{net::Ipv4Addr, path::Path};
 
@@ -100,12 +101,18 @@ pub fn address(host: usize) -> Address {
     Address::V4(Ipv4Addr::new(10, 0, 0, host as u8 + 1))
 }
 
-/// Runs the script at this path, relative to `src/engine/redis`. `step` executes one input and returns its
+/// Runs the script at this path, relative to `redis/`. `step` executes one input and returns its
 /// output lines.
 pub fn play(script: &str, mut step: impl FnMut(&str) -> Vec<String>) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("redis").join(script);
     let text = std::fs::read_to_string(&path).expect("the script is there");
-    let bless = std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1");
+    let is_recorded = script.contains("/recorded/");
+    let bless = !is_recorded && std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1");
+    let expects = if is_recorded {
+        "has replies of a real server, which cannot be blessed:"
+    } else {
+        "expects"
+    };
     let mut seen = Vec::new();
     for block in text.trim_end().split("\n\n") {
         let inputs = block.split_once("\n----").map_or(block, |(inputs, _)| inputs);
@@ -115,7 +122,7 @@ pub fn play(script: &str, mut step: impl FnMut(&str) -> Vec<String>) {
         let now = format!("{inputs}\n----\n{outcome}");
         assert!(
             bless || now == block,
-            "{script} expects\n\n{block}\n\nbut the output is\n\n{now}\n"
+            "{script} {expects}\n\n{block}\n\nbut the output is\n\n{now}\n"
         );
         seen.push(now);
     }

@@ -1,5 +1,5 @@
-//! Replays scripts of client requests. The expected replies come from a real redis-server 7.0.15,
-//! except in `versions.txt`.
+//! Replays scripts of client requests. The replies in `recorded/` come from a real redis-server
+//! 7.0.15.
 //!
 //! Each section of `versions.txt` starts with `rules VERSION [cluster] [directive=value...]` and
 //! must produce different output under Redis 7.0. In some scripts the server has a replica, and the
@@ -277,50 +277,50 @@ fn a_node_ignores_a_link_that_it_has_dropped() {
 
 #[test]
 fn pubsub_replies_match_redis() {
-    play_steps("channels");
+    play_steps("recorded/channels");
 }
 
 #[test]
 fn client_replies_match_redis() {
-    play_steps("clients");
+    play_steps("recorded/clients");
 }
 
 #[test]
 fn permissions_match_redis() {
-    play_steps("users");
+    play_steps("recorded/users");
 }
 
 #[test]
 fn monitor_output_matches_redis() {
-    play_steps("observers");
+    play_steps("recorded/observers");
 }
 
 #[test]
 fn invalidation_messages_match_redis() {
-    play_steps("tracking");
+    play_steps("recorded/tracking");
 }
 
 #[test]
 fn replies_to_blocked_clients_match_redis() {
-    play_with(Steps::with_replica(), "waiting");
+    play_with(Steps::with_replica(), "recorded/waiting");
 }
 
 #[test]
 fn replies_to_data_commands_match_redis() {
-    play_with(Steps::with_replica(), "data");
+    play_with(Steps::with_replica(), "recorded/data");
 }
 
 #[test]
 fn databases_match_redis() {
-    play_with(Steps::with_replica(), "databases");
+    play_with(Steps::with_replica(), "recorded/databases");
 }
 
 #[test]
 fn memory_usage_matches_redis() {
-    play_with(Steps::with_replica(), "memory");
+    play_with(Steps::with_replica(), "recorded/memory");
 }
 
 #[test]
 fn scripts_replicate_as_in_redis() {
-    play_with(Steps::with_replica(), "scripts");
+    play_with(Steps::with_replica(), "recorded/scripts");
 }
