@@ -181,7 +181,7 @@ pub(crate) struct PacketChoice {
 }
 
 /// A link or a message between two hosts.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Arrow {
     pub from: usize,
     pub to: usize,

@@ -3,7 +3,7 @@
 use ratatui::layout::Rect;
 
 use super::clients::place_clients;
-use super::route::Board;
+use super::route::{Board, Ground};
 use super::table::TableLayout;
 use super::{StageCanvas, actor, columns, mesh, wall};
 use crate::base::tr;
@@ -70,7 +70,7 @@ const SIZES: [RowHeights; 17] = [
 /// The cast takes the rows for the sizes up to this one even from figures that could use them.
 const GUARANTEED_SIZE: usize = 3;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct HostArea {
     pub host: usize,
     pub area: Rect,
@@ -168,20 +168,14 @@ impl Cast {
 
     /// Returns the wall and the ways of the arrows.
     pub fn board(&self, stage: &StageFrame) -> Board {
-        let mut board = Board::new(self.area, &self.places);
+        let mut ground = Ground { area: self.area, places: self.places.clone(), wall: Vec::new() };
         if !matches!(self.form, CastForm::Boxes { has_lanes: true, .. }) {
-            return board;
+            return Board::new(&ground);
         }
         if let Some(wall) = &stage.wall {
-            board.build_wall(wall::cells(wall, self));
+            ground.wall = wall::cells(wall, self);
         }
-        for index in self.routing_order(stage) {
-            let arrow = &stage.arrows[index];
-            if let Some((from, to)) = self.area_of(arrow.from).zip(self.area_of(arrow.to)) {
-                board.route(&stage.arrows, index, from, to);
-            }
-        }
-        board
+        Board::with_routes(ground, &stage.arrows, &self.routing_order(stage))
     }
 
     /// Returns the indices of the arrows that need a way, in the order in which they get one.

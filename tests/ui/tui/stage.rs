@@ -623,3 +623,25 @@ fn the_first_minute() {
     }
     insta::assert_snapshot!(screens.join("\n\n"));
 }
+
+/// A thread remembers the ways of the arrows that it has drawn last, and a new thread knows none.
+#[test]
+fn a_picture_does_not_depend_on_the_pictures_before_it() {
+    let story = r#"
+        [[client]]
+        kind = "app"
+        [[step]]
+        at = "1s"
+        do.cut.from = ["n1"]
+        for = "6s"
+    "#;
+    let mut model = cluster(1, story);
+    for size in [LARGE, SMALL] {
+        resize(&mut model, size);
+        for ms in (0..9000).step_by(400) {
+            go(&mut model, ms);
+            let fresh = std::thread::scope(|scope| scope.spawn(|| screen(&model)).join());
+            assert_eq!(screen(&model), fresh.expect("a picture"), "{ms} ms at {size:?}");
+        }
+    }
+}

@@ -1,7 +1,8 @@
-//! The board on which arrows run between the boxes. `search` finds their ways, and `draw` draws
-//! them.
+//! The board on which arrows run between the boxes. `search` finds their ways, `memory` keeps them,
+//! and `draw` draws them.
 
 mod draw;
+mod memory;
 mod search;
 
 use ratatui::layout::{Position, Rect};
@@ -64,6 +65,14 @@ struct Route {
     head: Heading,
 }
 
+/// The area of the cast, with what arrows have to get around.
+#[derive(Default, PartialEq)]
+pub(super) struct Ground {
+    pub area: Rect,
+    pub places: Vec<HostArea>,
+    pub wall: Vec<Position>,
+}
+
 /// The area of the cast, with everything that is on it.
 pub(super) struct Board {
     area: Rect,
@@ -72,11 +81,16 @@ pub(super) struct Board {
 }
 
 impl Board {
-    pub fn new(area: Rect, places: &[HostArea]) -> Board {
+    pub fn new(ground: &Ground) -> Board {
+        let area = ground.area;
         let cells = vec![BoardCell::default(); area.area() as usize];
         let mut board = Board { area, cells, routes: Vec::new() };
-        for at in places.iter().flat_map(|place| place.area.intersection(area).positions()) {
+        for at in ground.places.iter().flat_map(|place| place.area.intersection(area).positions()) {
             board.cell_mut(at).is_box = true;
+        }
+        for &at in &ground.wall {
+            let cell = board.cell_mut(at);
+            cell.is_wall = !cell.is_box;
         }
         board
     }
@@ -104,13 +118,6 @@ impl Board {
             Heading::Left => Position { x: at.x.checked_sub(1)?, ..at },
         };
         self.area.contains(next).then_some(next)
-    }
-
-    pub fn build_wall(&mut self, cells: Vec<Position>) {
-        for at in cells {
-            let cell = self.cell_mut(at);
-            cell.is_wall = !cell.is_box;
-        }
     }
 
     pub fn is_wall(&self, at: Position) -> bool {

@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use ratatui::layout::{Position, Rect};
 
-use super::{Board, Heading, Route, may_share_cells};
+use super::{Board, Ground, Heading, Route, may_share_cells};
 use crate::player::stage::{Arrow, ArrowKind};
 
 // The costs of a way.
@@ -51,6 +51,13 @@ impl Waypoint {
     fn at(self) -> Position {
         Position { x: self.x, y: self.y }
     }
+}
+
+/// The way of an arrow.
+pub(super) struct Way {
+    /// From its end back to its beginning.
+    steps: Vec<Waypoint>,
+    head: Heading,
 }
 
 /// A way that the search may continue.
@@ -116,8 +123,7 @@ impl<'a> WaySearch<'a> {
         search
     }
 
-    /// Returns the way from its end backwards, and the direction of its head.
-    fn run(mut self) -> Option<(Vec<Waypoint>, Heading)> {
+    fn run(mut self) -> Option<Way> {
         while let Some(Reverse(way)) = self.open.pop()
             && self.best.is_none_or(|best| way.estimate < best.cost)
         {
@@ -134,7 +140,7 @@ impl<'a> WaySearch<'a> {
         let WayEnd { last, head, .. } = self.best?;
         let steps =
             std::iter::successors(Some(last), |&point| self.visits[self.index(point)].before);
-        Some((steps.collect(), head))
+        Some(Way { steps: steps.collect(), head })
     }
 
     fn index(&self, point: Waypoint) -> usize {
@@ -182,15 +188,16 @@ impl<'a> WaySearch<'a> {
 }
 
 impl Board {
-    /// Finds a way for the arrow at `index`, if there is one.
-    pub fn route(&mut self, arrows: &[Arrow], index: usize, from: Rect, to: Rect) {
-        let arrow = &arrows[index];
-        let Some((steps, head)) = WaySearch::new(self, arrows, arrow, from, to).run() else {
-            return;
-        };
+    /// Finds a way for an arrow. `arrows` has those that are on the board.
+    pub(super) fn find_way(&self, ground: &Ground, arrows: &[Arrow], arrow: &Arrow) -> Option<Way> {
+        let place_of = |host| ground.places.iter().find(|place| place.host == host);
+        let from = place_of(arrow.from)?.area;
+        let to = place_of(arrow.to)?.area;
+        let mut way = WaySearch::new(self, arrows, arrow, from, to).run()?;
         // A broken arrow ends at the wall.
-        let wall = steps.iter().rposition(|step| arrow.broken && self.is_wall(step.at()));
-        self.add_route(index, &steps[wall.unwrap_or(0)..], head);
+        let wall = way.steps.iter().rposition(|step| arrow.broken && self.is_wall(step.at()));
+        way.steps.drain(..wall.unwrap_or(0));
+        Some(way)
     }
 
     /// Returns the free cells beside a box.
@@ -242,17 +249,16 @@ impl Board {
             .filter(|next| !self.cell(next.at()).is_box)
     }
 
-    /// Records a way. `steps` lead from its end back to its beginning.
-    fn add_route(&mut self, arrow: usize, steps: &[Waypoint], head: Heading) {
+    pub(super) fn add_route(&mut self, arrow: usize, Way { steps, head }: &Way) {
         self.cell_mut(steps[0].at()).has_head = true;
-        let mut leaving = head;
+        let mut leaving = *head;
         for step in steps {
             let arms = leaving.bit() | step.heading.opposite().bit();
             self.cell_mut(step.at()).arrows.push((arrow, arms));
             leaving = step.heading;
         }
         let cells = steps.iter().rev().map(|step| step.at()).collect();
-        self.routes.push(Route { arrow, cells, head });
+        self.routes.push(Route { arrow, cells, head: *head });
     }
 }
 
