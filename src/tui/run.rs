@@ -19,6 +19,10 @@ use crate::platform::terminal::{has_light_background, read_event, wait_for_hangu
 
 /// One frame at 60 Hz.
 const FRAME: Duration = Duration::from_micros(16_600);
+/// Playing may use one in this many parts of a core. Where frames take longer, there are fewer.
+const CORE_PARTS: u32 = 4;
+/// One frame at 25 Hz. Fewer would not look smooth.
+const SLOWEST_FRAME: Duration = Duration::from_millis(40);
 /// Time budget for simulation in each frame.
 const WORK: Duration = Duration::from_micros(10_000);
 /// Number of events to simulate between clock checks. A batch takes well under a millisecond.
@@ -107,7 +111,13 @@ fn event_loop(
         })?;
         // Keep the frame rate up while there is background work, even if nothing is animating.
         let moving = session.is_moving() || session.is_working();
-        let wait = if moving { FRAME.saturating_sub(start.elapsed()) } else { IDLE };
+        let busy = start.elapsed();
+        let period = if session.is_working() {
+            FRAME
+        } else {
+            (busy * CORE_PARTS).clamp(FRAME, SLOWEST_FRAME)
+        };
+        let wait = if moving { period.saturating_sub(busy) } else { IDLE };
         handle_input(session, wait)?;
         if !moving {
             // Time spent idle waiting for a key doesn't count as playback time.
