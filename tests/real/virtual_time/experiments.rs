@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use super::{CLUSTER, Folder, Server, cluster_with, servers};
+use super::{CLUSTER, Folder, Server, cluster_with, server_of, servers};
 use crate::support::program::{output, program};
 
 /// Makes `./other`, a program that does the same and has another hash.
@@ -15,7 +15,7 @@ fn make_other_build(folder: &Folder, server: &Server) {
 
 /// Returns a program that still finds its libraries when it is copied.
 fn redis() -> Option<Server> {
-    servers().into_iter().find(|server| server.path == "redis-server")
+    server_of("redis-7.0")
 }
 
 #[test]

@@ -117,6 +117,16 @@ pub(crate) fn servers() -> Vec<Server> {
     servers
 }
 
+/// Returns the program of a series such as `redis-8.8`. Without one, the test counts as skipped.
+fn server_of(series: &str) -> Option<Server> {
+    let (_, number) = series.split_once('-').expect("a product and a number");
+    let found = servers().into_iter().find(|it| it.version.starts_with(&format!("{number}.")));
+    if found.is_none() {
+        skip(&format!("SLOTSCOPE_SERVERS has no program of {series}"));
+    }
+    found
+}
+
 /// A folder with a scenario `s.toml`.
 struct Folder(TempDir);
 
@@ -248,21 +258,17 @@ fn a_forced_failover_after_an_election_has_an_epoch_of_its_own() {
 #[ignore = "takes a minute"]
 fn the_reported_defects_happen_with_a_fixed_seed() {
     let defects = [
-        ("oldest-data-wins", "7.0.", "1"),
-        ("reset-keeps-old-master", "7.0.", "3"),
-        ("needless-takeover", "9.1.", "35"),
-        ("coordinated-pause", "9.1.", "1"),
-        ("fix-deletes-keys", "8.8.", "1"),
-        ("fix-deletes-keys", "9.1.", "1"),
+        ("oldest-data-wins", "redis-7.0", "1"),
+        ("reset-keeps-old-master", "redis-7.0", "3"),
+        ("needless-takeover", "valkey-9.1", "35"),
+        ("coordinated-pause", "valkey-9.1", "1"),
+        ("fix-deletes-keys", "redis-8.8", "1"),
+        ("fix-deletes-keys", "valkey-9.1", "1"),
     ];
-    for server in servers() {
-        for (name, version, seed) in defects {
-            if server.version.starts_with(version) {
-                let file = format!("book/src/found/{name}/scenario.toml");
-                let args = ["run", &file, "--seed", seed, "--server", &server.path];
-                let run = output(&mut program(args));
-                assert_eq!(run.code, Some(0), "{name}: {}", run.text());
-            }
-        }
+    for (name, series, seed) in defects {
+        let Some(server) = server_of(series) else { continue };
+        let file = format!("book/src/found/{name}/scenario.toml");
+        let run = output(&mut program(["run", &file, "--seed", seed, "--server", &server.path]));
+        assert_eq!(run.code, Some(0), "{name}: {}", run.text());
     }
 }

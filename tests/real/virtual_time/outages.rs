@@ -4,8 +4,8 @@ use rayon::prelude::*;
 use serde_json::Value;
 
 use super::story::Story;
-use super::{Folder, servers};
-use crate::support::{skip, sweep};
+use super::{Folder, Server, server_of};
+use crate::support::sweep;
 
 /// The client's own part: a timeout, the pause between two requests for the slot map, and the
 /// cron that releases paused writes.
@@ -119,8 +119,8 @@ fn plain_faults() -> Vec<Story> {
     ]
 }
 
-fn assert_outage_is_longest_gap(scenario: &str) {
-    let run = Folder::with(scenario).run("run", "redis-server", &["--format", "json"]);
+fn assert_outage_is_longest_gap(server: &Server, scenario: &str) {
+    let run = Folder::with(scenario).run("run", &server.path, &["--format", "json"]);
     let report: Value = serde_json::from_str(&run.out).expect(&run.err);
     let outage = report["service"]["outage_ms"].as_f64().expect("a number");
     let gap = report["writes"]["clients"]["c"]["longest_gap_ms"].as_f64().expect("a number");
@@ -129,11 +129,11 @@ fn assert_outage_is_longest_gap(scenario: &str) {
 
 #[test]
 fn the_outage_on_real_servers_is_the_gap_of_a_busy_client() {
-    if !servers().iter().any(|server| server.path == "redis-server") {
-        return skip("outages on real servers need redis-server");
-    }
+    let Some(server) = server_of("redis-7.0") else { return };
     let stories = [cluster_faults(), sentinel_faults(), plain_faults()].concat();
     let scenarios: Vec<String> =
         stories.into_iter().map(|story| story.with(BUSY_CLIENT).scenario()).collect();
-    sweep::every(14, scenarios).par_iter().for_each(|text| assert_outage_is_longest_gap(text));
+    sweep::every(14, scenarios)
+        .par_iter()
+        .for_each(|text| assert_outage_is_longest_gap(&server, text));
 }

@@ -11,7 +11,7 @@
 
 use toml::Table;
 
-use super::{Folder, servers};
+use super::{Folder, server_of};
 use crate::support::program::{output, program};
 
 pub const VERSIONS: [&str; 3] = ["redis-7.0", "redis-8.8", "valkey-9.1"];
@@ -101,11 +101,9 @@ impl Story {
 
 /// Runs a scenario on the model of each version, and on the real programs of these versions.
 pub fn holds(versions: &[&str], scenario: &str) {
-    let servers = servers();
     for version in versions {
         holds_on_the_model(version, scenario);
-        let (_, series) = version.split_once('-').expect("a series");
-        for server in servers.iter().filter(|server| server.version.starts_with(series)) {
+        if let Some(server) = server_of(version) {
             let run = Folder::with(scenario).run("run", &server.path, &["-v"]);
             assert_eq!(run.code, Some(0), "{}: {}", server.path, run.text());
         }

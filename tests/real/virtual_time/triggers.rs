@@ -1,6 +1,6 @@
 //! Steps that wait for an event in the log of a real server.
 
-use super::{Folder, servers};
+use super::{Folder, server_of};
 
 #[test]
 fn a_step_can_wait_for_the_handover_of_an_atomic_migration() {
@@ -20,7 +20,7 @@ fn a_step_can_wait_for_the_handover_of_an_atomic_migration() {
         at = "4s"
         expect.role = { n3 = "down" }
     "#;
-    for server in servers().iter().filter(|server| server.version.starts_with("9.")) {
+    if let Some(server) = server_of("valkey-9.1") {
         let run = Folder::with(scenario).run("run", &server.path, &[]);
         assert_eq!(run.code, Some(0), "{}", run.text());
     }
