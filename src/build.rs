@@ -10,6 +10,8 @@ fn main() {
     embed_page(Path::new(&out));
     compile_preloaded_library(Path::new(&out));
     enlarge_stack_on_windows();
+    let level = env::var("OPT_LEVEL").expect("cargo names the level of optimisation");
+    println!("cargo::rustc-env=SLOTSCOPE_OPT_LEVEL={level}");
 }
 
 /// The limits on nesting assume the main thread's stack of Linux and macOS.

@@ -1,6 +1,6 @@
 //! `slotscope slot --bench`: runs the benchmark and reports its results.
 
-use crate::base::{Error, tr};
+use crate::base::{Error, error, text, tr};
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::progress::progress_bar;
@@ -17,6 +17,7 @@ pub fn run(kernels: &[String], format: Format) -> Result<(), Error> {
     let mut report = output::report();
     let is_summary = format == Format::Text && kernels.is_empty() && !report.is_verbose();
     let mut contenders = bench::of_kernels(kernels)?;
+    warn_if_unoptimised();
     let mut workloads = bench::workloads();
     if is_summary {
         contenders.retain(|contender| IN_USE.contains(&contender.name.as_str()));
@@ -41,6 +42,17 @@ pub fn run(kernels: &[String], format: Format) -> Result<(), Error> {
         report.table(bench::all_results(&rows));
     }
     output::show(&report)
+}
+
+fn warn_if_unoptimised() {
+    if env!("SLOTSCOPE_OPT_LEVEL") == "0" {
+        let warning = error!(
+            "this build is only partly optimised, so its times and ratios are misleading",
+            "当前构建只做了部分优化，测得的耗时和倍数没有参考价值"
+        );
+        let command = "cargo run --release -- slot --bench";
+        output::warn(warning.with_help(text!("run `{command}`", "请运行 `{command}`")));
+    }
 }
 
 fn answer(report: &mut Report, rows: &[Measured], kernels: &[String]) {

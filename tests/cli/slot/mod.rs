@@ -4,6 +4,7 @@
 mod formats;
 mod large;
 mod lists;
+mod speed;
 
 use std::io::{Read, Write};
 use std::process::{Child, Command, Output, Stdio};
