@@ -9,7 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::macros::collect_declared_names;
 use super::spelling::{Tokens, full_name, generics, one_line, resolved, signature, split, tokens};
 use crate::repository::tidy::library::{
-    Library, Meaning, head, is_public, is_public_member, join, name_of, segments, split_path,
+    ENGINE, Library, Meaning, crate_of, head, is_public, is_public_member, join, name_of, segments,
+    split_path,
 };
 
 /// The module that may change, except for the types that other modules expose.
@@ -83,6 +84,8 @@ pub struct Listing<'a> {
     impls: Impls<'a>,
     /// Lines for a new list.
     pub lines: BTreeSet<String>,
+    /// The names in those lines that the engine declares, such as `fn world::World::new`.
+    pub engine_names: BTreeSet<String>,
     /// The public types, by the path of their definition.
     pub public_types: BTreeMap<String, PublicType<'a>>,
     /// Whether the items that are being added belong in a new list.
@@ -99,6 +102,7 @@ impl<'a> Listing<'a> {
             library,
             impls: impls_by_type(library),
             lines: BTreeSet::new(),
+            engine_names: BTreeSet::new(),
             public_types: BTreeMap::new(),
             is_promising: true,
             types: BTreeMap::new(),
@@ -111,7 +115,9 @@ impl<'a> Listing<'a> {
 
     /// Adds the types that the listed signatures name, but that are not listed themselves.
     fn add_exposed_types(&mut self) {
-        let words = self.types.values().flatten().flatten();
+        // A conversion from an internal type gives no program a value of that type.
+        let signatures = self.types.iter().filter(|(name, _)| !name.starts_with("impl "));
+        let words = signatures.flat_map(|(_, types)| types).flatten();
         let exposed: BTreeSet<String> = words.filter(|word| word.contains("::")).cloned().collect();
         if let Some(Meaning::Module(internal)) = self.library.find("", &split_path(INTERNAL)) {
             self.is_promising = false;
@@ -148,9 +154,12 @@ impl<'a> Listing<'a> {
         });
         let is_private_impl =
             name.starts_with("impl ") && ty.iter().any(|word| self.is_private(word));
-        self.types.entry(name).or_default().push(ty);
+        self.types.entry(name.clone()).or_default().push(ty);
         if self.is_promising && !is_private_impl {
             self.lines.insert(line);
+            if crate_of(module) == ENGINE {
+                self.engine_names.insert(name);
+            }
         }
     }
 

@@ -21,7 +21,7 @@ mod spelling;
 use super::library::Library;
 use super::{no_mistakes, page};
 use crate::repository::released::lists::{breaks, missing, released_names};
-use crate::repository::released::{versions, versions_with};
+use crate::repository::released::versions_with;
 use auto_traits::ANSWERS;
 use listing::Listing;
 use shapes::Shapes;
@@ -35,7 +35,8 @@ fn programs_for_earlier_releases_still_compile() {
     let mut mistakes = Vec::new();
     // Each list has only what its release added.
     let mut unreleased = now.lines.clone();
-    for version in versions() {
+    let mut leaked = now.engine_names.clone();
+    for version in versions_with("public-api.txt") {
         let withdrawn = std::fs::read_to_string(version.join("withdrawn.txt")).unwrap_or_default();
         let withdrawn: Vec<&str> = withdrawn.lines().collect();
         let is_there = |line: &str| now.has(line) != withdrawn.contains(&line);
@@ -43,6 +44,7 @@ fn programs_for_earlier_releases_still_compile() {
         mistakes.extend(missing(&list, &unreleased, is_there));
         for item in released_names(&list) {
             unreleased.remove(&item);
+            leaked.remove(&spelling::split(&item).0);
         }
     }
 
@@ -66,5 +68,10 @@ fn programs_for_earlier_releases_still_compile() {
         "These released items are gone or have changed, so programs that use them no longer \
          compile. book/src/internals/changing.md says how to change a public item:",
         &mistakes,
+    );
+    no_mistakes(
+        "No release has these items of the engine. Mark a member #[doc(hidden)], and keep any \
+         other item out of the lists in src/exports:",
+        &Vec::from_iter(leaked),
     );
 }
