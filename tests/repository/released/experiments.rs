@@ -134,7 +134,7 @@ fn reports_a_killed_experiment_whose_runs_were_corrected_and_adds_nothing_to_it(
 
 #[test]
 fn resumes_a_killed_experiment() {
-    for version in versions().into_iter().filter(|it| !has_corrected_runs(it)) {
+    for version in versions_with("half").into_iter().filter(|it| !has_corrected_runs(it)) {
         let dir = copy_to_temp_dir(&version);
         shorten(&dir.path().join("half"));
         assert_resumes(dir.path());
@@ -144,7 +144,7 @@ fn resumes_a_killed_experiment() {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn resumes_a_killed_experiment_in_full() {
-    for version in versions().into_iter().filter(|it| !has_corrected_runs(it)) {
+    for version in versions_with("half").into_iter().filter(|it| !has_corrected_runs(it)) {
         assert_resumes(copy_to_temp_dir(&version).path());
     }
 }
@@ -159,6 +159,35 @@ fn resumes_an_experiment_with_a_built_in_scenario_that_has_changed() {
         let asked = Asked::read(&version.join("built-in"));
         assert_complete(report["trials"].as_array().expect("trials"), &asked, &stored);
     }
+}
+
+#[test]
+fn resumes_a_killed_review() {
+    for version in versions_with("half-review") {
+        let dir = copy_to_temp_dir(&version);
+        let command =
+            "lab before.toml after.toml --trials 2 --out half-review --resume --format json";
+        let report = json(dir.path(), &Vec::from_iter(command.split(' ')), &[0]);
+        let file = "half-review/trials-0-of-1.jsonl";
+        assert!(whole_lines(&dir.path().join(file)).starts_with(&whole_lines(&version.join(file))));
+        assert_eq!(report["trials"].as_array().expect("trials").len(), 36);
+    }
+}
+
+#[test]
+fn stored_trials_keep_their_scorecard() {
+    let lost_writes = serde_json::json!({
+        "metric": "n_writes_lost",
+        "variant": "cluster-node-timeout=2s",
+        "harmed": 10,
+        "worst": 58.0,
+        "verdict": "worse",
+    });
+    let version = versions().into_iter().find(|it| it.ends_with("6")).expect("release 6");
+    let words = ["lab", "merge", "shard0", "shard1", "--fail-if-worse", "--format", "json"];
+    let report = json(copy_to_temp_dir(&version).path(), &words, &[1]);
+    let scorecard = report["scorecard"].as_array().expect("a scorecard");
+    assert!(scorecard.iter().any(|row| has_all(row, &lost_writes)), "{scorecard:#?}");
 }
 
 /// Checks that `lab merge` reports exactly the trials in these folders.

@@ -21,6 +21,7 @@ fn a_saved_finding_still_breaks_its_check() {
         "hunt.toml",
         "half-hunt/no-ghost-keys-11/scenario.toml",
         "half-hunt/no-lost-time-8/scenario.toml",
+        "half-hunt/one-owner-per-epoch-2/scenario.toml",
         "report/scenario.toml",
         "two-builds/valkey-9.1.0+a54269a7/seed-1/scenario.toml",
     ] {
@@ -34,7 +35,10 @@ fn a_saved_finding_still_breaks_its_check() {
 fn scenarios_with_the_new_keys_of_a_release_pass() {
     for version in versions_with("new") {
         for entry in fs::read_dir(version.join("new")).expect("a folder") {
-            assert_passes(&entry.expect("an entry").path());
+            let file = entry.expect("an entry").path();
+            if file.extension().is_some_and(|extension| extension == "toml") {
+                assert_passes(&file);
+            }
         }
     }
 }
@@ -79,5 +83,18 @@ fn a_saved_branch_keeps_its_actions() {
         let has =
             |host: &str, fact: &str| trace.iter().any(|e| e["host"] == host && e["fact"] == fact);
         assert!(has("n2", "Killed") && has("n3", "Command") && has("world", "LinkCut"));
+    }
+}
+
+/// The result has only the seed of its incident, and the learner's commands.
+#[test]
+fn a_solved_exam_is_still_solved() {
+    for version in versions_with("exam") {
+        for lesson in [None, Some("other-lessons/23-exam.toml")] {
+            let mut command = program(["lessons"]);
+            command.args(lesson).args(["--replay", "exam/23-exam-seed-1.json"]);
+            let replay = output(command.current_dir(&version));
+            assert_eq!(replay.code, Some(0), "{}", replay.text());
+        }
     }
 }

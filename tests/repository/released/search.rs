@@ -18,7 +18,7 @@ struct Search {
     known_seed: Option<u32>,
 }
 
-const SEARCHES: [Search; 3] = [
+const SEARCHES: [Search; 4] = [
     Search {
         release: "3",
         finding: "half-hunt/no-ghost-keys-11",
@@ -40,6 +40,13 @@ const SEARCHES: [Search; 3] = [
         asked_seeds: 20,
         known_seed: None,
     },
+    Search {
+        release: "6",
+        finding: "half-hunt/one-owner-per-epoch-2",
+        stored_seeds: 6,
+        asked_seeds: 10,
+        known_seed: None,
+    },
 ];
 
 /// Returns the search that a release stored.
@@ -47,9 +54,12 @@ fn search_of(version: &Path) -> &'static Search {
     SEARCHES.iter().find(|search| version.ends_with(search.release)).expect("a row in SEARCHES")
 }
 
-/// Runs a search of the stored scenario, with the stored list of known violations.
+/// Runs a search of the stored scenario, with any stored list of known violations.
 fn hunt(dir: &Path, options: &[&str]) -> Output {
-    let mut command = program(["hunt", "search.toml", "--known", "known.txt"]);
+    let mut command = program(["hunt", "search.toml"]);
+    if dir.join("known.txt").exists() {
+        command.args(["--known", "known.txt"]);
+    }
     output(command.args(options).current_dir(dir))
 }
 
