@@ -95,7 +95,21 @@ named_tests() {
     cargo test --locked "$@"
 }
 
-# The README's command, on a machine without the tools that tests may skip.
+# tests_of STEP CARGO_OPTION...: runs the ignored tests whose reason ends with `.ci/run STEP`.
+tests_of() {
+    local step=$1 ignored selected
+    shift
+    local test=(cargo test --locked --no-fail-fast --lib --test main "$@" --)
+    "${test[@]}" --list --ignored >"$scratch/$step.list"
+    mapfile -t ignored < <(sed -n 's/: test$//p' "$scratch/$step.list")
+    # Without --ignored, this only prints their reasons.
+    "${test[@]}" --exact "${ignored[@]}" >"$scratch/$step.list"
+    mapfile -t selected < <(sed -n "s|^test \([^ ]*\) .* ignored, .*: \.ci/run $step\$|\1|p" "$scratch/$step.list")
+    [ ${#selected[@]} -gt 0 ] || { echo "no test names the step $step" >&2; return 1; }
+    "${test[@]}" --ignored --exact "${selected[@]}"
+}
+
+# The README's command, on a machine without the tools of the other steps.
 step_tests() {
     mkdir -p "$scratch/basic"
     ln -sf /usr/bin/* "$(rustc --print sysroot)"/bin/* "$scratch/basic"
@@ -105,31 +119,32 @@ step_tests() {
 
 step_servers() {
     install_test_tools
-    named_tests 60 --test main real::
+    tests_of servers
 }
 
 step_exhaustive() {
     install_test_tools
-    SLOTSCOPE_EXHAUSTIVE=1 cargo test --locked --profile thorough --lib --test main
+    export SLOTSCOPE_EXHAUSTIVE=1
+    cargo test --locked --profile thorough --lib --test main
+    tests_of servers --profile thorough
 }
 
 step_slow() {
     install_test_tools
-    SLOTSCOPE_EXHAUSTIVE=1 cargo test --locked --profile thorough --lib --test main -- --ignored \
-        --skip book:: --skip optimised_ --skip a_million_damaged_recordings --skip compare::tests::rates
+    SLOTSCOPE_EXHAUSTIVE=1 tests_of slow --profile thorough
 }
 
 step_reports() {
     install_test_tools
     build_release
-    SLOTSCOPE_BIN=$slotscope cargo test --locked --profile thorough --test main -- --ignored optimised_
+    SLOTSCOPE_BIN=$slotscope tests_of reports --profile thorough
 }
 
 step_plans() {
     install_test_tools
     build_release
     local server servers=()
-    for server in $(tr : ' ' <<<"${SLOTSCOPE_SERVERS:-redis-server}"); do
+    for server in $(tr : ' ' <<<"$SLOTSCOPE_SERVERS"); do
         servers+=(--server "$(command -v "$server")")
     done
     tests/engine/advice/real/judge.py --slotscope "$slotscope" "${servers[@]}" --seeds 1..12 --jobs 12 --least-healthy 50
@@ -138,6 +153,7 @@ step_plans() {
 
 step_fuzz() {
     SLOTSCOPE_FUZZ_CASES=$FUZZ_CASES named_tests 4 --profile thorough --lib mutated
+    tests_of fuzz --profile thorough
 }
 
 # Runs the tests of the unsafe code with the address sanitizer. RUSTC_BOOTSTRAP allows this unstable
@@ -214,7 +230,7 @@ step_macos() {
 step_commands() {
     install_test_tools
     build_release
-    SLOTSCOPE_BIN=$slotscope cargo test --locked --test main -- --ignored book::
+    SLOTSCOPE_BIN=$slotscope tests_of commands
 }
 
 step_book() {

@@ -3,7 +3,9 @@
 
 MDBOOK=0.5.2 # used to build the book
 REDIS=7.0.15 # the version that the simulator models
-VALKEY=9.1.0 # the second program that runs in virtual time
+# The other programs that run in virtual time.
+REDIS_8=8.8.0
+VALKEY=9.1.0
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 tools=$target/tools
@@ -60,11 +62,21 @@ install_redis() {
     fi
 }
 
-install_valkey() { # also tells the tests about it
-    type micromamba >/dev/null 2>&1 || { echo "skipped: without micromamba, only Redis runs in virtual time"; return 0; }
-    local valkey=$tools/valkey-server/bin/valkey-server
-    [[ $("$valkey" --version 2>/dev/null) = *"v=$VALKEY "* ]] || from_conda_forge valkey-server "$VALKEY"
-    export SLOTSCOPE_SERVERS=redis-server:$valkey
+install_server() { # install_server NAME VERSION: also adds it to the programs of the tests
+    local program=$tools/$1/bin/$1
+    if [[ $("$program" --version 2>/dev/null) != *"v=$2 "* ]] && ! from_conda_forge "$1" "$2"; then
+        echo "cannot install $1 $2: install micromamba, or name the servers in SLOTSCOPE_SERVERS" >&2
+        return 1
+    fi
+    SLOTSCOPE_SERVERS+=:$program
+}
+
+install_servers() {
+    install_redis
+    [ -z "${SLOTSCOPE_SERVERS:-}" ] || return 0
+    export SLOTSCOPE_SERVERS=redis-server
+    install_server redis-server "$REDIS_8"
+    install_server valkey-server "$VALKEY"
 }
 
 install_mdbook() {
@@ -85,13 +97,11 @@ install_python() { # install_python PACKAGE...: installs them in $tools/python
     [ $# -eq 0 ] || "$tools/python/bin/pip" install --quiet "$@"
 }
 
-install_test_tools() { # afterwards, no test may be skipped
-    install_redis
-    install_valkey
+install_test_tools() {
+    install_servers
     from_debian chromium chromium
     from_debian python3 python3
     from_debian shellcheck shellcheck
-    export SLOTSCOPE_REQUIRE_TOOLS=1
 }
 
 install_windows_tools() {

@@ -675,7 +675,7 @@ mod tests {
     /// Prints the rates quoted in the module documentation: `cargo test --release fidelity::compare
     /// -- --ignored --nocapture`.
     #[test]
-    #[ignore = "takes minutes and only prints rates"]
+    #[ignore = "no check: it only prints rates"]
     fn rates() {
         let rounds = 1000;
         for name in [

@@ -11,17 +11,14 @@ pub mod settled;
 pub mod sweep;
 pub mod transcript;
 
-use std::io::Write as _;
-
 pub use cluster::{Cluster, SETTINGS, ask_when_free};
 
-/// Notes that a test is skipped because something is missing here. With `SLOTSCOPE_REQUIRE_TOOLS`
-/// set, as in CI, that is a failure.
+/// Panics unless redis-server and redis-cli of the simulated version are installed.
 #[track_caller]
-pub fn skip(why: &str) {
-    assert!(std::env::var_os("SLOTSCOPE_REQUIRE_TOOLS").is_none(), "{why}");
-    // The harness hides what a passing test prints, but not this.
-    let _ = writeln!(std::io::stderr(), "skipped: {why}");
+pub fn require_redis() {
+    if let Some(why) = slotscope::fidelity::wall_clock::servers::missing() {
+        panic!("{why}");
+    }
 }
 
 /// Panics with the rule and all violations.

@@ -469,7 +469,7 @@ mod tests {
     }
 
     #[test]
-    #[ignore = "takes minutes"]
+    #[ignore = "slow: .ci/run fuzz"]
     fn a_million_damaged_recordings_never_panic() {
         damage_and_read(1_000_000);
     }

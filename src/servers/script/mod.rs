@@ -241,14 +241,12 @@ mod tests {
         script(scenario, &scenario.script.breaks, &ports).text
     }
 
-    /// Panics if shellcheck is installed and has a complaint about the script.
+    /// Panics if shellcheck has a complaint about the script.
     fn shellcheck(text: &str) {
         let file = tempfile::NamedTempFile::new().expect("a file");
         std::fs::write(&file, text).expect("written");
-        match Command::new("shellcheck").arg(file.path()).output() {
-            Ok(out) => assert!(out.status.success(), "{}", String::from_utf8_lossy(&out.stdout)),
-            Err(e) => assert!(std::env::var_os("SLOTSCOPE_REQUIRE_TOOLS").is_none(), "{e}"),
-        }
+        let out = Command::new("shellcheck").arg(file.path()).output().expect("shellcheck runs");
+        assert!(out.status.success(), "{}", String::from_utf8_lossy(&out.stdout));
     }
 
     #[test]
@@ -262,11 +260,11 @@ mod tests {
                 std::fs::write(&path, &text).expect("written");
             }
             assert_eq!(std::fs::read_to_string(&path).expect("a script"), text, "{path:?}");
-            shellcheck(&text);
         }
     }
 
     #[test]
+    #[ignore = "needs shellcheck: .ci/run servers"]
     fn every_question_passes_shellcheck() {
         let text = r#"
             title = "t"
@@ -283,6 +281,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs shellcheck: .ci/run servers"]
     fn the_texts_of_users_stay_text() {
         let text = r#"
             title = "it's `id`\n$(id) @PORTS@"

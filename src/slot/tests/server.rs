@@ -61,12 +61,6 @@ impl Drop for Server {
     }
 }
 
-fn skip(why: &str) {
-    assert!(std::env::var_os("SLOTSCOPE_REQUIRE_TOOLS").is_none(), "{why}");
-    // The harness hides what a passing test prints, but not this.
-    let _ = writeln!(io::stderr(), "skipped: {why}");
-}
-
 fn sample_keys() -> Vec<Vec<u8>> {
     let mut keys: Vec<Vec<u8>> = KNOWN.iter().map(|(key, _)| key.to_vec()).collect();
     keys.extend((0..=255).map(|byte| vec![byte]));
@@ -88,11 +82,9 @@ fn keyslot_requests(keys: &[Vec<u8>]) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "needs redis-server: .ci/run servers"]
 fn agrees_with_a_running_server() {
-    let Ok(mut server) = Server::start() else {
-        skip("redis-server is not installed");
-        return;
-    };
+    let mut server = Server::start().expect("redis-server is installed");
     let mut connection = BufReader::new(server.connect());
     for batch in sample_keys().chunks(100) {
         connection.get_mut().write_all(&keyslot_requests(batch)).unwrap();

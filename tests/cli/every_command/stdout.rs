@@ -12,7 +12,6 @@ use slotscope::scenario;
 
 use super::{SMALL, THREE, scenario as file};
 use crate::support::program::program;
-use crate::support::skip;
 use crate::support::sweep;
 
 /// Placeholder for the path of a small scenario.
@@ -52,10 +51,6 @@ fn printing(dir: &Path) -> impl Iterator<Item = Vec<String>> {
 
 #[test]
 fn every_command_fails_if_stdout_is_full() {
-    if !Path::new("/dev/full").exists() {
-        skip("there is no /dev/full");
-        return;
-    }
     let dir = tempfile::tempdir().expect("a folder");
     for words in printing(dir.path()) {
         let full = File::options().write(true).open("/dev/full").expect("a device");

@@ -5,11 +5,11 @@
 use std::path::PathBuf;
 use std::process::Command;
 
-use slotscope::fidelity::wall_clock::servers::{self, Ports};
+use slotscope::fidelity::wall_clock::servers::Ports;
 use slotscope::resp::quote;
 
 use crate::support::program::{output, program};
-use crate::support::skip;
+use crate::support::require_redis;
 
 /// Contains every character that a shell, redis.conf or sentinel.conf could misinterpret.
 const PASSWORD: &str = r#"it's "a" $HOME `b` \n #1"#;
@@ -102,11 +102,9 @@ impl Drop for Deployment {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn starts_and_forms_a_cluster_with_a_password() {
-    if let Some(why) = servers::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let scenario = r#"
         title = "Cluster"
         cluster.base-port = PORT
@@ -132,11 +130,9 @@ fn starts_and_forms_a_cluster_with_a_password() {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn sentinels_with_a_password_monitor_their_master() {
-    if let Some(why) = servers::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let scenario = r#"
         title = "Sentinel"
         replication.replicas = 1

@@ -112,11 +112,9 @@ fn stop(child: Child, signal: Signal) -> Output {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn the_servers_that_verify_reports_are_compared() {
-    if let Some(why) = slotscope::fidelity::wall_clock::servers::missing() {
-        crate::support::skip(&why);
-        return;
-    }
+    crate::support::require_redis();
     let dir = Workdir::new();
     let words = format!("{PAIR} --seeds 1..1");
     assert_eq!(dir.hunt(&words).code, Some(0));

@@ -112,11 +112,8 @@ logfile log
 }
 
 #[test]
+#[ignore = "needs IPv6: .ci/run servers"]
 fn a_client_on_ipv6_is_told_the_ipv6_address_as_it_was_written() {
-    if std::net::TcpListener::bind("[::1]:0").is_err() {
-        eprintln!("skipped: this machine has no IPv6");
-        return;
-    }
     let shims = Installation::new();
     let port = shims.port();
     let conf = format!(

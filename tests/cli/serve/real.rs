@@ -8,6 +8,7 @@ use crate::real::virtual_time::servers;
 use crate::support::program::{output, program};
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_stream_survives_a_failover_and_the_session_replays() {
     for server in servers() {
         let served = Served::start(&["--server", &server.path]);
@@ -35,8 +36,9 @@ fn the_model_names_the_option_for_a_command_that_it_lacks() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn control_commands_follow_a_login_and_a_subscription() {
-    let Some(server) = servers().into_iter().next() else { return };
+    let server = servers().remove(0);
     let served = Served::start(&["--masters", "1", "--password", "word", "--server", &server.path]);
     let mut client = served.connect(served.port).expect("it answers");
     assert!(cmd("SLOTSCOPE").arg("time").exec(&mut client).is_err());
@@ -55,8 +57,9 @@ fn control_commands_follow_a_login_and_a_subscription() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn auto_skips_a_failover_but_no_outage_without_an_end() {
-    let Some(server) = servers().into_iter().next() else { return };
+    let server = servers().remove(0);
     let words = ["--speed", "auto", "--config", "cluster-node-timeout=40000"];
     let served = Served::start(&[&words[..], &["--server", &server.path]].concat());
     served.send_control("pause n1");
@@ -70,8 +73,9 @@ fn auto_skips_a_failover_but_no_outage_without_an_end() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_setting_that_the_server_rejects_is_quoted() {
-    let Some(server) = servers().into_iter().next() else { return };
+    let server = servers().remove(0);
     let words = ["--port", "0", "--control", "0", "--config", "no-such-option=1"];
     let refused = output(program(["serve", "--server", &server.path]).args(words));
     assert_eq!(refused.code, Some(2), "{}", refused.text());
@@ -79,8 +83,9 @@ fn a_setting_that_the_server_rejects_is_quoted() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn sentinels_start_with_a_password_that_needs_quotes() {
-    let Some(server) = servers().into_iter().next() else { return };
+    let server = servers().remove(0);
     let served =
         Served::start(&["--sentinels", "3", "--password", "a b", "--server", &server.path]);
     assert_eq!(text(&served.send_control("master-of")), "n1");

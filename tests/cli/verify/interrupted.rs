@@ -2,24 +2,22 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
-use slotscope::fidelity::wall_clock::{servers, trial};
+use slotscope::fidelity::wall_clock::trial;
 
 use super::{KILL, subject};
 use crate::support::program::{interrupt, program};
-use crate::support::skip;
+use crate::support::require_redis;
 
 /// Ctrl-C ends the run and its servers.
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn a_stopped_trial_ends_with_an_error() {
-    if let Some(why) = servers::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let subject = subject(KILL);
     let stop = AtomicBool::new(false);
     std::thread::scope(|scope| {
@@ -81,11 +79,9 @@ fn scratch_folders(dir: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn a_stopped_run_has_no_verdict() {
-    if let Some(why) = servers::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     for signal in [Signal::INT, Signal::TERM] {
         let dir = tempfile::tempdir().expect("a folder");
         let run = verify_within(dir.path(), &paused_until("300ms"), &["--trials", "10000"]);
@@ -123,15 +119,9 @@ fn a_stopped_comparison_with_a_recording_has_no_verdict() {
 
 /// After SIGKILL the run cannot clean up, but its servers end anyway, even stopped ones.
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn the_next_run_removes_the_folder_of_a_dead_run_but_not_of_a_live_one() {
-    if let Some(why) = servers::missing() {
-        skip(&why);
-        return;
-    }
-    if Command::new("setpriv").arg("--version").output().is_err() {
-        skip("setpriv is not installed");
-        return;
-    }
+    require_redis();
     let dir = tempfile::tempdir().expect("a folder");
     let within = dir.path().canonicalize().expect("a path");
     let start = || verify_within(&within, &paused_until("10m"), &["--trials", "1"]);

@@ -15,7 +15,7 @@ use slotscope::redis::rules::Version;
 use slotscope::scenario;
 
 use crate::support::program::slotscope;
-use crate::support::skip;
+use crate::support::require_redis;
 use crate::support::transcript::transcripts;
 
 transcripts![refusals];
@@ -77,11 +77,9 @@ fn exports_valid_configuration_files() {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn real_and_simulated_trials_have_the_same_metrics() {
-    if let Some(why) = servers::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let subject = subject(KILL);
     let simulated = trial::simulated(&subject, 0, 1).expect("a trial");
     let real = trial::real(&subject, 0, 1, &AtomicBool::new(false)).expect("a trial");
@@ -103,11 +101,9 @@ fn real_and_simulated_trials_have_the_same_metrics() {
 /// healed. The cluster has only one master and no timer has to expire, so the order of events does
 /// not depend on chance.
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn writes_behind_a_cut_link_are_lost_on_both_sides() {
-    if let Some(why) = servers::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let cut = r#"
         title = "t"
         end = "1s"
@@ -152,11 +148,9 @@ fn assert_both_sides_lose(scenario: &str, writes: RangeInclusive<f64>) {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn uses_only_the_given_ports() {
-    if let Some(why) = servers::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     // One of the six ports is taken, and the trial must not look for another one.
     let reserved = servers::Ports::free(1).expect("a port");
     let port = reserved.0[0];

@@ -6,7 +6,6 @@ use std::process::{Command, Stdio};
 
 use super::incidents::read;
 use crate::support::program::{Output, output, program};
-use crate::support::skip;
 
 /// Prints the recorded reply to INFO, and logs each command.
 const CLI: &str = r#"
@@ -184,11 +183,8 @@ fn the_script_expects_no_role_of_replicas_that_a_sentinel_chooses_from() {
 }
 
 #[test]
+#[ignore = "needs shellcheck: .ci/run servers"]
 fn shellcheck_accepts_the_script() {
-    if Command::new("shellcheck").arg("--version").output().is_err() {
-        skip("shellcheck is not installed");
-        return;
-    }
     let outage = Outage::new(NO_QUORUM);
     // A plan uses only some of the functions.
     let mut command = Command::new("shellcheck");

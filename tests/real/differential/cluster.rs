@@ -9,18 +9,16 @@ use slotscope::resp::{Protocol, Value};
 use slotscope::world::plan::Action;
 
 use super::both::Both;
-use super::{REAL, SIM, lines, real, shape};
-use crate::support::skip;
+use super::{REAL, SIM, lines, shape};
+use crate::support::require_redis;
 
 /// The masters and their replicas.
 const MEMBERS: [&str; 6] = ["m0", "m1", "m2", "r0", "r1", "r2"];
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn cluster_commands_match_a_real_cluster() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let mut both = Both::start();
     quiet_views(&mut both);
     refusals(&mut both);

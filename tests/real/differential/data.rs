@@ -21,8 +21,8 @@ use super::both::Both;
 use super::data_commands::{
     MASTERS, REPLICA, ROLES, SLOT, SOURCE, Sequence, Step, TARGET, sequence, words,
 };
-use super::{REAL, SIM, real};
-use crate::support::skip;
+use super::{REAL, SIM};
+use crate::support::require_redis;
 
 /// No new sequence starts after this time.
 const BUDGET: Duration = Duration::from_secs(45);
@@ -298,11 +298,9 @@ fn seed() -> [u8; 32] {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn runs_data_commands_like_a_real_cluster() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let both = Both::start();
     let run =
         RefCell::new(Run { both, asked: 0, sequences: 0, began: Instant::now(), failed: false });

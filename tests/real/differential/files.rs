@@ -11,7 +11,7 @@ use slotscope::redis::request::request;
 use slotscope::redis::{AofImage, NodesImage, Rdb, StoredData};
 
 use super::real::{self, Servers};
-use crate::support::skip;
+use crate::support::require_redis;
 
 const SETTINGS: [(&str, &str); 4] = [
     ("save", ""),
@@ -90,11 +90,9 @@ fn start_with(server: &mut Servers, dump: &RdbFile) -> String {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn reads_and_writes_the_files_of_a_real_server() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let mut server = Servers::with_conf_files(&real::free_ports(1), &SETTINGS);
     for line in WRITES {
         send(&mut server, line);
@@ -191,11 +189,9 @@ fn write_append_only_files(server: &mut Servers, dump: RdbFile) {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn reads_and_writes_nodes_conf_of_real_nodes() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let ports = real::free_ports(2);
     let mut nodes = Servers::with_conf_files(
         &ports,

@@ -5,9 +5,9 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use super::PATIENCE;
-use super::real::{Servers, free_ports, missing};
+use super::real::{Servers, free_ports};
 use crate::support::program::{Output, output, program};
-use crate::support::skip;
+use crate::support::require_redis;
 
 const PASSWORD: &str = "geheim";
 const SENTINEL_PASSWORD: &str = "streng-geheim";
@@ -77,11 +77,9 @@ fn calls(servers: &mut Servers, n: usize) -> BTreeMap<String, String> {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn asks_every_node_of_a_cluster() {
-    if let Some(why) = missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let ports = free_ports(6);
     let mut servers = Servers::start(&ports.iter().map(|&port| (port, true)).collect::<Vec<_>>());
     servers.create_cluster(&ports);
@@ -126,11 +124,9 @@ fn asks_every_node_of_a_cluster() {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn asks_every_sentinel_and_server() {
-    if let Some(why) = missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     // A master, two replicas, three sentinels, and the master of another group.
     let ports = free_ports(7);
     let follows = vec![("replicaof", vec![format!("127.0.0.1 {}", ports[0])])];

@@ -5,7 +5,7 @@ use slotscope::resp::Value;
 
 use super::real::{self, Servers};
 use super::side::{self, Chapter, Side};
-use crate::support::skip;
+use crate::support::require_redis;
 
 struct Persistence {
     appendonly: &'static str,
@@ -191,11 +191,9 @@ fn wipe(side: &mut Side, n: usize) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn persistence_matches_real_servers() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let ports = real::free_ports(KINDS.len());
     let real = story(&mut Side::Real(Box::new(Servers::with_conf_files(&ports, &SETTINGS))));
     let simulated = story(&mut Side::simulated(&ports, &SETTINGS));

@@ -7,7 +7,6 @@ use std::sync::atomic::AtomicBool;
 
 use slotscope::fidelity::wall_clock::files::{Home, conf_name};
 use slotscope::fidelity::wall_clock::servers;
-pub use slotscope::fidelity::wall_clock::servers::missing;
 use slotscope::params::Config;
 use slotscope::resp::Value;
 use slotscope::world::plan::{NodeSpec, Plan};

@@ -7,7 +7,7 @@ use slotscope::resp::Value;
 
 use super::real::{self, Servers};
 use super::side::{self, Chapter, Side};
-use crate::support::{SETTINGS, skip};
+use crate::support::{SETTINGS, require_redis};
 
 const NODES: usize = 3;
 const N1: usize = 0;
@@ -253,11 +253,9 @@ fn failovers(side: &mut Side, ports: &[u16], out: &mut Vec<Chapter>) {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn replication_matches_real_servers() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let ports = real::free_ports(NODES);
     let nodes: Vec<(u16, bool)> = ports.iter().map(|&p| (p, false)).collect();
     let mut servers = Servers::start(&nodes);

@@ -7,7 +7,7 @@ use slotscope::resp::{Protocol, Value, split_args};
 
 use super::real::{self, Servers};
 use super::side::{self, Chapter, Side};
-use crate::support::skip;
+use crate::support::require_redis;
 
 const SCRIPTS: &str = include_str!("scripts.txt");
 const SETTINGS: [(&str, &str); 2] = [("save", ""), ("enable-debug-command", "yes")];
@@ -149,11 +149,9 @@ fn cluster(side: &mut Side) -> Vec<Chapter> {
 type Start<'a> = dyn Fn(&[u16], &[(&str, &str)]) -> Side + 'a;
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn runs_scripts_like_a_real_server() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let ports = real::free_ports(4);
     let run = |start: &Start<'_>| {
         let mut out = one_server(&mut start(&ports[..1], &SETTINGS));

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use slotscope::params::parse_sentinel_conf;
 
 use super::real;
-use crate::support::skip;
+use crate::support::require_redis;
 
 /// Maximum time for a sentinel to reject a file.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -107,11 +107,9 @@ fn real_error(file: &std::path::Path, text: &str) -> (usize, String) {
 }
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn sentinel_conf_errors_match_a_real_sentinel() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let dir = tempfile::tempdir().expect("a temporary folder");
     let file = dir.path().join("sentinel.conf");
     let port = real::free_ports(1)[0].to_string();

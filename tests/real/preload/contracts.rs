@@ -1,7 +1,7 @@
 //! The exported functions keep their C contracts or refuse the call. The cases are in
 //! `contracts.c`.
 
-use std::io::{ErrorKind, Write as _};
+use std::io::Write as _;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
@@ -9,7 +9,6 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use crate::support::skip;
 use wire::Note;
 
 #[allow(dead_code)]
@@ -73,10 +72,8 @@ fn check(program: &Path, case: &str, refused_call: Option<&str>) {
 fn unusual_calls_are_carried_out_or_refused() {
     let folder = tempfile::tempdir().expect("a folder");
     let program = folder.path().join("contracts");
-    match Command::new("cc").args(["-w", "-pthread", SOURCE, "-o"]).arg(&program).status() {
-        Err(error) if error.kind() == ErrorKind::NotFound => return skip("there is no cc"),
-        status => assert!(status.expect("cc runs").success()),
-    }
+    let compiled = Command::new("cc").args(["-w", "-pthread", SOURCE, "-o"]).arg(&program).status();
+    assert!(compiled.expect("cc runs").success());
     for (case, refused_call) in CASES {
         check(&program, case, refused_call);
     }

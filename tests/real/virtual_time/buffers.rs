@@ -30,6 +30,7 @@ fn frozen_replica(buffer_limit: &str) -> Folder {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn unread_data_fills_the_buffer_of_a_frozen_replica() {
     for server in servers() {
         for (limit, is_dropped) in [("1mb", true), ("64mb", false)] {

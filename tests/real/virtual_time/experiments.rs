@@ -14,13 +14,14 @@ fn make_other_build(folder: &Folder, server: &Server) {
 }
 
 /// Returns a program that still finds its libraries when it is copied.
-fn redis() -> Option<Server> {
+fn redis() -> Server {
     server_of("redis-7.0")
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn threads_and_parts_give_the_same_report() {
-    let Some(server) = redis() else { return };
+    let server = redis();
     let folder = Folder::with(CLUSTER);
     let lab = |options: &[&str]| {
         let run = folder.run("lab", &server.path, &[&["--trials", "2"], options].concat());
@@ -35,8 +36,9 @@ fn threads_and_parts_give_the_same_report() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_stored_experiment_does_not_continue_with_another_build() {
-    let Some(server) = redis() else { return };
+    let server = redis();
     let folder = Folder::with(CLUSTER);
     make_other_build(&folder, &server);
     assert_eq!(folder.run("lab", &server.path, &["--trials", "1", "--out", "kept"]).code, Some(0));
@@ -48,8 +50,9 @@ fn a_stored_experiment_does_not_continue_with_another_build() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn two_builds_run_with_the_same_seeds() {
-    let Some(server) = redis() else { return };
+    let server = redis();
     let folder = Folder::with(CLUSTER);
     make_other_build(&folder, &server);
     let options = ["--server", "./other", "--trials", "1", "--format", "json"];
@@ -64,8 +67,9 @@ fn two_builds_run_with_the_same_seeds() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn an_upgrade_starts_the_second_program() {
-    let Some(old) = redis() else { return };
+    let old = redis();
     let upgrade = "do.restart = { node = 'n6', version = 'redis-7.2' }";
     let folder = Folder::with(&cluster_with(&[(9, upgrade)]));
     make_other_build(&folder, &old);
@@ -80,8 +84,9 @@ fn an_upgrade_starts_the_second_program() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn verify_compares_the_model_with_a_program_in_virtual_time() {
-    let Some(server) = redis() else { return };
+    let server = redis();
     let folder = Folder::with(CLUSTER);
     let run =
         folder.run("verify", &server.path, &["--virtual", "--trials", "3", "--simulated", "40"]);
@@ -91,8 +96,9 @@ fn verify_compares_the_model_with_a_program_in_virtual_time() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn real_servers_are_chosen_by_role_and_restarted_in_turn() {
-    let Some(server) = redis() else { return };
+    let server = redis();
     let (deployment, _) = CLUSTER.split_once("[[client]]").expect("a client");
     let steps = r#"
         [[step]]
@@ -113,8 +119,9 @@ fn real_servers_are_chosen_by_role_and_restarted_in_turn() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_comparison_of_equal_builds_passes_and_says_that_their_runs_are_equal() {
-    let Some(server) = redis() else { return };
+    let server = redis();
     let folder = Folder::with(CLUSTER);
     make_other_build(&folder, &server);
     let options = ["--server", "./other", "--faults", "restart", "--seeds", "1..1"];
@@ -124,9 +131,9 @@ fn a_comparison_of_equal_builds_passes_and_says_that_their_runs_are_equal() {
 }
 
 #[test]
-#[ignore = "runs many trials of real servers"]
+#[ignore = "slow: .ci/run slow"]
 fn verify_notices_a_rule_that_is_changed_in_the_model_alone() {
-    let Some(server) = redis() else { return };
+    let server = redis();
     let words = "verify cluster-kill --virtual --trials 4 --simulated 40 --server";
     let verify = |more: &[&str]| output(program(words.split(' ')).arg(&server.path).args(more));
     assert_eq!(verify(&[]).code, Some(0));

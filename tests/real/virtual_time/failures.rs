@@ -17,6 +17,7 @@ fn with_command(command: &str) -> Folder {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_crash_is_a_result_with_its_seed_and_log() {
     let folder = with_command("DEBUG SEGFAULT");
     for server in servers() {
@@ -27,17 +28,17 @@ fn a_crash_is_a_result_with_its_seed_and_log() {
 }
 
 #[test]
-#[ignore = "waits for 10 s"]
+#[ignore = "slow: .ci/run slow"]
 fn an_endless_loop_is_a_result() {
     let folder = with_command(r#"EVAL "while true do end" 0"#);
-    if let Some(server) = servers().first() {
-        let run = folder.run("run", &server.path, &[]);
-        assert_eq!(run.code, Some(1), "{}", run.text());
-        run.has(&["n2 was stuck in a loop"]);
-    }
+    let server = servers().remove(0);
+    let run = folder.run("run", &server.path, &[]);
+    assert_eq!(run.code, Some(1), "{}", run.text());
+    run.has(&["n2 was stuck in a loop"]);
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_call_that_would_leave_the_simulation_is_an_error() {
     let folder = with_command("CONFIG SET watchdog-period 200");
     for server in servers() {
@@ -48,6 +49,7 @@ fn a_call_that_would_leave_the_simulation_is_an_error() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn steps_that_cannot_work_are_refused_before_anything_runs() {
     let steps = [
         (
@@ -70,6 +72,7 @@ fn steps_that_cannot_work_are_refused_before_anything_runs() {
 const VERSION: &str = "Redis server v=7.0.15 sha=00000000:0 malloc=libc bits=64 build=0";
 
 #[test]
+#[ignore = "needs a static C library: .ci/run servers"]
 fn programs_that_take_no_preloaded_library_are_refused() {
     let folder = Folder::with(CLUSTER);
     // Another process writes the script, so that no thread of this one has it open when it starts.
@@ -85,9 +88,10 @@ fn programs_that_take_no_preloaded_library_are_refused() {
     fs::write(folder.path("static.c"), source).expect("a file");
     let mut compiler = Command::new("cc");
     compiler.args(["-static", "-o", "static", "static.c"]).current_dir(folder.path(""));
-    if !compiler.status().is_ok_and(|status| status.success()) {
-        return crate::support::skip("cc cannot link a static program");
-    }
+    assert!(
+        compiler.status().is_ok_and(|status| status.success()),
+        "cc cannot link a static program"
+    );
     let run = folder.run("run", "./static", &[]);
     assert_eq!(run.code, Some(2), "{}", run.text());
     run.has(&["no library can be preloaded into it"]);
@@ -131,8 +135,9 @@ fn wait_until(what: &str, mut is_done: impl FnMut() -> bool) {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn no_port_is_opened_and_kill_9_leaves_nothing_behind() {
-    let Some(server) = servers().pop() else { return };
+    let server = servers().pop().expect("a server");
     let (deployment, _) = CLUSTER.split_once("[[step]]").expect("steps");
     let folder = Folder::with(&deployment.replace("12s", "3600s"));
     let mut command = folder.command("run", &server.path, &[]);

@@ -21,7 +21,6 @@ use slotscope::base::Dur;
 use tempfile::TempDir;
 
 use crate::support::program::{Output, output, program};
-use crate::support::skip;
 
 /// A master dies and returns with its files, and a replica returns without them. Both copy all
 /// data.
@@ -104,27 +103,20 @@ pub(crate) fn servers() -> Vec<Server> {
     let paths = std::env::var("SLOTSCOPE_SERVERS").unwrap_or_else(|_| "redis-server".into());
     let mut servers = Vec::new();
     for path in paths.split(':') {
-        match Command::new(path).arg("--version").output() {
-            Ok(printed) => {
-                let printed = String::from_utf8_lossy(&printed.stdout);
-                let version = printed.split(' ').find_map(|word| word.strip_prefix("v="));
-                let version = version.expect("a version").to_string();
-                servers.push(Server { path: path.into(), version });
-            }
-            Err(error) => skip(&format!("{path}: {error}")),
-        }
+        let printed = Command::new(path).arg("--version").output();
+        let printed = printed.unwrap_or_else(|error| panic!("{path}: {error}"));
+        let printed = String::from_utf8_lossy(&printed.stdout);
+        let version = printed.split(' ').find_map(|word| word.strip_prefix("v="));
+        servers.push(Server { path: path.into(), version: version.expect("a version").into() });
     }
     servers
 }
 
-/// Returns the program of a series such as `redis-8.8`. Without one, the test counts as skipped.
-fn server_of(series: &str) -> Option<Server> {
+/// Returns the program of a series such as `redis-8.8`.
+fn server_of(series: &str) -> Server {
     let (_, number) = series.split_once('-').expect("a product and a number");
     let found = servers().into_iter().find(|it| it.version.starts_with(&format!("{number}.")));
-    if found.is_none() {
-        skip(&format!("SLOTSCOPE_SERVERS has no program of {series}"));
-    }
-    found
+    found.unwrap_or_else(|| panic!("SLOTSCOPE_SERVERS has no program of {series}"))
 }
 
 /// A folder with a scenario `s.toml`.
@@ -168,6 +160,7 @@ fn cluster_with(more: &[(u32, &str)]) -> String {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_failover_of_real_servers_is_reported_and_explained() {
     for server in servers() {
         let folder = Folder::with(CLUSTER);
@@ -182,6 +175,7 @@ fn a_failover_of_real_servers_is_reported_and_explained() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn the_ledger_counts_the_writes_that_real_servers_lose() {
     for server in servers() {
         let args = ["run", "cluster-cut", "--format", "json", "--server", &server.path];
@@ -195,8 +189,9 @@ fn the_ledger_counts_the_writes_that_real_servers_lose() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_master_that_wakes_up_first_answers_the_writes_that_waited() {
-    let Some(server) = servers().into_iter().next() else { return };
+    let server = servers().remove(0);
     let file = "tests/fixtures/exact/incidents/frozen-master.toml";
     let run = output(&mut program(["run", file, "--server", &server.path]));
     assert_eq!(run.code, Some(0), "{}", run.text());
@@ -204,6 +199,7 @@ fn a_master_that_wakes_up_first_answers_the_writes_that_waited() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_key_that_has_moved_ahead_of_its_slot_is_not_lost() {
     let scenario = r#"
         title = "A slot moves"
@@ -235,8 +231,9 @@ fn a_key_that_has_moved_ahead_of_its_slot_is_not_lost() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_forced_failover_after_an_election_has_an_epoch_of_its_own() {
-    let Some(server) = servers().into_iter().next() else { return };
+    let server = servers().remove(0);
     // At least one of them has not led the first failover.
     for sentinel in ["s1", "s3"] {
         let forced = format!(
@@ -255,7 +252,7 @@ fn a_forced_failover_after_an_election_has_an_epoch_of_its_own() {
 
 /// Each of these scenarios expects its defect.
 #[test]
-#[ignore = "takes a minute"]
+#[ignore = "slow: .ci/run slow"]
 fn the_reported_defects_happen_with_a_fixed_seed() {
     let defects = [
         ("oldest-data-wins", "redis-7.0", "1"),
@@ -266,7 +263,7 @@ fn the_reported_defects_happen_with_a_fixed_seed() {
         ("fix-deletes-keys", "valkey-9.1", "1"),
     ];
     for (name, series, seed) in defects {
-        let Some(server) = server_of(series) else { continue };
+        let server = server_of(series);
         let file = format!("book/src/found/{name}/scenario.toml");
         let run = output(&mut program(["run", &file, "--seed", seed, "--server", &server.path]));
         assert_eq!(run.code, Some(0), "{name}: {}", run.text());

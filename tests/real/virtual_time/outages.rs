@@ -128,8 +128,9 @@ fn assert_outage_is_longest_gap(server: &Server, scenario: &str) {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn the_outage_on_real_servers_is_the_gap_of_a_busy_client() {
-    let Some(server) = server_of("redis-7.0") else { return };
+    let server = server_of("redis-7.0");
     let stories = [cluster_faults(), sentinel_faults(), plain_faults()].concat();
     let scenarios: Vec<String> =
         stories.into_iter().map(|story| story.with(BUSY_CLIENT).scenario()).collect();

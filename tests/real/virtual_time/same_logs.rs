@@ -34,6 +34,7 @@ fn assert_same(first: &BTreeMap<String, String>, second: &BTreeMap<String, Strin
 
 /// The two runs of a seed compete for the processors.
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_seed_gives_the_same_logs_twice() {
     let seeds = std::env::var("SLOTSCOPE_SEEDS").map_or(1, |n| n.parse().expect("a number"));
     for server in servers() {
@@ -53,6 +54,7 @@ fn a_seed_gives_the_same_logs_twice() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn another_seed_gives_other_logs() {
     for server in servers() {
         assert!(logs(CLUSTER, &server, 1) != logs(CLUSTER, &server, 2));
@@ -60,6 +62,7 @@ fn another_seed_gives_other_logs() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn looking_at_a_server_does_not_change_it() {
     let mut looks = Vec::new();
     for second in 3..12 {

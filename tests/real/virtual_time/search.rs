@@ -3,9 +3,9 @@
 use super::{Folder, Server, cluster_with, servers};
 
 #[test]
-#[ignore = "reduces a run of real servers"]
+#[ignore = "slow: .ci/run slow"]
 fn a_crash_is_found_reduced_and_saved() {
-    let Some(server) = servers().into_iter().next() else { return };
+    let server = servers().remove(0);
     let crash = "do.command = { node = 'n2', run = 'DEBUG ASSERT' }";
     let folder = Folder::with(&cluster_with(&[(1, crash)]));
     let words =
@@ -54,6 +54,7 @@ fn unchecked_invariants(folder: &Folder, server: &Server) -> String {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_win_is_judged_by_the_logs_of_the_voters() {
     for server in servers() {
         for failover in ["FORCE", "TAKEOVER"] {
@@ -64,6 +65,7 @@ fn a_win_is_judged_by_the_logs_of_the_voters() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_win_is_not_judged_if_a_voter_does_not_log_its_vote() {
     for server in servers() {
         let folder = election("FORCE", "CONFIG SET loglevel warning");

@@ -102,6 +102,7 @@ fn other_value(name: &str, default: &str) -> Option<String> {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn config_get_returns_every_setting_of_the_scenario() {
     for server in servers() {
         let (defaults, _) = settings_after(&server.path, "port 7000\n");
@@ -133,6 +134,7 @@ fn config_get_returns_every_setting_of_the_scenario() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn an_unknown_option_is_for_the_server_to_reject() {
     let in_table = Folder::with(
         r#"
@@ -157,6 +159,7 @@ fn an_unknown_option_is_for_the_server_to_reject() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_server_that_exits_says_why_in_every_command() {
     let folder = with_conf_file("loadmodule missing.so\n");
     let commands = [("run", &[][..]), ("lab", &["--trials", "2"]), ("hunt", &["--seeds", "1..1"])];

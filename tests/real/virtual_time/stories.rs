@@ -17,6 +17,7 @@ const SLOW_SYNC: &str = "\
 ";
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_diskless_load_gives_up_when_its_master_is_silent() {
     let steps = "\
         5s do.pause = 'n1'
@@ -27,6 +28,7 @@ fn a_diskless_load_gives_up_when_its_master_is_silent() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_paused_replica_holds_back_the_stream() {
     let steps = "\
         1s n2 CLIENT PAUSE 3000 WRITE
@@ -37,6 +39,7 @@ fn a_paused_replica_holds_back_the_stream() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_full_synchronisation_of_valkey_brings_the_open_slots() {
     let steps = "\
         2s n2 CLUSTER SETSLOT 609 IMPORTING {n1.id}
@@ -76,6 +79,7 @@ fn a_link_to_a_frozen_node_is_closed_at_the_limit_of_its_send_buffer() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn flushall_ends_a_running_transfer() {
     let steps = "\
         5s n1 FLUSHALL
@@ -101,6 +105,7 @@ fn all_nodes_of_valkey_list_the_replicas_of_a_master_in_the_same_order() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn later_replicas_publish_to_their_shard_in_a_transaction() {
     let steps = "\
         1s n6 MULTI
@@ -111,6 +116,7 @@ fn later_replicas_publish_to_their_shard_in_a_transaction() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn later_replicas_unsubscribe_their_clients_when_they_change_shards() {
     let steps = "\
         1s n6 HELLO 3
@@ -122,6 +128,7 @@ fn later_replicas_unsubscribe_their_clients_when_they_change_shards() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_writable_replica_expires_its_own_keys() {
     let steps = "\
         1s n2 SET own 1 PX 200
@@ -130,6 +137,7 @@ fn a_writable_replica_expires_its_own_keys() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_replica_that_loads_beside_its_old_data_cannot_be_promoted() {
     let steps = "\
         1s do.cut = { from = 'n1', to = 'n2' }
@@ -150,6 +158,7 @@ fn a_replica_that_loads_beside_its_old_data_cannot_be_promoted() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_new_epoch_is_broadcast_since_redis_8_6() {
     let steps = "\
         1s n1 CLUSTER BUMPEPOCH => BUMPED
@@ -158,6 +167,7 @@ fn a_new_epoch_is_broadcast_since_redis_8_6() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_replica_answers_nobody_while_it_waits_for_a_diskless_transfer() {
     let steps = "\
         1s n4 CLUSTER REPLICATE {n2.id}
@@ -172,6 +182,7 @@ fn a_replica_answers_nobody_while_it_waits_for_a_diskless_transfer() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_restarted_master_drops_expired_keys_and_tells_its_replica() {
     let steps = "\
         1s n1 SET short 1 PX 2000
@@ -186,6 +197,7 @@ fn a_restarted_master_drops_expired_keys_and_tells_its_replica() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn the_backlog_shrinks_when_a_waiting_replica_leaves() {
     let steps = "\
         4s n1 EVAL \"for i = 1, 2000 do redis.call([[SET]], i, string.rep(1, 1000)) end\" 0
@@ -196,6 +208,7 @@ fn the_backlog_shrinks_when_a_waiting_replica_leaves() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_replica_goes_on_or_aborts_when_a_command_of_its_master_fails() {
     let steps = "\
         1s n1 DEBUG REPLICATE no-such-command
@@ -210,6 +223,7 @@ fn a_replica_goes_on_or_aborts_when_a_command_of_its_master_fails() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn valkey_tells_clients_the_address_that_a_node_announces_for_them() {
     let steps = "\
         1s n3 CONFIG SET cluster-announce-client-ipv4 banana => Invalid IPv4 address
@@ -222,6 +236,7 @@ fn valkey_tells_clients_the_address_that_a_node_announces_for_them() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn valkey_pings_its_first_replica_at_once() {
     let steps = "3s n1 INFO replication";
     Story::pair(steps).last_reply("master_repl_offset:0").holds(&["redis-7.0"]);
@@ -229,6 +244,7 @@ fn valkey_pings_its_first_replica_at_once() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_replica_of_valkey_says_at_once_what_it_waits_for() {
     let steps = "\
         1s n4 CONFIG SET cluster-replica-validity-factor 1 repl-ping-replica-period 1
@@ -242,6 +258,7 @@ fn a_replica_of_valkey_says_at_once_what_it_waits_for() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_cluster_node_of_later_redis_has_one_database() {
     let steps = "1s n1 CONFIG GET databases";
     Story::cluster(steps).last_reply("\"16\"").holds(&["redis-7.0", "valkey-9.1"]);
@@ -275,6 +292,7 @@ fn a_master_of_valkey_notes_that_its_last_slot_is_gone() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn the_end_of_a_fault_leaves_others_in_force() {
     let scenario = r#"
 title = "Faults that overlap"
@@ -299,6 +317,7 @@ config = { repl-diskless-sync-delay = 0 }
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_restart_may_forget_an_epoch_that_was_not_saved() {
     let scenario = r#"
 title = "A replica dies right after another one is promoted"

@@ -103,10 +103,9 @@ impl Story {
 pub fn holds(versions: &[&str], scenario: &str) {
     for version in versions {
         holds_on_the_model(version, scenario);
-        if let Some(server) = server_of(version) {
-            let run = Folder::with(scenario).run("run", &server.path, &["-v"]);
-            assert_eq!(run.code, Some(0), "{}: {}", server.path, run.text());
-        }
+        let server = server_of(version);
+        let run = Folder::with(scenario).run("run", &server.path, &["-v"]);
+        assert_eq!(run.code, Some(0), "{}: {}", server.path, run.text());
     }
 }
 

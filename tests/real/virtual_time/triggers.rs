@@ -3,6 +3,7 @@
 use super::{Folder, server_of};
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_step_can_wait_for_the_handover_of_an_atomic_migration() {
     let scenario = r#"
         title = "A kill right after a handover"
@@ -20,8 +21,7 @@ fn a_step_can_wait_for_the_handover_of_an_atomic_migration() {
         at = "4s"
         expect.role = { n3 = "down" }
     "#;
-    if let Some(server) = server_of("valkey-9.1") {
-        let run = Folder::with(scenario).run("run", &server.path, &[]);
-        assert_eq!(run.code, Some(0), "{}", run.text());
-    }
+    let server = server_of("valkey-9.1");
+    let run = Folder::with(scenario).run("run", &server.path, &[]);
+    assert_eq!(run.code, Some(0), "{}", run.text());
 }

@@ -5,6 +5,7 @@ use super::{Folder, servers};
 use crate::support::program::{output, program};
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn declared_data_takes_its_time_to_dump_send_and_load() {
     let steps = "\
         1s do.restart = { node = 'n2', disk = 'empty' }
@@ -17,6 +18,7 @@ fn declared_data_takes_its_time_to_dump_send_and_load() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_master_that_loads_its_file_for_longer_than_the_node_timeout_is_replaced() {
     let steps = "\
         1s n1 SAVE
@@ -30,6 +32,7 @@ fn a_master_that_loads_its_file_for_longer_than_the_node_timeout_is_replaced() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_server_that_is_stopped_while_it_loads_keeps_its_dump() {
     let steps = "\
         1s n1 SET k v
@@ -45,6 +48,7 @@ fn a_server_that_is_stopped_while_it_loads_keeps_its_dump() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_full_disk_stops_saves_and_downloads_until_there_is_room() {
     let steps = "\
         1s do.fill-disk = 'n2'
@@ -59,6 +63,7 @@ fn a_full_disk_stops_saves_and_downloads_until_there_is_room() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_save_to_a_full_disk_fails_at_once() {
     let steps = "\
         1s do.fill-disk = 'n1'
@@ -70,6 +75,7 @@ fn a_save_to_a_full_disk_fails_at_once() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_replica_is_online_for_its_master_while_it_loads() {
     let steps = "\
         1s do.restart = { node = 'n2', disk = 'empty' }
@@ -81,6 +87,7 @@ fn a_replica_is_online_for_its_master_while_it_loads() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_replica_that_its_master_has_dropped_is_no_longer_a_client() {
     let steps = "\
         1s do.pause = 'n2'
@@ -89,6 +96,7 @@ fn a_replica_that_its_master_has_dropped_is_no_longer_a_client() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_dump_for_a_replica_ends_with_that_replica_and_one_by_command_goes_on() {
     let steps = "\
         1s do.restart = { node = 'n2', disk = 'empty' }
@@ -101,6 +109,7 @@ fn a_dump_for_a_replica_ends_with_that_replica_and_one_by_command_goes_on() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_master_that_waits_to_shut_down_holds_back_the_messages_of_sentinels_and_is_replaced() {
     let steps = "\
         1s do.pause = 'n3'
@@ -117,6 +126,7 @@ fn a_master_that_waits_to_shut_down_holds_back_the_messages_of_sentinels_and_is_
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_power_loss_takes_only_what_was_not_synced() {
     for (policy, reply) in [("always", "1"), ("no", "0")] {
         let steps = format!(
@@ -132,6 +142,7 @@ fn a_power_loss_takes_only_what_was_not_synced() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn messages_stay_out_of_the_append_only_file() {
     let steps = "\
         1s do.fill-disk = 'n1'
@@ -143,6 +154,7 @@ fn messages_stay_out_of_the_append_only_file() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn the_keys_of_a_master_can_be_read_while_its_child_is_slow() {
     let steps = "\
         100ms n1 DEBUG POPULATE 50
@@ -152,6 +164,7 @@ fn the_keys_of_a_master_can_be_read_while_its_child_is_slow() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_sync_that_ends_with_a_line_of_its_own_version_is_noticed() {
     let config = "dual-channel-replication-enabled = 'yes', repl-diskless-load = 'swapdb'";
     let story = Story::pair("1s expect.link = { n2 = 'up' }");
@@ -159,6 +172,7 @@ fn a_sync_that_ends_with_a_line_of_its_own_version_is_noticed() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_real_master_whose_append_only_file_is_full_has_an_outage() {
     let steps = "\
         1s do.fill-disk = 'n1'
@@ -171,6 +185,7 @@ fn a_real_master_whose_append_only_file_is_full_has_an_outage() {
 }
 
 #[test]
+#[ignore = "needs real servers: .ci/run servers"]
 fn a_sample_of_scenarios_agrees_and_a_changed_rule_does_not() {
     for server in servers() {
         let verify = |options: &str| {

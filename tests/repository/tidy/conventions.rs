@@ -157,6 +157,23 @@ fn cargo_test_reuses_the_build_of_cargo_run() {
     );
 }
 
+/// `.ci/run` selects ignored tests by their reason, so one with another reason would never run.
+#[test]
+fn every_ignored_test_names_the_step_that_runs_it() {
+    let script = read(".ci/steps.sh");
+    let mut mistakes = Vec::new();
+    for path in rust_files() {
+        for line in read(&path).lines().map(str::trim).filter(|line| line.starts_with("#[ignore")) {
+            let step = line.trim_end_matches("\"]").split_once(": .ci/run ");
+            let is_run = step.is_some_and(|(_, step)| script.contains(&format!("tests_of {step}")));
+            if !is_run && !line.contains("no check: ") {
+                mistakes.push(format!("{path}: {line}"));
+            }
+        }
+    }
+    no_mistakes("Give these a reason such as `slow: .ci/run long`:", &mistakes);
+}
+
 #[test]
 fn every_transcript_is_declared_as_a_test() {
     let mut unused = files_ending("tests", ".md");

@@ -8,7 +8,6 @@ use slotscope::scenario::library;
 
 use super::{SMALL, changed};
 use crate::support::program::{Output, output, program};
-use crate::support::skip;
 use crate::support::sweep;
 
 fn lessons(args: &[&str]) -> Output {
@@ -158,10 +157,7 @@ fn in_python(scripts: &Output) -> Option<(bool, String)> {
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn scripts_do_in_python_what_their_lessons_list() {
-    let Some((ok, report)) = in_python(&lessons(&["--scripts"])) else {
-        skip("python3 is not installed");
-        return;
-    };
+    let (ok, report) = in_python(&lessons(&["--scripts"])).expect("python3 is installed");
     assert!(ok && report.contains("ok   06-hash-slots, bug 1, fix 3"), "{report}");
     let run = |text: &str| in_python(&on_text(text, &["--scripts"])).expect("Python");
     let (ok, report) = run(SMALL);

@@ -11,7 +11,6 @@ use slotscope::tui::theme::{Depth, Theme};
 use slotscope::tui::{Model, html};
 
 use super::settle;
-use crate::support::skip;
 
 fn chapter(size: (u16, u16)) -> Model {
     let scenario =
@@ -111,10 +110,7 @@ fn the_exported_page_plays_offline() {
     let others: Vec<&str> =
         fetched.map(|(i, p)| &page[i + p.len()..(i + 40).min(page.len())]).collect();
     assert!(others.iter().all(|u| u.starts_with("data:")), "{others:?}");
-    let Some(browser) = chromium() else {
-        skip("chromium is not installed");
-        return;
-    };
+    let browser = chromium().expect("chromium is installed");
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("run.html");
     std::fs::write(&file, page + WAIT).expect("written");

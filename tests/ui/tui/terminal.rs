@@ -20,20 +20,10 @@ use slotscope::world::plan::Plan;
 use slotscope::world::timeline::Timeline;
 
 use crate::support::program::PROGRAM;
-use crate::support::skip;
 
 /// Escape sequences that enter and leave the player's screen.
 const ENTER_SCREEN: &str = "\u{1b}[?1049h";
 const LEAVE_SCREEN: [&str; 3] = ["\u{1b}[?1049l", "\u{1b}[?1000l", "\u{1b}[?25h"];
-
-fn has_script() -> bool {
-    Command::new("script")
-        .arg("--version")
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .status()
-        .is_ok()
-}
 
 /// Plays a scenario on a terminal whose output goes into `out`.
 fn play(out: &Path) -> Child {
@@ -93,11 +83,8 @@ fn wait_for_exit(script: &mut Child) -> bool {
 }
 
 #[test]
+#[ignore = "needs script: .ci/run servers"]
 fn restores_the_terminal_however_the_player_ends() {
-    if !has_script() || !Path::new("/proc/self/task").exists() {
-        skip("script is not installed");
-        return;
-    }
     for how in ["q\r", "\u{3}", "TERM"] {
         let dir = tempfile::tempdir().expect("a folder");
         let out = dir.path().join("typescript");
@@ -126,11 +113,8 @@ fn restores_the_terminal_however_the_player_ends() {
 /// A closed terminal normally ends its programs with SIGHUP, but they can inherit that the signal
 /// is ignored.
 #[test]
+#[ignore = "needs script: .ci/run servers"]
 fn ends_with_its_terminal_even_if_sighup_is_ignored() {
-    if !has_script() || !Path::new("/proc/self/task").exists() {
-        skip("script is not installed");
-        return;
-    }
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");
     let mut script = on_terminal(
@@ -151,11 +135,8 @@ fn ends_with_its_terminal_even_if_sighup_is_ignored() {
 
 /// Also from a lesson that was opened from the list: it does not return there.
 #[test]
+#[ignore = "needs script: .ci/run servers"]
 fn ctrl_c_ends_the_program_from_a_lesson() {
-    if !has_script() {
-        skip("script is not installed");
-        return;
-    }
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");
     let program = format!("env XDG_STATE_HOME={} {} --lang en", dir.path().display(), PROGRAM);
@@ -170,11 +151,8 @@ fn ctrl_c_ends_the_program_from_a_lesson() {
 
 /// Progress is saved even if the program is killed right after the exercise is solved.
 #[test]
+#[ignore = "needs script: .ci/run servers"]
 fn a_solved_exercise_survives_a_kill() {
-    if !has_script() || !Path::new("/proc/self/task").exists() {
-        skip("script is not installed");
-        return;
-    }
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");
     let program = PROGRAM;
@@ -210,11 +188,8 @@ fn transcript_of(saved: &Path) -> String {
 
 /// The lines are typed at once, as if pasted. The saved run tells what they have done.
 #[test]
+#[ignore = "needs script: .ci/run servers"]
 fn a_tutorials_commands_work_from_the_first_screen() {
-    if !has_script() {
-        skip("script is not installed");
-        return;
-    }
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");
     let saved = dir.path().join("typed.toml");
@@ -266,7 +241,7 @@ const CHILD: &str = "SLOTSCOPE_TEST_CHILD";
 
 /// Runs a player with an invalid node selected, which panics when its menu is drawn.
 #[test]
-#[ignore = "the process that the next test looks at"]
+#[ignore = "no check: the next test looks at this process"]
 fn panics_in_the_player() {
     if std::env::var_os(CHILD).is_none() {
         return;
@@ -287,11 +262,8 @@ fn panics_in_the_player() {
 
 /// The panic happens while drawing. Its message must appear after the terminal has been restored.
 #[test]
+#[ignore = "needs script: .ci/run servers"]
 fn restores_the_terminal_after_a_panic() {
-    if !has_script() {
-        skip("script is not installed");
-        return;
-    }
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");
     let me = std::env::current_exe().expect("this program");

@@ -280,7 +280,7 @@ fn the_judge_wants_both_of_two_faults_that_each_suffice() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_undoing_what_a_report_blames_makes_the_harm_smaller() {
     let judge = |number: u64| {
         let case = Case::random(number);
@@ -355,7 +355,7 @@ fn judge_changes(case: &Case) -> (usize, Vec<String>) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "slow: .ci/run reports"]
 fn optimised_every_change_that_would_have_helped_helps_with_other_seeds() {
     let judge = |number| judge_changes(&Case::random(number));
     let (counts, failures): (Vec<_>, Vec<_>) = (0..CASES).into_par_iter().map(judge).unzip();

@@ -8,8 +8,7 @@ use slotscope::redis::File;
 
 use self::normalise::{nodes_json, rename};
 use self::pair::{Pair, SIDES};
-use super::real;
-use crate::support::skip;
+use crate::support::require_redis;
 
 /// The first six nodes form the cluster.
 const MEMBERS: usize = 6;
@@ -18,11 +17,9 @@ const N1: usize = 0;
 const N2: usize = 1;
 const N7: usize = 6;
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn redis_cli_sends_the_same_commands_as_the_real_one() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let mut pair = Pair::start();
     let six: Vec<String> = (1..=MEMBERS).map(|n| format!("{{n{n}}}")).collect();
     pair.run(&format!("--cluster create {} --cluster-replicas 1 --cluster-yes", six.join(" ")));

@@ -15,18 +15,16 @@ use slotscope::base::Dur;
 use slotscope::resp::{Protocol, Value};
 
 use super::shape::Names;
-use super::{REAL, SIM, real};
-use crate::support::skip;
+use super::{REAL, SIM};
+use crate::support::require_redis;
 use both::{Both, MASTER, NODES, PATIENCE, R1, R2, S0, S1, S2, SENTINELS};
 use lines::{NON_SENTINEL_COMMANDS, REFUSED};
 use shape::{info, instances, role, rows, value};
 
 #[test]
+#[ignore = "needs Redis: .ci/run servers"]
 fn sentinel_commands_match_real_sentinels() {
-    if let Some(why) = real::missing() {
-        skip(&why);
-        return;
-    }
+    require_redis();
     let mut both = Both::start();
     for n in SENTINELS {
         both.compare_views(n);
