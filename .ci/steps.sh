@@ -19,7 +19,7 @@ build_release() {
 
 # Builds the WebAssembly engine of exported pages. Later builds of the program include it.
 build_engine() {
-    standard_library wasm32-unknown-unknown || return 0
+    standard_library wasm32-unknown-unknown
     src/web/engine.sh
 }
 
@@ -45,7 +45,7 @@ step_clippy() {
 
 step_wasm() {
     local triple=wasm32-unknown-unknown
-    standard_library $triple || return 0
+    standard_library $triple
     # A folder of its own, so that it need not wait for the build of the tests.
     CARGO_TARGET_DIR=$target/systems cargo check --locked --lib --target $triple --no-default-features --features engine
 }
@@ -161,12 +161,14 @@ step_fuzz() {
 step_sanitizer() {
     local triple
     triple=$(rustc -vV | sed -n 's/^host: //p')
-    case $triple in
-        x86_64-*-linux-gnu) ;;
-        *) echo "skipped: $triple has no kernels of its own"; return 0 ;;
-    esac
     RUSTC_BOOTSTRAP=1 RUSTFLAGS=-Zsanitizer=address CARGO_TARGET_DIR="$target/sanitize" \
         named_tests 15 --profile thorough -p slotscope-sanitize --target "$triple" slot::
+}
+
+write_trace() { # write_trace PROGRAM SCENARIO FILE
+    rm -f "$3"
+    "$1" run "$2" --trace "$3" >/dev/null || { echo "$1 run $2 has failed" >&2; return 1; }
+    [ -s "$3" ]
 }
 
 # Debug and release builds give the same results with any number of threads.
@@ -183,8 +185,8 @@ step_determinism() {
     # Traces of all scenarios, event by event.
     local file
     for file in scenarios/*/*.toml; do
-        "$target/thorough/slotscope" run "$file" --trace "$scratch/debug.ndjson" >/dev/null || true
-        "$slotscope" run "$file" --trace "$scratch/release.ndjson" >/dev/null || true
+        write_trace "$target/thorough/slotscope" "$file" "$scratch/debug.ndjson"
+        write_trace "$slotscope" "$file" "$scratch/release.ndjson"
         cmp "$scratch/debug.ndjson" "$scratch/release.ndjson" || {
             # The first difference.
             diff "$scratch/debug.ndjson" "$scratch/release.ndjson" | grep -m 2 '^[<>]' || true
@@ -196,13 +198,12 @@ step_determinism() {
 
 # ---- other systems -------------------------------------------------------------------------------
 
-# Runs the tests of hash slots for 64-bit ARM in an emulator. Installs missing tools if possible.
+# Runs the tests of hash slots for 64-bit ARM in an emulator.
 step_arm() {
     local triple=aarch64-unknown-linux-gnu
-    case $(rustc -vV) in *"host: x86_64-"*-linux-gnu*) ;; *) echo "skipped: only x86-64 can emulate ARM here"; return 0 ;; esac
-    { from_debian qemu-aarch64 qemu-user && from_debian aarch64-linux-gnu-gcc gcc-aarch64-linux-gnu libc6-dev-arm64-cross; } ||
-        { echo "skipped: qemu-user and gcc-aarch64-linux-gnu cannot be installed"; return 0; }
-    standard_library $triple || return 0
+    from_debian qemu-aarch64 qemu-user
+    from_debian aarch64-linux-gnu-gcc gcc-aarch64-linux-gnu libc6-dev-arm64-cross
+    standard_library $triple
     # Other crates only generate keys and need no optimisation.
     CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc \
         CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_RUNNER="qemu-aarch64 -L /usr/aarch64-linux-gnu" \
@@ -243,7 +244,6 @@ step_page() {
     from_debian chromium chromium
     install_node
     build_engine
-    [ -e src/web/page/engine.js ] || { echo "skipped: there is no engine"; return 0; }
     build_release
     [ -e "$scratch/book" ] || step_book
     tests/ui/page/run "$slotscope" "$scratch/book"
