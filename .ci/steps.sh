@@ -117,6 +117,10 @@ step_tests() {
     PATH=$scratch/basic cargo test
 }
 
+step_long() {
+    tests_of long
+}
+
 step_servers() {
     install_test_tools
     tests_of servers
@@ -126,6 +130,7 @@ step_exhaustive() {
     install_test_tools
     export SLOTSCOPE_EXHAUSTIVE=1
     cargo test --locked --profile thorough --lib --test main
+    tests_of long --profile thorough
     tests_of servers --profile thorough
 }
 

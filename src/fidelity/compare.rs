@@ -648,6 +648,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: .ci/run long"]
     fn a_recording_agrees_with_itself() {
         for name in [
             "S1_nt2000.json",
@@ -664,6 +665,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: .ci/run long"]
     fn two_halves_of_a_recording_agree() {
         let recordings = ["S1_nt2000.json", "S2_nt2000.json", "S5_nt2000.json"];
         for name in crate::base::sweep::every(3, recordings) {
@@ -710,6 +712,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: .ci/run long"]
     fn detects_a_shift_of_fifteen_percent() {
         let all = fixture("S1_nt2000.json");
         for metric in [

@@ -325,6 +325,7 @@ fn real_writes_confirm_the_account_under_random_faults_and_settings() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn real_writes_confirm_the_account_of_every_built_in_scenario() {
     let all = library::scenarios().into_iter().chain(library::lessons());
     let mut runs = Vec::from_iter(all.map(|(name, scenario)| (name, scenario, 1)));
@@ -347,6 +348,7 @@ fn the_judge_notices_a_change_that_the_record_has_missed() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_running_account_follows_a_reshard_forward_and_back() {
     let scenario = scenario::load("lessons/11-reshard".as_ref()).expect("a scenario");
     let mut w = World::new(scenario.plan, 1, Level::Headline);

@@ -278,6 +278,7 @@ mod any {
         }
 
         #[test]
+        #[ignore = "slow: .ci/run long"]
         fn any_braces(keys in proptest::collection::vec("[{}ab]{0,30}|[a-z{}]{40,200}|[a-z:]{0,14}", 0..70)) {
             assert_matches_reference(&keys.into_iter().map(String::into_bytes).collect::<Vec<_>>());
         }

@@ -326,6 +326,7 @@ fn assert_no_mistakes(mistakes: &[String]) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_caption_follows_random_actions() {
     let mut mistakes = Vec::new();
     for seed in 0..sweep::choose(10, 500) {
@@ -336,6 +337,7 @@ fn the_caption_follows_random_actions() {
 
 /// The learner does what a drill has done in a copy, with the clients at work.
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_mark_of_a_master_foretells_what_killing_it_does() {
     let mut mistakes = Vec::new();
     let mut seen = BTreeMap::new();
@@ -397,6 +399,7 @@ fn the_judge_notices_the_caption_of_another_moment() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_caption_follows_the_built_in_scenarios() {
     let mut all = library::scenarios();
     all.retain(|(_, it)| it.plan.nodes.len() <= 20 && !it.plan.steps.is_empty());

@@ -298,6 +298,7 @@ fn a_recording_has_the_vote_in_slow_motion_and_stays_small() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn lists_every_scenario_in_both_languages() {
     let en = library(Lang::En);
     let zh = library(Lang::Zh);

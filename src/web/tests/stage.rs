@@ -138,6 +138,7 @@ fn check_messages(mut session: Session) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn every_message_on_the_stage_of_a_cluster_is_a_packet_of_the_run() {
     let faults = [(Dur::secs(1), "kill n1"), (CUT_AT, "cut n2 app"), (Dur::secs(15), "heal")];
     let mut labels = check_messages(played("cluster/sandbox", &faults));
@@ -168,6 +169,7 @@ fn every_heartbeat_of_a_sentinel_is_one_that_it_has_counted() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn a_followed_key_is_shown_exactly_on_the_nodes_that_have_it() {
     // The key belongs to n1, which takes it while it is cut off, and loses it afterwards.
     let lines = [

@@ -38,6 +38,7 @@ fn is_chinese(error: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn each_mistake_gets_one_error_in_either_language() {
     let dir = tempfile::tempdir().expect("a folder");
     for (name, text) in CONF_FILES {

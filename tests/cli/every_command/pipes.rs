@@ -143,6 +143,7 @@ fn add_files(root: &Path, folder: &Path, files: &mut BTreeMap<String, String>) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn a_pipe_gives_the_same_result_as_a_file() {
     let ports = Ports::free(40).expect("free ports");
     let row = ports.0.windows(6).find(|row| row[5] - row[0] == 5).expect("free ports in a row");

@@ -138,6 +138,7 @@ fn another_model_or_format_is_named() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn a_second_process_is_told_who_has_the_folder() {
     let dir = Workdir::new();
     let endless = format!("{PAIR} --check epoch-grows --threads 1 --for 1h");

@@ -26,6 +26,7 @@ use crate::support::transcript::transcripts;
 transcripts![
     continued,
     format_1,
+    #[ignore = "slow: .ci/run long"]
     options,
     other_search,
     #[ignore = "slow: .ci/run slow"]
@@ -157,6 +158,7 @@ fn saved_defects_are_small_and_still_occur() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn finds_known_defects_and_shrinks_them() {
     let dir = tempfile::tempdir().expect("a folder");
     for defect in sweep::choose(&DEFECTS[3..4], &DEFECTS) {
@@ -254,6 +256,7 @@ fn a_lost_name_stops_resolving_where_sentinels_use_names() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn a_known_violation_hides_no_other_and_each_of_those_has_a_report() {
     let dir = tempfile::tempdir().expect("a folder");
     let known = "views-converge: n2 and n3 differ on the owner of some slot";
@@ -314,6 +317,7 @@ fn a_seed_always_draws_the_same_faults() {
 
 /// The summary reruns the seeds with violations, which takes longer than Ctrl-C allows.
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn an_interrupted_search_reports_what_it_has_found() {
     let mut command = program(["hunt", "hunt/cluster", "--seeds", "1..1000000"]);
     let mut child =

@@ -19,6 +19,7 @@ fn start_endless_experiment(lab: &Lab) -> Child {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn an_interrupted_run_reports_its_progress() {
     let lab = Lab::new(&[QUICK]);
     let child = start_endless_experiment(&lab);

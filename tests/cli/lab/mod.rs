@@ -31,17 +31,21 @@ transcripts![
     budget,
     changed_files,
     charts,
+    #[ignore = "slow: .ci/run long"]
     conclusions,
     fail_if_worse,
     failed_trials,
     full_disk,
+    #[ignore = "slow: .ci/run long"]
     harms,
     metrics,
     options,
     outage_reports,
     parts,
+    #[ignore = "slow: .ci/run long"]
     standard_faults,
     stories,
+    #[ignore = "slow: .ci/run long"]
     trial_ends,
     versions,
     #[ignore = "slow: .ci/run slow"]

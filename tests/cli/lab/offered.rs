@@ -72,6 +72,7 @@ fn offered_scenarios_pass_with_other_settings() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn exact_copies_have_the_same_run_and_meet_their_expectations() {
     let mut files = Vec::new();
     for folder in std::fs::read_dir(EXACT).expect("a folder").flatten() {

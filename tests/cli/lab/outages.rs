@@ -18,6 +18,7 @@ fn metrics(scenario: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn every_command_has_the_outage_of_run() {
     // Each scenario with its timeout, and the range of its longest outage in seconds.
     let cases = [

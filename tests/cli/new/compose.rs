@@ -257,6 +257,7 @@ services:
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn enforces_its_limits() {
     let mut aliases = String::from("a0: &a0 [x, x, x, x, x, x, x, x]\n");
     let mut variables = String::from("V=xxxxxxxx\n");

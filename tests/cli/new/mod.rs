@@ -16,7 +16,15 @@ use crate::support::program::{Output, output, program};
 use crate::support::sweep;
 use crate::support::transcript::transcripts;
 
-transcripts![incomplete, kubernetes, left_out, options, rejected_lines, wrong_values];
+transcripts![
+    incomplete,
+    kubernetes,
+    left_out,
+    options,
+    #[ignore = "slow: .ci/run long"]
+    rejected_lines,
+    wrong_values
+];
 
 fn run_in(dir: &Path, command: &str) -> Output {
     output(program(command.split(' ')).current_dir(dir))
@@ -49,6 +57,7 @@ fn hosts(scenario: &Scenario) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn what_it_writes_answers_every_command() {
     let dir = tempfile::tempdir().expect("a folder");
     let deployments = [("c.toml", "--zones 3"), ("s.toml", "--sentinel --wait 1")];

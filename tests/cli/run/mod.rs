@@ -25,6 +25,7 @@ transcripts![
     layout_mistakes,
     limits,
     log_levels,
+    #[ignore = "slow: .ci/run long"]
     no_successor,
     not_formed,
     outage_reports,

@@ -57,6 +57,7 @@ pub(super) fn send_large_pipeline(port: u16) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn servers_sentinels_and_the_control_port_read_a_whole_pipeline() {
     let served = Served::start(&["--sentinels", "1", "--replicas", "0"]);
     for port in [served.port, served.port + 1, served.control] {

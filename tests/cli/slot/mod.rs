@@ -12,7 +12,12 @@ use std::process::{Child, Command, Output, Stdio};
 use crate::support::program::program;
 use crate::support::transcript::transcripts;
 
-transcripts![balance, lookup, mistakes];
+transcripts![
+    #[ignore = "slow: .ci/run long"]
+    balance,
+    lookup,
+    mistakes
+];
 
 fn slot() -> Command {
     program(["slot"])

@@ -13,7 +13,15 @@ use crate::support::program::{Output, in_inputs, output, program};
 use crate::support::sweep;
 use crate::support::transcript::transcripts;
 
-transcripts![conf_files, host_maps, keys, line_numbers, scenarios];
+transcripts![
+    conf_files,
+    #[ignore = "slow: .ci/run long"]
+    host_maps,
+    #[ignore = "slow: .ci/run long"]
+    keys,
+    line_numbers,
+    scenarios
+];
 
 const NODES: &str = include_str!("../../fixtures/inputs/typed/nodes.txt");
 const HOSTS: &str = include_str!("../../fixtures/inputs/typed/hosts.txt");

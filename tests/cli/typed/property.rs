@@ -332,6 +332,7 @@ do.kill = "host:h1"
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn reads_or_names_lookalikes_in_keys() {
     Sample::of_keys("slot --keys keys", "«user:1»\n«用户:2»\n").check();
     Sample::of_keys("slot --keys keys", "```\n«user:1»\n```\n").check();

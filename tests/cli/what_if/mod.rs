@@ -22,10 +22,12 @@ use crate::support::transcript::transcripts;
 transcripts![
     hosts,
     incomplete,
+    #[ignore = "slow: .ci/run long"]
     known_trouble,
     lost_master,
     mistakes,
     moves,
+    #[ignore = "slow: .ci/run long"]
     no_plan,
     one_table,
     partial_masters,
@@ -35,6 +37,7 @@ transcripts![
     readiness,
     refusals,
     roles,
+    #[ignore = "slow: .ci/run long"]
     scenarios,
     sentinel_formats,
     sentinel_layout,

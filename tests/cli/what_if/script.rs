@@ -79,6 +79,7 @@ impl Outage {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_script_stops_before_it_can_do_harm() {
     let outage = Outage::new(NO_QUORUM);
     let no_copy = ["--no-copy"];
@@ -116,6 +117,7 @@ fn the_script_stops_before_it_can_do_harm() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_script_says_why_it_cannot_save_and_gets_around_a_refusal() {
     let outage = Outage::new(NO_QUORUM);
     let no_files = "none\nnone\nnone\n";
@@ -158,6 +160,7 @@ fn a_copy_needs_every_part_of_its_files() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_script_does_not_start_a_master_without_files_unasked() {
     let outage = Outage::new("cluster/link-down-for-hours.txt");
     let warning = "10.20.0.1:6379 would start empty";

@@ -29,6 +29,7 @@ fn selected_pages() -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn pages_follow_the_rules() {
     let mut mistakes = Vec::new();
     for path in selected_pages() {

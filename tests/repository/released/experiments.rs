@@ -222,6 +222,7 @@ fn reports_trials_of_real_servers_in_virtual_time() {
 /// No trial is left to run, so `verify` only asks the server for its version.
 #[cfg(unix)]
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn keeps_finished_trials_on_real_servers() {
     for version in sweep::every(2, versions_with("verified")) {
         let dir = copy_to_temp_dir(&version);

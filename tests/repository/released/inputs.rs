@@ -47,6 +47,7 @@ fn compose_files_give_the_same_deployment() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn collected_replies_are_still_healthy_or_troubled() {
     for version in versions_with("replies") {
         for file in sweep::every(3, files(&version.join("replies"))) {

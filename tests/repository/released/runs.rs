@@ -32,6 +32,7 @@ fn a_saved_finding_still_breaks_its_check() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn scenarios_with_the_new_keys_of_a_release_pass() {
     for version in versions_with("new") {
         for entry in fs::read_dir(version.join("new")).expect("a folder") {
@@ -68,6 +69,7 @@ fn replays_a_session_of_real_clients() {
 /// The saved actions contradict some of the scenario's expectations. Since release 3, the player
 /// replaces those.
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn a_saved_branch_keeps_its_actions() {
     for version in versions_with("branch.toml") {
         let dir = copy_to_temp_dir(&version);

@@ -48,6 +48,7 @@ const UNSAFE_ALLOWED: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn unsafe_is_used_only_in_allowed_files() {
     let mut mistakes = Vec::new();
     for path in files_ending("src", ".rs").into_iter().chain(files_ending("tests", ".rs")) {

@@ -145,6 +145,7 @@ fn forbidden_imports(path: &str, code: &str, table: &[Layer]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn modules_import_only_from_modules_above_them() {
     let table = table();
     let mut mistakes = Vec::new();

@@ -228,6 +228,7 @@ fn ledger(entries: &[Entry]) -> String {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_fidelity_ledger_is_up_to_date() {
     let mut entries = Vec::new();
     let mut mistakes = Vec::new();

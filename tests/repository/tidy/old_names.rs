@@ -82,6 +82,7 @@ fn unmarked_methods(library: &Library) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn old_names_are_only_re_exported() {
     let library = Library::read();
     no_mistakes("These old methods need #[deprecated]:", &unmarked_methods(&library));

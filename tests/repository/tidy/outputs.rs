@@ -98,6 +98,7 @@ fn metrics() -> String {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_page_of_outputs_is_up_to_date() {
     let library = Library::read();
     let all = outputs();

@@ -230,6 +230,7 @@ fn the_pictures_of_the_readme_are_up_to_date() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_pages_of_lessons_are_up_to_date() {
     for AnsweredLesson { name, scenario, truths } in answered_lessons() {
         let lesson = scenario.lesson.as_ref().expect("a lesson");

@@ -238,6 +238,7 @@ impl Report {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn texts_on_the_screen_are_translated() {
     let report = Report::of_sources(SCREENS);
     no_mistakes("Texts on the screen without a valid translation:", &report.mistakes);

@@ -25,6 +25,7 @@ fn on_text(text: &str, args: &[&str]) -> Output {
 /// The check walks each lesson with Enter to the next one, and looks at each screen in both
 /// languages at 80x24 and 120x36. It also runs each dial, each fix and each mistake.
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn every_lesson_is_complete_and_shows_what_it_points_at() {
     let check = |number: usize| {
         let checked = lessons(&[&number.to_string(), "--check", "--strict", "-v"]);
@@ -111,6 +112,7 @@ fn the_check_finds_wrong_goals_and_incomplete_lessons() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn lessons_of_earlier_releases_play_to_their_end() {
     for release in 1..=sweep::choose(1, 4) {
         let root = env!("CARGO_MANIFEST_DIR");

@@ -76,6 +76,7 @@ fn leads_a_cluster_without_a_majority_back_to_health() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn leads_sentinels_without_a_quorum_back_to_health() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.palette().type_in("sentinel/sandbox").press(KeyCode::Enter).wait(1.0);

@@ -19,6 +19,7 @@ fn leads_from_the_first_screen_to_a_challenge() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn replays_the_faults_with_a_change_and_returns() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.ctrl('r').sees("There is nothing to review").sees_no("^R");

@@ -85,6 +85,7 @@ fn assert_same_outages(name: &str) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_stage_has_the_outages_of_run() {
     let fixtures = [
         "successor-dies",

@@ -150,6 +150,7 @@ impl Visitor {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn explains_the_first_kill_step_by_step() {
     let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
     user.sees("Press K to kill a master.").sees("lesson 1");
@@ -366,6 +367,7 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn shows_a_slot_on_its_way_and_the_redirection() {
     let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
     user.palette().enter("half-moved").until("slot 5061").until("ASK: go to n2");
@@ -461,6 +463,7 @@ fn esc_returns_to_the_previous_screen() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_home_screen_at_three_sizes_in_both_languages() {
     for lang in [Lang::En, Lang::Zh] {
         for (width, height) in sweep::every(3, SIZES) {

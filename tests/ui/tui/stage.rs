@@ -248,6 +248,7 @@ fn zone_cut(masters: usize) -> Model {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn a_large_cluster_keeps_its_client_its_zones_and_its_wall() {
     for (masters, unserved) in [(6, "✗ 0–2730"), (10, "✗ 0–1637"), (50, "✗ 17 shards")] {
         let mut model = zone_cut(masters);
@@ -317,6 +318,7 @@ do.cut = { from = ["n1", "shop"] }
 "#;
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn a_wall_separates_the_sides_and_writes_at_risk_become_lost() {
     let mut model = cluster(1, PARTITION);
     go(&mut model, 3_000);
@@ -626,6 +628,7 @@ fn the_first_minute() {
 
 /// A thread remembers the ways of the arrows that it has drawn last, and a new thread knows none.
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn a_picture_does_not_depend_on_the_pictures_before_it() {
     let story = r#"
         [[client]]

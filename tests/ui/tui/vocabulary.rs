@@ -78,6 +78,7 @@ fn survey(mut model: Model) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn only_a_cluster_has_the_words_of_cluster() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("standalone.toml");

@@ -113,6 +113,7 @@ fn share(name: &str, mut holds: impl FnMut(&mut Rng) -> bool) -> f64 {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn equal_variants_are_called_different_in_at_most_one_experiment_of_twenty() {
     // The numbers of variants, of faults and of trials.
     let shapes = [(2, 1, TRIALS), (2, 1, 12), (4, 1, 20), (2, 1, 3), (2, 1, 400), (2, 9, TRIALS)];
@@ -133,6 +134,7 @@ fn equal_variants_are_called_different_in_at_most_one_experiment_of_twenty() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn a_harm_in_a_tenth_of_the_trials_leads_although_its_side_is_usually_faster() {
     let faster = Truth { downtime: 7000.0, ..CALM };
     let noisy = Truth { light_loss: 0.5, ..CALM };
@@ -151,6 +153,7 @@ fn a_harm_in_a_tenth_of_the_trials_leads_although_its_side_is_usually_faster() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn trials_that_never_recover_on_either_side_do_not_hide_a_longer_downtime() {
     let quick = Truth { downtime: 2000.0, no_recovery: 0.4, ..CALM };
     let slow = Truth { downtime: 15_000.0, ..quick };
@@ -163,6 +166,7 @@ fn trials_that_never_recover_on_either_side_do_not_hide_a_longer_downtime() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_trials_that_would_tell_usually_do() {
     let harmful = Truth { no_recovery: 0.1, ..CALM };
     let verdict = |trials: usize, rng: &mut Rng| {

@@ -28,6 +28,7 @@ use shapes::Shapes;
 
 /// This is one test because reading the library takes most of its time.
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn programs_for_earlier_releases_still_compile() {
     let mut library = Library::read();
     macros::expand_types(&mut library);
