@@ -40,14 +40,14 @@ step_format() {
 
 step_clippy() {
     cargo clippy --version || rustup component add clippy
-    cargo clippy --locked --profile test --all-targets --workspace -- -D warnings
+    cargo clippy --locked --all-targets --workspace -- -D warnings
 }
 
 step_wasm() {
     local triple=wasm32-unknown-unknown
     standard_library $triple
     # A folder of its own, so that it need not wait for the build of the tests.
-    CARGO_TARGET_DIR=$target/systems cargo check --locked --lib --target $triple --no-default-features --features engine
+    CARGO_TARGET_DIR=$target/systems cargo check --locked -p slotscope --lib --target $triple --no-default-features --features engine
 }
 
 step_lint() {
@@ -55,15 +55,15 @@ step_lint() {
 }
 
 step_rustdoc() {
-    RUSTDOCFLAGS="-D warnings" cargo doc --locked --profile test --no-deps
+    RUSTDOCFLAGS="-D warnings" cargo doc --locked --no-deps
 }
 
 # Programs that only need hash slots compile nothing else.
 step_features() {
     local crates
-    crates=$(cargo tree --locked -e normal --no-default-features | wc -l)
+    crates=$(cargo tree --locked -p slotscope -e normal --no-default-features | wc -l)
     [ "$crates" -lt 10 ] || { echo "without features the library needs $crates crates" >&2; return 1; }
-    RUSTFLAGS="-D warnings" CARGO_TARGET_DIR="$target/alone" cargo check --locked --lib --no-default-features
+    RUSTFLAGS="-D warnings" CARGO_TARGET_DIR="$target/alone" cargo check --locked -p slotscope --lib --no-default-features
     # Uses a git URL as other programs do, unless this is a shallow clone.
     local from="git = \"file://$PWD\""
     [ "$(git rev-parse --is-shallow-repository 2>/dev/null)" = false ] || from="path = \"$PWD\""
@@ -167,7 +167,7 @@ step_sanitizer() {
     local triple
     triple=$(rustc -vV | sed -n 's/^host: //p')
     RUSTC_BOOTSTRAP=1 RUSTFLAGS=-Zsanitizer=address CARGO_TARGET_DIR="$target/sanitize" \
-        named_tests 15 --profile thorough -p slotscope-sanitize --target "$triple" slot::
+        named_tests 15 --profile thorough -p slotscope-slot --lib --target "$triple"
 }
 
 write_trace() { # write_trace PROGRAM SCENARIO FILE
@@ -214,7 +214,7 @@ step_arm() {
         CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_RUNNER="qemu-aarch64 -L /usr/aarch64-linux-gnu" \
         CARGO_TARGET_DIR="$target/arm" SLOTSCOPE_KERNEL=pmull PROPTEST_CASES=50 \
         named_tests 15 --profile thorough --config 'profile.thorough.package."*".opt-level=0' \
-        -p slotscope-sanitize --target $triple slot::
+        -p slotscope-slot --lib --target $triple
 }
 
 step_windows() {
