@@ -361,24 +361,35 @@ step_packages() {
     try_debian_package
 }
 
-try_install() { # try_install NAME SOURCE...: installs the program with cargo, and runs a failover
-    local root=$scratch/installed-$1
-    shift
-    # Without optimisation, which would take four times as long.
-    (cd "$scratch" && cargo install --locked --debug --target-dir "$target/installed" --root "$root" "$@")
-    (cd "$root" && bin/slotscope run failover) | tee "$root/report.txt"
-    grep -q 'n4 replaced n1' "$root/report.txt"
+# try_install FOLDER COMMANDS: runs commands that install the program with cargo, and then a failover.
+try_install() (
+    cd "$1" || exit
+    export CARGO_INSTALL_ROOT=$PWD/installed CARGO_TARGET_DIR=$target/installed
+    # Without optimisation, which would take three times as long.
+    eval "$2 --debug --config profile.dev.package.slotscope-engine.opt-level=0"
+    cd installed || exit
+    bin/slotscope run failover | tee report.txt
+    grep -q 'n4 replaced n1' report.txt
+)
+
+from_the_book() { # from_the_book TEXT: prints the block of install.md that has this text
+    awk -v RS='```' -v text="$1" 'sub(/^sh\n/, "") && index($0, text)' book/src/install.md | grep .
 }
 
 step_install() {
     # A repository of its own has the working tree, and is never a shallow clone.
-    local repository=$scratch/repository
+    local repository=$scratch/repository pack unpack
     git init --quiet "$repository"
     git --git-dir "$repository/.git" --work-tree . add --all
     git -C "$repository" -c user.name=CI -c user.email=ci@localhost commit --quiet --message "The working tree"
-    try_install git --git "file://$repository"
+    git -C "$repository" checkout --quiet .
+    mkdir "$scratch/git" "$scratch/crates"
+    try_install "$scratch/git" "cargo install --locked --git file://$repository"
 
-    cargo package --locked --allow-dirty --no-verify --target-dir "$scratch/packed"
-    tar -xzf "$scratch"/packed/package/slotscope-*.crate -C "$scratch/packed"
-    try_install package --path "$scratch"/packed/slotscope-*/
+    pack=$(from_the_book "cargo package")
+    unpack=$(from_the_book patch.crates-io)
+    (cd "$repository" && unset CARGO_TARGET_DIR && eval "$pack")
+    cp "$repository"/target/package/*.crate "$scratch/crates"
+    rm -rf "$repository"
+    try_install "$scratch/crates" "$unpack"
 }
