@@ -235,8 +235,7 @@ step_macos() {
 
 step_commands() {
     install_test_tools
-    build_release
-    SLOTSCOPE_BIN=$slotscope tests_of commands
+    tests_of commands
 }
 
 step_book() {
