@@ -23,10 +23,6 @@ build_engine() {
     src/web/engine.sh
 }
 
-build_tests() {
-    cargo test --locked --no-run
-}
-
 build_optimised_tests() {
     cargo test --locked --profile thorough --lib --test main --no-run
 }
@@ -107,6 +103,16 @@ tests_of() {
     mapfile -t selected < <(sed -n "s|^test \([^ ]*\) .* ignored, .*: \.ci/run $step\$|\1|p" "$scratch/$step.list")
     [ ${#selected[@]} -gt 0 ] || { echo "no test names the step $step" >&2; return 1; }
     "${test[@]}" --ignored --exact "${selected[@]}"
+}
+
+# The README's two commands share one build. A feature that only the tests' crates enable breaks that.
+step_build() {
+    cargo test --locked --no-run
+    cargo build --locked 2>&1 | tee "$scratch/build.log"
+    if grep -q Compiling "$scratch/build.log"; then
+        echo "cargo run and cargo test compile these crates differently" >&2
+        return 1
+    fi
 }
 
 # The README's command, on a machine without the tools of the other steps.

@@ -1,6 +1,5 @@
 //! Rules for all files: module docs, width of comments, `unsafe`, scenarios, packages.
 
-use std::collections::BTreeSet;
 use std::process::Command;
 
 use serde_json::Value;
@@ -138,24 +137,6 @@ fn only_one_package_has_a_program() {
         targets.iter().any(|target| target["kind"][0] == "bin")
     });
     assert_eq!(Vec::from_iter(packages.iter().map(|package| &package["name"])), ["slotscope"]);
-}
-
-/// Returns each crate that `cargo tree` lists, with its features.
-fn crates(options: &str) -> BTreeSet<String> {
-    let mut cargo = Command::new(env!("CARGO"));
-    cargo.args(["tree", "--offline", "--no-dedupe", "--prefix", "none", "--format", "{p} {f}"]);
-    let printed = output(cargo.args(options.split(' ')).current_dir(root()));
-    assert_eq!(printed.code, Some(0), "{}", printed.err);
-    printed.out.lines().map(String::from).collect()
-}
-
-#[test]
-fn cargo_test_reuses_the_build_of_cargo_run() {
-    let for_tests = crates("--edges normal,build,dev");
-    no_mistakes(
-        "The tests' dependencies add features to these crates. Add those in Cargo.toml too:",
-        &Vec::from_iter(crates("--edges normal,build").difference(&for_tests).cloned()),
-    );
 }
 
 /// `.ci/run` selects ignored tests by their reason, so one with another reason would never run.
