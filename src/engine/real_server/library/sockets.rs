@@ -1,6 +1,6 @@
 //! TCP over IPv4, and host names. The world carries the bytes.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ffi::{CStr, CString, c_char, c_int, c_void};
 use std::mem::MaybeUninit;
 use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
@@ -107,6 +107,11 @@ impl Sockets {
     pub fn close(&mut self, fd: Fd) -> Option<Note> {
         let socket = self.by_id.remove(&self.ids.remove(&fd)?)?;
         socket.peer.map(|_| Note::Closed { socket: socket.id })
+    }
+
+    pub fn open_ids(&self) -> BTreeSet<SocketId> {
+        let open = self.by_id.values().filter(|socket| socket.state == State::Open);
+        open.map(|socket| socket.id).collect()
     }
 
     pub fn next_end_of_sending(&self) -> u64 {
@@ -502,11 +507,13 @@ pub fn receive(fd: Fd, buffer: &mut [MaybeUninit<u8>]) -> isize {
 }
 
 /// A full socket refuses data, unless it blocks: then the world takes any amount. There is no
-/// SIGPIPE.
+/// SIGPIPE. A child reads no socket, so only a failed write tells it that its peer has gone.
 pub fn transmit(fd: Fd, bytes: &[u8]) -> isize {
     let sending_time = lock().disk.take_sending_time();
+    let is_child = lock().disk.is_child;
     let result = with_socket(fd, |socket, outbox| match socket.state {
         State::Open if socket.is_full && !sys::is_blocking(fd) => fail(c::EAGAIN),
+        State::ClosedByPeer if is_child => fail(c::EPIPE),
         State::Open | State::ClosedByPeer => {
             socket.sends_until = socket.sends_until.max(clock::now()) + sending_time;
             outbox.push(Note::Data { socket: socket.id, bytes: bytes.to_vec() });

@@ -3,6 +3,7 @@
 //! When the main thread has to wait, it runs the other threads and the child, each until it waits
 //! too. Then it ends the turn. To a child, its parent is the world.
 
+use std::collections::BTreeSet;
 use std::ffi::{c_int, c_void};
 use std::mem::MaybeUninit;
 use std::sync::atomic::{AtomicI32, Ordering::Relaxed};
@@ -10,7 +11,7 @@ use std::sync::{Condvar, MutexGuard, PoisonError};
 
 use crate::process::{self, Process, WORLD, Wait, lock, unhandled, wait_for};
 use crate::sys::{self, Fd, fail, kernel};
-use crate::wire::{NEVER, Note};
+use crate::wire::{NEVER, Note, SocketId};
 use crate::{c, clock, files, guard};
 
 pub const MAIN: usize = 0;
@@ -163,6 +164,8 @@ pub struct Child {
     /// The id that the process knows it by.
     pid: c_int,
     real_pid: c_int,
+    /// The connections that were open in its last turn.
+    open_sockets: BTreeSet<SocketId>,
     channel: Fd,
     wait: Wait,
 }
@@ -181,7 +184,14 @@ impl Child {
         }
         if real_pid > 0 {
             sys::close(child_end);
-            return Some(Child { pid, real_pid, channel: parent_end, wait: Wait::OVER });
+            let open_sockets = process.sockets.open_ids();
+            return Some(Child {
+                pid,
+                real_pid,
+                open_sockets,
+                channel: parent_end,
+                wait: Wait::OVER,
+            });
         }
         sys::duplicate(child_end, WORLD);
         sys::close(parent_end);
@@ -230,7 +240,12 @@ fn run_child(process: &mut Process) {
     let Some(child) = &mut process.child else { return };
     let sync_time = process.sync_time;
     let run = Note::Run { wall_clock: clock::wall(), monotonic_clock: clock::now(), sync_time };
-    process::send(child.channel, &[Note::DiskSpace { is_full: process.disk.is_full }, run]);
+    let open_sockets = process.sockets.open_ids();
+    let closed = child.open_sockets.difference(&open_sockets);
+    let mut news = Vec::from_iter(closed.map(|&socket| Note::Closed { socket }));
+    news.extend([Note::DiskSpace { is_full: process.disk.is_full }, run]);
+    child.open_sockets = open_sockets;
+    process::send(child.channel, &news);
     let mut notes = process::receive(child.channel);
     process.changes += 1;
     match notes.last() {
