@@ -36,13 +36,13 @@ step_format() {
 
 step_clippy() {
     cargo clippy --version || rustup component add clippy
-    cargo clippy --locked --all-targets --workspace -- -D warnings
+    # A folder of its own, so that it need not wait for the build of the tests.
+    CARGO_TARGET_DIR=$target/systems cargo clippy --locked --all-targets --workspace -- -D warnings
 }
 
 step_wasm() {
     local triple=wasm32-unknown-unknown
     standard_library $triple
-    # A folder of its own, so that it need not wait for the build of the tests.
     CARGO_TARGET_DIR=$target/systems cargo check --locked -p slotscope --lib --target $triple --no-default-features --features engine
 }
 
