@@ -19,11 +19,11 @@ use crate::platform::terminal::{has_light_background, read_event, wait_for_hangu
 
 /// One frame at 60 Hz.
 const FRAME: Duration = Duration::from_micros(16_600);
-/// Playing may use one in this many parts of a core. Where frames take longer, there are fewer.
-const CORE_PARTS: u32 = 4;
-/// One frame at 25 Hz. Fewer would not look smooth.
-const SLOWEST_FRAME: Duration = Duration::from_millis(40);
-/// Time budget for simulation in each frame.
+/// Drawing may use one in this many parts of a core. Where it takes longer, there are fewer frames.
+const CORE_PARTS: u32 = 5;
+/// One frame at 20 Hz. Fewer would not look smooth.
+const SLOWEST_FRAME: Duration = Duration::from_millis(50);
+/// Time budget for simulation in a frame at 60 Hz. A longer frame adds its extra time.
 const WORK: Duration = Duration::from_micros(10_000);
 /// Number of events to simulate between clock checks. A batch takes well under a millisecond.
 const EVENTS_PER_BATCH: u64 = 500;
@@ -96,28 +96,25 @@ fn event_loop(
     let size = terminal.size()?;
     session.update(Msg::Term(Event::Resize(size.width, size.height)));
     let mut last = Instant::now();
+    let mut period = FRAME;
     while !session.has_quit() && !quit_flag().load(Ordering::Relaxed) {
         let start = Instant::now();
         let passed = start - last;
         last = start;
         session.update(Msg::Tick(Dur::us(passed.min(MAX_TICK).as_micros() as u64)));
-        while session.is_working() && start.elapsed() < WORK {
+        while session.is_working() && start.elapsed() < WORK + (period - FRAME) {
             session.update(Msg::Work(EVENTS_PER_BATCH));
         }
+        let drawing = Instant::now();
         session.update(Msg::Present);
         terminal.draw(|frame| {
             session.draw(frame);
             background.adapt(session.theme(), frame.buffer_mut());
         })?;
+        period = (drawing.elapsed() * CORE_PARTS).clamp(FRAME, SLOWEST_FRAME);
         // Keep the frame rate up while there is background work, even if nothing is animating.
         let moving = session.is_moving() || session.is_working();
-        let busy = start.elapsed();
-        let period = if session.is_working() {
-            FRAME
-        } else {
-            (busy * CORE_PARTS).clamp(FRAME, SLOWEST_FRAME)
-        };
-        let wait = if moving { period.saturating_sub(busy) } else { IDLE };
+        let wait = if moving { period.saturating_sub(start.elapsed()) } else { IDLE };
         handle_input(session, wait)?;
         if !moving {
             // Time spent idle waiting for a key doesn't count as playback time.
