@@ -9,6 +9,8 @@
 
 #![deny(unsafe_code)]
 #![deny(clippy::disallowed_types, clippy::disallowed_methods)]
+// WebAssembly has no Lua, which leaves some items unused.
+#![cfg_attr(target_family = "wasm", allow(dead_code, unused_imports))]
 
 pub mod base;
 pub mod check;
