@@ -105,13 +105,21 @@ impl World {
         {
             return false;
         }
-        if self.is_real() && !self.look_at_forming_nodes() {
+        if self.is_real() && (self.could_refuse_to_save() || !self.look_at_forming_nodes()) {
             return false;
         }
         if self.agreed_at.is_none() {
             self.forming.unsettled = probe::first_unsettled_server(self, self.forming.unsettled);
         }
         self.forming.unsettled.is_none() && probe::sentinels_are_ready(self)
+    }
+
+    /// Returns whether a real master may still have the child of a synchronisation. Until its next
+    /// cron, it would refuse the SAVE that gives its declared data a dump.
+    fn could_refuse_to_save(&self) -> bool {
+        let events = self.trace.events.iter().rev();
+        let mut recent = events.take_while(|event| self.now.since(event.at) < REAL_CHECK_PERIOD);
+        self.declared.bytes > 0 && recent.any(|event| event.fact == Fact::SyncDone)
     }
 
     /// Updates the portraits of real nodes, unless a log shows that one of them is not ready yet.
