@@ -30,7 +30,8 @@ impl Monitor {
         }
         let timeout =
             running_nodes(w).map(|(_, bus)| bus.conf.cluster_node_timeout).max().unwrap_or(0);
-        if w.now().since(self.faults.last) < Dur::ms(2 * timeout) + SETTLING_MARGIN {
+        let is_too_soon = w.now().since(self.faults.last) < Dur::ms(2 * timeout) + SETTLING_MARGIN;
+        if is_too_soon || running_nodes(w).any(|(host, _)| is_changing_masters(w, host)) {
             return Err(SkipReason::TooSoon);
         }
         Ok(())
@@ -197,6 +198,17 @@ impl Monitor {
             self.record_violation(InvariantId::LossesExplained, w.now(), seen);
         }
     }
+}
+
+/// Returns whether a replica waits for the data of a running master that it has not had before.
+fn is_changing_masters(w: &World, replica: HostId) -> bool {
+    let master = w.followed_by(replica).filter(|&master| is_running(w, master));
+    let (Some(replica), Some(master)) = (w.server(replica), master.and_then(|it| w.server(it)))
+    else {
+        return false;
+    };
+    let has_same_history = [master.repl.replid, master.repl.replid2].contains(&replica.repl.replid);
+    master.is_master() && !replica.repl.is_connected() && !has_same_history
 }
 
 fn cluster_state(bus: &Bus) -> &'static str {
