@@ -149,6 +149,7 @@ impl World {
     /// Applies an action that has no duration.
     pub(super) fn perform(&mut self, action: &Action) {
         self.enter_in_journal(action, None);
+        self.keep_until_started(action);
         let mut targets = Vec::new();
         if !self.faults.lists.is_empty() {
             for (target, condition) in self.effects(action) {
@@ -159,6 +160,16 @@ impl World {
         self.apply_to(&targets, action);
         if may_repair(action) {
             self.close_in_journal(action.node(), None);
+        }
+    }
+
+    /// Lists the targets of a fault whose process is starting, for [`World::apply_missed_faults`].
+    fn keep_until_started(&mut self, action: &Action) {
+        let Some(host) = action.node().and_then(|node| self.host(node)) else { return };
+        if self.hosts[host].power == Power::Starting {
+            for (target, _) in self.effects_on(host, action) {
+                self.faults.lists.entry(target).or_default();
+            }
         }
     }
 
