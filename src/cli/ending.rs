@@ -4,6 +4,7 @@ use crate::advice::diagnosis::{Diagnosis, Problem, ProblemKind};
 use crate::advice::directory::Directory;
 use crate::advice::json::DiagnosisJson;
 use crate::base::tr;
+use crate::check::recovery::{are_writes_unconfirmed, is_client_struggling};
 use crate::check::{Book, Outcome};
 use crate::explain::blame::Blame;
 use crate::explain::outage::names;
@@ -29,6 +30,7 @@ pub(super) struct Ending<'a> {
 
 /// What the last sentence of a verdict is about.
 enum FinalState {
+    Unconfirmed,
     /// The servers have recovered, but a client has not.
     ClientStuck,
     /// There are two masters, but clients reach only the new one.
@@ -124,7 +126,10 @@ impl<'a> Ending<'a> {
 
     fn final_state(&self, diagnosis: &Diagnosis) -> FinalState {
         let stuck = Account::of(self.world).stuck_clients(self.world);
-        if !self.is_alarming() && stuck.iter().any(|client| !client.span.is_over) {
+        let is_stuck = stuck.iter().any(|client| !client.span.is_over);
+        if !self.is_alarming() && are_writes_unconfirmed(self.world) {
+            FinalState::Unconfirmed
+        } else if !self.is_alarming() && (is_stuck || is_client_struggling(self.world)) {
             FinalState::ClientStuck
         } else if is_fenced(diagnosis) {
             FinalState::Fenced
@@ -135,6 +140,10 @@ impl<'a> Ending<'a> {
 
     fn final_verdict(&self, diagnosis: &Diagnosis) -> String {
         let verdict = match self.final_state(diagnosis) {
+            FinalState::Unconfirmed => tr!(
+                "WAIT fails, because a master has too few replicas.",
+                "某个主节点的从节点数量不足，WAIT 无法成功。"
+            ),
             FinalState::ClientStuck => tr!("the servers accept writes.", "服务器可以接受写入。"),
             FinalState::Fenced => tr!("clients can write.", "客户端可以写入。"),
             FinalState::Diagnosed => diagnosis.verdict().to_lowercase(),

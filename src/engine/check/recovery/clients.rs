@@ -1,10 +1,12 @@
-//! Decides whether the clients have found each new master.
+//! Decides whether the clients have found each new master, and get their writes confirmed.
 
 use std::collections::BTreeSet;
 
 use super::{are_connected, sentinels::live_sentinels};
+use crate::check::ledger::clients;
 use crate::redis::ClusterShape as _;
 use crate::redis::tools::clients::{ClientSpec, Discovery, sentinel::Preset};
+use crate::service::Service;
 use crate::slot::key_slot;
 use crate::trace::{Fact, HostId};
 use crate::world::{World, plan::ClientPlan};
@@ -13,6 +15,45 @@ use crate::world::{World, plan::ClientPlan};
 const KEYS_SEARCHED: u32 = 100_000;
 /// The reads per 1,000 commands of an application that never writes.
 const ONLY_READS: u32 = 1000;
+
+/// Returns whether an application has yet to get a write confirmed in the way that it asks for.
+pub fn is_client_struggling(w: &World) -> bool {
+    clients(w).any(|(host, client)| {
+        let now = w.hosts[host].clock.read(w.now());
+        w.hosts[host].is_active() && client.app().is_some_and(|app| app.is_struggling(now))
+    })
+}
+
+/// Returns whether a master has fewer replicas in sync than one of its clients asks WAIT for.
+pub fn lacks_replicas_for_wait(w: &World, service: &Service) -> bool {
+    for client in &w.plan.clients {
+        let ClientSpec::App(app) = &client.spec else { continue };
+        let Some((wanted, _)) = app.wait else { continue };
+        for &master in &service.writers {
+            let is_fixed = w.plan.discovery() == Discovery::Replication;
+            if replicas_in_sync(w, master) < wanted as usize
+                && (is_fixed || would_write_to(w, client, master))
+            {
+                return true;
+            }
+        }
+    }
+    false
+}
+
+/// Returns whether the servers accept a client's writes, but too few replicas confirm them.
+pub fn are_writes_unconfirmed(w: &World) -> bool {
+    is_client_struggling(w) && lacks_replicas_for_wait(w, &Service::of(w))
+}
+
+fn replicas_in_sync(w: &World, master: HostId) -> usize {
+    let is_in_sync = |&replica: &HostId| {
+        w.hosts[replica].is_active()
+            && are_connected(w, replica, master)
+            && w.server(replica).is_some_and(|server| server.repl.is_connected())
+    };
+    w.followers(master).into_iter().filter(is_in_sync).count()
+}
 
 /// Returns whether a promoted master is still waiting for the first write of a client.
 pub(super) fn is_new_master_unused(w: &World) -> bool {

@@ -3,7 +3,7 @@
 //!
 //! A deployment has recovered when [`Service`] says that writes are served, and all has settled:
 //! the nodes that can reach each other agree, no failover is due or under way, and clients have
-//! written to each new master. A dead replica does not prevent that.
+//! written to each new master. A dead replica does not prevent that, unless a client waits for it.
 
 mod clients;
 mod cluster;
@@ -19,6 +19,8 @@ use crate::trace::HostId;
 use crate::world::plan::{Action, Plan};
 use crate::world::{World, host::Power};
 
+pub use clients::{are_writes_unconfirmed, is_client_struggling, lacks_replicas_for_wait};
+
 /// How far a deployment has recovered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Recovery {
@@ -32,7 +34,7 @@ pub enum Recovery {
     TwoMasters,
     /// Writes are served, but the servers disagree, or may still begin a failover.
     Unsettled,
-    /// The servers have recovered, but a new master has not accepted a write yet.
+    /// The servers have recovered, but a client still waits for a confirmed write.
     ClientsWaiting,
     Complete,
 }
@@ -148,7 +150,7 @@ pub fn recovery(w: &World) -> Recovery {
         Recovery::TwoMasters
     } else if !are_servers_settled(w) {
         Recovery::Unsettled
-    } else if clients::is_new_master_unused(w) {
+    } else if clients::is_new_master_unused(w) || is_client_struggling(w) {
         Recovery::ClientsWaiting
     } else {
         Recovery::Complete

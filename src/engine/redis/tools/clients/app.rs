@@ -198,10 +198,20 @@ impl App {
 
     /// Returns the longest time in which the client tried in vain to write to a shard.
     pub(crate) fn longest_struggle(&self, now: NodeTime) -> Option<Struggle> {
+        self.history.outages.longest_struggle(self.overdue_writes(now), now)
+    }
+
+    /// Returns whether the latest write to some shard has failed, or one is overdue.
+    pub(crate) fn is_struggling(&self, now: NodeTime) -> bool {
+        let has_failed = self.history.outages.has_failing_group();
+        self.running && (has_failed || self.overdue_writes(now).next().is_some())
+    }
+
+    /// Returns the group and the start of each write that has been in flight for long.
+    fn overdue_writes(&self, now: NodeTime) -> impl Iterator<Item = (u16, NodeTime)> {
         let writes = self.lanes.iter().filter(|lane| lane.is_write && lane.is_in_flight());
-        let waiting = writes.filter(|lane| now.since(lane.began) >= LONG_WAIT);
-        let waiting = waiting.map(|lane| (self.outage_group(lane.slot), lane.began));
-        self.history.outages.longest_struggle(waiting, now)
+        let overdue = writes.filter(move |lane| now.since(lane.began) >= LONG_WAIT);
+        overdue.map(|lane| (self.outage_group(lane.slot), lane.began))
     }
 
     pub(super) fn outage_group(&self, slot: u16) -> u16 {

@@ -116,6 +116,11 @@ impl Outages {
         &mut self.groups[group]
     }
 
+    /// Returns whether the latest write to some group has failed.
+    pub fn has_failing_group(&self) -> bool {
+        self.groups.iter().any(|outage| outage.ok == Some(false))
+    }
+
     /// Returns the longest struggle of any group. `waiting` has the group and the start of each
     /// write that has been in flight for long.
     pub fn longest_struggle(
