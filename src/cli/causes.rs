@@ -4,12 +4,13 @@ use serde::Serialize;
 
 use super::json::{ms, names, since_formed};
 use crate::base::tr;
+use crate::check::ledger::LostData;
 use crate::explain::blame::{Blame, describe_fault};
 use crate::explain::losses::{LostWrites, Removal};
 use crate::explain::summary::Summary;
 use crate::report::{Report, counted};
 use crate::world::World;
-use crate::world::journal::{Entry, FaultKind};
+use crate::world::journal::{Entry, FaultKind, Miss};
 
 /// The number of causes that `-v` lists.
 const MAX_VERBOSE_LOSSES: usize = 20;
@@ -133,5 +134,52 @@ impl LossJson<'_> {
             text: lost.describe(w),
         };
         summary.losses.iter().flatten().map(json).collect()
+    }
+}
+
+/// Declared data, or keys of commands, that a master lacked when it began to serve.
+#[derive(Serialize)]
+pub(super) struct LostDataJson<'a> {
+    /// That master.
+    node: &'a str,
+    /// When it began to serve.
+    at_ms: f64,
+    /// The number of keys that are gone, or have an older value.
+    keys: u64,
+    /// Whether it had no data at all.
+    wiped: bool,
+}
+
+impl LostDataJson<'_> {
+    pub fn all<'a>(w: &'a World, summary: &Summary) -> Vec<LostDataJson<'a>> {
+        let json = |lost: &LostData| LostDataJson {
+            node: w.names.host_name(lost.master),
+            at_ms: since_formed(w, lost.at),
+            keys: lost.keys,
+            wiped: lost.is_wiped,
+        };
+        summary.lost_data.iter().map(json).collect()
+    }
+}
+
+/// A fault or a command for a process that was not running, or a repair of what was not broken.
+#[derive(Serialize)]
+pub(super) struct MissJson<'a> {
+    /// As in the faults of a loss, or `repair`.
+    kind: &'static str,
+    /// Its node; null for the network.
+    node: Option<&'a str>,
+    /// When it was due.
+    at_ms: f64,
+}
+
+impl MissJson<'_> {
+    pub fn all(w: &World) -> Vec<MissJson<'_>> {
+        let json = |miss: &Miss| MissJson {
+            kind: miss.kind.map_or("repair", kind_name),
+            node: miss.node.map(|node| w.names.host_name(node)),
+            at_ms: since_formed(w, miss.at),
+        };
+        w.journal.misses.iter().map(json).collect()
     }
 }

@@ -5,7 +5,8 @@ use crate::base::{Lang, tr};
 use crate::explain::summary::abbreviated_names;
 use crate::report::{Report, counted};
 use crate::scenario::Scenario;
-use crate::world::plan::Plan;
+use crate::world::journal::Miss;
+use crate::world::{World, plan::Plan};
 
 /// The number of notes in a report without `-v`.
 const MAX_NOTES: usize = 3;
@@ -49,6 +50,29 @@ pub(super) fn add_notes(report: &mut Report, scenario: &Scenario) {
         let others = counted(notes.len() - most, "more note", "条注意事项");
         report.aside(tr!("{others}: -v", "另有 {others}：-v"));
     }
+}
+
+pub(super) fn add_misses(report: &mut Report, w: &World) {
+    if let Some(text) = misses(w) {
+        report.note(text);
+    }
+}
+
+/// Names the first step that hit nothing, and counts the others.
+pub(super) fn misses(w: &World) -> Option<String> {
+    let (&Miss { kind, node, at }, others) = w.journal.misses.split_first()?;
+    let at = at.since(w.formed_at?).readable();
+    let text = match kind.and(node).map(|node| w.names.host_name(node)) {
+        Some(node) => tr!(
+            "the step at {at} hit nothing, because {node} was not running",
+            "{at} 时的步骤落空了，因为 {node} 没有在运行"
+        ),
+        None => tr!("the step at {at} found nothing to repair", "{at} 时的步骤没有需要修复的对象"),
+    };
+    Some(match others.len() {
+        0 => text,
+        more => tr!("{text} ({more} more without effect)", "{text}（另有 {more} 次落空）"),
+    })
 }
 
 /// Prints the scenario's notes about directives without effect to stderr.

@@ -8,9 +8,9 @@ use super::blame::{self, Blame, is_stop};
 use super::outage::names;
 use super::recap::Recap;
 use crate::base::{Id as _, SimTime, tr};
-use crate::check::ledger::{Loss, LossCourse};
+use crate::check::ledger::{Loss, LossCourse, LostData};
 use crate::check::{Book, Cause};
-use crate::report::counted;
+use crate::report::{bytes, counted};
 use crate::service::syncs::Syncs;
 use crate::trace::{Fact, HostId};
 use crate::world::World;
@@ -220,6 +220,23 @@ pub(super) fn lost_sentence(losses: &[LostWrites]) -> Option<String> {
     let writes = counted(lost, "acknowledged write", "次已确认的写入");
     let were = if lost == 1 { "was" } else { "were" };
     (lost > 0).then(|| tr!("{writes} {were} lost.", "丢失了 {writes}。"))
+}
+
+/// Says which masters served without their data. `None` if none did.
+pub(super) fn lost_data_sentence(w: &World, losses: &[LostData]) -> Option<String> {
+    if losses.is_empty() {
+        return None;
+    }
+    let masters = names(w, &BTreeSet::from_iter(losses.iter().map(|lost| lost.master)));
+    let size = match losses.iter().map(|lost| lost.declared_bytes).sum() {
+        0 => counted(losses.iter().map(|lost| lost.keys).sum::<u64>(), "key", "个键"),
+        declared => bytes(declared),
+    };
+    Some(if losses.iter().all(|lost| lost.is_wiped) {
+        tr!("The data of {masters} was wiped ({size}).", "{masters} 的数据被清空（{size}）。")
+    } else {
+        tr!("The data of {masters} was rolled back ({size}).", "{masters} 的数据被回滚（{size}）。")
+    })
 }
 
 impl LostWrites {

@@ -15,7 +15,7 @@
 
 use super::experience::{Experience, Headline, SYNC_DOMINANCE};
 use super::fates::MasterFates;
-use super::losses::{LostWrites, lost_sentence, lost_writes};
+use super::losses::{LostWrites, lost_data_sentence, lost_sentence, lost_writes};
 use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
 use super::recap::{KeyMoment, Recap};
@@ -23,6 +23,7 @@ use super::story::stops_process;
 use super::{Absence, Failover, is_outnumbered, last_owners, lost_master, waits_for};
 use crate::base::{SimTime, listed, tr};
 use crate::check::Book;
+use crate::check::ledger::LostData;
 use crate::report::{Report, counted};
 use crate::service::{Account, Reason, Refusal, Service, Span, StuckClient};
 use crate::trace::{HostId, NodeId};
@@ -40,6 +41,7 @@ pub(crate) struct Summary {
     pub stuck: Vec<StuckClient>,
     /// The largest comes first. `None` if no writes were counted.
     pub losses: Option<Vec<LostWrites>>,
+    pub lost_data: Vec<LostData>,
     /// The failovers that promoted a replica, in the order of their promotions.
     pub failovers: Vec<Recap>,
     /// The last attempt to replace each master that was not replaced.
@@ -89,6 +91,7 @@ impl Summary {
             stuck: account.stuck_clients(w),
             account,
             losses: None,
+            lost_data: Vec::new(),
             failovers,
             attempts,
             isolated: isolated_masters(w, &service, &lost),
@@ -98,8 +101,9 @@ impl Summary {
         }
     }
 
-    /// Adds the lost writes. The book must be closed.
+    /// Adds the lost writes and data. The book must be closed.
     pub fn add_losses(&mut self, w: &World, book: &Book) {
+        self.lost_data = book.lost_data(w);
         if crate::check::ledger(w, book, None).sent > 0 {
             let recaps = Vec::from_iter(self.failovers.iter().chain(&self.attempts));
             self.losses = Some(lost_writes(w, book, &recaps));
@@ -141,6 +145,7 @@ impl Summary {
         if self.account.open_outage().is_some() {
             sentences.extend(outages.take());
         }
+        sentences.extend(lost_data_sentence(w, &self.lost_data));
         sentences.extend(self.losses.as_deref().and_then(lost_sentence));
         sentences.extend(match &self.losses {
             Some(losses) => second_master_sentence(w, &self.account, losses),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::phases::{phase_spread_table, share_sentence};
 use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, SimTime, tr};
-use crate::cli::{causes, ending::Ending, outages};
+use crate::cli::{causes, ending::Ending, notes, outages};
 use crate::explain::blame::just_before;
 use crate::explain::experience::Experience;
 use crate::explain::recap::Recap;
@@ -40,6 +40,7 @@ pub(super) fn add(
 ) {
     report.answer(ending.tone(Tone::Strong), ending.append_verdict(history(w, summary)));
     report.caveat(unsimulated::caveat([&*w.plan]));
+    notes::add_misses(report, w);
     report.blank();
     let shows_splits = report.is_verbose() && summary.account.splits().count() > 0;
     if needs_table_of_outages(summary) || shows_splits {
@@ -209,7 +210,7 @@ fn add_moments(report: &mut Report, w: &World, summary: &Summary) {
 fn add_empty_restarts(report: &mut Report, w: &World, summary: &Summary) {
     let empty = summary.restarts.iter().filter(|restart| loaded_no_file(w, restart));
     let masters = BTreeSet::from_iter(empty.map(|restart| &restart.master));
-    if summary.losses.is_none() && !masters.is_empty() {
+    if summary.losses.is_none() && summary.lost_data.is_empty() && !masters.is_empty() {
         report.text(tr!(
             "{} had no file to load, and came back without data.",
             "{} 没有可加载的文件，重启后没有数据。",

@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::experience::{self, ChoiceJson, ReplicationJson, RequestsJson};
 use crate::advice::json::DiagnosisJson;
 use crate::check::{self, CheckedRun, Finding, Outcome, Verdict, ledger::Ledger};
-use crate::cli::causes::LossJson;
+use crate::cli::causes::{LossJson, LostDataJson, MissJson};
 use crate::cli::json::ms;
 use crate::cli::{ending::Ending, outages::ServiceJson};
 use crate::explain::{self, Failover, experience::Experience};
@@ -25,6 +25,8 @@ pub(super) struct RunJson<'a> {
     failovers: Vec<MomentsJson<'a>>,
     writes: WritesJson<'a>,
     losses: Vec<LossJson<'a>>,
+    lost_data: Vec<LostDataJson<'a>>,
+    missed_steps: Vec<MissJson<'a>>,
     requests: Option<RequestsJson>,
     replication: ReplicationJson<'a>,
     choices: Vec<ChoiceJson<'a>>,
@@ -142,6 +144,7 @@ impl<'a> RunJson<'a> {
         let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
         let experience = Experience::of(w);
         let ending = Ending::of_run(outcome);
+        let summary = ending.summary();
         RunJson {
             header: HeaderJson {
                 scenario: &scenario.name,
@@ -156,7 +159,9 @@ impl<'a> RunJson<'a> {
             },
             service: ServiceJson::of(w),
             verdict: ending.json(),
-            losses: LossJson::all(w, &ending.summary()),
+            losses: LossJson::all(w, &summary),
+            lost_data: LostDataJson::all(w, &summary),
+            missed_steps: MissJson::all(w),
             failovers: failovers.iter().map(|failover| MomentsJson::of(failover, w)).collect(),
             writes: WritesJson::of(outcome),
             requests: experience::requests_json(&experience),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{checks, story::RunStory, timeline, writes::Writes};
 use crate::base::{Lang, tr};
 use crate::check::{CheckedRun, Outcome};
-use crate::cli::notes::{add_notes, title};
+use crate::cli::notes::{add_misses, add_notes, title};
 use crate::cli::servers::add_mishaps;
 use crate::cli::{causes, ending::Ending, outages, output};
 use crate::explain::experience::Experience;
@@ -83,7 +83,7 @@ pub(super) fn verdict(outcome: &Outcome) -> String {
 
 fn join_verdict(w: &World, ending: &Ending<'_>, summary: &Summary, writes: &Writes) -> String {
     let verdict = ending.append_verdict(summary.verdict(w));
-    let writes = writes.sentence().unwrap_or_default();
+    let writes = writes.sentence(w).unwrap_or_default();
     tr!("{verdict} {writes}", "{verdict}{writes}")
 }
 
@@ -223,13 +223,15 @@ impl RunReport<'_> {
         if let Some(failure) = failure {
             report.answer(Tone::Bad, failure);
         }
-        let tone = if self.writes.has_losses() { Tone::Warning } else { Tone::Strong };
+        let has_losses = self.writes.has_losses() || !self.summary.lost_data.is_empty();
+        let tone = if has_losses { Tone::Warning } else { Tone::Strong };
         report.answer(self.ending.tone(tone), verdict);
         report.caveat(unsimulated::caveat([&*self.scenario.plan]));
         if !title_fits_above {
             report.aside(&title);
         }
         add_notes(&mut report, self.scenario);
+        add_misses(&mut report, self.world);
         report.blank();
         add_mishaps(&mut report, self.world);
         report

@@ -3,8 +3,10 @@
 use std::cmp::Reverse;
 
 use crate::base::{Dur, Localized, localized, tr};
+use crate::check::recovery::{Recovery, recovery};
 use crate::check::{self, Ledger, Outcome};
 use crate::report::{Column, Report, Table, counted, grouped};
+use crate::world::World;
 
 /// The number of clients that get a row without `-v`.
 const MAX_CLIENTS: usize = 3;
@@ -121,7 +123,7 @@ impl Writes {
     }
 
     /// Says what became of the writes. `None` if no client writes, or if the verdict has losses.
-    pub fn sentence(&self) -> Option<String> {
+    pub fn sentence(&self, w: &World) -> Option<String> {
         let Ledger { sent, acked, lost, unserved, .. } = self.all.ledger;
         if sent == 0 || lost > 0 {
             return None;
@@ -132,6 +134,8 @@ impl Writes {
             let are = if unserved == 1 { "is" } else { "are" };
             let writes = counted(unserved, "acknowledged write", "次已确认的写入");
             tr!("{writes} {are} unavailable.", "有 {writes}无法访问。")
+        } else if !matches!(recovery(w), Recovery::Complete | Recovery::ClientsWaiting) {
+            tr!("No write was lost before the run ended.", "到运行结束时还没有写入丢失。")
         } else {
             tr!("No acknowledged write was lost.", "已确认的写入没有丢失。")
         })

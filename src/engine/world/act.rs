@@ -205,7 +205,10 @@ impl World {
     /// Kills a process and starts it again. In between, calls `change` if it is one of the plan's
     /// nodes.
     fn restart(&mut self, node: &str, wipe: bool, change: impl FnOnce(&mut World, HostId)) {
+        let misses = self.journal.misses.len();
         self.act(&Action::Kill { node: node.into() });
+        // The restart of a stopped process still starts it.
+        self.journal.misses.truncate(misses);
         if let Some(h) = self.host(node).filter(|h| h.index() < self.plan.nodes.len()) {
             change(self, h);
         }

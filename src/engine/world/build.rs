@@ -53,6 +53,7 @@ impl World {
             readings: Default::default(),
             tap: None,
             last_write: None,
+            last_data: BTreeMap::new(),
             plan,
         };
         w.names.lost_lookup = w.plan.network.lost_names;

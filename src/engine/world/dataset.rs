@@ -1,9 +1,11 @@
 //! The data that a node has in memory, or would load from its files.
 
 use super::World;
+use super::plan::Plan;
 use crate::base::Id as _;
 use crate::params::Config;
 use crate::redis::data::keyspace::Databases;
+use crate::redis::server::command::{self, CommandFlags};
 use crate::redis::{ReplId, StoredData};
 use crate::trace::HostId;
 
@@ -18,6 +20,20 @@ pub struct Dataset<'a> {
 impl Dataset<'_> {
     pub fn keys(self) -> u64 {
         self.data.map_or(0, |data| data.keys_and_bytes().0)
+    }
+}
+
+impl Plan {
+    /// Returns the commands of steps that may write keys.
+    pub(crate) fn writing_commands(&self) -> impl Iterator<Item = &[String]> {
+        let may_write = |request: &&[String]| {
+            let spec = request.first().and_then(|name| command::lookup(name.as_bytes()));
+            spec.is_some_and(|spec| {
+                spec.flags.contains(CommandFlags::WRITE)
+                    || ["debug", "eval", "fcall"].contains(&spec.name)
+            })
+        };
+        self.steps.iter().filter_map(|step| step.action.request()).filter(may_write)
     }
 }
 
@@ -48,6 +64,19 @@ impl World {
         }
         let Some(rdb) = &disk.rdb else { return Dataset::default() };
         Dataset { data: Some(&rdb.data), position: rdb.repl.map(|(id, offset, _)| (id, offset)) }
+    }
+
+    /// Keeps the data of a master whose process ends, so that its successor can be compared.
+    pub(super) fn keep_last_data(&mut self, host: HostId) {
+        if let Some(server) = self.server(host).filter(|it| it.is_master() && !it.loading)
+            && self.plan.writing_commands().next().is_some()
+        {
+            self.last_data.insert(host, server.db.snapshot());
+        }
+    }
+
+    pub(crate) fn last_data(&self, host: HostId) -> Option<&Databases> {
+        self.last_data.get(&host)
     }
 
     /// Returns whether the replication stream of a running node has passed through a dataset.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::World;
 use super::faults::FaultId;
+use super::host::Power;
 use super::plan::Action;
 use crate::base::{Dur, SimTime};
 use crate::trace::HostId;
@@ -102,10 +103,21 @@ impl Entry {
     }
 }
 
+/// A fault or a command for a process that was not running, or a repair of what was not broken.
+#[derive(Clone, Copy, Debug)]
+pub struct Miss {
+    /// `None` for a repair.
+    pub kind: Option<FaultKind>,
+    pub node: Option<HostId>,
+    pub at: SimTime,
+}
+
 #[derive(Clone, Debug, Default)]
 pub struct Journal {
     /// In chronological order.
     pub entries: Vec<Entry>,
+    pub misses: Vec<Miss>,
+    last_useful_repair: Option<SimTime>,
     /// The numbers of the entries that are in force.
     open: Vec<usize>,
     /// The time in the plan of the step that is being carried out.
@@ -140,7 +152,13 @@ impl World {
 
     /// Enters an action that is about to be applied, unless it is harmless.
     pub(super) fn enter_in_journal(&mut self, action: &Action, id: Option<FaultId>) {
-        let Some(kind) = FaultKind::of(action) else { return };
+        let node = action.node().and_then(|name| self.host(name));
+        let Some(kind) = FaultKind::of(action) else { return self.note_repair(action, node) };
+        if let Some(node) = node
+            && self.would_miss(kind, node)
+        {
+            self.journal.misses.push(Miss { kind: Some(kind), node: Some(node), at: self.now });
+        }
         let until = match action {
             Action::Busy { time, .. } => self.now + *time,
             _ if matches!(kind, FaultKind::Command | FaultKind::EmptyDisk) => self.now,
@@ -160,7 +178,7 @@ impl World {
             number,
             kind,
             action: Arc::new(action.clone()),
-            node: action.node().and_then(|name| self.host(name)),
+            node,
             sides: Arc::new(sides),
             step: self.journal.step,
             from: self.now,
@@ -168,6 +186,39 @@ impl World {
             id,
             oldest_in_force: self.journal.oldest_in_force(self.now),
         });
+    }
+
+    /// A step such as `start = "all"` has only missed if none of its repairs was needed.
+    fn note_repair(&mut self, action: &Action, node: Option<HostId>) {
+        let is_needed = match (action, node.map(|node| &self.hosts[node])) {
+            (Action::Start { .. }, Some(host)) => !host.is_up(),
+            (Action::Resume { .. }, Some(host)) => host.paused,
+            (Action::DiskFull { .. }, Some(host)) => host.disk_full,
+            (Action::Heal { .. }, _) => {
+                self.affected_links(action).into_iter().any(|(from, to)| self.net.is_cut(from, to))
+            }
+            _ => return,
+        };
+        let at = self.now;
+        self.journal.misses.pop_if(|miss| miss.kind.is_none() && miss.at == at);
+        if is_needed {
+            self.journal.last_useful_repair = Some(at);
+        } else if self.journal.last_useful_repair != Some(at) {
+            self.journal.misses.push(Miss { kind: None, node, at });
+        }
+    }
+
+    fn would_miss(&self, kind: FaultKind, node: HostId) -> bool {
+        let power = self.hosts[node].power;
+        match kind {
+            FaultKind::Command | FaultKind::SlowCommand => power != Power::Up,
+            FaultKind::PowerLoss => power == Power::Off,
+            // These wait for a process that is starting.
+            FaultKind::Kill | FaultKind::Shutdown | FaultKind::Pause | FaultKind::Errors => {
+                matches!(power, Power::Off | Power::Stopped)
+            }
+            _ => false,
+        }
     }
 
     /// Closes the entry of the fault that has `ended`, and all those on the same node or on the

@@ -64,7 +64,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use crate::base::{Dur, IdVec, Quantiles, SimTime, rng::mix};
 use crate::params::Declared;
-use crate::redis::{ConnIds, Effect, File, registry::Registry};
+use crate::redis::{ConnIds, Databases, Effect, File, registry::Registry};
 use crate::trace::{Event, Fact, FactId, HostId, Level, Trace};
 use addresses::{AddressBook, NodePort};
 pub use deprecated::packed;
@@ -146,6 +146,8 @@ pub struct World {
     #[doc(hidden)]
     pub journal: journal::Journal,
     readings: readings::Readings,
+    /// What each master had in memory when its process last ended, if steps write keys.
+    last_data: BTreeMap<HostId, Databases>,
     /// `None` unless somebody watches the run.
     tap: Option<probe::tap::Tap>,
     last_write: Option<probe::last_write::LastWrite>,

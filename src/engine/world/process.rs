@@ -147,6 +147,7 @@ impl World {
         self.stop_real(host);
         self.faults.note_exit(host);
         self.close_files(host);
+        self.keep_last_data(host);
         let h = &mut self.hosts[host];
         h.power = power;
         h.program = None;

@@ -35,6 +35,7 @@ transcripts![
     stuck_sentinels,
     timeline,
     unclosed_quotes,
+    watched_harms,
     useless_clients,
     verdicts,
     waiting_mistakes,

@@ -15,6 +15,7 @@ mod slots;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::ledger::watches_data;
 use super::service::{Downtime, ServiceCheck};
 use super::violation::{self, SkipReason, Violation};
 use super::{ledger::Book, shards::ShardHistory};
@@ -59,6 +60,8 @@ impl Preconditions {
 pub struct Monitor {
     /// The outcome of the clients' writes.
     pub book: Book,
+    /// Whether the plan has any data. `None` before the first event.
+    needs_book: Option<bool>,
     events_seen: usize,
     violations: BTreeMap<InvariantId, (SimTime, Violation)>,
     rare_events: BTreeSet<InvariantId>,
@@ -90,7 +93,8 @@ impl Monitor {
     }
 
     fn process_new_events(&mut self, w: &World) {
-        if !w.plan.clients.is_empty() {
+        let needs_book = || !w.plan.clients.is_empty() || watches_data(&w.plan);
+        if *self.needs_book.get_or_insert_with(needs_book) {
             self.book.watch(w);
         }
         let from = self.events_seen;

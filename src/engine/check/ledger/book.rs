@@ -9,6 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::data::Shortfall;
 use super::loss::{Loss, LossCourse, OwnerChange};
 use super::owners::{Move, Owners, Process};
 use super::record::{AckedWrites, WriteRange, WriteRecord};
@@ -37,6 +38,7 @@ pub struct Book {
     /// For each write by a client without a [`History`], the number of leading entries in
     /// `owner_changes` that it is known to have survived.
     pub(super) survived: BTreeMap<HostId, Vec<usize>>,
+    pub(super) shortfalls: Vec<Shortfall>,
     /// When [`Book::close`] last settled all writes.
     closed_at: Option<EventCounts>,
 }
@@ -156,6 +158,9 @@ impl Book {
     /// Handles slots that changed owner. Writes that the new owner does not have are lost.
     fn apply_moves(&mut self, w: &World, moves: &[Move]) {
         let mut groups = self.group_by_owners(w, moves);
+        for change in &groups {
+            self.compare_data(w, change);
+        }
         for (host, app) in apps(w) {
             let mut record = self.records.remove(&host).unwrap_or_default();
             record.read_history(w, app);
@@ -359,7 +364,7 @@ impl Book {
         let owner = self.owners.owner_of(slot)?;
         let is_erased = !owner.is_running(w)
             && w.server(owner.host).is_some_and(|server| !server.loading)
-            && w.db(owner.host).is_some_and(|db| !db.has_keys());
+            && w.db(owner.host).is_some_and(|db| db.total_keys() == 0);
         let course = LossCourse::Restart { master: owner.host };
         is_erased.then(|| Loss::found(w, Cause::EmptyRestart, course))
     }

@@ -12,6 +12,7 @@
 
 mod book;
 mod cause;
+mod data;
 mod listed;
 mod loss;
 pub(super) mod owners;
@@ -33,6 +34,7 @@ use listed::WriteFate;
 
 pub use book::Book;
 pub use cause::Cause;
+pub use data::{LostData, watches_data};
 pub use loss::{Loss, LossCourse};
 pub use write_set::{WriteSet, unreplicated};
 

@@ -59,7 +59,7 @@ impl Takeovers {
     pub fn cause(&self, w: &World, from: Option<Process>, to: HostId) -> Cause {
         match from {
             Some(from) if from.host == to => {
-                let is_empty = w.db(to).is_none_or(|db| !db.has_keys());
+                let is_empty = w.db(to).is_none_or(|db| db.total_keys() == 0);
                 if is_empty { Cause::EmptyRestart } else { Cause::OldFile }
             }
             _ if self.forced.contains(&to) => Cause::Forced,

@@ -1,0 +1,133 @@
+//! Detects the loss of data that no client has written: declared data, and the keys of commands.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::loss::OwnerChange;
+use super::{Book, Cause};
+use crate::base::{Bytes, SimTime};
+use crate::redis::data::keyspace::{Databases, Object};
+
+use crate::slot::key_slot;
+use crate::trace::HostId;
+use crate::world::{World, plan::Plan};
+
+/// Data that a master lacked when it began to serve, and that has not come back.
+#[derive(Clone, Copy, Debug)]
+pub struct LostData {
+    pub master: HostId,
+    pub at: SimTime,
+    /// The number of keys that are gone, or have an older value.
+    pub keys: u64,
+    /// The size of the declared data among them.
+    pub declared_bytes: u64,
+    /// Whether the master had no data at all. Otherwise its data was rolled back.
+    pub is_wiped: bool,
+}
+
+/// What a new owner lacked of its predecessor's data.
+#[derive(Clone, Debug)]
+pub(super) struct Shortfall {
+    master: HostId,
+    at: SimTime,
+    first_slot: u16,
+    lacks_declared_data: bool,
+    is_wiped: bool,
+    keys: Arc<[KeyAndValue]>,
+}
+
+#[derive(Clone, Debug)]
+struct KeyAndValue {
+    database: u32,
+    key: Bytes,
+    value: Object,
+}
+
+fn value_in<'a>(data: &'a Databases, database: u32, key: &[u8]) -> Option<&'a Object> {
+    data.database(database)?.get(key)
+}
+
+/// Returns whether a run watches data of this kind.
+pub fn watches_data(plan: &Plan) -> bool {
+    plan.declared().bytes > 0 || compares_keys(plan)
+}
+
+/// The last keys of a real process are not known.
+fn compares_keys(plan: &Plan) -> bool {
+    plan.real_program().is_none() && plan.writing_commands().next().is_some()
+}
+
+impl Book {
+    /// Compares the data of a new owner with that of its predecessor.
+    pub(super) fn compare_data(&mut self, w: &World, change: &OwnerChange) {
+        // A reshard moves the keys one by one.
+        if change.cause == Cause::LeftBehind || change.from.is_none() {
+            return;
+        }
+        let Some(data) = w.db(change.to.host) else { return };
+        let is_known = |it: &Shortfall| it.lacks_declared_data && change.moves(it.first_slot);
+        let lacks_declared_data = w.plan.declared().bytes > 0
+            && data.ballast.bytes == 0
+            && !self.shortfalls.iter().any(is_known);
+        let keys = if compares_keys(&w.plan) { missing_keys(w, change, data) } else { Vec::new() };
+        if lacks_declared_data || !keys.is_empty() {
+            self.shortfalls.push(Shortfall {
+                master: change.to.host,
+                at: change.at,
+                first_slot: change.slots[0],
+                lacks_declared_data,
+                is_wiped: lacks_declared_data || data.total_keys() == 0,
+                keys: keys.into(),
+            });
+        }
+    }
+
+    /// Returns the losses in chronological order. A later owner may have brought data back.
+    #[doc(hidden)]
+    pub fn lost_data(&self, w: &World) -> Vec<LostData> {
+        let data_of = |slot| w.dataset(self.owners.owner_of(slot)?.host).data;
+        let is_back = |it: &&KeyAndValue| {
+            let data = data_of(key_slot(&it.key));
+            data.and_then(|data| value_in(data, it.database, &it.key)) == Some(&it.value)
+        };
+        let mut all = Vec::new();
+        for shortfall in &self.shortfalls {
+            let Shortfall { master, at, is_wiped, .. } = *shortfall;
+            let keys = shortfall.keys.iter().filter(|key| !is_back(key)).count() as u64;
+            let mut lost = LostData { master, at, keys, declared_bytes: 0, is_wiped };
+            if shortfall.lacks_declared_data
+                && data_of(shortfall.first_slot).is_none_or(|data| data.ballast.bytes == 0)
+            {
+                lost.keys += w.plan.declared().keys;
+                lost.declared_bytes = w.plan.declared().bytes;
+            }
+            if lost.keys > 0 {
+                all.push(lost);
+            }
+        }
+        all
+    }
+}
+
+/// Returns the keys of the previous owner that `new` lacks, or has with another value.
+fn missing_keys(w: &World, change: &OwnerChange, new: &Databases) -> Vec<KeyAndValue> {
+    let Some(from) = change.from else { return Vec::new() };
+    let old = if from.is_running(w) { w.db(from.host) } else { w.last_data(from.host) };
+    let now_ms = w.hosts[change.to.host].clock.read(w.now()).ms();
+    // The keys of clients are counted among their lost writes.
+    let words = BTreeSet::from_iter(w.plan.writing_commands().flatten().map(String::as_bytes));
+    let is_of_command = |key: &[u8]| w.plan.clients.is_empty() || words.contains(key);
+    let mut missing = Vec::new();
+    for (database, keyspace) in old.into_iter().flat_map(Databases::non_empty) {
+        for (key, value) in keyspace.iter() {
+            if is_of_command(key)
+                && value_in(new, database, key) != Some(value)
+                && change.moves(key_slot(key))
+                && keyspace.expire_at(key).is_none_or(|at| at > now_ms)
+            {
+                missing.push(KeyAndValue { database, key: key.clone(), value: value.clone() });
+            }
+        }
+    }
+    missing
+}
