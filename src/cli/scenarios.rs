@@ -12,6 +12,7 @@ use crate::params::{did_you_mean, nearest};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::scenario::library::{self, FOLDERS};
 use crate::scenario::{self, Named, Source};
+use crate::trace::MODEL;
 
 /// The scenarios that the overview recommends.
 const RECOMMENDED: [&str; 4] =
@@ -147,7 +148,11 @@ fn title_table(names: &[impl AsRef<str>]) -> Result<Table, Error> {
 /// Copies a scenario and its files. Writes nothing if one of them exists with other contents.
 fn save(source: &Source, files: &[Named], dir: &Path) -> Result<(), Error> {
     let main = dir.join(format!("{}.toml", source.name));
-    let mut copies = vec![(main.clone(), &source.text)];
+    // The seed of a defect may only show it in this model.
+    let model = format!("model = {}\n", MODEL);
+    let shows_defect = scenario::has_key(&source.text, "breaks");
+    let text = if shows_defect { model + &source.text } else { source.text.clone() };
+    let mut copies = vec![(main.clone(), &text)];
     copies.extend(files.iter().map(|file| (dir.join(&file.name), &file.text)));
     for (path, text) in &copies {
         if path.exists() && std::fs::read(path).ok().as_deref() != Some(text.as_bytes()) {

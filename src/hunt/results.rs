@@ -151,6 +151,12 @@ impl SearchResults {
         }
     }
 
+    /// Returns each check that was made, with the first seed that hit it.
+    pub(super) fn first_hits(&self) -> BTreeMap<&str, Option<u64>> {
+        let seed = |tally: &SavedTally| tally.first.as_ref().map(|(seed, _)| *seed);
+        self.counts.iter().map(|(check, tally)| (check.as_str(), seed(tally))).collect()
+    }
+
     fn count(&mut self, seed: u64, checked: &SeedFindings) {
         self.partly_known += u64::from(checked.has_known);
         let mut shown = BTreeSet::new();

@@ -14,9 +14,9 @@ use super::seed::{SeedFindings, SeedOutcome, SeedRow, Symptom};
 use super::store::{self, SearchStore};
 use super::{Hunt, Known, catch_panic, report, run_checked, shrink::keep_repeatable_steps};
 use crate::base::halt::unless_interrupted;
-use crate::base::{Error, Lang, error, text};
+use crate::base::{Error, Lang, error, text, tr};
 use crate::check::Invariant;
-use crate::lab::parallel::par_map_until;
+use crate::lab::parallel::{par_map, par_map_until};
 use crate::scenario::{self, Scenario, Source};
 use crate::trace::MODEL;
 
@@ -27,6 +27,9 @@ const BATCH: u64 = 1000;
 /// The largest seed whose run can be saved. A scenario's seed is a TOML integer, and a report may
 /// choose one of the following seeds instead.
 const MAX_SAVED_SEED: u64 = i64::MAX as u64 - report::RUNS;
+
+/// This many seeds of a folder with another model run again, besides its examples.
+const RECHECKED_SEEDS: u64 = 16;
 
 /// The options that affect the results of a search.
 pub(crate) struct SearchOptions {
@@ -68,6 +71,8 @@ pub(crate) struct Search {
     pub hunt: Hunt,
     pub options: SearchOptions,
     store: Option<SearchStore>,
+    /// The model of a folder whose seeds now give other results. It is reported, but not continued.
+    pub outdated_model: Option<u32>,
     results: SearchResults,
     /// Finished seeds that are not in `results` yet.
     pending: BTreeMap<u64, SeedRow>,
@@ -92,6 +97,7 @@ impl Search {
             hunt,
             options,
             store: None,
+            outdated_model: None,
             results: SearchResults::default(),
             pending: BTreeMap::new(),
             first_hit: None,
@@ -144,11 +150,40 @@ impl Search {
         } else if let Some(text) = store::equivalent_scenario(dir, &source) {
             source.text = text;
         }
-        let opened = SearchStore::open(dir, &self.hunt, &self.options, &source, servers)?;
-        self.store = Some(opened.store);
+        let mut opened = SearchStore::open(dir, &self.hunt, &self.options, &source, servers)?;
+
         self.results = opened.results;
         self.pending = opened.rows.into_iter().map(|row| (row.seed, row)).collect();
+        if let Some(model) = opened.other_model {
+            if !Lang::En.scope(|| self.gives_stored_results()) {
+                self.outdated_model = Some(model);
+                return Ok(opened.notes);
+            }
+            opened.notes.push(tr!(
+                "{} was searched with model {model}. A sample of its seeds gave the same results again",
+                "{} 是用模型 {model} 搜索的。抽查其中的种子，结果不变",
+                dir.display()
+            ));
+        }
+        opened.store.save(&self.results)?;
+        self.store = Some(opened.store);
         Ok(opened.notes)
+    }
+
+    /// Runs the first seeds and the stored examples again, and returns whether each check is first
+    /// hit by the same seed as before.
+    fn gives_stored_results(&self) -> bool {
+        let (stored, _) = self.summary();
+        let examples = stored.first_hits();
+        let first = (0..stored.seeds().min(RECHECKED_SEEDS)).map(|i| self.options.first_seed + i);
+        let seeds = BTreeSet::from_iter(first.chain(examples.values().flatten().copied()));
+        let seeds = Vec::from_iter(seeds);
+        let mut again = SearchResults::default();
+        for row in par_map(seeds.len(), |i| self.run_seed(seeds[i])) {
+            again.add(&row);
+        }
+        let now = again.first_hits();
+        examples.iter().all(|(check, seed)| now.get(check).copied().flatten() == *seed)
     }
 
     /// Returns the number of seeds that have finished.

@@ -176,7 +176,7 @@ impl Scenario {
 
     /// Returns a warning if the run was saved with a different version of the simulation model.
     pub(crate) fn model_warning(&self, lang: Lang) -> Option<String> {
-        let saved = self.model.filter(|&saved| !self.plan.runs_as_in_model(saved))?;
+        let saved = self.model.filter(|&saved| saved != MODEL)?;
         Some(tr!(
             lang,
             "Slotscope's model differs from when this run was saved (now {MODEL}, then {saved}), \

@@ -53,6 +53,10 @@ pub(super) fn run(
     }
 
     let stop = stop_on_ctrl_c();
+    if let Some(model) = search.outdated_model {
+        conclude(args, &base, &search, &stop)?;
+        return Err(outdated_error(model));
+    }
     // If the simulator panics, the search continues without that seed.
     std::panic::set_hook(Box::new(|panic| output::error(panic.to_string())));
     let driver = SearchProgress {
@@ -67,6 +71,14 @@ pub(super) fn run(
     driver.bar.finish_and_clear();
     searched?;
     conclude(args, &base, &search, &stop)
+}
+
+fn outdated_error(model: u32) -> Error {
+    error!(
+        "these are the stored results of model {model}, and its seeds now give other runs",
+        "以上是模型 {model} 保存的结果，这些种子现在会得到不同的运行"
+    )
+    .with_help(text!("to search on, use a new folder", "要继续搜索，请换一个新目录"))
 }
 
 fn missing_scenario_error() -> Error {

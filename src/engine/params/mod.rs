@@ -113,11 +113,6 @@ impl Config {
         self.stored_text(index)?.parse().ok()
     }
 
-    /// Returns whether a directive that Redis 7.0.15 does not have differs from its default.
-    pub(crate) fn is_given(&self, name: &str) -> bool {
-        directive_index(name).is_some_and(|index| self.stored_text(index).is_some())
-    }
-
     /// Returns the value of a numeric directive, or 0 if the server's release does not have it.
     pub(crate) fn number_or_zero(&self, name: &str) -> i64 {
         self.value(name).and_then(|text| text.parse().ok()).unwrap_or(0)

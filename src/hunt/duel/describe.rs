@@ -29,7 +29,7 @@ impl Cost {
             Cost::LostWrites => tr!("lost writes", "丢失的写入"),
             Cost::DivergedKeys => tr!("diverged keys", "不一致的键"),
             Cost::TwoMasters => tr!("time with two masters", "双主时间"),
-            Cost::Downtime => tr!("downtime", "停服时间"),
+            Cost::Downtime => tr!("outage", "不可用时间"),
             Cost::FailedWrites => tr!("failed writes", "失败的写入"),
             Cost::Failovers => tr!("failovers", "故障转移次数"),
             Cost::FullSyncs => tr!("full syncs", "全量同步次数"),

@@ -46,7 +46,7 @@ impl Saved {
         };
         // Format 1 has the faults as they were given, so an empty list means the default.
         let now = SearchProvenance { faults: options.faults.clone(), ..now.clone() };
-        let mut found = then.differences(&now, hunt);
+        let mut found = then.differences(&now);
         // Other options would draw other faults, which would look like a change of the scenario.
         if found.sentences.is_empty() {
             let mut with_all_faults = Hunt::try_new(&hunt.base, &options.faults)?;
@@ -64,7 +64,7 @@ impl Saved {
         );
         let mut results = self.results;
         results.has_uncounted_orders = now.tries_orders;
-        Ok(LoadedResults { results, notes: vec![note] })
+        Ok(LoadedResults { results, notes: vec![note], model: Some(then.model) })
     }
 
     /// Returns the provenance and the scenario of the first seed. Whatever format 1 lacks is taken

@@ -39,6 +39,8 @@ pub(super) struct SearchStore {
 /// An opened folder with its finished seeds.
 pub(super) struct OpenedSearch {
     pub store: SearchStore,
+    /// The model of its results, unless that is the present one.
+    pub other_model: Option<u32>,
     pub results: SearchResults,
     /// The finished seeds that are not in `results`.
     pub rows: Vec<SeedRow>,
@@ -49,6 +51,7 @@ pub(super) struct OpenedSearch {
 /// The results in a folder, and warnings about them.
 #[derive(Default)]
 struct LoadedResults {
+    model: Option<u32>,
     results: SearchResults,
     notes: Vec<String>,
 }
@@ -110,14 +113,12 @@ impl SearchProvenance {
     }
 
     /// Compares the provenance of a folder with that of the search that is about to start.
-    fn differences(&self, now: &SearchProvenance, hunt: &Hunt) -> Differences<'static> {
+    fn differences(&self, now: &SearchProvenance) -> Differences<'static> {
         let orders = |p: &SearchProvenance| {
             if p.tries_orders { tr!("on", "开") } else { tr!("off", "关") }
         };
         let mut found = Differences::then_and_now();
-        if !hunt.base.plan.runs_as_in_model(self.model) {
-            found.model(self.model, now.model);
-        }
+
         found.values(&tr!("the first seed", "第一个种子"), self.first_seed, now.first_seed);
         found.words("--faults", &self.faults, &now.faults);
         found.values("--orders", orders(self), orders(now));
@@ -154,7 +155,7 @@ impl SearchStore {
             Journal::open(&dir.join(JOURNAL), text!("wait until it has ended", "请等它结束"))?;
         let loaded = read()?;
         let is_new = loaded.is_none();
-        let LoadedResults { results, mut notes } = loaded.unwrap_or_default();
+        let LoadedResults { results, mut notes, model } = loaded.unwrap_or_default();
         let mut rows = Vec::new();
         if is_new {
             // Without `search.json`, nothing says which search the journal belongs to.
@@ -179,8 +180,8 @@ impl SearchStore {
             lacks_stories: is_from_before_stories(dir),
             journal,
         };
-        store.save(&results)?;
-        Ok(OpenedSearch { store, results, rows, notes })
+        let other_model = model.filter(|&model| model != MODEL);
+        Ok(OpenedSearch { store, other_model, results, rows, notes })
     }
 
     /// Saves a finished seed. Once this returns, the seed survives a crash of the process.
@@ -263,7 +264,11 @@ fn read_results(
         return old.migrate(dir, now, hunt, options).map(Some);
     }
     let saved: Saved = read_saved(&path, FORMAT)?;
-    let differences = saved.provenance.differences(now, hunt);
+    let differences = saved.provenance.differences(now);
     refuse_if_different(dir, &tr!("search", "搜索"), &differences.sentences)?;
-    Ok(Some(LoadedResults { results: saved.results, notes: Vec::new() }))
+    Ok(Some(LoadedResults {
+        results: saved.results,
+        notes: Vec::new(),
+        model: Some(saved.provenance.model),
+    }))
 }

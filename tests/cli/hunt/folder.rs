@@ -130,7 +130,10 @@ fn another_model_or_format_is_named() {
     let words = format!("{PAIR} --seeds 1..1");
     assert_eq!(dir.hunt(&words).code, Some(0));
     dir.edit("out/search.json", &format!("\"model\": {MODEL}"), "\"model\": 8");
-    dir.assert_refused(&words, &[&format!("the version of the model: 8 then, {MODEL} now")]);
+    dir.hunt(&words).has(&["was searched with model 8", "the same results"]);
+    dir.edit("out/search.json", &format!("\"model\": {MODEL}"), "\"model\": 8");
+    dir.edit("out/search.json", "\"first\": null", "\"first\": [1, \"an old finding\"]");
+    dir.assert_refused(&words, &["1 seed run", "the stored results of model 8"]);
     dir.edit("out/search.json", "\"format\": 2", "\"format\": 3");
     dir.assert_refused(&words, &["written by a newer version"]);
     dir.edit("out/search.json", "{", "");

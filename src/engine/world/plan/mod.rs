@@ -2,7 +2,6 @@
 //! into a plan.
 
 mod action;
-mod models;
 
 use std::sync::{Arc, LazyLock};
 use std::{collections::BTreeSet, net::Ipv4Addr};

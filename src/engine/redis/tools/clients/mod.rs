@@ -56,28 +56,7 @@ pub enum ClientSpec {
     Outside(Arc<session::Session>),
 }
 
-impl ClientSpec {
-    /// Returns an upper bound on what the client adds to the replication stream.
-    pub(crate) fn most_bytes_per_second(&self) -> u64 {
-        const COMMAND_BYTES: u64 = 64;
-        let (interval, value) = match self {
-            ClientSpec::Writer { interval, .. } | ClientSpec::Prober { period: interval, .. } => {
-                (*interval, 0)
-            }
-            ClientSpec::Sentinel(spec) => (spec.interval, 0),
-            ClientSpec::App(app) => match app.load {
-                workload::Load::Open { interval, .. } => {
-                    (interval, app.declared_write_size().unwrap_or(0).max(app.value_size.into()))
-                }
-                workload::Load::Closed { workers, think } => {
-                    (Dur(think.0 / u64::from(workers)), app.value_size.into())
-                }
-            },
-            ClientSpec::Outside(_) => return u64::MAX,
-        };
-        (COMMAND_BYTES + value) * 1_000_000 / interval.0.max(1)
-    }
-}
+impl ClientSpec {}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
