@@ -75,7 +75,7 @@ fn input_limits() -> Vec<Limit> {
         .with_effect("the command stops with an error"),
         Limit::new("a time in a scenario, such as `end`", format!("{} days", scenario::MAX_DAYS)),
         Limit::new(
-            "run without `end`, with all repeats and the synchronisations that it may wait for",
+            "run without `end`, with all repeats and the timeouts and synchronisations that it may wait for",
             format!("{} days", recovery::MAX_RUN_DAYS),
         ),
         Limit::new("declared `size` of one server's data", size(scenario::MAX_DECLARED_BYTES)),

@@ -46,7 +46,7 @@ fn chosen_group(w: &World, at: SimTime, hosts: &[HostId]) -> Option<Group> {
     let earlier = &choices[..choices.partition_point(|choice| choice.at <= at)];
     let latest = earlier.last()?.at;
     for choice in earlier.iter().rev().take_while(|choice| choice.at == latest) {
-        if let Selector::Any(_, group) = choice.selector
+        if let Selector::Any(_, group) | Selector::BySeed(group) = choice.selector
             && hosts.iter().all(|host| choice.hosts.contains(host))
         {
             return Some(group);

@@ -54,7 +54,7 @@ impl Lower {
             Selector::MasterOf(node) | Selector::ReplicaOf(node) | Selector::ReplicasOf(node) => {
                 self.node_index(&Spanned::new(word.span(), node.clone()));
             }
-            Selector::All(group) => self.check_supply(word, *group, 1),
+            Selector::All(group) | Selector::BySeed(group) => self.check_supply(word, *group, 1),
             Selector::Any(count, group) => self.check_supply(word, *group, *count),
         }
     }

@@ -7,7 +7,7 @@ use super::clients::{CLIENTS, PERMILLE};
 use super::{Lower, MAX_CLIENTS, errors::too_many};
 use crate::base::halt::{KEY_BYTES, MAX_DATA_BYTES};
 use crate::base::{Dur, tr};
-use crate::check::recovery::{ATTEMPTS, MAX_RUN_DAYS, MAX_RUN_TIME, sync_time};
+use crate::check::recovery::{ATTEMPTS, MAX_RUN_DAYS, MAX_RUN_TIME, sync_time, time_limit};
 use crate::files::size;
 use crate::redis::tools::clients::{AppSpec, ClientSpec, workload::Load};
 use crate::scenario::schema;
@@ -123,6 +123,7 @@ impl Lower {
             Selector::ReplicaOf(_) => SelectionSize { at_once: 1, among: in_shard },
             Selector::ReplicasOf(_) => SelectionSize::all(in_shard),
             Selector::All(group) => SelectionSize::all(size_of(group)),
+            Selector::BySeed(group) => self.choice_of(&Selector::Any(1, group)),
             Selector::Any(count, group) if group.is_place() => {
                 let per_place = servers.div_ceil(self.count_places(group).max(1));
                 SelectionSize { at_once: count.saturating_mul(per_place), among: servers }
@@ -138,6 +139,8 @@ impl Lower {
             LongRun::Steps
         } else if sync_time(plan).0 > (MAX_RUN_TIME - steps).0 / ATTEMPTS {
             LongRun::Synchronisations
+        } else if time_limit(plan) > MAX_RUN_TIME && !plan.steps.is_empty() {
+            LongRun::Timeouts
         } else {
             return;
         };
@@ -155,6 +158,7 @@ impl Lower {
 enum LongRun {
     Steps,
     Synchronisations,
+    Timeouts,
 }
 
 impl LongRun {
@@ -162,6 +166,9 @@ impl LongRun {
         match self {
             LongRun::Steps => {
                 tr!("lower `times`, `every` or the pauses", "请调低 `times`、`every` 或间隔时间")
+            }
+            LongRun::Timeouts => {
+                tr!("lower the timeouts, or set `end`", "请调低超时时间，或设置 `end`")
             }
             LongRun::Synchronisations => tr!(
                 "it waits for up to {ATTEMPTS} full synchronisations. Raise the rates in [data], \

@@ -22,6 +22,8 @@ pub enum Selector {
     ReplicasOf(String),
     All(Group),
     Any(usize, Group),
+    /// One of the group. Consecutive seeds take its members in turn.
+    BySeed(Group),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,6 +95,7 @@ impl Selector {
             ["replica", "of", node] => Selector::ReplicaOf(node.into()),
             ["replicas", "of", node] => Selector::ReplicasOf(node.into()),
             ["all", group] => Selector::All(Group::parse(group)?),
+            [group, "by", "seed"] => Selector::BySeed(Group::parse(group)?),
             ["any", group] => Selector::Any(1, Group::parse(group)?),
             ["any", number, group] => {
                 let spelt = NUMBERS.iter().position(|known| *known == number).map(|i| i + 1);
@@ -111,6 +114,7 @@ impl fmt::Display for Selector {
             Selector::ReplicaOf(node) => write!(f, "replica of {node}"),
             Selector::ReplicasOf(node) => write!(f, "replicas of {node}"),
             Selector::All(group) => write!(f, "all {}s", group.word()),
+            Selector::BySeed(group) => write!(f, "{} by seed", group.word()),
             Selector::Any(1, group) => write!(f, "any {}", group.word()),
             Selector::Any(count, group) => write!(f, "any {count} {}s", group.word()),
         }
@@ -133,11 +137,15 @@ impl World {
             options.retain(|hosts| hosts.iter().any(|h| !chosen.contains(h) && !taken.contains(h)));
             let wanted = match selector {
                 Selector::Any(count, _) => count,
-                Selector::MasterOf(_) | Selector::ReplicaOf(_) => 1,
+                Selector::MasterOf(_) | Selector::ReplicaOf(_) | Selector::BySeed(_) => 1,
                 Selector::ReplicasOf(_) | Selector::All(_) => options.len().max(1),
             };
             if options.len() < wanted {
                 return Err(Setback::TooFew(selector, options.len()));
+            }
+            if let Selector::BySeed(_) = selector {
+                let turn = self.seed.wrapping_sub(1) % options.len() as u64;
+                options = vec![options.swap_remove(turn as usize)];
             }
             while options.len() > wanted {
                 options.remove(rng.below(options.len() as u32) as usize);
@@ -160,10 +168,12 @@ impl World {
             Selector::ReplicaOf(name) | Selector::ReplicasOf(name) => {
                 nodes = master_of(name).map_or(Vec::new(), |master| self.followers(master));
             }
-            Selector::All(group) | Selector::Any(_, group) if group.is_place() => {
+            Selector::All(group) | Selector::Any(_, group) | Selector::BySeed(group)
+                if group.is_place() =>
+            {
                 return self.places(*group, members);
             }
-            Selector::All(group) | Selector::Any(_, group) => {
+            Selector::All(group) | Selector::Any(_, group) | Selector::BySeed(group) => {
                 nodes.retain(|&node| self.has_role(node, *group));
             }
         }
