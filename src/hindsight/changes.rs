@@ -1,16 +1,20 @@
-//! The catalogue of changes that an engineer would consider, each with what it costs. A rerun
-//! decides whether one helps. The conditions here only leave out what does not apply, or is already
-//! in force.
+//! The catalogue of changes that an engineer would consider. Reruns decide whether one helps, and
+//! what it costs. The conditions here only leave out what does not apply, or is already in force.
 
-use crate::base::{Bilingual, Dur, text};
+use std::fmt;
+
+use crate::base::Dur;
 use crate::params::{AppendFsync, Config, MonitorConf};
 use crate::redis::rules::Version;
 use crate::redis::tools::clients::{AppSpec, ClientSpec};
+use crate::rerun::HarmKind::{
+    self, Downtime, LostData, LostWrites, NoRecovery, OutOfSync, Slots, StuckClient,
+};
 use crate::scenario::vary::Setting;
 use crate::world::plan::Plan;
 
 /// Timeouts are tried this many times shorter and longer.
-const TIMEOUT_FACTOR: u64 = 3;
+pub(super) const TIMEOUT_FACTOR: u64 = 3;
 /// A shorter timeout is rounded down to a multiple of this.
 const TIMEOUT_STEP_MS: u64 = 100;
 /// No shorter timeout is tried.
@@ -20,22 +24,36 @@ const GIGABYTE: u64 = 1 << 30;
 #[derive(Clone, Debug)]
 pub(crate) struct Change {
     pub settings: Vec<Setting>,
-    /// What it costs by its nature, even if the same faults do not show it.
-    pub cost: Bilingual,
+    /// The harm that it most likely reduces. This only decides what a small budget is spent on.
+    pub aim: HarmKind,
+}
+
+impl fmt::Display for Change {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&Vec::from_iter(self.settings.iter().map(ToString::to_string)).join(" "))
+    }
 }
 
 #[derive(Default)]
 struct Changes {
     list: Vec<Change>,
+    /// The setting that adds a replica, if masters have only one.
+    second_replica: Option<Setting>,
 }
 
 impl Changes {
-    fn add(&mut self, key: &str, value: impl ToString, cost: Bilingual) {
-        self.add_together(vec![setting(key, value)], cost);
+    fn add(&mut self, key: &str, value: impl ToString, aim: HarmKind) {
+        self.add_together(vec![setting(key, value)], aim);
     }
 
-    fn add_together(&mut self, settings: Vec<Setting>, cost: Bilingual) {
-        self.list.push(Change { settings, cost });
+    /// Adds a change with which a master needs a replica, also after a failover.
+    fn add_needing_a_replica(&mut self, mut settings: Vec<Setting>) {
+        settings.extend(self.second_replica.clone());
+        self.add_together(settings, LostWrites);
+    }
+
+    fn add_together(&mut self, settings: Vec<Setting>, aim: HarmKind) {
+        self.list.push(Change { settings, aim });
     }
 }
 
@@ -43,8 +61,7 @@ fn setting(key: &str, value: impl ToString) -> Setting {
     Setting { key: key.into(), value: value.to_string() }
 }
 
-/// Returns the changes for a scenario with this text and plan. If the budget is short, the first
-/// ones are tried.
+/// Returns the changes for a scenario with this text and plan.
 pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
     let servers = Vec::from_iter(plan.nodes.iter().filter(|node| node.sentinel.is_none()));
     let Some(server) = servers.first() else { return Vec::new() };
@@ -54,13 +71,17 @@ pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
     let mut changes = Changes::default();
     let replicas =
         if conf.cluster_enabled { replicas_per_master(&file) } else { servers.len() - 1 };
+    if replicas == 1 {
+        let key = if conf.cluster_enabled { "replicas-per-master" } else { "replicas" };
+        changes.second_replica = Some(setting(key, 2));
+    }
     if conf.cluster_enabled {
         changes.add_for_cluster(conf, replicas);
     } else {
         if let Some(monitor) = sentinels.first().and_then(|conf| conf.masters.first()) {
             changes.add_for_sentinels(monitor, sentinels.len());
         }
-        changes.add("replicas", replicas + 1, text!("one more server", "多一台服务器"));
+        changes.add("replicas", replicas + 1, NoRecovery);
     }
     let app = plan.clients.iter().find_map(|client| match &client.spec {
         ClientSpec::App(app) => Some(app),
@@ -68,6 +89,9 @@ pub(crate) fn changes(text: &str, plan: &Plan) -> Vec<Change> {
     });
     if let Some(app) = app {
         changes.add_for_app(app, replicas);
+    }
+    if conf.save.is_empty() && !conf.appendonly {
+        changes.add("save", "60 1", LostData);
     }
     changes.add_for_durability(conf, replicas);
     changes.add_for_rolling_restarts(&file);
@@ -92,9 +116,7 @@ fn replicas_per_master(file: &toml::Table) -> usize {
 /// Returns whether a fault of the network lists the nodes on its far side.
 fn lists_both_sides(file: &toml::Table) -> bool {
     let mut faults = actions(file, "cut").chain(actions(file, "slow"));
-    faults.any(|(_, fault)| {
-        fault.get("to").and_then(|to| to.as_array()).is_some_and(|to| to.len() > 1)
-    })
+    faults.any(|(_, fault)| fault.get("to").is_some())
 }
 
 /// Returns the options of each action of one kind, with the index of its step.
@@ -111,47 +133,22 @@ impl Changes {
         let shorter_ms = current.as_ms() / TIMEOUT_FACTOR;
         let shorter = Dur::ms(shorter_ms - shorter_ms % TIMEOUT_STEP_MS).max(MIN_TIMEOUT);
         if shorter < current {
-            let time = shorter.readable();
-            self.add(
-                key,
-                shorter,
-                text!("a pause of {time} can cause a failover", "停顿 {time} 就可能引发故障转移"),
-            );
+            self.add(key, shorter, Downtime);
         }
-        self.add(
-            key,
-            current * TIMEOUT_FACTOR,
-            text!("a dead master is noticed later", "主节点宕机后发现得更晚"),
-        );
+        self.add(key, current * TIMEOUT_FACTOR, LostWrites);
     }
 
     fn add_for_cluster(&mut self, conf: &Config, replicas: usize) {
         self.add_timeouts("cluster-node-timeout", Dur::ms(conf.cluster_node_timeout));
         if conf.cluster_require_full_coverage {
-            self.add(
-                "cluster-require-full-coverage",
-                "no",
-                text!("the cluster serves with keys missing", "缺少一部分键时集群照常服务"),
-            );
+            self.add("cluster-require-full-coverage", "no", Slots);
         }
-        self.add(
-            "replicas-per-master",
-            replicas + 1,
-            text!("one more server for each master", "每个主节点多一台服务器"),
-        );
+        self.add("replicas-per-master", replicas + 1, NoRecovery);
         if conf.cluster_replica_validity_factor > 0 {
-            self.add(
-                "cluster-replica-validity-factor",
-                "0",
-                text!("a replica with old data can take over", "数据过旧的从节点也能接替"),
-            );
+            self.add("cluster-replica-validity-factor", "0", NoRecovery);
         }
         if conf.cluster_replica_no_failover {
-            self.add(
-                "cluster-replica-no-failover",
-                "no",
-                text!("replicas take over unasked", "从节点会自行接替"),
-            );
+            self.add("cluster-replica-no-failover", "no", NoRecovery);
         }
     }
 
@@ -159,100 +156,56 @@ impl Changes {
         self.add_timeouts("down-after-milliseconds", Dur::ms(monitor.down_after_ms.unsigned_abs()));
         let retry = Dur::secs(10);
         if Dur::ms(monitor.failover_timeout_ms.unsigned_abs()) > retry {
-            self.add(
-                "failover-timeout",
-                retry,
-                text!("a slow failover is given up sooner", "较慢的故障转移会更早被放弃"),
-            );
+            self.add("failover-timeout", retry, Downtime);
         }
         let majority = sentinels / 2 + 1;
         if monitor.quorum > majority as i64 {
-            self.add(
-                "quorum",
-                majority,
-                text!("fewer sentinels have to agree", "需要达成一致的哨兵更少"),
-            );
+            self.add("quorum", majority, NoRecovery);
         }
-        self.add("sentinels", sentinels + 2, text!("two more sentinels", "多两个哨兵"));
+        self.add("sentinels", sentinels + 2, NoRecovery);
     }
 
     fn add_for_app(&mut self, app: &AppSpec, replicas: usize) {
         let confirmations = app.wait.map_or(0, |(count, _)| count as usize);
         if confirmations == 0 && replicas > 0 {
-            self.add(
-                "client.wait",
-                "1",
-                text!("each write waits for a replica", "每次写入都要等从节点"),
-            );
+            self.add_needing_a_replica(vec![setting("client.wait", 1)]);
         }
-        if confirmations < replicas && replicas > 1 {
-            self.add(
-                "client.wait",
-                replicas,
-                text!("each write waits for all replicas", "每次写入都要等所有从节点"),
-            );
-        }
+
         if confirmations > 0 {
-            self.add(
-                "client.wait",
-                "off",
-                text!("a failover can lose more writes", "故障转移可能丢失更多写入"),
-            );
+            self.add("client.wait", "off", StuckClient);
         }
         if app.rules.timeout.is_none_or(|timeout| timeout > Dur::secs(1)) {
-            self.add("client.timeout", "1s", text!("slow commands fail", "慢命令会失败"));
+            self.add("client.timeout", "1s", StuckClient);
         }
         if app.rules.name != "plain" {
-            self.add(
-                "client.library",
-                "plain",
-                text!(
-                    "the client looks for the master after every failure",
-                    "客户端每次失败后都要重新查找主节点"
-                ),
-            );
+            self.add("client.library", "plain", StuckClient);
         }
     }
 
     fn add_for_durability(&mut self, conf: &Config, replicas: usize) {
         if conf.min_replicas_to_write > 0 {
-            self.add(
-                "min-replicas-to-write",
-                "0",
-                text!("an isolated master accepts writes", "被隔离的主节点会继续接受写入"),
-            );
+            self.add("min-replicas-to-write", "0", Downtime);
         } else if replicas > 0 {
-            self.add_together(
-                vec![setting("min-replicas-to-write", 1), setting("min-replicas-max-lag", 2)],
-                text!("a master without replicas refuses writes", "没有从节点的主节点会拒绝写入"),
-            );
+            self.add_needing_a_replica(vec![
+                setting("min-replicas-to-write", 1),
+                setting("min-replicas-max-lag", 2),
+            ]);
         }
         if !conf.appendonly {
-            self.add("appendonly", "yes", text!("every write goes to disk", "每次写入都要写盘"));
+            self.add("appendonly", "yes", LostData);
         }
         if conf.appendonly && conf.appendfsync == AppendFsync::Always {
-            self.add(
-                "appendfsync",
-                "everysec",
-                text!("a power loss costs the last second of writes", "断电会丢失最后一秒的写入"),
-            );
+            self.add("appendfsync", "everysec", StuckClient);
         } else {
             let mut settings = Vec::new();
             if !conf.appendonly {
                 settings.push(setting("appendonly", "yes"));
             }
             settings.push(setting("appendfsync", "always"));
-            self.add_together(
-                settings,
-                text!("every write waits for the disk", "每次写入都要等磁盘"),
-            );
+            self.add_together(settings, LostData);
         }
         if conf.stop_writes_on_bgsave_error && !conf.save.is_empty() {
-            self.add(
-                "stop-writes-on-bgsave-error",
-                "no",
-                text!("failed dumps go unnoticed", "快照失败不易察觉"),
-            );
+            self.add("stop-writes-on-bgsave-error", "no", NoRecovery);
         }
     }
 
@@ -260,35 +213,22 @@ impl Changes {
         for (index, options) in actions(file, "rolling-restart") {
             let key = format!("step.{index}.do.rolling-restart");
             if options.get("handover") != Some(&true.into()) {
-                self.add(
-                    &format!("{key}.handover"),
-                    "true",
-                    text!("masters change places", "主节点会换位置"),
-                );
+                self.add(&format!("{key}.handover"), "true", Downtime);
             }
             if options.get("ready") == Some(&"ping".into()) {
-                self.add(
-                    &format!("{key}.ready"),
-                    "in-sync",
-                    text!("each step waits for a synchronisation", "每一步都要等同步完成"),
-                );
+                self.add(&format!("{key}.ready"), "in-sync", Downtime);
             }
         }
     }
 
     fn add_for_synchronisation(&mut self, conf: &Config) {
-        let memory = || text!("the master needs more memory", "主节点需要更多内存");
         if conf.repl_backlog_size < GIGABYTE {
-            self.add("repl-backlog-size", "1gb", memory());
+            self.add("repl-backlog-size", "1gb", OutOfSync);
         }
         if conf.client_output_buffer_limit.replica.hard_bytes > 0 {
-            self.add("client-output-buffer-limit", "replica 0 0 0", memory());
+            self.add("client-output-buffer-limit", "replica 0 0 0", OutOfSync);
         }
-        self.add(
-            "repl-timeout",
-            conf.repl_timeout.saturating_mul(10),
-            text!("a dead link is noticed later", "链路断开后发现得更晚"),
-        );
+        self.add("repl-timeout", conf.repl_timeout.saturating_mul(10), OutOfSync);
     }
 
     /// Adds the newest version of the same server.
@@ -296,7 +236,7 @@ impl Changes {
         let mut known = Version::ALL.into_iter();
         let newest = known.rfind(|version| version.release().valkey == current.release().valkey);
         if let Some(newest) = newest.filter(|&newest| newest != current) {
-            self.add("version", newest, text!("an upgrade", "需要升级"));
+            self.add("version", newest, Slots);
         }
     }
 }

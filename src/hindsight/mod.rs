@@ -2,19 +2,22 @@
 //!
 //! Each change is first tried with the seed of the run. If it clearly reduces a harm there, it is
 //! compared with the unchanged plan over other seeds, until its gain either exceeds their spread or
-//! turns out to be chance. `changes` lists what is tried, `search` tries it, and `words` describes
-//! the result.
+//! turns out to be chance. `changes` lists what is tried, `search` tries it, `vetting` finds its
+//! price in the drills, and `words` describes the result.
 
 mod baseline;
 mod changes;
+mod price;
 mod search;
+mod vetting;
 pub(crate) mod words;
 
 use crate::check::Outcome;
 use crate::check::recovery::RunLength;
-use crate::rerun::{Budget, Harm, HarmKind, gain::is_reduced};
+use crate::rerun::{BlindSpot, Budget, Evidence, Harm, HarmKind, gain::is_reduced, run_all};
 use crate::scenario::{Scenario, Source};
 pub(crate) use changes::{Change, changes};
+pub(crate) use price::{Occasion, Price};
 pub(crate) use search::ChangeSearch;
 
 #[derive(Clone, Debug)]
@@ -27,6 +30,24 @@ pub(crate) struct Hindsight {
     pub tried: usize,
     /// The changes for which the budget was too small.
     pub untried: Vec<Change>,
+    /// The changes that helped, but whose price is too high.
+    pub too_costly: Vec<Help>,
+    /// The number of changes that only helped with the timing of this run.
+    pub lucky: usize,
+    /// The number of drills that suit the deployment, and of those that the helps have passed.
+    pub drills: usize,
+    pub drills_done: usize,
+}
+
+impl Hindsight {
+    pub fn price_of(&self, help: &Help) -> Evidence<Price> {
+        match help.price {
+            Some(price) => Evidence::Seen(price),
+            None if self.drills == 0 => Evidence::NotMeasured(BlindSpot::NoFault),
+            None if self.drills_done == 0 => Evidence::NotMeasured(BlindSpot::NotRun),
+            None => Evidence::Absent,
+        }
+    }
 }
 
 /// A change that really reduces a harm.
@@ -37,8 +58,10 @@ pub(crate) struct Help {
     pub harm: Harm,
     /// The worst kind of harm that it reduces.
     pub gain: HarmKind,
-    /// The worst kind of harm that it increases.
-    pub price: Option<HarmKind>,
+    /// The worst kind of harm that it increases with the faults of the run.
+    pub increases: Option<HarmKind>,
+    /// The worst harm that it increases with those faults, or in a drill.
+    price: Option<Price>,
 }
 
 /// The run that is being explained.
@@ -58,7 +81,7 @@ pub(crate) fn hindsight(
 ) -> Option<Hindsight> {
     let mut search = ChangeSearch::new(original, changes, budget)?;
     while let Some(runs) = search.next_runs(budget) {
-        let reruns = search.repeat.all(&runs, budget);
+        let reruns = run_all(&runs, budget);
         search.enter(reruns);
     }
     Some(search.result())
@@ -69,7 +92,7 @@ fn best_first(mut helps: Vec<Help>) -> Vec<Help> {
     let all = helps.clone();
     helps.retain(|help| !all.iter().any(|simpler| help.adds_nothing_to(simpler)));
     helps.sort_by_key(|help| {
-        let is_bad_trade = help.price.is_some_and(|price| price < help.gain);
+        let is_bad_trade = help.price.is_some_and(|price| price.kind < help.gain);
         (help.gain, is_bad_trade, help.harm.amount(help.gain.measured_as()).weight())
     });
     let mut best: Vec<Help> = Vec::new();
@@ -86,6 +109,21 @@ fn best_first(mut helps: Vec<Help>) -> Vec<Help> {
 }
 
 impl Help {
+    /// Notes a price, unless a worse one is known. Returns false if it is a worse harm than the one
+    /// that the change reduces in the `original` run, or more of the same than the change saves.
+    fn bears(&mut self, price: Option<Price>, original: &Harm) -> bool {
+        let Some(price) = price else { return true };
+        if price.outweighs(self.price) {
+            self.price = Some(price);
+        }
+
+        price.kind > self.gain || price.kind == self.gain && price.rise() < self.saving(original)
+    }
+
+    fn saving(&self, original: &Harm) -> u64 {
+        original.amount(self.gain).weight() - self.harm.amount(self.gain).weight()
+    }
+
     fn adds_nothing_to(&self, simpler: &Help) -> bool {
         let own = &self.change.settings;
         let fewer = &simpler.change.settings;

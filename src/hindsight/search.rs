@@ -4,8 +4,10 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use super::baseline::Harms;
+use super::price::{Occasion, PairedRuns};
+use super::vetting::Vetting;
 use super::{Change, Help, Hindsight, Original, best_first};
-use crate::rerun::{Budget, Harm, HarmKind, Repeat, Rerun};
+use crate::rerun::{Budget, Harm, HarmKind, Repeat, Rerun, RunRequest};
 use crate::scenario::{Directives, Loaded};
 use crate::world::plan::Plan;
 
@@ -16,8 +18,9 @@ const SEEDS_PER_ROUND: usize = 8;
 const ERRORS_TO_CONFIRM: [i64; 3] = [6, 5, 4];
 /// A gain of fewer standard errors gets no further round.
 const ERRORS_TO_GO_ON: i64 = 1;
-/// The reruns that are kept back for confirming, because a candidate is of no use without that.
-const RESERVED_RERUNS: usize = SEEDS_PER_ROUND * 3 / 2;
+/// A budget for fewer reruns than this gets smaller rounds.
+const SMALL_BUDGET: usize = 4 * SEEDS_PER_ROUND;
+const SEEDS_PER_SMALL_ROUND: usize = 3;
 /// About one in this many changes helps with the seed of the run.
 const CHANGES_PER_CANDIDATE: usize = 5;
 
@@ -34,10 +37,17 @@ struct Candidate {
 
 /// A search in progress. It names the reruns that it needs, and its caller carries them out.
 pub(crate) struct ChangeSearch {
-    pub repeat: Repeat,
+    repeat: Repeat,
     plan: Arc<Plan>,
     seed: u64,
-    found: Hindsight,
+    original: Rerun,
+    seeds_per_round: usize,
+    /// The events that are kept back for the drills, once there is a help.
+    reserve: u64,
+    tried: usize,
+    untried: Vec<Change>,
+
+    vetting: Vetting,
     /// The changes that have yet to be tried with the seed of the run.
     unscreened: Vec<(Change, Arc<Plan>)>,
     /// The best first. Only the first one is being confirmed.
@@ -50,14 +60,20 @@ impl ChangeSearch {
     /// `None` if the run had no harm worth a change.
     pub fn new(
         original: &Original<'_>,
-        changes: Vec<Change>,
+        mut changes: Vec<Change>,
         budget: &Budget<'_>,
     ) -> Option<ChangeSearch> {
         let Original { source, scenario, outcome, length } = *original;
-        let harm = Harm::of(&outcome.world, &outcome.book, length);
+        let own_run = Rerun::of(outcome, length);
+        let harm = own_run.harm;
         harm.kinds().next()?;
         let repeat = Repeat::of(&outcome.world, &scenario.script, length);
-        let most = budget.affordable(repeat.events).saturating_sub(RESERVED_RERUNS);
+        let affordable = budget.affordable(repeat.events);
+        let seeds_per_round =
+            if affordable < SMALL_BUDGET { SEEDS_PER_SMALL_ROUND } else { SEEDS_PER_ROUND };
+        // The other half is for confirming, because a candidate is of no use without that.
+        let most = affordable / 2;
+        changes.sort_by_key(|change| (!harm.amount(change.aim).is_notable, change.aim));
         let mut unscreened = Vec::new();
         let mut untried = Vec::new();
         for change in changes {
@@ -73,35 +89,47 @@ impl ChangeSearch {
             repeat,
             plan: Arc::clone(&scenario.plan),
             seed: outcome.world.seed,
-            found: Hindsight { harm, helps: Vec::new(), tried: 0, untried },
+            original: own_run,
+            seeds_per_round,
+            reserve: budget.left() / 2,
+            tried: 0,
+            untried,
+
+            vetting: Vetting::new(original, repeat, harm),
             unscreened,
             candidates: VecDeque::new(),
             baseline: Harms::new(harm),
         })
     }
 
-    /// Returns the plans and seeds to run next. `None` once the search is over.
-    pub fn next_runs(&mut self, budget: &Budget<'_>) -> Option<Vec<(Arc<Plan>, u64)>> {
+    /// Returns the runs to make next. `None` once the search is over.
+    pub fn next_runs(&mut self, budget: &Budget<'_>) -> Option<Vec<RunRequest>> {
         if !self.unscreened.is_empty() {
-            let plans = self.unscreened.iter().map(|(_, plan)| Arc::clone(plan));
-            return Some(plans.map(|plan| (plan, self.seed)).collect());
+            let plans = self.unscreened.iter().map(|(_, plan)| plan);
+            return Some(plans.map(|plan| self.repeat.request(plan, self.seed)).collect());
         }
-        if budget.affordable(self.repeat.events) < SEEDS_PER_ROUND {
+        let is_at_reserve = !self.vetting.helps.is_empty() && budget.left() < self.reserve;
+        if is_at_reserve || budget.affordable(self.repeat.events) < self.seeds_per_round {
             for candidate in std::mem::take(&mut self.candidates) {
                 self.give_up_on(candidate);
             }
         }
-        let candidate = self.candidates.front()?;
+        let Some(candidate) = self.candidates.front() else {
+            return self.vetting.next_runs(budget);
+        };
         let plan = if self.needs_baseline() { &self.plan } else { &candidate.plan };
         let done = candidate.harms.other_seeds.len();
-        let seeds = (1..=SEEDS_PER_ROUND).map(|n| self.seed.wrapping_add((done + n) as u64));
-        Some(seeds.map(|seed| (Arc::clone(plan), seed)).collect())
+        let seeds = (1..=self.seeds_per_round).map(|n| self.seed.wrapping_add((done + n) as u64));
+        Some(seeds.map(|seed| self.repeat.request(plan, seed)).collect())
     }
 
     /// Takes the results of [`ChangeSearch::next_runs`], with `None` where the budget ran out.
     pub fn enter(&mut self, reruns: Vec<Option<Rerun>>) {
         if !self.unscreened.is_empty() {
             return self.screen(reruns);
+        }
+        if self.candidates.is_empty() {
+            return self.vetting.enter(reruns);
         }
         let harms: Option<Vec<Harm>> = reruns.into_iter().map(|rerun| Some(rerun?.harm)).collect();
         match harms {
@@ -126,11 +154,22 @@ impl ChangeSearch {
     pub fn expected_runs(&self) -> usize {
         let candidates = self.candidates.len() + self.unscreened.len() / CHANGES_PER_CANDIDATE;
         let rounds = candidates + usize::from(self.needs_baseline());
-        self.unscreened.len() + rounds * SEEDS_PER_ROUND
+        self.unscreened.len()
+            + rounds * self.seeds_per_round
+            + self.vetting.expected_runs(candidates)
     }
 
     pub fn result(&self) -> Hindsight {
-        Hindsight { helps: best_first(self.found.helps.clone()), ..self.found.clone() }
+        Hindsight {
+            harm: self.original.harm,
+            helps: best_first(self.vetting.helps.clone()),
+            tried: self.tried,
+            untried: self.untried.clone(),
+            too_costly: best_first(self.vetting.too_costly.clone()),
+            lucky: self.vetting.lucky,
+            drills: self.vetting.drills,
+            drills_done: self.vetting.drills_done,
+        }
     }
 
     /// Returns whether the unchanged plan has yet to run with the seeds of the next round.
@@ -144,11 +183,13 @@ impl ChangeSearch {
         let mut candidates = Vec::new();
         let unscreened = std::mem::take(&mut self.unscreened);
         for ((change, plan), rerun) in unscreened.into_iter().zip(reruns) {
-            let Some(Rerun { harm, has_same_faults }) = rerun else {
-                self.found.untried.push(change);
+            let Some(rerun) = rerun else {
+                self.untried.push(change);
                 continue;
             };
-            self.found.tried += 1;
+            self.tried += 1;
+            let harm = rerun.harm;
+            let has_same_faults = rerun.has_faults_of(&self.original, &self.plan);
             let reduces_a_harm = !self.baseline.reduced_by(&harm).is_empty();
             if has_same_faults && reduces_a_harm && !self.baseline.loses_recovery_in(&harm) {
                 candidates.push(Candidate {
@@ -169,7 +210,7 @@ impl ChangeSearch {
 
     /// Adds a round of seeds. The candidate returns to the queue if it needs another one.
     fn confirm(&mut self, mut candidate: Candidate, harms: Vec<Harm>) {
-        let round = candidate.harms.other_seeds.len() / SEEDS_PER_ROUND;
+        let round = candidate.harms.other_seeds.len() / self.seeds_per_round;
         candidate.harms.other_seeds.extend(harms);
         let mut plausible = Vec::new();
         for kind in self.baseline.reduced_by(&candidate.harms.own_seed) {
@@ -184,7 +225,7 @@ impl ChangeSearch {
             differences.is_gain(ERRORS_TO_CONFIRM[round]) && !differences.is_gamble()
         });
         if candidate.gain == plausible.first().copied() || round + 1 == ERRORS_TO_CONFIRM.len() {
-            self.found.helps.extend(self.weigh(candidate));
+            self.weigh(candidate);
         } else {
             // A gain in a worse kind of harm may only need more seeds.
             self.candidates.push_front(candidate);
@@ -194,27 +235,33 @@ impl ChangeSearch {
     /// Ends the confirmation of a candidate for lack of budget.
     fn give_up_on(&mut self, candidate: Candidate) {
         if candidate.gain.is_some() {
-            self.found.helps.extend(self.weigh(candidate));
+            self.weigh(candidate);
         } else {
-            self.found.tried -= 1;
-            self.found.untried.push(candidate.change);
+            self.tried -= 1;
+            self.untried.push(candidate.change);
         }
     }
 
-    /// Finds the price of a confirmed gain. `None` if there is no gain that is worth it.
-    fn weigh(&self, candidate: Candidate) -> Option<Help> {
-        let gain = candidate.gain?;
-        let is_price = |kind| self.baseline.is_price(kind, gain, &candidate.harms);
-        let price = HarmKind::ALL.into_iter().find(|&kind| is_price(kind));
-        let is_worthless = match (gain, price) {
-            (_, Some(HarmKind::NoRecovery)) | (HarmKind::Slots, Some(_)) => true,
-            // The client then waits for the servers instead.
-            (HarmKind::StuckClient, _) => is_price(HarmKind::Downtime),
-            _ => false,
+    /// Hands a confirmed gain on to the drills, unless the run's own faults show too high a price.
+    fn weigh(&mut self, candidate: Candidate) {
+        let Candidate { change, harms, gain: Some(gain), .. } = candidate else { return };
+
+        let own_seed = PairedRuns {
+            before: &[self.baseline.own_seed],
+            after: &[harms.own_seed],
+            gain,
+            occasion: Occasion::OwnSeed,
         };
-        if is_worthless {
-            return None;
-        }
-        Some(Help { change: candidate.change, harm: candidate.harms.own_seed, gain, price })
+        let other_seeds = PairedRuns {
+            before: &self.baseline.other_seeds,
+            after: &harms.other_seeds,
+            gain,
+            occasion: Occasion::OtherSeeds,
+        };
+        let price = own_seed.price_in_first_pair();
+        let usual_price = other_seeds.price();
+        let increases = price.iter().chain(&usual_price).map(|price| price.kind).min();
+        self.vetting
+            .charge(Help { change, harm: harms.own_seed, gain, increases, price }, usual_price);
     }
 }

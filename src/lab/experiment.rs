@@ -23,7 +23,8 @@ use crate::check::recovery::RunLength;
 use crate::check::{Onlooker, Outcome};
 use crate::real_server::Executable;
 use crate::redis::rules::Version;
-use crate::scenario::faults::{FAULT, NO_FAULT, StandardFault};
+use crate::rerun::drills::{NO_FAULT, StandardFault};
+use crate::scenario::faults::FAULT;
 use crate::scenario::vary::{OFF, Setting, vary_staged};
 use crate::scenario::{Directives, Named, Scenario, Source, has_key, named};
 use crate::world::{World, plan::Plan, unsimulated};
@@ -151,13 +152,14 @@ impl Experiment {
     pub fn provenance(&self) -> Provenance {
         let provenance =
             Provenance::from(self.grid.identity.clone()).with_files(&self.files).simulated();
-        Provenance {
+        let provenance = Provenance {
             formations: self.formations(),
             programs: self.program_paths(),
             paths: self.sources.iter().map(|source| source.shown.clone()).collect(),
             other_texts: self.sources[1..].iter().map(|source| source.text.clone()).collect(),
             ..provenance
-        }
+        };
+        Provenance { command: Some(provenance.lab_command(&self.grid)), ..provenance }
     }
 
     /// Goes back to the rules and digests of the model of a folder. Returns a note if that changes
@@ -309,11 +311,17 @@ impl Experiment {
 
     /// Runs the trial of this row again and returns whether the result is the same.
     pub(super) fn reproduces(&self, row: &TrialRow) -> bool {
+        self.grid
+            .find(&row.variant)
+            .is_some_and(|point| self.confirms(row, &self.trial(point, row.trial)))
+    }
+
+    /// Returns whether a stored trial has the result that it has had `again`.
+    pub(crate) fn confirms(&self, row: &TrialRow, again: &TrialRow) -> bool {
         let Some(point) = self.grid.find(&row.variant) else { return false };
         // A trial may have failed a check that is not made any more.
         if Metric::Recovered.is_in(&row.metrics) {
-            let again = self.trial(point, row.trial);
-            return TrialRow { ok: again.ok && row.ok, ..again }.agrees_with(row);
+            return TrialRow { ok: again.ok && row.ok, ..again.clone() }.agrees_with(row);
         }
         // Older versions did not wait for recovery, and also recorded times that were not final.
         let again = self.trial_of_length(point, row.trial, RunLength::Fixed);
@@ -406,17 +414,12 @@ pub(crate) fn run_length(scenario: &str, settings: &[Setting]) -> RunLength {
     if has_end { RunLength::Fixed } else { RunLength::UntilRecovered }
 }
 
-/// Returns the configuration files of all scenarios. Two scenarios may have different files of the
-/// same name, so those of the second and later ones begin with the name of their scenario.
+/// Returns the configuration files of all scenarios.
 fn configuration_files(sources: &[Source], grid: &Grid) -> Result<Vec<Named>, Error> {
     let mut files = Vec::new();
     for (i, source) in sources.iter().enumerate() {
         for mut file in named(source)? {
-            if i > 0
-                && let Some(scenarios) = grid.sweep_of_scenarios()
-            {
-                file.name = format!("{}: {}", scenarios.values[i], file.name);
-            }
+            file.name = grid.file_key(i, &file.name);
             files.push(file);
         }
     }

@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::{experiment::Identity, report::rows::TrialRow};
 use crate::base::{Error, error, text, tr};
 use crate::report::grouped;
-use crate::scenario::faults::{FAULT, NO_FAULT, StandardFault};
+use crate::rerun::drills::{NO_FAULT, StandardFault};
+use crate::scenario::faults::FAULT;
 use crate::scenario::vary::Setting;
 
 /// The key of the first sweep if an experiment compares scenarios. Its values are their names.
@@ -67,6 +68,15 @@ impl Grid {
         self.identity.sweeps.first().filter(|sweep| sweep.key == SCENARIO)
     }
 
+    /// Returns the name under which a scenario's file is stored. Two scenarios may have different
+    /// files of the same name.
+    pub(super) fn file_key(&self, scenario: usize, name: &str) -> String {
+        match self.sweep_of_scenarios() {
+            Some(scenarios) if scenario > 0 => format!("{}: {name}", scenarios.values[scenario]),
+            _ => name.into(),
+        }
+    }
+
     /// Returns the index of a point's scenario.
     pub(crate) fn scenario_of(&self, point: usize) -> usize {
         if self.scenario_count() > 1 { self.points[point].at[0] } else { 0 }
@@ -78,7 +88,7 @@ impl Grid {
         match &self.identity.sweeps[..] {
             [_, .., last] if last.key == FAULT => {
                 let faults = last.values.iter().map(|name| StandardFault::find(name));
-                faults.collect::<Result<_, _>>().unwrap_or_default()
+                faults.collect::<Option<_>>().unwrap_or_default()
             }
             _ => Vec::new(),
         }

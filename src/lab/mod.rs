@@ -59,6 +59,7 @@ pub mod provenance;
 #[doc(hidden)]
 pub mod remaining;
 pub mod report;
+pub(crate) mod restored;
 pub mod samples;
 mod shard;
 pub mod stats;

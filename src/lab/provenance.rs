@@ -16,6 +16,9 @@ use crate::params::{Directive, Setting, parse_conf, parse_sentinel_conf};
 use crate::scenario::{Named, Source, library};
 pub use crate::trace::MODEL;
 
+/// Stands between the name of a password and its hash.
+pub(super) const HIDDEN: &str = " (not shown, ";
+
 /// The settings in each configuration file, keyed by the file's name in the scenario. Passwords are
 /// redacted.
 pub type Files = BTreeMap<String, Vec<String>>;
@@ -26,6 +29,12 @@ pub type Files = BTreeMap<String, Vec<String>>;
 pub struct Provenance {
     #[serde(flatten)]
     pub identity: Identity,
+    /// The release of Slotscope that began the experiment. Absent before 0.1.7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) release: Option<String>,
+    /// The command that runs the experiment. Absent before 0.1.7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) command: Option<String>,
     /// Version of the model. Absent if the trials ran on real servers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub model: Option<u32>,
@@ -55,6 +64,8 @@ impl From<Identity> for Provenance {
     fn from(identity: Identity) -> Provenance {
         Provenance {
             identity,
+            release: None,
+            command: None,
             model: None,
             files: None,
             formations: None,
@@ -78,6 +89,7 @@ impl Provenance {
     #[must_use]
     pub fn simulated(mut self) -> Provenance {
         self.model = Some(MODEL);
+        self.release = Some(env!("CARGO_PKG_VERSION").into());
         self
     }
 
@@ -188,7 +200,7 @@ fn settings_in(text: &str) -> Vec<String> {
 fn format_setting(setting: &Setting) -> String {
     if let Some(name) = secret_name(setting) {
         let hash = hash_name(&setting.words.join("\0")) >> 48;
-        return format!("{name} (not shown, {hash:04x})");
+        return format!("{name}{HIDDEN}{hash:04x})");
     }
     let mut line = setting.name.clone();
     for word in &setting.words {

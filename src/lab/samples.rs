@@ -125,6 +125,7 @@ const COUNTS: &[&str] = &[
     "chosen_as_expected",
     "lag_s_max",
     "recovered",
+    "unconfirmed",
 ];
 const COUNT_PREFIXES: &[&str] = &[
     "n_",

@@ -1,157 +1,136 @@
-//! The standard faults with which a change to a deployment is reviewed. The setting `fault` puts
-//! one of them in the place of a scenario's steps.
-
-use std::collections::BTreeSet;
+//! The setting `fault`, which turns a scenario into a drill with one of the standard faults.
 
 use toml::{Table, Value};
 
-use crate::base::{Error, Localized, error, localized, text};
-use crate::world::plan::{Formation, NodeSpec, Plan};
+use super::write::action_key;
+use crate::base::{Error, error, text};
+use crate::rerun::drills::{ALL, CLIENT, NO_FAULT, StandardFault};
+use crate::world::plan::Action;
 
 /// The key of the setting.
 pub(crate) const FAULT: &str = "fault";
-/// The value that leaves a scenario as it is.
-pub(crate) const NO_FAULT: &str = "none";
-/// Lost writes and gaps are only measured for a client, so a deployment without one gets this.
-const DEFAULT_CLIENT: &str = "kind = 'app'\nname = 'app'\nrate = 50";
 
-#[derive(Debug)]
-pub(crate) struct StandardFault {
-    pub name: &'static str,
-    /// A clause, such as "a master is killed".
-    pub text: Localized,
-    /// The keys of its step. `CLIENT` is the name of the first client.
-    step: Option<&'static str>,
-    suits: fn(&Plan) -> bool,
+/// Lost writes and gaps are only measured for a client that writes.
+const WRITER: &str = "kind = 'app'\nrate = 50";
+/// Most libraries ask the sentinels only for a new connection, and so may stay on an old master.
+const POOL: &str = "kind = 'app'\nrate = 5\nlibrary = 'redis-py-5'\ntimeout = '10s'";
+/// A server with declared data also has the files that its settings ask for.
+const DATA_SIZE: &str = "1mb";
+
+/// Makes the fault the only step of a scenario file, which then runs until it has recovered.
+///
+/// # Errors
+/// If no fault has this name. The message lists those that exist.
+pub(super) fn apply(name: &str, file: &mut Table) -> Result<(), Error> {
+    let fault = StandardFault::find(name).ok_or_else(|| {
+        let names = Vec::from_iter(ALL.iter().map(|fault| fault.name)).join(", ");
+        error!("there is no standard fault `{name}`", "没有名为 `{name}` 的标准故障")
+            .with_help(text!("the faults are {names}", "可用的故障有 {names}"))
+    })?;
+    if name == NO_FAULT {
+        return Ok(());
+    }
+    add_clients(file);
+    if let Value::Table(data) = file.entry("data").or_insert(Table::new().into()) {
+        data.entry("size").or_insert(DATA_SIZE.into());
+    }
+    for key in ["end", "breaks", "lesson"] {
+        file.remove(key);
+    }
+    file.entry("title").or_insert(fault.text.en.into());
+    file.insert("step".into(), Vec::from_iter(step(fault, file)).into());
+    Ok(())
 }
 
-const ALL: &[StandardFault] = &[
-    StandardFault {
-        name: NO_FAULT,
-        text: localized("nothing fails", "没有故障"),
-        step: None,
-        suits: |_| true,
-    },
-    StandardFault {
-        name: "kill",
-        text: localized("a master is killed", "主节点被杀死"),
-        step: Some("do.kill = 'master of n1'"),
-        suits: |_| true,
-    },
-    StandardFault {
-        name: "restart",
-        text: localized("a master restarts", "主节点立即重启"),
-        step: Some("do.restart.node = 'master of n1'"),
-        suits: |_| true,
-    },
-    StandardFault {
-        name: "shutdown",
-        text: localized("a master is shut down", "主节点正常关闭"),
-        step: Some("do.stop = 'master of n1'\nfor = '60s'"),
-        suits: |_| true,
-    },
-    StandardFault {
-        name: "power-loss",
-        text: localized("a master loses power", "主节点断电"),
-        step: Some("do.crash = 'master of n1'\nfor = '60s'"),
-        suits: |_| true,
-    },
-    StandardFault {
-        name: "pause",
-        text: localized("a master freezes", "主节点卡顿"),
-        step: Some("do.pause = 'master of n1'\nfor = '5s'"),
-        suits: |_| true,
-    },
-    StandardFault {
-        name: "partition",
-        text: localized("a master is cut off", "主节点被隔离"),
-        step: Some("do.cut.from = ['master of n1', CLIENT]\nfor = '60s'"),
-        suits: |_| true,
-    },
-    StandardFault {
-        name: "replica-partition",
-        text: localized("a replica is cut off", "从节点被隔离"),
-        step: Some("do.cut.from = 'replica of n1'\nfor = '30s'"),
-        suits: has_replicas,
-    },
-    StandardFault {
-        name: "two-nodes",
-        text: localized("two nodes are killed", "两个节点被杀死"),
-        step: Some("do.kill = 'any 2 nodes'\nfor = '60s'"),
-        suits: |plan| data_nodes(plan).count() > 2,
-    },
-    StandardFault {
-        name: "with-sentinel",
-        text: localized("master and sentinel die", "主节点和哨兵同时宕机"),
-        step: Some("do.kill = ['master of n1', 'any sentinel']"),
-        suits: Plan::has_sentinels,
-    },
-    StandardFault {
-        name: "host",
-        text: localized("a host fails", "一台主机宕机"),
-        step: Some("do.crash = 'any host'"),
-        suits: |plan| has_several(plan, |node| &node.place.host),
-    },
-    StandardFault {
-        name: "zone",
-        text: localized("a zone fails", "一个可用区宕机"),
-        step: Some("do.crash = 'any zone'"),
-        suits: |plan| has_several(plan, |node| &node.place.zone),
-    },
-];
-
-fn data_nodes(plan: &Plan) -> impl Iterator<Item = &NodeSpec> {
-    plan.nodes.iter().filter(|node| node.sentinel.is_none() && node.start.is_by_itself())
-}
-
-fn has_replicas(plan: &Plan) -> bool {
-    match &plan.formation {
-        Formation::RedisCli { replicas } => *replicas > 0,
-        Formation::NodesConf { masters } => data_nodes(plan).count() > *masters as usize,
-        Formation::Seats(seats) => seats.iter().any(|seat| seat.master.is_some()),
-        _ => data_nodes(plan).any(|node| node.conf.replicaof.is_some()),
+/// Adds the clients that watch a drill.
+pub(crate) fn add_clients(file: &mut Table) {
+    let has_sentinels = file.contains_key("sentinel");
+    let Value::Array(clients) = file.entry("client").or_insert(Value::Array(Vec::new())) else {
+        return;
+    };
+    let has_name = |clients: &[Value], name: &str| {
+        clients.iter().any(|client| client.get("name") == Some(&name.into()))
+    };
+    if !clients.iter().any(is_writer) {
+        let name = if has_name(clients, "app") { "app-writer" } else { "app" };
+        clients.push(client(name, WRITER).into());
+    }
+    if has_sentinels && !has_name(clients, "pool") {
+        let mut pool = client("pool", POOL);
+        let wait = clients.iter().find_map(|client| client.get("wait"));
+        pool.extend(wait.map(|wait| ("wait".into(), wait.clone())));
+        clients.push(pool.into());
     }
 }
 
-fn has_several(plan: &Plan, place: fn(&NodeSpec) -> &Option<String>) -> bool {
-    BTreeSet::from_iter(plan.nodes.iter().flat_map(place)).len() > 1
+fn client(name: &str, keys: &str) -> Table {
+    format!("name = '{name}'\n{keys}").parse().expect("valid TOML")
 }
 
-impl StandardFault {
-    /// Returns the faults that can happen to all of these deployments, beginning with none. Empty
-    /// if one of them does not form by itself.
-    pub(crate) fn suiting(plans: &[&Plan]) -> Vec<&'static StandardFault> {
-        if plans.iter().any(|plan| matches!(plan.formation, Formation::None)) {
-            return Vec::new();
-        }
-        ALL.iter().filter(|fault| plans.iter().all(|plan| (fault.suits)(plan))).collect()
-    }
-
-    /// # Errors
-    /// If no fault has this name. The message lists those that exist.
-    pub(crate) fn find(name: &str) -> Result<&'static StandardFault, Error> {
-        ALL.iter().find(|fault| fault.name == name).ok_or_else(|| {
-            let names = Vec::from_iter(ALL.iter().map(|fault| fault.name)).join(", ");
-            error!("there is no standard fault `{name}`", "没有名为 `{name}` 的标准故障")
-                .with_help(text!("the faults are {names}", "可用的故障有 {names}"))
-        })
-    }
-
-    /// Makes the fault the only step of a scenario file, which then runs until it has recovered.
-    pub(super) fn apply(&self, file: &mut Table) {
-        let Some(step) = self.step else { return };
-        let list_of = |keys: &str| Value::from(vec![keys.parse::<Table>().expect("valid TOML")]);
-        let clients = file.entry("client").or_insert_with(|| list_of(DEFAULT_CLIENT));
-        let client = Value::from(first_client(clients)).to_string();
-        let step = format!("at = '5s'\n{}", step.replace("CLIENT", &client));
-        file.insert("step".into(), list_of(&step));
-        file.remove("end");
-        file.remove("breaks");
-    }
+/// Returns whether a client writes, and follows failovers.
+fn is_writer(client: &Value) -> bool {
+    let kind = client.get("kind").and_then(Value::as_str);
+    matches!(kind, Some("app" | "cluster-writer" | "sentinel-writer"))
+        && client.get("reads") != Some(&100.into())
 }
 
-fn first_client(clients: &Value) -> String {
-    let key = |key: &str| clients.get(0)?.get(key);
-    let name = key("name").and_then(Value::as_str).unwrap_or("client1");
-    if key("count").is_some() { format!("{name}-1") } else { name.into() }
+/// Returns `None` if the deployment has none of the fault's victims.
+fn step(fault: &StandardFault, file: &Table) -> Option<Table> {
+    let victims = Vec::from_iter(fault.victims.iter().filter_map(|word| victim(word, file)));
+    let victims = match &victims[..] {
+        [] => return None,
+        [only] => Value::from(only.as_str()),
+        _ => Value::from(victims),
+    };
+    let key = match (fault.action)(String::new()) {
+        Action::Cut { .. } => "cut.from",
+        Action::Restart { .. } => "restart.node",
+        other => action_key(&other),
+    };
+    let mut text = format!("at = '{}'\ndo.{key} = {victims}\n", fault.at);
+    text.extend(fault.lasts.map(|time| format!("for = '{time}'")));
+    Some(text.parse().expect("valid TOML"))
+}
+
+/// Returns what a victim means in this file, because a review also has the faults that suit only
+/// its other files.
+fn victim(word: &str, file: &Table) -> Option<String> {
+    let names = |place: &str| has_setting(file, place) || has_setting(file, &format!("{place}s"));
+    let is_alone = !has_replicas(file) && file.contains_key("replication");
+    let selector = match word {
+        CLIENT => return first_writer(file),
+        "any sentinel" if !file.contains_key("sentinel") => return None,
+        "replica of n1" if !has_replicas(file) => return None,
+        "any 2 nodes" if is_alone && !file.contains_key("sentinel") => "all nodes",
+        "host by seed" if !names("host") => "node by seed",
+        "rack by seed" if !names("rack") => "all nodes",
+        "zone by seed" if !names("zone") => "all nodes",
+        _ => word,
+    };
+    Some(selector.into())
+}
+
+/// Returns the values of a key in the tables that describe nodes.
+fn settings<'a>(file: &'a Table, key: &str) -> impl Iterator<Item = &'a Value> {
+    let tables = ["cluster", "replication", "sentinel"].into_iter().filter_map(|it| file.get(it));
+    let nodes = file.get("node").and_then(Value::as_array).into_iter().flatten();
+    tables.chain(nodes).filter_map(move |table| table.get(key))
+}
+
+fn has_setting(file: &Table, key: &str) -> bool {
+    settings(file, key).next().is_some()
+}
+
+fn has_replicas(file: &Table) -> bool {
+    let mut counts = settings(file, "replicas").chain(settings(file, "replicas-per-master"));
+    let is_zero = counts.any(|count| count.as_integer() == Some(0));
+    has_setting(file, "replica-of") || !is_zero && !has_setting(file, "nodes")
+}
+
+fn first_writer(file: &Table) -> Option<String> {
+    let clients = file.get("client")?.as_array()?;
+    let index = clients.iter().position(is_writer)?;
+    let name = clients[index].get("name").and_then(Value::as_str);
+    let name = name.map_or(format!("client{}", index + 1), String::from);
+    Some(if clients[index].get("count").is_some() { format!("{name}-1") } else { name })
 }

@@ -185,7 +185,8 @@ fn of_declared_data(plan: &Plan) -> Option<Unsupported> {
         let word = word.to_ascii_lowercase();
         word.contains("buffer-limit") || word.contains("backlog-size")
     };
-    if plan.declared().bytes > 0 && plan.nodes.iter().any(|node| node.conf.maxmemory > 0) {
+    // Real servers hold a megabyte in the place of any declared data.
+    if plan.declared().bytes > 1 << 20 && plan.nodes.iter().any(|node| node.conf.maxmemory > 0) {
         Some(Unsupported::DeclaredDataWithMaxmemory)
     } else if has_throughput && plan.nodes.iter().any(|node| node.conf.appendonly) {
         Some(Unsupported::ThroughputWithAof)

@@ -47,7 +47,8 @@ impl Reruns {
 
     /// Adds at most `most` of the changes that would have helped, and what was not tried.
     pub fn add_helps(&self, report: &mut Report, most: usize) {
-        let Some(Hindsight { harm, helps, tried, untried }) = &self.hindsight else { return };
+        let Some(hindsight) = &self.hindsight else { return };
+        let Hindsight { harm, helps, tried, untried, .. } = hindsight;
         report.blank();
         if !helps.is_empty() {
             let heading = match helps.len().saturating_sub(most) {
@@ -59,12 +60,12 @@ impl Reruns {
             };
             report.paragraph(Tone::Strong, heading);
         } else if *tried > 0 {
-            report.text(no_help_text(*tried));
+            report.text(no_help_text(hindsight));
         }
         for help in helps.iter().take(most) {
             report.command(options(&help.change));
             let gain = gain_text(harm, help);
-            let price = price_text(harm, help);
+            let price = price_text(hindsight, help);
             report.detail(tr!("{gain}. Price: {price}.", "{gain}。代价：{price}。"));
         }
         add_untried(report, untried);

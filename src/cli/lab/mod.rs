@@ -14,6 +14,8 @@ use crate::base::{Error, error, tr};
 use crate::files;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::report::chart::Chart;
+use crate::lab::report::origin::Origin;
+use crate::lab::store;
 use crate::report::Report;
 use crate::scenario::{self, Loaded, Scenario};
 
@@ -23,7 +25,11 @@ mod merge;
 mod no_failover;
 pub mod no_return;
 mod outputs;
+mod signature;
 pub mod versions;
+
+const DEFAULT_TRIALS: u64 = 100;
+const DEFAULT_SEED: u64 = 1;
 
 #[derive(clap::Args, Debug)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true, about = tr!(
@@ -38,17 +44,17 @@ pub struct LabArgs {
     #[command(subcommand)]
     command: Option<LabCommand>,
     #[arg(value_name = "FILE", required = true, help = tr!(
-        "Scenario file, or name of a built-in scenario. Several are compared, under standard faults if they have no steps",
-        "场景文件或内置场景的名称。给出多个时，比较它们；如果都没有步骤，则使用标准故障"
+        "Scenario file, or name of a built-in scenario. Several are compared, under standard faults if they have no steps. A folder of --out is run again",
+        "场景文件或内置场景的名称。给出多个时，比较它们；如果都没有步骤，则使用标准故障。给出 --out 的目录时，重做其中的实验"
     ))]
     files: Vec<PathBuf>,
-    #[arg(long, value_name = "N", default_value_t = 100, help = tr!(
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_TRIALS, help = tr!(
         "Number of trials for each variant",
         "每种取值的试验次数"
     ))]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     trials: u64,
-    #[arg(long, value_name = "N", default_value_t = 1, help = tr!(
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_SEED, help = tr!(
         "Random seed of the first trial",
         "第一次试验的随机种子"
     ))]
@@ -89,6 +95,9 @@ pub fn run(args: &LabArgs) -> ExitCode {
 
 fn try_run(args: &LabArgs) -> Result<ExitCode, Error> {
     args.threads.apply();
+    if let Some(dir) = args.files.iter().find_map(|file| store::folder_at(file)) {
+        return experiment::repeat::run(args, dir);
+    }
     let mut sources = Vec::new();
     for file in &args.files {
         let mut source = scenario::source(file)?;
@@ -141,10 +150,11 @@ fn repeat_recording(args: &LabArgs, scenario: &Scenario) -> Result<ExitCode, Err
 fn write_chart(
     report: &mut Report,
     path: Option<&Path>,
+    origin: &Origin,
     chart: impl FnOnce() -> Chart,
 ) -> Result<(), Error> {
     let Some(path) = path else { return Ok(()) };
-    files::replace_file(path, chart().svg().as_bytes())?;
+    files::replace_file(path, chart().svg_with_footer(&origin.with_command()).as_bytes())?;
     report.aside(wrote_message(path));
     Ok(())
 }

@@ -17,7 +17,7 @@ use crate::lab::remaining::RESAMPLES;
 use crate::lab::report::experiment::{Results, full_text, mark_older_trials, older_trials_notes};
 use crate::lab::report::rows::{self, TrialRow};
 use crate::lab::report::verdict::{self, Failures};
-use crate::lab::report::{course::Course, html, json, plots, study::Study, terminal};
+use crate::lab::report::{course::Course, csv, html, json, plots, study::Study, terminal};
 
 const JSON_REPORT: &str = "report.json";
 const CSV_REPORT: &str = "trials.csv";
@@ -49,8 +49,8 @@ pub(super) struct Outputs {
     #[arg(help = tr!("Output format", "输出格式"))]
     pub format: LabFormat,
     #[arg(long, help = tr!(
-        "Exit with 1 if the scorecard calls any variant worse than the first one",
-        "如果记分卡判定某种取值比第一种更差，则以 1 退出"
+        "Exit with 1 if a variant is worse than the first one, or if a harm was not measured",
+        "如果某种取值比第一种更差，或有损失没有测量，则以 1 退出"
     ))]
     pub fail_if_worse: bool,
 }
@@ -135,8 +135,13 @@ impl Outputs {
         }
         errors.extend(self.write_requested(&study));
         Error::check_all(errors)?;
-        let is_worse = self.fail_if_worse && warn_if_worse(&study);
-        Ok(Exit::Failed.when(is_worse || Failures::of(&study).is_some()))
+        if self.fail_if_worse
+            && let Some(objection) = verdict::objection(&study)
+        {
+            output::warn(objection);
+            return Ok(Exit::Failed.into());
+        }
+        Ok(Exit::Failed.when(Failures::of(&study).is_some()))
     }
 
     /// Writes the files of `--svg` and `--html`, prints the report, and returns the errors.
@@ -163,7 +168,7 @@ impl Outputs {
             LabFormat::Jsonl => {
                 output::stream_json(|out| rows::write_json_lines(out, &results.rows))
             }
-            LabFormat::Csv => output::print(|out| rows::write_csv(out, &results.rows)),
+            LabFormat::Csv => output::print(|out| csv::write(study, out)),
         };
         for warning in verdict::warnings(study) {
             output::warn(warning);
@@ -173,18 +178,6 @@ impl Outputs {
         }
         printed
     }
-}
-
-/// Returns whether a variant is worse than the first one. Also warns of a mere suspicion.
-fn warn_if_worse(study: &Study<'_>) -> bool {
-    if let Some(reason) = verdict::worse_variant(study) {
-        output::warn(reason);
-        return true;
-    }
-    if let Some(doubt) = verdict::suspected_variant(study) {
-        output::warn(doubt);
-    }
-    false
 }
 
 /// Removes the partial reports of killed processes. The caller must have locked the folder.
@@ -213,8 +206,7 @@ fn show(study: &Study<'_>, written: &[&Path]) -> Result<(), Error> {
 fn write_reports(study: &Study<'_>, dir: &Path) -> Vec<Error> {
     let mut json = Vec::new();
     let mut csv = Vec::new();
-    let rendered =
-        json::write(study, &mut json).and_then(|()| rows::write_csv(&mut csv, &study.results.rows));
+    let rendered = json::write(study, &mut json).and_then(|()| csv::write(study, &mut csv));
     if let Err(error) = rendered {
         return vec![Error::new(error.to_string())];
     }

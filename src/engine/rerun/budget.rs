@@ -24,6 +24,10 @@ impl<'a> Budget<'a> {
         Budget { workers, left: events, spent: 0 }
     }
 
+    pub fn left(&self) -> u64 {
+        self.left
+    }
+
     pub fn spent(&self) -> u64 {
         self.spent
     }

@@ -1,7 +1,8 @@
 //! What a run has cost, from the account of the service and the ledger of writes.
 
-use crate::base::Dur;
-use crate::check::recovery::RunLength;
+use super::{BlindSpot, Evidence};
+use crate::base::{Dur, Histogram};
+use crate::check::recovery::{RunLength, are_writes_unconfirmed};
 use crate::check::{Book, ledger};
 use crate::service::syncs::Syncs;
 use crate::service::{Account, Service};
@@ -14,8 +15,10 @@ const NOTABLE_DOWNTIME: Dur = Dur::secs(1);
 /// prefer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HarmKind {
-    /// Writes have not come back when the run ends.
+    /// Writes are still down when the run ends, or WAIT still fails for lack of replicas.
     NoRecovery,
+    /// The number of keys that no client wrote, and that were wiped or rolled back.
+    LostData,
     /// The number of acknowledged writes that were lost.
     LostWrites,
     /// The sum of all outages, in µs.
@@ -26,16 +29,23 @@ pub enum HarmKind {
     OutOfSync,
     /// The number of slots that stay down, or else their mean during the outages.
     Slots,
+    /// The number of failovers. They are only a harm after a brief fault.
+    Failovers,
+    /// The median latency of requests, in µs.
+    Latency,
 }
 
 impl HarmKind {
-    pub const ALL: [HarmKind; 6] = [
+    pub const ALL: [HarmKind; 9] = [
         HarmKind::NoRecovery,
+        HarmKind::LostData,
         HarmKind::LostWrites,
         HarmKind::Downtime,
         HarmKind::StuckClient,
         HarmKind::OutOfSync,
         HarmKind::Slots,
+        HarmKind::Failovers,
+        HarmKind::Latency,
     ];
 
     /// Returns the kind whose amount shows a gain in this one. A recovery has no amount of its own.
@@ -57,21 +67,22 @@ impl Amount {
     /// Stands for a harm that does not end. It exceeds all others, and can still be multiplied.
     const ENDLESS: u64 = 1 << 48;
 
+    /// Returns an amount that is final, and not worth a mention.
+    pub fn plain(value: u64) -> Amount {
+        Amount { value, ..Amount::default() }
+    }
+
     /// Returns the number by which amounts of one kind are compared.
     pub fn weight(self) -> u64 {
         if self.is_open { Amount::ENDLESS } else { self.value }
     }
 }
 
-/// The amount of each [`HarmKind`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Harm {
-    no_recovery: Amount,
-    lost_writes: Amount,
-    downtime: Amount,
-    stuck_client: Amount,
-    out_of_sync: Amount,
-    slots: Amount,
+    /// In the order of [`HarmKind::ALL`].
+    amounts: [Amount; HarmKind::ALL.len()],
+    has_writer: bool,
 }
 
 impl Harm {
@@ -83,24 +94,41 @@ impl Harm {
         let downtime = account.downtime();
         let is_long = downtime >= NOTABLE_DOWNTIME;
         let slots = if is_down { service.unserved.len().into() } else { mean_slots_down(&account) };
-        Harm {
-            no_recovery: Amount { value: 0, is_open: is_down, is_notable: is_down },
-            lost_writes: lost_writes(w, book, &service, length),
-            downtime: Amount { value: downtime.0, is_open: is_down, is_notable: is_long },
-            stuck_client: stuck_time(w, &account),
-            out_of_sync: time_out_of_sync(w),
-            slots: Amount { value: slots, is_open: false, is_notable: is_long },
-        }
+        let is_endless = is_down || are_writes_unconfirmed(w);
+        let lost_keys = book.lost_data(w).iter().map(|lost| lost.keys).sum();
+        let writes = ledger(w, book, None);
+        let amounts = HarmKind::ALL.map(|kind| match kind {
+            HarmKind::NoRecovery => {
+                Amount { value: 0, is_open: is_endless, is_notable: is_endless }
+            }
+            HarmKind::LostData => Amount { is_notable: lost_keys > 0, ..Amount::plain(lost_keys) },
+            HarmKind::LostWrites => lost_writes(writes.lost, &service, length),
+            HarmKind::Downtime => {
+                Amount { value: downtime.0, is_open: is_down, is_notable: is_long }
+            }
+            HarmKind::StuckClient => stuck_time(w, &account),
+            HarmKind::OutOfSync => time_out_of_sync(w),
+            HarmKind::Slots => Amount { is_notable: is_long, ..Amount::plain(slots) },
+            HarmKind::Failovers => Amount::plain(w.promotions().len() as u64),
+            HarmKind::Latency => Amount::plain(median_latency(w).0),
+        });
+        Harm { amounts, has_writer: writes.sent > 0 }
     }
 
+    /// Returns how much of a harm was seen. Zero does not say that it was looked for.
     pub fn amount(&self, kind: HarmKind) -> Amount {
-        match kind {
-            HarmKind::NoRecovery => self.no_recovery,
-            HarmKind::LostWrites => self.lost_writes,
-            HarmKind::Downtime => self.downtime,
-            HarmKind::StuckClient => self.stuck_client,
-            HarmKind::OutOfSync => self.out_of_sync,
-            HarmKind::Slots => self.slots,
+        self.amounts[kind as usize]
+    }
+
+    pub fn evidence(&self, kind: HarmKind) -> Evidence<Amount> {
+        let amount = self.amount(kind);
+        let needs_writer = matches!(kind, HarmKind::LostWrites | HarmKind::StuckClient);
+        if amount.weight() > 0 {
+            Evidence::Seen(amount)
+        } else if needs_writer && !self.has_writer {
+            Evidence::NotMeasured(BlindSpot::NoWriter)
+        } else {
+            Evidence::Absent
         }
     }
 
@@ -110,8 +138,7 @@ impl Harm {
     }
 }
 
-fn lost_writes(w: &World, book: &Book, service: &Service, length: RunLength) -> Amount {
-    let lost = ledger(w, book, None).lost;
+fn lost_writes(lost: u64, service: &Service, length: RunLength) -> Amount {
     // Such a run has only ended because of its time limit.
     let is_open = lost > 0 && length == RunLength::UntilRecovered && service.is_split();
     Amount { value: lost, is_open, is_notable: lost > 0 }
@@ -131,4 +158,12 @@ fn time_out_of_sync(w: &World) -> Amount {
 fn mean_slots_down(account: &Account) -> u64 {
     let slot_time: u64 = account.outages.iter().map(|outage| outage.slot_time).sum();
     slot_time / account.downtime().0.max(1)
+}
+
+fn median_latency(w: &World) -> Dur {
+    let mut latencies = Histogram::default();
+    for app in ledger::clients(w).filter_map(|(_, client)| client.app()) {
+        latencies.add_all(&app.history.latencies);
+    }
+    latencies.percentile(50).unwrap_or_default()
 }

@@ -6,6 +6,7 @@
 //! | What would the run have cost with another plan? | [`Repeat`] |
 //! | Is that less than before, or only chance? | `gain` |
 //! | What happens if I do this now? | [`Branch`] |
+//! | Which faults should any deployment be tried with? | `drills` |
 //! | Would it survive the loss of a master, host or zone? | `readiness` |
 //!
 //! A [`Budget`] limits the work. It counts events, so that an answer is the same on every machine
@@ -13,6 +14,8 @@
 
 mod branch;
 mod budget;
+pub mod drills;
+mod evidence;
 pub mod gain;
 mod harm;
 pub mod readiness;
@@ -22,7 +25,8 @@ mod workers;
 
 pub use branch::{Branch, continue_run};
 pub use budget::Budget;
+pub use evidence::{BlindSpot, Evidence};
 pub use harm::{Amount, Harm, HarmKind};
-pub use repeat::{Repeat, Rerun};
+pub use repeat::{Repeat, Rerun, RunRequest, run_all};
 pub use sliced::SlicedRun;
 pub use workers::{OneByOne, Workers, map_with};

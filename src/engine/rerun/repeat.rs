@@ -1,65 +1,100 @@
 //! Repeats a run from its start, with another plan or seed.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::budget::Spent;
 use super::{Budget, Harm, SlicedRun};
 use crate::base::Dur;
-use crate::check::Script;
 use crate::check::recovery::{Recovery, RunLength, patience, recovery};
-use crate::trace::{Event, Fact};
+use crate::check::{Outcome, Script};
+use crate::trace::{Event, Fact, HostId};
 use crate::world::World;
 use crate::world::journal::FaultKind;
 use crate::world::plan::Plan;
+use crate::world::probe::stances::Role;
 
 /// How the reruns of one run are made.
+#[derive(Clone, Copy, Debug)]
 pub struct Repeat {
     /// The end of the script.
-    end: Dur,
-    length: RunLength,
+    pub end: Dur,
+    pub length: RunLength,
     /// For how long a rerun waits for recovery after its last step.
-    patience: Dur,
+    pub patience: Dur,
     /// The events that a rerun is expected to need.
     pub events: u64,
-    /// The names of the original's nodes.
-    nodes: BTreeSet<String>,
-    course: Course,
+}
+
+/// One rerun that has yet to be made.
+#[derive(Clone, Debug)]
+pub struct RunRequest {
+    pub repeat: Repeat,
+    pub plan: Arc<Plan>,
+    pub seed: u64,
 }
 
 /// The result of one rerun.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Rerun {
     pub harm: Harm,
-    /// A change may shift a rolling restart past another fault, or keep a step from happening.
-    pub has_same_faults: bool,
-}
-
-/// The faults that a run has met.
-struct Course {
-    /// In chronological order, each with the time of its step in the plan.
-    faults: Vec<(FaultKind, Option<Dur>)>,
+    /// In chronological order.
+    faults: Vec<MetFault>,
     /// The number of processes that ended with an error, and of commands that were refused.
     errors: usize,
 }
 
-impl Course {
-    /// Leaves out the faults on other nodes than these, such as a replica that a change has added.
-    fn of(w: &World, nodes: &BTreeSet<String>) -> Course {
+/// A fault that a run has met.
+#[derive(Clone, Debug)]
+struct MetFault {
+    kind: FaultKind,
+    /// The time of its step in the plan.
+    step: Option<Dur>,
+    node: Option<String>,
+    /// The master that the node followed at time zero.
+    first_master: Option<HostId>,
+}
+
+impl Rerun {
+    pub fn of(outcome: &Outcome, length: RunLength) -> Rerun {
+        let w = &outcome.world;
         let mut faults = Vec::new();
-        for entry in &w.journal.entries {
-            let is_added = entry.node.is_some_and(|it| !nodes.contains(w.names.host_name(it)));
-            if entry.kind != FaultKind::Command && !is_added {
-                faults.push((entry.kind, entry.step));
-            }
+        for entry in w.journal.entries.iter().filter(|entry| entry.kind != FaultKind::Command) {
+            faults.push(MetFault {
+                kind: entry.kind,
+                step: entry.step,
+                node: entry.node.map(|node| w.names.host_name(node).into()),
+                first_master: entry.node.and_then(|node| first_master(w, node)),
+            });
         }
         let is_error = |event: &&Event| match &event.fact {
             Fact::Exited { code } => *code != 0,
             Fact::Command { reply, .. } => reply.starts_with("(error)"),
             _ => false,
         };
-        Course { faults, errors: w.trace.events.iter().filter(is_error).count() }
+        let errors = w.trace.events.iter().filter(is_error).count();
+        Rerun { harm: Harm::of(w, &outcome.book, length), faults, errors }
     }
+
+    /// Returns whether this run has met the faults that `original` met with `plan`. A change may
+    /// shift a rolling restart past another fault, keep a step from happening, or give a victim's
+    /// name to a replica of another master.
+    pub fn has_faults_of(&self, original: &Rerun, plan: &Plan) -> bool {
+        let is_known = |name: &String| plan.nodes.iter().any(|node| node.name == *name);
+        let mut faults = Vec::from_iter(&self.faults);
+        faults.retain(|fault| fault.node.as_ref().is_none_or(is_known));
+        let is_same = |(now, then): (&&MetFault, &MetFault)| {
+            let has_moved = now.node == then.node && now.first_master != then.first_master;
+            now.kind == then.kind && now.step == then.step && !has_moved
+        };
+        faults.len() == original.faults.len()
+            && faults.iter().zip(&original.faults).all(is_same)
+            && self.errors <= original.errors
+    }
+}
+
+fn first_master(w: &World, node: HostId) -> Option<HostId> {
+    let (_, stance) = w.stances.since(node, w.formed_at?).next()?;
+    if let Role::Replica { master } = stance.role { master } else { None }
 }
 
 impl Repeat {
@@ -68,14 +103,12 @@ impl Repeat {
     pub fn of(original: &World, script: &Script, length: RunLength) -> Repeat {
         let end = script.over();
         let lasted = original.now().since(original.formed_at.unwrap_or_default());
-        let nodes = original.plan.nodes.iter().map(|node| node.name.clone()).collect();
+
         let mut repeat = Repeat {
             end,
             length,
             patience: patience(&original.plan),
             events: original.dispatched(),
-            course: Course::of(original, &nodes),
-            nodes,
         };
         let overtime = lasted.saturating_sub(end);
         if recovery(original) == Recovery::Complete {
@@ -86,26 +119,30 @@ impl Repeat {
         repeat
     }
 
-    /// Runs each plan with its seed. `None` if the budget has run out before.
-    pub fn all(&self, runs: &[(Arc<Plan>, u64)], budget: &mut Budget<'_>) -> Vec<Option<Rerun>> {
-        budget.spend(runs, self.events, |(plan, seed), limit| {
-            let mut run = self.begin(plan, *seed, limit);
-            run.advance_to_end();
-            Spent { events: run.dispatched(), answer: self.conclude(run) }
-        })
+    pub fn request(self, plan: &Arc<Plan>, seed: u64) -> RunRequest {
+        RunRequest { repeat: self, plan: Arc::clone(plan), seed }
+    }
+}
+
+impl RunRequest {
+    /// Begins the rerun, which may dispatch `limit` events.
+    pub fn begin(&self, limit: u64) -> SlicedRun {
+        let Repeat { end, length, patience, .. } = self.repeat;
+        SlicedRun::new(&self.plan, self.seed, end, length, patience, limit)
     }
 
-    /// Begins one rerun, which may dispatch `limit` events.
-    pub fn begin(&self, plan: &Arc<Plan>, seed: u64, limit: u64) -> SlicedRun {
-        SlicedRun::new(plan, seed, self.end, self.length, self.patience, limit)
-    }
-
-    /// Measures a rerun that has ended. `None` if it has hit its limit.
+    /// Measures the rerun once it has ended. `None` if it has hit its limit.
     pub fn conclude(&self, run: SlicedRun) -> Option<Rerun> {
-        let outcome = run.finish()?;
-        let harm = Harm::of(&outcome.world, &outcome.book, self.length);
-        let Course { faults, errors } = Course::of(&outcome.world, &self.nodes);
-        let has_same_faults = faults == self.course.faults && errors <= self.course.errors;
-        Some(Rerun { harm, has_same_faults })
+        Some(Rerun::of(&run.finish()?, self.repeat.length))
     }
+}
+
+/// Makes the reruns. `None` for those for which the budget has run out.
+pub fn run_all(requests: &[RunRequest], budget: &mut Budget<'_>) -> Vec<Option<Rerun>> {
+    let expected = requests.iter().map(|request| request.repeat.events).max().unwrap_or(0);
+    budget.spend(requests, expected, |request, limit| {
+        let mut run = request.begin(limit);
+        run.advance_to_end();
+        Spent { events: run.dispatched(), answer: request.conclude(run) }
+    })
 }

@@ -122,6 +122,26 @@ impl Plan {
         self.routines().next().is_some()
     }
 
+    /// Returns the plan with its faults this many times as long, and as far from the first step.
+    #[doc(hidden)]
+    pub fn stretched(&self, factor: u64) -> Plan {
+        let mut plan = self.clone();
+        plan.steps.retain(|step| !matches!(step.action, Action::Say { .. }));
+        let first = plan.steps.first().map_or(Dur::ZERO, |step| step.at);
+        for step in &mut plan.steps {
+            step.at = first + step.at.saturating_sub(first) * factor;
+            if let Action::Busy { time, .. } | Action::Slow { extra: time, .. } = &mut step.action {
+                *time = *time * factor;
+            } else if let Some(Routine::Fault(mut schedule)) = Routine::decode(&step.action) {
+                let (least, most) = schedule.every;
+                schedule.every = (least * factor, most * factor);
+                schedule.lasts = schedule.lasts.map(|time| time * factor);
+                step.action = Routine::Fault(schedule).encode();
+            }
+        }
+        plan
+    }
+
     /// Inserts a step that has no trigger, keeping the steps sorted by time. Returns its index.
     pub(super) fn insert_step(&mut self, at: Dur, action: Action) -> usize {
         let first = self.steps.partition_point(|s| s.at < at);

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use super::metric::{self, Metric, Unsettled};
 use crate::base::Dur;
-use crate::check::recovery::{Recovery, recovery};
+use crate::check::recovery::{Recovery, are_writes_unconfirmed, recovery};
 use crate::check::{self, ledger};
 use crate::explain::experience::Experience;
 use crate::explain::summary::Summary;
@@ -41,6 +41,7 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     add_count(&mut metrics, Metric::Failovers, failovers.won as u64);
     add_count(&mut metrics, Metric::FailedFailovers, failovers.failed as u64);
     add_write_metrics(&mut metrics, outcome);
+    add_data_metrics(&mut metrics, outcome);
     add_count(&mut metrics, Metric::Events, w.dispatched());
     add_bus_metrics(&mut metrics, w);
     add_client_metrics(&mut metrics, outcome);
@@ -67,6 +68,15 @@ fn add_write_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
     add_count(metrics, Metric::StaleReads, writes.stale_reads);
     for (cause, count) in &writes.lost_by_cause {
         add_count(metrics, Metric::LostBy(cause.name().into()), *count);
+    }
+}
+
+fn add_data_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
+    if ledger::watches_data(&outcome.world.plan) {
+        let losses = outcome.book.lost_data(&outcome.world);
+        let wiped = losses.iter().filter(|lost| lost.is_wiped).count();
+        add_count(metrics, Metric::KeysLost, losses.iter().map(|lost| lost.keys).sum());
+        add_count(metrics, Metric::MastersWiped, wiped as u64);
     }
 }
 
@@ -113,6 +123,9 @@ fn add_service_metrics(metrics: &mut Metrics, w: &World, state: Recovery, accoun
     if is_served && let Some(unsettled) = Unsettled::of(state) {
         metrics.insert(Metric::from(unsettled).name(), Some(1.0));
     }
+    if is_served && are_writes_unconfirmed(w) {
+        add_count(metrics, Metric::Unconfirmed, 1);
+    }
     let stuck = account.stuck_clients(w);
     if stuck.is_empty() {
         return;
@@ -147,6 +160,7 @@ fn add_replication_metrics(metrics: &mut Metrics, experience: &Experience) {
     let syncs = &experience.syncs;
     let is_in_sync = syncs.gaps.iter().all(|(_, gap)| gap.is_over);
     add_time(metrics, Metric::TimeToSync, syncs.longest_gap(), is_in_sync);
+    metrics.insert(Metric::TimeToFullSync.name(), Some(ms(syncs.longest_full_gap())));
     add_count(metrics, Metric::FullSyncs, syncs.full());
     add_count(metrics, Metric::PartialSyncs, syncs.count(None));
     add_count(metrics, Metric::BufferOverflows, syncs.overflows);

@@ -54,7 +54,7 @@ pub(super) const METRICS: &[Definition] = &[
         new: |_| Metric::Downtime,
         dependence: EndDependence::Time,
         needs: Needs::Nothing,
-        label: |_| tr!("downtime", "不可用总时长"),
+        label: |_| tr!("total outage", "不可用总时长"),
         meaning: localized("The sum of all outages.", "所有不可用时间之和。"),
     },
     Definition {
@@ -92,7 +92,7 @@ pub(super) const METRICS: &[Definition] = &[
         new: |_| Metric::DowntimeAtLeast,
         dependence: EndDependence::Total,
         needs: Needs::Nothing,
-        label: |_| tr!("lower bound of the downtime", "不可用总时长的下界"),
+        label: |_| tr!("lower bound of the total outage", "不可用总时长的下界"),
         meaning: localized(
             "A lower bound for `total_downtime`, if the trial ended during an outage.",
             "试验结束时仍不可用，则为 `total_downtime` 的下界。",
@@ -690,6 +690,50 @@ pub(super) const METRICS: &[Definition] = &[
         meaning: localized("Events that the simulator dispatched.", "模拟器处理的事件。"),
     },
     Definition {
+        name: "n_keys_lost",
+        new: |_| Metric::KeysLost,
+        dependence: EndDependence::Count,
+        needs: Needs::Nothing,
+        label: |_| tr!("lost keys", "丢失的键"),
+        meaning: localized(
+            "Keys of declared data and of commands that were wiped or rolled back.",
+            "声明的数据和命令写入的键中，被清空或回滚的键数。",
+        ),
+    },
+    Definition {
+        name: "n_masters_wiped",
+        new: |_| Metric::MastersWiped,
+        dependence: EndDependence::Count,
+        needs: Needs::Nothing,
+        label: |_| tr!("wiped masters", "被清空的主节点"),
+        meaning: localized(
+            "Masters that began to serve without any of that data.",
+            "开始服务时完全没有这些数据的主节点数。",
+        ),
+    },
+    Definition {
+        name: "time_to_full_sync",
+        new: |_| Metric::TimeToFullSync,
+        dependence: EndDependence::Time,
+        needs: Needs::Nothing,
+        label: |_| tr!("time until a full synchronisation is done", "完成全量同步的用时"),
+        meaning: localized(
+            "Like `time_to_sync`, of the replicas that needed all data, up to the end of the trial.",
+            "同 `time_to_sync`，但只统计需要全量同步的从节点，到试验结束为止。",
+        ),
+    },
+    Definition {
+        name: "unconfirmed",
+        new: |_| Metric::Unconfirmed,
+        dependence: EndDependence::Flag,
+        needs: Needs::Apps,
+        label: |_| tr!("trials that ended with WAIT failing", "结束时 WAIT 仍然失败的试验"),
+        meaning: localized(
+            "1 if WAIT still failed for lack of replicas when the trial ended.",
+            "试验结束时，WAIT 仍因从节点不够而失败。",
+        ),
+    },
+    Definition {
         name: "recovered",
         new: |_| Metric::Recovered,
         dependence: EndDependence::Flag,
@@ -707,8 +751,8 @@ pub(super) const METRICS: &[Definition] = &[
         needs: Needs::Report,
         label: |_| tr!("trials that never recovered", "始终未恢复的试验"),
         meaning: localized(
-            "Whether the trial ended during an outage.",
-            "试验结束时，仍有槽无法写入。",
+            "Whether writes had not returned when the trial ended: in an outage, or `unconfirmed`.",
+            "试验结束时，仍有槽无法写入，或写入得不到确认。",
         ),
     },
     Definition {
@@ -718,8 +762,19 @@ pub(super) const METRICS: &[Definition] = &[
         needs: Needs::Report,
         label: |_| tr!("trials in which a master's data was wiped", "主节点数据被清空的试验"),
         meaning: localized(
-            "Whether writes were lost because a master restarted without its data.",
-            "有写入因为主节点重启后没有数据而丢失。",
+            "Whether a master restarted or took over without its data.",
+            "有主节点重启或接替后没有数据。",
+        ),
+    },
+    Definition {
+        name: "needless_failover",
+        new: |_| Metric::NeedlessFailover,
+        dependence: EndDependence::Flag,
+        needs: Needs::Report,
+        label: |_| tr!("trials with a needless failover", "发生不必要的故障转移的试验"),
+        meaning: localized(
+            "In a review, whether a short pause, or no fault at all, led to a failover.",
+            "评审中，短暂的卡顿或没有故障时，发生了故障转移。",
         ),
     },
     Definition {

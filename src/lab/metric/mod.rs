@@ -84,9 +84,14 @@ pub(crate) enum Metric {
     BusBytes,
     BusMessages,
     Events,
+    KeysLost,
+    MastersWiped,
+    TimeToFullSync,
+    Unconfirmed,
     Recovered,
     NoRecovery,
     DataWiped,
+    NeedlessFailover,
     Unsettled(String),
     Stuck(String),
     Failed,
@@ -222,6 +227,11 @@ impl Metric {
         }
     }
 
+    /// Returns whether a deployment does not get over this harm by itself.
+    pub(crate) fn is_fatal(&self) -> bool {
+        matches!(self, Metric::NoRecovery | Metric::DataWiped)
+    }
+
     /// Returns whether less of it is always better.
     pub(crate) fn is_harm(&self) -> bool {
         !matches!(
@@ -288,6 +298,11 @@ impl Metric {
         (Metric::FailedShare..Metric::BusBytes).contains(self)
     }
 
+    /// Returns whether only trials of model 20 and later can have the metric.
+    pub(crate) fn is_since_model_20(&self) -> bool {
+        (Metric::KeysLost..=Metric::Unconfirmed).contains(self)
+    }
+
     /// Returns whether only trials that [have the account](has_account) can have the metric.
     pub(crate) fn needs_account(&self) -> bool {
         self.is_service_time()
@@ -306,6 +321,7 @@ impl Metric {
     /// replication, of single clients, and of the first write after a promotion by sentinels.
     pub(crate) fn is_missing_in_old_releases(&self) -> bool {
         self.is_of_experience()
+            || self.is_since_model_20()
             || matches!(self, Metric::LostOf(_) | Metric::GapOf(_) | Metric::GapAtLeast(_))
             || [Metric::FirstWrite, Metric::of_phase(Phase::FirstWrite, true)].contains(self)
     }
@@ -383,9 +399,7 @@ impl Unsettled {
             Unsettled::Servers => {
                 localized("the servers did not agree yet", "各服务器尚未达成一致")
             }
-            Unsettled::Clients => {
-                localized("no client had written to a new master", "还没有客户端写入新的主节点")
-            }
+            Unsettled::Clients => localized("a client still could not write", "还有客户端写不进去"),
         }
     }
 }

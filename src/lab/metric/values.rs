@@ -36,9 +36,14 @@ impl Metric {
         match self {
             Metric::NoRecovery => Some(Value::Exact(f64::from(never_recovers(metrics)))),
             Metric::DataWiped => {
-                let is_wiped =
-                    Metric::LostBy(Cause::EmptyRestart.name().into()).is_positive(metrics);
-                Metric::Lost.is_in(metrics).then_some(Value::Exact(f64::from(is_wiped)))
+                let is_wiped = Metric::LostBy(Cause::EmptyRestart.name().into())
+                    .is_positive(metrics)
+                    || Metric::MastersWiped.is_positive(metrics);
+                let has_data = Metric::Lost.is_in(metrics) || Metric::MastersWiped.is_in(metrics);
+                has_data.then_some(Value::Exact(f64::from(is_wiped)))
+            }
+            Metric::NeedlessFailover => {
+                Some(Value::Exact(f64::from(Metric::Failovers.is_positive(metrics))))
             }
             Metric::Gap => {
                 let gaps = family(metrics, Metric::GapOf);
@@ -111,10 +116,10 @@ pub(crate) fn has_recovered(metrics: &Metrics) -> bool {
     Metric::Recovered.get(metrics) != Some(0.0)
 }
 
-/// Returns whether a trial ended during an outage.
+/// Returns whether a trial ended during an outage, or with WAIT failing.
 pub(crate) fn never_recovers(metrics: &Metrics) -> bool {
     if has_account(metrics) {
-        Metric::OutageAtLeast.is_in(metrics)
+        Metric::OutageAtLeast.is_in(metrics) || Metric::Unconfirmed.is_in(metrics)
     } else {
         !has_recovered(metrics)
     }

@@ -16,11 +16,6 @@ pub(super) fn incidents(side: &Side, allowed: f64) -> Option<f64> {
     Some((allowed / side.sample().mean()?.exact()?).floor())
 }
 
-/// Returns whether the conclusion speaks of an availability.
-pub(super) fn is_asked(study: &Study<'_>) -> bool {
-    study.asked_metrics.iter().take(2).any(|metric| metric.allowed_downtime().is_some())
-}
-
 /// The variants of which the fewest and the most incidents fit into an availability.
 pub(super) struct IncidentAllowance<'a> {
     /// The downtime.
@@ -114,7 +109,7 @@ pub(super) fn sheets(study: &Study<'_>) -> Vec<Sheet> {
     let mut sheets = Vec::new();
     for metric in &study.asked_metrics {
         let Some(allowed) = metric.allowed_downtime() else { continue };
-        let titles = vec![tr!("mean downtime", "平均不可用时长"), study.label(metric)];
+        let titles = vec![tr!("mean outage", "平均不可用时长"), study.label(metric)];
         let mut sheet = Sheet::new(study.keys(), titles);
         let rows = study.scorecard.rows_of(metric);
         for side in rows.iter().flat_map(|row| row.measured()) {

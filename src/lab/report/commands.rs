@@ -1,19 +1,20 @@
 //! The command lines with which a reader repeats an experiment, or one of its trials.
 
 use super::study::Study;
+
 use crate::files::shell_quote;
-use crate::lab::experiment::{SCENARIO, SERVER, VERSION_OPTION};
+use crate::lab::experiment::{Grid, SCENARIO, SERVER, VERSION_OPTION};
 use crate::lab::metric::Metric;
+use crate::lab::provenance::Provenance;
 use crate::scenario::vary::Setting;
 
-impl Study<'_> {
+impl Provenance {
     /// Returns the command that repeats the experiment.
-    pub(super) fn lab_command(&self) -> String {
-        let grid = self.results.grid;
+    pub(crate) fn lab_command(&self, grid: &Grid) -> String {
         let identity = &grid.identity;
         let mut command = "slotscope lab".to_string();
         for index in 0..grid.scenario_count() {
-            command += &format!(" {}", shell_quote(&self.provenance.source(index).shown));
+            command += &format!(" {}", shell_quote(&self.source(index).shown));
         }
         command += &format!(" --trials {} --seed {}", identity.trials, identity.first_seed);
         for setting in identity.settings.iter().filter_map(|setting| setting.parse().ok()) {
@@ -37,22 +38,10 @@ impl Study<'_> {
         command
     }
 
-    /// Returns the command that shows a trial: in the player, unless it ran on real servers.
-    pub(super) fn replay_command(&self, point: usize, seed: u64) -> String {
-        let grid = self.results.grid;
-        let file = self.provenance.source(grid.scenario_of(point)).shown;
-        let verb = if self.provenance.programs.is_empty() { "play" } else { "run" };
-        let mut command = format!("slotscope {verb} {} --seed {seed}", shell_quote(&file));
-        for setting in grid.settings(point) {
-            command += &self.option(&setting);
-        }
-        command
-    }
-
     /// Returns the options that apply a setting, with a space before each.
     fn option(&self, Setting { key, value }: &Setting) -> String {
         if key == SERVER {
-            let paths = self.provenance.programs.get(value).into_iter().flatten();
+            let paths = self.programs.get(value).into_iter().flatten();
             return paths.map(|path| format!(" --server {}", shell_quote(path))).collect();
         }
         // Quoting the whole setting would put quotes around every `=`.
@@ -62,5 +51,19 @@ impl Study<'_> {
         } else {
             format!(" --set {}={value}", shell_quote(key))
         }
+    }
+}
+
+impl Study<'_> {
+    /// Returns the command that shows a trial: in the player, unless it ran on real servers.
+    pub(super) fn replay_command(&self, point: usize, seed: u64) -> String {
+        let grid = self.results.grid;
+        let file = self.provenance.source(grid.scenario_of(point)).shown;
+        let verb = if self.provenance.programs.is_empty() { "play" } else { "run" };
+        let mut command = format!("slotscope {verb} {} --seed {seed}", shell_quote(&file));
+        for setting in grid.settings(point) {
+            command += &self.provenance.option(&setting);
+        }
+        command
     }
 }

@@ -1,37 +1,97 @@
-//! The sentences with which a report begins. They only put its takeaways into words.
+//! The sentences with which a report begins.
+//!
+//! The worst harm in which the variants differ names the winner. If the winner is behind in another
+//! harm, that is a trade-off. What was not measured comes next, and then the grave harms that no
+//! sentence has named.
 
-use super::format::capitalised;
-use super::phrases::{LowSide, contrast, further_contrast, quantity, situation, summary};
-use super::scorecard::{Finding, Row, Side, Strength, TradeOff};
-use super::takeaway::{self, BestVariants, Exhibit, Takeaway};
-use super::{study::Study, verdict::trials};
+use super::availability::IncidentAllowance;
+use super::phrases::{contrast, summary};
+use super::scorecard::{Finding, Ranking, Role, Row, Side, Strength, TradeOff, rank};
+use super::{blind_spots, study::Study, verdict::trials};
 use crate::base::{listed, tr};
 use crate::lab::metric::Metric;
+use crate::rerun::{BlindSpot, Evidence};
 use crate::scenario::vary::Setting;
 
 /// The number of equally good variants that a sentence names.
 const MAX_NAMES: usize = 3;
+/// The harms that no report may leave out.
+const GRAVE: [Metric; 5] =
+    [Metric::NoRecovery, Metric::DataWiped, Metric::KeysLost, Metric::Lost, Metric::TwoMasters];
 
 pub(super) struct Sentence<'a> {
     pub text: String,
     pub exhibits: Vec<Exhibit<'a>>,
 }
 
+/// A row that a sentence speaks of, and the difference that it names.
+#[derive(Clone, Copy)]
+pub(super) struct Exhibit<'a> {
+    pub row: &'a Row,
+    pub finding: Option<Finding<'a>>,
+}
+
 impl<'a> Sentence<'a> {
-    fn of(study: &Study<'_>, takeaway: &Takeaway<'a>) -> Sentence<'a> {
-        Sentence { text: describe(study, takeaway), exhibits: takeaway.exhibits() }
+    fn of_row(text: String, row: &'a Row) -> Sentence<'a> {
+        Sentence { text, exhibits: vec![Exhibit { row, finding: None }] }
+    }
+
+    fn of_findings(study: &Study<'_>, findings: &[Finding<'a>]) -> Sentence<'a> {
+        let mut texts = Vec::from_iter(findings.iter().map(|finding| contrast(study, finding)));
+        let doubtful = findings.iter().filter(|finding| finding.strength < Strength::Shown);
+        if let Some(needed) = doubtful.map(Finding::trials_to_tell).max().map(trials) {
+            texts.push(tr!("{needed} would rule out chance.", "要排除偶然，需要 {needed}。"));
+        }
+        let exhibits = findings.iter().map(|&it| Exhibit { row: it.row, finding: Some(it) });
+        Sentence { text: texts.join(&tr!(" ", "")), exhibits: exhibits.collect() }
+    }
+
+    fn after(self, opening: &str) -> Sentence<'a> {
+        Sentence { text: tr!("{opening} {}", "{opening}{}", self.text), ..self }
+    }
+
+    fn is_trade_off(&self) -> bool {
+        self.exhibits.len() > 1
+    }
+
+    fn mentions(&self, metric: &Metric) -> bool {
+        self.exhibits.iter().any(|exhibit| exhibit.row.metric == *metric)
     }
 }
 
 pub(crate) struct Conclusion<'a> {
-    /// The most important first. There is at least one.
+    /// The most important first. There is at least one, and it has an exhibit.
     pub(super) sentences: Vec<Sentence<'a>>,
 }
 
 impl<'a> Conclusion<'a> {
     pub fn of(study: &'a Study<'a>) -> Conclusion<'a> {
-        let takeaways = takeaway::choose(study);
-        Conclusion { sentences: takeaways.iter().map(|it| Sentence::of(study, it)).collect() }
+        let ranking = rank(&study.scorecard.judged());
+        let mut advice = ranking.map(|ranking| advice(study, &ranking));
+        let mut sentences = Vec::new();
+        for metric in study.asked_metrics.iter().take(2) {
+            let rows = study.scorecard.rows_of(metric);
+            let answer = advice.take_if(|it| it.exhibits[0].row.metric == rows[0].metric);
+            sentences.push(match IncidentAllowance::of(metric, rows[0]) {
+                Some(allowance) => {
+                    advice = advice.or(answer.filter(Sentence::is_trade_off));
+                    Sentence::of_row(allowance.sentence(study), rows[0])
+                }
+                None => answer.unwrap_or_else(|| about(study, &rows)),
+            });
+        }
+        sentences.extend(advice);
+        if sentences.is_empty() && study.is_comparison() {
+            sentences.push(without_winner(study));
+        }
+        for rows in main_harms(study) {
+            let is_said = |metric: &Metric| sentences.iter().any(|it| it.mentions(metric));
+            if !is_said(&rows[0].metric) && !is_implied(study, rows[0]) {
+                sentences.push(about(study, &rows));
+            }
+        }
+        add_blind_spots(study, &mut sentences);
+        Conclusion { sentences }
     }
 
     pub(super) fn first(&self) -> &Sentence<'a> {
@@ -53,161 +113,125 @@ impl<'a> Conclusion<'a> {
     }
 }
 
-/// Describes one metric in all variants, without calling any of them better.
+/// Says what was not measured after the first sentence or, if no harm was seen, in its place.
+fn add_blind_spots(study: &Study<'_>, sentences: &mut Vec<Sentence<'_>>) {
+    let Some(scope) = blind_spots::scope(study) else { return };
+    let mut rows = sentences.iter().flat_map(|it| &it.exhibits).map(|exhibit| exhibit.row);
+    let has_answer = rows.any(|row| row.has_occurred() || row.role == Role::Asked);
+    if has_answer || study.blind_spots[0] > BlindSpot::NoFault {
+        sentences.insert(1, Sentence { text: scope, exhibits: Vec::new() });
+    } else {
+        sentences.truncate(1);
+        sentences[0].text = tr!("No verdict. {scope}", "没有结论。{scope}");
+    }
+}
+
+/// Describes the rows of one metric, without calling any variant better.
 pub(super) fn about<'a>(study: &Study<'_>, rows: &[&'a Row]) -> Sentence<'a> {
-    Sentence::of(study, &Takeaway::about(study, rows))
-}
-
-fn describe(study: &Study<'_>, takeaway: &Takeaway<'_>) -> String {
-    let clause = match takeaway {
-        // These two may begin with a name, which must keep its first letter.
-        Takeaway::Availability(allowance) => return allowance.sentence(study),
-        Takeaway::Winner(best) => return winner(study, best),
-        Takeaway::NotMeasured(row) => {
-            let name = row.metric.name();
-            tr!("no trial has a value for `{name}`", "没有任何试验测到 `{name}`")
-        }
-        Takeaway::Summary(row, side) => summary(study, row, side),
-        Takeaway::Difference(finding) => difference(study, finding),
-        Takeaway::Same(row) => same_everywhere(study, row),
-        Takeaway::NoDifference(row) => {
-            let same = same_everywhere(study, row);
-            tr!("no difference: {same}", "没有差别：{same}")
-        }
-        Takeaway::CannotTell(finding) => {
-            let contrast = contrast(study, finding, LowSide::Named);
-            tr!("cannot tell which is better: {contrast}", "无法判断哪个更好：{contrast}")
-        }
-        Takeaway::Support(finding) => {
-            let harm = quantity(study, &finding.row.metric);
-            tr!(
-                "that alone may be chance, but the difference in the {harm} is not",
-                "仅凭这一点可能是偶然，但{harm}的差异不是"
-            )
-        }
-        Takeaway::Price(price) => {
-            let loss = contrast(study, price, LowSide::named_if(price.has_many_sides()));
-            if price.strength == Strength::Shown {
-                tr!("the price: {loss}", "代价：{loss}")
-            } else {
-                tr!("the price, unless that is chance: {loss}", "可能的代价：{loss}")
-            }
-        }
-        Takeaway::TradeOff(found) => trade_off(study, *found),
-        Takeaway::Besides(finding) => {
-            let contrast = contrast(study, finding, LowSide::named_if(finding.has_many_sides()));
-            tr!("besides, {contrast}", "此外，{contrast}")
-        }
-        Takeaway::NeedsTrials { count, only: Some(metric) } => {
-            let needed = trials(*count);
-            let harm = quantity(study, metric);
-            tr!(
-                "if the difference in the {harm} is real, {needed} would show it",
-                "如果{harm}的差异是真实的，{needed}可以证实"
-            )
-        }
-        Takeaway::NeedsTrials { count, only: None } => {
-            let needed = trials(*count);
-            tr!(
-                "if the difference is real, {needed} would show it",
-                "如果差异是真实的，{needed}可以证实"
-            )
-        }
-        Takeaway::NoDowntime(row) if row.metric == Metric::Downtime => {
-            tr!("no trial had an outage", "所有试验都没有出现不可用")
-        }
-        Takeaway::NoDowntime(_) => tr!("no trial had a failover", "所有试验都没有发生故障转移"),
-        Takeaway::NoLoss => tr!("no acknowledged write was lost", "已确认的写入都没有丢失"),
-        Takeaway::NoLossYet => {
-            tr!("no write was lost before the trials ended", "到试验结束时还没有写入丢失")
-        }
-    };
-    tr!("{}.", "{}。", capitalised(&clause))
-}
-
-fn difference(study: &Study<'_>, finding: &Finding<'_>) -> String {
-    let contrast = contrast(study, finding, LowSide::Named);
-    match finding.strength {
-        Strength::Chance => tr!("no clear difference: {contrast}", "没有明显的差别：{contrast}"),
-        Strength::Seen | Strength::Suspected if !finding.is_probable() => {
-            tr!("{contrast}, which may be chance", "{contrast}，但可能是偶然")
-        }
-        _ => contrast,
+    if let Some(ranking) = rank(rows) {
+        return Sentence::of_findings(study, &[ranking.lead]);
     }
+    // A harm is only absent if it is absent everywhere.
+    let weight = |side: &Side| match side.evidence() {
+        Evidence::Seen(_) => side.mean(),
+        Evidence::NotMeasured(_) => 0.0,
+        Evidence::Absent => -1.0,
+    };
+    let sides = rows.iter().flat_map(|&row| row.sides.iter().map(move |side| (row, side)));
+    let worst = sides.max_by(|(_, a), (_, b)| weight(a).total_cmp(&weight(b)));
+    let (row, side) = worst.expect("a row has a side for each variant");
+    Sentence::of_row(summary(study, row, side), row)
 }
 
-/// Describes a row in which no variant is known to differ from another.
-fn same_everywhere(study: &Study<'_>, row: &Row) -> String {
-    let Some((lowest, highest)) = row.extremes() else { return String::new() };
-    let is_everywhere = row.measured().count() == row.sides.len()
-        && lowest.harmed().len() == highest.harmed().len();
-    let variant = if is_everywhere && row.sides.len() == 2 {
-        tr!("either variant", "任一方")
-    } else if is_everywhere {
-        tr!("every variant", "任何取值")
-    } else {
-        study.name_in_sentence(highest.point)
-    };
-    tr!("{}, {}", "{}，{}", situation(row, &variant), summary(study, row, highest))
-}
-
-/// Describes a side that is ahead in one harm, and behind in another.
-fn trade_off(study: &Study<'_>, found: TradeOff<'_>) -> String {
-    let TradeOff { gain: lead, price } = found;
-    let gain = contrast(study, &lead, LowSide::Implied);
-    let loss = contrast(study, &price, LowSide::Implied);
-    let mut kind = if lead.strength.min(price.strength) == Strength::Shown {
-        tr!("a trade-off", "各有利弊")
-    } else {
-        tr!("a possible trade-off", "可能各有利弊")
-    };
-    if lead.has_many_sides() {
-        kind = tr!("{kind} between the two main choices", "两个主要的选择{kind}");
+/// Returns the rows of each harm that gets a sentence: the grave ones that were seen, the outage
+/// of a single variant, and the lost writes even if there were none.
+fn main_harms<'a>(study: &'a Study<'a>) -> Vec<Vec<&'a Row>> {
+    let harms = study.scorecard.harms();
+    let mut metrics = Vec::from_iter(harms.iter().map(|row| &row.metric));
+    metrics.retain(|metric| GRAVE.contains(metric));
+    if study.asked_metrics.is_empty() {
+        if !study.is_comparison() {
+            metrics.extend(harms.first().map(|row| &row.metric));
+            metrics.extend([&study.downtime, &Metric::ReshardTime]);
+        }
+        metrics.push(&Metric::Lost);
     }
-    tr!("{kind}: {gain}, but {loss}", "{kind}：{gain}；但{loss}")
-}
-
-/// Says which variants are best, and why.
-fn winner(study: &Study<'_>, best: &BestVariants<'_>) -> String {
-    let reason = |finding: &Finding<'_>| {
-        contrast(study, finding, LowSide::named_if(!best.variants.contains(&finding.low.variant)))
-    };
-    let mut reasons = reason(&best.lead);
-    if let Some(second) = &best.second_reason {
-        let is_same_side = second.high.variant == best.lead.high.variant;
-        let more = if is_same_side { further_contrast(study, second) } else { reason(second) };
-        reasons = tr!("{reasons}, and {more}", "{reasons}；{more}");
+    // Some standard fault makes any deployment lose writes.
+    if !study.faults.is_empty() {
+        metrics.retain(|metric| metric.is_fatal());
     }
-    let verdict = verdict(study, best);
-    tr!("{verdict}, because {reasons}.", "{verdict}：{reasons}。")
+    let rows = metrics.into_iter().map(|metric| study.scorecard.rows_of(metric));
+    rows.filter(|rows| !rows.is_empty()).collect()
 }
 
-fn verdict(study: &Study<'_>, best: &BestVariants<'_>) -> String {
-    let names = names(study, best);
-    let name = listed(&names);
-    if best.lead.has_many_sides() {
-        if !best.is_sure {
-            tr!("{name} may be best", "{name} 可能最好")
-        } else if names.len() == 1 {
-            tr!("{name} is best", "{name} 最好")
+/// Returns whether a row only repeats a fatal harm, or that something was not measured.
+fn is_implied(study: &Study<'_>, row: &Row) -> bool {
+    if row.metric == Metric::Lost {
+        return study.has_occurred(&Metric::DataWiped)
+            || !row.has_occurred() && !study.blind_spots.is_empty();
+    }
+    let side = row.baseline();
+    row.metric == study.downtime && side.never_recovered() >= side.harmed().len().max(1)
+}
+
+/// Names the winner, and gives the reason and any price.
+fn advice<'a>(study: &'a Study<'a>, ranking: &Ranking<'a>) -> Sentence<'a> {
+    let name = listed(&names(study, ranking));
+    let lead = ranking.lead;
+    let keeps_first = ranking.best == [0];
+    if let Some(TradeOff { gain, price }) = study.scorecard.trade_off(ranking) {
+        // Nothing makes up for a fatal harm that a change brings. The table still has the price.
+        if !keeps_first || !gain.row.metric.is_fatal() || price.row.metric.is_fatal() {
+            let opening = tr!("A trade-off.", "各有利弊。");
+            return Sentence::of_findings(study, &[gain, price]).after(&opening);
+        }
+    }
+    let is_shown = lead.strength == Strength::Shown;
+    let opening = if keeps_first && !lead.has_many_sides() {
+        if is_shown {
+            tr!("Keep {name}.", "保留 {name}。")
         } else {
-            tr!("{name} are best", "{name} 最好")
+            tr!("Keep {name} for now.", "暂时保留 {name}。")
         }
-    } else if best.is_sure {
-        tr!("{name} is better", "{name} 更好")
-    } else if best.lead.is_probable() {
-        tr!("{name} is probably better", "{name} 很可能更好")
+    } else if !is_shown || !study.blind_spots.is_empty() {
+        tr!("Ahead so far: {name}.", "目前 {name} 领先。")
+    } else if lead.has_many_sides() {
+        tr!("Best: {name}.", "{name} 最好。")
     } else {
-        tr!("{name} may be better", "{name} 可能更好")
+        tr!("Use {name}.", "改用 {name}。")
+    };
+    Sentence::of_findings(study, &[lead]).after(&opening)
+}
+
+/// Describes a comparison in which no harm ranks the variants.
+fn without_winner<'a>(study: &'a Study<'a>) -> Sentence<'a> {
+    let scorecard = &study.scorecard;
+    let harms = scorecard.harms();
+    let figure = rank(&scorecard.with_role(Role::Figure)).map(|ranking| ranking.lead);
+    let mut differences = harms.iter().filter_map(|row| {
+        let (lowest, highest) = row.extremes()?;
+        row.difference(lowest, highest)
+    });
+
+    let sentence = match differences.find(Finding::is_notable).or(figure) {
+        Some(finding) => Sentence::of_findings(study, &[finding]),
+        None => {
+            about(study, &scorecard.rows_of(harms.first().map_or(&study.downtime, |it| &it.metric)))
+        }
+    };
+    if study.blind_spots.is_empty() {
+        sentence.after(&tr!("No clear difference in any harm.", "各项损失都没有明显的差别。"))
+    } else {
+        sentence.after(&tr!("No verdict.", "没有结论。"))
     }
 }
 
-fn names(study: &Study<'_>, best: &BestVariants<'_>) -> Vec<String> {
-    if let Some(setting) = common_setting(study, best) {
+fn names(study: &Study<'_>, ranking: &Ranking<'_>) -> Vec<String> {
+    if let Some(setting) = common_setting(study, ranking) {
         return vec![setting.to_string()];
     }
-    let sides = &best.lead.row.sides;
-    let points = Vec::from_iter(best.variants.iter().map(|&variant| sides[variant].point));
+    let sides = &ranking.lead.row.sides;
+    let points = Vec::from_iter(ranking.best.iter().map(|&variant| sides[variant].point));
     let mut names = vec![study.name_in_sentence(points[0])];
     // The values of a single sweep need no key after the first.
     if study.variant_keys().len() == 1 {
@@ -220,11 +244,11 @@ fn names(study: &Study<'_>, best: &BestVariants<'_>) -> Vec<String> {
 }
 
 /// Returns the setting that several best variants of a grid have, and no other variant.
-fn common_setting(study: &Study<'_>, best: &BestVariants<'_>) -> Option<Setting> {
-    let [first, _, ..] = best.variants[..] else { return None };
-    let sides = &best.lead.row.sides;
+fn common_setting(study: &Study<'_>, ranking: &Ranking<'_>) -> Option<Setting> {
+    let [first, _, ..] = ranking.best[..] else { return None };
+    let sides = &ranking.lead.row.sides;
     study.variant_settings(sides[first].point).find(|setting| {
         let has_it = |side: &Side| study.variant_settings(side.point).any(|it| it == *setting);
-        sides.iter().all(|side| has_it(side) == best.variants.contains(&side.variant))
+        sides.iter().all(|side| has_it(side) == ranking.best.contains(&side.variant))
     })
 }

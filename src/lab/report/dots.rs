@@ -1,16 +1,17 @@
 //! The chart that shows every trial of the rows that a sentence cites, as a dot.
 
 use super::chart::{Chart, Plot, Strip, StripNote, StripPanel, Strips};
+use super::conclusion::Exhibit;
 use super::conclusion::Sentence;
 use super::format::capitalised;
 use super::scorecard::{Amount, Finding, Row, Side, Strength};
 use super::statistic::Measure;
-use super::takeaway::Exhibit;
-use super::{Scale, plots, study::Study};
+use super::{Scale, blind_spots, plots, study::Study};
 use crate::base::tr;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::Metric;
 use crate::report::grouped;
+use crate::rerun::Evidence;
 
 pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
     let sides = &sentence.exhibits[0].row.sides;
@@ -52,7 +53,7 @@ fn panels(study: &Study<'_>, exhibits: &[Exhibit<'_>]) -> Vec<StripPanel> {
 /// end of the downtime, and wiped data as lost writes.
 pub(super) fn drawn_row<'a>(study: &'a Study<'_>, row: &'a Row) -> &'a Row {
     let metric = match row.metric {
-        Metric::NoRecovery => &study.downtime,
+        Metric::NoRecovery if !study.has_occurred(&Metric::Unconfirmed) => &study.downtime,
         Metric::DataWiped => &Metric::Lost,
         _ => return row,
     };
@@ -114,6 +115,9 @@ fn wiped_note(wiped: &Side, lost: &Side) -> Option<StripNote> {
 /// Returns the labels of a strip, beginning with the figure that the sentence has.
 fn notes(row: &Row, side: &Side, measure: Measure) -> Vec<StripNote> {
     let scale = row.metric.scale();
+    if let Evidence::NotMeasured(spot) = side.evidence() {
+        return vec![StripNote { value: 0.0, text: blind_spots::cell(spot) }];
+    }
     let mut drawn = side.trials.clone();
     drawn.retain(|amount| !is_endless(row, amount));
     if drawn.is_empty() {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::rows::{SummaryTable, TrialRow};
 use super::spark::Glyphs;
-use super::study::{Study, paired};
+use super::study::{Study, paired, trials_by_point};
 use super::{terminal, verdict};
 use crate::base::{Lang, tr};
 use crate::lab::bounds::{PairedDifferences, Sample};
@@ -60,17 +60,22 @@ impl<'a> Results<'a> {
     fn summarise(&self) -> SummaryTable {
         let metrics = self.known();
         let mut table = SummaryTable::new();
+        let by_point = trials_by_point(self);
         for (point, Point { label, .. }) in self.grid.points.iter().enumerate() {
-            let trials = self.trials(point).len();
-            if trials == 0 {
+            let trials = by_point[point];
+            if trials.is_empty() {
                 continue;
             }
             let summaries = par_filter_map(metrics.len(), |i| {
                 let metric = Metric::parse(metrics[i]);
-                let sample = Some(self.sample(point, &metric)).filter(|s| !s.is_blank())?;
-                let mut summary = sample.summary(trials)?;
+                let value = |row: &TrialRow| metric.value(&row.metrics);
+                let sample = Sample::from_iter(trials.iter().filter_map(value));
+                if sample.is_blank() {
+                    return None;
+                }
+                let mut summary = sample.summary(trials.len())?;
                 if point > 0 {
-                    summary.difference = self.paired(point, &metric).summary();
+                    summary.difference = paired(trials, by_point[0], value).summary();
                 }
                 Some((metrics[i].to_string(), summary))
             });

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use super::chart::Chart;
 use super::conclusion::{Conclusion, about};
 use super::experiment::Results;
+use super::origin::Origin;
 use super::sheets::{self, Sheet};
 use super::study::Study;
 use super::terminal::{ReplayHint, VARIANTS, all_metrics_heading, worst_trial};
@@ -76,7 +77,7 @@ fn add_answer(
 
 /// Adds the main chart, and what a reader needs in order to check it.
 fn add_evidence(page: &mut HtmlReport, study: &Study<'_>, conclusion: &Conclusion<'_>) {
-    page.figure(&plots::main_chart(study, conclusion.first()), "conclusion");
+    page.figure(study, plots::main_chart(study, conclusion.first()), "conclusion");
     for sheet in availability::sheets(study) {
         page.sheet(&sheet);
     }
@@ -96,7 +97,7 @@ fn add_requests(page: &mut HtmlReport, study: &Study<'_>) {
         && let Some(chart) = plots::requests(study, heading.clone())
     {
         page.element("h2", &heading);
-        page.figure(&chart, "requests");
+        page.figure(study, chart, "requests");
     }
 }
 
@@ -110,7 +111,7 @@ fn sections(page: &mut HtmlReport, study: &Study<'_>, conclusion: &Conclusion<'_
         if !is_drawn && !rows.is_empty() {
             let sentence = about(study, &rows);
             page.element("p", &sentence.text);
-            page.figure(&plots::chart(study, &sentence), &metric.name());
+            page.figure(study, plots::chart(study, &sentence), &metric.name());
         }
         page.sheet(&sheets::details(study, metric));
         page.sheet(&sheets::differences(study, metric));
@@ -123,13 +124,13 @@ fn sections(page: &mut HtmlReport, study: &Study<'_>, conclusion: &Conclusion<'_
 fn add_downtime_charts(page: &mut HtmlReport, study: &Study<'_>) {
     if let Some(chart) = plots::phases(study) {
         page.element("h3", &chart.title);
-        page.figure(&chart, "phases");
+        page.figure(study, chart, "phases");
     }
     if study.is_comparison()
         && let Some(chart) = plots::cumulative(study, &study.downtime)
     {
         page.element("h3", &chart.title);
-        page.figure(&chart, "distribution");
+        page.figure(study, chart, "distribution");
     }
 }
 
@@ -154,16 +155,9 @@ fn appendix(page: &mut HtmlReport, study: &Study<'_>) {
         page.preformatted(&source.text);
     }
     page.element("h2", &tr!("Repeat the experiment", "重做实验"));
-    page.preformatted(&study.lab_command());
-    if let Some(model) = study.provenance.model {
-        page.element("p", &tr!("Version of the model: {model}", "模型的版本：{model}"));
-    }
-    let seed = study.results.grid.identity.first_seed;
-    let footer = tr!(
-        "Simulated by Slotscope, from seed {seed} on.",
-        "由 Slotscope 模拟，种子从 {seed} 开始。"
-    );
-    page.paragraph("aside", &footer);
+    let origin = Origin::of(study);
+    page.preformatted(&origin.command);
+    page.paragraph("aside", &origin.text());
 }
 
 #[derive(Default)]
@@ -196,14 +190,14 @@ impl HtmlReport {
     }
 
     /// Adds a chart, and a link that saves it with its title.
-    fn figure(&mut self, chart: &Chart, name: &str) {
+    fn figure(&mut self, study: &Study<'_>, chart: Chart, name: &str) {
         let name = name.replace(|c: char| !c.is_alphanumeric(), "-");
         let _ = writeln!(
             self.body,
             "<figure>{}<figcaption><a download=\"{name}.svg\" href=\"{}\">{}</a>\
              </figcaption></figure>",
             chart.svg_without_title().trim(),
-            data_url(&chart.svg()),
+            data_url(&plots::signed(study, chart)),
             tr!("Save for a slide (SVG)", "保存为幻灯片用图（SVG）")
         );
     }

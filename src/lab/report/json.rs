@@ -5,13 +5,16 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 
-use super::rows::write_json_with_extra_fields;
+use super::blind_spots;
+use super::origin::Origin;
+use super::rows::{TrialRow, write_json_with_extra_fields};
 use super::scorecard::{Row, Side, Verdict};
-use super::study::Study;
+use super::study::{Study, paired};
 use crate::lab::binomial::{CONFIDENCE, quantile_ranks};
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::Metric;
 use crate::lab::stats::Summary;
+use crate::rerun::Evidence;
 
 /// The statistics of one metric at one point. Those that are not exact are null.
 #[derive(Serialize)]
@@ -29,7 +32,8 @@ struct Statistics<'a> {
 #[derive(Serialize)]
 struct Score<'a> {
     /// The metric that measures the harm. `time_to_sync` only counts in trials with a full
-    /// synchronisation, and `share_failed` includes writes that hang, unless `--metric` names it.
+    /// synchronisation, and `share_failed` includes writes that hang or are lost, unless
+    /// `--metric` names it.
     metric: String,
     /// The standard fault, in a review.
     fault: Option<&'static str>,
@@ -39,6 +43,8 @@ struct Score<'a> {
     trials: usize,
     /// The number of those in which it is above zero.
     harmed: usize,
+    /// `seen`, `absent`, or `not_measured` if no trial had the harm, but some were not over.
+    evidence: &'static str,
     /// The median of those that recover, or of all of them if none does.
     typical: Option<f64>,
     /// Their maximum.
@@ -62,6 +68,11 @@ impl<'a> Score<'a> {
             variant: &study.results.grid.points[side.point].label,
             trials: side.trials.len(),
             harmed: harmed.len(),
+            evidence: match side.evidence() {
+                Evidence::Seen(_) => "seen",
+                Evidence::Absent => "absent",
+                Evidence::NotMeasured(_) => "not_measured",
+            },
             typical: side.typical().map(Value::low),
             worst: side.worst().map(Value::low),
             has_lower_bounds: !harmed.is_exact(),
@@ -94,8 +105,10 @@ pub(crate) fn write(study: &Study<'_>, out: &mut impl Write) -> io::Result<()> {
         let mut metrics = BTreeMap::new();
         for (name, summary) in summaries {
             let metric = Metric::parse(name);
-            let sample = results.sample(p, &metric);
-            let pairs = summary.difference.map(|_| results.paired(p, &metric).len());
+            let value = |row: &TrialRow| metric.value(&row.metrics);
+            let sample = Sample::from_iter(study.trials(p).iter().filter_map(value));
+            let pairs =
+                summary.difference.map(|_| paired(study.trials(p), study.trials(0), value).len());
             let at_least = lower_bounds(&sample);
             let confidence = low_confidences(sample.len(), pairs);
             metrics.insert(name, Statistics { summary, not_recovered, at_least, confidence });
@@ -111,6 +124,9 @@ pub(crate) fn write(study: &Study<'_>, out: &mut impl Write) -> io::Result<()> {
         more.push(("notes", serde_json::to_string(&results.notes)?));
     }
     more.push(("scorecard", serde_json::to_string(&scores)?));
+    let spots = Vec::from_iter(study.blind_spots.iter().copied().map(blind_spots::key));
+    more.push(("not_measured", serde_json::to_string(&spots)?));
+    more.push(("origin", serde_json::to_string(&Origin::of(study))?));
     write_json_with_extra_fields(out, &results.rows, &points, results.stopped_at(), &more)
 }
 

@@ -4,11 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{format::cut, study::Study};
 use crate::base::{Lang, tr};
-use crate::lab::experiment::{Grid, SCENARIO, load};
+use crate::lab::experiment::{Grid, SCENARIO, Sweep, load};
 use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
 use crate::report::{counted, wrap::width};
-use crate::scenario::{faults::NO_FAULT, vary::Setting};
+use crate::rerun::drills::NO_FAULT;
+use crate::scenario::vary::Setting;
+use crate::scenario::{faults::FAULT, has_key};
+use crate::world::plan::Action;
 
 /// The number of columns that a value of a sweep may take in a label.
 const MAX_VALUE: usize = 40;
@@ -110,24 +113,10 @@ impl Study<'_> {
         }
     }
 
-    /// Returns the values of a sweep. Times have their unit, unless rounding makes two alike.
-    pub(super) fn values(&self, sweep: usize) -> Vec<String> {
-        let settings = self.results.grid.identity.sweeps[sweep].settings();
-        let write = |setting: &Setting| match setting.duration() {
-            Some(time) if setting.key != SCENARIO => time.readable(),
-            _ => cut(&setting.value, MAX_VALUE),
-        };
-        let values: Vec<String> = settings.iter().map(write).collect();
-        if values.iter().collect::<BTreeSet<_>>().len() == values.len() {
-            return values;
-        }
-        settings.into_iter().map(|setting| setting.value).collect()
-    }
-
     /// Returns a point's value in each sweep.
     pub(super) fn values_at(&self, point: usize) -> Vec<String> {
         let indices = self.results.grid.points[point].at.iter().enumerate();
-        indices.map(|(sweep, &index)| self.values(sweep).swap_remove(index)).collect()
+        indices.map(|(sweep, &index)| self.sweep_values[sweep][index].clone()).collect()
     }
 
     /// Names a point by all of its values.
@@ -156,9 +145,25 @@ impl Study<'_> {
     }
 }
 
-/// The texts of the scenarios in the current language.
+/// Returns the values of a sweep. Times have their unit, unless rounding makes two alike.
+pub(super) fn sweep_values(sweep: &Sweep) -> Vec<String> {
+    let settings = sweep.settings();
+    let write = |setting: &Setting| match setting.duration() {
+        Some(time) if setting.key != SCENARIO => time.readable(),
+        _ => cut(&setting.value, MAX_VALUE),
+    };
+    let values: Vec<String> = settings.iter().map(write).collect();
+    if values.iter().collect::<BTreeSet<_>>().len() == values.len() {
+        return values;
+    }
+    settings.into_iter().map(|setting| setting.value).collect()
+}
+
+/// What reports take from the scenarios, in the current language.
 pub(super) struct ScenarioTexts {
     title: String,
+    /// Whether a scenario has no step that does anything, and no standard fault either.
+    pub lacks_faults: bool,
     /// The display text of each expectation, by its stored text.
     expectations: BTreeMap<String, String>,
 }
@@ -167,12 +172,20 @@ impl ScenarioTexts {
     pub(super) fn load(grid: &Grid, provenance: &Provenance) -> ScenarioTexts {
         let mut title = grid.identity.title.clone();
         let mut expectations = BTreeMap::new();
+        let mut lacks_faults = false;
         for index in 0..grid.scenario_count() {
             let point = index * grid.points.len() / grid.scenario_count();
+            let source = provenance.source(index);
+            let settings = grid.settings(point);
+            let has_fault = settings.iter().any(|setting| setting.key == FAULT);
             // The machine that merges folders may lack the scenario's configuration files.
-            let Ok(scenario) = load(&provenance.source(index), &grid.settings(point)) else {
+            let Ok(scenario) = load(&source, &settings) else {
+                lacks_faults |= !has_fault && !has_key(&source.text, "step");
                 continue;
             };
+            let mut actions = scenario.plan.steps.iter().map(|step| &step.action);
+            lacks_faults |=
+                !has_fault && actions.all(|action| matches!(action, Action::Say { .. }));
             if index == 0 {
                 title = scenario.title_in(Lang::current()).into();
             }
@@ -181,6 +194,6 @@ impl ScenarioTexts {
                 expectations.insert(expect.to_string(), expect.text(Lang::current()));
             }
         }
-        ScenarioTexts { title, expectations }
+        ScenarioTexts { title, lacks_faults, expectations }
     }
 }

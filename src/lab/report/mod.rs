@@ -2,16 +2,18 @@
 //! [`stats`](super::stats).
 //!
 //! For people, `study` groups the trials by variant, `labels` names the variants and metrics, and
-//! `scorecard` judges them. `takeaway` chooses what to say, and `conclusion` puts that into words.
+//! `scorecard` judges them. `blind_spots` has what they do not show, and `conclusion` what they do.
 //! `sheets` and `plots` make the tables and charts that `terminal` and `html` put together.
 
 mod availability;
+mod blind_spots;
 pub(crate) mod chart;
 #[doc(hidden)]
 pub mod charts;
 mod commands;
 pub(crate) mod conclusion;
 pub(crate) mod course;
+pub(crate) mod csv;
 mod dots;
 pub mod experiment;
 mod format;
@@ -21,6 +23,7 @@ pub(crate) mod json;
 mod labels;
 mod numeric;
 pub(crate) mod odds;
+pub(crate) mod origin;
 mod phrases;
 pub(crate) mod plots;
 pub mod rows;
@@ -30,7 +33,7 @@ mod sheets;
 pub mod spark;
 mod statistic;
 pub(crate) mod study;
-mod takeaway;
+
 pub(crate) mod terminal;
 pub(crate) mod verdict;
 

@@ -171,6 +171,7 @@ pub fn write_json_lines<T: Serialize>(
 /// fields go from the newest group of metrics to the oldest.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct ColumnOrder {
+    is_since_model_20: bool,
     is_of_experience: bool,
     needs_account: bool,
     is_missing_in_old_releases: bool,
@@ -179,6 +180,7 @@ struct ColumnOrder {
 impl ColumnOrder {
     fn of(metric: &Metric) -> ColumnOrder {
         ColumnOrder {
+            is_since_model_20: metric.is_since_model_20(),
             is_of_experience: metric.is_of_experience(),
             needs_account: metric.needs_account(),
             is_missing_in_old_releases: metric.is_missing_in_old_releases(),
@@ -191,12 +193,22 @@ impl ColumnOrder {
 /// # Errors
 /// If writing fails.
 pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
+    write_csv_with(out, trials, &[], |_| Vec::new())
+}
+
+/// Like [`write_csv`], with more columns after the metrics.
+pub(super) fn write_csv_with(
+    out: &mut impl Write,
+    trials: &[TrialRow],
+    more_titles: &[String],
+    more_cells: impl Fn(&TrialRow) -> Vec<String>,
+) -> io::Result<()> {
     let names: BTreeSet<&String> = trials.iter().flat_map(|trial| trial.metrics.keys()).collect();
     let mut metrics: Vec<&String> = names.into_iter().collect();
     metrics.sort_by_key(|name| ColumnOrder::of(&Metric::parse(name)));
     write!(out, "trial,seed,variant,ok,digest")?;
-    for metric in &metrics {
-        write!(out, ",{}", csv_field(metric))?;
+    for title in metrics.iter().copied().chain(more_titles) {
+        write!(out, ",{}", csv_field(title))?;
     }
     writeln!(out)?;
     for trial in trials {
@@ -214,6 +226,9 @@ pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
                 Some(Some(value)) => write!(out, ",{value}")?,
                 _ => write!(out, ",")?,
             }
+        }
+        for cell in more_cells(trial) {
+            write!(out, ",{}", csv_field(&cell))?;
         }
         writeln!(out)?;
     }

@@ -1,9 +1,8 @@
 //! Chooses the figures that describe the trials of a variant.
 
 use super::Scale;
-use super::scorecard::{Finding, Role, Row, Side, Strength};
+use super::scorecard::{Finding, Row, Side, Strength};
 use crate::lab::bounds::{NOTICEABLE, Value};
-use crate::lab::metric::Metric;
 
 /// The figure by which two sides are told apart. The sentence and the chart show the same one.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -45,38 +44,6 @@ impl Measure {
         match self {
             Measure::ShareFrom(level) => row.reaching(side, level).len(),
             Measure::Share | Measure::Typical | Measure::Mean => side.harmed().len(),
-        }
-    }
-}
-
-/// The way to sum up a side that is not compared with another.
-pub(super) enum SummaryKind {
-    /// No trial has the harm.
-    Absent,
-    /// The harm is an event, or most trials do not have it.
-    Frequency,
-    /// All trials have it, and the worst one rounds to the typical one.
-    Constant,
-    Varying,
-}
-
-impl SummaryKind {
-    pub fn of(row: &Row, side: &Side) -> SummaryKind {
-        let scale = row.metric.scale();
-        let is_event = row.metric.is_flag()
-            || matches!(row.metric, Metric::Lost | Metric::TwoMasters)
-            || row.metric == Metric::TimeToSync && row.role == Role::Harm;
-        let harmed = side.harmed().len();
-        if harmed == 0 && !row.metric.is_flag() {
-            SummaryKind::Absent
-        } else if is_event || !side.is_mostly_harmed() {
-            SummaryKind::Frequency
-        } else if harmed == side.trials.len()
-            && scale.cell(side.typical()) == scale.cell(side.worst())
-        {
-            SummaryKind::Constant
-        } else {
-            SummaryKind::Varying
         }
     }
 }

@@ -1,8 +1,9 @@
 //! The results of an experiment by variant and by metric, as reports for people need them.
 
+use super::blind_spots;
 use super::course::Course;
 use super::experiment::Results;
-use super::labels::ScenarioTexts;
+use super::labels::{ScenarioTexts, sweep_values};
 use super::rows::TrialRow;
 use super::scorecard::{Case, Scorecard};
 use crate::check::recovery::RunLength;
@@ -10,7 +11,8 @@ use crate::lab::bounds::{PairedDifferences, Sample, Value};
 use crate::lab::experiment::run_length;
 use crate::lab::metric::{EndDependence, Metric};
 use crate::lab::provenance::Provenance;
-use crate::scenario::faults::{NO_FAULT, StandardFault};
+use crate::rerun::BlindSpot;
+use crate::rerun::drills::{NO_FAULT, StandardFault};
 
 pub(crate) struct Study<'a> {
     pub results: &'a Results<'a>,
@@ -22,6 +24,9 @@ pub(crate) struct Study<'a> {
     /// The faults of a review. Each variant has a point for each of them. Otherwise empty.
     pub(super) faults: Vec<&'static StandardFault>,
     pub scorecard: Scorecard,
+    pub(super) blind_spots: Vec<BlindSpot>,
+    /// The values of each sweep, as labels.
+    pub(super) sweep_values: Vec<Vec<String>>,
     /// The notes of the results, which a caller may translate.
     pub notes: Vec<String>,
     /// A sentence about settings that are not simulated. Stored trials lack it.
@@ -47,7 +52,7 @@ impl<'a> Study<'a> {
         }
         let faults = grid.faults();
         let scorecard = Scorecard::new(&cases(&trials, &faults), &asked_metrics);
-        Study {
+        let mut study = Study {
             results,
             provenance,
             asked_metrics,
@@ -59,7 +64,11 @@ impl<'a> Study<'a> {
             courses: Vec::new(),
             trials,
             texts: ScenarioTexts::load(grid, provenance),
-        }
+            blind_spots: Vec::new(),
+            sweep_values: grid.identity.sweeps.iter().map(sweep_values).collect(),
+        };
+        study.blind_spots = blind_spots::find(&study);
+        study
     }
 
     /// Returns the points that have trials.
@@ -70,10 +79,13 @@ impl<'a> Study<'a> {
     /// Returns the points whose trials must pass. A standard fault is there to do harm.
     pub(super) fn checked_points(&self) -> Vec<usize> {
         let mut points = self.points();
-        if !self.faults.is_empty() {
-            points.retain(|point| self.faults[point % self.faults.len()].name == NO_FAULT);
-        }
+        points.retain(|&point| self.fault_at(point).is_none_or(|fault| fault.name == NO_FAULT));
         points
+    }
+
+    /// Returns the fault of a point, in a review.
+    pub(super) fn fault_at(&self, point: usize) -> Option<&'static StandardFault> {
+        Some(self.faults[point.checked_rem(self.faults.len())?])
     }
 
     pub(crate) fn is_comparison(&self) -> bool {
@@ -175,7 +187,7 @@ impl<'a> Study<'a> {
     }
 }
 
-fn trials_by_point<'a>(results: &'a Results<'_>) -> Vec<&'a [TrialRow]> {
+pub(super) fn trials_by_point<'a>(results: &'a Results<'_>) -> Vec<&'a [TrialRow]> {
     let numbers = results.grid.numbers();
     let mut trials: Vec<&[TrialRow]> = vec![&[]; results.grid.points.len()];
     for rows in results.rows.chunk_by(|a, b| a.variant == b.variant) {

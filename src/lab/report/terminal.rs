@@ -1,11 +1,12 @@
 //! The report of an experiment on a terminal.
 
 use super::conclusion::Conclusion;
+use super::conclusion::Exhibit;
+use super::origin::Origin;
 use super::plots::is_about_requests;
 use super::scorecard::{self, Amount, Role, Row, Side, Strength};
 use super::sheets::{self, Sheet};
 use super::study::Study;
-use super::takeaway::Exhibit;
 use super::verdict::{self, Failures, trials};
 use super::{availability, course, format::capitalised};
 use crate::base::tr;
@@ -60,6 +61,9 @@ pub(crate) fn describe(report: &mut Report, study: &Study<'_>) {
     if let Some(ReplayHint { intro, command }) = worst_trial(study, &conclusion) {
         report.text(intro);
         report.command(command);
+    }
+    if is_verbose {
+        report.aside(Origin::of(study).text());
     }
 }
 

@@ -61,6 +61,13 @@ impl Opened {
     }
 }
 
+/// Returns the folder of an experiment, if a path names one or its `experiment.json`.
+pub(crate) fn folder_at(path: &Path) -> Option<&Path> {
+    let dir = if path.ends_with(PROVENANCE) { path.parent()? } else { path };
+    let dir = if dir.as_os_str().is_empty() { Path::new(".") } else { dir };
+    dir.join(PROVENANCE).is_file().then_some(dir)
+}
+
 /// Returns the version of the model that has simulated the trials of a folder.
 pub(super) fn model_of(dir: &Path) -> Option<u32> {
     Provenance::read(&dir.join(PROVENANCE)).ok()?.model

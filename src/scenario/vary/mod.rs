@@ -19,7 +19,7 @@ use toml::{Table, Value};
 
 use self::edit::KeyEdit;
 use self::keys::{directive_at, path_of, siblings, unknown_setting_error};
-use super::faults::{FAULT, StandardFault};
+use super::faults::{self, FAULT};
 use super::{Directives, Scenario, lesson::staging::Staging, parse_staged};
 use crate::base::{Dur, Error, error, text, tr};
 use crate::params::{Kind, Number, Unit, any_directive};
@@ -153,8 +153,7 @@ fn apply(file: &mut Table, setting: &Setting, directives: Directives) -> Result<
         error.within(|why| text!("cannot set {setting}: {why}", "无法设置 {setting}：{why}"))
     };
     if setting.key == FAULT {
-        StandardFault::find(&setting.value)?.apply(file);
-        return Ok(());
+        return faults::apply(&setting.value, file);
     }
     let mut path = path_of(&setting.key, file, directives)?;
     expand_wait(&mut path, &setting.value);

@@ -16,6 +16,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 pub(super) use expect::expectation;
+pub(super) use steps::action_key;
 pub(crate) use steps::step_text;
 pub use steps::{action_text, command_line};
 

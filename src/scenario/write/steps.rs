@@ -126,7 +126,7 @@ pub(crate) fn step_text(plan: &Plan, action: &Action, trigger: Option<&Trigger>)
 }
 
 /// Returns the TOML key for an action.
-fn action_key(action: &Action) -> &'static str {
+pub(crate) fn action_key(action: &Action) -> &'static str {
     match action {
         Action::Kill { .. } => "kill",
         Action::Start { wipe: false, .. } => "start",

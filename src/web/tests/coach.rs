@@ -100,7 +100,7 @@ fn replays_the_same_faults_with_a_change_that_helps() {
     let totals = ask(&mut session, json!({"do": "outage", "t": t}));
     let outage = crate::base::Dur(totals["outage"].as_u64().expect("an outage")).readable();
     let caption = see(&mut session, t)["guide"][0]["text"].to_string();
-    let promise = format!("`down-after-milliseconds=1600ms`. Downtime: {outage}, not 6.");
+    let promise = format!("`down-after-milliseconds=1600ms`. Outage: {outage}, not 6.");
     assert!(caption.contains(&promise), "{caption}");
 
     assert_eq!(enter(&mut session, t, "review back")["own"], own);

@@ -8,7 +8,7 @@ use crate::cli::json::ms;
 use crate::hindsight::words::{gain_text, price_text};
 use crate::hindsight::{Change, Hindsight};
 use crate::rerun::readiness::{Readiness, Victim};
-use crate::rerun::{Harm, HarmKind};
+use crate::rerun::{Evidence, Harm, HarmKind};
 use crate::world::World;
 
 #[derive(Serialize)]
@@ -23,14 +23,20 @@ pub(super) struct RerunsJson {
     tried: usize,
     /// The settings of each change for which the budget was too small.
     untried: Vec<Vec<String>>,
+    /// The number of [standard faults](trials.md#the-standard-faults) that the helps went through.
+    faults_tried: usize,
+    /// The number of those that were left out for lack of budget.
+    faults_untried: usize,
     /// What one more failure would do when the run ends. Empty if clients cannot write then.
     readiness: Vec<ReadinessJson>,
 }
 
 #[derive(Serialize)]
 struct HarmJson {
-    /// Whether writes are still down when the run ends.
+    /// Whether writes are still down when the run ends, or WAIT still lacks its replicas.
     no_recovery: bool,
+    /// The keys of declared data and of commands that were wiped or rolled back.
+    lost_keys: u64,
     /// The acknowledged writes that were lost.
     lost_writes: u64,
     /// The sum of all outages.
@@ -41,6 +47,8 @@ struct HarmJson {
     out_of_sync_ms: f64,
     /// The number of slots that stay down, or else their mean during the outages.
     slots: u64,
+    /// The fields that are only 0 because no client wrote.
+    not_measured: Vec<&'static str>,
 }
 
 #[derive(Serialize)]
@@ -51,7 +59,7 @@ struct HelpJson {
     harm: HarmJson,
     /// The worst field of `harm` that it reduces, also with other seeds.
     reduces: &'static str,
-    /// The worst one that it increases; null if there is none.
+    /// The worst one that it increases with the run's faults; null if there is none.
     increases: Option<&'static str>,
     /// The gain in words.
     gain: String,
@@ -79,6 +87,10 @@ impl RerunsJson {
             harm: hindsight.map(|it| HarmJson::of(&it.harm)),
             helps: hindsight.map(HelpJson::all).unwrap_or_default(),
             tried: hindsight.map_or(0, |it| it.tried),
+            faults_tried: hindsight.map_or(0, |it| it.drills_done),
+            faults_untried: hindsight
+                .filter(|it| !it.helps.is_empty())
+                .map_or(0, |it| it.drills - it.drills_done),
             untried: hindsight.iter().flat_map(|it| &it.untried).map(settings).collect(),
             readiness: answers.map(|(victim, it)| ReadinessJson::of(w, victim, *it)).collect(),
         }
@@ -90,10 +102,10 @@ impl HelpJson {
         let helps = hindsight.helps.iter().map(|help| HelpJson {
             set: settings(&help.change),
             harm: HarmJson::of(&help.harm),
-            reduces: field_name(help.gain),
-            increases: help.price.map(field_name),
+            reduces: field_name(help.gain).unwrap_or_default(),
+            increases: help.increases.and_then(field_name),
             gain: gain_text(&hindsight.harm, help),
-            price: price_text(&hindsight.harm, help),
+            price: price_text(hindsight, help),
         });
         helps.collect()
     }
@@ -113,27 +125,36 @@ impl ReadinessJson {
 
 impl HarmJson {
     fn of(harm: &Harm) -> HarmJson {
+        let is_unknown = |&kind: &HarmKind| matches!(harm.evidence(kind), Evidence::NotMeasured(_));
         let time = |kind| ms(Dur(harm.amount(kind).value));
         HarmJson {
             no_recovery: harm.amount(HarmKind::NoRecovery).is_notable,
+            lost_keys: harm.amount(HarmKind::LostData).value,
             lost_writes: harm.amount(HarmKind::LostWrites).value,
             downtime_ms: time(HarmKind::Downtime),
             stuck_client_ms: time(HarmKind::StuckClient),
             out_of_sync_ms: time(HarmKind::OutOfSync),
             slots: harm.amount(HarmKind::Slots).value,
+            not_measured: HarmKind::ALL
+                .into_iter()
+                .filter(is_unknown)
+                .filter_map(field_name)
+                .collect(),
         }
     }
 }
 
-fn field_name(kind: HarmKind) -> &'static str {
-    match kind {
+fn field_name(kind: HarmKind) -> Option<&'static str> {
+    Some(match kind {
         HarmKind::NoRecovery => "no_recovery",
+        HarmKind::LostData => "lost_keys",
         HarmKind::LostWrites => "lost_writes",
         HarmKind::Downtime => "downtime_ms",
         HarmKind::StuckClient => "stuck_client_ms",
         HarmKind::OutOfSync => "out_of_sync_ms",
         HarmKind::Slots => "slots",
-    }
+        HarmKind::Failovers | HarmKind::Latency => return None,
+    })
 }
 
 fn settings(change: &Change) -> Vec<String> {

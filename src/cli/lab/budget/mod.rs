@@ -11,6 +11,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use super::no_failover::explain_missing_failover;
+use super::signature::{Signed, origin};
 use super::write_chart;
 use crate::base::{Dur, Error, Lang, error, tr};
 use crate::cli::destinations::Destinations;
@@ -153,11 +154,12 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, Error> {
     let budget = BudgetReport { args, title, detector, killed, measured, stopped };
     let mut report = output::report();
     budget.write(&mut report);
+    let origin = origin(args.seed);
     // The result is printed even if the chart cannot be written.
-    let written = write_chart(&mut report, args.svg.as_deref(), || budget.chart());
+    let written = write_chart(&mut report, args.svg.as_deref(), &origin, || budget.chart());
     match args.format {
         Format::Text => output::show(&report)?,
-        Format::Json => output::json(&budget.json())?,
+        Format::Json => output::json(&Signed { result: budget.json(), origin })?,
     }
     if let Some(Interruption { done, planned }) = stopped {
         output::warn(tr!(

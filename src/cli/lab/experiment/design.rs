@@ -69,11 +69,15 @@ fn design(args: &LabArgs, sources: Vec<Source>) -> Result<Experiment, Error> {
         precision: None,
     };
     let experiment = Experiment::of(sources.clone(), identity.clone(), &programs)?;
-    // Scenarios without steps are compared under standard faults. Earlier releases ran them
-    // without any, and their folders can still be resumed.
-    let saved_sweeps = options.out.as_deref().and_then(store::sweeps_of);
-    let may_add_faults = saved_sweeps.is_none_or(|all| all.iter().any(|sweep| sweep.key == FAULT));
-    if may_add_faults && let Some(faults) = experiment.sweep_of_faults() {
+    // Scenarios without steps are compared under standard faults. A stored experiment keeps those
+    // of its release, which may have had none.
+    let mut faults = experiment.sweep_of_faults();
+    if faults.is_some()
+        && let Some(saved) = options.out.as_deref().and_then(store::sweeps_of)
+    {
+        faults = saved.into_iter().find(|sweep| sweep.key == FAULT);
+    }
+    if let Some(faults) = faults {
         identity.sweeps.push(faults);
         return Experiment::of(sources, identity, &programs);
     }

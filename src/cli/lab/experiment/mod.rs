@@ -1,6 +1,7 @@
 //! Experiments of `slotscope lab`: trials, sweeps, shards and reports.
 
 mod design;
+pub(super) mod repeat;
 mod trials;
 
 use std::path::{Path, PathBuf};
@@ -209,6 +210,16 @@ fn check_outputs(
         .reserve("--out", options.out.as_deref(), store::file_names(shard))
         .folder("--log", options.log.as_deref())
         .check()?;
+    if shard.of > 1 && options.outputs.fail_if_worse {
+        return Err(error!(
+            "--fail-if-worse cannot judge one shard",
+            "--fail-if-worse 不能只根据一份试验作判断"
+        )
+        .with_help(text!(
+            "give it to `slotscope lab merge`",
+            "请在 `slotscope lab merge` 中使用它"
+        )));
+    }
     if shard.of > 1 && (options.outputs.svg.is_some() || options.outputs.html.is_some()) {
         output::warn(
             error!(

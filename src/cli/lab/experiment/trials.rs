@@ -6,15 +6,18 @@ use std::sync::OnceLock;
 
 use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Error, tr};
-use crate::cli::output;
 use crate::cli::progress::Job;
 use crate::cli::servers::write_logs;
+use crate::cli::{notes, output};
 use crate::lab::experiment::{Experiment, Grid, Shard};
 use crate::lab::parallel::par_filter_map;
 use crate::lab::remaining::{Remaining, missing};
 use crate::lab::report::{course, rows::TrialRow};
 use crate::lab::store::Store;
 use crate::world::World;
+
+/// A large cluster takes long to form, so each copy serves this many trials of a variant in a row.
+const TRIALS_PER_FORMATION: u64 = 10;
 
 /// What is needed of a trial once its world is dropped.
 struct NewTrial {
@@ -30,7 +33,14 @@ struct NewTrial {
 impl NewTrial {
     fn of(point: usize, number: u64, row: TrialRow, world: &World) -> NewTrial {
         let length = world.formed_at.map(|formed| world.now().since(formed));
-        NewTrial { point, number, seed: world.seed, row, length, mishap: world.first_mishap() }
+        NewTrial {
+            point,
+            number,
+            seed: world.seed,
+            row,
+            length,
+            mishap: world.first_mishap().or_else(|| notes::misses(world)),
+        }
     }
 }
 
@@ -87,9 +97,12 @@ pub(super) fn run_trials(
     let mut lengths = vec![Vec::new(); points];
     let mut mishaps = BTreeMap::new();
     let runner = TrialRunner { experiment, store, logs, job, store_error: OnceLock::new() };
+    let seeds_in_a_row = experiment.formations().map_or(1, |count| count * TRIALS_PER_FORMATION);
     let mut remaining = Remaining::new(&experiment.grid, shard)?;
     while !runner.is_stopped() {
-        let todo = remaining.next(rows);
+        let mut todo = remaining.next(rows);
+        // Seed by seed, so that a stopped experiment is a smaller, fair one.
+        todo.sort_by_key(|&(_, number)| number / seeds_in_a_row);
         if todo.is_empty() {
             break;
         }

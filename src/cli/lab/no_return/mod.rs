@@ -7,6 +7,7 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 
+use super::signature::{Signed, origin};
 use super::write_chart;
 use crate::base::halt::unless_interrupted;
 use crate::base::{Error, tr};
@@ -153,12 +154,13 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, Error> {
     let mut report = output::report();
     odds.write(&mut report, warning.as_deref());
     let chart = || odds::chart(odds.verdict(), odds.subject(), &odds.answer);
+    let origin = origin(question.seed);
     // The result is printed even if the chart cannot be written.
-    let written = write_chart(&mut report, args.svg.as_deref(), chart);
+    let written = write_chart(&mut report, args.svg.as_deref(), &origin, chart);
     match args.format {
         Format::Text => output::show(&report)?,
         Format::Json => {
-            output::json(&json)?;
+            output::json(&Signed { result: json, origin })?;
             if let Some(warning) = warning {
                 output::warn(warning);
             }

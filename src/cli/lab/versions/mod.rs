@@ -12,6 +12,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use super::no_failover::explain_missing_failover;
+use super::signature::{Signed, origin};
 use super::write_chart;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::check::recovery::RunLength;
@@ -138,12 +139,13 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, Error> {
     let warning = recovery_warning(not_recovered, &trials, length);
     let mut report = output::report();
     comparison.write(&mut report, warning.as_deref());
+    let origin = origin(args.seed);
     // The result is printed even if the chart cannot be written.
-    let written = write_chart(&mut report, args.svg.as_deref(), || comparison.chart());
+    let written = write_chart(&mut report, args.svg.as_deref(), &origin, || comparison.chart());
     match args.format {
         OutputFormat::Text => output::show(&report)?,
         OutputFormat::Markdown => output::print(|out| Lang::En.scope(|| comparison.markdown(out)))?,
-        OutputFormat::Json => output::json(&comparison.json())?,
+        OutputFormat::Json => output::json(&Signed { result: comparison.json(), origin })?,
     }
     if let Some(warning) = warning
         && args.format != OutputFormat::Text

@@ -2,21 +2,16 @@
 
 use super::{Readiness, Victim, masters};
 use crate::base::{Dur, SimTime};
-use crate::check::recovery::time_limit;
+use crate::check::recovery::{lacks_replicas_for_wait, time_limit};
+use crate::rerun::drills::StandardFault;
 use crate::service::{Account, RunningAccount, Service};
 use crate::trace::HostId;
-use crate::world::{World, plan::Action};
+use crate::world::World;
 
 /// How often the copy is looked at.
 const POLL: Dur = Dur::ms(500);
 /// Writes count as back once they have been accepted for this long.
 const CALM: Dur = Dur::secs(2);
-
-#[derive(Clone, Copy)]
-pub(super) enum Death {
-    Kill,
-    PowerLoss,
-}
 
 /// A copy of a world in which a victim has died. It can be run in slices.
 #[derive(Clone, Debug)]
@@ -35,15 +30,14 @@ impl Drill {
     /// `account` saves time if it has followed the original's run.
     pub fn begin(original: &World, victim: &Victim, account: RunningAccount) -> Drill {
         let nodes = original.node_hosts().filter(|&node| victim.includes(original, node));
-        let death =
-            if matches!(victim, Victim::Master(_)) { Death::Kill } else { Death::PowerLoss };
-        Drill::strike(original, &Vec::from_iter(nodes), death, account)
+
+        Drill::strike(original, &Vec::from_iter(nodes), victim.fault(), account)
     }
 
     pub(super) fn strike(
         original: &World,
         nodes: &[HostId],
-        death: Death,
+        fault: &StandardFault,
         mut account: RunningAccount,
     ) -> Drill {
         let (service, _) = account.read(original);
@@ -52,10 +46,7 @@ impl Drill {
         let mut world = quiet_copy(original);
         for &node in nodes {
             let node = original.names.host_name(node).to_string();
-            world.act(&match death {
-                Death::Kill => Action::Kill { node },
-                Death::PowerLoss => Action::Crash { node },
-            });
+            world.act(&(fault.action)(node));
         }
         let now = world.now();
         Drill { world, dead, account, looked_at: now, up_since: now }
@@ -90,7 +81,9 @@ impl Drill {
             if !service.is_up() {
                 self.up_since = next;
                 while_down(&self.world);
-            } else if next.since(self.up_since) >= calm {
+            } else if next.since(self.up_since) >= calm
+                && !lacks_replicas_for_wait(&self.world, &service)
+            {
                 return Some(self.judge_recovery(original, &service, &account));
             }
         }

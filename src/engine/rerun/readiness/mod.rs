@@ -8,19 +8,18 @@ use std::collections::BTreeSet;
 
 use super::Budget;
 use super::budget::Spent;
+use super::drills::{HOST, KILL, StandardFault, ZONE};
 use crate::base::{Dur, Id as _};
 use crate::service::{Reason, RunningAccount, Service};
 use crate::trace::HostId;
 use crate::world::{World, plan::Place};
-use drill::Death;
 
 pub use drill::Drill;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Victim {
-    /// Its process is killed.
     Master(HostId),
-    /// Its machines lose power, as do those of a zone.
+
     Host(String),
     Zone(String),
 }
@@ -49,6 +48,14 @@ impl Victim {
             victims.extend(zone.clone().map(Victim::Zone));
         }
         Vec::from_iter(victims)
+    }
+
+    fn fault(&self) -> &'static StandardFault {
+        match self {
+            Victim::Master(_) => &KILL,
+            Victim::Host(_) => &HOST,
+            Victim::Zone(_) => &ZONE,
+        }
     }
 
     fn includes(&self, w: &World, node: HostId) -> bool {
@@ -89,7 +96,7 @@ fn worst_aftermath(w: &World, nodes: &[HostId], limit: u64) -> Spent<Aftermath> 
     let mut events = 0;
     for passed_over in ties::ways_to_break_ties(w, nodes) {
         let before = ties::without_failover_by(w, &passed_over);
-        let mut drill = Drill::strike(&before, nodes, Death::Kill, RunningAccount::default());
+        let mut drill = Drill::strike(&before, nodes, &KILL, RunningAccount::default());
         let readiness = drill.advance(&before, limit.saturating_sub(events), |_| {});
         events += drill.world.dispatched() - w.dispatched();
         let Some(readiness) = readiness else { return Spent { answer: None, events } };

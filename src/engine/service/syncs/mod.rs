@@ -109,6 +109,14 @@ impl Syncs {
         self.gaps.iter().map(|(_, span)| span.length()).max().unwrap_or_default()
     }
 
+    /// Returns the longest of the gaps in which a replica needed all data.
+    pub fn longest_full_gap(&self) -> Dur {
+        let is_full = |&&(replica, gap): &&(HostId, Span)| {
+            self.attempts_in(replica, gap).any(|attempt| attempt.cause.is_some())
+        };
+        self.gaps.iter().filter(is_full).map(|(_, gap)| gap.length()).max().unwrap_or_default()
+    }
+
     /// Returns the time out of sync in which a replica was at a moment.
     pub fn gap_at(&self, replica: HostId, at: SimTime) -> Option<Span> {
         let own = self.gaps.iter().filter(|(host, _)| *host == replica);

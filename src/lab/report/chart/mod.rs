@@ -143,15 +143,19 @@ impl Plot {
 
 impl Chart {
     pub fn svg(&self) -> String {
-        self.draw(true)
+        self.draw(true, "")
+    }
+
+    pub fn svg_with_footer(&self, footer: &str) -> String {
+        self.draw(true, footer)
     }
 
     /// Returns the chart for a page that has its title already.
     pub fn svg_without_title(&self) -> String {
-        self.draw(false)
+        self.draw(false, "")
     }
 
-    fn draw(&self, has_title: bool) -> String {
+    fn draw(&self, has_title: bool, footer: &str) -> String {
         let full_height = match &self.plot {
             Plot::Distributions(plot) => TITLE_HEIGHT + plot.height() + CAPTION_HEIGHT,
             Plot::Strips(plot) => HEIGHT + plot.extra_height(),
@@ -160,7 +164,7 @@ impl Chart {
         let height = if has_title { full_height } else { full_height - TITLE_HEIGHT };
         let picture = canvas::svg(height, |canvas| {
             let top = if has_title { self.draw_title(canvas) } else { 12.0 };
-            let bottom = self.draw_caption(canvas, height);
+            let bottom = self.draw_caption(canvas, draw_footer(canvas, footer, height));
             let area = Area { left: MARGIN, right: WIDTH - MARGIN, top, bottom };
             match &self.plot {
                 Plot::Lines(lines) => lines.draw(canvas, area),
@@ -211,6 +215,20 @@ impl Chart {
         }
         bottom - 4.0
     }
+}
+
+/// Draws small print at the bottom, and returns the height that is left above it.
+fn draw_footer(canvas: &Canvas<'_, '_>, text: &str, mut height: f64) -> f64 {
+    if text.is_empty() {
+        return height;
+    }
+    let font = Font::new(12.0, SOFT);
+    let text = fit(text, font, 3.0 * TEXT_WIDTH);
+    for line in wrap(&text, font.columns(TEXT_WIDTH)).iter().rev() {
+        canvas.text(line, font, (MARGIN, height - 18.0));
+        height -= font.size * 1.35;
+    }
+    height
 }
 
 /// Returns the font of a title. A long one gets a smaller font.

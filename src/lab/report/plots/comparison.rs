@@ -33,7 +33,7 @@ pub(super) fn best_plot(study: &Study<'_>, series: &Series) -> Plot {
         _ => return bars(study, series),
     };
     let colours = layout.colours.len();
-    let count = colours * study.values(layout.sweep).len();
+    let count = colours * study.sweep_values[layout.sweep].len();
     let numeric =
         NumericSweep::of(study, layout.sweep).filter(|sweep| sweep.is_spread() || count > MAX_BARS);
     match numeric {
@@ -47,9 +47,10 @@ pub(super) fn best_plot(study: &Study<'_>, series: &Series) -> Plot {
 
 fn by_other_sweep(study: &Study<'_>, series: &Series) -> SweepLayout {
     // A numeric sweep, or else the longer one, goes along the axis.
-    let rank = |sweep: usize| (NumericSweep::of(study, sweep).is_some(), study.values(sweep).len());
+    let rank =
+        |sweep: usize| (NumericSweep::of(study, sweep).is_some(), study.sweep_values[sweep].len());
     let (sweep, other) = if rank(1) > rank(0) { (1, 0) } else { (0, 1) };
-    let names = study.values(other).into_iter();
+    let names = study.sweep_values[other].clone().into_iter();
     let mut colours = Vec::from_iter(names.map(|name| ColourGroup { name, estimates: Vec::new() }));
     for (index, point) in study.results.grid.points.iter().enumerate() {
         colours[point.at[other]].estimates.push(series.at(index));
@@ -73,7 +74,7 @@ fn lines(series: &Series, layout: SweepLayout, numeric: NumericSweep) -> Plot {
 
 fn grouped_bars(study: &Study<'_>, series: &Series, layout: SweepLayout) -> Plot {
     let mut bars = Vec::new();
-    for (index, label) in study.values(layout.sweep).into_iter().enumerate() {
+    for (index, label) in study.sweep_values[layout.sweep].clone().into_iter().enumerate() {
         for (colour, ColourGroup { estimates, .. }) in layout.colours.iter().enumerate() {
             bars.push(Bar { series: colour, ..Bar::new(label.clone(), estimates[index]) });
         }
@@ -102,8 +103,8 @@ pub(crate) fn bars(study: &Study<'_>, series: &Series) -> Plot {
 /// Draws a heat map. `None` unless there are two sweeps that fit.
 pub(crate) fn grid(study: &Study<'_>, series: &Series) -> Option<Plot> {
     let [rows_title, columns_title] = study.keys().try_into().ok()?;
-    let rows = study.values(0);
-    let columns = study.values(1);
+    let rows = study.sweep_values[0].clone();
+    let columns = study.sweep_values[1].clone();
     if rows.len().max(columns.len()) > MAX_CELLS {
         return None;
     }

@@ -5,15 +5,16 @@ mod series;
 
 use super::chart::{Axis, Bar, Bars, Chart, Estimate, Histogram, Line, Lines};
 use super::chart::{MAX_BARS, MAX_LINES, MAX_STRIPS, Plot};
+use super::conclusion::Exhibit;
 use super::conclusion::{Conclusion, Sentence};
 use super::format::capitalised;
 use super::numeric::NumericSweep;
+use super::origin::Origin;
 use super::scorecard::{self, Role, Row, Strength};
 use super::sheets::usual_phases;
 use super::statistic::Measure;
 use super::study::Study;
-use super::takeaway::Exhibit;
-use super::{Scale, course, dots};
+use super::{Scale, blind_spots, course, dots};
 use crate::base::tr;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::Metric;
@@ -27,7 +28,15 @@ const STEPS: usize = 500;
 
 /// Returns the chart of a report's first sentence, as SVG.
 pub(crate) fn slide(study: &Study<'_>) -> String {
-    main_chart(study, Conclusion::of(study).first()).svg()
+    signed(study, main_chart(study, Conclusion::of(study).first()))
+}
+
+/// Returns a chart as SVG, with what its reader needs in order to judge and to repeat it.
+pub(super) fn signed(study: &Study<'_>, mut chart: Chart) -> String {
+    if let Some(scope) = blind_spots::scope(study).filter(|it| !chart.title.contains(it)) {
+        chart.caption = tr!("{} {scope}", "{}{scope}", chart.caption);
+    }
+    chart.svg_with_footer(&Origin::of(study).with_command())
 }
 
 pub(super) fn main_chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
@@ -108,7 +117,7 @@ fn histogram(study: &Study<'_>, row: &Row, title: String) -> Chart {
 
 pub(super) fn axis(study: &Study<'_>, row: &Row) -> Axis {
     let title = if row.metric == Metric::FailedShare && row.role == Role::Harm {
-        tr!("Requests that failed or hung", "失败或挂起的请求")
+        tr!("Requests that failed, hung or were lost", "失败、挂起或丢失的请求")
     } else {
         capitalised(&scorecard::label(study, row))
     };

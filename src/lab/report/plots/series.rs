@@ -72,7 +72,7 @@ impl Series {
     ) -> Series {
         let axis = Axis { title: capitalised(&study.label(metric)), scale: Scale::Number };
         let mut series =
-            Series::new(axis, tr!("from the mean downtime", "按平均不可用时长计算"), None);
+            Series::new(axis, tr!("from the mean outage", "按平均不可用时长计算"), None);
         for side in row.measured() {
             let count = availability::incidents(side, allowed).unwrap_or(0.0);
             if count.is_finite() {

@@ -6,10 +6,11 @@
 
 use super::finding::{JUMP, PairCounts, SIZEABLE};
 use super::{Amount, Finding, Row, Side, Strength};
-use crate::lab::bounds::NOTICEABLE;
 
 /// The number of upper groups that get a test.
 const MAX_LEVELS: usize = 2;
+/// No sign test passes with fewer pairs, so they cannot show that two sides are the same either.
+pub(crate) const MIN_PAIRS: usize = 6;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
@@ -33,8 +34,14 @@ impl Row {
             return None;
         }
         let Some(finding) = self.difference(first, side) else {
-            let is_open = pairs.iter().any(|(a, b)| self.cannot_be_ranked(a, b));
-            return Some(if is_open { Verdict::CannotTell(None) } else { Verdict::Same });
+            let is_final = |(a, b): &(Amount, Amount)| a.is_final && b.is_final;
+            return Some(if !pairs.iter().all(is_final) {
+                Verdict::CannotTell(None)
+            } else if pairs.len() < MIN_PAIRS {
+                Verdict::CannotTell(Some(MIN_PAIRS))
+            } else {
+                Verdict::Same
+            });
         };
         if finding.strength < Strength::Shown {
             return Some(Verdict::CannotTell(Some(finding.trials_to_tell())));
@@ -47,16 +54,18 @@ impl Row {
         })
     }
 
-    /// Returns the finding that matters most: the highest one that is at least suspected, with the
-    /// strength of the best test that points the same way. `None` if the sides are the same.
+    /// Returns the finding that matters most. `None` if the sides are the same.
     pub fn difference<'a>(&'a self, a: &'a Side, b: &'a Side) -> Option<Finding<'a>> {
         let findings = self.findings(a, b);
-        let Some(first) = findings.iter().find(|it| it.strength >= Strength::Suspected) else {
-            let seen = findings.iter().find(|it| it.strength == Strength::Seen);
-            return seen.or(findings.last()).copied();
-        };
-        let agreeing = findings.iter().filter(|it| it.high.variant == first.high.variant);
-        Some(Finding { strength: agreeing.map(|it| it.strength).max()?, ..*first })
+        let seen = findings.iter().find(|it| it.strength >= Strength::Seen);
+        first_decisive(&findings).or(seen.or(findings.last()).copied())
+    }
+
+    /// Returns the decisive finding in which the variant `high` is above `low`, if there is one.
+    pub fn excess(&self, high: usize, low: usize) -> Option<Finding<'_>> {
+        let mut findings = self.findings(&self.sides[low], &self.sides[high]);
+        findings.retain(|finding| finding.high.variant == high);
+        first_decisive(&findings)
     }
 
     /// Returns the result of each test in which the sides differ, from the highest level down.
@@ -71,7 +80,7 @@ impl Row {
             let rise_of_a = self.mean_rise(&pairs);
             let rise = if overall.high.variant == a.variant { rise_of_a } else { -rise_of_a };
             // A sign test ignores sizes, so with many trials it passes for a tiny difference too.
-            let is_tiny = rise < NOTICEABLE;
+            let is_tiny = rise < self.tolerance();
             if !is_tiny {
                 findings.push(overall);
             } else if overall.strength != Strength::Shown {
@@ -131,16 +140,7 @@ impl Row {
     }
 
     fn is_noticeable(&self, high: f64, low: f64) -> bool {
-        high > low * (1.0 + NOTICEABLE) + self.resolution()
-    }
-
-    /// Returns whether two values differ, but the lower one comes from a trial that was not over.
-    fn cannot_be_ranked(&self, a: &Amount, b: &Amount) -> bool {
-        let only_seems_higher = |high: &Amount, low: &Amount| {
-            self.is_noticeable(self.weight(high), self.weight(low))
-                && !self.exceeds(high, low, None)
-        };
-        only_seems_higher(a, b) || only_seems_higher(b, a)
+        high > low * (1.0 + self.tolerance()) + self.resolution()
     }
 
     /// Returns by which share the first of a pair is higher on average, in the pairs that have the
@@ -172,4 +172,11 @@ fn pairs(a: &Side, b: &Side) -> Vec<(Amount, Amount)> {
         Some((*amount, b.trials[index]))
     };
     a.trials.iter().filter_map(pair).collect()
+}
+
+/// Returns the first decisive finding, with the strength of the best test that points the same way.
+fn first_decisive<'a>(findings: &[Finding<'a>]) -> Option<Finding<'a>> {
+    let first = findings.iter().find(|finding| finding.is_decisive())?;
+    let agreeing = findings.iter().filter(|it| it.high.variant == first.high.variant);
+    Some(Finding { strength: agreeing.map(|it| it.strength).max()?, ..*first })
 }

@@ -68,18 +68,29 @@ impl PairCounts {
 }
 
 impl Finding<'_> {
-    pub fn favours_baseline(&self) -> bool {
-        self.low.variant == self.row.baseline().variant
+    /// Returns whether the finding counts in a ranking and in the gate: it has passed its test, or
+    /// nothing speaks against it and only more trials are missing.
+    pub fn is_decisive(&self) -> bool {
+        let Finding { row, low, level, pairs, strength, .. } = *self;
+        let is_low_spared = row.reaching(low, level.unwrap_or(f64::MIN_POSITIVE)).len() == 0;
+        match strength {
+            Strength::Shown => true,
+            _ if row.metric.is_fatal() => {
+                is_low_spared || pairs.losses == 0 && pairs.wins >= ONE_SIDED
+            }
+            Strength::Suspected => is_low_spared || pairs.wins == pairs.all && self.is_sizeable(),
+            Strength::Seen | Strength::Chance => false,
+        }
+    }
+
+    /// Returns whether it is worth more trials, if it is not shown yet.
+    pub fn is_notable(&self) -> bool {
+        self.is_decisive() || self.strength >= Strength::Seen && self.is_sizeable()
     }
 
     /// Returns whether the row has other variants besides these two.
     pub fn has_many_sides(&self) -> bool {
         self.row.measured().count() > 2
-    }
-
-    /// Returns whether the harm is at least twice as large on the high side.
-    pub fn is_large(&self) -> bool {
-        self.level.is_some() || self.high.mean() >= JUMP * self.low.mean()
     }
 
     /// Returns whether the difference matters in itself, like half a second of downtime or five
@@ -95,11 +106,6 @@ impl Finding<'_> {
             f64::max(size(high.typical()) - size(low.typical()), high.mean() - low.mean())
         };
         difference >= SIZEABLE * row.resolution()
-    }
-
-    /// Returns whether chance alone would rarely give such a difference in one row.
-    pub fn is_probable(&self) -> bool {
-        sign_test(self.pairs.wins, self.pairs.losses) <= SUSPICION
     }
 
     /// Returns a round number of trials that would show the difference, if it is real and as large

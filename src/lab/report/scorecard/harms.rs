@@ -16,22 +16,22 @@ const MAX_CLIENTS: usize = 6;
 /// Returns the metrics that measure harms, the worst first.
 pub(super) fn harms(cases: &[Case<'_>], trials: &[&Metrics]) -> Vec<Metric> {
     let has_downtime = trials.iter().all(|trial| metric::has_account(trial));
-    let has_writers = trials.iter().any(|trial| Metric::Lost.is_in(trial));
+
     let mut metrics = Vec::new();
     for kind in HarmKind::ALL {
         metrics.extend(match kind {
             HarmKind::NoRecovery => vec![Metric::NoRecovery],
-            HarmKind::LostWrites if has_writers => vec![Metric::DataWiped, Metric::Lost],
-            // Without a client, only the second master shows that writes would be lost.
-            HarmKind::LostWrites => vec![Metric::TwoMasters],
+            HarmKind::LostData => vec![Metric::DataWiped, Metric::KeysLost],
+            HarmKind::LostWrites => vec![Metric::Lost, Metric::TwoMasters],
             HarmKind::Downtime if has_downtime => vec![Metric::Downtime],
             HarmKind::Downtime => vec![Metric::FirstFailover],
             HarmKind::StuckClient => {
                 [gaps(cases), vec![Metric::FailedShare, Metric::StaleReads]].concat()
             }
             HarmKind::OutOfSync => vec![Metric::TimeToSync],
-            // The share of failed requests has this.
-            HarmKind::Slots => Vec::new(),
+            HarmKind::Failovers => vec![Metric::NeedlessFailover],
+            // The share of failed requests has the first, and the second is a cost.
+            HarmKind::Slots | HarmKind::Latency => Vec::new(),
         });
     }
     metrics
@@ -74,9 +74,15 @@ pub(super) fn row(case: &Case<'_>, metric: &Metric, role: Role) -> Row {
         let amount = |row: &TrialRow| {
             let value = if role == Role::Harm { harm(row, metric) } else { row.value(metric) };
             let never_recovers = metric::never_recovers(&row.metrics);
-            Some(Amount { trial: row.trial, value: value?, never_recovers })
+            let is_final = value?.exact().is_some() && metric::has_recovered(&row.metrics);
+            Some(Amount { trial: row.trial, value: value?, never_recovers, is_final })
         };
-        sides.push(Side { variant, point, trials: rows.iter().filter_map(amount).collect() });
+        sides.push(Side {
+            variant,
+            point,
+            trials: rows.iter().filter_map(amount).collect(),
+            has_run: !rows.is_empty(),
+        });
     }
     Row { metric: metric.clone(), role, fault: case.fault, sides, significance: SIGNIFICANCE }
 }
@@ -85,29 +91,40 @@ pub(super) fn row(case: &Case<'_>, metric: &Metric, role: Role) -> Row {
 pub(super) fn is_harm_in(case: &Case<'_>, metric: &Metric) -> bool {
     let mut trials = case.variants.iter().flat_map(|(_, rows)| *rows);
     match metric {
+        // The row of wiped data says it better.
+        Metric::KeysLost => !trials.any(|row| Metric::MastersWiped.is_positive(&row.metrics)),
+        // A second master shows that other clients than these would have lost writes.
+        Metric::TwoMasters => {
+            case.fault.is_none() && !trials.any(|row| Metric::Lost.is_positive(&row.metrics))
+        }
+        Metric::NeedlessFailover => case.fault.is_some_and(|fault| fault.is_brief),
         // A client that rarely writes has long gaps.
         Metric::Gap | Metric::GapOf(_) => trials.any(has_trouble),
         // Every restart needs a short synchronisation.
-        Metric::TimeToSync => trials.any(|row| {
-            harm(row, metric).is_some_and(|time| time.low() >= NOTABLE_GAP.as_ms() as f64)
+        Metric::TimeToSync => case.variants.iter().any(|(_, rows)| {
+            let times = rows.iter().filter_map(|row| harm(row, metric));
+            let long = times.filter(|time| time.low() >= NOTABLE_GAP.as_ms() as f64).count();
+            // Among the many restarts of a review, a few are always slow.
+            long > if case.fault.is_some() { rows.len() / 2 } else { 0 }
         }),
         _ => true,
     }
 }
 
 fn has_trouble(row: &TrialRow) -> bool {
-    let troubles = [Metric::Outages, Metric::Failovers, Metric::FailedShare];
+    let troubles = [Metric::Outages, Metric::Failovers, Metric::FailedShare, Metric::Lost];
     troubles.iter().any(|trouble| trouble.is_positive(&row.metrics))
         || metric::family(&row.metrics, Metric::Stuck).next().is_some()
         || metric::never_recovers(&row.metrics)
 }
 
-/// Returns the share of the writes that still wait for their reply at the end of a trial.
-fn unanswered_share(metrics: &Metrics) -> f64 {
+/// Returns the share of the writes that were lost, or still wait for their reply at the end.
+fn futile_share(metrics: &Metrics) -> f64 {
     let count = |metric: Metric| metric.get(metrics).unwrap_or(0.0);
     let ended = [Metric::WritesAcked, Metric::WritesRefused, Metric::WritesUnknown];
     let sent = count(Metric::WritesSent);
-    (sent - ended.map(count).iter().sum::<f64>()).max(0.0) / sent.max(1.0)
+    let unanswered = (sent - ended.map(count).iter().sum::<f64>()).max(0.0);
+    (unanswered + count(Metric::Lost)) / sent.max(1.0)
 }
 
 /// Returns the harm that a metric measures in a trial.
@@ -117,9 +134,12 @@ fn harm(row: &TrialRow, metric: &Metric) -> Option<Value> {
         (Metric::TimeToSync, Some(_)) if !Metric::FullSyncs.is_positive(&row.metrics) => {
             Some(Value::Exact(0.0))
         }
+        (Metric::TimeToSync, Some(Value::Exact(time))) => {
+            Some(Value::Exact(Metric::TimeToFullSync.get(&row.metrics).unwrap_or(time)))
+        }
         // Some libraries never give up, so their requests hang and do not fail.
         (Metric::FailedShare, Some(share)) if has_trouble(row) => {
-            Some(Value::Exact((share.low() + unanswered_share(&row.metrics)).min(1.0)))
+            Some(Value::Exact((share.low() + futile_share(&row.metrics)).min(1.0)))
         }
         (Metric::FirstFailover, None) => Some(Value::Exact(0.0)),
         (_, value) => value,

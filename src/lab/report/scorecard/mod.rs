@@ -5,21 +5,19 @@ mod comparison;
 mod finding;
 mod harms;
 mod ranking;
+mod review;
 mod row;
-mod selection;
 mod sheet;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
-
 use super::rows::TrialRow;
 use crate::lab::metric::Metric;
-use crate::scenario::faults::StandardFault;
-pub(crate) use comparison::Verdict;
+use crate::rerun::drills::StandardFault;
+pub(crate) use comparison::{MIN_PAIRS, Verdict};
 pub(crate) use finding::{Finding, Strength};
 use harms::{figures, harms, is_harm_in, row};
-pub(super) use ranking::{Ranking, TradeOff, agreeing, rank};
+pub(super) use ranking::{Ranking, TradeOff, rank};
 pub(crate) use row::{Amount, Role, Row, Side};
 pub(super) use sheet::{label, sheet, verdict_legend};
 
@@ -47,10 +45,10 @@ impl Scorecard {
         let harms = harms(cases, &trials).into_iter().map(|metric| (metric, Role::Harm));
         let figures = figures(&trials).into_iter().map(|metric| (metric, Role::Figure));
         let mut rows: Vec<Row> = Vec::new();
-        let mut known = BTreeSet::new();
+
         let costs = [Metric::ReshardTime, Metric::LatencyMedian].map(|metric| (metric, Role::Cost));
         for (metric, role) in asked.chain(harms).chain(costs).chain(figures) {
-            if known.insert(metric.clone()) {
+            if rows.iter().all(|row| row.metric != metric) {
                 rows.extend(rows_by_fault(cases, &metric, role));
             }
         }
@@ -67,10 +65,9 @@ impl Scorecard {
         self.rows.iter().filter(|row| row.role == Role::Harm && row.has_occurred()).collect()
     }
 
-    /// Returns the harms and costs that some trial has.
-    pub fn burdens(&self) -> Vec<&Row> {
-        let is_burden = |row: &&Row| matches!(row.role, Role::Harm | Role::Cost);
-        self.rows.iter().filter(is_burden).filter(|row| row.has_occurred()).collect()
+    /// Returns the rows in which less is better, and that some trial has.
+    pub fn judged(&self) -> Vec<&Row> {
+        self.rows.iter().filter(|row| row.is_judged() && row.has_occurred()).collect()
     }
 
     /// Returns the rows of a metric, one for each fault.
@@ -79,12 +76,10 @@ impl Scorecard {
         self.rows.iter().filter(|row| row.metric == metric).collect()
     }
 
-    /// Returns the first harm in which a variant is worse than the first one, with this strength.
-    pub fn first_worse(&self, strength: Strength) -> Option<Finding<'_>> {
-        let rows = self.rows.iter().filter(|row| row.is_judged());
-        let mut all =
-            rows.flat_map(|row| row.measured().flat_map(|it| row.difference(row.baseline(), it)));
-        all.find(|finding| finding.favours_baseline() && finding.strength == strength)
+    /// Returns the worst harm of the first variant that is worse in any than the baseline.
+    pub fn first_worse(&self) -> Option<Finding<'_>> {
+        let rows = self.judged();
+        (1..rows.first()?.sides.len()).find_map(|variant| ranking::worst_excess(&rows, variant, 0))
     }
 }
 
@@ -92,7 +87,7 @@ impl Scorecard {
 fn rows_by_fault(cases: &[Case<'_>], metric: &Metric, role: Role) -> Vec<Row> {
     let cases = cases.iter().filter(|case| role != Role::Harm || is_harm_in(case, metric));
     let mut rows = Vec::from_iter(cases.map(|case| row(case, metric, role)));
-    if role != Role::Asked && *metric != Metric::Downtime {
+    if role != Role::Asked && !matches!(metric, Metric::Downtime | Metric::FirstFailover) {
         rows.retain(|row| row.measured().next().is_some());
     }
     if role == Role::Figure {

@@ -1,8 +1,9 @@
 //! One metric in all variants.
 
-use crate::lab::bounds::{Sample, Value};
+use crate::lab::bounds::{NOTICEABLE, Sample, Value};
 use crate::lab::metric::Metric;
-use crate::scenario::faults::StandardFault;
+use crate::rerun::drills::StandardFault;
+use crate::rerun::{BlindSpot, Evidence};
 
 pub(crate) struct Row {
     pub metric: Metric,
@@ -33,6 +34,8 @@ pub(crate) struct Side {
     pub point: usize,
     /// In the order of their seeds.
     pub trials: Vec<Amount>,
+    /// Whether the variant has any trials, with or without the metric.
+    pub has_run: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -40,9 +43,27 @@ pub(crate) struct Amount {
     pub trial: u64,
     pub value: Value,
     pub never_recovers: bool,
+    /// Whether the trial had recovered, and the value is exact. Only then can no more harm follow.
+    pub is_final: bool,
 }
 
 impl Side {
+    /// Returns the values above zero, or why there are none.
+    pub fn evidence(&self) -> Evidence<Sample> {
+        let harmed = self.harmed();
+        if harmed.len() > 0 {
+            Evidence::Seen(harmed)
+        } else if !self.has_run {
+            Evidence::NotMeasured(BlindSpot::NotRun)
+        } else if self.trials.is_empty() {
+            Evidence::NotMeasured(BlindSpot::NoWriter)
+        } else if !self.trials.iter().all(|amount| amount.is_final) {
+            Evidence::NotMeasured(BlindSpot::EndedEarly)
+        } else {
+            Evidence::Absent
+        }
+    }
+
     pub fn sample(&self) -> Sample {
         self.trials.iter().map(|amount| amount.value).collect()
     }
@@ -99,7 +120,10 @@ impl Row {
     }
 
     pub fn is_about_losses(&self) -> bool {
-        matches!(self.metric, Metric::DataWiped | Metric::Lost | Metric::LostOf(_))
+        matches!(
+            self.metric,
+            Metric::DataWiped | Metric::KeysLost | Metric::Lost | Metric::LostOf(_)
+        )
     }
 
     /// Returns the sides that have trials.
@@ -125,6 +149,12 @@ impl Row {
             matches!(self.metric, Metric::Downtime | Metric::Outage | Metric::FirstFailover);
         let is_endless = is_downtime && amount.never_recovers && amount.value.exact().is_none();
         if is_endless { f64::INFINITY } else { amount.value.low() }
+    }
+
+    /// Returns the share by which two values may differ, and still be the same.
+    pub(super) fn tolerance(&self) -> f64 {
+        // A drill ends when it has recovered, and a shorter run has a higher share of failures.
+        if self.metric == Metric::FailedShare && self.fault.is_some() { 0.25 } else { NOTICEABLE }
     }
 
     /// Returns the smallest difference that counts as one, in the metric's unit (ms for times).

@@ -1,15 +1,15 @@
 //! The scorecard as a table.
 
-use super::selection::{is_listed, is_listed_under, is_needed, telling_rows};
-use super::{Role, Row, Side, Verdict};
+use super::{Role, Row, Side, Strength, Verdict, rank, review};
 use crate::base::tr;
 use crate::lab::metric::Metric;
 use crate::lab::report::conclusion::Conclusion;
 use crate::lab::report::sheets::{Sheet, usual_phases};
 use crate::lab::report::spark::{Glyphs, spark};
-use crate::lab::report::{Scale, study::Study};
+use crate::lab::report::{Scale, blind_spots, study::Study, verdict::trials};
 use crate::lab::{bounds::Value, stats::quantile};
-use crate::report::{Tone, grouped, percent};
+use crate::report::{Tone, percent};
+use crate::rerun::Evidence;
 use crate::trace::phase::Phase;
 
 /// The width of the picture of a distribution.
@@ -40,17 +40,18 @@ struct Line {
 }
 
 /// Returns the scorecard with about `most` lines at most. The rows that the conclusion cites are
-/// always there. A review has a row for each fault, and without a limit all of its harms.
+/// always there.
 pub(crate) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, most: Option<usize>) -> Sheet {
+    if !study.faults.is_empty() {
+        return review::sheet(study, conclusion, most.is_none());
+    }
     let mut labels = vec![String::new()];
     if study.is_comparison() {
         labels.push(String::new());
     }
     let numbers = vec![tr!("trials", "试验"), tr!("typical", "典型"), tr!("worst", "最差")];
     let mut sheet = Sheet::new(labels, numbers);
-    let lines = if !study.faults.is_empty() {
-        review_lines(study, conclusion, most.is_none())
-    } else if study.is_comparison() {
+    let lines = if study.is_comparison() {
         let (lines, omitted) = comparison_lines(study, conclusion, most.unwrap_or(usize::MAX));
         sheet.omitted = omitted;
         lines
@@ -69,8 +70,11 @@ pub(crate) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, most: Option
 
 /// Says how to read the verdicts, if there are any.
 pub(crate) fn verdict_legend(study: &Study<'_>, sheet: &Sheet) -> Option<String> {
-    if !study.is_comparison() {
+    if !study.is_comparison() || sheet.rows.is_empty() {
         return None;
+    }
+    if !study.faults.is_empty() {
+        return Some(tr!("Figures are medians, or counts of trials.", "数字是中位数或试验次数。"));
     }
     let keys = study.variant_keys();
     let mut legend = if keys.len() > 1 {
@@ -83,12 +87,6 @@ pub(crate) fn verdict_legend(study: &Study<'_>, sheet: &Sheet) -> Option<String>
         let first = study.name_in_sentence(0);
         tr!("Verdicts compare with {first}.", "结论都是与 {first} 相比。")
     };
-    if sheet.remarks.iter().any(|(tone, _)| *tone == Tone::Warning) {
-        legend = tr!(
-            "{legend} In brackets: the trials that would tell.",
-            "{legend}括号内是得出结论所需的试验次数。"
-        );
-    }
     let mut sides = study.scorecard.rows.iter().flat_map(|row| &row.sides);
     if sides.any(|side| (1..side.trials.len()).contains(&side.never_recovered())) {
         legend = tr!(
@@ -96,26 +94,21 @@ pub(crate) fn verdict_legend(study: &Study<'_>, sheet: &Sheet) -> Option<String>
             "{legend}典型值只统计恢复了的试验。"
         );
     }
-    if !study.has_metric(&Metric::Lost) && study.asked_metrics.is_empty() {
-        legend = tr!(
-            "{legend} Lost writes and failed requests need a [[client]].",
-            "{legend}要测量丢失的写入和失败的请求，需要添加 [[client]]。"
-        );
-    }
     Some(legend)
 }
 
-fn verdict_cell(verdict: Verdict) -> (Tone, String) {
-    match verdict {
-        Verdict::Better => (Tone::Good, tr!("better", "更好")),
-        Verdict::Worse => (Tone::Bad, tr!("worse", "更差")),
-        Verdict::Lower => (Tone::Plain, tr!("lower", "更低")),
-        Verdict::Higher => (Tone::Plain, tr!("higher", "更高")),
-        Verdict::Same => (Tone::Dim, tr!("same", "相同")),
-        Verdict::CannotTell(None) => (Tone::Dim, tr!("cannot tell", "无法判断")),
-        Verdict::CannotTell(Some(trials)) => {
-            (Tone::Warning, tr!("cannot tell ({})", "无法判断（{}）", grouped(trials)))
+/// Says how a side compares with the first one, unless chance explains the difference well.
+pub(super) fn verdict_cell(row: &Row, side: &Side) -> (Tone, String) {
+    let is_suspected = || row.difference(row.baseline(), side).is_some_and(|it| it.is_notable());
+    match row.verdict(side) {
+        Some(Verdict::Better) => (Tone::Good, tr!("better", "更好")),
+        Some(Verdict::Worse) => (Tone::Bad, tr!("worse", "更差")),
+        Some(Verdict::Lower) => (Tone::Plain, tr!("lower", "更低")),
+        Some(Verdict::Higher) => (Tone::Plain, tr!("higher", "更高")),
+        Some(Verdict::CannotTell(Some(count))) if row.is_judged() && is_suspected() => {
+            (Tone::Warning, tr!("needs {}", "需要 {}", trials(count)))
         }
+        _ => Default::default(),
     }
 }
 
@@ -125,19 +118,24 @@ pub(crate) fn label(study: &Study<'_>, row: &Row) -> String {
         (Metric::NoRecovery, _) => tr!("never recovers", "始终未恢复"),
         (Metric::DataWiped, _) => tr!("data wiped", "数据被清空"),
         (Metric::TwoMasters, Role::Harm | Role::Figure) => tr!("two masters", "双主"),
-        (Metric::FailedShare, Role::Harm) => tr!("failed or hung", "失败或挂起"),
+        (Metric::FailedShare, Role::Harm) => tr!("failed requests", "失败的请求"),
+        (Metric::NeedlessFailover, _) => tr!("needless failover", "不必要的故障转移"),
+        (Metric::Downtime, _) if !study.asked_metrics.contains(&Metric::Outage) => {
+            Metric::Outage.label()
+        }
         (Metric::TimeToSync, Role::Harm) => tr!("full resync", "全量同步"),
         (metric, _) => study.label(metric),
     }
 }
 
 fn figures(row: &Row, side: &Side) -> FigureCells {
-    let harmed = side.harmed();
-    if side.trials.is_empty() {
-        return FigureCells::only_share("-".into());
-    }
+    let harmed = match side.evidence() {
+        Evidence::Seen(harmed) => harmed,
+        Evidence::Absent => return FigureCells::only_share(percent(0, 1)),
+        Evidence::NotMeasured(spot) => return FigureCells::only_share(blind_spots::cell(spot)),
+    };
     let share = percent(harmed.len() as u64, side.trials.len() as u64);
-    if row.metric.is_flag() || harmed.len() == 0 {
+    if row.metric.is_flag() {
         return FigureCells::only_share(share);
     }
     let scale = row.metric.scale();
@@ -147,30 +145,48 @@ fn figures(row: &Row, side: &Side) -> FigureCells {
 /// Returns a line for each variant, or one for all if their figures are the same.
 fn lines_of(study: &Study<'_>, row: &Row) -> Vec<Line> {
     let first = figures(row, row.baseline());
-    let is_same = |side: &Side| {
-        figures(row, side) == first && row.verdict(side).is_none_or(|it| it == Verdict::Same)
-    };
+    let is_same =
+        |side: &Side| figures(row, side) == first && row.difference(row.baseline(), side).is_none();
     if row.sides.iter().all(is_same) {
-        return vec![common_line(label(study, row), first)];
+        let variant = Some(tr!("all", "全部"));
+        return vec![Line {
+            label: label(study, row),
+            variant,
+            figures: first,
+            remark: Default::default(),
+        }];
     }
-    variant_lines(study, row, &[label(study, row)])
-}
-
-fn common_line(label: String, figures: FigureCells) -> Line {
-    Line {
-        label, variant: Some(tr!("all", "全部")), figures, remark: verdict_cell(Verdict::Same)
-    }
-}
-
-/// Returns a line for each variant. The lines of the heading run down the first column.
-fn variant_lines(study: &Study<'_>, row: &Row, heading: &[String]) -> Vec<Line> {
     let line = |side: &Side| Line {
-        label: heading.get(side.variant).cloned().unwrap_or_default(),
+        label: if side.variant == 0 { label(study, row) } else { String::new() },
         variant: Some(study.variant_label(side.point)),
         figures: figures(row, side),
-        remark: row.verdict(side).map(verdict_cell).unwrap_or_default(),
+        remark: verdict_cell(row, side),
     };
     row.sides.iter().map(line).collect()
+}
+
+/// Returns whether a row is listed however little room there is.
+fn is_needed(conclusion: &Conclusion<'_>, row: &Row) -> bool {
+    row.role == Role::Asked || conclusion.cites(row) && row.has_occurred()
+}
+
+fn is_listed(study: &Study<'_>, conclusion: &Conclusion<'_>, row: &Row) -> bool {
+    if is_needed(conclusion, row) {
+        return true;
+    }
+    if !study.asked_metrics.is_empty() {
+        return false;
+    }
+    match (&row.metric, row.role) {
+        (Metric::FullSyncs, _) if !study.scorecard.rows_of(&Metric::TimeToSync).is_empty() => false,
+        (_, Role::Cost | Role::Figure) if study.is_comparison() => {
+            rank(&[row]).is_some_and(|it| it.lead.strength == Strength::Shown)
+        }
+        (Metric::LatencyMedian, _) => !study.has_occurred(&study.downtime),
+        // A single one only retells the scenario.
+        (Metric::Failovers | Metric::FullSyncs, _) => row.baseline().mean() != 1.0,
+        _ => row.has_occurred(),
+    }
 }
 
 /// Returns the lines that fit, and the number of those that do not.
@@ -199,27 +215,6 @@ fn comparison_lines(
         lines.extend(block);
     }
     (lines, omitted)
-}
-
-fn review_lines(study: &Study<'_>, conclusion: &Conclusion<'_>, is_whole: bool) -> Vec<Line> {
-    let mut lines = Vec::new();
-    for fault in &study.faults {
-        let mut rows = Vec::from_iter(&study.scorecard.rows);
-        rows.retain(|row| is_listed_under(fault, conclusion, row));
-        if rows.is_empty() {
-            let no_harm = FigureCells::only_share(percent(0, 1));
-            lines.push(common_line(fault.text.to_string(), no_harm));
-            continue;
-        }
-        if !is_whole {
-            rows = telling_rows(&rows, conclusion);
-        }
-        for row in rows {
-            let heading = [fault.text.to_string(), format!("  {}", label(study, row))];
-            lines.extend(variant_lines(study, row, &heading));
-        }
-    }
-    lines
 }
 
 /// Lists the harms of an experiment without sweeps, with the parts that they consist of.

@@ -99,7 +99,7 @@ fn is_called_different(scorecard: &Scorecard) -> bool {
 
 /// Returns the metric that leads, and the variant that is worse in it.
 fn lead(scorecard: &Scorecard) -> Option<(Metric, usize)> {
-    let Ranking { lead, .. } = rank(&scorecard.burdens())?;
+    let Ranking { lead, .. } = rank(&scorecard.judged())?;
     Some((lead.row.metric.clone(), lead.high.variant))
 }
 
@@ -187,20 +187,11 @@ fn the_best_of_several_variants_is_found_harm_by_harm_and_its_price_is_named() {
     let slow = Truth { downtime: 20_000.0, ..CALM };
     let variants = [Truth { heavy_loss: 0.5, ..fast }, slow, CALM];
     let scorecard = experiment(&variants, 60, &mut Rng::named(1, "best"));
-    let ranking = rank(&scorecard.burdens()).expect("a difference");
-    assert_eq!((&ranking.best[..], ranking.is_shown), (&[2][..], true));
+    let ranking = rank(&scorecard.judged()).expect("a difference");
+    assert_eq!(ranking.best, [2]);
     assert_eq!((&ranking.lead.row.metric, ranking.lead.high.variant), (&Metric::Lost, 0));
     let price = scorecard.trade_off(&ranking).expect("a trade-off").price;
     assert_eq!((&price.row.metric, price.low.variant), (&Metric::Downtime, 0));
-}
-
-#[test]
-fn a_few_lost_writes_do_not_hide_a_much_longer_outage_of_the_same_side() {
-    let harmful = Truth { light_loss: 0.9, downtime: 60_000.0, ..CALM };
-    let scorecard = experiment(&[CALM, harmful], 20, &mut Rng::named(1, "two gains"));
-    let Ranking { lead, .. } = rank(&scorecard.burdens()).expect("a difference");
-    let second = scorecard.further_gain(&lead).expect("another difference");
-    assert_eq!([&lead.row.metric, &second.row.metric], [&Metric::Lost, &Metric::Downtime]);
 }
 
 /// Compares variants whose trials are all alike.
@@ -216,7 +207,7 @@ fn steady<const N: usize>(variants: [&[(Metric, f64)]; N]) -> Scorecard {
 }
 
 fn price(scorecard: &Scorecard) -> Option<Metric> {
-    Some(scorecard.trade_off(&rank(&scorecard.burdens())?)?.price.row.metric.clone())
+    Some(scorecard.trade_off(&rank(&scorecard.judged())?)?.price.row.metric.clone())
 }
 
 #[test]
@@ -253,7 +244,7 @@ fn a_trade_off_has_two_variants_so_that_no_third_one_seems_free_of_both_harms() 
         &[(Metric::Lost, 16.0), (Metric::LatencyMedian, 0.5)],
         &[(Metric::Lost, 0.0), (Metric::LatencyMedian, 17.0)],
     ]);
-    let ranking = rank(&scorecard.burdens()).expect("a difference");
+    let ranking = rank(&scorecard.judged()).expect("a difference");
     let TradeOff { gain, price } = scorecard.trade_off(&ranking).expect("a trade-off");
     let sides = [gain.high, gain.low, price.high, price.low];
     assert_eq!(sides.map(|side| side.variant), [1, 2, 2, 1]);
@@ -277,6 +268,22 @@ fn requests_that_hang_are_no_better_than_those_that_fail() {
     let hanging = [(Metric::WritesAcked, 960.0), (Metric::FailedShare, 0.0)];
     let scorecard = steady([&[&sent[..], &failing].concat(), &[&sent[..], &hanging].concat()]);
     assert_eq!(lead(&scorecard), Some((Metric::FailedShare, 1)));
+}
+
+#[test]
+fn a_lost_write_is_no_better_than_a_failed_one() {
+    let trial = |failed: f64, lost| {
+        [
+            (Metric::WritesSent, 1000.0),
+            (Metric::WritesAcked, 1000.0 - failed),
+            (Metric::WritesRefused, failed),
+            (Metric::FailedShare, failed / 1000.0),
+            (Metric::Lost, lost),
+        ]
+    };
+    let scorecard = steady([&trial(710.0, 90.0), &trial(770.0, 30.0)]);
+    assert_eq!(lead(&scorecard), Some((Metric::Lost, 0)));
+    assert_eq!(price(&scorecard), None);
 }
 
 #[test]

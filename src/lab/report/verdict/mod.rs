@@ -6,14 +6,15 @@ mod failures;
 
 use std::collections::BTreeMap;
 
-use super::phrases::{LowSide, contrast};
+use super::phrases::contrast;
 use super::rows::TrialRow;
-use super::{scorecard::Strength, study::Study};
+use super::{blind_spots, study::Study};
 use crate::base::tr;
 use crate::check::recovery::RunLength;
 use crate::lab::experiment::{SCENARIO, SERVER};
 use crate::lab::metric::{self, Metric, Unsettled};
 use crate::report::{counted, grouped};
+use crate::rerun::BlindSpot;
 use crate::scenario::faults::FAULT;
 pub(super) use clients::client_remark;
 pub(crate) use failures::Failures;
@@ -52,6 +53,10 @@ pub(crate) fn recovery_warning(open: usize, all: &str, length: RunLength) -> Opt
 
 /// Says how many trials did not recover, and what has not settled in those that serve writes.
 pub(crate) fn warnings(study: &Study<'_>) -> Vec<String> {
+    // A review has a row for the trials that did not recover, and no `end` to change.
+    if !study.faults.is_empty() {
+        return Vec::new();
+    }
     let all = trials(study.results.rows.len());
     let mut warnings = Vec::from_iter(outage_warning(study, &all));
     for unsettled in Unsettled::ALL {
@@ -61,10 +66,8 @@ pub(crate) fn warnings(study: &Study<'_>) -> Vec<String> {
             let count = grouped(count);
             let what = unsettled.text();
             warnings.push(tr!(
-                "{count} of {all} ended with writes served, but {what}. Their outage is exact, and \
-                 figures with ≥ are lower bounds.",
-                "{all}中有 {count} 次结束时可以写入，但{what}。它们的不可用时间是准确的，\
-                 带 ≥ 的数字只是下界。"
+                "{count} of {all} ended with writes served, but {what}.",
+                "{all}中有 {count} 次结束时可以写入，但{what}。"
             ));
         }
     }
@@ -121,24 +124,17 @@ fn is_without_effect(study: &Study<'_>, sweep: usize) -> bool {
             }
         }
     }
-    first_rows.len() < study.results.rows.len() && study.results.stopped_at().is_none()
+    let is_cut_short = |spot: &BlindSpot| matches!(spot, BlindSpot::NotRun | BlindSpot::EndedEarly);
+    first_rows.len() < study.results.rows.len() && !study.blind_spots.iter().any(is_cut_short)
 }
 
-/// Says why `--fail-if-worse` fails, if it does.
-pub(crate) fn worse_variant(study: &Study<'_>) -> Option<String> {
-    let contrast = contrast(study, &study.scorecard.first_worse(Strength::Shown)?, LowSide::Named);
-    Some(tr!("--fail-if-worse fails: {contrast}", "--fail-if-worse 未通过：{contrast}"))
-}
-
-/// Says that `--fail-if-worse` may only pass for lack of trials, if so.
-pub(crate) fn suspected_variant(study: &Study<'_>) -> Option<String> {
-    let finding = study.scorecard.first_worse(Strength::Suspected)?;
-    let contrast = contrast(study, &finding, LowSide::Named);
-    let needed = trials(finding.trials_to_tell());
-    Some(tr!(
-        "--fail-if-worse passes, but {contrast}. {needed} would tell whether that is chance",
-        "--fail-if-worse 已通过，但{contrast}。需要 {needed}才能判断这是否出于偶然"
-    ))
+/// Says why `--fail-if-worse` fails, if it does. It only passes on evidence.
+pub(crate) fn objection(study: &Study<'_>) -> Option<String> {
+    let reason = match study.scorecard.first_worse() {
+        Some(finding) => contrast(study, &finding),
+        None => blind_spots::scope(study)?,
+    };
+    Some(tr!("--fail-if-worse fails. {reason}", "--fail-if-worse 未通过。{reason}"))
 }
 
 /// Says that a list has been cut short, if it has.

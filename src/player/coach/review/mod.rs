@@ -11,7 +11,7 @@ use crate::hindsight::words::{amount_text, gain_text, no_help_text, price_text};
 use crate::hindsight::{Help, Hindsight};
 use crate::player::{MAX_RERUN_NODES, panels::Ink, save, stage::Span, steps};
 use crate::report::counted;
-use crate::rerun::{Harm, HarmKind};
+use crate::rerun::{self, Harm, HarmKind};
 use crate::scenario::vary::try_varied_text;
 use crate::scenario::{Directives, Loaded, Source};
 use crate::service::Account;
@@ -48,7 +48,7 @@ pub(super) struct Review {
 
 enum ReviewState {
     Searching(Box<SlicedSearch>),
-    Concluded(Box<Conclusion>),
+    Concluded(Conclusion),
 }
 
 impl Review {
@@ -89,19 +89,21 @@ impl Review {
         if let ReviewState::Searching(search) = &mut self.state
             && let Some(conclusion) = search.work(events)
         {
-            self.state = ReviewState::Concluded(Box::new(conclusion));
+            self.state = ReviewState::Concluded(conclusion);
         }
     }
 
     /// Returns what the search has found, and the length of the unchanged run.
     fn found(&self) -> Option<(&Hindsight, Dur)> {
         let ReviewState::Concluded(conclusion) = &self.state else { return None };
-        let Conclusion::Found { hindsight, length } = &**conclusion else { return None };
+        let Conclusion::Found { hindsight, length } = conclusion else { return None };
         Some((hindsight, *length))
     }
 
+    /// If no change is worth its price, a learner can still replay those that are not.
     fn helps(&self) -> &[Help] {
-        let all = self.found().map_or(&[][..], |(hindsight, _)| &hindsight.helps);
+        let Some((Hindsight { helps, too_costly, .. }, _)) = self.found() else { return &[] };
+        let all = if helps.is_empty() { too_costly } else { helps };
         &all[..all.len().min(MAX_HELPS)]
     }
 
@@ -116,7 +118,7 @@ impl Review {
     }
 
     pub fn begin_replay(&mut self, number: &str) -> Result<ChangedRun, Error> {
-        let Some((_, length)) = self.found().filter(|(found, _)| !found.helps.is_empty()) else {
+        let (Some((_, length)), [_, ..]) = (self.found(), self.helps()) else {
             return Err(error!(
                 "There is no change to replay. `review` looks for some.",
                 "没有可以重放的改动。请先用 `review` 查找。"
@@ -140,8 +142,8 @@ impl Review {
 
     pub fn replay_caption(&self) -> Option<Span> {
         let (hindsight, _) = self.found()?;
-        let help = &hindsight.helps[self.replayed?];
-        let change = change_text(help);
+        let help = &self.helps()[self.replayed?];
+        let change = &help.change;
         let gain = gain_text(&hindsight.harm, help);
         let text = tr!("Replay with `{change}`. {gain}.", "改用 `{change}` 重放：{gain}。");
         Some(Span::new(text, Ink::Accent))
@@ -159,9 +161,9 @@ impl Review {
                     "正在用同样的故障逐项试验各种改动，已运行 {runs}。"
                 )
             }
-            ReviewState::Concluded(conclusion) => match &**conclusion {
+            ReviewState::Concluded(conclusion) => match conclusion {
                 Conclusion::Found { hindsight, .. } => {
-                    self.add_rows(&mut menu, &hindsight.harm);
+                    self.add_rows(&mut menu, hindsight);
                     verdict(hindsight)
                 }
                 Conclusion::NoHarm => tr!(
@@ -174,18 +176,18 @@ impl Review {
         menu
     }
 
-    fn add_rows(&self, menu: &mut Menu, harm: &Harm) {
+    fn add_rows(&self, menu: &mut Menu, hindsight: &Hindsight) {
         for (index, help) in self.helps().iter().enumerate() {
             let is_ticked = self.replayed == Some(index);
-            let summary = gain_text(harm, help);
-            menu.rows.push(MenuRow { text: change_text(help), summary, is_ticked });
+            let summary = gain_text(&hindsight.harm, help);
+            menu.rows.push(MenuRow { text: help.change.to_string(), summary, is_ticked });
         }
         if self.is_replaying() {
             let text = tr!("Your own run", "你自己的运行");
             menu.rows.push(MenuRow { text, summary: String::new(), is_ticked: false });
         }
         if let Some(help) = self.helps().get(self.chosen) {
-            let price = price_text(harm, help);
+            let price = price_text(hindsight, help);
             menu.details = vec![Span::new(tr!("Price: {price}.", "代价：{price}。"), Ink::Text)];
             let label = tr!("Replay with this change", "用这项改动重放");
             menu.pick = Some(MenuPick { label, line: format!("{REVIEW} {}", self.chosen + 1) });
@@ -220,12 +222,9 @@ fn with_past_actions(source: &Source, timeline: &Timeline, end: Dur) -> Result<S
     Ok(Source { text, ..source.clone() })
 }
 
-fn change_text(help: &Help) -> String {
-    Vec::from_iter(help.change.settings.iter().map(ToString::to_string)).join(" ")
-}
-
 /// Says what the unchanged run costs, and whether anything helps.
-fn verdict(Hindsight { harm, helps, tried, untried }: &Hindsight) -> String {
+fn verdict(hindsight: &Hindsight) -> String {
+    let Hindsight { harm, helps, tried, untried, .. } = hindsight;
     if *tried == 0 {
         return too_long_text();
     }
@@ -235,8 +234,10 @@ fn verdict(Hindsight { harm, helps, tried, untried }: &Hindsight) -> String {
         let text = tr!("It is too long to try {changes}.", "运行太长，有 {changes}没有试。");
         sentences.push(text);
     }
-    sentences.push(if helps.is_empty() {
-        no_help_text(*tried)
+    sentences.push(if helps.is_empty() && hindsight.too_costly.is_empty() {
+        no_help_text(hindsight)
+    } else if helps.is_empty() {
+        tr!("This would have helped, but at too high a price:", "这些改动有用，但代价太高：")
     } else {
         tr!("With the same faults, this would have helped:", "同样的故障下，这些改动有用：")
     });
@@ -244,17 +245,21 @@ fn verdict(Hindsight { harm, helps, tried, untried }: &Hindsight) -> String {
 }
 
 fn harm_text(harm: &Harm) -> String {
-    let [downtime, lost] =
-        [HarmKind::Downtime, HarmKind::LostWrites].map(|kind| amount_text(kind, harm.amount(kind)));
+    let outage = amount_text(HarmKind::Downtime, harm.amount(HarmKind::Downtime));
+    let lost = match harm.evidence(HarmKind::LostWrites) {
+        rerun::Evidence::Seen(amount) => amount_text(HarmKind::LostWrites, amount),
+        rerun::Evidence::Absent => "0".into(),
+        rerun::Evidence::NotMeasured(_) => tr!("not measured", "未测量"),
+    };
     if harm.amount(HarmKind::NoRecovery).is_notable {
         tr!(
             "Left alone, your run does not recover. Lost writes: {lost}.",
-            "不再干预的话，你的运行无法恢复，丢失写入 {lost} 次。"
+            "不再干预的话，你的运行无法恢复。丢失的写入：{lost}。"
         )
     } else {
         tr!(
-            "Left alone, your run has {downtime} of downtime. Lost writes: {lost}.",
-            "不再干预的话，你的运行不可用 {downtime}，丢失写入 {lost} 次。"
+            "Left alone, your run has an outage of {outage}. Lost writes: {lost}.",
+            "不再干预的话，你的运行不可用 {outage}。丢失的写入：{lost}。"
         )
     }
 }

@@ -1,14 +1,11 @@
 //! Carries out the reruns of [`crate::hindsight`] a few events at a time, without a thread.
 
-use std::sync::Arc;
-
 use crate::base::Dur;
 use crate::check::Script;
 use crate::check::recovery::{RunLength, patience};
 use crate::hindsight::{ChangeSearch, Hindsight, Original, changes};
-use crate::rerun::{Budget, OneByOne, Rerun, SlicedRun};
+use crate::rerun::{Budget, OneByOne, Rerun, RunRequest, SlicedRun};
 use crate::scenario::{Loaded, Scenario};
-use crate::world::plan::Plan;
 
 /// The events of all reruns together. It is enough for ten minutes in a sandbox.
 const BUDGET: u64 = 30_000_000;
@@ -20,7 +17,7 @@ const LENGTH: RunLength = RunLength::UntilRecovered;
 
 pub(super) enum Conclusion {
     Found {
-        hindsight: Hindsight,
+        hindsight: Box<Hindsight>,
         /// The length of the unchanged run.
         length: Dur,
     },
@@ -36,7 +33,7 @@ pub(super) struct SlicedSearch {
     own_length: Dur,
     run: Option<SlicedRun>,
     /// The reruns that the search has asked for, and the results of the first ones.
-    wanted: Vec<(Arc<Plan>, u64)>,
+    wanted: Vec<RunRequest>,
     results: Vec<Option<Rerun>>,
     events_left: u64,
     pub runs_done: usize,
@@ -74,34 +71,34 @@ impl SlicedSearch {
         }
         self.events_left = self.events_left.saturating_sub(run.dispatched());
         self.runs_done += 1;
-        match &self.search {
-            Some(search) => self.results.push(search.repeat.conclude(run)),
+        match self.wanted.get(self.results.len()) {
+            Some(request) => self.results.push(request.conclude(run)),
             None => match self.begin_search(run) {
                 Ok(search) => self.search = Some(search),
-                Err(conclusion) => return Some(*conclusion),
+                Err(conclusion) => return Some(conclusion),
             },
         }
         self.consult_search()
     }
 
     fn begin_run(&self) -> SlicedRun {
-        let Some(search) = &self.search else {
+        let Some(request) = self.wanted.get(self.results.len()) else {
             let Scenario { plan, seed, script, .. } = &self.own.scenario;
             return SlicedRun::new(plan, *seed, script.end, LENGTH, patience(plan), OWN_BUDGET);
         };
-        let (plan, seed) = &self.wanted[self.results.len()];
+
         let runs_left = self.wanted.len() - self.results.len();
-        search.repeat.begin(plan, *seed, self.events_left / runs_left as u64)
+        request.begin(self.events_left / runs_left as u64)
     }
 
-    fn begin_search(&mut self, unchanged: SlicedRun) -> Result<ChangeSearch, Box<Conclusion>> {
-        let outcome = unchanged.finish().ok_or(Box::new(Conclusion::TooLong))?;
+    fn begin_search(&mut self, unchanged: SlicedRun) -> Result<ChangeSearch, Conclusion> {
+        let outcome = unchanged.finish().ok_or(Conclusion::TooLong)?;
         self.own_length = outcome.world.now().since(outcome.world.formed_at.unwrap_or_default());
         let Loaded { scenario, source, .. } = &self.own;
         let original = Original { source, scenario, outcome: &outcome, length: LENGTH };
         let budget = Budget::new(self.events_left, &OneByOne);
         ChangeSearch::new(&original, changes(&source.text, &scenario.plan), &budget)
-            .ok_or(Box::new(Conclusion::NoHarm))
+            .ok_or(Conclusion::NoHarm)
     }
 
     /// Hands the results over if they are complete, and asks for the next reruns.
@@ -112,7 +109,7 @@ impl SlicedSearch {
                 search.enter(std::mem::take(&mut self.results));
             }
             let Some(runs) = search.next_runs(&Budget::new(self.events_left, &OneByOne)) else {
-                let hindsight = search.result();
+                let hindsight = Box::new(search.result());
                 return Some(Conclusion::Found { hindsight, length: self.own_length });
             };
             self.wanted = runs;

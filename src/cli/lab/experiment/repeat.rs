@@ -1,0 +1,121 @@
+//! `slotscope lab DIR`: runs a stored experiment again, and compares the trials.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::ExitCode;
+
+use super::trials::run_trials;
+use crate::base::{Error, error, text, tr};
+use crate::cli::exit::Exit;
+use crate::cli::lab::outputs::Finished;
+use crate::cli::lab::{DEFAULT_SEED, DEFAULT_TRIALS, LabArgs};
+use crate::cli::output;
+use crate::files::path_error;
+use crate::lab::experiment::{Experiment, Grid, Shard};
+use crate::lab::provenance::{MODEL, Provenance};
+use crate::lab::remaining::Progress;
+use crate::lab::report::{rows::TrialRow, verdict::trials};
+use crate::lab::{restored, store};
+use crate::report::grouped;
+
+pub(in crate::cli::lab) fn run(args: &LabArgs, dir: &Path) -> Result<ExitCode, Error> {
+    check_options(args)?;
+    let outputs = &args.experiment.outputs;
+    let stored = store::try_merge_with_notes(&[dir.into()])?;
+    let mut experiment = rebuild(args, &stored.provenance)?;
+    if let Some(note) = experiment.adopt_rules_of(dir) {
+        output::note(note);
+    }
+    outputs.destinations(None).check()?;
+    outputs.check(&experiment.grid)?;
+    let metrics = outputs.metric.iter().map(|name| experiment.metric(name));
+    let metrics = metrics.collect::<Result<_, _>>()?;
+
+    let mut rows = Vec::new();
+    run_trials(&experiment, Shard::WHOLE, &mut rows, None, None)?;
+    if let Some(progress) = Progress::of(&experiment.grid, &rows, Shard::WHOLE) {
+        output::warn(tr!("stopped after {progress}", "已中止，完成了 {progress}"));
+        return Ok(Exit::Interrupted.into());
+    }
+    let changed = changed_trials(&experiment, &stored.rows, &rows);
+    let finished = Finished {
+        grid: &experiment.grid,
+        provenance: &stored.provenance.clone().simulated(),
+        rows,
+        courses: Vec::new(),
+        caveat: experiment.caveat(),
+        metrics,
+        mixed_warning: None,
+    };
+    let code = outputs.write(finished, None)?;
+
+    let all = trials(stored.rows.len());
+    let Some(TrialRow { seed, variant, .. }) = changed.first() else {
+        output::note(tr!(
+            "identical to the {all} in {}",
+            "与 {} 中的 {all}完全相同",
+            dir.display()
+        ));
+        return Ok(code);
+    };
+    let some = grouped(changed.len());
+    let model = stored.provenance.model.filter(|&model| model != MODEL);
+    let help = model.map(|model| {
+        text!(
+            "they ran on model {model}, and this is model {MODEL}",
+            "它们使用的是模型 {model}，现在是模型 {MODEL}"
+        )
+    });
+    output::warn(
+        error!(
+            "not identical: {some} of {all} changed, first seed {seed} of `{variant}`",
+            "结果不同：{all}中有 {some} 次变了，首先是 `{variant}` 的种子 {seed}"
+        )
+        .with_optional_help(help),
+    );
+    Ok(Exit::Found.into())
+}
+
+fn check_options(args: &LabArgs) -> Result<(), Error> {
+    let options = &args.experiment;
+    let has_same_trials =
+        args.trials == DEFAULT_TRIALS && args.seed == DEFAULT_SEED && options.precision.is_none();
+    let stores_nothing = options.out.is_none() && options.log.is_none();
+    if args.files.len() == 1 && options.changes_nothing() && has_same_trials && stores_nothing {
+        return Ok(());
+    }
+    Err(error!("a stored experiment is repeated as it is", "已保存的实验只能原样重做").with_help(
+        text!(
+            "name only its folder, and options of the report such as --format",
+            "请只给出它的目录，以及 --format 这类报告选项"
+        ),
+    ))
+}
+
+fn rebuild(args: &LabArgs, provenance: &Provenance) -> Result<Experiment, Error> {
+    // The paths in a folder are never started, because anybody may have written it.
+    let is_upgrade = provenance.programs.values().any(|paths| paths.len() > 1);
+    let programs = args.experiment.servers.programs_for(is_upgrade)?;
+    let is_given = |name: &&String| programs.iter().any(|program| program.to_string() == **name);
+    if let Some(name) = provenance.programs.keys().find(|name| !is_given(name)) {
+        return Err(error!("the trials ran on {name}", "这些试验是在 {name} 上运行的")
+            .with_help(text!("name that program with --server", "请用 --server 指定这个程序")));
+    }
+    let scratch = tempfile::tempdir().map_err(|e| path_error(&std::env::temp_dir(), &e))?;
+    let grid = Grid::try_new(provenance.identity.clone())?;
+    let sources = restored::sources(provenance, &grid, scratch.path())?;
+    Experiment::of(sources, grid.identity, &programs)
+}
+
+/// Returns the stored trials that now have another result.
+fn changed_trials<'a>(
+    experiment: &Experiment,
+    stored: &'a [TrialRow],
+    again: &[TrialRow],
+) -> Vec<&'a TrialRow> {
+    let again = BTreeMap::from_iter(again.iter().map(|row| ((&row.variant, row.trial), row)));
+    let is_same = |row: &TrialRow| {
+        again.get(&(&row.variant, row.trial)).is_some_and(|it| experiment.confirms(row, it))
+    };
+    stored.iter().filter(|row| !is_same(row)).collect()
+}

@@ -1,0 +1,38 @@
+//! Signs the charts and the JSON of the subcommands of `lab` with their origin.
+
+use serde::Serialize;
+
+use crate::files::shell_quote;
+use crate::lab::report::origin::Origin;
+use crate::trace::MODEL;
+
+/// These change no trial, and so must not change a result's bytes.
+const OUTPUT_OPTIONS: [&str; 5] = ["--threads", "--svg", "--format", "--lang", "--palette"];
+const OUTPUT_FLAGS: [&str; 4] = ["-q", "--quiet", "-v", "--verbose"];
+
+#[derive(Serialize)]
+pub(super) struct Signed<T> {
+    #[serde(flatten)]
+    pub result: T,
+    pub origin: Origin,
+}
+
+/// Returns the origin of this process's results.
+pub(super) fn origin(first_seed: u64) -> Origin {
+    let mut command = "slotscope".to_string();
+    let mut words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+    while let Some(word) = words.next() {
+        let name = word.split('=').next().unwrap_or_default();
+        if OUTPUT_OPTIONS.contains(&word.as_str()) {
+            words.next();
+        } else if !OUTPUT_OPTIONS.contains(&name) && !OUTPUT_FLAGS.contains(&name) {
+            command += &format!(" {}", shell_quote(&word));
+        }
+    }
+    Origin {
+        release: Some(env!("CARGO_PKG_VERSION").into()),
+        model: Some(MODEL),
+        first_seed,
+        command,
+    }
+}

@@ -1,0 +1,115 @@
+//! Finds the harm that a change adds, from runs with and without it.
+
+use crate::base::Dur;
+use crate::rerun::drills::StandardFault;
+use crate::rerun::gain::{Differences, is_reduced};
+use crate::rerun::{Amount, Harm, HarmKind};
+
+/// A harm that grows with a change.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Price {
+    pub kind: HarmKind,
+    /// The amounts in one pair of runs that shows it.
+    pub before: Amount,
+    pub after: Amount,
+    pub occasion: Occasion,
+}
+
+impl Price {
+    pub fn rise(&self) -> u64 {
+        self.after.weight() - self.before.weight()
+    }
+
+    /// Returns whether it is a worse harm than the known price, or far more of the same.
+    pub fn outweighs(&self, known: Option<Price>) -> bool {
+        known.is_none_or(|it| {
+            self.kind < it.kind || self.kind == it.kind && self.rise() > 2 * it.rise()
+        })
+    }
+}
+
+/// The runs in which a price was seen.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Occasion {
+    OwnSeed,
+    OtherSeeds,
+    /// The run's own faults, with the clients of a drill.
+    OtherClients,
+    Drill(&'static StandardFault),
+}
+
+/// The harms without and with a change, seed by seed.
+pub(super) struct PairedRuns<'a> {
+    pub before: &'a [Harm],
+    pub after: &'a [Harm],
+    /// The harm that the change is meant to reduce.
+    pub gain: HarmKind,
+    pub occasion: Occasion,
+}
+
+impl PairedRuns<'_> {
+    /// Returns the worst harm that has grown on average, be it only by chance.
+    pub fn suspect(&self) -> Option<Price> {
+        self.worst_rise(|_| 0)
+    }
+
+    /// Returns the worst harm that has grown. A price needs less proof than a gain, because it is
+    /// worse to hide one than to name one too many.
+    pub fn price(&self) -> Option<Price> {
+        self.worst_rise(|kind| if kind <= HarmKind::LostWrites { 1 } else { 2 })
+    }
+
+    /// Returns the worst harm that has grown by more than this many standard errors.
+    fn worst_rise(&self, errors: fn(HarmKind) -> i64) -> Option<Price> {
+        let kind = self.kinds().find(|&kind| self.differences(kind).is_loss(errors(kind)))?;
+        let mut grown = self.amounts(kind);
+        grown.retain(|(before, after)| after.weight() > before.weight());
+        grown.sort_by_key(|(before, after)| after.weight() - before.weight());
+        let (before, after) = grown[grown.len() / 2];
+        Some(Price { kind, before, after, occasion: self.occasion })
+    }
+
+    /// Returns the worst harm that is clearly larger in the first pair, be it only by chance.
+    pub fn price_in_first_pair(&self) -> Option<Price> {
+        self.kinds().find_map(|kind| {
+            let (before, after) = self.amounts(kind)[0];
+            let price = Price { kind, before, after, occasion: self.occasion };
+            (after.is_notable && is_reduced(after, before)).then_some(price)
+        })
+    }
+
+    /// Returns the kinds of harm that can be a price, the worst first.
+    fn kinds(&self) -> impl Iterator<Item = HarmKind> {
+        HarmKind::ALL.into_iter().filter(|&kind| match kind {
+            // A shorter outage can have more slots down on average, and be no worse for that. It
+            // can also leave a client waiting as long as before, which then counts as stuck.
+            HarmKind::Slots => false,
+            HarmKind::StuckClient if self.gain.measured_as() == HarmKind::Downtime => false,
+            HarmKind::Failovers => {
+                matches!(self.occasion, Occasion::Drill(fault) if fault.is_brief)
+            }
+            HarmKind::Latency => true,
+            _ => self.after.iter().any(|harm| harm.amount(kind).is_notable),
+        })
+    }
+
+    fn differences(&self, kind: HarmKind) -> Differences {
+        // A difference counts from a tenth of this on.
+        let scale = match kind {
+            HarmKind::LostWrites if self.before.iter().any(|it| it.amount(kind).is_notable) => 20,
+            HarmKind::Downtime | HarmKind::StuckClient | HarmKind::OutOfSync => Dur::secs(5).0,
+            HarmKind::Latency => Dur::ms(1).0,
+            _ => 1,
+        };
+        Differences::of(self.amounts(kind), Amount::plain(scale))
+    }
+
+    fn amounts(&self, kind: HarmKind) -> Vec<(Amount, Amount)> {
+        // A harm may be open only because its run has ended sooner, so only what was seen counts.
+        let seen = |harm: &Harm| {
+            let amount = harm.amount(kind);
+            Amount { is_open: amount.is_open && kind == HarmKind::NoRecovery, ..amount }
+        };
+        self.before.iter().map(seen).zip(self.after.iter().map(seen)).collect()
+    }
+}

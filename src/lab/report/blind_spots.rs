@@ -1,0 +1,90 @@
+//! What an experiment has not measured. Its reports say so, and it passes no gate.
+
+use super::scorecard::MIN_PAIRS;
+use super::study::Study;
+use crate::base::tr;
+use crate::check::recovery::RunLength;
+use crate::lab::metric::{self, Metric};
+use crate::rerun::BlindSpot;
+use crate::rerun::drills::NO_FAULT;
+
+/// Returns the blind spots, beginning with the one that hides most.
+pub(super) fn find(study: &Study<'_>) -> Vec<BlindSpot> {
+    let mut spots = Vec::new();
+    let is_unfinished = study.results.stopped_at().is_some();
+    if is_unfinished {
+        spots.push(BlindSpot::NotRun);
+    }
+    if study.texts.lacks_faults {
+        spots.push(BlindSpot::NoFault);
+    }
+    let mut points = study.points();
+    // In a review, the files also run as they are, but the drills have the evidence.
+    points.retain(|&point| study.fault_at(point).is_none_or(|fault| fault.name != NO_FAULT));
+    if points.iter().any(|&point| has_ended_early(study, point)) {
+        spots.push(BlindSpot::EndedEarly);
+    }
+    let mut trials = points.iter().flat_map(|&point| study.trials(point));
+    if !study.texts.lacks_faults && trials.any(|row| !Metric::Lost.is_in(&row.metrics)) {
+        spots.push(BlindSpot::NoWriter);
+    }
+    if study.is_comparison() && study.results.grid.identity.trials < MIN_PAIRS as u64 {
+        spots.push(BlindSpot::FewTrials);
+    }
+    spots
+}
+
+fn has_ended_early(study: &Study<'_>, point: usize) -> bool {
+    study.trials(point).iter().any(|row| !metric::has_recovered(&row.metrics))
+        && study.run_length(point) == RunLength::Fixed
+}
+
+/// Says what was not measured. `None` if there is no blind spot.
+pub(super) fn scope(study: &Study<'_>) -> Option<String> {
+    let mut sentences = Vec::new();
+    let mut harms = Vec::new();
+    for spot in &study.blind_spots {
+        match spot {
+            BlindSpot::NotRun => {
+                let progress = study.results.stopped_at()?;
+                sentences.push(tr!("Only {progress} have run.", "只运行了 {progress}。"));
+            }
+            BlindSpot::NoFault => sentences.push(tr!(
+                "No fault was injected: try `--set fault=kill`.",
+                "没有注入故障，可以试试 `--set fault=kill`。"
+            )),
+            BlindSpot::EndedEarly => harms.push(tr!("harm after `end`", "`end` 之后的损失")),
+            BlindSpot::NoWriter => {
+                harms.push(tr!("lost writes (no client writes)", "丢失的写入（没有客户端在写）"))
+            }
+            BlindSpot::FewTrials => harms.push(tr!(
+                "rare harms (fewer than {MIN_PAIRS} trials)",
+                "少见的损失（试验少于 {MIN_PAIRS} 次）"
+            )),
+        }
+    }
+    if !harms.is_empty() {
+        sentences.push(tr!("Not measured: {}.", "未测量：{}。", harms.join(&tr!(", ", "、"))));
+    }
+    (!sentences.is_empty()).then(|| sentences.join(&tr!(" ", "")))
+}
+
+/// Returns what stands in the place of a figure.
+pub(super) fn cell(spot: BlindSpot) -> String {
+    match spot {
+        BlindSpot::NotRun => tr!("not run", "未运行"),
+        BlindSpot::EndedEarly => tr!("none yet", "暂时没有"),
+        _ => tr!("not measured", "未测量"),
+    }
+}
+
+/// Returns the name in JSON.
+pub(super) fn key(spot: BlindSpot) -> &'static str {
+    match spot {
+        BlindSpot::NotRun => "not_run",
+        BlindSpot::NoFault => "no_fault",
+        BlindSpot::EndedEarly => "ended_early",
+        BlindSpot::NoWriter => "no_writer",
+        BlindSpot::FewTrials => "few_trials",
+    }
+}
