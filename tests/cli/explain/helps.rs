@@ -49,12 +49,22 @@ fn readiness_comes_from_a_kill_in_a_copy_of_the_world() {
 }
 
 #[test]
-fn a_price_has_the_writes_that_run_shows_as_lost_with_the_change() {
+fn a_shorter_outage_is_not_advised_if_it_costs_writes() {
     let file = "shorter-timeout-loses.toml";
     let changed = in_inputs("causes", &["run", file, "--set", "down-after-milliseconds=1s"]);
     changed.has(&["acknowledged writes were lost"]);
     let answer = reruns(file, "3000000", &[]);
     let mut helps = answer["helps"].as_array().expect("a list").iter();
-    let help = helps.find(|help| help["set"] == json!(["down-after-milliseconds=1s"]));
-    assert_eq!(help.expect("it is listed")["increases"], "lost_writes");
+    assert_eq!(answer["untried"], json!([]));
+    assert!(!helps.any(|help| help["set"] == json!(["down-after-milliseconds=1s"])), "{answer}");
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn explaining_a_failover_with_all_drills_costs_at_most_150_trials() {
+    let run = in_inputs("causes", &["run", "failover", "--format", "json"]);
+    let one_trial = serde_json::from_str::<Value>(&run.out).expect("JSON")["events"].as_u64();
+    let answer = reruns("failover", "10000000", &[]);
+    assert_eq!(answer["faults_untried"], 0);
+    assert!(answer["events"].as_u64() <= one_trial.map(|events| 150 * events), "{answer}");
 }

@@ -15,7 +15,7 @@ fn one_scenario_begins_with_its_downtime_and_ends_with_its_worst_trial() {
 
     let printed = lab.run(words);
     let first = format!(
-        "The typical downtime was {:.2} s, and the maximum {:.2} s.",
+        "The outage lasts {:.2} s (median; worst {:.2} s).",
         seconds("median"),
         seconds("max")
     );

@@ -2,8 +2,10 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
+mod catalogue;
 mod compare;
 mod ends;
+mod evidence;
 mod folder;
 mod interrupted;
 mod model;
@@ -42,6 +44,7 @@ transcripts![
     options,
     outage_reports,
     parts,
+    repeat,
     #[ignore = "slow: .ci/run long"]
     standard_faults,
     stories,

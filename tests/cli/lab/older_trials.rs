@@ -15,8 +15,7 @@ fn a_report_with_trials_of_an_earlier_release_has_one_meaning() {
     lab.write(ROWS, &format!("{older}\n"));
     for words in [&format!("{words} --precision 1%"), "merge out --metric outage"] {
         let printed = lab.run(words);
-        printed
-            .has(&["The typical length of the first failover was", "1 trial without the outage"]);
-        printed.lacks(&["typical outage", "downtime"]);
+        printed.has(&["The length of the first failover is", "1 trial without the outage"]);
+        printed.lacks(&["outage lasts"]);
     }
 }

@@ -26,10 +26,10 @@ fn the_page_opens_with_the_scorecard_and_its_chart_and_keeps_text_as_text() {
     let page = lab.read("en.html");
     let scorecard = between(&page, "<body>\n", "<figure>");
     assert!(
-        scorecard.starts_with("<h1>A trade-off: with client.wait=off, 10 of 10"),
+        scorecard.starts_with("<h1>A trade-off. With client.wait=off, clients lose"),
         "{scorecard}"
     );
-    assert!(scorecard.contains("never recovers"), "{scorecard}");
+    assert!(scorecard.contains("lost writes"), "{scorecard}");
     assert!(scorecard.contains(r#"good">better<"#), "{scorecard}");
 
     let chart = between(&page, "<figure>", "</figure>");
@@ -38,7 +38,7 @@ fn the_page_opens_with_the_scorecard_and_its_chart_and_keeps_text_as_text() {
     assert!(chart.contains("<a download="), "{chart}");
 
     // Metrics appear under their titles, in the language of the page.
-    assert!(page.contains("<h2>Downtime</h2>"));
+    assert!(page.contains("<h2>Total outage</h2>"));
     assert!(!page.contains("pfail_first"));
     assert!(lab.read("zh.html").contains("<h2>不可用总时长</h2>"));
     assert!(texts(&lab.read("zh.svg")).contains("丢失的写入数"));
@@ -57,5 +57,5 @@ fn the_page_says_how_to_repeat_the_experiment() {
     lab.run(&format!("{words} --html page.html"));
     let page = lab.read("page.html");
     assert!(page.contains(&format!("<pre>slotscope lab {words}</pre>")), "{page}");
-    assert!(page.contains(&format!("model: {}<", slotscope::lab::provenance::MODEL)));
+    assert!(page.contains(&format!("model {}, seeds from 4<", slotscope::lab::provenance::MODEL)));
 }

@@ -113,7 +113,7 @@ pub(crate) fn servers() -> Vec<Server> {
 }
 
 /// Returns the program of a series such as `redis-8.8`.
-fn server_of(series: &str) -> Server {
+pub(crate) fn server_of(series: &str) -> Server {
     let (_, number) = series.split_once('-').expect("a product and a number");
     let found = servers().into_iter().find(|it| it.version.starts_with(&format!("{number}.")));
     found.unwrap_or_else(|| panic!("SLOTSCOPE_SERVERS has no program of {series}"))

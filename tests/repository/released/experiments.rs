@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::{copy_to_temp_dir, json, lists, rows, slotscope, versions, versions_with, whole_lines};
+use crate::support::program::{output, program};
 use crate::support::sweep;
 
 /// Whether `new` contains everything in `old`. It may have more fields.
@@ -162,15 +163,18 @@ fn resumes_an_experiment_with_a_built_in_scenario_that_has_changed() {
 }
 
 #[test]
-fn resumes_a_killed_review() {
+fn a_killed_review_with_earlier_faults_is_reported_but_not_mixed_with_new_trials() {
     for version in versions_with("half-review") {
         let dir = copy_to_temp_dir(&version);
-        let command =
-            "lab before.toml after.toml --trials 2 --out half-review --resume --format json";
-        let report = json(dir.path(), &Vec::from_iter(command.split(' ')), &[0]);
+        let resume = "lab before.toml after.toml --trials 2 --out half-review --resume";
+        let refusal = output(program(resume.split(' ')).current_dir(&dir));
+        assert_eq!(refusal.code, Some(2));
+        refusal.has(&["slotscope lab merge half-review"]);
+
+        let report = json(dir.path(), &["lab", "merge", "half-review", "--format", "json"], &[0]);
         let file = "half-review/trials-0-of-1.jsonl";
-        assert!(whole_lines(&dir.path().join(file)).starts_with(&whole_lines(&version.join(file))));
-        assert_eq!(report["trials"].as_array().expect("trials").len(), 36);
+        assert_eq!(whole_lines(&dir.path().join(file)), whole_lines(&version.join(file)));
+        assert_eq!(report["trials"].as_array().expect("trials").len(), 24);
     }
 }
 

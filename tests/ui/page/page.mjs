@@ -237,7 +237,7 @@ step("a challenge is ticked off, and the faults are replayed with a change", asy
   await page.waitForFunction(() => document.querySelector("#menu progress").value > 0);
   await buttonNamed(page, "Replay with this change").click();
   await page.waitForFunction(() => view.playing && view.t > 1.2e6);
-  assert.match(await text(page, "#guide"), /Replay with cluster-node-timeout=1600ms. Downtime/);
+  assert.match(await text(page, "#guide"), /Replay with cluster-node-timeout=1600ms. Outage/);
   await goToSecond(page, 5);
   assert.match(await labelOf(page, "n4"), /master/);
 

@@ -29,8 +29,8 @@ fn replays_the_faults_with_a_change_and_returns() {
     let own = user.screen().lines().next().expect("a header").to_string();
 
     user.ctrl('r').sees("Left alone, your run has").sees("1 cluster-node-timeout=1600ms");
-    user.sees("Price: a pause of 1.60 s").press(KeyCode::Enter);
-    user.sees("Replay with cluster-node-timeout=1600ms. Downtime: ").sees("healthy");
+    user.sees("if a master freezes").press(KeyCode::Enter);
+    user.sees("Replay with cluster-node-timeout=1600ms. Outage: ").sees("healthy");
     user.until("n1 is down").sees("Replay with");
     // The user's own run had no new master before 7 s.
     user.enter("go 5").sees("copy of n2").sees("● n4");

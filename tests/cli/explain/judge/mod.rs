@@ -4,6 +4,7 @@
 
 #![allow(clippy::disallowed_types)] // the JSON has floats
 
+mod prices;
 mod random;
 
 use std::io::Write as _;
@@ -307,6 +308,7 @@ fn harm(report: &Value, field: &str) -> f64 {
     let outages = list(&report["service"]["outages"]);
     match field {
         "no_recovery" => outages.iter().filter(|it| it["to_ms"].is_null()).count() as f64,
+        "lost_keys" => list(&report["lost_data"]).iter().map(|it| number(&it["keys"])).sum(),
         "lost_writes" => number(&report["writes"]["lost"]),
         "downtime_ms" => outages.iter().map(length).sum(),
         "stuck_client_ms" => number(&report["writes"]["clients"]["web"]["longest_gap_ms"]),
