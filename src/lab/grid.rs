@@ -82,6 +82,11 @@ impl Grid {
         if self.scenario_count() > 1 { self.points[point].at[0] } else { 0 }
     }
 
+    /// Returns whether there is more than one variant, apart from the faults of a review.
+    pub(crate) fn is_comparison(&self) -> bool {
+        self.points.len() > self.faults().len().max(1)
+    }
+
     /// Returns the faults of a review, in which the other sweeps are compared under each of them.
     /// Empty for other experiments.
     pub(crate) fn faults(&self) -> Vec<&'static StandardFault> {

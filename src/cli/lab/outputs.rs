@@ -92,7 +92,7 @@ impl Outputs {
 
     /// Checks that the options suit an experiment.
     pub fn check(&self, grid: &Grid) -> Result<(), Error> {
-        if self.fail_if_worse && grid.points.len() == 1 {
+        if self.fail_if_worse && !grid.is_comparison() {
             return Err(error!(
                 "--fail-if-worse needs something to compare",
                 "--fail-if-worse 需要有可比较的对象"

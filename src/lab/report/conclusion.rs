@@ -157,7 +157,7 @@ fn main_harms<'a>(study: &'a Study<'a>) -> Vec<Vec<&'a Row>> {
         metrics.push(&Metric::Lost);
     }
     // Some standard fault makes any deployment lose writes.
-    if !study.faults.is_empty() {
+    if study.is_comparison() && !study.faults.is_empty() {
         metrics.retain(|metric| metric.is_fatal());
     }
     let rows = metrics.into_iter().map(|metric| study.scorecard.rows_of(metric));

@@ -89,7 +89,7 @@ impl<'a> Study<'a> {
     }
 
     pub(crate) fn is_comparison(&self) -> bool {
-        self.trials.len() > self.faults.len().max(1)
+        self.results.grid.is_comparison()
     }
 
     pub(super) fn trials(&self, point: usize) -> &'a [TrialRow] {
