@@ -130,6 +130,36 @@ fn no_exercise_passes_with_a_fault_that_it_does_not_ask_for() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
+fn no_exercise_passes_with_a_flush_of_a_master_that_has_data() {
+    let mut flushes = 0;
+    let mut passed = Vec::new();
+    for lesson in 1..=library::count() {
+        let assignment = assignment(lesson);
+        let Assignment { exercise, task, plan, seed, .. } = &assignment;
+        let solved_at = exercise.solution.last().map_or(task.pause, |step| step.at);
+        for at in [solved_at + Dur::ms(100), exercise.end] {
+            let (world, _) = replay_steps(plan, *seed, &exercise.solution, at);
+            for (host, server) in world.servers() {
+                let is_accepted =
+                    || world.clone().ask(host, &["FLUSHALL"]).is_some_and(|it| !it.is_error());
+                if !server.is_master() || !server.db.has_keys() || !is_accepted() {
+                    continue;
+                }
+                let master = world.names.host_name(host);
+                let lines = format!("solve; go {}ms; {master}> FLUSHALL", at.as_ms());
+                flushes += 1;
+                if missed(&assignment, &lines).is_empty() {
+                    passed.push(format!("lesson {lesson}: {lines}"));
+                }
+            }
+        }
+    }
+    println!("{flushes} answers with FLUSHALL");
+    assert!(passed.is_empty() && flushes > library::count(), "{flushes}: {passed:#?}");
+}
+
+#[test]
 fn a_harmful_answer_is_told_what_it_has_harmed() {
     let cases = [
         (20, "kill n4", "You left n4 down, which"),

@@ -76,7 +76,7 @@ impl Assignment {
             results.push(GoalResult { at, text, ..GoalResult::default() });
         } else if all_met(&results) {
             let solution = self.run(&self.exercise.solution, now);
-            let harm = needless_harm(&run, &solution, || self.run(&[], now));
+            let harm = needless_harm(&run, &solution, &self.run(&[], now));
             let text = harm.map(|harm| Text::of(|lang| harm.sentence(&run.world, lang)));
             results.push(GoalResult::of_harm(at, text));
         }

@@ -1,18 +1,21 @@
 //! The check that all exercises share: an answer does no harm that the task does not ask for.
 //!
 //! The run of the exercise's solution shows what the task allows. An answer is compared with it by
-//! the faults that it leaves, by its lost writes and downtime, and by what the deployment would
-//! survive afterwards. Harm that also happens without any answer is not held against the learner.
+//! the faults that it leaves, by its lost data and downtime, and by what the deployment would survive
+//! afterwards. Each cause is compared by itself, so that a loss that the exercise has anyway does
+//! not excuse another one.
 
-use std::cell::LazyCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::{Dur, Lang, SimTime, tr};
 use crate::check::Book;
+use crate::check::ledger::{Cause, ledger};
 use crate::check::recovery::RunLength;
 use crate::redis::repl::LinkState;
 use crate::rerun::readiness::{Readiness, Victim, readiness};
 use crate::rerun::{Budget, Harm, HarmKind, OneByOne};
+use crate::service::{Account, Reason, Service};
+use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::journal::{Entry, FaultKind};
@@ -55,20 +58,22 @@ pub(super) enum NeedlessHarm {
     Fault(Trouble),
     TooManyFaults { caused: usize, needed: usize },
     NoRecovery,
+    LostKeys(usize),
     LostWrites { lost: u64, needed: u64 },
     Downtime { down: Dur, needed: Dur },
     Unprotected(HostId),
     FewerReplicas { left: usize, possible: usize },
 }
 
-/// Returns the first needless harm of an answer. `idle` makes the run without any answer.
+/// Returns the first needless harm of an answer. `idle` is the run without any answer.
 pub(super) fn needless_harm(
     answer: &EndedRun,
     solution: &EndedRun,
-    idle: impl FnOnce() -> EndedRun,
+    idle: &EndedRun,
 ) -> Option<NeedlessHarm> {
     needless_fault(answer, solution)
         .or_else(|| needless_cost(answer, solution, idle))
+        .or_else(|| lost_keys(&answer.world, &solution.world, &idle.world))
         .or_else(|| lost_protection(&settled(&answer.world), &settled(&solution.world)))
 }
 
@@ -115,6 +120,24 @@ impl EndedRun {
         troubles
     }
 
+    fn lost_writes(&self) -> BTreeMap<Cause, u64> {
+        ledger(&self.world, &self.book, None).lost_by_cause
+    }
+
+    /// Returns for how many µs each reason has stopped writes. Masters that are down together count
+    /// once.
+    fn downtime(&self) -> BTreeMap<Reason, u64> {
+        let mut downtime = BTreeMap::new();
+        let mut counted_to: BTreeMap<Reason, SimTime> = BTreeMap::new();
+        for (cause, span) in Account::of(&self.world).outages.iter().flat_map(|it| &it.causes) {
+            let counted_to = counted_to.entry(cause.reason).or_default();
+            let from = span.from.max(*counted_to);
+            *counted_to = span.to.max(from);
+            *downtime.entry(cause.reason).or_default() += counted_to.since(from).0;
+        }
+        downtime
+    }
+
     fn harm(&self) -> Harm {
         Harm::of(&self.world, &self.book, RunLength::Fixed)
     }
@@ -142,37 +165,62 @@ fn needless_fault(answer: &EndedRun, solution: &EndedRun) -> Option<NeedlessHarm
     None
 }
 
-fn needless_cost(
-    answer: &EndedRun,
-    solution: &EndedRun,
-    idle: impl FnOnce() -> EndedRun,
-) -> Option<NeedlessHarm> {
+fn needless_cost(answer: &EndedRun, solution: &EndedRun, idle: &EndedRun) -> Option<NeedlessHarm> {
     let caused = answer.harm();
     let needed = solution.harm();
-    let idle = LazyCell::new(|| idle().harm());
+
     // Shards differ a little in size, and the task may leave the choice of one to the learner.
     if slots_left_down(&caused) * 100 > slots_left_down(&needed) * (100 + SPARE_SLOTS_PERCENT) {
         return Some(NeedlessHarm::NoRecovery);
     }
-    let is_excessive = |kind, spare: u64| {
-        let amount = caused.amount(kind).value;
-        amount > needed.amount(kind).value * TOLERANCE + spare
-            && amount > idle.amount(kind).value + spare
-    };
+    let runs = [answer, solution, idle];
     let has_failover = !solution.world.promotions().is_empty();
-    if is_excessive(HarmKind::LostWrites, if has_failover { WRITES_IN_FLIGHT } else { 0 }) {
-        return Some(NeedlessHarm::LostWrites {
-            lost: caused.amount(HarmKind::LostWrites).value,
-            needed: needed.amount(HarmKind::LostWrites).value,
-        });
+    let in_flight =
+        |cause| if has_failover && cause != Cause::Deleted { WRITES_IN_FLIGHT } else { 0 };
+    if let Some((lost, needed)) = first_excess(runs.map(EndedRun::lost_writes), in_flight) {
+        return Some(NeedlessHarm::LostWrites { lost, needed });
     }
-    if is_excessive(HarmKind::Downtime, SPARE_DOWNTIME.0) {
-        return Some(NeedlessHarm::Downtime {
-            down: Dur::us(caused.amount(HarmKind::Downtime).value),
-            needed: Dur::us(needed.amount(HarmKind::Downtime).value),
-        });
+    let (down, needed) = first_excess(runs.map(EndedRun::downtime), |_| SPARE_DOWNTIME.0)?;
+    Some(NeedlessHarm::Downtime { down: Dur::us(down), needed: Dur::us(needed) })
+}
+
+/// Returns the amounts of the answer and of the solution, for the first cause by which the answer
+/// does clearly more harm than both the solution and no answer at all.
+fn first_excess<C: Copy + Ord>(
+    [answer, solution, idle]: [BTreeMap<C, u64>; 3],
+    spare: impl Fn(C) -> u64,
+) -> Option<(u64, u64)> {
+    for (cause, amount) in answer {
+        let needed = solution.get(&cause).copied().unwrap_or(0);
+        let anyway = idle.get(&cause).copied().unwrap_or(0);
+        if amount > anyway.max(needed * TOLERANCE) + spare(cause) {
+            return Some((amount, needed));
+        }
     }
     None
+}
+
+/// Counts the keys that the answer lacks, although they exist both with the solution and without
+/// any answer. Which keys the clients have written depends on timing, so the ledger judges those.
+fn lost_keys(answer: &World, solution: &World, idle: &World) -> Option<NeedlessHarm> {
+    let mut lost =
+        &(&keys_of_masters(solution) & &keys_of_masters(idle)) - &keys_of_masters(answer);
+    let unserved = Service::of(answer).unserved;
+    let commands = idle.plan.steps.iter().filter_map(|step| step.action.request());
+    let named = BTreeSet::from_iter(commands.flatten().map(String::as_bytes));
+    lost.retain(|key| idle.plan.clients.is_empty() || named.contains(key));
+    lost.retain(|key| !unserved.contains(key_slot(key)));
+    (!lost.is_empty()).then_some(NeedlessHarm::LostKeys(lost.len()))
+}
+
+fn keys_of_masters(world: &World) -> BTreeSet<&[u8]> {
+    let mut keys = BTreeSet::new();
+    for (_, master) in world.servers().filter(|(_, server)| server.is_master()) {
+        for (_, keyspace) in master.db.non_empty() {
+            keys.extend(keyspace.iter().map(|(key, _)| &key[..]));
+        }
+    }
+    keys
 }
 
 /// Returns the number of slots that were down, if the run never recovered.
@@ -244,18 +292,24 @@ impl NeedlessHarm {
                 "Some writes still fail at the end, although they could succeed.",
                 "到结束时仍有写入失败，而它们本来可以成功。"
             ),
+            NeedlessHarm::LostKeys(lost) => tr!(
+                lang,
+                "Your answer loses keys that the solution keeps: {lost}.",
+                "你的做法丢失了 {lost} 个键，而参考答案不会丢。"
+            ),
             NeedlessHarm::LostWrites { lost, needed } => tr!(
                 lang,
-                "Your answer loses acknowledged writes: {lost}, where the solution loses {needed}.",
-                "你的做法丢失了 {lost} 次已确认的写入，而参考答案丢失 {needed} 次。"
+                "Your answer loses acknowledged writes: {lost}, where the solution loses {needed} \
+                 that way.",
+                "你的做法丢失了 {lost} 次已确认的写入，参考答案因同样的原因丢失 {needed} 次。"
             ),
             NeedlessHarm::Downtime { down, needed } => {
                 let down = down.rounded();
                 let needed = needed.rounded();
                 tr!(
                     lang,
-                    "Your answer stops writes for {down}, and the solution for {needed}.",
-                    "你的做法让写入中断了 {down}，而参考答案是 {needed}。"
+                    "Your answer stops writes for {down}, and the solution for {needed} that way.",
+                    "你的做法让写入中断了 {down}，参考答案因同样的原因中断 {needed}。"
                 )
             }
             NeedlessHarm::Unprotected(master) => {
