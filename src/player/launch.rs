@@ -3,6 +3,7 @@
 //! A node that the deployment lacks is added to the scenario as a late node, which leaves the run
 //! so far as it is. The line then starts it like any other node.
 
+use super::steps::with_tables;
 use super::{console, shell};
 use crate::base::{Error, Lang, error, tr};
 use crate::files::lookalike;
@@ -321,7 +322,7 @@ impl NewNode {
 /// Returns the scenario with these nodes, if `line` is valid for it.
 pub(crate) fn with_nodes(source: &Source, nodes: &[NewNode], line: &str) -> Result<Loaded, Error> {
     let mut source = source.clone();
-    source.text.extend(nodes.iter().map(NewNode::table));
+    source.text = with_tables(&source.text, &String::from_iter(nodes.iter().map(NewNode::table)));
     let loaded = Loaded::read(source, Directives::Known).map_err(|mistakes| {
         let problem = &mistakes.problems[0];
         let mut why = problem.message.to_string();

@@ -34,18 +34,34 @@ pub struct Run<'a> {
     pub end: Dur,
 }
 
+/// The client that repeats the requests of real ones.
+pub(crate) struct RecordedClient<'a> {
+    pub name: &'a str,
+    /// The text of its session file.
+    pub requests: String,
+}
+
+/// Adds the client that represents real ones to a scenario. `session` is the name of its file.
+pub(crate) fn with_outside_client(scenario: &str, name: &str, session: Option<String>) -> String {
+    let mut table =
+        format!("\n[[client]]\nkind = \"outside\"\nname = {}\n", toml::Value::from(name));
+    table.extend(session.map(|file| format!("session = {}\n", toml::Value::from(file))));
+    steps::with_tables(scenario, &table)
+}
+
 /// Writes the scenario with the user's actions to a new file, and copies the files that it refers
 /// to. If anything fails, all new files are removed.
 ///
 /// # Errors
 /// Returns a message that explains what went wrong.
 pub fn save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), String> {
-    try_save(run, file, Directives::Known, lang).map_err(|why| why.to_string_in(lang))
+    try_save(run, None, file, Directives::Known, lang).map_err(|why| why.to_string_in(lang))
 }
 
 /// Like [`save`]. `lang` is the language of the remarks in the file.
 pub(crate) fn try_save(
     run: &Run<'_>,
+    client: Option<RecordedClient<'_>>,
     file: &Path,
     directives: Directives,
     lang: Lang,
@@ -60,7 +76,14 @@ pub(crate) fn try_save(
         return Err(error!("There is no folder {dir}.", "没有文件夹 {dir}"));
     }
     let mut created = Created::default();
-    let text = with_copied_files(run, file, &mut created)?;
+    let mut text = with_copied_files(run, file, &mut created)?;
+    if let Some(client) = client {
+        let path = file.with_extension("session");
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let session = Named { name, place: 0..0, text: client.requests };
+        text =
+            with_outside_client(&text, client.name, Some(copy_file(&session, file, &mut created)?));
+    }
     let text = try_text_of(run, &text, dir, directives, lang)?;
     if !create_if_absent(file, text.as_bytes())? {
         return Err(name_taken(file));

@@ -1,8 +1,13 @@
 //! Edits the text of a scenario, and keeps its comments and its layout.
 
+use toml_edit::{DocumentMut, Item, Table, TableLike, Value};
+
 use crate::base::Dur;
 use crate::scenario;
 use crate::world::plan::{Action, Plan};
+
+/// The position of a table that follows all others.
+const END_OF_FILE: isize = isize::MAX;
 
 /// Formats an action as a TOML scenario step, preceded by a blank line.
 pub fn toml(plan: &Plan, at: Dur, action: &Action) -> String {
@@ -12,60 +17,52 @@ pub fn toml(plan: &Plan, at: Dur, action: &Action) -> String {
 
 /// Inserts actions into a scenario's text as steps, in chronological order.
 pub fn with_steps(scenario: &str, plan: &Plan, actions: &[(Dur, Action)]) -> String {
-    let mut out = scenario.trim_end().to_string() + "\n";
-    for (at, action) in actions {
-        let step = toml(plan, *at, action);
-        match first_step_after(&out, *at) {
-            Some(offset) => out.insert_str(offset, &format!("{}\n", step.trim_start())),
-            None => out.push_str(&step),
+    let steps = String::from_iter(actions.iter().map(|(at, action)| toml(plan, *at, action)));
+    with_tables(scenario, &steps)
+}
+
+/// Adds tables such as `[[node]]` to their lists, in the syntax in which the scenario writes those.
+/// A text that is not TOML stays as it is.
+pub(crate) fn with_tables(scenario: &str, tables: &str) -> String {
+    let Ok(mut file) = scenario.parse::<DocumentMut>() else { return scenario.into() };
+    let tables: DocumentMut = tables.parse().expect("our own tables are TOML");
+    for (key, new) in tables.iter() {
+        let list = file.entry(key).or_insert(toml_edit::array());
+        for table in new.as_array_of_tables().into_iter().flatten() {
+            insert_by_time(list, table.clone());
         }
     }
-    out
+    file.to_string()
 }
 
-/// Returns the byte offset in `text` of the first step scheduled after `at`.
-fn first_step_after(text: &str, at: Dur) -> Option<usize> {
-    let mut header = None;
-    let mut offset = 0;
-    for line in text.split_inclusive('\n') {
-        let bare = line.trim();
-        if bare.starts_with('[') && !bare.starts_with("[step.") {
-            header = (bare == "[[step]]").then_some(offset);
-        } else if let Some(begin) = header
-            && step_time(bare).is_some_and(|time| time > at)
-        {
-            return Some(begin);
-        }
-        offset += line.len();
+/// Inserts a table before the first one with a later `at`, or else at the end.
+fn insert_by_time(list: &mut Item, mut table: Table) {
+    let at = time_of(&table);
+    let is_later = |other: &dyn TableLike| at.is_some() && time_of(other) > at;
+    if let Some(tables) = list.as_array_of_tables_mut() {
+        let index = tables.iter().position(|other| is_later(other)).unwrap_or(tables.len());
+        table.set_position(tables.get(index).map_or(Some(END_OF_FILE), Table::position));
+        tables.insert(index, table);
+    } else if let Some(values) = list.as_array_mut() {
+        let index =
+            values.iter().position(|it| it.as_inline_table().is_some_and(|it| is_later(it)));
+        values.insert(index.unwrap_or(values.len()), table.into_inline_table());
     }
-    None
 }
 
-/// Reads a line such as `at = "2s" # comment`.
-fn step_time(line: &str) -> Option<Dur> {
-    let value = value_of(line, "at")?.split('#').next()?;
-    Dur::parse(value.trim().trim_matches(['"', '\''])).ok()
+fn time_of(step: &dyn TableLike) -> Option<Dur> {
+    Dur::parse(step.get("at")?.as_str()?).ok()
 }
 
-/// Returns what follows the `=`, if the line sets this key.
-fn value_of<'a>(line: &'a str, key: &str) -> Option<&'a str> {
-    line.trim_start().strip_prefix(key)?.trim_start().strip_prefix('=')
-}
-
-/// Sets a top-level key in the text of a scenario.
+/// Sets a top-level key in the text of a scenario. `value` is written as in TOML.
 pub fn with_key(text: &str, key: &str, value: &str) -> String {
-    let line = format!("{key} = {value}\n");
-    let mut offset = 0;
-    for old in text.split_inclusive('\n') {
-        if old.trim_start().starts_with('[') {
-            break;
-        }
-        if value_of(old, key).is_some() {
-            return format!("{}{line}{}", &text[..offset], &text[offset + old.len()..]);
-        }
-        offset += old.len();
-    }
-    format!("{line}{text}")
+    let Ok(mut file) = text.parse::<DocumentMut>() else { return text.into() };
+    let mut value = value.parse().unwrap_or_else(|_| Value::from(value));
+    // The old value may have a comment.
+    let old = file.get(key).and_then(Item::as_value);
+    *value.decor_mut() = old.map(|old| old.decor().clone()).unwrap_or_default();
+    file[key] = Item::Value(value);
+    file.to_string()
 }
 
 #[cfg(test)]
@@ -77,14 +74,32 @@ mod tests {
 
     #[test]
     fn replaces_or_adds_a_key() {
-        let text = r#"
-title = "a"
-seed = 3
-[cluster]
-end = 4
-"#;
-        assert_eq!(with_key(text, "seed", "7"), text.replace("seed = 3", "seed = 7"));
-        assert_eq!(with_key(text, "end", "9"), format!("end = 9\n{text}"));
+        let text = "title = '''\nseed = 1'''\n'seed' = 3 # mine\n[cluster]\nend = 1\n";
+        assert_eq!(with_key(text, "seed", "7"), text.replace("= 3", "= 7"));
+        assert_eq!(with_key(text, "end", "9"), text.replace("[cluster]", "end = 9\n[cluster]"));
+    }
+
+    #[test]
+    fn steps_join_the_list_in_any_syntax() {
+        let parse = |text: &str| {
+            scenario::parse("test", text, "".as_ref())
+                .unwrap_or_else(|why| panic!("{why}{text}"))
+                .plan
+        };
+        let kill = |at, node: &str| (Dur::secs(at), Action::Kill { node: node.into() });
+        for steps in [
+            "step = [{ at = '5s', do.kill = 'n2' }] # mine",
+            "step = [\r\n  # mine\r\n  { at = '5s', do = { kill = 'n2' } },\r\n]",
+            "[[ 'step' ]] # mine\nat = '5s'\n[step.do]\nkill = 'n2'\n[[client]]\nkind = 'app'",
+        ] {
+            let text =
+                format!("title = '''\n[[step]]'''\nend = '9s'\ncluster.masters = 3\n{steps}");
+            let saved = with_steps(&text, &parse(&text), &[kill(1, "n1"), kill(8, "n3")]);
+            let steps =
+                Vec::from_iter(parse(&saved).steps.iter().map(|it| (it.at, it.action.clone())));
+            assert_eq!(steps, [kill(1, "n1"), kill(5, "n2"), kill(8, "n3")], "{saved}");
+            assert!(saved.contains("# mine"), "{saved}");
+        }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Formats actions as console commands and as scenario steps.
 
+pub(crate) use super::scenario_text::with_tables;
 pub use super::scenario_text::{toml, with_key, with_steps};
 use super::text::seconds;
 use crate::base::{Address, Dur, Lang, tr};

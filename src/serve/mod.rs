@@ -52,9 +52,11 @@ use self::outage::OutageSkipper;
 use self::record::{OUTSIDE, Record};
 use self::{clock::Clock, programs::Programs, steps::PendingStep};
 use crate::base::{Error, Id as _, Lang, SimTime, error, text};
+use crate::player::save::with_outside_client;
 use crate::redis::tools::clients::ClientSpec;
 use crate::redis::tools::clients::session::ClientAction;
 use crate::resp::Value;
+use crate::scenario::{Directives, parse_staged};
 use crate::scenario::{Scenario, Source};
 use crate::trace::{HostId, Level};
 use crate::world::plan::{ClientPlan, Place, Plan};
@@ -164,7 +166,8 @@ impl Server {
     }
 
     fn of(plan: Plan, source: Source, options: Options) -> Result<Server, Error> {
-        let plan = with_outside(plan);
+        let mut plan = with_outside(plan);
+        extend_network_faults(&mut plan, &source);
         let last_client = plan.clients.len() - 1;
         let outside = HostId::new(plan.nodes.len() + last_client);
         let record = Record::new(&plan.clients[last_client].name);
@@ -339,6 +342,20 @@ fn with_outside(mut plan: Plan) -> Plan {
     let name = std::iter::once(OUTSIDE.to_string()).chain(names).find(is_free).unwrap_or_default();
     plan.clients.push(ClientPlan { name, ip, place: Place::default(), spec });
     plan
+}
+
+/// Lets a fault between some hosts and "all others" include the real clients, as it does when the
+/// saved session is read. The plan alone does not tell which faults were written like that.
+fn extend_network_faults(plan: &mut Plan, source: &Source) {
+    let Some(outside) = plan.clients.last() else { return };
+    let text = with_outside_client(&source.text, &outside.name, None);
+    let parsed = parse_staged(&source.name, &text, &source.dir, Directives::Known);
+    let Ok((saved, _)) = parsed else { return };
+    for (step, saved) in plan.steps.iter_mut().zip(&saved.plan.steps) {
+        if step.at == saved.at && record::is_network_fault(&step.action) {
+            step.action = saved.action.clone();
+        }
+    }
 }
 
 fn text(words: &str) -> Value {

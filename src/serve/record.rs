@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use crate::base::{Dur, Error, Lang};
 use crate::files::ensure_writable;
-use crate::player::save::{Run, try_save};
+use crate::player::save::{RecordedClient, Run, try_save};
 use crate::redis::tools::clients::session::{ClientAction, Session, TimedAction};
-use crate::scenario::{Directives, Named, Source, named};
+use crate::scenario::{Directives, Source, named};
 use crate::world::plan::Action;
 
 /// Name of the simulated client that represents all real clients.
@@ -72,15 +72,15 @@ impl Record {
                 "the session can no longer be saved: clients have sent more than {most} MiB"
             )));
         }
-        let mut named = named(source)?;
-        let mut source = source.clone();
-        if self.involves_clients() {
-            named.push(self.add_client(&mut source, file));
-        }
+        let named = named(source)?;
+        let client = self.involves_clients().then(|| RecordedClient {
+            name: &self.client,
+            requests: Session(self.inputs.clone()).text(),
+        });
         ensure_writable(file)?;
         let replaced = set_aside(file);
-        let run = Run { source: &source, named: &named, seed, actions: &self.actions, end };
-        let saved = try_save(&run, file, directives, Lang::En);
+        let run = Run { source, named: &named, seed, actions: &self.actions, end };
+        let saved = try_save(&run, client, file, directives, Lang::En);
         for (path, aside) in replaced {
             let _ = if saved.is_ok() { fs::remove_file(aside) } else { fs::rename(aside, path) };
         }
@@ -89,27 +89,12 @@ impl Record {
 
     /// Faults of the network name the real clients too, even if none has connected.
     fn involves_clients(&self) -> bool {
-        let has_network_fault = self.actions.iter().any(|(_, action)| {
-            matches!(action, Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. })
-        });
-        !self.inputs.is_empty() || has_network_fault
+        !self.inputs.is_empty() || self.actions.iter().any(|(_, action)| is_network_fault(action))
     }
+}
 
-    /// Appends a client that replays the input to the scenario, and returns its session file.
-    fn add_client(&self, source: &mut Source, scenario_file: &Path) -> Named {
-        let path = scenario_file.with_extension("session");
-        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let mut text = format!(
-            "{}\n\n[[client]]\nkind = \"outside\"\nname = \"{}\"\nsession = ",
-            source.text.trim_end(),
-            self.client
-        );
-        let name_start = text.len();
-        text += &toml::Value::String(name.clone()).to_string();
-        let place = name_start..text.len();
-        source.text = text + "\n";
-        Named { name, place, text: Session(self.inputs.clone()).text() }
-    }
+pub(super) fn is_network_fault(action: &Action) -> bool {
+    matches!(action, Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. })
 }
 
 fn recorded_size(action: &ClientAction) -> u64 {

@@ -42,7 +42,7 @@ table! {
     node: Option<Spanned<String>> = NODE, "required for writer and prober",
         "writer, prober: its node. app: all its keys are in one slot that this node owns at first.";
     key: Option<Spanned<String>> = "text", "one of the node's", "writer, prober: its key.";
-    session: Option<Spanned<String>> = "path", "required for outside", "outside: the file with the recorded requests.";
+    session: Option<Spanned<String>> = "path", "no requests", "outside: the file with the recorded requests.";
     host: Option<String> = "name", "none", "Its machine.";
     rack: Option<String> = "name", "none", "Its rack.";
     zone: Option<String> = "name", "none", "Its zone.";

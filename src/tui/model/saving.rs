@@ -47,6 +47,6 @@ impl Model {
             actions: &actions,
             end: self.window.length(),
         };
-        try_save(&run, file, scenario::Directives::Known, self.lang)
+        try_save(&run, None, file, scenario::Directives::Known, self.lang)
     }
 }

@@ -87,7 +87,7 @@ impl Lower {
             "writer" => self.single_node_client(client, SingleNodeKind::Writer, table.span()),
             "prober" => self.single_node_client(client, SingleNodeKind::Prober, table.span()),
             "sentinel-writer" => self.sentinel_writer(client, table.span()),
-            "outside" => self.recorded_client(client, table.span()),
+            "outside" => self.recorded_client(client),
             _ => {
                 let what = localized("kind of client", "客户端类型");
                 self.reject(kind.span(), unknown(what, kind.get_ref(), &CLIENT_KINDS), None)
@@ -183,13 +183,9 @@ impl Lower {
     }
 
     /// Converts a client that replays the recorded requests of external programs.
-    fn recorded_client(
-        &mut self,
-        client: &schema::Client,
-        place: Range<usize>,
-    ) -> Option<ClientSpec> {
+    fn recorded_client(&mut self, client: &schema::Client) -> Option<ClientSpec> {
         refuse_keys!(self, client: rate count);
-        let file = self.require(&client.session, place, "session = \"FILE\"")?;
+        let Some(file) = &client.session else { return Some(ClientSpec::Outside(Arc::default())) };
         match read_session(&self.input.dir.join(file.get_ref())) {
             Ok(session) => Some(ClientSpec::Outside(Arc::new(session))),
             Err(wrong) => self.reject(file.span(), format!("{}: {wrong}", file.get_ref()), None),
