@@ -2,15 +2,23 @@
 //! redis-cli.
 
 use super::console::{self, Request, named};
-use crate::base::{Address, Error, Lang, tr};
+use super::text::seconds;
+use super::transcript::{CommandStatus, exchanges};
+use super::verb_line::parse_duration;
+use crate::base::{Address, Error, Id, Lang, SimTime, tr};
 use crate::redis::tools::cli::{CommandLine, Operation};
+use crate::trace::HostId;
+use crate::world::World;
 use crate::world::plan::{Action, Plan};
+use crate::world::timeline::Timeline;
 
 /// The redis-cli that the prompt stands for.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct PromptConnection {
     pub node: usize,
     follows_redirects: bool,
+    /// When it sent a command whose redirections it has yet to follow.
+    sent_at: Option<SimTime>,
 }
 
 impl PromptConnection {
@@ -26,7 +34,7 @@ impl PromptConnection {
             return None;
         }
         let node = plan.nodes.iter().position(|node| node.listens_at(call.addr))?;
-        Some(PromptConnection { node, follows_redirects: call.follows_redirects })
+        Some(PromptConnection { node, follows_redirects: call.follows_redirects, sent_at: None })
     }
 
     pub fn greeting(self, plan: &Plan, lang: Lang) -> String {
@@ -42,16 +50,31 @@ impl PromptConnection {
         }
     }
 
-    /// Like [`console::parse`]. After `redis-cli -c`, a command that names no node follows
-    /// redirections.
-    pub fn parse(self, line: &str, plan: &Plan, selected: usize) -> Result<Request, Error> {
-        let request = console::parse(line, plan, selected)?;
+    /// Like [`console::parse`]. Unless the line names a node, SENTINEL goes to a sentinel, and
+    /// after `redis-cli -c` a command follows redirections.
+    pub fn parse(&mut self, line: &str, world: &World, node: usize) -> Result<Request, Error> {
+        let plan = &world.plan;
+        if let Some(time) = line.trim().strip_prefix("sleep ") {
+            let end = world.since_formed(world.now()) + parse_duration(time)?.0 as i64;
+            return Ok(Request::GoTo(seconds(end, 6)));
+        }
+        let request = console::parse(line, plan, node)?;
         let Request::Do(actions) = &request else { return Ok(request) };
         let [Action::Command { words: command, .. }] = &actions[..] else { return Ok(request) };
-        if !self.follows_redirects || named(line.trim()).is_some() {
+        if named(line.trim()).is_some() {
             return Ok(request);
         }
-        let address = plan.nodes[selected].addr();
+        if command[0].eq_ignore_ascii_case("sentinel")
+            && plan.nodes[node].sentinel.is_none()
+            && let Some(sentinel) = plan.nodes.iter().position(|it| it.sentinel.is_some())
+        {
+            return console::parse(line, plan, running_node(world, sentinel));
+        }
+        if !self.follows_redirects {
+            return Ok(request);
+        }
+        self.sent_at = Some(world.now());
+        let address = plan.nodes[node].addr();
         let mut words = vec!["-c".to_string()];
         if address.ip != Address::LOCALHOST {
             words.extend(["-h".into(), address.ip.to_string()]);
@@ -60,4 +83,26 @@ impl PromptConnection {
         words.extend_from_slice(command);
         Ok(Request::Do(vec![Action::RedisCli { words, answers: Vec::new() }]))
     }
+
+    /// Returns the node to which its latest command was redirected, once. redis-cli stays there.
+    pub fn take_redirection(&mut self, timeline: &Timeline) -> Option<usize> {
+        let sent_at = self.sent_at?;
+        let sent =
+            exchanges(timeline, Lang::En).into_iter().find(|it| it.by_user && it.at > sent_at)?;
+        if sent.status == CommandStatus::Pending {
+            return None;
+        }
+        self.sent_at = None;
+        Some(timeline.world().host_at(sent.redirects.last()?.to)?.index())
+    }
+}
+
+/// Returns this node or, while it is down, the first one of its kind that runs.
+pub(crate) fn running_node(world: &World, wanted: usize) -> usize {
+    let nodes = &world.plan.nodes;
+    let can_stand_in = |&node: &usize| {
+        nodes[node].sentinel.is_some() == nodes[wanted].sentinel.is_some()
+            && !world.process(HostId::new(node)).is_down()
+    };
+    [wanted].into_iter().chain(0..nodes.len()).find(can_stand_in).unwrap_or(wanted)
 }

@@ -24,6 +24,7 @@ use crate::world::probe::view::Opinion;
 
 /// The error for an unknown node names this many of the nodes.
 const MAX_LISTED_NODES: usize = 12;
+const MAX_LINE_BYTES: usize = 65_536;
 
 /// A parsed line of console input.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -88,6 +89,7 @@ impl Verb {
                 | "review"
                 | "challenges"
                 | "go"
+                | "sleep"
                 | "when"
                 | "slot"
                 | "name"
@@ -134,6 +136,7 @@ pub const VERBS: &[Verb] = verbs! {
     "review" "[NUMBER|back]" localized("find what would have helped, replay with one of those changes, or go back", "复盘：找出有用的改动，用其中一项重放，或回到自己的运行");
     "challenges" "[NUMBER]" localized("list the sandbox's challenges, or show a solution of one", "列出沙盒的挑战，或查看其中一项的答案");
     "go" "TIME" localized("go to a time: 12.5, 250ms, 2m", "跳到某个时间：12.5、250ms、2m");
+    "sleep" "TIME" localized("let this much time pass", "让时间过去这么久");
     "when" "NODE NODE [ok|pfail|fail]" localized("go to the last moment when the first node saw the second one like this", "跳到第一个节点最后一次认为第二个节点处于该状态的时刻");
     "slot" "NUMBER or KEY" localized("look up a slot", "查看一个槽");
     "name" "WORDS" localized("name this branch", "给这个分支起名");
@@ -219,6 +222,13 @@ pub(crate) fn parse_among(
     plan: &Plan,
     selected: usize,
 ) -> Result<Request, Error> {
+    if line.len() > MAX_LINE_BYTES {
+        return Err(error!(
+            "The line has {} bytes, and the console takes up to {MAX_LINE_BYTES}.",
+            "这一行有 {} 字节，控制台最多接受 {MAX_LINE_BYTES} 字节。",
+            line.len()
+        ));
+    }
     let line = normalize(line)?;
     let addressed = named(&line);
     let (node, rest) = match addressed {
@@ -233,6 +243,7 @@ pub(crate) fn parse_among(
             "请输入给节点的命令或故障；`help` 列出全部"
         ));
     };
+    shell::check_directive(&words)?;
     if !names_node && is_verb(verb) {
         return VerbLine { verb, arguments: &words[1..], text: rest, plan }.parse();
     }

@@ -47,7 +47,7 @@ pub(crate) mod protection;
 pub mod save;
 mod scenario_text;
 mod service_cache;
-mod shell;
+pub(crate) mod shell;
 pub(crate) mod speed;
 pub(crate) mod stage;
 pub mod steps;

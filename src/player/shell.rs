@@ -2,6 +2,8 @@
 
 use super::launch::new_server_line;
 use crate::base::{Error, Lang, error, tr};
+use crate::params::any_directive;
+use crate::redis::server::command;
 use crate::redis::tools::cli::{CommandLine, Operation};
 use crate::world::plan::{Formation, Plan};
 
@@ -59,6 +61,49 @@ pub(super) fn check_program(words: &[String], plan: &Plan) -> Result<(), Error> 
         ));
     }
     Ok(())
+}
+
+/// Refuses a line of redis.conf or sentinel.conf, and shows the command that has its effect.
+pub(super) fn check_directive(words: &[String]) -> Result<(), Error> {
+    let Some(line) = command_for_directive(words) else { return Ok(()) };
+    Err(error!(
+        "That is a line of a configuration file. The matching command is `{line}`.",
+        "这是配置文件里的一行，对应的命令是 `{line}`。"
+    ))
+}
+
+fn command_for_directive(words: &[String]) -> Option<String> {
+    let name = words[0].to_lowercase();
+    if let ("sentinel", [_, option, master, value @ ..]) = (name.as_str(), words) {
+        return match option.as_str() {
+            "known-sentinel" => Some(format!("SENTINEL SENTINELS {master}")),
+            "known-replica" | "known-slave" => Some(format!("SENTINEL REPLICAS {master}")),
+            "down-after-milliseconds"
+            | "failover-timeout"
+            | "parallel-syncs"
+            | "auth-pass"
+            | "auth-user" => Some(format!("SENTINEL SET {master} {option} {}", value.join(" "))),
+            _ => None,
+        };
+    }
+    // `save` is also a command of Redis and of the console, but neither takes numbers.
+    let is_schedule = name == "save" && words.len() > 2 && words[1].parse::<u64>().is_ok();
+    if words.len() < 2 || command::lookup(name.as_bytes()).is_some() && !is_schedule {
+        return None;
+    }
+    let value = words[1..].join(" ");
+    let value = shlex::try_quote(&value).ok()?;
+    if any_directive(&name)?.is_runtime() && name != "port" {
+        Some(format!("CONFIG SET {name} {value}"))
+    } else {
+        Some(format!("redis-server --{name} {value}"))
+    }
+}
+
+/// Returns whether a line is empty, or only a comment.
+pub(crate) fn is_blank(line: &str) -> bool {
+    let line = line.trim();
+    line.is_empty() || line.starts_with('#')
 }
 
 /// Translates the arguments of redis-trib.rb.

@@ -156,7 +156,7 @@ impl VerbLine<'_> {
     }
 }
 
-fn parse_duration(text: &str) -> Result<Dur, Error> {
+pub(super) fn parse_duration(text: &str) -> Result<Dur, Error> {
     match u64::try_from(parse_time(text)?) {
         Ok(us) => Ok(Dur(us)),
         Err(_) => Err(error!("The duration must not be negative.", "时长不能是负数")),

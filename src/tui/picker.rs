@@ -412,6 +412,13 @@ impl Screen for List {
     fn update(&mut self, msg: Msg) {
         match msg {
             Msg::Term(Event::Key(key)) if key.kind != KeyEventKind::Release => self.handle_key(key),
+            Msg::Term(Event::Paste(text)) => {
+                self.query
+                    .get_or_insert_default()
+                    .push_str(text.lines().next().unwrap_or("").trim());
+                self.chosen = 0;
+                self.update_rows();
+            }
             Msg::Term(Event::Mouse(mouse)) => self.handle_mouse(mouse),
             Msg::Term(Event::Resize(width, height)) => self.size = Size { width, height },
             _ => {}

@@ -5,7 +5,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use ratatui::crossterm::event::{self, DisableMouseCapture, EnableMouseCapture, Event};
+use ratatui::crossterm::event::{
+    self, DisableBracketedPaste, DisableMouseCapture, EnableBracketedPaste, EnableMouseCapture,
+    Event,
+};
 use ratatui::crossterm::{cursor::Show, execute};
 use signal_hook::consts::{SIGINT, SIGTERM};
 
@@ -13,8 +16,7 @@ use super::picker::{List, Picker};
 use super::session::{AnyScreen, Session, is_ctrl_c};
 use super::theme::Background;
 use super::{Model, Msg, lesson::LessonPlayer};
-use crate::base::Dur;
-use crate::base::halt;
+use crate::base::{Dur, halt};
 use crate::platform::terminal::{has_light_background, read_event, wait_for_hangup};
 
 /// One frame at 60 Hz.
@@ -29,6 +31,8 @@ const WORK: Duration = Duration::from_micros(10_000);
 const EVENTS_PER_BATCH: u64 = 500;
 /// Input poll timeout when nothing on the screen is animating.
 const IDLE: Duration = Duration::from_millis(500);
+/// With a timeout of zero, crossterm does not look for input at all.
+const MIN_POLL: Duration = Duration::from_millis(1);
 /// A slow frame advances playback by at most this much.
 const MAX_TICK: Duration = Duration::from_millis(100);
 /// The code that a shell reports for a process killed by SIGHUP.
@@ -78,11 +82,14 @@ pub fn show(session: &mut Session) -> io::Result<()> {
     let mut terminal = ratatui::try_init()?;
     let hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
-        let _ = execute!(io::stdout(), DisableMouseCapture, Show);
+        let _ = execute!(io::stdout(), DisableMouseCapture, Show, DisableBracketedPaste);
         hook(info);
     }));
     execute!(io::stdout(), EnableMouseCapture)?;
+    // Old consoles of Windows lack this mode.
+    let _ = execute!(io::stdout(), EnableBracketedPaste);
     let result = halt::catch(|| event_loop(session, &mut terminal, background));
+    let _ = execute!(io::stdout(), DisableBracketedPaste);
     execute!(io::stdout(), DisableMouseCapture)?;
     ratatui::try_restore()?;
     result.unwrap_or_else(|halt| halt.raise())
@@ -146,7 +153,7 @@ fn handle_input(session: &mut Session, mut wait: Duration) -> io::Result<()> {
 
 /// Waits up to `wait` for terminal input. Returns false if interrupted by a signal.
 fn poll(wait: Duration) -> io::Result<bool> {
-    match event::poll(wait) {
+    match event::poll(wait.max(MIN_POLL)) {
         Err(e) if e.kind() == io::ErrorKind::Interrupted => Ok(false),
         other => other,
     }

@@ -51,6 +51,8 @@ pub(crate) enum ScreenRequest {
     Lesson(u32),
     /// Leave the last lesson for the list.
     Finished,
+    /// Show all screens in this language.
+    Language(Lang),
     /// Exit the program.
     Quit,
 }
@@ -74,6 +76,19 @@ impl AnyScreen {
             AnyScreen::Run(s) => &**s,
             AnyScreen::Lesson(s) => &**s,
             AnyScreen::Live(s) => &**s,
+        }
+    }
+
+    fn set_lang(&mut self, lang: Lang) {
+        match self {
+            AnyScreen::Home(home) => home.model.lang = lang,
+            AnyScreen::List(list) => list.lang = lang,
+            AnyScreen::Run(model) => model.lang = lang,
+            AnyScreen::Lesson(player) => {
+                player.lang = lang;
+                player.model.lang = lang;
+            }
+            AnyScreen::Live(_) => {}
         }
     }
 
@@ -158,6 +173,7 @@ pub struct Session {
     pub chosen: Option<usize>,
     /// The error message, if the learner's progress could not be saved.
     pub unkept: Option<String>,
+    chosen_lang: Option<Lang>,
     quit: bool,
 }
 
@@ -165,7 +181,16 @@ impl Session {
     pub fn new(first: AnyScreen, catalog: Box<dyn Catalog>) -> Session {
         let screens = vec![first];
         let size = super::layout::SMALLEST;
-        Session { screens, catalog, palette: None, size, chosen: None, unkept: None, quit: false }
+        Session {
+            screens,
+            catalog,
+            palette: None,
+            size,
+            chosen: None,
+            unkept: None,
+            chosen_lang: None,
+            quit: false,
+        }
     }
 
     /// Returns the bottom screen.
@@ -222,6 +247,11 @@ impl Session {
             Msg::Term(Event::Key(key)) if key.kind == KeyEventKind::Release => {}
             Msg::Term(event) if is_ctrl_c(event) => self.interrupt(),
             Msg::Term(Event::Key(key)) if self.palette.is_some() => self.palette_key(*key),
+            Msg::Term(Event::Paste(text)) if self.palette.is_some() => {
+                for c in text.chars().filter(|c| !c.is_control()) {
+                    self.palette_key(KeyEvent::from(KeyCode::Char(c)));
+                }
+            }
             Msg::Term(Event::Mouse(mouse)) if self.palette.is_some() => {
                 self.palette_mouse(mouse.kind)
             }
@@ -256,6 +286,11 @@ impl Session {
                 }
             }
             Some(ScreenRequest::Finished) => self.finish_lessons(),
+            Some(ScreenRequest::Language(lang)) => {
+                lang.make_current();
+                self.chosen_lang = Some(lang);
+                self.adjust_screen();
+            }
             Some(ScreenRequest::Quit) => self.quit = true,
             None if self.top().has_quit() => self.leave(),
             None => {}
@@ -287,7 +322,7 @@ impl Session {
             Some(AnyScreen::Lesson(player)) if player.has_quit() => self.quit = true,
             _ => {}
         }
-        self.resize();
+        self.adjust_screen();
     }
 
     /// Closes a lesson that has no successor, and shows the list.
@@ -318,7 +353,13 @@ impl Session {
         self.close_lesson();
     }
 
-    fn resize(&mut self) {
+    /// Gives the current screen the size and the language of the session.
+    fn adjust_screen(&mut self) {
+        if let Some(lang) = self.chosen_lang
+            && let Some(screen) = self.screens.last_mut()
+        {
+            screen.set_lang(lang);
+        }
         let resize = Msg::resize(self.size);
         self.top_mut().update(resize);
     }
@@ -338,7 +379,7 @@ impl Session {
             list.choose(entry);
         }
         self.screens.push(screen);
-        self.resize();
+        self.adjust_screen();
     }
 
     fn open_list(&mut self) {
@@ -348,7 +389,7 @@ impl Session {
         }
         let list = List::new(entries, self.top().theme(), self.top().lang());
         self.screens.push(AnyScreen::List(Box::new(list)));
-        self.resize();
+        self.adjust_screen();
     }
 
     fn open_palette(&mut self) {

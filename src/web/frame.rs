@@ -61,6 +61,7 @@ pub(super) struct PageFrame {
     coach: Value,
     actions: Vec<Value>,
     is_unfinished: bool,
+    prompt_node: usize,
 }
 
 #[derive(Serialize)]
@@ -109,6 +110,7 @@ impl Session {
             coach,
             actions,
             is_unfinished,
+            prompt_node: self.prompt_node(cue.selected),
         }
     }
 

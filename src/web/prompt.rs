@@ -8,10 +8,10 @@ use super::{Session, info::FailureTimeouts};
 use crate::base::{Dur, Error, SimTime, error};
 use crate::player::adviser::{self, AdviceQuestion};
 use crate::player::coach::Coach;
-use crate::player::connection::PromptConnection;
+use crate::player::connection::{PromptConnection, running_node};
 use crate::player::console::{self, Request};
 use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
-use crate::player::{branches, checks, files, launch, steps};
+use crate::player::{branches, checks, files, launch, shell, steps};
 use crate::rerun::OneByOne;
 use crate::scenario::Loaded;
 use crate::world::plan::Action;
@@ -58,6 +58,9 @@ impl Session {
     /// Runs a console line at time `t` of the run.
     fn run_line(&mut self, t: SimTime, line: &str, selected: usize) -> Result<Value, Error> {
         let lang = self.lang;
+        if shell::is_blank(line) {
+            return Ok(json!({}));
+        }
         if adviser::is_request(line) {
             return self.advise(t);
         }
@@ -72,7 +75,9 @@ impl Session {
             let greeting = connection.greeting(&self.plan, lang);
             return Ok(json!({"print": greeting, "select": connection.node}));
         }
-        match self.connection.parse(line, &self.plan, selected)? {
+        let node = self.prompt_node(selected);
+        let world = self.branches[self.current].current_timeline().world();
+        match self.connection.parse(line, world, node)? {
             Request::Do(actions) => self.run_actions(t, actions),
             Request::GoTo(time) => Ok(json!({"go": console::parse_time(&time)?})),
             Request::Slot(slot) => Ok(json!({"slot": console::parse_slot(&slot)?})),
@@ -89,6 +94,15 @@ impl Session {
             Request::When { .. } => {
                 Err(error!("`when` works only in the terminal", "`when` 只能在终端播放器里用"))
             }
+        }
+    }
+
+    /// Returns the node that gets a command which names none.
+    pub(super) fn prompt_node(&self, selected: usize) -> usize {
+        if self.is_blind() {
+            selected
+        } else {
+            running_node(self.branch().current_timeline().world(), selected)
         }
     }
 
@@ -134,7 +148,9 @@ impl Session {
         let done = branch.finish_command(limit, consultation);
         let done = branch.relative(done);
         self.end = self.end.max(Dur(done as u64));
-        Ok(json!({"info": self.info(), "done": done}))
+        let redirected_to =
+            self.connection.take_redirection(self.branches[self.current].timeline());
+        Ok(json!({"info": self.info(), "done": done, "select": redirected_to}))
     }
 
     /// Applies actions at time `t`, in a new branch if one is needed. See

@@ -6,9 +6,8 @@ use ratatui::crossterm::event::{
 use ratatui::layout::Position;
 
 use super::{LOCK_TIME, LessonPlayer, Stage};
-use crate::base::{Dur, localized};
+use crate::base::Dur;
 use crate::player::path::{CardBlock, LessonInput, Stop};
-use crate::tui::console::{self, Request};
 use crate::tui::keys::{self, Action, Group, KEYMAP};
 use crate::tui::model::{Msg, Overlay, update};
 
@@ -18,7 +17,8 @@ impl LessonPlayer {
             self.press(input);
             return;
         }
-        if key.code == KeyCode::Enter && self.intercept_line() {
+        if key.code == KeyCode::Enter && self.typed_line().is_some_and(|it| it.trim().is_empty()) {
+            self.enter();
             return;
         }
         if self.model.overlay != Overlay::None {
@@ -44,19 +44,18 @@ impl LessonPlayer {
         self.handle_shortcut(key);
     }
 
-    /// Handles Enter in the console, unless the line is to be run. Returns whether it has.
-    fn intercept_line(&mut self) -> bool {
-        let Some(line) = self.typed_line() else { return false };
-        if line.trim().is_empty() {
-            self.enter();
-            return true;
+    /// Pastes into the card's field, or else into the console.
+    pub(super) fn paste(&mut self, pasted: &str) {
+        if self.has_text_field() {
+            self.press(LessonInput::Type(format!("{}{}", self.path.typed(), pasted.trim())));
+            return;
         }
-        let is_cheating = self.card.cue.is_blind && self.reveals_state(line);
-        if is_cheating {
-            let text = localized("Here you have to ask the nodes.", "这里只能向节点查询。");
-            self.model.note = Some(text.get(self.lang).into());
+        if self.current_stage() == Stage::Advice && !self.path.clock().is_playing() {
+            self.press(LessonInput::Enter);
         }
-        is_cheating
+        if self.takes_commands() {
+            self.model.paste(pasted);
+        }
     }
 
     /// Returns the input for a key that works even while the console is open.
@@ -174,13 +173,6 @@ impl LessonPlayer {
     /// Returns the input for a key that works the card's choices, field or dial.
     fn card_input(&self, key: KeyEvent) -> Option<LessonInput> {
         self.card.blocks.iter().find_map(|block| block_input(block, key))
-    }
-
-    /// Returns whether a console line would show something that no node has been asked.
-    fn reveals_state(&self, line: &str) -> bool {
-        let plan = &self.model.timeline().world().plan;
-        let request = console::parse(line, plan, self.model.node);
-        matches!(request, Ok(Request::When { .. } | Request::Slot(_)))
     }
 
     fn allows(&self, action: Action) -> bool {

@@ -20,7 +20,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use ratatui::Frame;
-use ratatui::crossterm::event::{Event as TermEvent, KeyEvent, KeyEventKind};
+use ratatui::crossterm::event::{Event as TermEvent, KeyEventKind};
 
 use self::{panel::CardLayout, progress::Mark};
 use super::model::{Ask, Model, Msg, Overlay, REAL_TIME, update};
@@ -109,8 +109,8 @@ pub struct LessonPlayer {
     /// When that run's nodes first accept commands. `None` while it forms.
     ready_at: Option<SimTime>,
     motion: Motion,
-    /// Key presses that wait for the model to reach the exercise's moment.
-    queued_keys: VecDeque<KeyEvent>,
+    /// Keys and pastes that wait for the model to reach the exercise's moment.
+    queued_input: VecDeque<TermEvent>,
     /// Time left until Enter counts. See [`LOCK_TIME`].
     locked_for: Dur,
     /// The progress that was saved last.
@@ -183,7 +183,7 @@ impl LessonPlayer {
             run: LessonRun::Lesson,
             ready_at: None,
             motion: Motion::Due,
-            queued_keys: VecDeque::new(),
+            queued_input: VecDeque::new(),
             locked_for: Dur::ZERO,
             saved_mark: None,
             quit: false,
@@ -246,11 +246,12 @@ impl LessonPlayer {
 
     /// Handles a message, and updates the panel.
     pub fn update(&mut self, msg: Msg) {
-        let is_input = matches!(msg, Msg::Term(_) | Msg::Line(_));
+        let is_input = matches!(msg, Msg::Term(_) | Msg::Line(_)) || self.model.waiting_lines() > 0;
         match msg {
             Msg::Term(TermEvent::Resize(w, h)) => self.size = (w, h),
-            Msg::Term(TermEvent::Key(key)) if key.kind != KeyEventKind::Release => {
-                self.queued_keys.push_back(key);
+            Msg::Term(TermEvent::Key(key)) if key.kind == KeyEventKind::Release => {}
+            Msg::Term(input @ (TermEvent::Key(_) | TermEvent::Paste(_))) => {
+                self.queued_input.push_back(input)
             }
             Msg::Term(TermEvent::Mouse(mouse)) => self.handle_mouse(mouse),
             Msg::Tick(passed) => {
@@ -265,9 +266,13 @@ impl LessonPlayer {
         }
         self.follow_clock();
         while !self.must_wait()
-            && let Some(key) = self.queued_keys.pop_front()
+            && let Some(input) = self.queued_input.pop_front()
         {
-            self.handle_key(key);
+            match input {
+                TermEvent::Key(key) => self.handle_key(key),
+                TermEvent::Paste(text) => self.paste(&text),
+                _ => {}
+            }
             self.follow_clock();
             self.refresh();
         }
@@ -279,7 +284,8 @@ impl LessonPlayer {
 
     /// Returns whether keys have to wait, because what they do depends on the model's time.
     fn must_wait(&self) -> bool {
-        self.card.has_console && self.model.is_waiting() && !self.model.playing
+        let is_seeking = self.model.is_waiting() && !self.model.playing;
+        self.card.has_console && (is_seeking || self.model.waiting_lines() > 0)
     }
 
     fn has_next_page(&self) -> bool {

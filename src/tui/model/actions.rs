@@ -1,10 +1,10 @@
 //! Runs the user's console lines, and applies their changes to the run.
 
 use super::{Accounts, Ask, Model, Overlay, time::SeekGoal};
-use crate::base::{Dur, Error, Id, SimTime, text};
+use crate::base::{Dur, Error, Id, SimTime, error, text};
 use crate::player::coach::Coach;
 use crate::player::connection::PromptConnection;
-use crate::player::{adviser, branches, checks, files, transcript::transcript};
+use crate::player::{adviser, branches, checks, files, shell, transcript::transcript};
 use crate::trace::HostId;
 use crate::tui::console::{self, Request};
 use crate::tui::{layout::areas, panel::Panel, stage, steps, view, words::localized};
@@ -29,6 +29,10 @@ impl Model {
 
     /// Runs a console line. Requests for advice, coaching or files are answered without the parser.
     pub(crate) fn try_run_line(&mut self, line: &str) -> Result<(), Error> {
+        if shell::is_blank(line) {
+            return Ok(());
+        }
+        self.follow_redirection();
         self.history.add(line);
         self.derived.invalidate();
         if self.panel == Panel::Console || self.shows_stage() {
@@ -56,14 +60,19 @@ impl Model {
             self.connect_prompt(connection);
             return Ok(());
         }
-        let request = self.connection.parse(line, plan, self.node)?;
+        let node = self.prompt_node();
+        let request = self.connection.parse(line, self.timeline.world(), node)?;
         self.run_request(request, line)
     }
 
     fn connect_prompt(&mut self, connection: PromptConnection) {
-        self.note = Some(connection.greeting(&self.timeline.world().plan, self.lang));
         self.connection = connection;
         self.select(connection.node);
+        if self.prompt_node() == connection.node {
+            self.note = Some(connection.greeting(&self.timeline.world().plan, self.lang));
+        } else {
+            self.notify(checks::not_running(self.node_name(connection.node)));
+        }
     }
 
     /// Carries out the request that was parsed from `line`.
@@ -76,6 +85,9 @@ impl Model {
                 self.apply_checked(actions)?;
             }
             Request::GoTo(time) => self.go_to(&time)?,
+            Request::When { .. } | Request::Slot(_) if self.cue.is_blind => {
+                return Err(error!("Here you have to ask the nodes.", "这里只能向节点查询。"));
+            }
             Request::When { believer, about, opinion } => {
                 self.jump_to_opinion(believer, about, opinion)
             }
@@ -225,7 +237,7 @@ impl Model {
         if !self.focus_prompt() {
             self.show_panel(Panel::Console);
         }
-        self.overlay = Overlay::Asking(Ask::Console, line);
+        self.open_prompt(Ask::Console, line);
         self.hold_for_overlay();
     }
 }

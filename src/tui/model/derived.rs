@@ -158,6 +158,7 @@ impl Model {
         if self.derived.is_current {
             return;
         }
+        self.follow_redirection();
         self.derived.is_current = true;
         self.read_trace();
         if self.playback.goal == SeekGoal::Nothing {

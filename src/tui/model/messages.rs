@@ -48,6 +48,7 @@ pub fn update(m: &mut Model, msg: Msg) {
             m.size = (w, h);
             m.derived.invalidate();
         }
+        Msg::Term(TermEvent::Paste(text)) => m.paste(&text),
         Msg::Term(_) => {}
     }
 }

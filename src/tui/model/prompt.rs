@@ -8,8 +8,11 @@ use std::collections::VecDeque;
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{Ask, Model, Overlay};
-use crate::base::{Dur, text};
+use crate::base::Dur;
+use crate::base::lang::Lang;
+use crate::player::connection::running_node;
 use crate::player::pending::{changes_cluster, is_changing_cluster, is_reply_imminent};
+use crate::player::shell;
 use crate::player::transcript::{CommandStatus, exchanges};
 use crate::tui::keys::{self, Binding, KEYMAP, Key};
 use crate::tui::{panel::Panel, session::ScreenRequest};
@@ -35,7 +38,9 @@ pub(super) struct Prompt {
     /// Whether the reply to the latest line has yet to arrive.
     awaits_reply: bool,
     /// The lines that wait for an earlier one to finish, as in a shell.
-    waiting: VecDeque<String>,
+    pub(super) waiting: VecDeque<String>,
+    /// The number of characters between the cursor and the end of the input line.
+    pub(super) after_cursor: usize,
 }
 
 /// What the letters of the keyboard do on the stage.
@@ -152,44 +157,48 @@ impl Model {
             return true;
         }
         // Faults and Redis commands do not wait, so that they can disturb a reshard.
-        let needs_result = line.contains("redis-") || !self.prompt.waiting.is_empty();
-        let is_early = needs_result && is_changing_cluster(&self.timeline);
-        if !self.playing || !is_early && !is_reply_imminent(&self.timeline) {
+        let is_early = line.contains("redis-") && is_changing_cluster(&self.timeline);
+        let is_due = !self.playing || !is_early && !is_reply_imminent(&self.timeline);
+        if is_due && self.prompt.waiting.is_empty() || self.binding_for(line.trim()).is_some() {
             return false;
         }
         self.prompt.waiting.push_back(line.trim().into());
         self.overlay = Overlay::None;
-        let count = self.prompt.waiting.len();
-        self.notify(text!(
-            "Waiting for the previous command. Ctrl-C drops the waiting lines ({count}).",
-            "正在等待上一条命令。按 Ctrl-C 丢弃排队的 {count} 条命令。"
-        ));
+
         true
     }
 
-    /// Runs the waiting lines whose turn has come. The user may be typing another one.
-    pub(super) fn run_waiting_lines(&mut self) {
-        while !self.prompt.waiting.is_empty() && !self.is_waiting() {
-            let is_busy = is_changing_cluster(&self.timeline) || is_reply_imminent(&self.timeline);
-            if self.playing && is_busy {
-                return;
-            }
-            let line = self.prompt.waiting.pop_front().unwrap_or_default();
-            let overlay = self.overlay.clone();
-            self.submit_line(&line);
-            if self.prompt_line().is_some() {
-                self.overlay = overlay;
-            }
+    /// Returns the number of lines that wait for an earlier one.
+    pub(crate) fn waiting_lines(&self) -> usize {
+        self.prompt.waiting.len()
+    }
+
+    pub(super) fn is_line_due(&self) -> bool {
+        if self.prompt.waiting.is_empty() || self.is_waiting() || self.playback.awaited.is_some() {
+            return false;
+        }
+        !self.playing || !is_changing_cluster(&self.timeline) && !is_reply_imminent(&self.timeline)
+    }
+
+    /// Runs the next waiting line, if its turn has come.
+    pub(super) fn run_waiting_line(&mut self) {
+        if self.is_line_due()
+            && let Some(line) = self.prompt.waiting.pop_front()
+        {
+            self.run_from_prompt(&line);
         }
     }
 
-    /// Drops the waiting lines. Returns whether there were any.
-    pub(super) fn drop_waiting_lines(&mut self) -> bool {
-        let had_lines = !std::mem::take(&mut self.prompt.waiting).is_empty();
-        if had_lines {
-            self.note = None;
+    /// Returns the node that gets a command which names none. On a blind stage, leaving a dead node
+    /// would give it away.
+    pub(crate) fn prompt_node(&self) -> usize {
+        if self.cue.is_blind { self.node } else { running_node(self.timeline.world(), self.node) }
+    }
+
+    pub(super) fn follow_redirection(&mut self) {
+        if let Some(node) = self.connection.take_redirection(&self.timeline) {
+            self.select(node);
         }
-        had_lines
     }
 
     fn submit_line(&mut self, line: &str) {
@@ -203,14 +212,22 @@ impl Model {
             self.navigation.request = Some(ScreenRequest::Open(entry));
             return;
         }
-        let actions = self.timeline.actions().len();
-        if self.shows_stage() {
-            self.show_panel(Panel::Events);
+        if let Some(lang) = Lang::ALL.into_iter().find(|lang| lang.name() == line) {
+            self.navigation.request = Some(ScreenRequest::Language(lang));
+            return;
         }
         // The console stays open if the line leads to the details.
         self.overlay = Overlay::Asking(Ask::Console, String::new());
+        self.run_from_prompt(line);
+    }
+
+    fn run_from_prompt(&mut self, line: &str) {
+        let actions = self.timeline.actions().len();
+        if self.shows_stage() && !shell::is_blank(line) {
+            self.show_panel(Panel::Events);
+        }
         self.run_line(line);
-        self.prompt.awaits_reply = self.timeline.actions().len() != actions;
+        self.prompt.awaits_reply |= self.timeline.actions().len() != actions;
     }
 
     /// Returns the key that a line represents: it is one of [`WORDS`], or the key's character.

@@ -1,7 +1,7 @@
 //! Navigation through a run: playback, seeking and bookmarks.
 
 use super::{Model, narration::MIN_READING_TIME, search::EventSearch};
-use crate::base::{Dur, Error, Id, SimTime};
+use crate::base::{Dur, Error, Id, SimTime, text};
 use crate::player::stage::{look_ahead, rewind_to_vote};
 use crate::player::text::parse_time;
 use crate::tui::console;
@@ -33,7 +33,7 @@ impl Model {
 
     /// Returns whether there is any pending work, in the foreground or the background.
     pub fn is_working(&self) -> bool {
-        self.is_waiting() || self.has_background()
+        self.is_waiting() || self.is_line_due() || self.has_background()
     }
 
     pub fn is_forming(&self) -> bool {
@@ -123,7 +123,7 @@ impl Model {
 
     pub(super) fn work(&mut self, events: u64) {
         self.advance(events);
-        self.run_waiting_lines();
+        self.run_waiting_line();
         while !self.is_seeking()
             && !self.is_finishing_command()
             && !self.is_forming_for_prompt()
@@ -254,7 +254,16 @@ impl Model {
             return Err(Error::new(console::not_a_time(line.trim())));
         };
         let zero = self.timeline.formed_at().unwrap_or_default();
-        self.seek(SimTime(zero.0.saturating_add_signed(us)));
+        let to = SimTime(zero.0.saturating_add_signed(us));
+        if to < self.now()
+            && let Some(time) = line.trim().strip_prefix('+')
+        {
+            self.notify(text!(
+                "Went back in time. To go forward instead, type `sleep {time}`.",
+                "时间倒回去了。想往后走，请输入 `sleep {time}`。"
+            ));
+        }
+        self.seek(to);
         Ok(())
     }
 }

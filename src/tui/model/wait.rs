@@ -172,7 +172,7 @@ impl Model {
     /// Returns false if there was neither.
     pub(crate) fn cancel_command(&mut self) -> bool {
         self.derived.invalidate();
-        if self.drop_waiting_lines() {
+        if !std::mem::take(&mut self.prompt.waiting).is_empty() {
             return true;
         }
         let hanging = self.hanging_command();

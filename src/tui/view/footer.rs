@@ -31,21 +31,15 @@ fn input_line(m: &Model, frame: &mut Frame<'_>, area: Rect, ask: Ask, line: &str
     let question = match ask {
         // The line already names a node, so leave it out of the prompt.
         Ask::Console if console::named(line).is_some() => " ".into(),
-        Ask::Console => format!(" {}> ", m.node_name(m.node)),
+        Ask::Console => format!(" {}> ", m.node_name(m.prompt_node())),
         ask => format!(" {}", m.say(ask.question())),
     };
-    // Show the end of a long line, where the cursor is.
-    let room = usize::from(area.width).saturating_sub(Span::raw(question.as_str()).width() + 3);
-    let from = line.chars().count().saturating_sub(room);
-    let shown: String = line.chars().skip(from).collect();
-    let left = usize::from(area.width).saturating_sub(width(&question) + width(&shown) + 1);
-    let help = input_help(m, ask, left);
-    let spans = vec![
-        theme.span(question, Ink::Accent),
-        theme.span(format!("{shown}▏"), Ink::Strong),
-        theme.span(help, Ink::Faint),
-    ];
-    put_line(frame, area, 0, Line::from(spans));
+    let room = usize::from(area.width).saturating_sub(width(&question) + 3);
+    let mut row = Line::from(theme.span(question, Ink::Accent));
+    row.extend(prompt::with_cursor(m, line, room));
+    let help = input_help(m, ask, usize::from(area.width).saturating_sub(row.width()));
+    row.push_span(theme.span(help, Ink::Faint));
+    put_line(frame, area, 0, row);
 }
 
 /// Returns the longest help for an input line that fits into `room` columns.

@@ -1,5 +1,6 @@
 //! Draws the prompt below the stage. The keys that work there share its row.
 
+use ratatui::style::Stylize;
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
@@ -17,12 +18,20 @@ pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
     let name = if line.starts_with("redis-") || console::named(line).is_some() {
         " > ".into()
     } else {
-        format!(" {}> ", m.node_name(m.node))
+        format!(" {}> ", m.node_name(m.prompt_node()))
     };
     let room = usize::from(area.width).saturating_sub(width(&name) + 2);
     let mut left = vec![Span::styled(name, theme.style(Ink::Accent).bold())];
-    left.push(theme.span(format!("{}▏", end_of(line, room)), Ink::Strong));
-    if line.is_empty() {
+    left.extend(with_cursor(m, line, room));
+    let waiting = m.waiting_lines();
+    if waiting > 0 {
+        let text = tr!(
+            m.lang,
+            " lines waiting: {waiting} (^C drops them)",
+            " {waiting} 行在排队（^C 丢弃）"
+        );
+        left.push(theme.span(text, Ink::Warn));
+    } else if line.is_empty() {
         left.push(theme.span(m.say(words::TYPE_COMMAND), Ink::Faint));
     }
     let left = Line::from(left);
@@ -38,12 +47,15 @@ pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
     put_line(frame, Rect { x: area.right() - wide, width: wide, ..area }, 0, right);
 }
 
-/// Returns as much of the end of a line as fits, because the cursor is there.
-fn end_of(mut line: &str, room: usize) -> &str {
-    while width(line) > room {
-        line = &line[line.ceil_char_boundary(1)..];
-    }
-    line
+/// Returns an input line with its cursor, which stays within `room` columns.
+pub(super) fn with_cursor(m: &Model, line: &str, room: usize) -> [Span<'static>; 3] {
+    let (before, after) = m.split_at_cursor(line);
+    let starts = before.char_indices().rev().take(room).map(|(start, _)| &before[start..]);
+    let before = starts.take_while(|end| width(end) <= room).last().unwrap_or("");
+    let span = |text: &str| m.theme.span(text.replace('\t', " "), Ink::Strong);
+    let mut after = after.chars().take(room);
+    let cursor = after.next().map_or(span("▏"), |c| span(&c.to_string()).reversed());
+    [span(before), cursor, span(&String::from_iter(after))]
 }
 
 /// Returns the keys that work while the line is empty, the most important first.

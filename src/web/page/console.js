@@ -22,7 +22,7 @@ function drawConsole() {
   const place = $(info.teaches ? "talk" : "more");
   if ($("console").parentElement !== place)
     place.insertBefore($("console"), info.teaches ? null : place.firstChild);
-  consoleInput.placeholder = say("consoleHint", info.nodes[Math.max(0, view.node)]);
+  consoleInput.placeholder = say("consoleHint", info.nodes[view.frame.promptNode]);
   historyBox.hidden = !info.actions.length && !printed;
   if (historyBox.hidden || !historyBox.open) return;
   const lines = ask({ do: "console", t: Math.floor(t) });
@@ -44,6 +44,17 @@ inside($("console"), "form").onsubmit = (event) => {
   typed.at = typed.lines.push(text);
   consoleInput.value = "";
   perform(text);
+};
+
+// An input field would join the lines of a paste.
+consoleInput.onpaste = async (/** @type {ClipboardEvent} */ event) => {
+  const pasted = event.clipboardData?.getData("text") ?? "";
+  if (!pasted.includes("\n")) return;
+  event.preventDefault();
+  const lines = (consoleInput.value + pasted).replace(/\\\r?\n/g, " ").split(/\r?\n/);
+  consoleInput.value = lines.pop() ?? "";
+  play(false);
+  for (const line of lines) await perform(line);
 };
 
 consoleInput.oninput = () => {

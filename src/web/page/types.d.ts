@@ -118,6 +118,8 @@ interface Frame {
   points: string[];
   /** The speed that suits the moment, if it matters. */
   speed: Speed | null;
+  /** The node that gets a command which names none. */
+  promptNode: NodeIndex;
   card: Card | null;
   /** What is going on. Empty in a lesson. */
   guide: Span[];
