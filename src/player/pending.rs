@@ -118,7 +118,7 @@ fn is_gossip_spreading(world: &World) -> bool {
 /// Returns whether the words of a line run `redis-cli --cluster` to change members or slots.
 pub(crate) fn changes_cluster<'a>(words: impl Iterator<Item = &'a str>) -> bool {
     let subcommand = words.skip_while(|word| *word != "--cluster").nth(1);
-    matches!(subcommand, Some("add-node" | "del-node" | "reshard" | "rebalance" | "fix"))
+    matches!(subcommand, Some("create" | "add-node" | "del-node" | "reshard" | "rebalance" | "fix"))
 }
 
 fn is_command(event: &Event) -> bool {

@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::{Session, buttons::node_buttons};
-use crate::base::{Lang, SimTime};
+use crate::base::{Dur, Lang, SimTime};
 use crate::player::adviser::SheetEntry;
 use crate::player::path::Card;
 use crate::player::speed::Speed;
@@ -29,6 +29,8 @@ pub(super) struct ViewOptions {
     /// The speed that the reader has chosen instead of the automatic one.
     pub speed: Option<Speed>,
     pub packet: Option<PacketChoice>,
+    /// See [`Cue::stopped_for`].
+    pub stopped_for: Dur,
 }
 
 impl ViewOptions {
@@ -39,6 +41,7 @@ impl ViewOptions {
             is_lesson: card.is_some(),
             selected: self.selected.unwrap_or(0),
             packet: self.packet,
+            stopped_for: self.stopped_for,
             ..card.map(|card| card.cue.clone()).unwrap_or_default()
         }
     }

@@ -65,6 +65,7 @@ impl Session {
             observer: host_index(&request["as"], nodes + self.plan.clients.len())?,
             selected: host_index(&request["node"], nodes)?,
             speed: speed(&request["speed"]),
+            stopped_for: Dur::ms(request["stoppedFor"].as_u64().unwrap_or(0)),
             packet: serde_json::from_value(request["packet"].clone()).ok(),
         })
     }

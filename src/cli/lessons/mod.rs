@@ -18,8 +18,9 @@ use super::screenshot::parse_size;
 use crate::base::{Error, error, text, tr};
 use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::scenario::lesson::course::{self, CORE_SIGN};
-use crate::scenario::lesson::with_section;
-use crate::scenario::lesson::{Answer, Lang, Lesson, Prediction, page::NOTES, scripts};
+use crate::scenario::lesson::{
+    Answer, Lang, Lesson, Prediction, page::NOTES, scripts, with_section,
+};
 use crate::scenario::{Loaded, library};
 use crate::tui::lesson::walk::{self, Tour};
 use crate::tui::picture::svg;
@@ -286,6 +287,9 @@ fn print_screens(out: &mut impl Write, tour: Tour<'_>) -> io::Result<()> {
         writeln!(out, "{}", walk::lines(&shot.buffer).join("\n"))?;
         for flaw in &shot.flaws {
             writeln!(out, "FAIL {flaw}")?;
+        }
+        for remark in &shot.clutter {
+            writeln!(out, "NOTE {remark}")?;
         }
     }
     for obstacle in &walk.obstacles {

@@ -103,7 +103,7 @@ impl LessonPath {
             BugStep::Ran(version) => self.outcome_card(card, bug, version, lang),
             BugStep::Pick => {
                 card.blocks.push(listing(bug, &bug.variants[ORIGINAL], Ink::Bad));
-                card.text(words::PICK.get(lang), Ink::Strong);
+                card.heading = words::PICK.get(lang).into();
                 card.blocks.push(self.fixes(bug));
                 card.button(LessonInput::Enter, words::RUN.get(lang));
             }
@@ -128,6 +128,7 @@ impl LessonPath {
     fn outcome_card(&self, card: &mut Card, bug: &Bug, version: usize, lang: Lang) {
         let variant = &bug.variants[version];
         card.cue.pointers.clone_from(&bug.pointers);
+        card.cue.has_history = true;
         if !variant.prints.is_empty() {
             let label = words::PRINTS.get(lang);
             card.code(variant.prints.iter().map(|line| format!("{label}{line}")), Ink::Text);

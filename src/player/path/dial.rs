@@ -130,7 +130,7 @@ impl DialState {
                 text,
             });
         }
-        Figure { shape: FigureShape::Table, ..Figure::new(rows, true) }
+        Figure { shape: FigureShape::Table, rows, lit: true }
     }
 
     /// The bar of a notch shows its first measure, and is empty while that is unknown.

@@ -31,6 +31,7 @@ impl LessonPath {
         card.has_console = true;
         if self.shows_solution() {
             card.heading = words::SOLUTION.get(lang).into();
+            card.cue.pointers.clear();
             card.aside(exercise.task.get(lang));
             card.code(solution_lines(&exercise.solution, self.assignment.task.pause), Ink::Text);
         } else if let Some(hint) = self.current_hint() {
@@ -132,7 +133,7 @@ pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
         if step.at > now {
             now = step.at;
             let exact = seconds(now.0 as i64, 6);
-            let time = exact.trim_end_matches('0').trim_end_matches('.');
+            let time = exact.trim_start_matches('+').trim_end_matches('0').trim_end_matches('.');
             lines.push(format!("go {time}"));
         }
         lines.push(steps::with_names(&steps::line(&step.action)));
@@ -146,7 +147,7 @@ pub(crate) fn goal_line(goal: &GoalResult, without: Option<&GoalResult>, lang: L
     if goal.ok || goal.is_about_harm {
         line
     } else {
-        tr!(lang, "Not yet: {line}", "未达成：{line}")
+        tr!(lang, "Goal not met: {line}", "目标未达成：{line}")
     }
 }
 

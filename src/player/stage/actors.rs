@@ -133,7 +133,6 @@ impl Scene<'_> {
         let has_highlight = actor.lines.first().is_some_and(Phrase::is_highlighted);
         if let Some(candidacy) = self.candidacy(node) {
             actor.lines.insert(0, self.candidacy_line(candidacy));
-            actor.timer = candidacy.timer(self.now());
         } else if self.is_decided_by_epoch(node) {
             self.insert_epoch(actor, if has_highlight { 1 } else { 0 });
         } else if !has_highlight && let Some((line, timer)) = self.ping_timer(node) {

@@ -64,6 +64,7 @@ impl Scene<'_> {
         for arrow in &mut arrows {
             arrow.lit |= self.is_pointed_at(arrow, cue);
         }
+        keep_to_the_subject(&mut arrows, cue, self.node_count());
         arrows
     }
 
@@ -153,6 +154,11 @@ impl Scene<'_> {
         if !arrows.is_empty() || self.vote_in_progress().is_some() {
             return arrows;
         }
+        if !cue.pointers.is_empty()
+            && !cue.pointers.iter().any(|it| matches!(it, Pointer::Majority | Pointer::Arrow(..)))
+        {
+            return self.discovery_arrows(cue);
+        }
         if let Some(suspicion) = self.suspicion(cue) {
             arrows = self.report_arrows(&suspicion);
             arrows.extend(self.fail_arrows(&suspicion));
@@ -174,7 +180,7 @@ impl Scene<'_> {
             let VoteFlight { from, to, way, .. } = *flight;
             let (label, ink) = match flight.message {
                 VoteMessage::Request { epoch } => {
-                    (tr!(self.lang, "vote? epoch {epoch}", "投我？纪元 {epoch}"), Ink::Accent)
+                    (tr!(self.lang, "vote? epoch {epoch}", "拉票，纪元 {epoch}"), Ink::Accent)
                 }
                 VoteMessage::Vote => (tr!(self.lang, "yes", "同意"), Ink::Good),
             };
@@ -252,6 +258,17 @@ impl Scene<'_> {
             *kind == Kind::Ping && directions.contains(&(packet.from.index(), packet.to.index()))
         })?;
         Some(packet_arrow(latest))
+    }
+}
+
+/// Messages that the text points at displace the others. Any message between nodes, and the
+/// heartbeat, displaces the plain links to replicas, which their boxes tell anyway.
+fn keep_to_the_subject(arrows: &mut Vec<Arrow>, cue: &Cue, nodes: usize) {
+    let is_about_messages = cue.heartbeat().is_some() || arrows.iter().any(|arrow| arrow.lit);
+    arrows.retain(|it| it.lit || it.kind != ArrowKind::Message || !is_about_messages);
+    let has_messages = arrows.iter().any(|it| it.kind == ArrowKind::Message && it.from < nodes);
+    if has_messages || cue.heartbeat().is_some() {
+        arrows.retain(|it| it.lit || it.kind != ArrowKind::Replication || !it.label.is_empty());
     }
 }
 

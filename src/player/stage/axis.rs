@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::lanes::fold_lanes;
 use super::marks::past_marks;
+use super::subject::{MAX_FIGURES, Subject};
 use super::writes::GradedWrite;
 use super::{AtRisk, Cue, OutageLane, Scene, Texture, TimeAxis, TimeMark};
 use crate::base::Dur;
@@ -23,7 +24,7 @@ const CALM_US: i64 = 60 * SECOND_US;
 const MAX_OTHER_LANES: usize = 4;
 
 impl Scene<'_> {
-    pub(super) fn axis(&self, cue: &Cue, at_risk: &AtRisk) -> TimeAxis {
+    pub(super) fn axis(&self, cue: &Cue, subject: &Subject, at_risk: &AtRisk) -> TimeAxis {
         let mut lanes = self.lanes(cue);
         let mut marks = past_marks(self.world);
         let oldest = self.ago(Dur((MAX_LENGTH_US + LARGEST_STEP_US) as u64));
@@ -32,10 +33,15 @@ impl Scene<'_> {
         marks.retain(|mark| mark.at >= scale.from);
         let lane = lanes.pop();
         let other_lanes = fold_lanes(&lanes, MAX_OTHER_LANES, self.lang);
-        let writes = self.writes_figure(&writes, &scale, cue.has(&Pointer::Writes));
-        let is_blank = lane.is_none() && marks.is_empty() && writes.is_none();
-        let is_hidden = cue.is_lesson && is_blank && !scale.lit;
-        TimeAxis { lane, other_lanes, marks, writes, is_hidden, ..scale }
+        let is_about_writes = cue.has(&Pointer::Writes);
+        let has_writes = is_about_writes || subject.has_troubled_writes;
+        let writes =
+            if has_writes { self.writes_figure(&writes, &scale, is_about_writes) } else { None };
+        let figures = subject.figures.len() + usize::from(!subject.transcript.is_empty());
+        let mut axis = TimeAxis { lane, other_lanes, marks, writes, ..scale };
+        let is_needless = axis.lane.is_none() || figures >= MAX_FIGURES;
+        axis.is_hidden = cue.is_lesson && is_needless && !axis.is_pointed_at();
+        axis
     }
 
     /// Returns the times that the axis should show. Faults and failed writes count only if there is

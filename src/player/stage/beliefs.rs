@@ -6,7 +6,6 @@ use super::timers::is_worrying;
 use super::{Cue, Figure, FigureRow, FigureShape, Scene, Span};
 use crate::base::{Dur, Id, tr};
 use crate::player::panels::Ink;
-use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::HostId;
 use crate::world::probe::stances::Change;
 
@@ -34,12 +33,12 @@ impl Scene<'_> {
         if speakers.len() < 2 || cue.eyes.is_some() {
             return None;
         }
-        let lit = cue.has(&Pointer::Beliefs) || !cue.is_lesson;
+
         if !is_split && let Some(master) = self.agreed_master(&speakers) {
-            return Some(Figure::new(vec![self.agreement_row(master)], lit));
+            return Some(Figure::new(vec![self.agreement_row(master)]));
         }
         let rows = speakers.iter().map(|&node| self.speaker_row(node)).collect();
-        Some(Figure { rows, shape: FigureShape::SideBySide, lit })
+        Some(Figure { rows, shape: FigureShape::SideBySide, lit: false })
     }
 
     fn agreement_row(&self, master: usize) -> FigureRow {

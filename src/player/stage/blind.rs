@@ -2,13 +2,12 @@
 
 use super::inquiry::{Inquiry, NodesReply, RepliedClaim};
 use super::map::all_slots;
-use super::marks::time_marks;
 use super::seating::columns_of_two;
 use super::{
     Actor, ActorKind, Cue, Fill, Phrase, Scene, SlotMap, SlotMark, SlotRange, Span, StageFrame,
     TimeAxis, format_clock,
 };
-use crate::base::{localized, tr};
+use crate::base::tr;
 use crate::player::panels::Ink;
 use crate::player::transcript::CommandStatus;
 use crate::redis_output::{NodeFlags, NodeLine};
@@ -22,20 +21,25 @@ impl Scene<'_> {
         let actor = |node: usize| self.blind_actor(node, &asked, report.as_ref(), cue);
         let (sentinels, servers): (Vec<usize>, Vec<usize>) =
             self.node_hosts().partition(|&node| self.is_sentinel(node));
-        // Two rows in the order of the plan, because columns by shard would give the roles away.
-        let columns = columns_of_two(&servers).into_iter();
-        let own_faults = self.timeline.actions().iter().filter(|(at, _)| *at <= self.now());
-        let marks = time_marks(own_faults.map(|(at, action)| (at.since(self.formed_at()), action)));
+        // In the order of the plan, because columns by shard would give the roles away.
+        let columns = if self.is_cluster() { columns_of_two(&servers) } else { vec![servers] };
+
         let map = self.is_cluster().then(|| self.reported_map(&asked, cue));
         StageFrame {
             status: vec![Span::new(tr!(self.lang, "state unknown", "状态未知"), Ink::Faint)],
             maps: map.into_iter().collect(),
             clients: self.client_actors(cue),
-            shards: columns.map(|nodes| nodes.into_iter().map(actor).collect()).collect(),
+            shards: columns
+                .into_iter()
+                .map(|nodes| nodes.into_iter().map(actor).collect())
+                .collect(),
             sentinels: sentinels.into_iter().map(actor).collect(),
             figures: cue.figures.clone(),
-            timeline: TimeAxis { marks, ..self.empty_axis(Vec::new(), cue) },
-            transcript: self.transcript(cue),
+            timeline: TimeAxis {
+                is_hidden: !cue.has(&Pointer::Timeline),
+                ..self.empty_axis(Vec::new(), cue)
+            },
+            transcript: self.transcript(cue, false),
             ..StageFrame::default()
         }
     }
@@ -58,6 +62,12 @@ impl Scene<'_> {
     ) -> Actor {
         let mut actor = Actor { ink: Ink::Faint, ..self.bare_actor(node, ActorKind::Unknown, cue) };
         actor.lines.extend(asked.iter().rev().find_map(|inquiry| self.outcome_line(inquiry, node)));
+        let replied_role = asked.iter().rev().find_map(|inquiry| self.role_in_reply(inquiry, node));
+        if self.is_sentinel(node) {
+            self.give_role(&mut actor, ActorKind::Sentinel);
+        } else if let Some(kind) = replied_role {
+            self.give_role(&mut actor, kind);
+        }
         if let Some(report) = report
             && let Some(line) = report.lines.iter().find(|l| self.reported_node(l) == Some(node))
         {
@@ -98,16 +108,20 @@ impl Scene<'_> {
         })
     }
 
+    fn give_role(&self, actor: &mut Actor, kind: ActorKind) {
+        actor.kind = kind;
+        actor.ink = Ink::Text;
+        actor.role = match kind {
+            ActorKind::Master => tr!(self.lang, "master", "主节点"),
+            ActorKind::Sentinel => tr!(self.lang, "sentinel", "哨兵"),
+            _ => tr!(self.lang, "replica", "从节点"),
+        };
+    }
+
     /// Adds what the report says about a node. Bad news goes before anything else.
     fn apply_report(&self, actor: &mut Actor, line: &NodeLine, report: &NodesReply) {
-        let (kind, role) = if line.flags.has(NodeFlags::MASTER) {
-            (ActorKind::Master, localized("master", "主节点"))
-        } else {
-            (ActorKind::Replica, localized("replica", "从节点"))
-        };
-        actor.kind = kind;
-        actor.role = role.get(self.lang).to_string();
-        actor.ink = Ink::Text;
+        let is_master = line.flags.has(NodeFlags::MASTER);
+        self.give_role(actor, if is_master { ActorKind::Master } else { ActorKind::Replica });
         let master = report.lines.iter().find(|other| Some(other.name) == line.master);
         if let Some(master) = master.and_then(|master| self.reported_node(master)) {
             actor.lines.push(self.copy_line(master));

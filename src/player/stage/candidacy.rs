@@ -1,6 +1,5 @@
 //! The part that a cluster node has in an election: as a candidate, or as a voter.
 
-use super::timers::fill;
 use super::{Phrase, Scene};
 use crate::base::{Dur, SimTime, tr};
 use crate::player::{panels::Ink, text::about};
@@ -14,17 +13,9 @@ pub(super) const ELECTION_SHOWN: Dur = Dur::secs(5);
 /// How far a replica's election has come.
 #[derive(Clone, Copy)]
 pub(super) enum Candidacy {
-    Scheduled { at: SimTime, due: SimTime, rank: u32 },
+    Scheduled { due: SimTime, rank: u32 },
     Asking,
     Counting { votes: u32, needed: u32 },
-}
-
-impl Candidacy {
-    /// Returns how much of the delay has passed, until the replica asks for votes.
-    pub fn timer(self, now: SimTime) -> Option<u32> {
-        let Candidacy::Scheduled { at, due, .. } = self else { return None };
-        Some(fill(now.since(at), due.since(at)))
-    }
 }
 
 impl Scene<'_> {
@@ -42,7 +33,7 @@ impl Scene<'_> {
                 Fact::ElectionStarted { .. } => return Some(Candidacy::Asking),
                 Fact::ElectionScheduled { delay_ms, rank, .. } => {
                     let due = SimTime(event.at.0.saturating_add_signed(delay_ms * 1000));
-                    return Some(Candidacy::Scheduled { at: event.at, due, rank });
+                    return Some(Candidacy::Scheduled { due, rank });
                 }
                 Fact::ElectionWon { .. } | Fact::Reconfigured { .. } | Fact::Killed => break,
                 _ => {}
@@ -53,7 +44,7 @@ impl Scene<'_> {
 
     pub(super) fn candidacy_line(&self, candidacy: Candidacy) -> Phrase {
         let forms = match candidacy {
-            Candidacy::Scheduled { due, rank, .. } => {
+            Candidacy::Scheduled { due, rank } => {
                 let wait = about(Dur::ms(due.since(self.now().min(due)).as_ms()));
                 vec![
                     tr!(self.lang, "rank {rank}: asks in {wait}", "排名 {rank}：{wait} 后拉票"),

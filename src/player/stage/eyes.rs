@@ -242,8 +242,7 @@ impl Scene<'_> {
 /// Keeps only the links that a host takes part in, and adds the replication that it believes in.
 fn show_believed_links(eyes: usize, beliefs: &[NodeBelief], stage: &mut StageFrame) {
     stage.wall = None;
-    stage.mesh.retain(|link| link.is_watched);
-    stage.packets.retain(|packet| packet.is_watched);
+
     stage.arrows.retain(|arrow| match arrow.kind {
         ArrowKind::Message => arrow.from == eyes || arrow.to == eyes,
         ArrowKind::Traffic => arrow.from == eyes,

@@ -14,7 +14,7 @@ const FIRST_WRITE_DEADLINE: Dur = Dur::secs(120);
 const HANDOVER_SHOWN: Dur = Dur::secs(2);
 
 /// The phases of an automatic failover whose first election succeeds.
-pub(super) const USUAL_PHASES: [Phase; 4] =
+const USUAL_PHASES: [Phase; 4] =
     [Phase::Silence, Phase::Agreement, Phase::ElectionDelay, Phase::Votes];
 
 /// A failover as far as it has come.

@@ -3,7 +3,7 @@
 use super::commands::COMMAND_SHOWN;
 use super::labels::{KEY_SIGN, key_label, short_key_label, shortened};
 use super::{Cue, Figure, FigureRow, Phrase, Scene, SlotMark, Span};
-use crate::base::{Bytes, Dur, Id, tr};
+use crate::base::{Bytes, Id, tr};
 use crate::player::panels::Ink;
 use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
 use crate::scenario::lesson::pointer::Pointer;
@@ -16,8 +16,6 @@ const MAX_NAMED_KEYS: usize = 3;
 const MAX_STEPS: usize = 50;
 /// The most characters of a reply that are shown.
 const MAX_REPLY: usize = 24;
-/// How long a write that has gone well stands out.
-const NEWS_FOR: Dur = Dur::secs(8);
 
 /// The operator's latest write.
 pub(super) struct FollowedWrite {
@@ -55,18 +53,6 @@ enum WriteFate {
     /// Several nodes have it, but not the one that acknowledged it.
     MovedTo(Vec<usize>),
     CopiedTo(Vec<usize>),
-}
-
-impl WriteFate {
-    fn is_worrying(&self) -> bool {
-        matches!(
-            self,
-            WriteFate::DeletedExceptOn(_)
-                | WriteFate::Gone
-                | WriteFate::MissingOnNewMaster { .. }
-                | WriteFate::OnlyOn(_)
-        )
-    }
 }
 
 impl Scene<'_> {
@@ -159,24 +145,34 @@ impl Scene<'_> {
     }
 
     /// Shows the stations of the latest write: its slot, the replies, and where it is now.
-    pub(super) fn write_figure(&self, cue: &Cue) -> Option<Figure> {
+    pub(super) fn write_figure(&self) -> Option<Figure> {
         let FollowedWrite { exchange, key } = self.followed_write()?;
         let WriteRoute { mut stations, last_node } = self.route(key, exchange)?;
-        let mut is_news = exchange.at >= self.ago(NEWS_FOR);
+
         if exchange.status == CommandStatus::Failed {
             stations.push(Span::new(tr!(self.lang, "not stored", "没有写入"), Ink::Warn));
         } else if let Some(effect) = self.effect() {
-            let fate = self.fate(effect, last_node);
-            is_news |= fate.is_worrying();
-            stations.push(self.describe_fate(fate));
+            stations.push(self.describe_fate(self.fate(effect, last_node)));
         }
         for station in &mut stations[1..] {
             station.text.insert_str(0, " → ");
         }
         let value = self.effect().and_then(|effect| effect.after.as_ref()?.object.string());
         let row = FigureRow::text(key_label(key, value), stations);
-        let lit = cue.has(&Pointer::LastWrite) || !cue.is_lesson && exchange.by_user && is_news;
-        Some(Figure::new(vec![row], lit))
+        Some(Figure::new(vec![row]))
+    }
+
+    /// Whether no command and no fault has followed the latest write.
+    pub(super) fn is_write_latest(&self) -> bool {
+        self.followed_write().is_some_and(|write| self.is_news(write.exchange.at))
+    }
+
+    /// Whether the latest write was acknowledged, and its master now lacks it.
+    pub(super) fn is_write_lost(&self) -> bool {
+        let Some((write, effect)) = self.followed_write().zip(self.effect()) else { return false };
+        let fate =
+            self.route(&write.key, &write.exchange).map(|it| self.fate(effect, it.last_node));
+        matches!(fate, Some(WriteFate::Gone | WriteFate::MissingOnNewMaster { .. }))
     }
 
     fn route(&self, key: &[u8], exchange: &CommandExchange) -> Option<WriteRoute> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::arrows::{NEWS_SHOWN, message};
-use super::{Arrow, Cue, Figure, FigureRow, Scene, Span};
+use super::{Arrow, Cue, FigureRow, Scene, Span};
 use crate::base::{Dur, Id, SimTime, tr};
 use crate::player::panels::Ink;
 use crate::scenario::lesson::pointer::Pointer;
@@ -59,31 +59,21 @@ impl Scene<'_> {
         });
         let discovery = match pointed {
             Some(node) => self.discoveries_since(SimTime::ZERO).find(|it| it.hearer == node),
-            None => self.recent_discovery(),
+            None if cue.pointers.is_empty() => self.recent_discovery(),
+            None => None,
         };
         let Some(GossipDiscovery { at, hearer, teller, newcomer }) = discovery else {
             return Vec::new();
         };
         let name = self.name(newcomer);
         let told = tr!(self.lang, "I know {name}", "我认识 {name}");
-        let contact = tr!(self.lang, "so I PING", "于是 PING");
+        let contact = tr!(self.lang, "so I PING", "主动 PING");
         let way = self.way_after(self.now().since(at));
         let lit = pointed.is_some();
         vec![
             Arrow { way, lit, ..message(teller, hearer, told, Ink::Accent) },
             Arrow { lit, ..message(hearer, newcomer, contact, Ink::Good) },
         ]
-    }
-
-    /// Says how the selected node has learned of the others, while that is news.
-    pub(super) fn recent_acquaintances(&self, cue: &Cue) -> Option<Figure> {
-        if cue.is_lesson {
-            return None;
-        }
-        let watcher = self.watcher(cue)?;
-        let mut recent = self.discoveries_since(self.ago(MAX_BURST).max(self.formed_at()));
-        recent.find(|discovery| discovery.hearer == watcher)?;
-        Some(Figure::new(self.acquaintances(watcher)?, false))
     }
 
     /// Lists the nodes that one node knows, by how it has learned of them.
@@ -124,7 +114,7 @@ impl Scene<'_> {
             return Vec::new();
         }
         let epoch = self.node(winner).epoch;
-        let label = tr!(self.lang, "mine, epoch {epoch}", "归我，纪元 {epoch}");
+        let label = tr!(self.lang, "my slots, epoch {epoch}", "槽已归我，纪元 {epoch}");
         let mut arrows = Vec::new();
         for event in self.events_since(won) {
             let hearer = event.host.index();

@@ -1,4 +1,4 @@
-//! Who knows whom, and the PINGs and PONGs that travel between them.
+//! One node's links, and the PINGs and PONGs that travel along them.
 //!
 //! A packet takes a fraction of a millisecond. The stage stretches its way, and shows an answer
 //! only once the question is seen to have arrived.
@@ -6,7 +6,7 @@
 use std::ops::Range;
 
 use super::timers::fill;
-use super::{Cue, FULL_LENGTH, MeshLink, PacketChoice, Scene, ShownPacket};
+use super::{Cue, MeshLink, PacketChoice, Scene, ShownPacket};
 use crate::base::{Dur, Id, SimTime};
 use crate::redis::Message;
 use crate::redis::bus::packet::Kind;
@@ -15,53 +15,46 @@ use crate::world::probe::tap::Tapped;
 
 /// The least time for which a packet is seen to travel.
 const TRAVEL_TIME: Dur = Dur::ms(400);
-/// With more nodes, only the watcher has lines, because all would be a thicket.
-const MAX_MESH: usize = 8;
+/// A stop repeats this much of the past. The world keeps its packets a little longer.
+const LOOP_TIME: Dur = Dur::ms(2200);
 
 impl Scene<'_> {
-    /// Returns a line between two running nodes if one knows the other, and their link works.
-    pub(super) fn mesh(&self, cue: &Cue) -> Vec<MeshLink> {
-        if !self.world.is_tapped() {
-            return Vec::new();
-        }
-        let watcher = self.watcher(cue);
+    /// Returns a line to each running node, if one of the two knows the other and their link works.
+    pub(super) fn links(&self, a: usize, cue: &Cue) -> Vec<MeshLink> {
         let knows = |node: usize, other: usize| self.silence(node, other).is_some();
         let mut links = Vec::new();
-        for a in self.node_hosts() {
-            for b in a + 1..self.node_count() {
-                let both_run = self.node(a).process.runs() && self.node(b).process.runs();
-                if both_run && !self.is_cut(a, b) && (knows(a, b) || knows(b, a)) {
-                    let is_watched = watcher == Some(a) || watcher == Some(b);
-                    links.push(MeshLink { a, b, is_watched });
-                }
+        for b in self.node_hosts().filter(|&b| b != a && self.world.is_tapped()) {
+            let both_run = self.node(a).process.runs() && self.node(b).process.runs();
+            if both_run && !self.is_cut(a, b) && (knows(a, b) || knows(b, a)) {
+                links.push(MeshLink { a, b, lit: cue.heartbeat().is_some() });
             }
         }
-        links.retain(|link| link.is_watched || self.node_count() <= MAX_MESH);
         links
     }
 
-    /// Returns the heartbeats that are seen on their way.
-    pub(super) fn packets(&self, cue: &Cue) -> Vec<ShownPacket> {
-        let watcher = self.watcher(cue);
+    /// Returns the moment whose heartbeats are shown.
+    fn beat_time(&self, cue: &Cue) -> SimTime {
+        self.ago(Dur(cue.stopped_for.0.next_multiple_of(LOOP_TIME.0) - cue.stopped_for.0))
+    }
+
+    /// Returns the heartbeats that are seen on the links of a node.
+    pub(super) fn packets(&self, node: usize, cue: &Cue) -> Vec<ShownPacket> {
+        let now = self.beat_time(cue);
+        let links = self.links(node, cue);
         let mut packets = Vec::new();
         for (packet, kind) in self.beats() {
             let shown = shown_times(packet);
-            if !shown.contains(&self.now()) {
-                continue;
-            }
-            let is_lost = packet.arrives.is_none();
-            let way = fill(self.now().since(shown.start), shown.end.since(shown.start));
             let from = packet.from.index();
             let to = packet.to.index();
-            packets.push(ShownPacket {
-                choice: PacketChoice { from, to, sent: packet.sent.0 },
-                label: kind.name().to_uppercase(),
-                way: if is_lost { way.min(FULL_LENGTH / 2) } else { way },
-                is_lost,
-                is_watched: watcher == Some(from) || watcher == Some(to),
-            });
+            let has_link = links.iter().any(|it| [(from, to), (to, from)].contains(&(it.a, it.b)));
+            if has_link && packet.arrives.is_some() && shown.contains(&now) {
+                packets.push(ShownPacket {
+                    choice: PacketChoice { from, to, sent: packet.sent.0 },
+                    label: kind.name().to_uppercase(),
+                    way: fill(now.since(shown.start), shown.end.since(shown.start)),
+                });
+            }
         }
-        packets.retain(|packet| packet.is_watched || self.node_count() <= MAX_MESH);
         packets
     }
 
@@ -72,14 +65,19 @@ impl Scene<'_> {
         packets.filter_map(|packet| Some((packet, beat_of(&packet.message)?)))
     }
 
-    /// If a sign of life is still seen on its way, returns the silence that it is going to end.
-    pub(super) fn silence_before_arrival(&self, node: usize, peer: usize) -> Option<Dur> {
-        let (packet, _) = self.beats().find(|&(packet, kind)| {
+    /// Returns for how long a node has not heard from a peer, going by the packets on the stage.
+    pub(super) fn shown_silence(&self, node: usize, peer: usize, cue: &Cue) -> Option<Dur> {
+        let now = self.beat_time(cue);
+        let next_sign = self.beats().find(|&(packet, kind)| {
             let is_sign = packet.arrives.is_some() && (self.is_cluster() || kind == Kind::Pong);
             let ends = (packet.from.index(), packet.to.index());
-            is_sign && ends == (peer, node) && self.now() < shown_times(packet).end
-        })?;
-        Some(packet.silence? + self.now().since(packet.sent))
+            is_sign && ends == (peer, node) && now < shown_times(packet).end
+        });
+        let (silence, as_of) = match next_sign {
+            Some((packet, _)) => (packet.silence?, packet.sent),
+            None => (self.silence(node, peer)?.passed, self.now()),
+        };
+        Some(Dur((silence.0 + now.0).saturating_sub(as_of.0)))
     }
 }
 

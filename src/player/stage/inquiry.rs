@@ -3,9 +3,10 @@
 //! A blind stage must know no more than the learner does. So this file reads the text of the
 //! console, with the parsers for the output of real servers, and never the state of the nodes.
 
-use super::Scene;
+use super::{ActorKind, Scene};
 use crate::base::{Id, SimTime};
 use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
+use crate::redis::Addr;
 use crate::redis::tools::cli::connect_error;
 use crate::redis_output::{
     NodeFlags, NodeLine, parse_check, parse_cli, parse_nodes, parse_shards, parse_slots,
@@ -169,6 +170,30 @@ impl Scene<'_> {
         let way = Vec::from_iter([inquiry.node].into_iter().chain(hops));
         let step = way.iter().rposition(|asked| *asked == Some(node))?;
         Some(if step + 1 == way.len() { exchange.status } else { CommandStatus::Done })
+    }
+
+    /// Returns the role of a node according to its own ROLE or INFO, or to a sentinel.
+    pub(super) fn role_in_reply(&self, inquiry: &Inquiry, node: usize) -> Option<ActorKind> {
+        let request = inquiry.exchange.request.as_ref()?.join(" ").to_uppercase();
+        let has = |end: &str| inquiry.exchange.reply.iter().any(|line| line.ends_with(end));
+        let Addr { ip, port } = self.world.plan.nodes[node].addr();
+        let is_listed = has(&format!(") \"{ip}\"")) && has(&format!(") \"{port}\""));
+        let is_asked = inquiry.node == Some(node);
+        match Vec::from_iter(request.split(' '))[..] {
+            ["ROLE" | "INFO", ..] if is_asked && (has("\"master\"") || has("role:master")) => {
+                Some(ActorKind::Master)
+            }
+            ["ROLE" | "INFO", ..] if is_asked && (has("\"slave\"") || has("role:slave")) => {
+                Some(ActorKind::Replica)
+            }
+            ["SENTINEL", "MASTER" | "MASTERS" | "GET-MASTER-ADDR-BY-NAME", ..] if is_listed => {
+                Some(ActorKind::Master)
+            }
+            ["SENTINEL", "REPLICAS" | "SLAVES", _] if has(&format!("\"{ip}:{port}\"")) => {
+                Some(ActorKind::Replica)
+            }
+            _ => None,
+        }
     }
 
     /// Returns the slot map in a reply to CLUSTER NODES, SLOTS or SHARDS.

@@ -198,7 +198,7 @@ impl Scene<'_> {
             Reason::Down => tr!(self.lang, "{master} down", "{master} 宕机"),
             Reason::Frozen => tr!(self.lang, "{master} frozen", "{master} 被暂停"),
             Reason::Busy => tr!(self.lang, "{master} busy", "{master} 繁忙"),
-            Reason::CutOff => tr!(self.lang, "{master} cut off", "{master} 网络不通"),
+            Reason::CutOff => tr!(self.lang, "network cut", "网络不通"),
             Reason::Resigned => tr!(self.lang, "no master", "没有主节点"),
             Reason::Paused => tr!(self.lang, "{master} holds writes", "{master} 暂停写入"),
             Reason::BrokenMigration => tr!(self.lang, "broken migration", "迁移中断"),

@@ -53,8 +53,8 @@ impl Scene<'_> {
 
     fn pointed_map(&self, pointer: &Pointer) -> Option<SlotMap> {
         match pointer {
-            Pointer::ClientMap(client) => {
-                Some(SlotMap { lit: true, ..self.believed_map(self.host_named(client)?)? })
+            Pointer::BelievedMap(name) => {
+                Some(SlotMap { lit: true, ..self.believed_map(self.host_named(name)?)? })
             }
             Pointer::View(node) => self.differing_map(node),
             _ => None,

@@ -48,11 +48,6 @@ pub(crate) fn past_marks(w: &World) -> Vec<TimeMark> {
     merged(marks)
 }
 
-/// Returns a mark for each fault or repair, without regard to the state of the nodes.
-pub(super) fn time_marks<'a>(actions: impl Iterator<Item = (Dur, &'a Action)>) -> Vec<TimeMark> {
-    merged(actions.filter_map(|(at, action)| ActionMark::of(at, action)).collect())
-}
-
 /// Names one side of a cut by its zone if it is a whole one, and otherwise by its hosts.
 fn side_names(w: &World, names: &[String]) -> Vec<String> {
     let hosts = names.iter().filter_map(|name| w.host(name));

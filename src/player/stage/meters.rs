@@ -14,8 +14,6 @@ use crate::trace::Fact;
 use crate::world::probe::sentinels::{GroupView, SentinelView};
 use crate::world::probe::view::Opinion;
 
-const ELECTION: Localized = localized("election", "选举");
-
 /// How many voters it takes, and how many there are.
 #[derive(Clone, Copy)]
 struct VoterHurdle {
@@ -76,26 +74,14 @@ enum Agreement {
 }
 
 impl Scene<'_> {
-    /// Returns the meters that the cue points at. Otherwise, it is those at which somebody has
-    /// begun to count, and in a cluster only the latest.
-    pub(super) fn meters(&self, cue: &Cue) -> Vec<Figure> {
-        if !self.is_cluster() {
-            return self.sentinel_meters(cue).unwrap_or_default();
-        }
-        if cue.has(&Pointer::Majority) {
-            return vec![Figure::new(self.cluster_meters(cue), true)];
-        }
-        if !self.is_failover_open() {
-            return Vec::new();
-        }
-        let latest = if let Some(ballot) = self.cluster_ballot() {
-            self.election_meter(ELECTION, self.majority_of_masters(), Some(ballot))
-        } else if self.suspicion(cue).is_some_and(|suspicion| suspicion.count > 0) {
-            self.agreement_meter(cue)
+    /// Returns the meters that the cue points at, and those at which somebody has begun to count.
+    pub(super) fn meters(&self, cue: &Cue) -> Option<Figure> {
+        let rows = if self.is_cluster() {
+            vec![self.cluster_meter(cue)]
         } else {
-            return Vec::new();
+            self.sentinel_meters(cue)?
         };
-        vec![Figure::new(vec![latest], false)]
+        (!rows.is_empty()).then(|| Figure::new(rows))
     }
 
     fn is_failover_open(&self) -> bool {
@@ -143,22 +129,20 @@ impl Scene<'_> {
         self.meter(label, hurdle.tally(count), text)
     }
 
-    fn sentinel_meters(&self, cue: &Cue) -> Option<Vec<Figure>> {
+    fn sentinel_meters(&self, cue: &Cue) -> Option<Vec<FigureRow>> {
         let views = self.world.sentinel_views();
         let running = views.iter().filter(|view| self.is_responsive(view.host.index()));
         let watches = Vec::from_iter(running.filter_map(Watch::of));
         let Watch { sentinel: counter, group } = counting_sentinel(&watches, cue.eyes)?;
         let mut meters = Vec::new();
         if agreeing_sentinels(group) > 0 || cue.has(&Pointer::Quorum) {
-            let row = self.quorum_meter(counter, group);
-            meters.push(Figure::new(vec![row], cue.has(&Pointer::Quorum)));
+            meters.push(self.quorum_meter(counter, group));
         }
         let ballot = self.sentinel_ballot(&watches);
         if ballot.is_some() && self.is_failover_open() || cue.has(&Pointer::Majority) {
             let needed = majority(group.voters).max(group.quorum as usize);
             let hurdle = VoterHurdle { needed, voters: group.voters };
-            let row = self.election_meter(localized("majority", "多数派"), hurdle, ballot);
-            meters.push(Figure::new(vec![row], cue.has(&Pointer::Majority)));
+            meters.push(self.election_meter(localized("majority", "多数派"), hurdle, ballot));
         }
         Some(meters)
     }
@@ -171,10 +155,10 @@ impl Scene<'_> {
         let text = tr!(
             self.lang,
             "{counter} counts sentinels that find {master} down: {count} ({needed} needed)",
-            "{counter} 数到 {count} 个认为 {master} 下线，需要 {needed} 个"
+            "{counter} 得知 {count} 个哨兵认为 {master} 已下线（需要 {needed} 个）"
         );
         let tally = VoterHurdle { needed, voters: group.voters }.tally(count);
-        self.meter(localized("quorum", "quorum 法定人数"), tally, text)
+        self.meter(localized("quorum", "法定人数"), tally, text)
     }
 
     /// Returns the sentinel with the most votes in the latest epoch.
@@ -208,13 +192,13 @@ impl Scene<'_> {
         VoterHurdle { needed: majority(voters), voters }
     }
 
-    fn cluster_meters(&self, cue: &Cue) -> Vec<FigureRow> {
-        let mut rows = Vec::new();
-        if !self.failover().is_some_and(|failover| failover.is_manual) {
-            rows.push(self.agreement_meter(cue));
+    /// Returns the meter of the election or, until that begins, of the agreement.
+    fn cluster_meter(&self, cue: &Cue) -> FigureRow {
+        let ballot = self.cluster_ballot();
+        if ballot.is_none() && !self.failover().is_some_and(|failover| failover.is_manual) {
+            return self.agreement_meter(cue);
         }
-        rows.push(self.election_meter(ELECTION, self.majority_of_masters(), self.cluster_ballot()));
-        rows
+        self.election_meter(localized("election", "选举"), self.majority_of_masters(), ballot)
     }
 
     fn agreement_meter(&self, cue: &Cue) -> FigureRow {
@@ -237,17 +221,17 @@ impl Scene<'_> {
             Agreement::Told => tr!(
                 self.lang,
                 "{node} has been told that {master} is FAIL",
-                "{node} 已被告知 {master} 是 FAIL"
+                "{node} 收到通知：{master} 已下线（FAIL）"
             ),
             Agreement::Counting | Agreement::Declared => tr!(
                 self.lang,
                 "{node} counts masters that suspect {master}: {count} ({needed} needed)",
-                "{node} 数到 {count} 个主节点怀疑 {master}，需要 {needed} 个"
+                "{node} 得知 {count} 个主节点怀疑 {master}（需要 {needed} 个）"
             ),
             Agreement::Uncounted => tr!(
                 self.lang,
                 "{node} has enough against {master}, but counts at the next gossip",
-                "{node} 关于 {master} 的报告够了，下一条 gossip 到了才统计"
+                "{node} 已收齐 {master} 的下线报告，等下一条 gossip 再判定"
             ),
             Agreement::Unconvinced => tr!(
                 self.lang,

@@ -3,8 +3,8 @@
 //!
 //! A [`Scene`] works out what is going on at a [`RunMoment`], and [`Scene::stage`] turns that into
 //! the [`StageFrame`] to draw. Both depend only on the past, so going back in time shows the same
-//! picture. Start with `parts`. `caption` has the sentences, and each other file
-//! builds one kind of part.
+//! picture. Start with `parts`. `subject` chooses among them, `caption` has the sentences, and
+//! each other file builds one kind of part.
 
 mod actors;
 mod arrows;
@@ -15,7 +15,6 @@ mod believed_map;
 mod blind;
 mod candidacy;
 mod caption;
-mod checklist;
 mod clients;
 mod commands;
 mod conf;
@@ -23,7 +22,6 @@ mod data_figures;
 mod epochs;
 mod eyes;
 mod failover;
-mod figures;
 mod followed;
 mod gossip;
 mod heartbeat;
@@ -47,6 +45,7 @@ mod sides;
 mod situation;
 mod status;
 mod strips;
+mod subject;
 mod suspicion;
 mod table;
 mod timers;
@@ -63,6 +62,7 @@ pub(crate) use pace::{look_ahead, rewind_to_vote, visible_time};
 pub(crate) use parts::*;
 pub(crate) use shards::successor;
 pub(crate) use situation::Situation;
+pub(crate) use subject::MAX_FIGURES;
 pub(crate) use table::{NodeGroup, StageTable};
 
 use std::{cell::OnceCell, collections::BTreeMap};
@@ -94,6 +94,12 @@ pub(crate) struct Cue {
     pub is_blind: bool,
     /// Whether the transcript leaves out the commands of the lesson itself.
     pub only_typed: bool,
+    /// Whether the transcript has earlier commands, too.
+    pub has_history: bool,
+    /// Whether any stop of the lesson shows a believed map, so that its row stays reserved.
+    pub has_second_map: bool,
+    /// The wall-clock time spent at a stop, during which the latest heartbeats repeat.
+    pub stopped_for: Dur,
     /// The node or client whose beliefs are shown instead of the truth.
     pub eyes: Option<usize>,
     /// In a lesson, pointers take the place of the selection.
@@ -106,6 +112,14 @@ pub(crate) struct Cue {
 impl Cue {
     fn has(&self, pointer: &Pointer) -> bool {
         self.pointers.contains(pointer)
+    }
+
+    /// Returns the node whose heartbeat the cue points at.
+    pub fn heartbeat(&self) -> Option<&str> {
+        self.pointers.iter().find_map(|pointer| match pointer {
+            Pointer::Links(name) | Pointer::Timers(name) => Some(name.as_str()),
+            _ => None,
+        })
     }
 
     fn has_host(&self, name: &str) -> bool {
@@ -183,6 +197,7 @@ impl<'a> Scene<'a> {
         }
         let at_risk = self.writes_at_risk(cue);
         let Seating { columns, sentinels } = self.seating();
+        let subject = self.subject(cue, &at_risk);
         let mut stage = StageFrame {
             status: self.status(),
             maps: self.maps(cue),
@@ -190,12 +205,12 @@ impl<'a> Scene<'a> {
             shards: self.server_columns(&columns, &at_risk, cue),
             sentinels: self.sentinel_actors(&sentinels, cue),
             wall: self.wall(cue),
-            mesh: self.mesh(cue),
-            packets: self.packets(cue),
+            mesh: subject.links_of.map_or(Vec::new(), |node| self.links(node, cue)),
+            packets: subject.links_of.map_or(Vec::new(), |node| self.packets(node, cue)),
             arrows: self.arrows(cue),
-            figures: self.figures(cue, &at_risk),
-            timeline: self.axis(cue, &at_risk),
-            transcript: self.transcript(cue),
+            timeline: self.axis(cue, &subject, &at_risk),
+            figures: subject.figures,
+            transcript: subject.transcript,
         };
         if let Some(eyes) = cue.eyes {
             self.look_through(eyes, &mut stage, cue);

@@ -39,14 +39,14 @@ impl Scene<'_> {
         let heading = format!("{} {from} → {to}", title(&picked.message));
         let fate = Span::new(fate, Ink::Faint);
         let Message::Bus(packet) = &picked.message else {
-            return Some(Figure::new(vec![FigureRow::text(heading, vec![fate])], true));
+            return Some(Figure::new(vec![FigureRow::text(heading, vec![fate])]));
         };
         let header = Span::new(self.header_of(packet) + "   ", Ink::Text);
         let mut rows = vec![FigureRow::text(heading, vec![header, fate])];
         if packet.kind.is_heartbeat() {
             rows.push(FigureRow::text("gossip", self.gossip_of(packet)));
         }
-        Some(Figure::new(rows, true))
+        Some(Figure::new(rows))
     }
 
     /// Says what the sender tells about itself.

@@ -105,7 +105,7 @@ pub(crate) struct Actor {
     /// What the host is doing, most important first. The first line is always shown, and for a
     /// sentinel the first two: its opinion and its vote.
     pub lines: Vec<Phrase>,
-    /// If the first line is about a timeout or a delay, how much of it has passed.
+    /// If the first line is about a timeout, how much of it has passed.
     pub timer: Option<u32>,
     /// A small mark at the lower edge: the named keys that the node holds, or the truth beside a
     /// belief. It is always shown.
@@ -154,8 +154,7 @@ pub(crate) struct Wall {
 pub(crate) struct MeshLink {
     pub a: usize,
     pub b: usize,
-    /// Whether one of them is the node whose timers are shown.
-    pub is_watched: bool,
+    pub lit: bool,
 }
 
 /// A heartbeat on its way. It lies beneath all other parts.
@@ -165,10 +164,6 @@ pub(crate) struct ShownPacket {
     /// `PING`, `PONG` or `MEET`.
     pub label: String,
     pub way: u32,
-    /// Whether it ends halfway.
-    pub is_lost: bool,
-    /// See [`MeshLink::is_watched`].
-    pub is_watched: bool,
 }
 
 /// Names the latest packet that one host had sent to another by some time.
@@ -242,18 +237,6 @@ pub(crate) enum Gauge {
     Bar(Vec<Segment>),
     /// One dot for each voter, with a line after the number that is needed.
     Meter { count: usize, needed: usize, voters: usize, ink: Ink },
-    /// Small bars side by side, which take the whole row.
-    Timers(Vec<PeerTimer>),
-}
-
-/// For how long a node has not heard from a peer.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct PeerTimer {
-    pub name: String,
-    pub fill: u32,
-    /// The time or, once it has run out, the verdict.
-    pub text: String,
-    pub ink: Ink,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -294,7 +277,7 @@ pub(crate) struct TimeAxis {
     pub marks: Vec<TimeMark>,
     /// A bar from `from` to `to` for each client or shard.
     pub writes: Option<Figure>,
-    /// Whether it is left out, because time does not matter in this lesson so far.
+    /// Whether it is left out, because this stop of a lesson is about something else.
     pub is_hidden: bool,
     pub lit: bool,
 }
@@ -335,8 +318,9 @@ pub(crate) struct ShownExchange {
     /// For example `n1> GET cart`.
     pub command: String,
     pub reply: Vec<ReplyLine>,
-    /// Whether the reply is news, and matters more than figures that are not lit.
-    pub is_fresh: bool,
+    /// Whether the user has asked for the reply, and the picture does not tell it.
+    #[serde(skip)]
+    pub is_asked_for: bool,
     pub lit: bool,
 }
 
@@ -418,8 +402,15 @@ impl Phrase {
 }
 
 impl Figure {
-    pub fn new(rows: Vec<FigureRow>, lit: bool) -> Figure {
-        Figure { rows, shape: FigureShape::Rows, lit }
+    pub fn new(rows: Vec<FigureRow>) -> Figure {
+        Figure { rows, shape: FigureShape::Rows, lit: false }
+    }
+}
+
+impl TimeAxis {
+    pub fn is_pointed_at(&self) -> bool {
+        let mut phases = self.lane.iter().flat_map(|lane| &lane.phases);
+        self.lit || phases.any(|phase| phase.lit) || self.writes.as_ref().is_some_and(|it| it.lit)
     }
 }
 

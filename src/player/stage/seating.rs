@@ -49,6 +49,16 @@ impl Scene<'_> {
         Seating { columns, sentinels }
     }
 
+    /// Returns the members of each shard, and then those of each side of a partition.
+    pub fn shards_and_sides(&self) -> Vec<Vec<usize>> {
+        self.shards()
+            .iter()
+            .map(|shard| &shard.nodes)
+            .chain(self.cut_off_sides())
+            .cloned()
+            .collect()
+    }
+
     /// Returns a column for each shard. Nodes without a shard fill the places of missing replicas,
     /// and then form columns of two.
     fn columns(&self) -> Vec<Vec<usize>> {

@@ -93,7 +93,7 @@ impl Scene<'_> {
         if master.s_down || master.silent <= PING_OVERDUE_AFTER {
             return None;
         }
-        Some(self.timer(sentinel, self.host_named(&master.name)?)?.fill)
+        self.timer(sentinel, self.host_named(&master.name)?)
     }
 
     fn master_verdict(&self, view: &SentinelView, group: &GroupView) -> MasterVerdict {
@@ -122,7 +122,7 @@ impl Scene<'_> {
             }
             MasterVerdict::Odown => Phrase::new(format!("{name} ODOWN"), Ink::Bad).or("ODOWN"),
             MasterVerdict::FirstSdown => {
-                let text = tr!(self.lang, "{name} SDOWN, the first", "{name} SDOWN，最先");
+                let text = tr!(self.lang, "first: {name} SDOWN", "最先判定 {name} SDOWN");
                 Phrase::new(text, Ink::Warn).or(format!("{name} SDOWN")).or("SDOWN")
             }
             MasterVerdict::Sdown => Phrase::new(format!("{name} SDOWN"), Ink::Warn).or("SDOWN"),
@@ -130,7 +130,7 @@ impl Scene<'_> {
                 let time = format_clock(silence.0 as i64);
                 let forms = [
                     tr!(self.lang, "{name} silent for {time}", "{name} 已 {time} 无响应"),
-                    tr!(self.lang, "{name} silent {time}", "{name} 沉默 {time}"),
+                    tr!(self.lang, "{name} silent {time}", "{name} 无响应 {time}"),
                     tr!(self.lang, "{name} silent", "{name} 无响应"),
                 ];
                 Phrase::of(forms, Ink::Warn)

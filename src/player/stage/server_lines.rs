@@ -330,13 +330,17 @@ impl Scene<'_> {
                 let text = if self.is_cluster() {
                     tr!(self.lang, "{verdict}: masters agree", "{verdict}：主节点已认定")
                 } else {
-                    tr!(self.lang, "{verdict}: quorum agrees", "{verdict}：达到法定人数")
+                    tr!(self.lang, "{verdict}: quorum agrees", "{verdict}：客观下线")
                 };
                 Phrase::new(text, ink).or(verdict)
             }
             Reputation::Suspected => {
                 let (verdict, ink) = self.verdict(Opinion::Suspected);
-                let text = tr!(self.lang, "{verdict}: suspected", "{verdict}：疑似下线");
+                let text = if self.is_cluster() {
+                    tr!(self.lang, "{verdict}: suspected", "{verdict}：疑似下线")
+                } else {
+                    tr!(self.lang, "{verdict}: suspected", "{verdict}：主观下线")
+                };
                 Phrase::new(text, ink).or(verdict)
             }
             Reputation::Loading => Phrase::new(tr!(self.lang, "loading", "加载中"), Ink::Warn),

@@ -1,5 +1,6 @@
 //! The clients' writes as strips along the timeline.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::writes::{GradedWrite, only_reads, waits_for_replicas};
@@ -51,6 +52,7 @@ impl Strip {
 
 impl Scene<'_> {
     /// Returns a strip along the axis for each client or, if there is only one, for each shard.
+    /// Unless the text points at the writes, only those with trouble remain, the worst first.
     pub(super) fn writes_figure(
         &self,
         writes: &[GradedWrite],
@@ -61,12 +63,16 @@ impl Scene<'_> {
             return None;
         }
         let clients = self.client_hosts();
-        let rows = if clients.len() == 1 && (2..=MAX_STRIPS).contains(&self.shards().len()) {
+        let mut rows = if clients.len() == 1 && (2..=MAX_STRIPS).contains(&self.shards().len()) {
             self.shard_strips(clients.start, writes, axis)
         } else {
             clients.take(MAX_STRIPS).map(|client| self.client_strip(client, writes, axis)).collect()
         };
-        Some(Figure::new(rows, lit))
+        if !lit {
+            rows.retain(|row| trouble(row).is_some());
+            rows.sort_by_key(|row| Reverse(trouble(row)));
+        }
+        (!rows.is_empty()).then(|| Figure { lit, ..Figure::new(rows) })
     }
 
     fn client_strip(&self, client: usize, writes: &[GradedWrite], axis: &TimeAxis) -> FigureRow {
@@ -162,4 +168,10 @@ impl Scene<'_> {
             Span::new(tr!(self.lang, "no errors", "没有错误"), Ink::Faint)
         }
     }
+}
+
+/// Returns the worst that has gone wrong in a strip, and for how long.
+fn trouble(strip: &FigureRow) -> Option<(Texture, u32)> {
+    let Some(Gauge::Bar(segments)) = &strip.gauge else { return None };
+    segments.iter().filter(|it| it.texture > Texture::Solid).map(|it| (it.texture, it.length)).max()
 }

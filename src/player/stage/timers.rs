@@ -1,33 +1,29 @@
 //! The timers with which nodes and sentinels watch their peers.
 
-use super::{Cue, FULL_LENGTH, Figure, FigureRow, Gauge, PeerTimer, Phrase, Scene, format_clock};
+use super::{
+    Cue, FULL_LENGTH, Figure, FigureRow, Gauge, Phrase, Scene, Segment, Span, Texture, format_clock,
+};
 use crate::base::{Dur, Id, tr};
 use crate::player::panels::Ink;
-use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Fact, HostId, phase::Phase, sentinel::Kind};
 use crate::world::probe::view::Opinion;
 use crate::world::probe::waits::{Silence, Wait};
 
 /// A PING is normally answered much sooner.
 pub(super) const PING_OVERDUE_AFTER: Dur = Dur::ms(200);
-const TIMERS_IN_ROW: usize = 6;
-const MAX_TIMERS: usize = 2 * TIMERS_IN_ROW;
+const MAX_TIMERS: usize = 5;
 
 impl Scene<'_> {
     /// Returns the node whose timers and packets stand out. If the selected one has no timers, it
     /// is the first that has.
     pub(super) fn watcher(&self, cue: &Cue) -> Option<usize> {
-        let pointed = cue.pointers.iter().find_map(|pointer| match pointer {
-            Pointer::Timers(name) => self.host_named(name),
-            _ => None,
-        });
         let has_timers = |&node: &usize| {
             self.is_node(node)
                 && self.is_responsive(node)
                 && (self.is_cluster() || self.is_sentinel(node))
         };
-        if cue.eyes.is_some() || cue.is_lesson {
-            return cue.eyes.or(pointed).filter(has_timers);
+        if cue.eyes.is_some() {
+            return cue.eyes.filter(has_timers);
         }
         [cue.selected].into_iter().chain(self.node_hosts()).find(has_timers)
     }
@@ -44,49 +40,50 @@ impl Scene<'_> {
         peers.filter_map(|peer| Some((peer, self.silence(node, peer)?))).collect()
     }
 
-    /// Returns a node's timer for a peer. It empties when a sign of life is seen to arrive, and is
-    /// full at the timeout. Its text is the true time, which does not wait for the picture.
-    pub(super) fn timer(&self, node: usize, peer: usize) -> Option<PeerTimer> {
-        let silence = self.silence(node, peer)?;
-        let time = format_clock(silence.passed.0 as i64);
-        let (text, ink) = match silence.opinion {
-            Opinion::Suspected | Opinion::Failed => self.verdict(silence.opinion),
-            _ if is_worrying(&silence) => (time, Ink::Warn),
-            _ => (time, Ink::Faint),
+    /// Returns how much of the time has passed after which a node suspects a silent peer.
+    pub(super) fn timer(&self, node: usize, peer: usize) -> Option<u32> {
+        let Silence { passed, left, .. } = self.silence(node, peer)?;
+        Some(fill(passed, passed + left))
+    }
+
+    /// Returns a row for each peer of a node. If there are too many, the missed ones stay.
+    pub(super) fn timer_rows(&self, node: usize, cue: &Cue) -> Option<Vec<FigureRow>> {
+        let mut silences = self.silences(node);
+        silences.sort_by_key(|(_, silence)| !is_worrying(silence));
+        let shown = silences.iter().take(MAX_TIMERS);
+        let rows = Vec::from_iter(shown.map(|(peer, it)| self.timer_row(node, *peer, it, cue)));
+        (!rows.is_empty()).then_some(rows)
+    }
+
+    /// Shows the first timer of the selected node that is running out.
+    pub(super) fn running_timer(&self, cue: &Cue) -> Option<Figure> {
+        let node = self.watcher(cue)?;
+        let is_running_out = |it: &Silence| is_worrying(it) && it.left > Dur::ZERO;
+        let (peer, silence) = self.silences(node).into_iter().find(|(_, it)| is_running_out(it))?;
+        Some(Figure::new(vec![self.timer_row(node, peer, &silence, cue)]))
+    }
+
+    /// The bar shows the same time as the text, and is full at the timeout.
+    fn timer_row(&self, node: usize, peer: usize, silence: &Silence, cue: &Cue) -> FigureRow {
+        let (passed, ink) = match self.shown_silence(node, peer, cue) {
+            Some(shown) if !is_worrying(silence) => (shown, Ink::Good),
+            _ => (silence.passed, Ink::Warn),
         };
-        let passed = self.silence_before_arrival(node, peer).unwrap_or(silence.passed);
-        let fill = fill(passed, passed + silence.left);
-        Some(PeerTimer { name: self.name(peer).into(), fill, text, ink })
-    }
-
-    pub(super) fn timers_figure(&self, cue: &Cue) -> Option<Figure> {
-        let watcher = self.watcher(cue)?;
-        let silences = self.silences(watcher);
-        let peers = silences.len();
-        if peers == 0 {
-            return None;
+        let time = format_clock(passed.0 as i64);
+        let mut text =
+            vec![Span::new(tr!(self.lang, "last heard {time} ago", "上次响应在 {time} 前"), ink)];
+        if silence.opinion != Opinion::Fine {
+            let (verdict, ink) = self.verdict(silence.opinion);
+            text.push(Span::new(format!(" → {verdict}"), ink));
         }
-        let name = self.name(watcher);
-        let mut labels = self.row_labels(name, peers).into_iter();
-        let shown = peers_to_show(silences);
-        // The rows are equally long, as far as possible.
-        let row_count = shown.len().div_ceil(TIMERS_IN_ROW);
-        let mut rows = Vec::new();
-        for row in shown.chunks(shown.len().div_ceil(row_count)) {
-            let timers = row.iter().filter_map(|&peer| self.timer(watcher, peer)).collect();
-            let label = labels.next().unwrap_or_default();
-            rows.push(FigureRow { label, gauge: Some(Gauge::Timers(timers)), text: Vec::new() });
-        }
-        Some(Figure::new(rows, cue.has(&Pointer::Timers(name.into()))))
-    }
-
-    /// The second row says how many timers are shown, if some are left out.
-    fn row_labels(&self, name: &str, peers: usize) -> Vec<String> {
-        let mut labels = vec![tr!(self.lang, "timers of {name}", "{name} 的计时器")];
-        if peers > MAX_TIMERS {
-            labels.push(tr!(self.lang, "{MAX_TIMERS} of {peers}", "{MAX_TIMERS}/{peers}"));
-        }
-        labels
+        let timeout = match self.world.server(HostId::new(node)) {
+            Some(server) => Dur::ms(server.conf.cluster_node_timeout),
+            None => silence.passed + silence.left,
+        };
+        let bar = Segment { length: fill(passed, timeout), texture: Texture::Solid, ink };
+        let [node, peer] = [node, peer].map(|host| self.name(host));
+        let label = tr!(self.lang, "{node}'s timer for {peer}", "{node} 对 {peer} 的计时");
+        FigureRow { label, gauge: Some(Gauge::Bar(vec![bar])), text }
     }
 
     /// Returns the node or the sentinel whose timer for a master has run out first, while its
@@ -136,7 +133,7 @@ impl Scene<'_> {
             tr!(self.lang, "waits for {silent}", "等待 {silent}"),
             tr!(self.lang, "{silent}?", "{silent}？"),
         ];
-        Some((Phrase::of(forms, Ink::Warn), self.timer(node, peer)?.fill))
+        Some((Phrase::of(forms, Ink::Warn), self.timer(node, peer)?))
     }
 }
 
@@ -148,15 +145,4 @@ pub(super) fn fill(passed: Dur, whole: Dur) -> u32 {
 /// Whether a peer is doubted, or should have answered by now.
 pub(super) fn is_worrying(silence: &Silence) -> bool {
     silence.left == Dur::ZERO || silence.unanswered > PING_OVERDUE_AFTER
-}
-
-/// If not all peers fit, neither those that are missed nor the others crowd out the rest.
-fn peers_to_show(silences: Vec<(usize, Silence)>) -> Vec<usize> {
-    let (mut missed, mut heard): (Vec<_>, Vec<_>) =
-        silences.into_iter().partition(|(_, silence)| is_worrying(silence));
-    heard.truncate(MAX_TIMERS.saturating_sub(missed.len()).max(MAX_TIMERS / 2));
-    missed.truncate(MAX_TIMERS - heard.len());
-    let mut shown = Vec::from_iter(missed.into_iter().chain(heard).map(|(peer, _)| peer));
-    shown.sort_unstable();
-    shown
 }

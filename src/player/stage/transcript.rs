@@ -1,9 +1,14 @@
 //! The latest commands and their replies.
 
+use std::sync::Arc;
+
 use super::{Cue, ReplyLine, Scene, ShownExchange};
-use crate::base::{Dur, SimTime};
+use crate::base::Dur;
+use crate::player::pending::changes_cluster;
+use crate::player::text::padded;
 use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
 use crate::player::{panels::Ink, steps};
+use crate::report::wrap::width;
 use crate::scenario::lesson::pointer::Pointer;
 
 /// The largest number of commands on the stage, and of lines from each reply.
@@ -13,12 +18,23 @@ const MAX_LINES: usize = 300;
 const FRESH_FOR: Dur = Dur::secs(2);
 /// `redis-cli --cluster` begins the line of an error with this.
 const REDIS_CLI_ERROR: &str = "[ERR]";
+/// The beginnings of the commands whose replies alternate between names and values.
+const WITH_FIELDS: [&str; 7] = [
+    "SENTINEL MASTER",
+    "SENTINEL REPLICAS",
+    "SENTINEL SLAVES",
+    "SENTINEL SENTINELS",
+    "CONFIG GET",
+    "HGETALL",
+    "CLUSTER LINKS",
+];
 
 impl Scene<'_> {
-    pub(super) fn transcript(&self, cue: &Cue) -> Vec<ShownExchange> {
-        let all = self.telling_exchanges(cue);
+    /// A command of the scenario gives way if the stage `has_figure`, unless the cue points at it.
+    pub(super) fn transcript(&self, cue: &Cue, has_figure: bool) -> Vec<ShownExchange> {
+        let all = self.telling_exchanges(cue, has_figure);
         let last_few = &all[all.len().saturating_sub(MAX_EXCHANGES)..];
-        let mut shown = Vec::from_iter(last_few.iter().map(|it| self.show_exchange(it)));
+        let mut shown = Vec::from_iter(last_few.iter().map(show_exchange));
         if let Some(latest) = shown.last_mut() {
             for pointer in &cue.pointers {
                 if let Pointer::Reply(text) = pointer {
@@ -29,32 +45,61 @@ impl Scene<'_> {
         shown
     }
 
-    /// Returns the commands whose outcome the picture does not show by itself.
-    fn telling_exchanges(&self, cue: &Cue) -> Vec<CommandExchange> {
+    /// Returns the latest command while it is news, and those that came just before it.
+    fn telling_exchanges(&self, cue: &Cue, has_figure: bool) -> Vec<CommandExchange> {
         let mut all = exchanges(self.timeline, self.lang);
         if cue.is_blind || cue.only_typed {
             all.retain(|exchange| exchange.by_user);
         }
+        // A fault has neither a request nor a reply, and the picture shows it.
+        let is_telling = |it: &CommandExchange| {
+            cue.is_blind
+                || !it.by_user
+                || it.request.is_some()
+                || !it.reply.is_empty()
+                || !it.notes.is_empty()
+        };
+        let Some(latest) = all.last().filter(|it| cue.has_history || is_telling(it)) else {
+            return Vec::new();
+        };
         let is_pointed_at = cue.pointers.iter().any(|it| matches!(it, Pointer::Reply(_)));
-        let latest = all.last().map_or(SimTime::ZERO, |exchange| exchange.at);
-        let news_from = if is_pointed_at { latest } else { self.ago(FRESH_FOR) };
-        all.retain(|exchange| match &exchange.reply[..] {
-            // A fault has neither a request nor a reply.
-            [] => cue.is_blind || exchange.request.is_some() || !exchange.notes.is_empty(),
-            [reply] if &**reply == "OK" => exchange.by_user || exchange.at >= news_from,
-            _ => true,
-        });
+        let is_fresh = latest.status == CommandStatus::Pending || latest.at >= self.ago(FRESH_FOR);
+        let is_news = !has_figure && (is_fresh || cue.has_history);
+        if !is_pointed_at && !latest.by_user && !is_news {
+            return Vec::new();
+        }
+        let latest = latest.at;
+        all.retain(|it| is_telling(it) && (cue.has_history || it.at + FRESH_FOR > latest));
         all
     }
+}
 
-    fn show_exchange(&self, exchange: &CommandExchange) -> ShownExchange {
-        let reply = reply_lines(exchange);
-        let is_news = exchange.by_user
-            || exchange.status == CommandStatus::Pending
-            || exchange.at >= self.ago(FRESH_FOR);
-        let is_fresh = is_news && !reply.is_empty();
-        ShownExchange { command: steps::with_names(&exchange.command), reply, is_fresh, lit: false }
+fn show_exchange(exchange: &CommandExchange) -> ShownExchange {
+    let is_on_stage =
+        exchange.status != CommandStatus::Failed && changes_cluster(exchange.command.split(' '));
+    ShownExchange {
+        command: steps::with_names(&exchange.command),
+        reply: reply_lines(exchange),
+        is_asked_for: exchange.by_user && !is_on_stage,
+        lit: false,
     }
+}
+
+/// Returns a reply that consists of fields, with each value beside its name.
+fn as_fields(exchange: &CommandExchange) -> Option<Vec<Arc<str>>> {
+    let request = exchange.request.as_ref()?.join(" ").to_uppercase();
+    let has_fields = WITH_FIELDS.iter().any(|command| request.starts_with(command));
+    if !has_fields || !exchange.by_user || exchange.status != CommandStatus::Done {
+        return None;
+    }
+    let (pairs, []) = exchange.reply.as_chunks::<2>() else { return None };
+    let widest = pairs.iter().map(|[name, _]| width(name)).max()?;
+    let mut lines = Vec::new();
+    for [name, numbered_value] in pairs {
+        let (_, value) = numbered_value.split_once(") ")?;
+        lines.push(format!("{} {value}", padded(name, widest)).into());
+    }
+    Some(lines)
 }
 
 /// Returns the last lines of the output, and then the notes.
@@ -62,9 +107,11 @@ fn reply_lines(exchange: &CommandExchange) -> Vec<ReplyLine> {
     let has_failed = matches!(exchange.status, CommandStatus::Failed | CommandStatus::Refused);
     let is_bare_error = has_failed && exchange.reply.len() == 1;
     let line = |text: &str, ink| ReplyLine { text: text.into(), ink, lit: false };
-    let first = exchange.reply.len().saturating_sub(MAX_LINES);
+    let fields = as_fields(exchange);
+    let reply = fields.as_ref().unwrap_or(&exchange.reply);
+    let first = reply.len().saturating_sub(MAX_LINES);
     let mut lines = Vec::new();
-    for text in &exchange.reply[first..] {
+    for text in &reply[first..] {
         let is_error = is_bare_error || text.starts_with(REDIS_CLI_ERROR);
         lines.push(line(text, if is_error { Ink::Warn } else { Ink::Text }));
     }

@@ -112,7 +112,7 @@ impl Scene<'_> {
             }
             RoleClaim::Copies { master } => {
                 let master = self.name(master);
-                tr!(self.lang, "I copy {master}.", "我复制 {master}。")
+                tr!(self.lang, "I copy {master}.", "我是 {master} 的从节点。")
             }
             RoleClaim::Master => tr!(self.lang, "I am the master.", "我是主节点。"),
             RoleClaim::NoSlots => tr!(self.lang, "I own no slots.", "我没有槽。"),
@@ -159,9 +159,9 @@ impl Scene<'_> {
                     tr!(
                         self.lang,
                         "I have heard from nobody for {time}.",
-                        "我已经 {time} 没听到任何节点了。"
+                        "我已有 {time} 没收到任何消息。"
                     ),
-                    tr!(self.lang, "I hear nobody.", "我听不到任何节点。"),
+                    tr!(self.lang, "I hear nobody.", "我联系不上任何节点。"),
                 ];
                 Phrase::of(forms, Ink::Warn)
             }
@@ -172,7 +172,7 @@ impl Scene<'_> {
                 };
                 let text = match opinion {
                     Opinion::Failed => {
-                        tr!(self.lang, "I take {who} for dead.", "我认定 {who} 已下线。")
+                        tr!(self.lang, "I consider {who} dead.", "我认定 {who} 已下线。")
                     }
                     Opinion::Suspected => tr!(self.lang, "I suspect {who}.", "我怀疑 {who}。"),
                     _ => tr!(self.lang, "I wait for {who}.", "我在等 {who}。"),

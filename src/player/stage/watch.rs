@@ -66,7 +66,7 @@ impl Scene<'_> {
                 let Message::Request(words) = &packet.message else { return false };
                 packet.from.index() == client && words[0].eq_ignore_ascii_case(b"SENTINEL")
             });
-            let label = tr!(self.lang, "master?", "主节点？");
+            let label = tr!(self.lang, "master?", "谁是主节点？");
             arrows.extend(question.map(|it| message(client, it.to.index(), label, Ink::Accent)));
         }
         arrows

@@ -14,7 +14,7 @@ pub(crate) enum Pointer {
     Slots,
     Slot(u16),
     Key(String),
-    ClientMap(String),
+    BelievedMap(String),
     Timeline,
     Phase(Phase),
     Wall,
@@ -37,17 +37,18 @@ pub(crate) enum Pointer {
     Hello,
     Epoch(String),
     Timers(String),
+    Links(String),
     LastWrite,
     Beliefs,
 }
 
 /// How each pointer is written, and what it shows.
-pub(crate) const FORMS: [(&str, &str); 28] = [
+pub(crate) const FORMS: [(&str, &str); 29] = [
     ("NAME", "a node or a client"),
     ("slots", "the slot map"),
     ("slot NUMBER", "one slot on the map"),
     ("key KEY", "the key's tag, its CRC16 and its slot on the map"),
-    ("map CLIENT", "the slot map that the client believes in"),
+    ("map NAME", "the slot map that this client or node believes in"),
     ("timeline", "the timeline"),
     ("phase PHASE", "a phase of the failover: silence, agreement, delay, vote or first write"),
     ("wall", "a partition or a cut link"),
@@ -68,6 +69,7 @@ pub(crate) const FORMS: [(&str, &str); 28] = [
     ("gossip NODE", "how this cluster node has learned of the others"),
     ("hello", "the hello messages of sentinels"),
     ("epoch NODE", "the config epoch of this cluster node"),
+    ("links NODE", "the links of this node or sentinel, with the PINGs and PONGs on them"),
     ("timers NODE", "for how long this node or sentinel has not heard from each peer"),
     (
         "last write",
@@ -133,7 +135,7 @@ impl Pointer {
                 let host = localized("host", "主机");
                 Pointer::Arrow(one_of(host, from, &hosts)?, one_of(host, to.trim(), &hosts)?)
             }
-            ("map", _) => Pointer::ClientMap(one_of(localized("client", "客户端"), rest, clients)?),
+            ("map", _) => Pointer::BelievedMap(one_of(localized("host", "主机"), rest, &hosts)?),
             ("lag", _) => Pointer::Lag(node()?),
             ("view", _) => Pointer::View(node()?),
             ("opinions", _) => Pointer::Opinions(node()?),
@@ -144,6 +146,7 @@ impl Pointer {
             ("conf", _) => Pointer::Conf(node()?),
             ("gossip", _) => Pointer::Gossip(node()?),
             ("epoch", _) => Pointer::Epoch(node()?),
+            ("links", _) => Pointer::Links(node()?),
             ("timers", _) => Pointer::Timers(node()?),
             _ => {
                 let forms = FORMS[1..].iter().map(|(form, _)| *form);
@@ -166,7 +169,7 @@ impl fmt::Display for Pointer {
             Pointer::Slots => f.write_str("slots"),
             Pointer::Slot(slot) => write!(f, "slot {slot}"),
             Pointer::Key(key) => write!(f, "key {key}"),
-            Pointer::ClientMap(client) => write!(f, "map {client}"),
+            Pointer::BelievedMap(name) => write!(f, "map {name}"),
             Pointer::Timeline => f.write_str("timeline"),
             Pointer::Phase(phase) => {
                 let known = PHASES.into_iter().find(|(_, known)| known == phase);
@@ -191,6 +194,7 @@ impl fmt::Display for Pointer {
             Pointer::Gossip(node) => write!(f, "gossip {node}"),
             Pointer::Hello => f.write_str("hello"),
             Pointer::Epoch(node) => write!(f, "epoch {node}"),
+            Pointer::Links(node) => write!(f, "links {node}"),
             Pointer::Timers(node) => write!(f, "timers {node}"),
             Pointer::LastWrite => f.write_str("last write"),
             Pointer::Beliefs => f.write_str("beliefs"),

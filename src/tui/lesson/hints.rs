@@ -33,7 +33,7 @@ pub(super) fn key_hints(player: &LessonPlayer) -> Vec<KeyHint> {
             }
             // The dial needs the key of the button that leads back.
             CardBlock::Dial { .. } => {
-                keys[AFTER_ENTER] = player.hint("← →", localized("turn", "调节"))
+                keys[AFTER_ENTER] = player.hint("↑ ↓", localized("turn", "调节"))
             }
             CardBlock::Field { is_number: false, .. } => {
                 remove_back_key(&mut keys);

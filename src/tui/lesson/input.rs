@@ -234,8 +234,8 @@ fn block_input(block: &CardBlock, key: KeyEvent) -> Option<LessonInput> {
             _ => None,
         },
         CardBlock::Dial { chosen, .. } => match key.code {
-            KeyCode::Left => Some(LessonInput::Turn(chosen.saturating_sub(1))),
-            KeyCode::Right => Some(LessonInput::Turn(chosen + 1)),
+            KeyCode::Up | KeyCode::Left => Some(LessonInput::Turn(chosen.saturating_sub(1))),
+            KeyCode::Down | KeyCode::Right => Some(LessonInput::Turn(chosen + 1)),
             _ => None,
         },
         CardBlock::Field { text, is_number, .. } => {

@@ -255,6 +255,9 @@ impl LessonPlayer {
             }
             Msg::Term(TermEvent::Mouse(mouse)) => self.handle_mouse(mouse),
             Msg::Tick(passed) => {
+                if self.repeats_heartbeat() {
+                    self.model.cue.stopped_for += passed;
+                }
                 self.locked_for = Dur(self.locked_for.0.saturating_sub(passed.0));
                 update(&mut self.model, msg);
             }
@@ -286,6 +289,15 @@ impl LessonPlayer {
     fn must_wait(&self) -> bool {
         let is_seeking = self.model.is_waiting() && !self.model.playing;
         self.card.has_console && (is_seeking || self.model.waiting_lines() > 0)
+    }
+
+    /// Whether the lesson rests at a stop that is about the heartbeat.
+    fn repeats_heartbeat(&self) -> bool {
+        let is_reading = !self.model.playing && self.model.overlay == Overlay::None;
+        is_reading
+            && !self.model.is_still
+            && self.model.shows_stage()
+            && self.card.cue.heartbeat().is_some()
     }
 
     fn has_next_page(&self) -> bool {
@@ -490,7 +502,7 @@ impl Screen for LessonPlayer {
     }
 
     fn is_moving(&self) -> bool {
-        self.model.playing || self.locked_for > Dur::ZERO
+        self.model.playing || self.locked_for > Dur::ZERO || self.repeats_heartbeat()
     }
 
     fn is_working(&self) -> bool {

@@ -10,6 +10,7 @@ use super::{LessonPlayer, Stage};
 use crate::player::path::{CardBlock, CardChoice, Stop, TextPiece};
 use crate::player::stage::Span;
 use crate::tui::layout::LEAST_ROWS;
+use crate::tui::stage;
 use crate::tui::theme::{Ink, prose};
 use crate::tui::view::clear;
 
@@ -19,6 +20,8 @@ const FRAME_ROWS: usize = 2;
 const STAGE_ROWS: u16 = 7;
 /// The usual number of rows for text.
 const TEXT_ROWS: usize = 5;
+/// On a small screen, a short text leaves its other rows to the stage.
+const MIN_TEXT_ROWS: usize = 3;
 /// From this height on, the screen has room for empty rows between paragraphs.
 const SPACIOUS_HEIGHT: u16 = 30;
 /// Longer lines are hard to read.
@@ -37,10 +40,6 @@ impl CardRow {
     fn new(spans: Vec<Span>) -> CardRow {
         CardRow { spans, choice: None }
     }
-
-    fn width(&self) -> usize {
-        self.spans.iter().map(|span| width(&span.text)).sum()
-    }
 }
 
 #[derive(Default)]
@@ -56,7 +55,7 @@ impl CardLayout {
     pub fn of(player: &LessonPlayer) -> CardLayout {
         let room = CardRoom::of(player);
         let blocks = room.shown_blocks(&player.card.blocks);
-        let has_gaps = player.current_stage() == Stage::Summary || room.allows_gaps(&blocks);
+        let has_gaps = room.allows_gaps(&blocks, player.current_stage() == Stage::Summary);
         let pages = paginate(blocks, has_gaps, room.max_rows);
         let longest = pages.iter().map(Vec::len).max().unwrap_or(0);
         CardLayout {
@@ -93,9 +92,14 @@ impl CardRoom {
         let (width, height) = player.size;
         let columns = usize::from(width).saturating_sub(2).clamp(20, MAX_LINE_WIDTH);
         let is_spacious = height >= SPACIOUS_HEIGHT;
-        let above = if player.model.shows_stage() { STAGE_ROWS } else { LEAST_ROWS };
+        let above = match player.current_stage() {
+            _ if !player.model.shows_stage() => LEAST_ROWS,
+            // A summary can be read page by page, but a script cannot.
+            Stage::Summary => stage::cast_end(&player.model),
+            _ => STAGE_ROWS,
+        };
         let max_rows = usize::from(height.saturating_sub(above)).saturating_sub(FRAME_ROWS).max(1);
-        let min_rows = if is_spacious { TEXT_ROWS + 1 } else { TEXT_ROWS };
+        let min_rows = if is_spacious { TEXT_ROWS + 1 } else { MIN_TEXT_ROWS };
         let texts =
             player.lesson.says.iter().map(|say| wrap(say.text.get(player.lang), columns).len());
         let usual_rows = texts.max().unwrap_or(0).max(min_rows).min(max_rows);
@@ -105,16 +109,16 @@ impl CardRoom {
     /// Returns the rows of each block, without the asides if they would enlarge the panel.
     fn shown_blocks(&self, blocks: &[CardBlock]) -> Vec<Vec<CardRow>> {
         let all = groups(blocks.iter(), self.columns);
-        if row_count(&all) <= self.usual_rows {
+        if row_count(&all) <= self.usual_rows.max(TEXT_ROWS - 1) {
             return all;
         }
         groups(blocks.iter().filter(|it| !matches!(it, CardBlock::Aside { .. })), self.columns)
     }
 
-    /// Empty rows between blocks may enlarge only a panel that grows anyway, on a tall screen.
-    fn allows_gaps(&self, blocks: &[Vec<CardRow>]) -> bool {
+    /// Empty rows between blocks may enlarge a summary, or a tall panel that grows anyway.
+    fn allows_gaps(&self, blocks: &[Vec<CardRow>], is_summary: bool) -> bool {
         let rows = row_count(blocks);
-        let may_grow = self.is_spacious && rows > self.usual_rows;
+        let may_grow = is_summary || self.is_spacious && rows > self.usual_rows;
         let limit = if may_grow { self.max_rows } else { self.usual_rows };
         rows + blocks.len().saturating_sub(1) <= limit
     }
@@ -178,7 +182,8 @@ fn rows(block: &CardBlock, room: usize) -> Vec<CardRow> {
             Span::new(format!("{text}▏ "), Ink::Strong),
             Span::new(after, Ink::Faint),
         ])],
-        CardBlock::Dial { label, values, chosen } => dial_rows(label, values, *chosen, room),
+        // The table on the stage shows the values.
+        CardBlock::Dial { .. } => Vec::new(),
     }
 }
 
@@ -187,23 +192,6 @@ fn code_rows(line: &str, ink: Ink, room: usize) -> Vec<CardRow> {
         if ink == Ink::Text { Span::new("│ ", Ink::Faint) } else { Span::new("▶ ", ink) };
     let parts = fold(line, room - CODE_MARGIN).into_iter();
     parts.map(|part| CardRow::new(vec![margin.clone(), Span::new(part, ink)])).collect()
-}
-
-fn dial_rows(label: &str, values: &[String], chosen: usize, room: usize) -> Vec<CardRow> {
-    let mut spans = vec![Span::new(format!("{label} "), Ink::Strong)];
-    for (i, value) in values.iter().enumerate() {
-        spans.push(Span::new(if i == 0 { " " } else { " ─ " }, Ink::Faint));
-        let (sign, ink) = if i == chosen { ('●', Ink::Accent) } else { ('○', Ink::Text) };
-        spans.push(Span::new(format!("{sign} {value}"), ink));
-    }
-    let mut rows = vec![CardRow::default()];
-    for span in spans {
-        match rows.last_mut() {
-            Some(row) if row.width() + width(&span.text) <= room => row.spans.push(span),
-            _ => rows.push(CardRow::new(vec![span])),
-        }
-    }
-    rows
 }
 
 fn choice_rows(

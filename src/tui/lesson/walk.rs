@@ -31,6 +31,8 @@ pub(crate) struct Screenshot {
     pub buffer: Buffer,
     /// What is missing or cut off, in any language or size.
     pub flaws: Vec<String>,
+    /// See [`stage::clutter`].
+    pub clutter: Vec<String>,
 }
 
 pub(crate) struct Walk {
@@ -60,6 +62,7 @@ struct Walker<'a> {
     tour: Tour<'a>,
     session: Session,
     walk: Walk,
+    arrangement: stage::Arrangement,
 }
 
 impl Tour<'_> {
@@ -67,7 +70,12 @@ impl Tour<'_> {
     /// visits the other values of the dial, the fixes that fail, the mistakes and the key moment.
     pub fn walk(self) -> Walk {
         let walk = Walk { shots: Vec::new(), obstacles: Vec::new() };
-        let mut walker = Walker { tour: self, session: self.session(), walk };
+        let mut walker = Walker {
+            tour: self,
+            session: self.session(),
+            walk,
+            arrangement: stage::Arrangement::default(),
+        };
         walker.walk_main_path();
         walker.session = self.session();
         walker.turn_dial();
@@ -118,7 +126,12 @@ impl Tour<'_> {
         }
         let buffer = check_stage(&mut player.model, self.main_view(), &mut flaws);
         let buffer = trim_bottom(buffer)?;
-        Some(Screenshot { name: tr!("the key moment", "关键时刻"), buffer, flaws })
+        Some(Screenshot {
+            name: tr!("the key moment", "关键时刻"),
+            buffer,
+            flaws,
+            clutter: Vec::new(),
+        })
     }
 }
 
@@ -353,7 +366,10 @@ impl Walker<'_> {
         // The walk continues in the view that is checked last.
         let buffer = self.check_view(self.tour.main_view(), &mut flaws);
         let name = stop_name(self.player());
-        self.walk.shots.push(Screenshot { name: name + detail, buffer, flaws });
+        let mut arrangement = std::mem::take(&mut self.arrangement);
+        let clutter = stage::clutter(&self.player().model, &buffer, &mut arrangement);
+        self.arrangement = arrangement;
+        self.walk.shots.push(Screenshot { name: name + detail, buffer, flaws, clutter });
     }
 
     /// Switches to a view, draws the screen, and adds what is wrong with it to `flaws`.

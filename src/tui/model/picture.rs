@@ -157,6 +157,7 @@ impl Model {
             eyes: self.eyes(),
             is_lesson: self.lesson.is_some(),
             selected: self.node,
+            has_history: self.cue.has_history || self.scroll > 0,
             packet: self.picture.as_ref().and_then(|picture| picture.packet),
             ..self.cue.clone()
         });
@@ -183,7 +184,7 @@ impl Model {
         let mut lines = printed.map(|(_, text)| text.clone());
         let command = lines.next()?;
         let reply = lines.map(|text| ReplyLine { text, ink: Ink::Text, lit: false }).collect();
-        Some(ShownExchange { command, reply, is_fresh: true, lit: false })
+        Some(ShownExchange { command, reply, is_asked_for: true, lit: false })
     }
 
     /// Returns the name of the lesson about what has just happened.

@@ -141,7 +141,10 @@ impl Model {
             KeyCode::Esc => self.overlay = Overlay::None,
             // This key opens the console elsewhere.
             KeyCode::Char(':') if line.is_empty() => {}
-            KeyCode::PageUp if self.panel != Panel::Console => self.show_panel(Panel::Console),
+            KeyCode::PageUp if self.panel != Panel::Console => {
+                self.show_panel(Panel::Console);
+                self.scroll = 1;
+            }
             _ => self.console_key(key, line),
         }
         if self.is_prompt_empty() {

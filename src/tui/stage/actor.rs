@@ -1,11 +1,13 @@
 //! Draws a node, a sentinel or a client: as a box or, in a single row, as a line of text.
 
+use std::ops::Range;
+
 use ratatui::layout::Rect;
 
 use super::figure::timer_bar;
 use super::{StageCanvas, columns, fitting};
 use crate::base::localized;
-use crate::player::stage::{Actor, ActorKind};
+use crate::player::stage::{Actor, ActorKind, Phrase};
 use crate::tui::{model::Model, theme::Ink};
 
 /// The corners from the top left to the bottom right, then the horizontal and the vertical line.
@@ -35,17 +37,39 @@ pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area:
     }
     border(actor, canvas, area);
     let top_edge = Rect { x: area.x + 1, width: area.width - 2, height: 1, ..area };
-    let inner_rows = area.height - 2;
-    if inner_rows < essential_lines(actor) {
-        // A line takes the bottom edge, so the foot moves to the top.
-        body(actor, canvas, area, inner_rows + 1);
-        let foot_width = foot_beside_name(actor, canvas, top_edge);
-        heading(m, actor, canvas, Rect { width: top_edge.width - foot_width, ..top_edge });
+    let bottom_edge = Rect { y: area.bottom() - 1, ..top_edge };
+    let has_footer = has_footer(actor, area);
+    body(actor, canvas, area, area.height - 1 - u16::from(has_footer));
+    let role_end = title(m, actor, canvas, top_edge);
+    let mut details_end = top_edge.right();
+    if has_footer {
+        let foot_end = foot(actor, canvas, bottom_edge);
+        let has_key = is_selected(m, actor) && !m.prompt_has_focus();
+        let key = has_key.then(|| Phrase::new(kill_key(m), Ink::Accent));
+        let key_start = corner(key.as_ref(), canvas, foot_end..bottom_edge.right(), bottom_edge.y);
+        corner(actor.mark.as_ref(), canvas, foot_end..key_start, bottom_edge.y);
     } else {
-        body(actor, canvas, area, inner_rows);
-        heading(m, actor, canvas, top_edge);
-        footer(m, actor, canvas, Rect { y: area.bottom() - 1, ..top_edge });
+        let phrase = actor.foot.as_ref().or(actor.mark.as_ref());
+        details_end = corner(phrase, canvas, role_end..details_end, area.y);
     }
+    place(actor, canvas, role_end..details_end, area.y);
+}
+
+/// Whether the bottom edge is free of lines. In a flat box, the foot displaces a plain one.
+pub(super) fn has_footer(actor: &Actor, area: Rect) -> bool {
+    let is_plain = !actor.lines.first().is_some_and(Phrase::is_highlighted);
+    area.height >= essential_lines(actor) + 2 || actor.foot.is_some() && is_plain
+}
+
+/// Writes a phrase at the right end of these columns, and returns where it begins.
+fn corner(phrase: Option<&Phrase>, canvas: &mut StageCanvas<'_>, free: Range<u16>, y: u16) -> u16 {
+    let Some(phrase) = phrase else { return free.end };
+    let Some(text) = fitting(phrase, free.end.saturating_sub(free.start + 2)) else {
+        return free.end;
+    };
+    let x = free.end - columns(text) - 2;
+    canvas.text(x, y, &format!(" {text} "), phrase.ink);
+    x
 }
 
 /// Writes up to `rows` lines below the top edge of a box.
@@ -56,36 +80,6 @@ fn body(actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect, rows: u16) {
             canvas.sign(end, y, ' ', ink);
         }
     }
-}
-
-fn heading(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) {
-    let mark_width = mark(actor, canvas, row);
-    title(m, actor, canvas, Rect { width: row.width - mark_width, ..row });
-}
-
-/// Writes the foot and, if that leaves room, the key for the selected node.
-fn footer(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) {
-    let foot_end = foot(actor, canvas, row);
-    if is_selected(m, actor) && !m.prompt_has_focus() {
-        let key = kill_key(m);
-        let x = row.right().saturating_sub(columns(key) + 1).max(row.x);
-        if x >= foot_end {
-            canvas.text(x, row.y, key, Ink::Accent);
-        }
-    }
-}
-
-/// Writes the foot at the right of a row, and returns its columns.
-fn foot_beside_name(actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) -> u16 {
-    let Some(phrase) = &actor.foot else { return 0 };
-    let width = fitting(phrase, room_beside_name(actor, row)).map_or(0, |text| columns(text) + 2);
-    foot(actor, canvas, Rect { x: row.right() - width, width, ..row });
-    width
-}
-
-/// Returns the columns that the sign, the name and their blanks leave for another text.
-fn room_beside_name(actor: &Actor, row: Rect) -> u16 {
-    row.width.saturating_sub(columns(&actor.name) + 5)
 }
 
 /// Returns the number of lines that must be shown. A sentinel has two.
@@ -115,30 +109,9 @@ fn border(actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
 /// Says what K does to the selected node.
 fn kill_key(m: &Model) -> &'static str {
     let is_down = m.shot.nodes[m.node].process.is_down();
-    let key = if is_down {
-        localized(" K start ", " K 启动 ")
-    } else {
-        localized(" K kill ", " K 杀死 ")
-    };
+    let key =
+        if is_down { localized("K start", "K 启动") } else { localized("K kill", "K 杀死") };
     m.say(key)
-}
-
-/// Writes the mark at the right of a row, and returns its columns. The name stays, and so do the
-/// role and the address unless the mark is a warning.
-fn mark(actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) -> u16 {
-    let Some(phrase) = &actor.mark else { return 0 };
-    let beside_name = room_beside_name(actor, row);
-    let details = [&actor.role, &actor.zone, &actor.address].map(|text| columns(text) + 1);
-    let room = match phrase.ink {
-        Ink::Good => beside_name.saturating_sub(details.iter().sum()),
-        _ => beside_name,
-    };
-    let Some(text) = fitting(phrase, room).or(fitting(phrase, beside_name.min(1))) else {
-        return 0;
-    };
-    let wide = columns(text) + 2;
-    canvas.text(row.right() - wide, row.y, &format!(" {text} "), phrase.ink);
-    wide
 }
 
 /// Writes the foot at the left of a row, and returns the column after it.
@@ -161,34 +134,32 @@ fn sign_and_name(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, x: u16,
     name(m, actor, canvas, x, y)
 }
 
-/// Writes the name, and the details that fit.
-fn title(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {
-    canvas.sign(area.x, area.y, ' ', Ink::Text);
-    let mut x = sign_and_name(m, actor, canvas, area.x + 1, area.y);
-    let room = area.right().saturating_sub(x);
-    for (text, ink) in title_details(actor, room).into_iter().filter(|(text, _)| !text.is_empty()) {
-        x = canvas.text(x, area.y, &format!(" {text}"), ink);
-    }
-    if x < area.right() {
-        canvas.sign(x, area.y, ' ', Ink::Text);
-    }
+/// Writes the name and the role, and returns the column after them. A narrow box has either the
+/// role or its sign.
+fn title(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, row: Rect) -> u16 {
+    let role = if actor.role.is_empty() { String::new() } else { format!(" {}", actor.role) };
+    let spare = row.width.checked_sub(columns(&actor.name) + columns(&role));
+    let sign = match spare {
+        Some(spare @ 0..=2) => " ".repeat(spare.min(1).into()),
+        _ => format!(" {} ", actor.kind.sign()),
+    };
+    let x = canvas.text(row.x, row.y, &sign, actor.ink);
+    let x = name(m, actor, canvas, x, row.y);
+    let ink = if actor.kind == ActorKind::Silent { actor.ink } else { Ink::Text };
+    if spare.is_some() { canvas.text(x, row.y, &role, ink) } else { x }
 }
 
-/// Returns as much of the role, the zone and the address as fits. The sign tells the role, too,
-/// unless the node does not reply.
-fn title_details(actor: &Actor, room: u16) -> Vec<(&str, Ink)> {
-    let is_silent = actor.kind == ActorKind::Silent;
-    let role = (actor.role.as_str(), if is_silent { actor.ink } else { Ink::Text });
-    let zone = (actor.zone.as_str(), Ink::Faint);
-    let address = (actor.address.as_str(), Ink::Faint);
-    let place = if actor.zone.is_empty() { address } else { zone };
-    let last_resort = if is_silent { role } else { place };
-    for details in [vec![role, zone, address], vec![role, place], vec![last_resort]] {
-        if details.iter().map(|(text, _)| columns(text) + 1).sum::<u16>() <= room {
-            return details;
+/// Writes as much of the zone and the address as fits into these columns.
+fn place(actor: &Actor, canvas: &mut StageCanvas<'_>, free: Range<u16>, y: u16) {
+    let mut x = free.start;
+    for text in [&actor.zone, &actor.address] {
+        if !text.is_empty() && x + columns(text) < free.end {
+            x = canvas.text(x, y, &format!(" {text}"), Ink::Faint);
         }
     }
-    Vec::new()
+    if x < free.end {
+        canvas.sign(x, y, ' ', Ink::Text);
+    }
 }
 
 fn line(m: &Model, actor: &Actor, canvas: &mut StageCanvas<'_>, area: Rect) {

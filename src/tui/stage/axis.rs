@@ -7,13 +7,14 @@ use super::labels::{self, Extent};
 use super::scale::{AxisScale, ScaleRow, strips};
 use super::{StageCanvas, columns, figure, fitting};
 use crate::base::Lang;
-use crate::player::stage::{FigureRow, Gauge, OutageLane, Texture, TimeAxis, fold_lanes};
+use crate::player::stage::{Gauge, OutageLane, TimeAxis, fold_lanes};
 use crate::tui::{theme::Ink, view::shorten};
 
-/// How many rows each part gets. The lane below the labels has one.
-#[derive(Clone, Copy)]
+/// How many rows each part gets.
+#[derive(Clone, Copy, Default)]
 pub(super) struct AxisRows {
     labels: u16,
+    lane: u16,
     other_lanes: u16,
     scale: u16,
     /// For the labels of marks that have no room on the scale.
@@ -22,65 +23,58 @@ pub(super) struct AxisRows {
 }
 
 impl AxisRows {
+    /// The durations of a lane's phases can stand in for the scale.
     pub fn least(axis: &TimeAxis) -> AxisRows {
+        if axis.is_hidden {
+            return AxisRows::default();
+        }
+        let lane = u16::from(axis.lane.is_some());
+        let mut phases = axis.lane.iter().flat_map(|lane| &lane.phases);
+        let needs_labels = phases.any(|phase| phase.lit || axis.lit);
         let is_lit = axis.writes.as_ref().is_some_and(|writes| writes.lit);
-        let with_losses = strips(axis).iter().filter(|strip| has_losses(strip)).count();
+        let strips = if is_lit { strips(axis).len() as u16 } else { 0 };
         AxisRows {
-            labels: u16::from(axis.lane.is_some()),
-            other_lanes: u16::from(!axis.other_lanes.is_empty()),
-            scale: u16::from(!axis.is_hidden),
-            marks: 0,
-            strips: if is_lit { strips(axis).len() } else { with_losses } as u16,
+            labels: u16::from(needs_labels),
+            lane,
+            scale: 1 - lane,
+            strips,
+            ..AxisRows::default()
         }
     }
 
-    /// Adds the writes, then further lanes, then a second row of labels. The last two leave
-    /// `spared` rows free. Labels that would not all find a place come first.
-    pub fn within(axis: &TimeAxis, width: u16, height: u16, spared: u16) -> AxisRows {
+    /// Adds further rows as far as the height allows, the most useful first.
+    pub fn within(axis: &TimeAxis, width: u16, height: u16) -> AxisRows {
         let mut rows = AxisRows::least(axis);
+        if axis.is_hidden || rows.total() > height {
+            return AxisRows::default();
+        }
         let area = Rect::new(0, 0, width, 1);
         let scale = AxisScale::new(axis, area);
         let extents = axis.lane.as_ref().map_or(Vec::new(), |lane| scale.extents(lane));
-        let fit_one_row = |most_short| labels::arrange(&extents, 1, most_short, area).is_some();
-        if rows.free(height) > 0 && !fit_one_row(extents.len()) {
-            rows.labels = 2;
+        let label_rows = (0..2).find(|&rows| labels::arrange(&extents, rows, 0, area).is_some());
+        let label_rows = label_rows.unwrap_or(2);
+        let has_crowded_marks = axis.marks.iter().any(|mark| !scale.has_room_for(mark));
+        if rows.total() < height {
+            rows.labels = rows.labels.max(label_rows.min(1));
         }
-        if rows.free(height) > 0 && axis.marks.iter().any(|mark| !scale.has_room_for(mark)) {
-            rows.marks = 1;
-        }
-        let all_strips = strips(axis).len() as u16;
-        if rows.free(height) + rows.strips >= all_strips {
-            rows.strips = all_strips;
-        }
-        rows.other_lanes += rows.free(height).saturating_sub(spared);
-        rows.other_lanes = rows.other_lanes.min(axis.other_lanes.len() as u16);
-        if rows.free(height) > spared && !fit_one_row(0) {
-            rows.labels = 2;
+        let mut free = height - rows.total();
+        for (part, wanted) in [
+            (&mut rows.scale, 1),
+            (&mut rows.labels, label_rows),
+            (&mut rows.strips, strips(axis).len() as u16),
+            (&mut rows.other_lanes, axis.other_lanes.len() as u16),
+            (&mut rows.marks, has_crowded_marks.into()),
+        ] {
+            let added = wanted.saturating_sub(*part).min(free);
+            *part += added;
+            free -= added;
         }
         rows
     }
 
-    /// Returns the further row that phases need if their labels do not fit into one.
-    pub fn for_more_labels(axis: &TimeAxis, width: u16) -> u16 {
-        let area = Rect::new(0, 0, width, 1);
-        let scale = AxisScale::new(axis, area);
-        let is_crowded = |lane| labels::arrange(&scale.extents(lane), 1, 0, area).is_none();
-        u16::from(axis.lane.as_ref().is_some_and(is_crowded))
-    }
-
-    fn free(self, height: u16) -> u16 {
-        height.saturating_sub(self.total())
-    }
-
     pub fn total(self) -> u16 {
-        let labelled_lane = u16::from(self.labels > 0);
-        self.labels + labelled_lane + self.other_lanes + self.scale + self.marks + self.strips
+        self.labels + self.lane + self.other_lanes + self.scale + self.marks + self.strips
     }
-}
-
-fn has_losses(strip: &FigureRow) -> bool {
-    let Some(Gauge::Bar(segments)) = &strip.gauge else { return false };
-    segments.iter().any(|segment| segment.texture == Texture::Lost)
 }
 
 pub(super) fn draw(
@@ -90,7 +84,7 @@ pub(super) fn draw(
     canvas: &mut StageCanvas<'_>,
     area: Rect,
 ) {
-    if axis.is_hidden {
+    if area.height == 0 {
         return;
     }
     let scale = AxisScale::new(axis, area);
@@ -100,13 +94,27 @@ pub(super) fn draw(
         labels::draw_all(&scale.extents(lane), rows.labels, canvas, Rect { y, ..area });
         y += 1;
     }
-    for lane in fold_lanes(&axis.other_lanes, usize::from(rows.other_lanes), lang).iter().rev() {
+    let others = usize::from(rows.other_lanes);
+    for lane in fold_lanes(&axis.other_lanes, others, lang).iter().rev().take(others) {
         draw_lane(lane, &scale, canvas, Rect { y, ..area });
         labels::draw_inside(&scale.extents(lane), canvas, y);
         y += 1;
     }
-    let mut scale_row = ScaleRow::draw(&scale, canvas, y);
-    for mark in &axis.marks {
+    if rows.scale > 0 {
+        draw_scale(&scale, rows, canvas, Rect { y, ..area });
+    }
+    y += rows.scale + rows.marks;
+    if axis.lit {
+        for row in area.y..y {
+            canvas.mark_margin(area, row);
+        }
+    }
+    draw_strips(&scale, canvas, Rect { y, height: rows.strips, ..area });
+}
+
+fn draw_scale(scale: &AxisScale<'_>, rows: AxisRows, canvas: &mut StageCanvas<'_>, row: Rect) {
+    let mut scale_row = ScaleRow::draw(scale, canvas, row.y);
+    for mark in &scale.axis.marks {
         if scale.has_room_for(mark) {
             scale_row.label_in_full(mark, canvas);
         } else if rows.marks == 0 {
@@ -115,23 +123,13 @@ pub(super) fn draw(
     }
     scale_row.add_ticks(canvas);
     if rows.marks > 0 {
-        y += 1;
-        draw_crowded_marks(&scale, canvas, Rect { y, ..area });
+        draw_crowded_marks(scale, canvas, Rect { y: row.y + 1, ..row });
     }
-    if axis.lit {
-        for row in area.y..=y {
-            canvas.mark_margin(area, row);
-        }
-    }
-    draw_strips(&scale, rows, canvas, Rect { y: y + 1, ..area });
 }
 
-/// Draws the writes of all clients or, if there are too few rows, of those with losses.
-fn draw_strips(scale: &AxisScale<'_>, rows: AxisRows, canvas: &mut StageCanvas<'_>, area: Rect) {
+fn draw_strips(scale: &AxisScale<'_>, canvas: &mut StageCanvas<'_>, area: Rect) {
     let axis = scale.axis;
-    let has_all = usize::from(rows.strips) == strips(axis).len();
-    let shown = strips(axis).iter().filter(|strip| has_all || has_losses(strip));
-    for (y, strip) in (area.y..).zip(shown) {
+    for (y, strip) in (area.y..area.bottom()).zip(strips(axis)) {
         let label = shorten(&strip.label, usize::from(scale.left - area.x - 1));
         canvas.text(area.x, y, &label, Ink::Strong);
         if let Some(Gauge::Bar(segments)) = &strip.gauge {

@@ -23,9 +23,6 @@ const INDENT: u16 = 3;
 /// The columns that a box needs besides the name: its borders, the sign and blanks.
 const AROUND_NAME: u16 = 6;
 
-/// The rows that a table takes even from figures that could use them.
-const GUARANTEED_TABLE: u16 = 7;
-
 /// The heights of the rows of the cast.
 #[derive(Clone, Copy)]
 struct RowHeights {
@@ -53,8 +50,8 @@ const SIZES: [RowHeights; 17] = [
     RowHeights { client: 1, lane: 1, top: 1, gap: 1, below: 1 },
     RowHeights { client: 1, lane: 1, top: 2, gap: 1, below: 1 },
     RowHeights { client: 1, lane: 1, top: 2, gap: 1, below: 2 },
-    RowHeights { client: 1, lane: 1, top: 3, gap: 1, below: 2 },
-    RowHeights { client: 1, lane: 1, top: 3, gap: 1, below: 3 },
+    RowHeights { client: 1, lane: 1, top: 2, gap: 2, below: 2 },
+    RowHeights { client: 1, lane: 1, top: 3, gap: 2, below: 2 },
     RowHeights { client: 1, lane: 1, top: 3, gap: 2, below: 3 },
     RowHeights { client: 1, lane: 1, top: 3, gap: 3, below: 3 },
     RowHeights { client: 1, lane: 1, top: 3, gap: 4, below: 3 },
@@ -67,8 +64,6 @@ const SIZES: [RowHeights; 17] = [
     RowHeights { client: 3, lane: 3, top: 4, gap: 8, below: 4 },
     RowHeights { client: 3, lane: 3, top: 5, gap: 10, below: 5 },
 ];
-/// The cast takes the rows for the sizes up to this one even from figures that could use them.
-const GUARANTEED_SIZE: usize = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct HostArea {
@@ -96,22 +91,17 @@ enum CastForm {
 }
 
 impl Cast {
-    /// Places the hosts at the top of `room`, in no more than `wanted` rows if that is enough.
-    pub fn place(m: &Model, stage: &StageFrame, room: Rect, wanted: u16) -> Cast {
-        for (index, size) in SIZES.iter().enumerate().rev() {
-            // A wall needs a lane.
-            if stage.wall.is_some() && size.lane == 0 {
-                continue;
-            }
-            let most = if index <= GUARANTEED_SIZE { room.height } else { wanted.min(room.height) };
-            if let Some(cast) =
-                Cast::with_boxes(stage, room, *size).filter(|c| c.area.height <= most)
+    /// Places the hosts at the top of `room`, as large as it allows.
+    pub fn place(m: &Model, stage: &StageFrame, room: Rect) -> Cast {
+        // A wall needs a lane.
+        for size in SIZES.into_iter().rev().filter(|size| stage.wall.is_none() || size.lane > 0) {
+            if let Some(cast) = Cast::with_boxes(stage, room, size)
+                && cast.area.height <= room.height
             {
                 return cast;
             }
         }
-        let height = wanted.max(GUARANTEED_TABLE).min(room.height);
-        let table = TableLayout::new(m, stage, Rect { height, ..room });
+        let table = TableLayout::new(m, stage, room);
         Cast { area: table.area, places: table.places(), form: CastForm::Table(table) }
     }
 
@@ -133,10 +123,9 @@ impl Cast {
 
     /// Returns `None` if the boxes would be too narrow.
     fn with_boxes(stage: &StageFrame, room: Rect, size: RowHeights) -> Option<Cast> {
-        let has_boxes = stage.clients.iter().any(|client| !client.lines.is_empty());
-        let client_row = Rect { height: if has_boxes { size.client } else { 1 }, ..room };
-        let above = if stage.clients.is_empty() { 0 } else { client_row.height + size.lane };
-        let top = Rect { y: room.y + above, height: size.top, ..room };
+        // The row stays free without clients, because redis-cli may appear at any time.
+        let client_row = Rect { height: size.client, ..room };
+        let top = Rect { y: client_row.bottom() + size.lane, height: size.top, ..room };
 
         let servers = place_servers(stage, top, size)?;
         let servers_end = servers.iter().map(|place| place.area.bottom()).max().unwrap_or(top.y);

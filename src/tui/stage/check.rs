@@ -2,40 +2,46 @@
 
 use ratatui::{buffer::Buffer, layout::Rect};
 
+use super::actor::has_footer;
+use super::cast::Cast;
 use super::layout::{HEADER_ROWS, StageLayout};
 use super::{actor::essential_lines, mesh, route::Board};
+use crate::base::tr;
 use crate::player::stage::{
-    Actor, Arrow, Cue, FigureRow, FigureShape, PhaseSpan, Phrase, ShownExchange, SlotMap, Span,
-    StageFrame,
+    Actor, Arrow, Cue, FigureRow, FigureShape, MAX_FIGURES, MeshLink, PhaseSpan, Phrase,
+    ShownExchange, SlotMap, Span, StageFrame,
 };
 use crate::scenario::lesson::pointer::Pointer;
 use crate::tui::{lesson::wrap::width, model::Model};
 
-/// Returns what is absent from the screen or cut off: the slot map, the timeline, and each thing
+/// Returns what is absent from the screen or cut off: the slot map, and each thing
 /// that the model's cue points at.
 pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     if !m.shows_stage() {
         return vec!["stage".into()];
     }
-    let (stage, layout) = super::lay_out(m, screen.area);
+    let (stage, mut layout) = super::lay_out(m, screen.area);
     let text = ScreenText::of(screen, HEADER_ROWS, m.area().bottom());
-    let board = layout.cast.board(&stage);
-    let rendered = RenderedStage { stage, layout, board, screen, text };
+    // A reply that covers the stage is what the learner has asked for.
+    let Some(cast) = layout.cast.take() else { return Vec::new() };
+    let board = cast.board(&stage);
+    let rendered = RenderedStage { stage, layout, cast, board, screen, text };
 
     let mut missing = Vec::new();
     if m.is_cluster() && !rendered.has_slot_map() {
         missing.push(Pointer::Slots.to_string());
     }
-    if !rendered.has_timeline() {
-        missing.push(Pointer::Timeline.to_string());
-    }
+
     let scene = m.scene();
     for pointer in &m.cue.pointers {
         // On a stage with only this pointer, everything that is lit belongs to it.
         let pointers = vec![pointer.clone()];
         let cue = Cue { pointers, is_blind: m.cue.is_blind, is_lesson: true, ..Cue::default() };
         let alone = scene.stage(&cue);
-        let parts = lit_parts(&alone);
+        let mut parts = lit_parts(&alone);
+        if matches!(pointer, Pointer::Links(_)) {
+            parts.extend(alone.mesh.iter().copied().map(LitPart::Link));
+        }
         if parts.is_empty() || !parts.iter().all(|&part| rendered.has(part)) {
             missing.push(pointer.to_string());
         }
@@ -49,6 +55,46 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     missing
 }
 
+/// Where the nodes were drawn, and what that may depend on.
+#[derive(Default)]
+pub(crate) struct Arrangement {
+    groups: Vec<Vec<usize>>,
+    places: Vec<Option<Rect>>,
+}
+
+/// Returns how a screen departs from a calm picture. `last` is updated from screen to screen.
+pub(crate) fn clutter(m: &Model, screen: &Buffer, last: &mut Arrangement) -> Vec<String> {
+    let (stage, layout) = super::lay_out(m, screen.area);
+    let Some(cast) = &layout.cast else { return Vec::new() };
+    let mut found = Vec::new();
+    // A table has signs for the roles.
+    for Actor { host, name, role, .. } in stage.actors().filter(|_| !cast.is_table()) {
+        if !ScreenText::within(screen, cast.area_of(*host).unwrap_or_default()).has(role) {
+            found.push(tr!("{name} does not show its role", "{name} 没有显示角色"));
+        }
+    }
+    let has_timeline = layout.timeline.height > 0;
+    let others = [has_timeline, !stage.transcript.is_empty()];
+    if stage.figures.len() + others.into_iter().filter(|it| *it).count() > MAX_FIGURES {
+        found.push(tr!("there are more than {MAX_FIGURES} figures", "图示超过了 {MAX_FIGURES} 个"));
+    }
+    let has_failover = followed_phases(&stage).count() > 1;
+    if has_failover
+        && !has_timeline
+        && !m.cue.pointers.is_empty()
+        && m.timeline().actions().is_empty()
+    {
+        found.push(tr!("the failover has no timeline", "故障转移没有时间线"));
+    }
+    let places = Vec::from_iter((0..m.nodes()).map(|node| cast.area_of(node)));
+    let groups = m.scene().shards_and_sides();
+    if groups == last.groups && !last.places.is_empty() && places != last.places {
+        found.push(tr!("the nodes have moved", "节点的位置变了"));
+    }
+    *last = Arrangement { groups, places };
+    found
+}
+
 /// A part of the stage that a lesson points at.
 #[derive(Clone, Copy)]
 enum LitPart<'a> {
@@ -56,6 +102,7 @@ enum LitPart<'a> {
     SlotMark(&'a Phrase),
     Actor(&'a Actor),
     Wall,
+    Link(MeshLink),
     Arrow(&'a Arrow),
     FigureRow(&'a FigureRow, FigureShape),
     Timeline,
@@ -97,6 +144,7 @@ fn followed_phases(stage: &StageFrame) -> impl Iterator<Item = &PhaseSpan> {
 struct RenderedStage<'a> {
     stage: StageFrame,
     layout: StageLayout,
+    cast: Cast,
     board: Board,
     screen: &'a Buffer,
     /// Everything below the header.
@@ -110,9 +158,7 @@ impl RenderedStage<'_> {
 
     fn has_timeline(&self) -> bool {
         let text = self.rows_of(self.layout.timeline);
-        let has_phases = followed_phases(&self.stage).all(|phase| text.has(&phase.name));
-        let has_scale = self.stage.timeline.is_hidden || text.has("├");
-        has_phases && has_scale && self.layout.timeline.bottom() <= self.layout.guide.y
+        self.layout.timeline.height > 0 && followed_phases(&self.stage).all(|it| text.has(&it.name))
     }
 
     /// Returns whether the screen shows a part in full.
@@ -125,13 +171,13 @@ impl RenderedStage<'_> {
             }
             LitPart::Actor(actor) => self.has_actor(actor),
             LitPart::Wall => {
-                let cast = self.rows_of(self.layout.cast.area);
+                let cast = self.rows_of(self.cast.area);
                 cast.has("┃") || cast.has("━")
             }
             LitPart::Arrow(arrow) => self.has_arrow(arrow),
             LitPart::FigureRow(row, shape) => self.text.has_row(row, shape),
-            // The timeline is checked even if nothing points at it.
-            LitPart::Timeline => true,
+            LitPart::Timeline => self.has_timeline(),
+            LitPart::Link(link) => mesh::link_between(&self.cast, link.a, link.b).is_some(),
             LitPart::Phase(phase) => self.text.has(&phase.name) && self.text.has(&phase.took),
             LitPart::Exchange(exchange) => {
                 let mut lines = exchange.reply.iter().filter(|line| line.lit);
@@ -143,9 +189,10 @@ impl RenderedStage<'_> {
     /// Returns whether the actor's place shows its name and what it is doing.
     fn has_actor(&self, actor: &Actor) -> bool {
         let actor = self.stage.actors().find(|drawn| drawn.host == actor.host).unwrap_or(actor);
-        let Some(area) = self.layout.cast.area_of(actor.host) else { return false };
+        let Some(area) = self.cast.area_of(actor.host) else { return false };
         let text = ScreenText::within(self.screen, area);
-        let needed = usize::from(essential_lines(actor));
+        let is_flat = area.height == 2 && has_footer(actor, area);
+        let needed = if is_flat { 0 } else { usize::from(essential_lines(actor)) };
         text.has(&actor.name) && actor.lines.iter().take(needed).all(|line| text.has_phrase(line))
     }
 
@@ -154,7 +201,7 @@ impl RenderedStage<'_> {
             drawn.from == arrow.from && drawn.to == arrow.to && drawn.kind == arrow.kind
         };
         let Some(index) = self.stage.arrows.iter().position(is_same) else { return false };
-        let cast = &self.layout.cast;
+        let cast = &self.cast;
         let is_drawn = self.board.has_route(index) || mesh::is_straight(arrow, &self.stage, cast);
         is_drawn && self.rows_of(cast.area).has(&arrow.label)
     }

@@ -1,9 +1,7 @@
 //! Turns figures into lines: labels, gauges and texts in three columns.
 
 use super::{MarkedLine, columns, span_columns};
-use crate::player::stage::{
-    FULL_LENGTH, Figure, FigureRow, FigureShape, Gauge, PeerTimer, Segment, Span,
-};
+use crate::player::stage::{FULL_LENGTH, Figure, FigureRow, FigureShape, Gauge, Segment, Span};
 use crate::player::text::padded;
 use crate::tui::{lesson::wrap::wrap, theme::Ink};
 
@@ -21,10 +19,7 @@ const SPACED_VOTERS: usize = 7;
 const MAX_DOTS: usize = 10;
 /// What stands between the sides of a figure.
 const WALL: &str = " ┃ ";
-/// The narrowest and the widest bar of a timer, and the columns of its text.
-const MIN_TIMER: u16 = 3;
-const MAX_TIMER: u16 = 14;
-const TIMER_TEXT: u16 = 7;
+
 /// A cell of a timer, from empty to full.
 const TIMER_LEVELS: [char; 6] = ['▁', '▂', '▃', '▄', '▅', '▆'];
 
@@ -37,11 +32,11 @@ struct RowWidths {
 }
 
 impl RowWidths {
-    /// Returns the widths that align all rows of these figures.
-    fn shared_by(figures: &[&Figure], total: u16) -> RowWidths {
+    /// Returns the widths that align all rows of a figure.
+    fn of(figure: &Figure, total: u16) -> RowWidths {
         let mut label = GAP;
         let mut text = TEXT_BESIDE_BAR;
-        for row in figures.iter().flat_map(|figure| &figure.rows) {
+        for row in &figure.rows {
             label = label.max(columns(&row.label) + GAP);
             text = text.max(span_columns(&row.text));
         }
@@ -63,38 +58,14 @@ fn blank(width: u16) -> Span {
     Span::new(" ".repeat(width.into()), Ink::Text)
 }
 
-/// Returns the lines of the figures. With `is_airy`, an empty line separates the larger ones.
-pub(super) fn lines<'a>(
-    figures: impl Iterator<Item = &'a Figure>,
-    width: u16,
-    is_airy: bool,
-) -> Vec<MarkedLine> {
-    let figures: Vec<&Figure> = figures.collect();
-    let groups = figures.chunk_by(|a, b| is_aligned(a) && is_aligned(b));
-    let mut lines = Vec::new();
-    for group in groups {
-        if is_airy && !lines.is_empty() {
-            lines.push(MarkedLine::default());
-        }
-        let widths = RowWidths::shared_by(group, width);
-        for figure in group {
-            let rows = match figure.shape {
-                FigureShape::Rows => {
-                    figure.rows.iter().flat_map(|row| row_lines(row, widths)).collect()
-                }
-                FigureShape::SideBySide => side_by_side(&figure.rows, width),
-                FigureShape::Table => table(&figure.rows, widths),
-            };
-            lines.extend(rows.into_iter().map(|spans| MarkedLine { spans, lit: figure.lit }));
-        }
-    }
-    lines
-}
-
-/// Figures of one row, such as two meters, are aligned with each other.
-fn is_aligned(figure: &Figure) -> bool {
-    let [row] = &figure.rows[..] else { return false };
-    !matches!(row.gauge, Some(Gauge::Timers(_)))
+pub(super) fn lines(figure: &Figure, width: u16) -> Vec<MarkedLine> {
+    let widths = RowWidths::of(figure, width);
+    let rows = match figure.shape {
+        FigureShape::Rows => figure.rows.iter().flat_map(|row| row_lines(row, widths)).collect(),
+        FigureShape::SideBySide => side_by_side(&figure.rows, width),
+        FigureShape::Table => table(&figure.rows, widths),
+    };
+    rows.into_iter().map(|spans| MarkedLine { spans, lit: figure.lit }).collect()
 }
 
 /// Gives each row a column, with a wall between them.
@@ -136,7 +107,7 @@ fn table(rows: &[FigureRow], widths: RowWidths) -> Vec<Vec<Span>> {
     for row in rows {
         let mut line = vec![Span::new(padded(&row.label, widths.label.into()), Ink::Strong)];
         match &row.gauge {
-            Some(gauge) if bar > 0 => line.extend(gauge_spans(gauge, bar, bar)),
+            Some(gauge) if bar > 0 => line.extend(gauge_spans(gauge, bar)),
             _ => line.push(blank(bar)),
         }
         for (span, &wide) in row.text.iter().zip(&cells) {
@@ -151,7 +122,7 @@ fn table(rows: &[FigureRow], widths: RowWidths) -> Vec<Vec<Span>> {
 fn row_lines(row: &FigureRow, widths: RowWidths) -> Vec<Vec<Span>> {
     let mut line = vec![Span::new(padded(&row.label, widths.label.into()), Ink::Strong)];
     if let Some(gauge) = &row.gauge {
-        line.extend(gauge_spans(gauge, widths.bar, widths.after_label()));
+        line.extend(gauge_spans(gauge, widths.bar));
         line.push(blank(GAP));
     }
     let indent = span_columns(&line);
@@ -183,9 +154,8 @@ fn pieces(span: &Span, room: u16) -> Vec<Span> {
     texts.into_iter().map(|text| Span::new(text, span.ink)).collect()
 }
 
-fn gauge_spans(gauge: &Gauge, bar: u16, room: u16) -> Vec<Span> {
+fn gauge_spans(gauge: &Gauge, bar: u16) -> Vec<Span> {
     match *gauge {
-        Gauge::Timers(ref timers) => timer_spans(timers, room),
         Gauge::Bar(ref segments) => bar_spans(segments, bar),
         Gauge::Meter { count, needed, voters, ink } => meter_spans(count, needed, voters, ink),
     }
@@ -202,24 +172,6 @@ fn meter_spans(count: usize, needed: usize, voters: usize, ink: Ink) -> Vec<Span
         let (sign, ink) = if dot <= dots_for(count) { ('●', ink) } else { ('○', Ink::Faint) };
         spans.push(Span::new(sign, ink));
         spans.push(Span::new(if dot == dots_for(needed) { "│" } else { gap }, Ink::Text));
-    }
-    spans
-}
-
-/// Gives each timer an equal share of the room. Their texts need a wide screen.
-fn timer_spans(timers: &[PeerTimer], room: u16) -> Vec<Span> {
-    let name = timers.iter().map(|timer| columns(&timer.name)).max().unwrap_or(0);
-    let share = (room / timers.len() as u16).saturating_sub(name + 1 + GAP);
-    let text = if share >= 2 * TIMER_TEXT { TIMER_TEXT } else { 0 };
-    let cells = (share - text).clamp(MIN_TIMER, MAX_TIMER);
-    let mut spans = Vec::new();
-    for timer in timers {
-        spans.push(Span::new(format!("{} ", timer.name), Ink::Text));
-        spans.push(Span::new(timer_bar(timer.fill, cells), timer.ink));
-        if text > 0 {
-            spans.push(Span::new(padded(&format!(" {}", timer.text), text.into()), timer.ink));
-        }
-        spans.push(blank(GAP));
     }
     spans
 }

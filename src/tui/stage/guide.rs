@@ -79,8 +79,8 @@ fn paragraphs(sentences: Vec<Span>, lang: Lang) -> Vec<Span> {
 }
 
 /// Returns the rows that the stage leaves for these lines.
-pub(super) fn rows(m: &Model, lines: &[Span], most: u16) -> u16 {
-    if m.muted { 0 } else { (lines.len() as u16).min(most).max(GUIDE_ROWS) }
+pub(super) fn rows(m: &Model, lines: &[Span]) -> u16 {
+    if m.muted { 0 } else { (lines.len() as u16).max(GUIDE_ROWS) }
 }
 
 pub(super) fn draw(lines: &[Span], canvas: &mut StageCanvas<'_>, area: Rect) {

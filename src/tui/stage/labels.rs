@@ -144,6 +144,7 @@ pub(super) fn draw_all(
                 draw(*extent, spot, canvas, lane.y);
             }
         }
+        None if rows == 0 => draw_inside(extents, canvas, lane.y),
         None => draw_list(extents, canvas, Rect { y: lane.y - 1, ..lane }),
     }
 }

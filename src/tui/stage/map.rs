@@ -16,8 +16,12 @@ const OWNED: [char; 2] = ['█', '▓'];
 /// Says at the left end of the scale what the bar shows.
 pub(super) const FIRST_SLOT: Localized = localized("hash slots from 0", "哈希槽 0");
 
-pub(super) fn rows(maps: &[SlotMap]) -> u16 {
-    if maps.is_empty() { 0 } else { 1 + maps.len() as u16 }
+/// The scale and the actual map.
+const USUAL_ROWS: u16 = 2;
+
+pub(super) fn rows(maps: &[SlotMap], has_second_map: bool) -> u16 {
+    let Some((_, believed)) = maps.split_first() else { return 0 };
+    USUAL_ROWS + (believed.len() as u16).max(has_second_map.into())
 }
 
 pub(super) fn draw(maps: &[SlotMap], first_slot: &str, canvas: &mut StageCanvas<'_>, area: Rect) {

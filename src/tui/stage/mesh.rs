@@ -6,18 +6,14 @@ use super::cast::Cast;
 use super::route::{Board, ink};
 use super::wire::{Wire, patterns};
 use super::{StageCanvas, columns};
-use crate::player::stage::{
-    Arrow, ArrowKind, FULL_LENGTH, MeshLink, PacketChoice, ShownPacket, StageFrame,
-};
+use crate::player::stage::{Arrow, ArrowKind, FULL_LENGTH, PacketChoice, ShownPacket, StageFrame};
 use crate::tui::theme::Ink;
 
 /// The distance between two dots of a broken line.
 const BROKEN_SPACING: i32 = 2;
 /// The rows between the nodes that a line needs.
 const ROWS_FOR_LINES: u16 = 2;
-/// The rows in which all lines can be told apart, and those in which they leave room for labels.
-const ROWS_FOR_MESH: u16 = 3;
-const ROWS_FOR_MESH_AND_LABELS: u16 = 6;
+
 /// The places for a label, in tenths of its wire. The best comes first.
 const LABEL_PLACES: [u32; 5] = [4, 2, 0, 6, 8];
 
@@ -42,39 +38,21 @@ pub(super) fn is_straight(arrow: &Arrow, stage: &StageFrame, cast: &Cast) -> boo
         && is_at_gap(cast, arrow.to)
 }
 
-/// Returns the lines that can be told apart: all, those of the watcher, or none. They give way to
-/// messages.
-fn visible_links(stage: &StageFrame, cast: &Cast) -> Vec<MeshLink> {
-    let has_arrows = stage.arrows.iter().any(|arrow| is_straight(arrow, stage, cast));
-    if cast.gap().height < ROWS_FOR_LINES || has_arrows {
-        return Vec::new();
-    }
-    let has_watcher = stage.mesh.iter().any(|link| link.is_watched);
-    let needed = if has_watcher { ROWS_FOR_MESH_AND_LABELS } else { ROWS_FOR_MESH };
-    let is_sparse = stage.mesh.len() < cast.places.len();
-    let is_busy =
-        stage.arrows.iter().any(|it| it.kind == ArrowKind::Message && is_at_gap(cast, it.from));
-    if has_watcher && is_busy && !is_sparse {
-        return Vec::new();
-    }
-    let shows_all = is_sparse || cast.gap().height >= needed;
-    let mut links = stage.mesh.clone();
-    links.retain(|link| shows_all || link.is_watched);
-    links.retain(|link| is_at_gap(cast, link.a) && is_at_gap(cast, link.b));
-    links
+/// Returns the line between two nodes, if the gap between the rows has room for it.
+pub(super) fn link_between(cast: &Cast, a: usize, b: usize) -> Option<Wire> {
+    let has_room = cast.gap().height >= ROWS_FOR_LINES && is_at_gap(cast, a) && is_at_gap(cast, b);
+    Wire::between(cast, a, b).filter(|_| has_room)
 }
 
 /// Draws the lines and the packets on cells that nothing else needs.
 pub(super) fn draw(stage: &StageFrame, cast: &Cast, board: &Board, canvas: &mut StageCanvas<'_>) {
-    let links = visible_links(stage, cast);
-    let wires = links.iter().filter_map(|link| Wire::between(cast, link.a, link.b));
-    let quiet = canvas.theme.style(Ink::Faint).dim();
+    let wires = stage.mesh.iter().filter_map(|link| link_between(cast, link.a, link.b));
+    let ink = if stage.mesh.iter().any(|link| link.lit) { Ink::Voice } else { Ink::Faint };
     for (at, pattern) in patterns(wires.flat_map(|wire| wire.dots(1)), board) {
-        canvas.styled(at.x, at.y, pattern.encode_utf8(&mut [0; 4]), quiet);
+        canvas.sign(at.x, at.y, pattern, ink);
     }
-    for PlacedPacket { packet, text, area } in place_packets(stage, cast, board) {
-        let ink = if packet.is_watched { Ink::Accent } else { Ink::Faint };
-        canvas.text(area.x, area.y, &text, ink);
+    for PlacedPacket { text, area, .. } in place_packets(stage, cast, board) {
+        canvas.text(area.x, area.y, &text, Ink::Accent);
     }
 }
 
@@ -101,29 +79,14 @@ fn centred(at: Position, width: u16) -> Rect {
     Rect::new(at.x.saturating_sub(width / 2), at.y, width, 1)
 }
 
-/// Returns the packets that have room. Those of the watcher have a label, unless a message on the
-/// stage matters more.
+/// Returns the packets that have room for their label, or else for a dot.
 fn place_packets<'s>(stage: &'s StageFrame, cast: &Cast, board: &Board) -> Vec<PlacedPacket<'s>> {
-    let links = visible_links(stage, cast);
-    let has_line = |PacketChoice { from, to, .. }: PacketChoice| {
-        links.iter().any(|link| (link.a, link.b) == (from.min(to), from.max(to)))
-    };
-    let is_quiet = !stage.arrows.iter().any(is_transient);
-    let mut packets = Vec::from_iter(&stage.packets);
-    packets.retain(|packet| has_line(packet.choice) || is_quiet && packet.is_watched);
-    packets.sort_by_key(|packet| !packet.is_watched);
     let mut placed: Vec<PlacedPacket<'_>> = Vec::new();
-    for packet in packets {
-        let Some(wire) = Wire::between(cast, packet.choice.from, packet.choice.to) else {
-            continue;
-        };
-        let mut texts = vec![String::from(if packet.is_lost { "×" } else { "•" })];
-        if packet.is_watched && is_quiet && !packet.is_lost {
-            texts.insert(0, wire.with_direction(&packet.label));
-        }
-        let at = wire.cell(packet.way);
-        let mut forms = texts.into_iter().map(|text| PlacedPacket::centred(packet, text, at));
-        let free = forms.find(|form| form.has_room(board, &placed));
+    for packet in &stage.packets {
+        let Some(wire) = link_between(cast, packet.choice.from, packet.choice.to) else { continue };
+        let texts = [wire.with_direction(&packet.label), "•".into()];
+        let forms = texts.map(|text| PlacedPacket::centred(packet, text, wire.cell(packet.way)));
+        let free = forms.into_iter().find(|form| form.has_room(board, &placed));
         placed.extend(free);
     }
     placed

@@ -29,7 +29,8 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
-pub(crate) use check::missing;
+pub(crate) use check::{Arrangement, clutter, missing};
+pub(super) use layout::cast_end;
 
 use self::layout::StageLayout;
 use super::keys::ArrowKey;
@@ -57,7 +58,9 @@ pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
     // A lesson introduces the map itself.
     let first_slot = if m.has_prompt() { m.say(map::FIRST_SLOT) } else { "0" };
     map::draw(&stage.maps, first_slot, &mut canvas, layout.maps);
-    layout.cast.draw(m, &stage, &mut canvas);
+    if let Some(cast) = &layout.cast {
+        cast.draw(m, &stage, &mut canvas);
+    }
     axis::draw(&stage.timeline, layout.timeline_rows, m.lang, &mut canvas, layout.timeline);
     canvas.lines(layout.notes, &layout.note_lines);
     guide::draw(&layout.guide_lines, &mut canvas, layout.guide);
@@ -77,20 +80,21 @@ fn host_count(m: &Model) -> usize {
 /// Returns the node or the client that is drawn at a position.
 pub(super) fn host_at(m: &Model, at: Position) -> Option<usize> {
     let (_, layout) = lay_out(m, m.area());
-    let host = layout.cast.places.iter().find(|place| place.area.contains(at))?.host;
+    let host = layout.cast?.places.iter().find(|place| place.area.contains(at))?.host;
     (host < host_count(m)).then_some(host)
 }
 
 /// Returns the packet that is drawn at a position.
 pub(super) fn packet_at(m: &Model, at: Position) -> Option<PacketChoice> {
     let (stage, layout) = lay_out(m, m.area());
-    mesh::packet_at(&stage, &layout.cast, at)
+    mesh::packet_at(&stage, &layout.cast?, at)
 }
 
 /// Returns the nearest node in a direction from the selected one.
 /// While the stage shows somebody's beliefs, that may be a client.
 pub(super) fn neighbour(m: &Model, direction: ArrowKey) -> Option<usize> {
-    let (stage, StageLayout { cast, .. }) = lay_out(m, m.area());
+    let (stage, layout) = lay_out(m, m.area());
+    let cast = layout.cast?;
     if cast.is_table() {
         return next_in_table(&stage, m.eyes().unwrap_or(m.node), direction);
     }

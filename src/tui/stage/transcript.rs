@@ -26,9 +26,10 @@ impl Viewport {
         let mut lines = self.format.whole(latest);
         if lines.len() > self.rows {
             if latest.lit {
-                return self.format.lit_part(latest);
+                let rest = latest.reply.iter().any(|line| !line.lit).then(|| faint("…"));
+                return self.format.lit_part(latest).into_iter().chain(rest).collect();
             }
-            return if latest.is_fresh { self.shortened(latest) } else { Vec::new() };
+            return self.shortened(latest);
         }
         for exchange in earlier.iter().rev() {
             let before = self.format.whole(exchange);
@@ -76,8 +77,6 @@ impl Viewport {
 #[derive(Clone, Copy)]
 pub(super) struct ExchangeFormat {
     pub width: u16,
-    /// Whether rows are scarce, so that a short reply stands beside its command.
-    pub is_tight: bool,
 }
 
 impl ExchangeFormat {
@@ -108,7 +107,6 @@ impl ExchangeFormat {
     fn whole(&self, exchange: &ShownExchange) -> Vec<MarkedLine> {
         let mut lines = self.command(exchange);
         if let [reply] = &exchange.reply[..]
-            && self.is_tight
             && columns(&exchange.command) + columns(ARROW) + columns(&reply.text) <= self.width
         {
             lines[0].spans.push(Span::new(ARROW, Ink::Faint));
@@ -125,9 +123,7 @@ impl ExchangeFormat {
         lines.extend(
             exchange.reply.iter().filter(|line| line.lit).flat_map(|line| self.reply(line)),
         );
-        if exchange.reply.iter().any(|line| !line.lit) {
-            lines.push(faint("…"));
-        }
+
         lines
     }
 }

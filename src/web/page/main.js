@@ -217,7 +217,7 @@ function tick(now) {
     advance(Math.min(250, now - lastTick));
     lastTick = now;
   }
-  if (view.formed && !view.playing && view.frame.isUnfinished) loadFrame();
+  if (view.formed && !view.playing && (view.frame.isUnfinished || repeatsHeartbeat())) loadFrame();
   $("wait").hidden = view.formed;
   $("stage").classList.toggle("forming", !view.formed);
   if (!view.formed) put($("wait"), say(view.done ? "unformed" : "forming"));

@@ -1,5 +1,5 @@
 "use strict";
-// The lines between nodes that know each other, and the heartbeats on them.
+// One node's links, and the heartbeats on them.
 
 /**
  * The line between each two nodes, from the lower number to the higher one.
@@ -45,17 +45,17 @@ async function pickPacket(packet) {
 }
 
 /**
- * Returns a dot. It has a label if it is watched, and if that finds room beside those in `taken`.
+ * Returns a dot. It has a label if that finds room beside those in `taken`.
  * @param {Packet} packet @param {Map<number, Box>} boxes @param {Omit<Box, "row">[]} taken
  */
-function packetShape({ choice, label, way, is_lost, is_watched }, boxes, taken) {
+function packetShape({ choice, label, way }, boxes, taken) {
   const wire = wireBetween(choice.from, choice.to, boxes);
   const { x, y } = pointAt(wire, Number(wire.dataset.from) === choice.from ? way / WHOLE : 1 - way / WHOLE);
-  const className = `packet ${label.toLowerCase()}${is_watched ? " watched" : ""}${is_lost ? " lost" : ""}`;
+  const className = `packet ${label.toLowerCase()}`;
   const packet = shape("g", { class: className, transform: `translate(${x} ${y})` });
   packet.append(shape("circle", { class: "target", r: 11 }), shape("circle", { r: 3.5 }));
   const spot = { left: x - 4, right: x + 7 + textWidth(label, 10, 600), top: y - 5, bottom: y + 5 };
-  if (is_watched && !taken.some((other) => overlaps(spot, other))) {
+  if (!taken.some((other) => overlaps(spot, other))) {
     packet.append(shape("text", { x: 7, y: 3.5 }, label));
     taken.push(spot);
   }
@@ -71,9 +71,9 @@ function packetShape({ choice, label, way, is_lost, is_watched }, boxes, taken) 
 function drawMesh({ mesh, packets }, boxes) {
   render($("mesh"), [mesh, [...boxes]], () => {
     wires.clear();
-    return mesh.map(({ a, b, is_watched }) => {
+    return mesh.map(({ a, b, lit }) => {
       const wire = wireBetween(a, b, boxes);
-      wire.classList.toggle("watched", is_watched);
+      wire.classList.toggle("lit", lit);
       return wire;
     });
   });

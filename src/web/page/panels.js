@@ -182,7 +182,7 @@ function outageText(outage) {
 }
 
 /** Returns whether there has been an outage or a failover that is worth comparing. */
-const hasOutage = () => view.frame.stage.timeline.lane !== null;
+const hasOutage = () => view.frame.stage.timeline.lane !== null && !view.frame.phase;
 
 /** Compares the outage for different timeouts. */
 function drawTried() {

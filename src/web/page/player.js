@@ -67,6 +67,12 @@ const view = {
  */
 const isFree = () => !view.info.teaches || view.frame.card?.has_console === true;
 
+/** Returns whether a lesson rests at a stop that is about the heartbeat. */
+function repeatsHeartbeat() {
+  if (view.playing || view.packet || matchMedia("(prefers-reduced-motion)").matches) return false;
+  return view.frame?.stage.mesh.some((link) => link.lit);
+}
+
 /** Returns the names of the nodes and the clients, in the order of their numbers. */
 const hostNames = () => [...view.info.nodes, ...view.info.clients];
 
@@ -179,7 +185,9 @@ function loadFrame(since) {
   const t = Math.floor(view.t);
   const before = since == null ? 0 : pace();
   const [node, as] = [view.node, view.as].map((node) => (node < 0 ? undefined : node));
-  view.frame = ask({ do: "see", t, since, node, as, speed: view.speed, packet: view.packet });
+  const { speed, packet } = view;
+  const stoppedFor = repeatsHeartbeat() ? Math.floor(begin) : 0;
+  view.frame = ask({ do: "see", t, since, node, as, speed, packet, stoppedFor });
   if (since != null && view.frame.t > since && (view.live ? view.frame.t < t : pace() < before))
     view.t = view.frame.t;
   if (view.frame.coach.news) note(view.frame.coach.news);

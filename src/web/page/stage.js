@@ -11,16 +11,8 @@ const MOST_DOTS = 15;
  */
 const CARD_LINES = [3, 2, 2, 1, 1, 1];
 
-/** @param {PeerTimer} timer */
-function timerOf({ name, fill, text, ink }) {
-  const filled = el("i", { className: "solid", "--part": percent(fill / WHOLE) });
-  const bar = el("span", { className: "gauge bar", ariaHidden: "true" }, filled);
-  return el("span", { "--c": colour(ink) }, el("b", {}, name), inked({ text, ink }), bar);
-}
-
 /** @param {Gauge} gauge */
 function gaugeOf(gauge) {
-  if ("timers" in gauge) return el("span", { className: "timers" }, ...gauge.timers.map(timerOf));
   if ("bar" in gauge) {
     const segments = gauge.bar.map(({ length, texture, ink }) =>
       el("i", {
@@ -68,8 +60,7 @@ function cellsOf({ label, gauge, text }, shape) {
   if (shape === "side-by-side") return [el("p", {}, name, " ", ...text.map(inked))];
   if (shape === "table") return [name, gauge ? gaugeOf(gauge) : el("span"), ...text.map(inked)];
   const value = el("span", { className: gauge ? "value" : "value long" }, ...text.map(captionOf));
-  if (!gauge) return [name, value];
-  return "timers" in gauge ? [name, gaugeOf(gauge)] : [name, gaugeOf(gauge), value];
+  return gauge ? [name, gaugeOf(gauge), value] : [name, value];
 }
 
 /** @param {Figure} figure */

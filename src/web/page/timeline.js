@@ -183,8 +183,6 @@ function drawTimeline(own) {
   box.classList.toggle("free", isFree());
   const { lane, other_lanes, from, to } = axis;
   const width = box.clientWidth;
-  $("story").hidden = !lane;
-  put($("story"), (lane && fitting(lane.title, width, 13, 600)) ?? "");
   const lanes = lane ? [...other_lanes, lane] : [];
   render($("lanes"), [lanes, from, to, width], () => lanes.flatMap((it) => laneRow(axis, it)));
   drawWrites(own, axis);

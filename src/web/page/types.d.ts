@@ -12,7 +12,7 @@ interface Requests {
   work: [{ events: number }, Work];
   chart: [{}, Chart];
   /** With `since`, the frame may be earlier than `t`, at the beginning of a vote. */
-  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; packet?: PacketChoice | null }, Frame];
+  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; packet?: PacketChoice | null; stoppedFor?: number }, Frame];
   line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
   /** Closes the advice. The line `advise` asks for it. */
   dismiss: [{}, {}];
@@ -185,7 +185,7 @@ interface Stage {
   /** What a small screen shows in place of the cards, if there are many. */
   table: Table | null;
   wall: Wall | null;
-  mesh: { a: number; b: number; is_watched: boolean }[];
+  mesh: { a: number; b: number; lit: boolean }[];
   packets: Packet[];
   arrows: Arrow[];
   figures: Figure[];
@@ -220,7 +220,7 @@ interface Table {
 interface Group { hosts: number[]; sign: string; ink: Ink; state: Phrase | null }
 
 interface PacketChoice { from: number; to: number; sent: number }
-interface Packet { choice: PacketChoice; label: string; way: number; is_lost: boolean; is_watched: boolean }
+interface Packet { choice: PacketChoice; label: string; way: number }
 
 interface Arrow {
   from: number;
@@ -235,10 +235,8 @@ interface Arrow {
 
 interface Figure { rows: FigureRow[]; shape: "rows" | "side-by-side" | "table"; lit: boolean }
 interface FigureRow { label: string; gauge: Gauge | null; text: Span[] }
-interface PeerTimer { name: string; fill: number; text: string; ink: Ink }
 type Gauge =
   | { bar: { length: number; texture: string; ink: Ink }[] }
-  | { timers: PeerTimer[] }
   | { meter: { count: number; needed: number; voters: number; ink: Ink } };
 
 interface Axis {

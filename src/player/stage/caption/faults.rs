@@ -197,7 +197,7 @@ impl Scene<'_> {
     fn describe_fault(&self, fault: ActiveFault<'_>) -> String {
         match fault {
             ActiveFault::Silent(reason, nodes) => {
-                self.describe_state(reason, &self.subject(&nodes))
+                self.describe_state(reason, &self.nodes_or_zone(&nodes))
             }
             ActiveFault::CutOffSide(side) => self.describe_side(side),
             ActiveFault::CutLinks { ones, others, suspicion } => {
@@ -284,7 +284,7 @@ impl Scene<'_> {
     /// Describes a side of a partition other than the main one.
     pub(super) fn describe_side(&self, side: &[usize]) -> String {
         let SideMembers { nodes, clients } = self.members_of(side);
-        let subject = self.subject(&nodes);
+        let subject = self.nodes_or_zone(&nodes);
         let with = self.with_verb(&clients, "is", "are");
         if nodes.is_empty() {
             tr!(self.lang, "{with} cut off from all nodes", "{with} 与所有节点都断开了")
@@ -300,7 +300,7 @@ impl Scene<'_> {
     }
 
     /// Returns "Zone a is" if the nodes are a zone, and otherwise "n1 and n2 are".
-    fn subject(&self, nodes: &Hosts) -> String {
+    fn nodes_or_zone(&self, nodes: &Hosts) -> String {
         match zone_of(self.world, nodes) {
             Some(zone) => tr!(self.lang, "Zone {zone} is", "可用区 {zone}"),
             None => self.with_verb(nodes, "is", "are"),
