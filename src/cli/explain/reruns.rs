@@ -152,7 +152,9 @@ fn add_untried(report: &mut Report, untried: &[Change]) {
 /// Returns the options that repeat a change.
 fn options(change: &Change) -> String {
     let option = |Setting { key, value }: &Setting| format!("--set {key}={}", shell_quote(value));
-    Vec::from_iter(change.settings.iter().map(option)).join(" ")
+    let options = Vec::from_iter(change.settings.iter().map(option));
+    // More than two would be too wide for a line.
+    Vec::from_iter(options.chunks(2).map(|pair| pair.join(" "))).join(" \\\n  ")
 }
 
 pub(super) fn victim_name(w: &World, victim: &Victim) -> String {
