@@ -18,8 +18,7 @@ pub(crate) struct Offers {
     /// The learner's next lesson.
     next: Option<Offer>,
     all: Vec<Offer>,
-    /// Whether the learner has started any lesson.
-    pub has_begun: bool,
+
     /// The catalog indices of the sandboxes, each with the word that opens it at the prompt.
     sandboxes: Vec<(&'static str, usize)>,
 }
@@ -39,7 +38,6 @@ impl Offers {
             sandboxes,
             next: all.iter().find(|offer| offer.lesson.is_unfinished()).cloned(),
             all,
-            has_begun: entries.iter().any(|e| e.mark.is_some()),
         }
     }
 

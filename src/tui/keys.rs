@@ -333,7 +333,7 @@ pub const KEYMAP: &[Binding] = keymap! {
         LessonDown [(SHIFT Down) '}'] localized("go on to the next stop", "进入下一步");
     }
     Program {
-        Proceed [Enter] localized("go on in a lesson, or open the suggested one", "课程中：继续；否则打开推荐的课程"), footer 16 localized("lesson", "课程");
+        Proceed [Enter] localized("go on in a lesson or a failover, or open a lesson", "课程或故障转移中：继续；否则打开推荐的课程"), footer 16 localized("lesson", "课程");
         Lessons ['l'] localized("the list of lessons and scenarios", "课程和场景列表"), footer 17 localized("lessons", "课程列表");
         LessonWords ['G'] localized("the glossary", "术语表"), footer 18 localized("glossary", "术语");
         Palette ['T'] localized("switch colours: Okabe-Ito, only brightness and glyphs, none", "换颜色：Okabe-Ito、只用明暗和字形、无颜色");

@@ -8,9 +8,8 @@ use crate::explain;
 use crate::explain::RunningPromotions;
 use crate::player::adviser::{Consultation, needs_time};
 use crate::player::coach::WatchedRun;
-use crate::player::failovers;
-use crate::player::stage::{self, rewind_to_vote};
-use crate::player::{accounts::Accounts, narration, steps};
+use crate::player::stage::{self, rewind_to_short_phase};
+use crate::player::{accounts::Accounts, failovers, narration, steps};
 use crate::trace::Level;
 use crate::world::plan::{Action, Plan};
 use crate::world::probe::view::Role;
@@ -235,7 +234,7 @@ impl Branch {
     pub fn play(&mut self, from: SimTime, to: SimTime) -> SimTime {
         let timeline = self.timelines.shown_mut();
         timeline.seek(to);
-        rewind_to_vote(timeline, from);
+        rewind_to_short_phase(timeline, from);
         timeline.now()
     }
 

@@ -9,7 +9,8 @@ use crate::player::adviser::SheetEntry;
 use crate::player::path::Card;
 use crate::player::speed::Speed;
 use crate::player::stage::{
-    Cue, PacketChoice, Scene, Situation, Span, StageFrame, StageTable, visible_time,
+    Cue, Guide, PacketChoice, PhaseCaption, Scene, Situation, Span, StageFrame, StageTable,
+    visible_time,
 };
 use crate::scenario::lesson::pointer::Pointer;
 
@@ -55,6 +56,7 @@ pub(super) struct PageFrame {
     pub stage: PageStage,
     points: Vec<String>,
     pub speed: Option<Speed>,
+    phase: Option<PhaseCaption>,
     card: Option<Card>,
     guide: Vec<Span>,
     situation: &'static str,
@@ -104,6 +106,7 @@ impl Session {
             stage: page_stage(stage, options.selected, lang),
             points: cue.pointers.iter().map(Pointer::to_string).collect(),
             speed,
+            phase: if card.is_none() { scene.phase_caption() } else { None },
             card,
             guide,
             situation,
@@ -146,7 +149,12 @@ impl Session {
         let is_as_written = branch.forked_at.is_none() && replay.is_none();
         let narration = if is_as_written { branch.narration() } else { None };
         let guide = scene.guide(narration.map(|text| self.plan.text_in(text, self.lang)), eyes);
-        replay.into_iter().chain(guide.facts).chain(guide.hint).collect()
+        match replay {
+            Some(replay) => {
+                [replay].into_iter().chain(guide.sentences).take(Guide::SENTENCES).collect()
+            }
+            None => guide.sentences,
+        }
     }
 }
 

@@ -11,7 +11,7 @@ use crate::player::coach::Coach;
 use crate::player::connection::{PromptConnection, running_node};
 use crate::player::console::{self, Request};
 use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
-use crate::player::{branches, checks, files, launch, shell, steps};
+use crate::player::{branches, checks, files, launch, steps};
 use crate::rerun::OneByOne;
 use crate::scenario::Loaded;
 use crate::world::plan::Action;
@@ -58,9 +58,7 @@ impl Session {
     /// Runs a console line at time `t` of the run.
     fn run_line(&mut self, t: SimTime, line: &str, selected: usize) -> Result<Value, Error> {
         let lang = self.lang;
-        if shell::is_blank(line) {
-            return Ok(json!({}));
-        }
+
         if adviser::is_request(line) {
             return self.advise(t);
         }

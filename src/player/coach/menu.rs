@@ -17,6 +17,9 @@ pub(crate) struct Menu {
     /// The paragraphs about that row. Commands are in backticks.
     pub details: Vec<Span>,
     pub pick: Option<MenuPick>,
+    /// Whether the rows are goals to start on. Their `pick` gives a solution away.
+    #[serde(skip)]
+    pub has_goals: bool,
 }
 
 #[derive(Clone, Debug, Serialize)]

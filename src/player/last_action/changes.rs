@@ -86,7 +86,8 @@ pub(in crate::player) struct Setting {
 pub(in crate::player) fn between(before: &World, after: &World) -> Vec<Change> {
     let runs_in_both = |node: &HostId| before.hosts[*node].is_up() && after.hosts[*node].is_up();
     let lasting = Vec::from_iter(after.node_hosts().filter(runs_in_both));
-    let mut changes = slots(before, after);
+    // While no node runs, nobody knows the owners.
+    let mut changes = if lasting.is_empty() { Vec::new() } else { slots(before, after) };
     changes.extend(after.node_hosts().filter_map(|node| process_or_role(before, after, node)));
     changes.extend(settings(before, after, &lasting));
     changes.extend(monitors(before, after, &lasting));

@@ -58,7 +58,7 @@ mod writes;
 pub(crate) use caption::Guide;
 pub(crate) use lanes::fold_lanes;
 pub(crate) use marks::past_marks;
-pub(crate) use pace::{look_ahead, rewind_to_vote, visible_time};
+pub(crate) use pace::{PhaseCaption, look_ahead, rewind_to_short_phase, visible_time};
 pub(crate) use parts::*;
 pub(crate) use shards::successor;
 pub(crate) use situation::Situation;
@@ -207,7 +207,7 @@ impl<'a> Scene<'a> {
             wall: self.wall(cue),
             mesh: subject.links_of.map_or(Vec::new(), |node| self.links(node, cue)),
             packets: subject.links_of.map_or(Vec::new(), |node| self.packets(node, cue)),
-            arrows: self.arrows(cue),
+            arrows: self.arrows(cue, &subject),
             timeline: self.axis(cue, &subject, &at_risk),
             figures: subject.figures,
             transcript: subject.transcript,

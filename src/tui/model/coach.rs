@@ -3,7 +3,7 @@
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
 use super::{Model, Overlay, time::SeekGoal};
-use crate::base::Error;
+use crate::base::{Error, text};
 use crate::player::coach::{ChangedRun, Coach, CoachReply, Menu, WatchedRun, line_to_own_run};
 use crate::scenario::Source;
 use crate::tui::keys;
@@ -15,6 +15,8 @@ enum CoachKey {
     Handled,
     /// The key runs this console line.
     Runs(String),
+    /// The user sets out to reach this goal.
+    Starts(String),
 }
 
 impl Model {
@@ -47,18 +49,18 @@ impl Model {
 
     /// Returns false if the key is not for the coach. Such a key closes the menu.
     pub(super) fn coach_key(&mut self, key: KeyEvent) -> bool {
-        let line = match self.coach_key_effect(key) {
+        match self.coach_key_effect(key) {
             CoachKey::Ignored => return false,
-            CoachKey::Handled => None,
-            CoachKey::Runs(line) => Some(line),
-        };
-        self.note = None;
-        self.derived.invalidate();
-        if let Some(line) = line
-            && let Err(why) = self.ask_coach(&line)
-        {
-            self.show_error(&why);
+            CoachKey::Handled => self.note = None,
+            CoachKey::Starts(goal) => self.notify(text!("Your goal: {goal}", "你的目标：{goal}")),
+            CoachKey::Runs(line) => {
+                self.note = None;
+                if let Err(why) = self.ask_coach(&line) {
+                    self.show_error(&why);
+                }
+            }
         }
+        self.derived.invalidate();
         true
     }
 
@@ -78,7 +80,11 @@ impl Model {
     /// Moves in the menu, picks from it, or closes it.
     fn menu_key(&mut self, key: KeyEvent, menu: Menu) -> CoachKey {
         match key.code {
-            KeyCode::Enter => {
+            KeyCode::Enter if menu.has_goals => {
+                self.coach.close_menu();
+                return CoachKey::Starts(menu.rows[menu.chosen].text.clone());
+            }
+            KeyCode::Enter | KeyCode::Right => {
                 return menu.pick.map_or(CoachKey::Handled, |it| CoachKey::Runs(it.line));
             }
             KeyCode::Up => self.coach.choose(menu.chosen.saturating_sub(1)),

@@ -164,9 +164,9 @@ impl Model {
         if self.playback.goal == SeekGoal::Nothing {
             self.window.mark_reached(self.now());
         }
-        self.shot = self.timeline.world().view_in(self.observer, self.lang);
         self.update_narration();
         self.update_picture();
+        self.shot = self.timeline.world().view_in(self.observer, self.lang);
         self.update_advice();
         self.let_coach_watch();
         self.seen = match self.observer {

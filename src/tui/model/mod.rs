@@ -22,6 +22,7 @@ mod picture;
 mod playback;
 mod prompt;
 mod queries;
+mod reading;
 mod saving;
 mod search;
 mod selection;

@@ -15,6 +15,8 @@ use crate::world::{plan::Action, probe::view::Observer};
 
 /// The speed while nothing happens.
 const IDLE_SPEED: Speed = Speed::times(5);
+/// The speed through the rest of a phase that the user skips.
+const SKIP_SPEED: Speed = Speed::times(10);
 /// The run is not idle this long before a step, and this long after an important event.
 const BUSY_BEFORE_STEP: Dur = Dur::ms(1500);
 const BUSY_AFTER_LANDMARK: Dur = Dur::secs(3);
@@ -25,6 +27,8 @@ pub(super) struct StagePicture {
     is_wanted: bool,
     /// See [`Scene::lesson`].
     lesson: Option<&'static str>,
+    /// See [`Scene::is_stuck`].
+    is_stuck: bool,
     /// The playback speed that suits the situation.
     speed: Speed,
     /// The client whose beliefs the stage shows. For a node, that is [`Model::observer`].
@@ -37,8 +41,14 @@ impl Model {
     /// Starts the player with the stage shown.
     pub(crate) fn with_stage(mut self) -> Model {
         let speed = Speed::REAL_TIME;
-        self.picture =
-            Some(StagePicture { is_wanted: true, lesson: None, speed, client: None, packet: None });
+        self.picture = Some(StagePicture {
+            is_wanted: true,
+            lesson: None,
+            is_stuck: false,
+            speed,
+            client: None,
+            packet: None,
+        });
         self
     }
 
@@ -192,6 +202,10 @@ impl Model {
         self.picture.as_ref()?.lesson
     }
 
+    pub(crate) fn is_stuck(&self) -> bool {
+        self.picture.as_ref().is_some_and(|picture| picture.is_stuck)
+    }
+
     /// Returns the title in several lengths, the longest first.
     pub(crate) fn titles(&self) -> Vec<String> {
         match &self.lesson {
@@ -226,6 +240,10 @@ impl Model {
         }
         let scene = self.scene();
         let lesson = scene.lesson();
+        let is_stuck = scene.is_stuck();
+        let has_caption = self.shows_stage() && !self.muted && self.eyes().is_none();
+        let is_paced = has_caption && self.speed == REAL_TIME && self.playback.awaited.is_none();
+        let caption = if is_paced { scene.phase_caption() } else { None };
         let ordinary = if self.is_quiet() { IDLE_SPEED } else { Speed::REAL_TIME };
         // The speed would give away what a blind stage hides.
         let mut speed =
@@ -235,8 +253,11 @@ impl Model {
         {
             speed = Speed::times(factor);
         }
-        if let Some(picture) = &mut self.picture {
+        if self.read_on(caption)
+            && let Some(picture) = &mut self.picture
+        {
             picture.lesson = lesson;
+            picture.is_stuck = is_stuck;
             picture.speed = speed;
         }
     }
@@ -244,7 +265,8 @@ impl Model {
     /// Returns the speed that suits the situation, unless the user has chosen one.
     pub(super) fn automatic_speed(&self) -> Option<Speed> {
         let picture = self.picture.as_ref()?;
-        (self.speed == REAL_TIME).then_some(picture.speed)
+        let speed = if self.playback.reading.is_skipping { SKIP_SPEED } else { picture.speed };
+        (self.speed == REAL_TIME).then_some(speed)
     }
 
     /// Returns the time of the scenario's next step whose action satisfies `is`.

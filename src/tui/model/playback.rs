@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use ratatui::crossterm::event::KeyEvent;
 
+use super::reading::Reading;
 use super::{Model, time::SeekGoal, wait::AwaitedCommand};
 use crate::base::{Dur, SimTime};
 use crate::player::speed::Speed;
@@ -11,6 +12,7 @@ use crate::player::speed::Speed;
 #[derive(Default)]
 pub(super) struct Playback {
     pub(super) goal: SeekGoal,
+    pub(super) reading: Reading,
     /// The command whose result the user is waiting for.
     pub(super) awaited: Option<AwaitedCommand>,
     /// When the hanging command was sent that the user has given up with Ctrl-C.

@@ -158,6 +158,7 @@ impl Model {
             Action::Picture if self.shows_stage() => self.show_details(),
             Action::Picture => self.show_stage(true),
             Action::Lessons => self.navigation.request = Some(ScreenRequest::List),
+            Action::Proceed if self.is_in_phase() => self.skip_phase(),
             Action::Proceed => {
                 self.navigation.request = self.offer().map(|o| ScreenRequest::Open(o.entry))
             }

@@ -2,7 +2,7 @@
 
 use super::{Model, narration::MIN_READING_TIME, search::EventSearch};
 use crate::base::{Dur, Error, Id, SimTime, text};
-use crate::player::stage::{look_ahead, rewind_to_vote};
+use crate::player::stage::{look_ahead, rewind_to_short_phase};
 use crate::player::text::parse_time;
 use crate::tui::console;
 use crate::tui::words::localized;
@@ -54,6 +54,10 @@ impl Model {
         }
         self.count_waiting(passed);
         self.narration.shown_for += passed;
+        if self.playback.reading.holds_clock(passed) {
+            return;
+        }
+        self.playback.reading.played_from = Some(self.now());
         let to = self.now() + self.playback.simulated(passed, self.current_speed());
         let goal = match self.next_stop() {
             Some(stop) => to.min(stop.max(self.now())),
@@ -159,7 +163,7 @@ impl Model {
             self.playback.goal = SeekGoal::Nothing;
         }
         let is_automatic = self.playing && self.automatic_speed().is_some();
-        if is_automatic && !self.cue.is_blind && rewind_to_vote(&mut self.timeline, before) {
+        if is_automatic && !self.cue.is_blind && rewind_to_short_phase(&mut self.timeline, before) {
             self.playback.goal = SeekGoal::Nothing;
         }
         if self.playback.goal == SeekGoal::Nothing && self.has_stage() {
@@ -198,6 +202,7 @@ impl Model {
     /// Starts seeking to `t`. Subsequent [`Msg::Work`](super::Msg::Work) messages do the actual
     /// simulation.
     pub fn seek(&mut self, t: SimTime) {
+        self.stop_reading();
         self.playing = false;
         self.playback.is_suspended = false;
         self.playback.awaited = None;

@@ -11,6 +11,8 @@ use crate::tui::model::{Ask, Model, Overlay};
 use crate::tui::words::{self, Localized, localized};
 use crate::tui::{console, theme::Ink};
 
+pub(super) const GO_ON: Localized = localized("go on", "继续");
+
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let above = Rect { y: 0, height: area.y, ..area };
     if let Some(line) = m.prompt_line() {
@@ -131,6 +133,7 @@ fn label(m: &Model, binding: &Binding) -> Option<String> {
         Action::KillOrStart if is_down => tr!(m.lang, "start", "启动"),
         Action::Picture if m.shows_stage() => tr!(m.lang, "details", "详情"),
         Action::Console if m.shows_stage() => m.say(words::TYPE_COMMAND).into(),
+        Action::Proceed if m.is_in_phase() => m.say(GO_ON).into(),
         Action::Proceed => {
             let number = m.offer()?.lesson.number.unwrap_or(0);
             tr!(m.lang, "lesson {number}", "第 {number} 课")

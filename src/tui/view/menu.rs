@@ -73,7 +73,11 @@ fn details(m: &Model, menu: &Menu, room: usize) -> Vec<Line<'static>> {
 
 fn keys(m: &Model, menu: &Menu) -> Vec<FooterKey> {
     let mut keys = Vec::new();
-    keys.extend(menu.pick.iter().map(|pick| FooterKey::new("enter", &pick.label.to_lowercase())));
+    if menu.has_goals {
+        keys.push(FooterKey::new("enter", m.say(localized("start", "开始"))));
+    }
+    let key = if menu.has_goals { "→" } else { "enter" };
+    keys.extend(menu.pick.iter().map(|pick| FooterKey::new(key, &pick.label.to_lowercase())));
     if menu.rows.len() > 1 {
         keys.push(FooterKey::new("↑↓", m.say(localized("select", "选择"))));
     }

@@ -4,9 +4,9 @@ use ratatui::style::Stylize;
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
-use super::footer::{FooterKey, fitting_keys, review_key};
+use super::footer::{FooterKey, GO_ON, fitting_keys, review_key};
 use super::{put_line, shorten, width};
-use crate::base::tr;
+use crate::base::{Lang, tr};
 use crate::tui::words::{self, Localized, localized};
 use crate::tui::{console, model::Model, theme::Ink};
 
@@ -31,7 +31,7 @@ pub(super) fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect, line: &str) {
             " {waiting} 行在排队（^C 丢弃）"
         );
         left.push(theme.span(text, Ink::Warn));
-    } else if line.is_empty() {
+    } else if line.is_empty() && m.timeline().actions().is_empty() {
         left.push(theme.span(m.say(words::TYPE_COMMAND), Ink::Faint));
     }
     let left = Line::from(left);
@@ -81,7 +81,25 @@ fn keys(m: &Model) -> Vec<FooterKey> {
         key("?", localized("help", "帮助")).essential(),
         key("^C", localized("quit", "退出")).essential(),
     ];
-    review_key(m).into_iter().chain(progress(m)).chain(others).collect()
+    offer(m).into_iter().chain(review_key(m)).chain(progress(m)).chain(others).collect()
+}
+
+/// Returns the way on from this moment or, before anything has happened, to the other language.
+fn offer(m: &Model) -> Option<FooterKey> {
+    if m.is_in_phase() {
+        return Some(FooterKey::new("enter", m.say(GO_ON)));
+    }
+    if m.is_stuck() {
+        return Some(FooterKey::new("advise", m.say(localized("what to do", "怎么办"))));
+    }
+    if m.timeline().actions().is_empty() && m.is_sandbox() {
+        return Some(match m.lang {
+            Lang::En => FooterKey::new("zh", "中文"),
+            Lang::Zh => FooterKey::new("en", "English"),
+        });
+    }
+    let number = m.offer()?.lesson.number?;
+    Some(FooterKey::new("enter", &tr!(m.lang, "lesson {number}", "第 {number} 课")))
 }
 
 /// Returns the word that lists the lessons, with the number of those that are passed.

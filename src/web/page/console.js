@@ -54,7 +54,7 @@ consoleInput.onpaste = async (/** @type {ClipboardEvent} */ event) => {
   const lines = (consoleInput.value + pasted).replace(/\\\r?\n/g, " ").split(/\r?\n/);
   consoleInput.value = lines.pop() ?? "";
   play(false);
-  for (const line of lines) await perform(line);
+  for (const line of lines) if (!/^\s*(#|$)/.test(line)) await perform(line);
 };
 
 consoleInput.oninput = () => {

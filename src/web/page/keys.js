@@ -61,6 +61,7 @@ function toggleView() {
 
 function enterKey() {
   if (view.info.teaches) press("enter");
+  else if (view.playing && view.frame.phase) reading.isSkipping = true;
   else if (view.node >= 0) toggleView();
 }
 

@@ -201,6 +201,7 @@ loadFrame.next = 0;
 
 /** @param {Micros} t */
 function seek(t) {
+  reading.isAtEnd = false;
   view.packet = null;
   view.t = clamp(Math.round(t), 0, view.info.end);
   reach(view.t + LOOK_AHEAD);
@@ -240,14 +241,34 @@ function pace() {
   return ratio(view.goal?.speed) ?? Math.max(suggested, view.goal?.leastSpeed ?? 1);
 }
 
+/** For how long the present phase has been shown, and whether the reader wants the next at once. */
+const reading = { wording: "", shownMs: 0, isAtEnd: false, isSkipping: false };
+const SKIP_SPEED = 10;
+
+/** Counts wall-clock time, and returns whether the caption is still unread. @param {number} ms */
+function isUnread(ms) {
+  const { wording = "", reading_ms = 0 } = view.frame.phase ?? {};
+  if (wording !== reading.wording)
+    Object.assign(reading, { wording, shownMs: 0, isAtEnd: false, isSkipping: false });
+  reading.shownMs += ms;
+  return reading.shownMs < reading_ms && !reading.isSkipping && !view.speed && !view.goal;
+}
+
 /** Advances playback by a number of milliseconds on the wall clock. @param {number} ms */
 function advance(ms) {
   if (!view.playing || !view.formed) return;
+  const mustStay = isUnread(ms);
+  if (mustStay && reading.isAtEnd) return;
+  const speed = reading.isSkipping && !reading.isAtEnd ? SKIP_SPEED : pace();
   const since = Math.floor(view.t);
   const end = view.goal?.to ?? view.info.end;
   const known = view.done ? end : Math.max(view.t, view.chart.known - LOOK_AHEAD);
-  view.t = Math.min(view.t + ms * 1000 * pace(), end, known);
+  view.t = Math.min(view.t + ms * 1000 * speed, end, known);
   loadFrame(view.speed ? undefined : since);
+  if (mustStay && !view.frame.phase?.wording.startsWith(reading.wording)) {
+    seek(since);
+    reading.isAtEnd = true;
+  }
   if (view.t >= end) reachGoal();
 }
 

@@ -120,6 +120,8 @@ interface Frame {
   speed: Speed | null;
   /** The node that gets a command which names none. */
   promptNode: NodeIndex;
+  /** The caption of a phase of a failover, which playback does not leave before it has been read. */
+  phase: { wording: string; reading_ms: number } | null;
   card: Card | null;
   /** What is going on. Empty in a lesson. */
   guide: Span[];

@@ -132,7 +132,7 @@ const WORDS = {
   h_timeline: ["The timeline below the picture has a lane for each outage, the faults, and the writes, all to the same scale.", "图下方的时间线按同一比例显示每次中断、各个故障和写入。"],
   h_try: ["Each change starts a new branch. The original run stays next to it, so you can compare them.", "你的每次操作都会产生一个新的分支。原来的运行会保留，可以互相对照。"],
   keys: ["Keys", "按键"],
-  k_enter: ["in a lesson, continue; otherwise show the selected node's view", "在课程里继续；否则显示选中节点的节点视图"],
+  k_enter: ["in a lesson or a failover, continue; otherwise show the selected node's view", "在课程或故障转移中继续；否则显示选中节点的节点视图"],
   k_down: ["next node or answer (or press 1 to 9)", "下一个节点或选项，也可以按 1 到 9"],
   k_up: ["previous node or answer", "上一个节点或选项"],
   k_next: ["next event; in a lesson, continue or turn the dial", "下一个事件；在课程里是继续或调大"],

@@ -73,6 +73,7 @@ const VERDICTS: [(Opinion, &[&str]); 3] = [
 
 #[derive(Debug, PartialEq, Eq)]
 enum CaptionMistake {
+    TooLong,
     OmitsCause,
     AllClearInOutage,
     OmitsTwoMasters,
@@ -109,7 +110,8 @@ impl Truth {
                 losses.extend(cause.explanation().en.split(',').next());
             }
         }
-        let has_risk = frame["stage"]["timeline"]["writes"].to_string().contains(" at risk");
+        let has_risk =
+            frame["stage"]["shards"].to_string().replace("data at risk", "").contains(" at risk");
         Truth { service: Service::of(&world), world, losses, has_risk }
     }
 
@@ -124,11 +126,19 @@ impl Truth {
                 return Some(CaptionMistake::AllClearInOutage);
             }
         }
-        if self.service.has_two_masters() && !text.contains("writes to the same keys") {
+        // Beside the situation, there is one sentence for the worst harm.
+        let has_loss = text.contains("Lost: ");
+        let has_two_masters = text.contains("writes to the same keys");
+        let has_worse_harm = has_loss
+            || caption.get(1).is_some_and(|it| it.contains("same keys"))
+            || text.contains("outdated value");
+        if caption.len() > 2 || caption.iter().any(|it| it.contains(". ")) {
+            Some(CaptionMistake::TooLong)
+        } else if self.service.has_two_masters() && !has_two_masters && !has_loss {
             Some(CaptionMistake::OmitsTwoMasters)
         } else if !self.losses.is_empty() && !contains_any(&text, &self.losses) {
             Some(CaptionMistake::OmitsLoss)
-        } else if self.has_risk && !text.contains("At risk") {
+        } else if self.has_risk && !text.contains("At risk") && !has_worse_harm {
             Some(CaptionMistake::OmitsRisk)
         } else if !caption.iter().all(|it| self.has_states_of(it) && self.has_verdicts_of(it)) {
             Some(CaptionMistake::NotSoNow)

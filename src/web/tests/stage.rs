@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use serde_json::{Value, json};
 
-use super::{ask, finish, items, open, see};
+use super::{ask, finish, items, open};
 use crate::base::{Dur, Id, SimTime};
 use crate::trace::text::packet_kind;
 use crate::trace::{HostId, Level};
@@ -114,6 +114,16 @@ fn label_of(drawn: &Value) -> &str {
     drawn["label"].as_str().expect("a label")
 }
 
+/// Returns the packets in the views of all nodes, each of which shows its own.
+fn packets_at(session: &mut Session, t: Dur) -> Vec<Value> {
+    let mut packets = Vec::new();
+    for node in 0..session.plan.nodes.len() {
+        let frame = ask(session, json!({"do": "see", "t": t.0, "as": node}));
+        packets.extend_from_slice(items(&frame["stage"]["packets"]));
+    }
+    packets
+}
+
 /// Checks the messages that are drawn against the traffic of the run, and returns their labels.
 fn check_messages(mut session: Session) -> Vec<String> {
     let formed = session.branch().formed_at();
@@ -123,7 +133,7 @@ fn check_messages(mut session: Session) -> Vec<String> {
     let mut labels = Vec::new();
     for t in moments() {
         let stage = stage_at(&mut session, t);
-        for packet in items(&stage["packets"]) {
+        for packet in &packets_at(&mut session, t) {
             traffic.assert_has_packet(packet, t);
             labels.push(label_of(packet).to_string());
         }
@@ -153,7 +163,7 @@ fn every_heartbeat_of_a_sentinel_is_one_that_it_has_counted() {
     let mut session = played("sentinel/sandbox", &[(Dur::secs(1), "kill n1")]);
     let mut packets = Vec::new();
     for t in moments() {
-        packets.extend(items(&stage_at(&mut session, t)["packets"]).to_vec());
+        packets.extend(packets_at(&mut session, t));
     }
     packets.sort_by_key(|packet| packet["choice"]["sent"].as_u64());
     assert!(packets.len() > 200, "{}", packets.len());
@@ -214,7 +224,7 @@ fn watching_changes_no_digest() {
         let mut session = open(name);
         finish(&mut session);
         for t in [Dur::secs(9), Dur::secs(3), Dur::secs(11)] {
-            let packet = see(&mut session, t.0)["stage"]["packets"][0]["choice"].take();
+            let packet = packets_at(&mut session, t)[0]["choice"].take();
             let opened = ask(&mut session, json!({"do": "see", "t": t.0, "packet": packet}));
             assert!(opened["stage"]["figures"][0].to_string().contains(" → "), "{name} at {t}");
         }

@@ -13,6 +13,7 @@ mod moments;
 mod new_nodes;
 mod outages;
 mod outputs;
+mod pace;
 mod phases;
 mod prompt;
 mod sandbox;

@@ -112,7 +112,7 @@ impl Challenges {
     pub fn menu(&self) -> Menu {
         let (reached, all) = self.score();
         let title = tr!("Challenges: {reached} of {all} done", "挑战：已完成 {reached}/{all}");
-        let mut menu = Menu { title, chosen: self.chosen, ..Menu::default() };
+        let mut menu = Menu { title, chosen: self.chosen, has_goals: true, ..Menu::default() };
         for (index, challenge) in self.all.iter().enumerate() {
             let is_ticked = self.reached.contains(&index);
             let text = challenge.title.to_string();

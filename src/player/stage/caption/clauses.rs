@@ -40,9 +40,22 @@ impl Scene<'_> {
                 masters.entry(cause.reason).or_default().insert(cause.master);
             }
         }
+        if mentioned.is_some_and(|master| !self.clients_with(master).is_empty()) {
+            masters.remove(&Reason::CutOff);
+        }
         let clauses = masters.iter().map(|(reason, hosts)| self.describe_reason(*reason, hosts));
         let clauses = Vec::from_iter(clauses);
         (!clauses.is_empty()).then(|| clauses.join(localized("; ", "；").get(self.lang)))
+    }
+
+    /// Returns the clients that are behind the same wall as a running node.
+    fn clients_with(&self, node: usize) -> BTreeSet<HostId> {
+        let is_isolated = matches!(self.node_absence(node), Some(NodeAbsence::Isolated));
+        let side = self.cut_off_sides().iter().find(|side| is_isolated && side.contains(&node));
+        self.client_hosts()
+            .filter(|it| side.is_some_and(|side| side.contains(it)))
+            .map(HostId::new)
+            .collect()
     }
 
     fn node_absence(&self, node: usize) -> Option<NodeAbsence> {
@@ -63,7 +76,17 @@ impl Scene<'_> {
         let name = self.name(node);
         let hosts = BTreeSet::from([HostId::new(node)]);
         Some(match self.node_absence(node)? {
-            NodeAbsence::Isolated => self.describe_isolation(&hosts),
+            NodeAbsence::Isolated if self.clients_with(node).is_empty() => {
+                self.describe_isolation(&hosts)
+            }
+            NodeAbsence::Isolated => {
+                let clients = self.listed(&self.clients_with(node));
+                tr!(
+                    self.lang,
+                    "{name} is cut off together with {clients}",
+                    "{name} 连同 {clients} 被隔开了"
+                )
+            }
             NodeAbsence::Starting => tr!(self.lang, "{name} is starting", "{name} 正在启动"),
             NodeAbsence::Because(reason) => self.describe_reason(reason, &hosts),
         })

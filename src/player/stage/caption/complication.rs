@@ -18,7 +18,6 @@ enum Complication {
     StoppedByCoverage(Hosts),
     /// These masters go on although another is lost, because a setting lets them.
     PartialCoverage(Hosts),
-    TwoMasters,
     /// This master was replaced although it runs, and most nodes can reach it.
     NeedlessFailover(usize, LinkTrouble),
     /// This master has just started, and does not serve yet.
@@ -39,25 +38,14 @@ enum LinkTrouble {
 }
 
 impl Scene<'_> {
-    pub(super) fn further_trouble(&self) -> Vec<String> {
-        let mut sentences = Vec::from_iter(self.background());
-        if !matches!(self.situation(), Situation::Unserved | Situation::NoMajority { .. }) {
-            let causes = self.describe_causes(self.situation().victim());
-            sentences.extend(causes.map(|clause| self.sentence(&clause)));
-        }
-        sentences.extend(self.complications().into_iter().map(|it| self.describe_complication(it)));
-        sentences
-    }
-
-    fn complications(&self) -> Vec<Complication> {
-        let mut all = Vec::from_iter(self.stranded_clients().or_else(|| self.stopped_cluster()));
-        all.extend(self.partial_coverage());
-        if self.service.has_two_masters() && self.situation() != Situation::TwoMasters {
-            all.push(Complication::TwoMasters);
-        }
-        all.extend(self.needless_failover());
-        all.extend(self.fresh_master());
-        all
+    pub(super) fn further_trouble(&self) -> Option<String> {
+        let complication = self
+            .stranded_clients()
+            .or_else(|| self.partial_coverage())
+            .or_else(|| self.stopped_cluster())
+            .or_else(|| self.needless_failover())
+            .or_else(|| self.fresh_master());
+        self.background().or_else(|| Some(self.describe_complication(complication?)))
     }
 
     fn stranded_clients(&self) -> Option<Complication> {
@@ -165,7 +153,7 @@ impl Scene<'_> {
                 "{} 的 cluster-require-full-coverage 为 no，所以仍然接受写入。",
                 self.with_verb(&masters, "still accepts", "still accept")
             ),
-            Complication::TwoMasters => self.explain_two_masters(),
+
             Complication::NeedlessFailover(master, trouble) => {
                 self.describe_link_trouble(self.name(master), trouble)
             }

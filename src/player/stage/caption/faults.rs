@@ -53,20 +53,20 @@ struct SideMembers {
 }
 
 impl Scene<'_> {
-    /// Returns a clause for each fault. The caption has already said that the `mentioned` hosts
-    /// are silent or cut off.
-    pub(in crate::player::stage) fn faults(&self, mentioned: &Hosts) -> Vec<String> {
-        let mut faults = self.silent_nodes(mentioned);
+    /// Returns a clause for one fault. Dead nodes come last, because their boxes tell that.
+    pub(in crate::player::stage) fn first_fault(&self) -> Option<String> {
         let sides =
-            self.cut_off_sides().iter().filter(|side| !self.is_side_mentioned(side, mentioned));
-        faults.extend(sides.map(|side| ActiveFault::CutOffSide(side)));
-        faults.extend(self.cut_links(mentioned));
+            self.cut_off_sides().iter().filter(|side| side.iter().any(|&it| self.is_in_use(it)));
+        let mut faults = Vec::from_iter(sides.map(|side| ActiveFault::CutOffSide(side)));
+        faults.extend(self.cut_links());
         faults.extend(self.hindrances());
         faults.extend(self.tilted_sentinels());
-        faults.into_iter().map(|fault| self.describe_fault(fault)).collect()
+        let silent = self.silent_by_reason().into_iter().rev();
+        faults.extend(silent.map(|(reason, nodes)| ActiveFault::Silent(reason, nodes)));
+        faults.into_iter().next().map(|fault| self.describe_fault(fault))
     }
 
-    /// Whether [`Scene::faults`] has anything to say. Unlike its wording, this does not depend on
+    /// Whether [`Scene::first_fault`] has anything to say. Unlike its wording, this does not depend on
     /// the situation.
     pub(in crate::player::stage) fn has_faults(&self) -> bool {
         !self.silent_by_reason().is_empty()
@@ -76,34 +76,11 @@ impl Scene<'_> {
             || self.tilted_sentinels().is_some()
     }
 
-    fn silent_nodes(&self, mentioned: &Hosts) -> Vec<ActiveFault<'_>> {
-        let mut faults = Vec::new();
-        for (reason, all) in self.silent_by_reason() {
-            // A whole zone is named as such, even if some of its nodes have been mentioned.
-            let nodes = if zone_of(self.world, &all).is_some() { all } else { &all - mentioned };
-            if !nodes.is_empty() {
-                faults.push(ActiveFault::Silent(reason, nodes));
-            }
-        }
-        faults
-    }
-
-    fn is_side_mentioned(&self, side: &[usize], mentioned: &Hosts) -> bool {
-        let SideMembers { nodes, clients } = self.members_of(side);
-        if clients.is_empty() {
-            nodes.is_subset(mentioned) && zone_of(self.world, &nodes).is_none()
-        } else {
-            !clients.is_disjoint(mentioned)
-        }
-    }
-
     /// Returns the cuts of the host that has the most within its side.
-    fn cut_links(&self, mentioned: &Hosts) -> Option<ActiveFault<'_>> {
+    fn cut_links(&self) -> Option<ActiveFault<'_>> {
         let apart = self.cuts_within_sides();
         let (host, others) = apart.iter().rev().max_by_key(|(_, others)| others.len())?;
-        if mentioned.contains(host) && self.world.hosts[*host].is_active() {
-            return None;
-        }
+
         let alike = apart.iter().filter(|(_, theirs)| *theirs == others).map(|(host, _)| *host);
         let suspicion = others.iter().chain([host]).find_map(|it| self.lone_suspicion(it.index()));
         Some(ActiveFault::CutLinks { ones: alike.collect(), others: others.clone(), suspicion })
@@ -206,17 +183,15 @@ impl Scene<'_> {
                 let clause =
                     tr!(self.lang, "{ones} cannot reach {others}", "{ones} 与 {others} 之间不通");
                 match suspicion.map(|it| self.describe_lone_suspicion(it)) {
-                    Some(doubt) => tr!(self.lang, "{clause}. {doubt}", "{clause}。{doubt}"),
+                    Some(doubt) => tr!(self.lang, "{clause}, so {doubt}", "{clause}，于是 {doubt}"),
                     None => clause,
                 }
             }
             ActiveFault::Hindered(hosts, hindrance) => self.describe_hindrance(&hosts, hindrance),
             ActiveFault::Tilt(hosts) => tr!(
                 self.lang,
-                "{} in TILT mode: after a jump in time, a sentinel distrusts itself for 30 s, and \
-                 finds no master down",
-                "{} 进入了 TILT 模式：发现时间跳变后，哨兵在 30 秒内不相信自己的判断，\
-                 不会认定主节点下线",
+                "{} in TILT mode after a jump in time, and will find no master down for 30 s",
+                "{} 因时间跳变进入 TILT 模式，30 秒内不会认定主节点下线",
                 self.with_verb(&hosts, "is", "are")
             ),
         }
@@ -228,8 +203,8 @@ impl Scene<'_> {
                 let name = self.name(master);
                 tr!(
                     self.lang,
-                    "Only {} {name} down (SDOWN), and a failover needs a quorum of {quorum}",
-                    "只有 {} 认为 {name} 下线（SDOWN），而故障转移需要 {quorum} 个哨兵同意",
+                    "{} {name} down (SDOWN), short of the quorum of {quorum}",
+                    "{} 认为 {name} 主观下线（SDOWN），还不到法定人数 {quorum}",
                     self.with_verb(&sentinels, "finds", "find")
                 )
             }
@@ -237,8 +212,8 @@ impl Scene<'_> {
                 let name = self.name(master);
                 tr!(
                     self.lang,
-                    "{} {name} (PFAIL), but a failover needs most masters to agree",
-                    "{} 怀疑 {name}（PFAIL），但故障转移需要多数主节点同意",
+                    "{} {name} (PFAIL) without a majority",
+                    "{} 怀疑 {name}（PFAIL），还不到多数",
                     self.with_verb(&doubters, "suspects", "suspect")
                 )
             }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::base::{Dur, Id, SimTime, localized, tr};
 use crate::check::Cause;
 use crate::explain::outage::{describe_setback, why_stuck};
-use crate::player::stage::{Cue, Scene, Span};
+use crate::player::stage::{Cue, Scene, Situation, Span};
 use crate::player::{panels::Ink, text::about};
 use crate::redis::tools::clients::ClientSpec;
 use crate::service::StuckClient;
@@ -61,14 +61,16 @@ pub(in crate::player::stage) struct CauseCount {
 }
 
 impl Scene<'_> {
-    pub(super) fn harm(&self) -> Vec<Span> {
-        let all = [self.lost_writes(), self.risk(), self.stale_reads(), self.client_trouble()];
-        let mut sentences = Vec::new();
-        for harm in all.into_iter().flatten() {
-            let ink = if matches!(harm, ClientHarm::Lost { .. }) { Ink::Bad } else { Ink::Warn };
-            sentences.push(Span::new(self.describe_harm(harm), ink));
+    /// Describes the worst harm that the sentence about the situation leaves out.
+    pub(super) fn harm(&self) -> Option<Span> {
+        if let Some(loss) = self.lost_writes() {
+            return Some(Span::new(self.describe_harm(loss), Ink::Bad));
         }
-        sentences
+        if self.service.has_two_masters() && self.situation() != Situation::TwoMasters {
+            return Some(Span::new(self.explain_two_masters(), Ink::Warn));
+        }
+        let harm = self.stale_reads().or_else(|| self.risk()).or_else(|| self.client_trouble())?;
+        Some(Span::new(self.describe_harm(harm), Ink::Warn))
     }
 
     /// Returns the cause of the latest loss, and how many writes it has cost. `None` if that loss
@@ -230,8 +232,8 @@ impl Scene<'_> {
         match causes {
             LossCauses::Only(cause) => tr!(
                 self.lang,
-                "Lost: {total}. The cause: {cause}.",
-                "丢失了 {total}。原因：{cause}。",
+                "Lost: {total}, because {cause}.",
+                "丢失了 {total}，因为{cause}。",
                 cause = self.why_lost(cause)
             ),
             LossCauses::Mainly(CauseCount { cause, count }) => tr!(
@@ -254,20 +256,12 @@ impl Scene<'_> {
 
     fn describe_risk(&self, writes: u64, masters: &BTreeSet<HostId>) -> String {
         let writes = self.acknowledged_writes(writes);
-        let names = self.listed(masters);
-        if masters.len() == 1 {
-            tr!(
-                self.lang,
-                "At risk: {writes} that only {names} has. A failover would lose them.",
-                "有 {writes}只在 {names} 上，一旦故障转移就会丢失。"
-            )
-        } else {
-            tr!(
-                self.lang,
-                "At risk: {writes} that only {names} have.",
-                "有 {writes}只在 {names} 上，可能丢失。"
-            )
-        }
+        let names = self.with_verb(masters, "has", "have");
+        tr!(
+            self.lang,
+            "At risk: {writes} that only {names}.",
+            "有 {writes}只在 {names} 上，可能丢失。"
+        )
     }
 
     fn why_lost(&self, cause: Cause) -> &'static str {

@@ -1,4 +1,5 @@
-//! The caption. It has three sources:
+//! The caption: one sentence on what has happened, and one on what it costs or what to watch.
+//! They come from three sources, in which each text is a single sentence:
 //!
 //! - the account of the service and the ledger: `failover`, `outage`, `background`, `complication`
 //!   and `harm`, with the `faults` that are in force, the `strays` among the masters and a `hint`
@@ -21,26 +22,23 @@ mod protection;
 mod reply;
 mod strays;
 
-use std::collections::BTreeSet;
-
 use super::{Scene, Situation, Span};
-use crate::base::{Id, tr};
+use crate::base::tr;
 use crate::player::panels::Ink;
-use crate::trace::HostId;
 use crate::world::probe::view::HealthLevel;
 
 /// The caption of a moment. It suits the terminal and the page, so it names no key or button.
 pub(crate) struct Guide {
-    /// The sentences that a screen has to show.
-    pub facts: Vec<Span>,
-    /// What to watch for. A small screen may leave it out.
-    pub hint: Option<Span>,
-    /// Whether nothing has happened, and the facts only say what the picture shows.
+    /// At most [`Guide::SENTENCES`] besides a narration. After a single one, a screen may suggest
+    /// what to try.
+    pub sentences: Vec<Span>,
+    /// Whether nothing has happened, and the sentence only says what the picture shows.
     pub is_introduction: bool,
 }
 
-/// A caption names this many faults at most.
-const MAX_FAULTS: usize = 3;
+impl Guide {
+    pub const SENTENCES: usize = 2;
+}
 const CLUSTER_LESSON: &str = "lessons/18-automatic-failover";
 const SENTINEL_LESSON: &str = "lessons/13-sentinel";
 
@@ -48,77 +46,82 @@ impl Scene<'_> {
     /// Returns the caption. `narration` is the scenario's own line, and `eyes` is the host whose
     /// beliefs the stage shows.
     pub fn guide(&self, narration: Option<&str>, eyes: Option<usize>) -> Guide {
-        let facts = match (eyes, narration) {
+        let mut sentences = match (eyes, narration) {
             (Some(eyes), _) => self.view_caption(eyes),
-            (None, Some(narration)) => self.narrated_facts(narration),
-            (None, None) => return self.own_guide(),
+            (None, Some(narration)) => self.narrated(narration),
+            (None, None) => self.sentences(),
         };
-        Guide { facts, hint: None, is_introduction: false }
+        let is_introduction = sentences.is_empty();
+        if is_introduction {
+            sentences.push(plain(self.introduction()));
+        }
+        Guide { sentences, is_introduction }
     }
 
     /// The narration stands alone only while no write fails, is at risk or is lost.
-    fn narrated_facts(&self, narration: &str) -> Vec<Span> {
-        let harm = self.harm();
-        let mut facts = vec![Span::new(narration, Ink::Voice)];
-        if !harm.is_empty() || self.is_down() || self.service.has_two_masters() {
-            facts.extend(plain(self.state()));
-            facts.extend(harm);
+    fn narrated(&self, narration: &str) -> Vec<Span> {
+        let mut sentences = vec![Span::new(narration, Ink::Voice)];
+        if self.is_down() || self.service.has_two_masters() {
+            sentences.extend(self.state().map(plain));
         }
-        facts
-    }
-
-    fn own_guide(&self) -> Guide {
-        let harm = self.harm();
-        let action = self.explain_action();
-        let state = plain(self.state());
-        let outcome = plain(action.sentences);
-        // The worst harm comes first. Without one, the learner wants to know what the action did.
-        let mut facts = if self.situation().is_calm() && harm.is_empty() {
-            [outcome, state].concat()
-        } else {
-            [state, harm, outcome].concat()
-        };
-        if self.is_at_rest() && (self.is_unprotected() || action.has_changed_something) {
-            facts.extend(self.explain_protection());
-        }
-        let is_introduction = facts.is_empty();
-        if is_introduction {
-            facts.push(Span::new(self.introduction(), Ink::Text));
-        }
-        let hint = self.what_to_watch().map(|text| Span::new(text, Ink::Voice));
-        Guide { facts, hint, is_introduction }
-    }
-
-    /// Describes the situation, and the faults that it does not account for.
-    fn state(&self) -> Vec<String> {
-        let mut sentences = Vec::from_iter(self.explanation());
-        sentences.extend(self.further_trouble());
-        let faults = self.faults(&self.explained_hosts()).into_iter().take(MAX_FAULTS);
-        sentences.extend(faults.map(|clause| self.sentence(&clause)));
-        if self.situation() == Situation::Weakened && self.are_writes_fine() {
-            sentences.push(tr!(self.lang, "Writes still succeed.", "写入照常成功。"));
-        }
-        if self.is_at_rest() {
-            sentences.extend(self.stray_masters());
-        }
+        sentences.extend(self.harm());
         sentences
     }
 
-    /// Returns the hosts whose absence the sentences about the situation have named.
-    fn explained_hosts(&self) -> BTreeSet<HostId> {
-        let mut told = self.service.absent_masters();
-        told.extend(self.service.cut_pairs.iter().map(|(client, _)| *client));
-        told.extend(self.situation().victim().map(HostId::new));
-        if let Situation::Won { victim, .. } | Situation::Recovered { victim, .. } =
-            self.situation()
-            && !self.is_responsive(victim)
-        {
-            told.insert(HostId::new(victim));
+    /// Returns the first two of all that there is to say, in the order of its importance.
+    fn sentences(&self) -> Vec<Span> {
+        let harm = self.harm();
+        let mut all = Vec::from_iter(self.state().map(plain));
+        if !self.situation().is_calm() {
+            all.extend(harm);
+            all.extend(self.further_trouble().map(plain));
+            all.extend(self.stray_masters().filter(|_| self.has_recovered()).map(plain));
+            all.extend(self.what_to_watch().map(|text| Span::new(text, Ink::Voice)));
+        } else {
+            let action = self.explain_action();
+            let mut weakness = self.weakness();
+            if all.is_empty() {
+                all.extend(action.outcome.or_else(|| weakness.take()).map(plain));
+            }
+            all.extend(harm);
+            let mut protection = self.explain_protection();
+            all.extend(
+                protection.take_if(|_| action.has_changed_something && self.is_unprotected()),
+            );
+            all.extend(action.meaning.into_iter().chain(weakness).map(plain));
+            all.extend(
+                protection.filter(|_| action.has_changed_something || self.is_unprotected()),
+            );
         }
-        if let Situation::ShardLost(master) = self.situation() {
-            told.extend(self.silent_replicas_of_lost(master));
+        all.truncate(Guide::SENTENCES);
+        all
+    }
+
+    /// Describes the situation, with any other cause for which writes are down.
+    fn state(&self) -> Option<String> {
+        let sentence = self.explanation()?;
+        let is_complete =
+            matches!(self.situation(), Situation::Unserved | Situation::NoMajority { .. });
+        match self.describe_causes(self.situation().victim()) {
+            Some(causes) if !is_complete && self.unannounced_master().is_none() => {
+                let clause = sentence.trim_end_matches(['.', '。']);
+                Some(tr!(self.lang, "{clause}; {causes}.", "{clause}；{causes}。"))
+            }
+            _ => Some(sentence),
         }
-        told
+    }
+
+    /// Names a fault or a master without a task, while all slots are served.
+    fn weakness(&self) -> Option<String> {
+        let Some(fault) = self.first_fault() else { return self.stray_masters() };
+        if self.are_writes_fine() {
+            return Some(tr!(
+                self.lang,
+                "{fault}, but writes still succeed.",
+                "{fault}，但写入照常成功。"
+            ));
+        }
+        Some(self.sentence(&fault))
     }
 
     /// Whether writes are served, and no failover is under way.
@@ -176,7 +179,7 @@ impl Scene<'_> {
             Situation::Won { victim, winner } => self.explain_victory(victim, winner),
             Situation::Recovered { victim, winner } => self.explain_recovery(victim, winner)?,
             Situation::Returned { victim, winner } => self.explain_return(victim, winner),
-            Situation::Unserved => self.explain_unserved()?,
+            Situation::Unserved => self.sentence(&self.describe_causes(None)?),
             Situation::Restored => self.explain_restoration()?,
             Situation::TwoMasters => self.explain_two_masters(),
             Situation::ShardLost(node) => self.explain_lost_master(node),
@@ -190,13 +193,13 @@ impl Scene<'_> {
         if self.is_cluster() {
             tr!(
                 self.lang,
-                "A simulated Redis Cluster. Masters ● share the slots, replicas ○ copy them.",
+                "A simulated Redis Cluster: masters ● share the slots, replicas ○ copy them.",
                 "模拟的 Redis Cluster：主节点（●）分担所有槽，从节点（○）复制主节点。"
             )
         } else if self.world.plan.has_sentinels() {
             tr!(
                 self.lang,
-                "Simulated Redis Sentinel. Sentinels ◇ watch a master ● and its replicas ○.",
+                "Simulated Redis Sentinel: sentinels ◇ watch a master ● and its replicas ○.",
                 "模拟的 Redis Sentinel：哨兵（◇）监控主节点（●）和它的从节点（○）。"
             )
         } else {
@@ -205,6 +208,6 @@ impl Scene<'_> {
     }
 }
 
-fn plain(sentences: Vec<String>) -> Vec<Span> {
-    sentences.into_iter().map(|text| Span::new(text, Ink::Text)).collect()
+fn plain(sentence: String) -> Span {
+    Span::new(sentence, Ink::Text)
 }

@@ -5,8 +5,6 @@ use crate::explain::outage::story;
 use crate::player::stage::Scene;
 use crate::player::text::about;
 use crate::service::Reason;
-use crate::slot::SLOTS;
-use crate::trace::HostId;
 
 /// Why a lost master is not replaced.
 enum NoSuccessor {
@@ -14,13 +12,6 @@ enum NoSuccessor {
     /// The reason, as a clause.
     Obstacle(String),
     Unexplained,
-}
-
-/// Which writes an open outage concerns, and for how long it has lasted.
-enum OutageExtent {
-    NewKeysOfMovingSlot,
-    SomeSlots(Dur),
-    AllSlots(Dur),
 }
 
 /// How the latest failover went.
@@ -91,58 +82,13 @@ impl Scene<'_> {
         }
     }
 
-    /// Returns the replicas of a lost master, if none replies. Its obstacle names them then.
-    pub(super) fn silent_replicas_of_lost(&self, master: usize) -> Vec<HostId> {
-        let mut replicas = self.shard_of(master).map_or(Vec::new(), |shard| shard.nodes.clone());
-        replicas.retain(|&node| self.master_of(node) == Some(master));
-        if replicas.iter().any(|&replica| self.is_responsive(replica)) {
-            return Vec::new();
-        }
-        replicas.into_iter().map(HostId::new).collect()
-    }
-
-    fn outage_extent(&self) -> Option<OutageExtent> {
-        let length = self.account.open_outage()?.span.length();
-        Some(if self.is_only_migration_broken() {
-            OutageExtent::NewKeysOfMovingSlot
-        } else if self.service.unserved.len() < SLOTS {
-            OutageExtent::SomeSlots(length)
-        } else {
-            OutageExtent::AllSlots(length)
-        })
-    }
-
-    pub(super) fn explain_unserved(&self) -> Option<String> {
-        let state = self.describe_causes(None)?;
-        Some(match self.outage_extent() {
-            None => self.sentence(&state),
-            Some(OutageExtent::NewKeysOfMovingSlot) => tr!(
-                self.lang,
-                "{state}. Keys that the slot has already are still served.",
-                "{state}。槽里已有的键不受影响。"
-            ),
-            Some(OutageExtent::SomeSlots(length)) => tr!(
-                self.lang,
-                "{state}. Some slots have been down for {time}.",
-                "{state}。部分槽的写入已中断 {time}。",
-                time = about(length)
-            ),
-            Some(OutageExtent::AllSlots(length)) => tr!(
-                self.lang,
-                "{state}. Writes have been down for {time}.",
-                "{state}。写入已中断 {time}。",
-                time = about(length)
-            ),
-        })
-    }
-
     pub(super) fn explain_restoration(&self) -> Option<String> {
         let outage = self.account.outages.last()?;
         let story = self.lang.scope(|| story(self.world, outage, &[]));
         let time = about(outage.span.length());
         Some(tr!(
             self.lang,
-            "Writes succeeded again after {time}. Until then, {story}.",
+            "Writes succeeded again after {time}, in which {story}.",
             "{time} 之后恢复写入：此前 {story}。"
         ))
     }
@@ -154,24 +100,14 @@ impl Scene<'_> {
     }
 
     pub(super) fn explain_return(&self, victim: usize, winner: usize) -> String {
-        let had_outage = self.failover().is_some_and(|failover| failover.outage.is_some());
-        let count = self.failovers_in_outage();
         let victim = self.name(victim);
         let winner = self.name(winner);
-        if had_outage && count > 1 {
-            tr!(
-                self.lang,
-                "{count} masters were replaced. {victim} is back as a replica. {winner} remains \
-                 the master.",
-                "有 {count} 个主节点被接替。{victim} 回来了，成为从节点；{winner} 仍是主节点。"
-            )
-        } else {
-            tr!(
-                self.lang,
-                "{victim} is back as a replica. {winner} remains the master.",
-                "{victim} 回来了，成为从节点；{winner} 仍是主节点。"
-            )
-        }
+
+        tr!(
+            self.lang,
+            "{victim} is back as a replica, and {winner} remains the master.",
+            "{victim} 回来了，成为从节点；{winner} 仍是主节点。"
+        )
     }
 
     fn recovery(&self) -> Option<Recovery> {
@@ -193,9 +129,9 @@ impl Scene<'_> {
         Some(match self.recovery()? {
             Recovery::Several { count, outage } => tr!(
                 self.lang,
-                "{count} failovers, the last from {victim} to {winner}. Writes succeeded again \
-                 after {time}.",
-                "发生了 {count} 次故障转移，最后一次由 {winner} 接替 {victim}。{time} \
+                "Writes succeeded again after {time} and {count} failovers, the last from \
+                 {victim} to {winner}.",
+                "经过 {count} 次故障转移（最后一次由 {winner} 接替 {victim}），{time} \
                  之后恢复写入。",
                 time = about(outage)
             ),
@@ -207,19 +143,19 @@ impl Scene<'_> {
             ),
             Recovery::AfterOutage(outage) => tr!(
                 self.lang,
-                "{winner} took over from {victim}. Writes succeeded again after {time}.",
-                "{winner} 接替了 {victim}。{time} 之后恢复写入。",
+                "{winner} took over from {victim}, and writes succeeded again after {time}.",
+                "{winner} 接替了 {victim}，{time} 之后恢复写入。",
                 time = about(outage)
             ),
             Recovery::Instant => tr!(
                 self.lang,
-                "{winner} took over from {victim} at once. There was no outage.",
-                "{winner} 立即接替了 {victim}。服务没有中断。"
+                "{winner} took over from {victim} at once, with no outage.",
+                "{winner} 立即接替了 {victim}，服务没有中断。"
             ),
             Recovery::WithoutOutage { took } => tr!(
                 self.lang,
-                "{winner} took over from {victim} in {time}. There was no outage.",
-                "{winner} 接替了 {victim}，用时 {time}。服务没有中断。",
+                "{winner} took over from {victim} in {time}, with no outage.",
+                "{winner} 接替了 {victim}，用时 {time}，服务没有中断。",
                 time = about(took)
             ),
         })

@@ -60,12 +60,12 @@ const ERRORS: &[Meaning] = meanings! {
         "节点从不转发命令：要么直接问负责的节点，要么让 redis-cli -c 去问。"
     );
     "ASK" => "11-reshard", localized(
-        "ASK holds for this one command. Send ASKING and then the command there, or use redis-cli -c.",
-        "ASK 只对这一条命令有效：先向那个节点发 ASKING 再发命令，或者用 redis-cli -c。"
+        "Send ASKING and then the command there, or use redis-cli -c.",
+        "请先向那个节点发 ASKING 再发命令，或者用 redis-cli -c。"
     );
     "CROSSSLOT" => "08-hash-tags", localized(
-        "The keys of one command must share a slot. A hash tag does that: {user}a and {user}b.",
-        "一条命令里的键必须在同一个槽。哈希标签可以做到：{user}a 和 {user}b。"
+        "Give the keys one hash tag, as in {user}a and {user}b, so that they share a slot.",
+        "给这些键加上同一个哈希标签，如 {user}a 和 {user}b，它们就会落在同一个槽。"
     );
     "TRYAGAIN" => "11-reshard", localized(
         "TRYAGAIN: the slot is moving, and only some of these keys have moved yet.",
@@ -88,7 +88,7 @@ const ERRORS: &[Meaning] = meanings! {
         "MASTERDOWN：这个从节点连不上主节点，而 replica-serve-stale-data 为 no。"
     );
     "OOM" => "01-one-node", localized(
-        "OOM: the data exceeds maxmemory. Reads and deletions still work.",
+        "OOM: the data exceeds maxmemory, but reads and deletions still work.",
         "OOM：数据量超过了 maxmemory，读取和删除仍然可用。"
     );
     "MISCONF" => "22-backup", localized(
@@ -128,16 +128,16 @@ const ERRORS: &[Meaning] = meanings! {
 /// These hold only for a command that has succeeded.
 const REPLIES: &[Meaning] = meanings! {
     "PING" => "09-monitoring", localized(
-        "PONG only shows that this process runs. It does not show that a write would succeed.",
+        "PONG shows that this process runs, not that a write would succeed.",
         "PONG 只说明这个进程在运行，不说明写入能成功。"
     );
     "INFO" => "09-monitoring", localized(
-        "INFO is one node's report on itself. It can lag behind what has happened to the others.",
+        "INFO is one node's report on itself, which can lag behind events on the others.",
         "INFO 是一个节点对自己的报告，其他节点的变化它未必已经知道。"
     );
     "INFO REPLICATION|ROLE" => "09-monitoring", localized(
-        "This is the node's own view of its role. Equal offsets mean that a replica has every write.",
-        "这是节点对自己角色的看法。偏移量相等，说明从节点收到了全部写入。"
+        "This is the node's own view, in which equal offsets mean that a replica has every write.",
+        "这是节点自己的看法：偏移量相等，说明从节点收到了全部写入。"
     );
     "DBSIZE|KEYS|SCAN|RANDOMKEY" => "07-distribution", localized(
         "This covers only the keys in one node's memory, not those of other masters.",
@@ -164,28 +164,28 @@ const REPLIES: &[Meaning] = meanings! {
         "每个节点有自己的配置，别的节点上可能是另一个值。"
     );
     "CLUSTER NODES|CLUSTER REPLICAS|CLUSTER SLAVES" => "09-monitoring", localized(
-        "This is one node's view, a line for each node. fail? is its own suspicion, fail a majority's verdict.",
-        "这是一个节点的视图，每个节点一行。fail? 是它自己的怀疑，fail 是多数主节点的结论。"
+        "This is one node's view: `fail?` is its own suspicion, and `fail` a majority's verdict.",
+        "这是一个节点的视图：fail? 是它自己的怀疑，fail 是多数主节点的结论。"
     );
     "CLUSTER INFO" => "09-monitoring", localized(
-        "cluster_state is one node's belief that all slots are served. It says nothing about replicas.",
+        "cluster_state is one node's belief that all slots are served, whatever the replicas do.",
         "cluster_state 只是一个节点对所有槽是否可用的判断，不反映从节点的情况。"
     );
     "CLUSTER SLOTS|CLUSTER SHARDS" => "07-distribution", localized(
-        "This is the map from slots to nodes. Clients keep it, and fetch it again after a MOVED.",
-        "这是槽到节点的映射表。客户端会缓存它，收到 MOVED 后重新获取。"
+        "Clients keep this map from slots to nodes, and fetch it again after a MOVED.",
+        "客户端会缓存这张槽映射表，收到 MOVED 后重新获取。"
     );
     "CLUSTER KEYSLOT" => "06-hash-slots", localized(
-        "A key's slot is its CRC16 modulo 16384, on any node. If it has a {tag}, only that is hashed.",
-        "键的槽号是它的 CRC16 对 16384 取模，在哪个节点上算都一样。带 {tag} 时只算标签。"
+        "A key's slot is the CRC16 of the key, or of its {tag}, modulo 16384.",
+        "槽号是键（或它的 {tag}）的 CRC16 对 16384 取模。"
     );
     "CLUSTER COUNTKEYSINSLOT|CLUSTER GETKEYSINSLOT" => "11-reshard", localized(
         "This looks only into this node's memory, so ask the owner of the slot.",
         "这只查看这个节点的内存，所以要问负责这个槽的节点。"
     );
     "CLUSTER MYID" => "03-config", localized(
-        "The others know a node by this id, not by its address. It is kept in nodes.conf.",
-        "其他节点靠这个 ID 而不是地址来识别节点。它保存在 nodes.conf 里。"
+        "The others know a node by this id from its nodes.conf, not by its address.",
+        "其他节点靠 nodes.conf 里的这个 ID 而不是地址来识别节点。"
     );
     "CLUSTER LINKS" => "02-architecture", localized(
         "These are the connections of the cluster bus: one to each other node, and one from it.",
@@ -196,7 +196,7 @@ const REPLIES: &[Meaning] = meanings! {
         "返回有几个其他主节点向这个节点报告过怀疑。"
     );
     "CLUSTER DELSLOTS|CLUSTER DELSLOTSRANGE|CLUSTER FLUSHSLOTS" => "19-failed-slots", localized(
-        "The owner of these slots is erased in one node's view. The others keep theirs.",
+        "The owner of these slots is erased only in this node's view.",
         "槽的归属只在一个节点的视图里被清除，其他节点的视图不变。"
     );
     "CLUSTER SAVECONFIG" => "03-config", localized(
@@ -204,27 +204,27 @@ const REPLIES: &[Meaning] = meanings! {
         "这会写入 nodes.conf；每次有变化，节点自己也会写。"
     );
     "SENTINEL MASTERS|SENTINEL MASTER|INFO SENTINEL" => "13-sentinel", localized(
-        "This is one sentinel's view of the master. s_down is its own suspicion, o_down the quorum's verdict.",
-        "这是一个哨兵对主节点的看法。s_down 是它自己的怀疑，o_down 是达到 quorum 后的结论。"
+        "This is one sentinel's view: s_down is its own suspicion, and o_down the quorum's verdict.",
+        "这是一个哨兵的看法：s_down 是它自己的怀疑，o_down 是达到 quorum 后的结论。"
     );
     "SENTINEL REPLICAS|SENTINEL SLAVES" => "13-sentinel", localized(
         "A sentinel learns of replicas from the master's INFO, and keeps them listed when they are down.",
         "哨兵从主节点的 INFO 得知从节点；它们宕机后仍然留在列表里。"
     );
     "SENTINEL SENTINELS" => "14-sentinel-config", localized(
-        "Sentinels find each other by hello messages. A dead one stays listed, and counts for the majority.",
-        "哨兵通过 hello 消息互相发现。宕机的哨兵仍在列表里，计算多数时也算在内。"
+        "A dead sentinel stays in this list, and still counts when a majority is needed.",
+        "宕机的哨兵仍在这个列表里，计算多数时也算在内。"
     );
     "SENTINEL GET-MASTER-ADDR-BY-NAME" => "16-sentinel-clients", localized(
-        "This is how clients find the master. The reply changes only with a failover, not when a master dies.",
-        "客户端就是这样找到主节点的。只有完成故障转移，返回的地址才会变；主节点宕机时并不会变。"
+        "Clients find the master by this reply, which changes only with a failover.",
+        "客户端靠这条命令找到主节点，只有完成故障转移，返回的地址才会变。"
     );
 };
 
 const COMMANDS: &[Meaning] = meanings! {
     "WAIT" => "21-wait", localized(
         "WAIT replies with the number of replicas that have this connection's writes, and undoes nothing if they are too few.",
-        "WAIT 返回有几个从节点收到了这个连接的写入。即使不够，写入也不会撤销。"
+        "WAIT 返回有几个从节点收到了这个连接的写入，即使不够，写入也不会撤销。"
     );
     "READONLY|READWRITE" => "07-distribution", localized(
         "After READONLY, a cluster's replica serves reads on this connection, until READWRITE.",
@@ -235,20 +235,20 @@ const COMMANDS: &[Meaning] = meanings! {
         "ASKING 允许下一条命令使用这个节点正在导入的槽。"
     );
     "MULTI|EXEC|DISCARD" => "08-hash-tags", localized(
-        "Commands between MULTI and EXEC are queued, and run together. In a cluster they need one slot.",
-        "MULTI 和 EXEC 之间的命令先排队，再一起执行。在集群里，它们必须属于同一个槽。"
+        "Commands between MULTI and EXEC run together, so in a cluster they need one slot.",
+        "MULTI 和 EXEC 之间的命令一起执行，所以在集群里必须属于同一个槽。"
     );
     "SELECT", localized(
-        "SELECT switches this connection to another database. Redis Cluster has only database 0.",
-        "SELECT 让这个连接切换数据库。Redis Cluster 只有 0 号数据库。"
+        "SELECT switches this connection to another database.",
+        "SELECT 让这个连接切换数据库。"
     );
     "BLPOP|BRPOP|BLMOVE", localized(
-        "This command waits for an element. Only its own connection is blocked, not the node.",
-        "这条命令会等待元素出现。阻塞的只是这个连接，不是整个节点。"
+        "This command waits for an element, and blocks only its own connection.",
+        "这条命令会等待元素出现，阻塞的只是这个连接。"
     );
     "SAVE|BGSAVE|LASTSAVE" => "22-backup", localized(
-        "A save writes this node's keys to dump.rdb, which it loads at its next start. Later writes are not in it.",
-        "存盘把这个节点的键写入 dump.rdb，下次启动时加载。之后的写入不在其中。"
+        "A save writes this node's present keys to dump.rdb, which it loads at its next start.",
+        "存盘把这个节点此刻的键写入 dump.rdb，下次启动时加载。"
     );
     "CONFIG SET" => "03-config", localized(
         "CONFIG SET changes one node, and only until it restarts.",
@@ -263,48 +263,48 @@ const COMMANDS: &[Meaning] = meanings! {
         "CLIENT PAUSE 让客户端等待，直到时间用完或者收到 CLIENT UNPAUSE。"
     );
     "CLIENT KILL", localized(
-        "CLIENT KILL only closes connections. Clients, replicas and sentinels connect again.",
+        "CLIENT KILL only closes connections, and their owners connect again.",
         "CLIENT KILL 只是关闭连接，客户端、从节点和哨兵都会重新连上。"
     );
     "DEBUG SLEEP" => "17-failure-detection", localized(
-        "A node that sleeps looks dead to the others. Where DEBUG is off, `busy n1 8s` does the same.",
-        "休眠的节点在其他节点看来和宕机一样。DEBUG 不可用时，`busy n1 8s` 有同样的效果。"
+        "A node that sleeps looks dead to the others.",
+        "休眠的节点在其他节点看来和宕机一样。"
     );
     "SHUTDOWN" => "12-manual-failover", localized(
-        "SHUTDOWN ends the process. The others are not told, and notice only its silence.",
-        "SHUTDOWN 结束进程。其他节点不会得到通知，只能发现它不再响应。"
+        "SHUTDOWN tells nobody, so the others notice only the silence.",
+        "SHUTDOWN 不会通知其他节点，它们只能发现它不再响应。"
     );
     "REPLICAOF|SLAVEOF" => "13-sentinel", localized(
-        "Outside a cluster, REPLICAOF sets a node's master. Sentinels undo a role that they have not assigned.",
-        "非集群模式下，REPLICAOF 指定节点的主节点。不是哨兵安排的角色，哨兵会改回去。"
+        "REPLICAOF sets a node's master, but sentinels undo a role that they have not assigned.",
+        "REPLICAOF 指定节点的主节点，但不是哨兵安排的角色，哨兵会改回去。"
     );
     "FAILOVER" => "12-manual-failover", localized(
-        "FAILOVER swaps a master with its replica, outside a cluster. It tells no sentinel.",
+        "FAILOVER swaps a master with its replica, and tells no sentinel.",
         "FAILOVER 在非集群模式下交换主从，但不会通知哨兵。"
     );
     "MIGRATE" => "11-reshard", localized(
-        "MIGRATE moves keys to another node. It does not change who owns their slot.",
+        "MIGRATE moves keys to another node, but not their slot.",
         "MIGRATE 把键搬到另一个节点，但不改变槽的归属。"
     );
     "CLUSTER MEET" => "05-by-hand", localized(
-        "MEET only starts a handshake. If a node answers there, gossip tells all others of it.",
-        "MEET 只是发起握手。如果那个地址有节点应答，gossip 会把它介绍给其余节点。"
+        "MEET starts a handshake, after which gossip tells all others of the node.",
+        "MEET 只是发起握手，成功之后 gossip 会把对方介绍给其余节点。"
     );
     "CLUSTER FORGET" => "10-add-node", localized(
-        "FORGET affects one node. After 60 s, gossip brings the entry back, unless all have forgotten it.",
-        "FORGET 只对一个节点生效。除非所有节点都忘掉它，60 秒后 gossip 会把它带回来。"
+        "After 60 s, gossip brings a node back, unless all have forgotten it.",
+        "除非所有节点都忘掉它，否则 60 秒后 gossip 会把它带回来。"
     );
     "CLUSTER REPLICATE" => "05-by-hand", localized(
-        "REPLICATE makes a node drop its keys and copy a master. A master must be empty for that.",
-        "REPLICATE 让节点丢弃自己的键，复制指定的主节点。主节点要先清空才能这样做。"
+        "REPLICATE makes a node drop its keys and copy a master.",
+        "REPLICATE 让节点丢弃自己的键，复制指定的主节点。"
     );
     "CLUSTER RESET" => "10-add-node", localized(
-        "RESET makes a node an empty master that knows nobody. The others are not told.",
+        "RESET makes a node an empty master that knows nobody, without telling the others.",
         "RESET 让节点变成不认识任何节点的空主节点，其他节点不会得到通知。"
     );
     "CLUSTER FAILOVER" => "12-manual-failover", localized(
-        "CLUSTER FAILOVER lets a replica catch up with its master and then take over. The master must reply.",
-        "CLUSTER FAILOVER 让从节点先追上主节点，再接替它。这需要主节点有响应。"
+        "CLUSTER FAILOVER lets a replica catch up with its running master, and then take over.",
+        "CLUSTER FAILOVER 让从节点先追上仍在运行的主节点，再接替它。"
     );
     "CLUSTER FAILOVER FORCE" => "12-manual-failover", localized(
         "FORCE does not wait for the master or its last writes, but needs the votes of most masters.",
@@ -327,20 +327,20 @@ const COMMANDS: &[Meaning] = meanings! {
         "两个主节点都说某个槽归自己时，配置纪元高的胜出。"
     );
     "SENTINEL CKQUORUM" => "15-quorum", localized(
-        "CKQUORUM checks that enough sentinels reply for the quorum and a majority. It ignores the replicas.",
+        "CKQUORUM checks the sentinels for a quorum and a majority, but ignores the replicas.",
         "CKQUORUM 检查有响应的哨兵够不够 quorum 和多数，不检查从节点。"
     );
     "SENTINEL FAILOVER" => "13-sentinel", localized(
-        "SENTINEL FAILOVER promotes a replica without a vote. The old master takes writes until it is told.",
-        "SENTINEL FAILOVER 不经投票就提升从节点。旧的主节点在得到通知前仍接受写入。"
+        "SENTINEL FAILOVER needs no vote, and the old master takes writes until it is told.",
+        "SENTINEL FAILOVER 不需要投票，旧的主节点在得到通知前仍接受写入。"
     );
     "SENTINEL RESET" => "14-sentinel-config", localized(
-        "RESET makes one sentinel forget its replicas and peers. It finds the running ones again.",
+        "RESET makes one sentinel forget its replicas and peers, and find the running ones again.",
         "RESET 让一个哨兵忘掉已知的从节点和其他哨兵，仍在运行的会被重新发现。"
     );
     "SENTINEL REMOVE|SENTINEL MONITOR" => "14-sentinel-config", localized(
-        "Each sentinel has its own list of masters. The others keep counting one that has left.",
-        "每个哨兵有自己的监控列表。退出的哨兵仍会被其他哨兵算在总数里。"
+        "Each sentinel has its own list of masters, and this changes only one.",
+        "每个哨兵有自己的监控列表，这条命令只改一个哨兵。"
     );
     "SENTINEL SET" => "14-sentinel-config", localized(
         "SENTINEL SET changes one sentinel, and the others keep their own settings.",
@@ -351,7 +351,7 @@ const COMMANDS: &[Meaning] = meanings! {
         "redis-cli 询问连得上的每个节点，列出各主节点的槽、键和从节点。"
     );
     "--cluster fix" => "19-failed-slots", localized(
-        "fix finishes half-moved slots and assigns those without an owner. It starts no node.",
+        "fix finishes half-moved slots and assigns those without an owner, but starts no node.",
         "fix 会完成迁移到一半的槽，分配没有归属的槽，但不会启动节点。"
     );
     "--cluster reshard" => "11-reshard", localized(
@@ -359,15 +359,15 @@ const COMMANDS: &[Meaning] = meanings! {
         "重新分片逐个搬动槽和其中的键，期间客户端照常写入。"
     );
     "--cluster rebalance" => "11-reshard", localized(
-        "rebalance evens out the slots. Masters without any get some only with --cluster-use-empty-masters.",
-        "rebalance 让各主节点的槽数均衡。没有槽的主节点要加 --cluster-use-empty-masters 才会分到。"
+        "rebalance evens out the slots, but skips empty masters without --cluster-use-empty-masters.",
+        "rebalance 让各主节点的槽数均衡，但没有槽的主节点要加 --cluster-use-empty-masters 才会分到。"
     );
     "--cluster add-node" => "10-add-node", localized(
-        "add-node introduces an empty, running node. It gets no slots until you reshard.",
-        "add-node 把一个正在运行的空节点加入集群。重新分片之后它才有槽。"
+        "A new node gets no slots until you reshard.",
+        "新节点要等重新分片之后才有槽。"
     );
     "--cluster del-node" => "10-add-node", localized(
-        "del-node makes all nodes forget one. That node must have no slots.",
+        "del-node makes all nodes forget one that has no slots.",
         "del-node 让所有节点忘掉一个节点，这个节点不能还有槽。"
     );
     "--cluster create" => "04-create", localized(
@@ -394,7 +394,7 @@ const SETTINGS: &[Meaning] = meanings! {
         "主节点沉默超过 down-after-milliseconds 时，哨兵就认为它下线。"
     );
     "quorum" => "15-quorum", localized(
-        "The quorum is how many sentinels must find the master down. A leader still needs a majority.",
+        "The quorum is how many sentinels must find the master down, but a leader still needs a majority.",
         "quorum 是认定主节点下线所需的哨兵数；选出领头哨兵仍然需要多数票。"
     );
     "failover-timeout" => "13-sentinel", localized(
@@ -430,8 +430,8 @@ const SETTINGS: &[Meaning] = meanings! {
         "在 min-replicas-max-lag 秒内有响应的从节点不够时，主节点拒绝写入。"
     );
     "replica-priority|slave-priority" => "13-sentinel", localized(
-        "Sentinels promote the replica with the lowest priority number, but never 0. A cluster ignores it.",
-        "哨兵优先提升优先级数值最小的从节点，0 表示永不提升。集群不看这个值。"
+        "Sentinels promote the replica with the lowest priority above 0, and a cluster ignores it.",
+        "哨兵优先提升优先级数值最小的从节点（0 除外），集群不看这个值。"
     );
     "replica-read-only|slave-read-only", localized(
         "A replica that is not read-only takes writes which its master never sees.",
@@ -450,8 +450,8 @@ const SETTINGS: &[Meaning] = meanings! {
         "数据量超过 maxmemory 时，主节点拒绝写入，除非淘汰策略允许它删除键。"
     );
     "requirepass|masterauth", localized(
-        "A password affects only new connections. A replica takes its master's from masterauth.",
-        "密码只影响新的连接。从节点用 masterauth 里的密码连接主节点。"
+        "A password affects only new connections, for which a replica needs masterauth.",
+        "密码只影响新的连接，从节点要用 masterauth 里的密码连接主节点。"
     );
     "repl-backlog-size", localized(
         "A replica that has missed more than the backlog holds needs a full synchronisation.",

@@ -1,14 +1,11 @@
 //! What the death of a master would do: a sentence, and a mark on each master.
 
-use std::collections::BTreeSet;
-
 use crate::base::{Bilingual, Dur, Id, tr};
 use crate::player::panels::Ink;
 use crate::player::protection::Prospect;
 use crate::player::stage::{Phrase, Scene, Span};
 use crate::rerun::readiness::Readiness;
 use crate::service::Cause;
-use crate::trace::HostId;
 
 impl Scene<'_> {
     pub(in crate::player::stage) fn protection_mark(&self, node: usize) -> Option<Phrase> {
@@ -52,31 +49,20 @@ impl Scene<'_> {
         }
     }
 
-    /// Names the harm that the death of a master would do, or else the time of a failover.
+    /// Names the worst harm that the death of a master would do, or else the time of a failover.
     pub(super) fn explain_protection(&self) -> Option<Span> {
-        let ProtectionSurvey { unreplaceable, first_lagging, longest_failover } =
-            ProtectionSurvey::of(self.prospects);
-        let mut warnings = Vec::new();
-        if let Some((first, others)) = unreplaceable.split_first() {
-            warnings.push(self.explain_lack_of_protection(first));
-            let others = BTreeSet::from_iter(others.iter().map(|it| it.master));
-            if !others.is_empty() {
-                let others = self.with_verb(&others, "is", "are");
-                warnings.push(tr!(self.lang, "{others} no better off.", "{others} 也一样。"));
-            }
-        }
-        if let Some(master) = first_lagging {
-            warnings.push(tr!(
+        let worst = self.worst_prospect()?;
+        let warning = match worst.readiness {
+            Readiness::Ready { downtime } => return Some(self.explain_readiness(downtime)),
+            Readiness::LosesData { .. } => tr!(
                 self.lang,
                 "If {} died now, a replica would take over without the latest writes.",
                 "如果 {} 现在宕机，接替它的从节点会缺少最近的写入。",
-                self.name(master.index())
-            ));
-        }
-        if warnings.is_empty() {
-            return longest_failover.map(|downtime| self.explain_readiness(downtime));
-        }
-        Some(Span::new(warnings.join(&tr!(self.lang, " ", "")), Ink::Warn))
+                self.name(worst.master.index())
+            ),
+            Readiness::NoRecovery => self.explain_lack_of_protection(worst),
+        };
+        Some(Span::new(warning, Ink::Warn))
     }
 
     fn explain_readiness(&self, downtime: Dur) -> Span {
@@ -152,30 +138,4 @@ impl Deadlock<'_> {
 
 fn is_at_risk(prospect: &Prospect) -> bool {
     !matches!(prospect.readiness, Readiness::Ready { .. })
-}
-
-/// The prospects of all masters, by their readiness.
-#[derive(Default)]
-struct ProtectionSurvey<'a> {
-    unreplaceable: Vec<&'a Prospect>,
-    first_lagging: Option<HostId>,
-    longest_failover: Option<Dur>,
-}
-
-impl ProtectionSurvey<'_> {
-    fn of(prospects: &[Prospect]) -> ProtectionSurvey<'_> {
-        let mut survey = ProtectionSurvey::default();
-        for prospect in prospects {
-            match prospect.readiness {
-                Readiness::Ready { downtime } => {
-                    survey.longest_failover = survey.longest_failover.max(Some(downtime));
-                }
-                Readiness::LosesData { .. } => {
-                    survey.first_lagging.get_or_insert(prospect.master);
-                }
-                Readiness::NoRecovery => survey.unreplaceable.push(prospect),
-            }
-        }
-        survey
-    }
 }

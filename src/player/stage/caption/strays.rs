@@ -6,7 +6,7 @@ use crate::base::{Id, tr};
 use crate::player::stage::Scene;
 use crate::trace::HostId;
 
-/// Why a master is not used, in the order of the sentences.
+/// Why a master is not used. A caption names only the first kind.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum StrayKind {
     KnowsNobody,
@@ -15,13 +15,13 @@ enum StrayKind {
 }
 
 impl Scene<'_> {
-    /// Returns sentences about the running masters that the deployment does not use.
-    pub(super) fn stray_masters(&self) -> Vec<String> {
+    /// Returns a sentence about the running masters that the deployment does not use.
+    pub(super) fn stray_masters(&self) -> Option<String> {
         let mut strays: BTreeMap<StrayKind, BTreeSet<HostId>> = BTreeMap::new();
         for node in self.world.node_hosts().filter(|node| self.is_stray(node.index())) {
             strays.entry(self.stray_kind(node)).or_default().insert(node);
         }
-        strays.iter().map(|(&kind, masters)| self.describe_strays(kind, masters)).collect()
+        strays.first_key_value().map(|(&kind, masters)| self.describe_strays(kind, masters))
     }
 
     fn stray_kind(&self, master: HostId) -> StrayKind {
@@ -38,7 +38,7 @@ impl Scene<'_> {
         match kind {
             StrayKind::KnowsNobody => tr!(
                 self.lang,
-                "{} no other node. Joining takes CLUSTER MEET or redis-cli --cluster add-node.",
+                "{} no other node, and joining takes CLUSTER MEET or redis-cli --cluster add-node.",
                 "{} 不认识其他节点，要加入集群需要 CLUSTER MEET 或 redis-cli --cluster add-node。",
                 self.with_verb(masters, "knows", "know")
             ),

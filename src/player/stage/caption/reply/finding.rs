@@ -13,12 +13,12 @@ use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::world::World;
 
-/// The prefixes with which redis-cli marks a complaint, the most serious first.
+/// The prefixes with which redis-cli marks a complaint.
 const COMPLAINT_MARKS: [&str; 3] = ["[ERR] ", "[WARNING] ", "*** "];
 
 pub(super) enum ReplyOutcome<'a> {
     ToolAtWork,
-    ToolComplaint(&'a str),
+    ToolComplaint,
     AtNode { node: usize, findings: Vec<ReplyFinding<'a>> },
 }
 
@@ -35,10 +35,7 @@ pub(super) enum ReplyFinding<'a> {
         one: Bytes,
         other: Bytes,
     },
-    Rejected {
-        role: NodeRole,
-        reason: Option<&'a str>,
-    },
+    Rejected(NodeRole),
     AcceptableTo(BTreeSet<HostId>),
     Queued,
     /// It has run a command without keys, which has this summary in the help.
@@ -122,8 +119,7 @@ impl Scene<'_> {
             return vec![ReplyFinding::DifferentSlots { one: one.clone(), other: other.clone() }];
         }
         let role = self.role_in(&snapshot.before, node);
-        let mut findings =
-            vec![ReplyFinding::Rejected { role, reason: error.strip_prefix("ERR ") }];
+        let mut findings = vec![ReplyFinding::Rejected(role)];
         if let Some(takers) = snapshot.takers(reply.words())
             && !takers.is_empty()
             && !takers.contains(&host)
@@ -188,15 +184,9 @@ fn tool_outcome(exchange: &CommandExchange) -> Option<ReplyOutcome<'_>> {
     if exchange.status == CommandStatus::Pending {
         return Some(ReplyOutcome::ToolAtWork);
     }
-    for mark in COMPLAINT_MARKS {
-        if let Some(line) = exchange.reply.iter().find(|line| line.starts_with(mark)) {
-            return Some(ReplyOutcome::ToolComplaint(line));
-        }
-    }
-    if exchange.status == CommandStatus::Done {
-        return None;
-    }
-    exchange.reply.last().map(|line| ReplyOutcome::ToolComplaint(line))
+    let is_complaint = |line: &str| COMPLAINT_MARKS.iter().any(|mark| line.starts_with(mark));
+    let has_complaint = exchange.reply.iter().any(|line| is_complaint(line));
+    (has_complaint || exchange.status != CommandStatus::Done).then_some(ReplyOutcome::ToolComplaint)
 }
 
 /// How the value that a read has found compares with the learner's latest write.

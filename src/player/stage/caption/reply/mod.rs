@@ -60,15 +60,19 @@ impl Reply<'_> {
         last.or_else(|| self.exchange.reply.first()?.strip_prefix("(error) "))
     }
 
-    /// Returns the meaning of the error, of the setting that the command names, or of the command.
+    pub fn was_refused(&self) -> bool {
+        matches!(self.exchange.status, CommandStatus::Failed | CommandStatus::Refused)
+    }
+
+    /// Returns the meaning of the error or, unless it was refused, of the command.
     pub fn meaning(&self) -> Option<&'static Meaning> {
-        if self.exchange.status == CommandStatus::Refused {
-            return None;
-        }
-        let of_error = self.error().and_then(|error| phrasebook::error(error_code(error)));
-        of_error
-            .or_else(|| phrasebook::setting(self.setting_name()?))
-            .or_else(|| phrasebook::command(self.words(), self.exchange.status))
+        if self.was_refused() { phrasebook::error(error_code(self.error()?)) } else { self.topic() }
+    }
+
+    /// Looks up the setting that the command names, or else the command.
+    fn topic(&self) -> Option<&'static Meaning> {
+        let setting = self.setting_name().and_then(phrasebook::setting);
+        setting.or_else(|| phrasebook::command(self.words(), self.exchange.status))
     }
 
     /// Returns the help for a command that the phrasebook lacks.
@@ -88,7 +92,7 @@ impl Reply<'_> {
     }
 
     pub fn lesson(&self, is_cluster: bool) -> Option<&'static str> {
-        match self.meaning().and_then(|meaning| meaning.lesson) {
+        match self.meaning().or(self.topic()).and_then(|meaning| meaning.lesson) {
             None if is_cluster => self.lesson_on_key(),
             lesson => lesson,
         }

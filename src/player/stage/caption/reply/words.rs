@@ -3,15 +3,10 @@
 use super::Reply;
 use super::finding::{ReadValue, RedirectReason, ReplyFinding, ReplyOutcome};
 use crate::base::tr;
-use crate::files::printable;
 use crate::player::last_action::LastAction;
 use crate::player::stage::Scene;
-use crate::player::stage::caption::change::NodeRole;
-use crate::player::stage::labels::{key_name, shortened};
+use crate::player::stage::labels::key_name;
 use crate::slot::{hash_tag, key_slot};
-
-/// The characters of an error that a caption quotes.
-const MAX_QUOTE: usize = 100;
 
 impl Scene<'_> {
     /// Says what has come of a command in this run. Its general meaning is not included.
@@ -25,15 +20,11 @@ impl Scene<'_> {
             ReplyOutcome::ToolAtWork => {
                 vec![tr!(self.lang, "redis-cli is still at work.", "redis-cli 还在执行。")]
             }
-            ReplyOutcome::ToolComplaint(line) => {
-                let complaint =
-                    printable(line.trim_start_matches("*** ").trim_end_matches(['.', '!']));
-                vec![tr!(
-                    self.lang,
-                    "redis-cli reports: {complaint}.",
-                    "redis-cli 报告：{complaint}。"
-                )]
-            }
+            ReplyOutcome::ToolComplaint => vec![tr!(
+                self.lang,
+                "redis-cli reports a problem in its output.",
+                "redis-cli 发现了问题，详见它的输出。"
+            )],
             ReplyOutcome::AtNode { node, findings } => {
                 findings.into_iter().map(|it| self.describe_finding(it, self.name(node))).collect()
             }
@@ -58,14 +49,21 @@ impl Scene<'_> {
             ReplyFinding::DifferentSlots { one, other } => {
                 self.describe_different_slots(&one, &other, name)
             }
-            ReplyFinding::Rejected { role, reason } => self.describe_rejection(name, role, reason),
+            ReplyFinding::Rejected(role) => {
+                let role = self.describe_role(role);
+                tr!(
+                    self.lang,
+                    "{name}, {role}, has refused the command.",
+                    "{name} 是{role}，它拒绝了这条命令。"
+                )
+            }
             ReplyFinding::AcceptableTo(takers) => {
                 let takers = self.listed(&takers);
                 tr!(self.lang, "{takers} would have accepted it.", "发给 {takers} 则可以执行。")
             }
             ReplyFinding::Queued => tr!(
                 self.lang,
-                "{name} has only queued the command. EXEC will run it.",
+                "{name} has only queued the command, until EXEC.",
                 "{name} 只是把命令排入队列，EXEC 时才会执行。"
             ),
             ReplyFinding::RanLocally(summary) => tr!(
@@ -126,16 +124,15 @@ impl Scene<'_> {
         match why {
             RedirectReason::SlotIsMoving => tr!(
                 self.lang,
-                "{place}, which is moving to {to}. {from} does not have the key, so it replied \
-                 ASK.",
-                "{place}，这个槽正在迁往 {to}。{from} 上没有这个键，所以返回 ASK。"
+                "{place}, which is moving to {to}, and {from} replied ASK because it lacks the \
+                 key.",
+                "{place}，这个槽正在迁往 {to}，而 {from} 上没有这个键，所以返回 ASK。"
             ),
             RedirectReason::IsReplicaOfOwner => tr!(
                 self.lang,
-                "{place}. {from} replied MOVED and named its master {to}: a replica takes no \
-                 writes, and reads only after READONLY.",
-                "{place}。{from} 返回 MOVED，指向它的主节点 {to}：从节点不接受写入，READONLY \
-                 之后才提供读取。"
+                "{place}, and the replica {from} replied MOVED, because it serves only reads \
+                 after READONLY.",
+                "{place}，从节点 {from} 只在 READONLY 之后提供读取，所以返回 MOVED。"
             ),
             RedirectReason::OtherOwner => tr!(
                 self.lang,
@@ -153,23 +150,6 @@ impl Scene<'_> {
             "{one} is in slot {slot} and {other} in slot {other_slot}, so {name} has refused.",
             "{one} 在槽 {slot}，{other} 在槽 {other_slot}，所以 {name} 拒绝执行。"
         )
-    }
-
-    fn describe_rejection(&self, name: &str, role: NodeRole, reason: Option<&str>) -> String {
-        let role = self.describe_role(role);
-        match reason {
-            Some(reason) => tr!(
-                self.lang,
-                "{name}, {role}, has refused the command: “{}”.",
-                "{name} 是{role}，它拒绝了这条命令：“{}”。",
-                shortened(&printable(reason.trim_end_matches(['.', ' '])), MAX_QUOTE)
-            ),
-            None => tr!(
-                self.lang,
-                "{name}, {role}, has refused the command.",
-                "{name} 是{role}，它拒绝了这条命令。"
-            ),
-        }
     }
 
     fn describe_read(&self, key: &[u8], value: ReadValue, node: &str) -> String {
