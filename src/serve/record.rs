@@ -192,4 +192,26 @@ mod tests {
         assert_eq!(again.trace.events, live.trace.events);
         assert_eq!(again.trace.digest, live.trace.digest);
     }
+
+    #[test]
+    fn a_cut_of_the_scenario_hits_the_same_hosts_when_served_and_when_saved() {
+        for cut in ["from = 'n1'", "from = 'n1', one-way = true", "from = 'n1', to = 'n2'"] {
+            let text = format!(
+                "title = 't'\nreplication.replicas = 1\nclient = [{{ kind = 'app' }}]\n\
+                 step = [{{ at = '1s', do.cut = {{ {cut} }}, for = '5s' }}]"
+            );
+            let plan = parse("t", &text, Path::new("")).expect("a scenario").plan;
+            let source = Source { name: "t".into(), shown: "t".into(), text, dir: PathBuf::new() };
+            let mut served = super::super::with_outside(Plan::clone(&plan));
+            super::super::extend_network_faults(&mut served, &source);
+
+            let mut record = Record::new(OUTSIDE);
+            record.add(Dur::secs(2), &[(0, ClientAction::Send(request(&["PING"])))]);
+            let folder = tempfile::tempdir().expect("a folder");
+            let file = folder.path().join("saved.toml");
+            record.save(&source, Directives::Known, 1, Dur::secs(8), &file).expect("it is saved");
+            let saved = crate::scenario::load(&file).expect("a scenario").plan;
+            assert_eq!(format!("{:?}", saved.steps), format!("{:?}", served.steps));
+        }
+    }
 }

@@ -126,7 +126,7 @@ impl Scene<'_> {
             .or(short)
     }
 
-    /// Adds the election that a node holds, its epoch where that matters, or its timeout.
+    /// Adds the election that a node holds, its epoch where that matters, or a master's timer.
     fn add_mechanism(&self, actor: &mut Actor) {
         let node = actor.host;
         // Only an election displaces a highlighted first line.
@@ -135,7 +135,10 @@ impl Scene<'_> {
             actor.lines.insert(0, self.candidacy_line(candidacy));
         } else if self.is_decided_by_epoch(node) {
             self.insert_epoch(actor, if has_highlight { 1 } else { 0 });
-        } else if !has_highlight && let Some((line, timer)) = self.ping_timer(node) {
+        } else if !has_highlight
+            && self.is_master(node)
+            && let Some((line, timer)) = self.ping_timer(node)
+        {
             actor.lines.insert(0, line);
             actor.timer = Some(timer);
         }

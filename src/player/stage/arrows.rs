@@ -1,6 +1,7 @@
 //! Links and messages between hosts.
 
 use super::packet::packet_arrow;
+use super::subject::Subject;
 use super::timers::{fill, is_worrying};
 use super::{Arrow, ArrowKind, Cue, FULL_LENGTH, Scene, map::MovingSlot, pace::MAX_FLIGHT};
 use crate::base::{Dur, Id, tr};
@@ -36,7 +37,7 @@ impl VoteFlight {
 
 impl Scene<'_> {
     /// Returns all arrows. Between two hosts, a cut or a message hides the plain link.
-    pub(super) fn arrows(&self, cue: &Cue) -> Vec<Arrow> {
+    pub(super) fn arrows(&self, cue: &Cue, subject: &Subject) -> Vec<Arrow> {
         let mut arrows = self.replication_arrows();
         for cut in self.cut_arrows() {
             let ends = [cut.from, cut.to];
@@ -46,12 +47,17 @@ impl Scene<'_> {
         if self.vote_in_progress().is_none() {
             arrows.extend(self.command_arrows());
         }
+        if subject.transcript.is_empty() && !cue.has(&Pointer::LastWrite) {
+            arrows.retain(|arrow| arrow.from != self.operator());
+        }
         for MovingSlot { slot, from, to } in self.moving_slots() {
             let label = tr!(self.lang, "slot {slot}", "槽 {slot}");
             arrows.push(message(from, to, label, Ink::Accent));
         }
-        arrows.extend(self.cluster_messages(cue));
-        arrows.extend(self.sentinel_messages(cue));
+        if cue.pointers.is_empty() || cue.pointers.iter().any(is_about_messages) {
+            arrows.extend(self.cluster_messages(cue));
+            arrows.extend(self.sentinel_messages(cue));
+        }
         for arrow in self.picked_arrow(cue).into_iter().chain(self.pointed_pings(cue, &arrows)) {
             arrows.retain(|other| !other.leads(arrow.from, arrow.to));
             arrows.push(arrow);
@@ -154,16 +160,14 @@ impl Scene<'_> {
         if !arrows.is_empty() || self.vote_in_progress().is_some() {
             return arrows;
         }
-        if !cue.pointers.is_empty()
-            && !cue.pointers.iter().any(|it| matches!(it, Pointer::Majority | Pointer::Arrow(..)))
+
+        arrows = self.claim_arrows();
+        if arrows.is_empty()
+            && let Some(suspicion) = self.suspicion(cue)
         {
-            return self.discovery_arrows(cue);
-        }
-        if let Some(suspicion) = self.suspicion(cue) {
             arrows = self.report_arrows(&suspicion);
             arrows.extend(self.fail_arrows(&suspicion));
         }
-        arrows.extend(self.claim_arrows());
         if arrows.is_empty() { self.discovery_arrows(cue) } else { arrows }
     }
 
@@ -261,11 +265,15 @@ impl Scene<'_> {
     }
 }
 
+fn is_about_messages(pointer: &Pointer) -> bool {
+    matches!(pointer, Pointer::Arrow(..) | Pointer::Gossip(_) | Pointer::Hello | Pointer::Majority)
+}
+
 /// Messages that the text points at displace the others. Any message between nodes, and the
 /// heartbeat, displaces the plain links to replicas, which their boxes tell anyway.
 fn keep_to_the_subject(arrows: &mut Vec<Arrow>, cue: &Cue, nodes: usize) {
-    let is_about_messages = cue.heartbeat().is_some() || arrows.iter().any(|arrow| arrow.lit);
-    arrows.retain(|it| it.lit || it.kind != ArrowKind::Message || !is_about_messages);
+    let has_subject = cue.heartbeat().is_some() || arrows.iter().any(|arrow| arrow.lit);
+    arrows.retain(|it| it.lit || it.kind != ArrowKind::Message || !has_subject);
     let has_messages = arrows.iter().any(|it| it.kind == ArrowKind::Message && it.from < nodes);
     if has_messages || cue.heartbeat().is_some() {
         arrows.retain(|it| it.lit || it.kind != ArrowKind::Replication || !it.label.is_empty());

@@ -89,8 +89,8 @@ impl Scene<'_> {
         let quotation = tr!(self.lang, "{observer}: “{words}”", "{observer}：“{words}”");
         let legend = tr!(
             self.lang,
-            "The picture shows what {observer} believes. Where it is wrong, ≠ marks the truth.",
-            "画面是 {observer} 眼中的样子。它弄错的地方，用 ≠ 标出实际情况。"
+            "The picture shows what {observer} believes, and ≠ marks the truth where it is wrong.",
+            "画面是 {observer} 眼中的样子，它弄错的地方用 ≠ 标出实际情况。"
         );
         vec![Span::new(quotation, Ink::Accent), Span::new(legend, Ink::Text)]
     }

@@ -59,8 +59,7 @@ impl Scene<'_> {
         });
         let discovery = match pointed {
             Some(node) => self.discoveries_since(SimTime::ZERO).find(|it| it.hearer == node),
-            None if cue.pointers.is_empty() => self.recent_discovery(),
-            None => None,
+            None => self.recent_discovery(),
         };
         let Some(GossipDiscovery { at, hearer, teller, newcomer }) = discovery else {
             return Vec::new();

@@ -39,7 +39,9 @@ impl Scene<'_> {
             figures.extend(self.write_figure());
         }
         let is_bare = is_open && figures.is_empty() && transcript.is_empty();
-        let is_idle = is_bare && !cue.is_lesson && self.situation().is_calm();
+        let is_idle = is_bare
+            && !cue.is_lesson
+            && matches!(self.situation(), Situation::Healthy | Situation::Weakened);
         let shows_links = is_idle || cue.packet.is_some() || cue.eyes.is_some();
         let links_of = match cue.heartbeat() {
             Some(name) => self.host_named(name),
@@ -78,15 +80,17 @@ impl Scene<'_> {
                 | Situation::Failed(_)
                 | Situation::Voting { .. }
                 | Situation::Promoting { .. }
+                | Situation::Won { .. }
                 | Situation::NoMajority { .. }
         );
         if is_counting && let Some(meters) = self.meters(cue) {
             return Some(meters);
         }
-        if self.is_write_lost() {
+
+        let beliefs = self.beliefs_figure(cue);
+        if beliefs.is_none() && !self.is_down() && self.is_write_lost() {
             return self.write_figure();
         }
-        let beliefs = self.beliefs_figure(cue);
         if beliefs.is_some() || self.situation() != Situation::Weakened {
             return beliefs;
         }

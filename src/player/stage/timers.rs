@@ -66,7 +66,7 @@ impl Scene<'_> {
     /// The bar shows the same time as the text, and is full at the timeout.
     fn timer_row(&self, node: usize, peer: usize, silence: &Silence, cue: &Cue) -> FigureRow {
         let (passed, ink) = match self.shown_silence(node, peer, cue) {
-            Some(shown) if !is_worrying(silence) => (shown, Ink::Good),
+            Some(shown) if !is_worrying(silence) && self.is_responsive(peer) => (shown, Ink::Good),
             _ => (silence.passed, Ink::Warn),
         };
         let time = format_clock(passed.0 as i64);

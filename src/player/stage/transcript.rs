@@ -16,6 +16,10 @@ const MAX_EXCHANGES: usize = 12;
 const MAX_LINES: usize = 300;
 /// How long the reply to a step of the scenario is news.
 const FRESH_FOR: Dur = Dur::secs(2);
+/// How long a short reply to the user keeps the stage from an ongoing trouble.
+const SHORT_REPLY_SHOWN: Dur = Dur::secs(8);
+/// Commands that are closer together are shown together.
+const TOGETHER_WITHIN: Dur = Dur::secs(1);
 /// `redis-cli --cluster` begins the line of an error with this.
 const REDIS_CLI_ERROR: &str = "[ERR]";
 /// The beginnings of the commands whose replies alternate between names and values.
@@ -65,11 +69,14 @@ impl Scene<'_> {
         let is_pointed_at = cue.pointers.iter().any(|it| matches!(it, Pointer::Reply(_)));
         let is_fresh = latest.status == CommandStatus::Pending || latest.at >= self.ago(FRESH_FOR);
         let is_news = !has_figure && (is_fresh || cue.has_history);
-        if !is_pointed_at && !latest.by_user && !is_news {
+        let is_read = latest.reply.len() == 1 && latest.at < self.ago(SHORT_REPLY_SHOWN);
+        let is_awaited =
+            latest.by_user && (!is_read || cue.is_lesson || self.situation().is_calm());
+        if !is_pointed_at && !is_awaited && !is_news {
             return Vec::new();
         }
         let latest = latest.at;
-        all.retain(|it| is_telling(it) && (cue.has_history || it.at + FRESH_FOR > latest));
+        all.retain(|it| is_telling(it) && (cue.has_history || it.at + TOGETHER_WITHIN > latest));
         all
     }
 }
@@ -89,7 +96,7 @@ fn show_exchange(exchange: &CommandExchange) -> ShownExchange {
 fn as_fields(exchange: &CommandExchange) -> Option<Vec<Arc<str>>> {
     let request = exchange.request.as_ref()?.join(" ").to_uppercase();
     let has_fields = WITH_FIELDS.iter().any(|command| request.starts_with(command));
-    if !has_fields || !exchange.by_user || exchange.status != CommandStatus::Done {
+    if !has_fields || !exchange.by_user || exchange.reply.len() <= 2 {
         return None;
     }
     let (pairs, []) = exchange.reply.as_chunks::<2>() else { return None };

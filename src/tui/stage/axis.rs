@@ -42,8 +42,9 @@ impl AxisRows {
         }
     }
 
-    /// Adds further rows as far as the height allows, the most useful first.
-    pub fn within(axis: &TimeAxis, width: u16, height: u16) -> AxisRows {
+    /// Adds further rows as far as the height allows, the most useful first. Beside another
+    /// subject, the labels get no rows unless the text points at them.
+    pub fn within(axis: &TimeAxis, width: u16, height: u16, is_aside: bool) -> AxisRows {
         let mut rows = AxisRows::least(axis);
         if axis.is_hidden || rows.total() > height {
             return AxisRows::default();
@@ -52,8 +53,10 @@ impl AxisRows {
         let scale = AxisScale::new(axis, area);
         let extents = axis.lane.as_ref().map_or(Vec::new(), |lane| scale.extents(lane));
         let label_rows = (0..2).find(|&rows| labels::arrange(&extents, rows, 0, area).is_some());
-        let label_rows = label_rows.unwrap_or(2);
-        let has_crowded_marks = axis.marks.iter().any(|mark| !scale.has_room_for(mark));
+        let is_plain = is_aside && rows.labels == 0;
+        let label_rows = if is_plain { 0 } else { label_rows.unwrap_or(2) };
+        let has_crowded_marks =
+            !is_plain && axis.marks.iter().any(|mark| !scale.has_room_for(mark));
         if rows.total() < height {
             rows.labels = rows.labels.max(label_rows.min(1));
         }

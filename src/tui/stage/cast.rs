@@ -135,13 +135,18 @@ impl Cast {
 
         let has_sentinels = !stage.sentinels.is_empty();
         let gap_y = if has_sentinels { servers_end } else { top.bottom() };
-        let gap = Rect { y: gap_y, height: size.gap, ..room };
+        let is_single_row = !has_sentinels && servers_end == top.bottom();
+        let gap = Rect {
+            y: gap_y,
+            height: if is_single_row { size.gap.div_ceil(2) } else { size.gap },
+            ..room
+        };
         let sentinel_row = Rect { y: gap.bottom(), height: size.sentinel(), ..room };
         let sentinels = in_a_row(&Vec::from_iter(&stage.sentinels), sentinel_row, GUTTER)?;
 
         let bottom = if has_sentinels {
             sentinel_row.bottom()
-        } else if servers_end == top.bottom() && heads.len() > 1 {
+        } else if is_single_row && heads.len() > 1 {
             // The lines between the nodes of a single row hang below it.
             gap.bottom()
         } else {

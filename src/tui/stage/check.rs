@@ -1,5 +1,6 @@
 //! Checks a rendered screen against what a lesson points at.
 
+use ratatui::layout::Position;
 use ratatui::{buffer::Buffer, layout::Rect};
 
 use super::actor::has_footer;
@@ -59,7 +60,7 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
 #[derive(Default)]
 pub(crate) struct Arrangement {
     groups: Vec<Vec<usize>>,
-    places: Vec<Option<Rect>>,
+    places: Vec<Option<Position>>,
 }
 
 /// Returns how a screen departs from a calm picture. `last` is updated from screen to screen.
@@ -86,7 +87,8 @@ pub(crate) fn clutter(m: &Model, screen: &Buffer, last: &mut Arrangement) -> Vec
     {
         found.push(tr!("the failover has no timeline", "故障转移没有时间线"));
     }
-    let places = Vec::from_iter((0..m.nodes()).map(|node| cast.area_of(node)));
+    let places =
+        Vec::from_iter((0..m.nodes()).map(|node| cast.area_of(node).map(Rect::as_position)));
     let groups = m.scene().shards_and_sides();
     if groups == last.groups && !last.places.is_empty() && places != last.places {
         found.push(tr!("the nodes have moved", "节点的位置变了"));

@@ -58,20 +58,20 @@ impl StageLayout {
 
         // Only a long card, advice, or a lesson that points at too much takes rows from the hosts.
         let notes = StageNotes::new(m, stage, width);
-        let timeline_min = axis::AxisRows::least(&stage.timeline).total();
+
         let needs_timeline = stage.timeline.is_pointed_at() || !m.has_card_below();
-        let needed = notes.least_rows() + if needs_timeline { timeline_min } else { 0 };
-        let latest_end = guide.y.saturating_sub(needed);
+        let timeline_min =
+            if needs_timeline { axis::AxisRows::least(&stage.timeline).total() } else { 0 };
+        let latest_end = guide.y.saturating_sub(notes.lit_rows() + timeline_min);
         let cast = Cast::place(m, stage, rows(top, latest_end.min(cast_end(m))));
         let below = rows(cast.area.bottom(), guide.y);
 
         let is_covered = notes.needs_screen(below.height.saturating_sub(timeline_min));
-        let for_notes = notes
-            .wanted_rows()
-            .min(below.height.saturating_sub(timeline_min))
-            .max(notes.least_rows());
+        let for_notes = notes.wanted_rows().min(below.height.saturating_sub(timeline_min));
         let for_timeline = if is_covered { 0 } else { below.height.saturating_sub(for_notes) };
-        let timeline_rows = axis::AxisRows::within(&stage.timeline, width, for_timeline);
+        let has_other_subject = for_notes > 0 || stage.timeline.writes.is_some();
+        let is_aside = m.has_card_below() && gap == 0 && has_other_subject;
+        let timeline_rows = axis::AxisRows::within(&stage.timeline, width, for_timeline, is_aside);
         let spare = for_timeline - timeline_rows.total();
         let timeline = Rect { y: below.y + spare.min(1), height: timeline_rows.total(), ..below };
         let air = u16::from(spare > 1 && timeline.height > 0);

@@ -44,9 +44,11 @@ pub(super) fn link_between(cast: &Cast, a: usize, b: usize) -> Option<Wire> {
     Wire::between(cast, a, b).filter(|_| has_room)
 }
 
-/// Draws the lines and the packets on cells that nothing else needs.
+/// Draws the lines and the packets on cells that nothing else needs. In the smallest gap the lines
+/// run together, so they appear there only if the text points at them.
 pub(super) fn draw(stage: &StageFrame, cast: &Cast, board: &Board, canvas: &mut StageCanvas<'_>) {
-    let wires = stage.mesh.iter().filter_map(|link| link_between(cast, link.a, link.b));
+    let links = stage.mesh.iter().filter(|link| link.lit || cast.gap().height > ROWS_FOR_LINES);
+    let wires = links.filter_map(|link| link_between(cast, link.a, link.b));
     let ink = if stage.mesh.iter().any(|link| link.lit) { Ink::Voice } else { Ink::Faint };
     for (at, pattern) in patterns(wires.flat_map(|wire| wire.dots(1)), board) {
         canvas.sign(at.x, at.y, pattern, ink);

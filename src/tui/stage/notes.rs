@@ -23,10 +23,10 @@ impl<'a> StageNotes<'a> {
         }
     }
 
-    /// Returns the rows of what the lesson points at, and one for the user's command.
-    pub fn least_rows(&self) -> u16 {
+    /// Returns the rows of what the lesson points at.
+    pub fn lit_rows(&self) -> u16 {
         let figures = self.figures.iter().filter(|line| line.lit).count();
-        (figures + self.format.min_rows(self.exchanges).max(self.has_asked().into())) as u16
+        (figures + self.format.min_rows(self.exchanges)) as u16
     }
 
     /// Returns the rows of the figures, and of the latest command with its whole reply.
@@ -36,7 +36,7 @@ impl<'a> StageNotes<'a> {
 
     /// Whether the user reads more in the console than fits into these rows.
     pub fn needs_screen(&self, rows: u16) -> bool {
-        let is_long = self.format.latest_rows(self.exchanges) > 1 && self.wanted_rows() > rows;
+        let is_long = self.wanted_rows() > rows;
         self.is_console() && (self.model.scroll > 0 || self.has_asked() && is_long)
     }
 
