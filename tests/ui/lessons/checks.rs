@@ -39,6 +39,37 @@ fn every_lesson_is_complete_and_shows_what_it_points_at() {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
+/// The subject is drawn whole, with at most one other figure. Each node shows its role, and moves
+/// only if the members of a shard or the sides of a partition change.
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn every_stop_has_one_subject_and_nodes_in_fixed_places() {
+    let walk = |(number, lang): (usize, &str)| {
+        let walked =
+            lessons(&[&number.to_string(), "--screens", "--size", "80x24", "--lang", lang]);
+        let screens = Vec::from_iter(walked.out.split("==== "));
+        assert!(screens.len() > 10, "{}", walked.text());
+        String::from_iter(
+            screens.into_iter().filter(|it| it.contains("\nFAIL ") || it.contains("\nNOTE ")),
+        )
+    };
+    let all =
+        Vec::from_iter((1..=library::count()).flat_map(|number| [(number, "en"), (number, "zh")]));
+    let flawed: String = all.into_par_iter().map(walk).collect();
+    assert!(flawed.is_empty(), "{flawed}");
+}
+
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn the_walk_notes_a_stop_that_points_at_too_much() {
+    let crowded = changed(&[(
+        "points = \"slots\"",
+        r#"points = ["timers n1", "disk n1", "keys", "view n1"]"#,
+    )]);
+    on_text(&crowded, &["--screens"])
+        .has(&["NOTE there are more than 2", "NOTE the nodes have moved"]);
+}
+
 #[test]
 #[ignore = "slow: .ci/run slow"]
 fn the_check_passes_a_lesson_without_flaws() {

@@ -122,7 +122,7 @@ step("the page starts by itself, and the first kill leads to a failover", async 
 
   // The timeline and both comparisons agree about the outage.
   await goToSecond(page, 60);
-  const [, outage] = /: (.*)/.exec(await text(page, "#story"));
+  const [, outage] = /: (.*)/.exec(await page.locator("#lanes .name").last().getAttribute("title"));
   await page.waitForFunction(() => tried.by.size === 7);
   await settled(page);
   assert.match(await text(page, "#branches"), new RegExp(`longest outage\\s+none\\s+${outage}`));

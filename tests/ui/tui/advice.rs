@@ -67,7 +67,7 @@ fn leads_a_cluster_without_a_majority_back_to_health() {
     user.enter("cut n4 from n1");
     user.wait(1.0);
     user.enter("kill n1 n2");
-    user.wait(7.0).sees("“advise” to rehearse remedies").enter("advise");
+    user.wait(7.0).sees("advise what to do").enter("advise");
     user.sees("Clients cannot write").sees("too few nodes agree that the master has");
     user.sees("Left alone, it does not recover").sees("Do not start n1");
     let (typed, lost) = follow_plan(&mut user);

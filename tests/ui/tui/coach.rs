@@ -10,7 +10,8 @@ fn leads_from_the_first_screen_to_a_challenge() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.sees("^G challenges 0/6").sees(":7000").ctrl('g').sees("Challenges: 0 of 6 done");
     user.press(KeyCode::Down).sees("Ask its replica.").sees_no("FAILOVER");
-    user.press(KeyCode::Enter).sees("n4> CLUSTER FAILOVER, and wait 2 s");
+    user.press(KeyCode::Enter).sees("Your goal: Replace a master").sees_no("FAILOVER");
+    user.ctrl('g').press(KeyCode::Right).sees("n4> CLUSTER FAILOVER, and wait 2 s");
     // Typing closes the list.
     user.enter("n4> cluster failover").sees_no("Challenges:");
     user.until("✓ Challenge done (1 of 6): Replace a master with no outage").sees("● n4 master");

@@ -309,7 +309,7 @@ fn a_script_and_its_fixes_run_on_the_cluster() {
     learner
         .sees("n4> CLUSTER FAILOVER")
         .sees("It prints: n4 says OK")
-        .sees("✗ Not yet: n4 is a master");
+        .sees("✗ Goal not met: n4 is a master");
     let wrong = learner.press(Enter).digit_of("cluster_size");
     learner.type_in(&wrong).read().sees("n4> CLUSTER INFO").sees("This only asks.");
     learner.press(Enter).sees(&format!("✗ {wrong}")).press(Enter).read().sees("✓ n4 is a master");
@@ -325,7 +325,7 @@ fn the_learner_chooses_the_keys_of_an_exercise() {
     learner.type_in("L");
     assert_eq!((learner.player.stage, learner.player.now()), (Stage::Exercise, Dur::secs(1)));
     learner.type_in("mset b x f y\n").sees("CROSSSLOT").press(Enter).read();
-    learner.sees("✗ Not yet: One MSET stores two keys").sees("They are in two slots.");
+    learner.sees("✗ Goal not met: One MSET stores two keys").sees("They are in two slots.");
     assert_eq!(learner.player.stage, Stage::Advice);
     learner.press(Enter).sees("enter get a hint").press(Enter).sees("Hint 1 of 1: Use a tag.");
     learner.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('r'), KeyModifiers::CONTROL))));
@@ -412,7 +412,7 @@ fn clicks_answer_and_continue() {
 
 #[test]
 fn enter_pages_through_a_long_summary() {
-    let long = format!("Start. {}End.", "Many words. ".repeat(150));
+    let long = format!("Start. {}End.", "Many words. ".repeat(100));
     let mut learner = Learner::of(&changed(&[("The summary.", &long)]));
     learner.type_in("L").go_to("Start.").sees("enter more").sees_no("End.");
     learner.press(Enter).sees("End.").press(Left).sees("Start.");

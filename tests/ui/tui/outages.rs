@@ -113,7 +113,7 @@ fn the_stage_has_the_outages_of_run() {
 #[test]
 fn a_successor_that_refuses_writes_does_not_end_the_outage() {
     let mut model = wide_player(&fixture("refuses"));
-    let caption = ["n4 is refusing writes", "NOREPLICAS", "down for 17 s", "writes down"];
+    let caption = ["n4 is refusing writes", "NOREPLICAS", "17 s…", "writes down"];
     assert_shows(&mut model, 20_000, &caption);
     assert_shows(&mut model, 21_000, &["n4 replaces n1: 18 s…"]);
     key(&mut model, KeyCode::Tab);
@@ -139,7 +139,10 @@ fn a_failover_that_will_succeed_is_never_called_stuck() {
         let mut model = wide_player(&fixture(name));
         for ms in (7_500..11_500).step_by(sweep::choose(250, 20)) {
             let screen = screen_at(&mut model, ms);
-            assert!(!screen.contains("n1 is down, and"), "{name} at {ms} ms:\n{screen}");
+            assert!(
+                !screen.contains("stuck") && !screen.contains("what to do"),
+                "{name} at {ms} ms:\n{screen}"
+            );
         }
         assert_shows(&mut model, 13_000, &["replaces n1"]);
     }
@@ -150,7 +153,7 @@ fn a_hang_and_the_kill_that_follows_are_one_silence() {
     let mut model = wide_player(&fixture("hang-then-kill"));
     assert_shows(&mut model, 10_000, &["n1 is frozen", "silence 5 s…"]);
     assert_shows(&mut model, 20_100, &["silence 15.1 s"]);
-    assert_shows(&mut model, 30_000, &["✓   5.0 s"]);
+    assert_shows(&mut model, 30_000, &["n4 replaces n1: 21.6 s"]);
 }
 
 #[test]
@@ -162,9 +165,9 @@ fn a_pause_of_writes_is_an_outage_that_ends_by_itself() {
     assert_shows(
         &mut model,
         4_000,
-        &["Writes succeeded again after 2.00 s. Until then, n2 paused writes, after"],
+        &["Writes succeeded again after 2.00 s, in which n2 paused writes, after"],
     );
-    assert_shows(&mut model, 2_500, &["n2 is holding writes back", "down for 1.50 s"]);
+    assert_shows(&mut model, 2_500, &["n2 is holding writes back", "outage 1.50 s"]);
 }
 
 #[test]

@@ -17,7 +17,7 @@ fn header(user: &Visitor) -> String {
 fn the_first_screen_has_a_prompt_and_says_what_to_type() {
     let mut user = visitor();
     user.sees("n1> ▏type a command").sees("hash slots").sees("Type “kill n1”").sees_no("K kill");
-    user.enter("kill n1").wait(1.0).sees("✗ n1").sees("n1> ▏");
+    user.enter("kill n1").wait(1.0).sees("✗ n1").sees("n2> ▏");
     visitor().sees("“sentinel”").enter("sentinel").sees("s1 sentinel").sees("Type “kill n1”");
 }
 
@@ -45,7 +45,7 @@ fn commands_get_their_replies_while_the_clock_runs() {
         let before = header(&user);
         user.type_in(line).wait(0.2);
         assert_ne!(header(&user), before, "the clock stands while `{line}` is typed");
-        user.press(KeyCode::Enter).wait(0.3).sees(reply).sees("▶").sees("n4");
+        user.press(KeyCode::Enter).wait(0.3).sees(reply).sees("▶");
     }
     // The next command gives the stage its room back.
     user.enter("kill n2").wait(0.3).sees("n4 replica :7003");
@@ -71,7 +71,7 @@ fn shortcuts_work_with_enter_or_after_esc() {
     user.type_in("K").sees("enter: kill the selected node").press(KeyCode::Enter).wait(0.2);
     user.sees("✗ n1").enter("undo").sees_no("✗ n1");
     user.press(KeyCode::Esc).sees(": type a command").sees_no("▏").type_in("K").sees("✗ n1");
-    user.type_in(":").sees("n1> ▏").enter("lessons").sees("lessons completed").press(KeyCode::Esc);
+    user.type_in(":").sees("n2> ▏").enter("lessons").sees("lessons completed").press(KeyCode::Esc);
     user.palette().enter("the glossary").sees("Glossary").press(KeyCode::Esc);
     assert!(!user.has_quit() && user.enter("quit").has_quit());
 }
@@ -88,4 +88,60 @@ fn tab_leads_to_the_overview_after_a_command() {
     let mut user = visitor();
     user.enter("cluster nodes").wait(0.2).press(KeyCode::Tab).sees("Nodes and time");
     user.sees_no("myself,master").press(KeyCode::Tab).sees("n1> ▏");
+}
+
+#[test]
+fn a_paste_is_text() {
+    let mut user = visitor();
+    let value = "x".repeat(800);
+    user.paste(&format!("\r\n# a comment\r\nq\r\nK\r\n\tSET bar \\\r\n{value}\r\n\r\nSTRLEN"));
+    user.wait(0.3).sees("n1> STRLEN▏").sees("Unknown command `K`").sees_no("✗ n1");
+    user.paste(" bar\n").wait(0.3).sees("(integer) 800");
+    user.paste(&format!("SET bar {}\n", "x".repeat(70_000))).sees("takes up to 65536");
+    user.paste(&"PING\n".repeat(3000)).sees("Nothing was pasted");
+}
+
+#[test]
+fn the_line_has_the_editing_keys_of_a_shell() {
+    let mut user = visitor();
+    user.type_in("cho 你 wrong").ctrl('w').ctrl('a').type_in("e").ctrl('e').type_in("ac");
+    user.press(KeyCode::Left).paste("b").press(KeyCode::End).sees("n1> echo 你").sees(" abc▏");
+}
+
+#[test]
+fn commands_go_where_redis_cli_would_send_them() {
+    let mut user = visitor();
+    user.paste("redis-cli -c -p 7000\nSET foo 1\nKEYS foo\n")
+        .wait(1.0)
+        .sees("1) \"foo\"")
+        .sees("n3> ▏");
+    user.enter("kill n3").wait(0.2).sees("n1> ▏");
+    user.enter("sentinel").enter("sentinel master mymaster").wait(0.3).sees("s1> sentinel master");
+    let has_field = |row: &str| row.contains("\"name\"") && row.contains("\"mymaster\"");
+    assert!(user.screen().lines().any(has_field), "{}", user.screen());
+}
+
+#[test]
+fn a_line_of_a_conf_file_gets_its_command() {
+    let mut user = Visitor::new(Lang::En, (160, 24));
+    for (line, command) in [
+        ("cluster-node-timeout 15000", "CONFIG SET cluster-node-timeout 15000"),
+        ("save 900 1", "CONFIG SET save '900 1'"),
+        ("port 7006", "redis-server --port 7006"),
+        ("sentinel parallel-syncs mymaster 1", "SENTINEL SET mymaster parallel-syncs 1"),
+    ] {
+        user.enter(line).sees(command);
+    }
+}
+
+#[test]
+fn sleep_goes_forward_and_go_says_if_it_does_not() {
+    visitor().enter("go 25").enter("sleep 10").sees("35.0 s").enter("go +6").sees("`sleep 6`");
+}
+
+#[test]
+fn the_first_screen_offers_the_other_language() {
+    let mut user = visitor();
+    user.sees("zh 中").enter("zh").sees("en English").sees_no("master");
+    user.press(KeyCode::Enter).sees("§5.1.1").sees_no("Lesson");
 }

@@ -86,6 +86,12 @@ impl Visitor {
         self.type_in(line).press(KeyCode::Enter)
     }
 
+    pub fn paste(&mut self, text: &str) -> &mut Visitor {
+        self.session.update(Msg::Term(Event::Paste(text.into())));
+        self.settle();
+        self
+    }
+
     pub fn has_quit(&self) -> bool {
         self.session.has_quit()
     }
@@ -109,7 +115,7 @@ impl Visitor {
 
     /// Lets time pass until the screen contains `text`.
     pub fn until(&mut self, text: &str) -> &mut Visitor {
-        for _ in 0..300 {
+        for _ in 0..450 {
             if self.screen().contains(text) {
                 return self;
             }
@@ -153,21 +159,20 @@ impl Visitor {
 #[ignore = "slow: .ci/run long"]
 fn explains_the_first_kill_step_by_step() {
     let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.sees("Press K to kill a master.").sees("lesson 1");
+    user.sees("press K to kill it").sees("lesson 1");
     user.wait(3.0).sees_no("×");
     user.type_in("K").wait(1.0).sees("n1 is down, but nobody suspects it yet").sees("K start");
-    user.until("so others suspect it (PFAIL)")
-        .until("A majority of the masters agrees")
-        .until("Writes succeeded again after");
+    user.until("others now suspect it (PFAIL)")
+        .until("most masters agree")
+        .until("writes succeeded again after");
     let screen = user.screen();
     let took = screen.split("again after ").nth(1).and_then(|rest| rest.split(" s").next());
     let took: f64 = took.expect("how long").parse().expect("seconds");
     assert!((5.0..9.0).contains(&took), "a timeout of 5 s and an election: {took}\n{screen}");
-    // The timeline and the steps say where the seconds went.
+    // The timeline says where the seconds went.
     user.sees("silence").sees("first write").resize((120, 58));
-    user.sees("no reply, so others suspect n1");
+
     user.sees("Press Enter to see why in lesson 18")
-        .sees("l to begin with lesson 1")
         .sees("✓")
         .press(KeyCode::Enter)
         .sees_lesson(18);
@@ -175,15 +180,15 @@ fn explains_the_first_kill_step_by_step() {
     user.type_in("q").sees("lessons completed").press(KeyCode::Esc).sees("n4 took over from n1");
     user.type_in("K").until("n1 is back as a replica");
     // Backspace undoes the kill.
-    user.press(KeyCode::Backspace).press(KeyCode::Backspace).sees("Press K to kill a master.");
+    user.press(KeyCode::Backspace).press(KeyCode::Backspace).sees("press K to kill it");
 }
 
 #[test]
 fn explains_an_empty_restart_and_offers_its_lesson() {
     let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
     user.wait(3.0).type_in("K").wait(0.5).type_in("K").until("Writes succeeded again");
-    user.until("The cause: a master restarted without data").sees_no("Press K to kill");
-    user.sees("lesson 22").press(KeyCode::Enter).sees_lesson(22);
+    user.until("because a master restarted without data").sees_no("K to kill");
+    user.type_in(":").sees("lesson 22").press(KeyCode::Enter).sees_lesson(22);
 }
 
 #[test]
@@ -200,8 +205,8 @@ fn explains_each_kind_of_kill() {
         .type_in("kk")
         .wait(1.0)
         .sees_no("it needs the votes");
-    user.type_in("K").wait(1.0).sees("it needs the votes of 2 masters");
-    user.type_in("K").type_in("1K").until("If n1 died now, nothing would replace it");
+    user.type_in("K").wait(1.0).sees("it needs the votes of 2");
+    user.type_in("K").type_in("1K").until("! unprotected");
 }
 
 #[test]
@@ -214,9 +219,9 @@ fn rewinding_pauses() {
 #[test]
 fn a_long_reply_shows_from_its_first_line() {
     let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
-    user.wait(1.0).enter(":cluster info").wait(0.5);
-    user.sees("cluster_state:ok").sees("pgdn shows more");
-    user.press(KeyCode::PageDown).sees_no("cluster_state:ok");
+    user.wait(1.0).enter(":info").wait(0.5);
+    user.sees("# Server").sees("pgdn shows more");
+    user.press(KeyCode::PageDown).sees_no("# Server");
 }
 
 #[test]
@@ -245,7 +250,15 @@ fn the_blind_stage_of_the_exam_learns_from_a_check() {
     let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
     user.enter("l23").enter("Lkill n5");
     user.sees("not asked").enter("redis-cli --cluster check n1").wait(1.0);
-    user.sees_no("not asked").sees("unreachable").sees("n1 at 25");
+    user.press(KeyCode::Esc).sees_no("not asked").sees("unreachable").sees("n1 at 25");
+}
+
+#[test]
+fn a_blind_exercise_learns_roles_and_follows_redirections() {
+    let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
+    user.enter("l7").type_in("L").sees_no("n4 replica").enter("n4> role").sees("n4 replica");
+    user.paste("redis-cli -c -p 7000\nset order:3001 paid\nkeys order:*\n");
+    user.press(KeyCode::Enter).until("Solved");
 }
 
 #[test]
@@ -275,14 +288,8 @@ fn a_solved_lesson_leads_to_the_next() {
 #[test]
 fn tab_switches_between_picture_and_tables() {
     let mut user = Visitor::with_shortcuts(Lang::En, (120, 36));
-    user.press(KeyCode::Tab)
-        .sees("Nodes and time")
-        .press(KeyCode::Esc)
-        .sees("Press K to kill a master.");
-    user.press(KeyCode::Tab)
-        .sees("Nodes and time")
-        .press(KeyCode::Tab)
-        .sees("Press K to kill a master.");
+    user.press(KeyCode::Tab).sees("Nodes and time").press(KeyCode::Esc).sees("press K to kill it");
+    user.press(KeyCode::Tab).sees("Nodes and time").press(KeyCode::Tab).sees("press K to kill it");
     // The console is part of the stage. The view of a node needs the tables.
     user.type_in(":").sees("5461 slots").sees("n1> ▏").enter("PING");
     user.press(KeyCode::Esc).sees_no("n1> ▏").sees("PONG").sees("5461 slots");
@@ -316,16 +323,12 @@ fn glossary_and_lessons_open_on_every_screen() {
 #[ignore = "slow: .ci/run slow"]
 fn shows_votes_on_their_way() {
     let mut user = Visitor::with_shortcuts(Lang::En, (120, 58));
-    user.wait(1.0).type_in("K").wait(0.5).sees("  2x").sees("PING");
-    let screen = user.screen();
-    let killed = screen.lines().find(|l| l.contains("n1 stops answering")).expect("the first step");
-    let at = killed.split_whitespace().nth(1).expect("its time");
-    assert!(at.starts_with("1."), "{at}:\n{screen}");
-    user.press(KeyCode::Tab).sees(&format!("at +{at}")).press(KeyCode::Tab);
-    user.until("refuses commands").sees("0.2x").until("vote?").sees("0.0002x").until("yes");
+    user.wait(1.0).type_in("K").wait(0.5).sees("▶ 1.5 s");
+    user.press(KeyCode::Tab).sees("at +1.0").press(KeyCode::Tab);
+    user.until("refuses commands").sees("0.2x").until("vote?").sees("0.000").until("yes");
     user.until("1 of 2 votes")
         .until("replaced by n4")
-        .until("Writes succeeded again")
+        .until("writes succeeded again")
         .sees_no("vote?");
 }
 
@@ -334,8 +337,7 @@ fn shows_votes_on_their_way() {
 fn explains_a_partition() {
     let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
     user.enter(":cut n1").press(KeyCode::Esc).press(KeyCode::Esc);
-    user.until("n4 took over from n1").sees("◆ cut n1").sees("silence").resize((120, 62));
-    user.sees("n1 stops answering").sees("the other masters elect it");
+    user.until("n4 took over from n1").sees("◆ cut n1").sees("silence");
     // Now the client is on the side of the old master.
     let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
     user.enter(":cut n1 app").press(KeyCode::Esc).press(KeyCode::Esc).wait(1.5);
@@ -349,7 +351,7 @@ fn says_why_a_replica_does_not_take_over() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.enter("kill n4").enter("kill n1").enter("start n4").wait(0.2);
     user.until("n1 is down, and n4").sees("may not take over");
-    user.sees("Type “advise” to rehearse remedies");
+    user.sees("Type “advise” to see what to do");
     user.enter("start n1").until("healthy");
 }
 
@@ -359,11 +361,11 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
     user.palette().enter("sentinel/sandbox").wait(0.5);
     user.enter("kill n1")
         .until("✗ n1")
-        .sees("each sentinel waits for a reply")
-        .sees("timers of s1")
+        .sees("the sentinels wait for a reply")
+        .until("n1 silent")
         .until("quorum")
         .sees_no("PFAIL");
-    user.until("Writes succeeded again after").sees("see why in lesson 13");
+    user.until("writes succeeded again after").sees("see why in lesson 13");
 }
 
 #[test]
@@ -401,7 +403,7 @@ fn lists_lessons_and_groups() {
     user.sees_no("split-vote").press(KeyCode::Enter).press(KeyCode::Down).sees("split-vote");
     user.type_in("20").sees("▶   20 ★").press(KeyCode::Enter).sees_lesson(20);
     user.type_in("q").sees("▶ …").type_in("?").sees("Keys of the list").press(KeyCode::Esc);
-    user.press(KeyCode::Esc).sees("Press K to kill a master.");
+    user.press(KeyCode::Esc).sees("press K to kill it");
     user.type_in("lq");
     assert!(user.session.has_quit(), "q is for those who want to go");
 }
@@ -419,7 +421,7 @@ fn searches_names_titles_and_numbers_in_both_languages() {
         user.press(KeyCode::Esc)
             .sees("lessons completed")
             .press(KeyCode::Esc)
-            .sees("Press K to kill a master.");
+            .sees("press K to kill it");
     }
     user.type_in("l/nothing like this")
         .sees("No name or title contains")

@@ -236,6 +236,26 @@ fn a_tutorials_commands_work_from_the_first_screen() {
     }
 }
 
+#[test]
+#[ignore = "needs script: .ci/run servers"]
+fn a_long_paste_runs_exactly_its_commands() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let out = dir.path().join("typescript");
+    let saved = dir.path().join("pasted.toml");
+    let program = format!("env XDG_STATE_HOME={} {PROGRAM} --lang en", dir.path().display());
+    let mut script = on_terminal(&program, &out);
+    assert!(wait_for(|| text(&out).contains("\u{1b}[?2004h")), "{}", text(&out));
+    let commands =
+        Vec::from_iter((0..200).map(|i| format!("SET {{bar}}{i} {}", "q".repeat(1 + 4 * i))));
+    let pasted = commands.join("\r\r# kill n1\r\t");
+    press(&mut script, &format!("\u{1b}[200~\r{pasted}\r\u{1b}[201~save {}\r", saved.display()));
+    let is_saved = wait_for(|| saved.exists());
+    press(&mut script, "quit\r");
+    assert!(wait_for_exit(&mut script) && is_saved, "{}", text(&out));
+    let expected = String::from_iter(commands.iter().map(|command| format!("n1> {command}\nOK\n")));
+    assert_eq!(transcript_of(&saved), expected);
+}
+
 /// Set for the process that must panic.
 const CHILD: &str = "SLOTSCOPE_TEST_CHILD";
 
