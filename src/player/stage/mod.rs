@@ -78,7 +78,6 @@ use crate::service::{Account, Service};
 use crate::trace::{Event, HostId};
 use crate::world::probe::lanes::Lanes;
 use crate::world::probe::view::{ClusterView, Observer};
-use crate::world::probe::waits::Wait;
 use crate::world::{World, timeline::Timeline};
 
 /// The largest deployment that the stage shows, in nodes.
@@ -162,7 +161,7 @@ struct SceneCache<'a> {
     sides: OnceCell<PartitionSides>,
     failover: OnceCell<Option<FailoverProgress>>,
     situation: OnceCell<Situation>,
-    overdue_pings: OnceCell<Vec<Wait>>,
+
     recent_events_of: OnceCell<BTreeMap<HostId, Vec<&'a Event>>>,
     followed_write: OnceCell<Option<FollowedWrite>>,
 }

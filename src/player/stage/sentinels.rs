@@ -1,6 +1,6 @@
 //! What each sentinel thinks of its master, and whom it has voted for.
 
-use super::timers::PING_OVERDUE_AFTER;
+use super::timers::{PING_OVERDUE_AFTER, fill};
 use super::{Actor, ActorKind, Cue, Phrase, Scene, format_clock};
 use crate::base::{Dur, Id, Localized, localized, tr};
 use crate::player::panels::Ink;
@@ -14,7 +14,7 @@ enum MasterVerdict {
     /// The sentinel is in TILT mode, and judges nothing.
     Tilt,
     Odown,
-    FirstSdown,
+
     Sdown,
     SilentFor(Dur),
     Up,
@@ -93,18 +93,17 @@ impl Scene<'_> {
         if master.s_down || master.silent <= PING_OVERDUE_AFTER {
             return None;
         }
-        self.timer(sentinel, self.host_named(&master.name)?)
+        let left = self.silence(sentinel, self.host_named(&master.name)?)?.left;
+        Some(fill(master.silent, master.silent + left))
     }
 
     fn master_verdict(&self, view: &SentinelView, group: &GroupView) -> MasterVerdict {
         let master = &group.master;
-        let first = self.host_named(&master.name).and_then(|node| self.first_to_suspect(node));
+
         if view.tilt {
             MasterVerdict::Tilt
         } else if master.o_down {
             MasterVerdict::Odown
-        } else if master.s_down && first == Some(view.host.index()) {
-            MasterVerdict::FirstSdown
         } else if master.s_down {
             MasterVerdict::Sdown
         } else if master.silent > PING_OVERDUE_AFTER {
@@ -121,10 +120,7 @@ impl Scene<'_> {
                 Phrase::new(text, Ink::Warn).or("TILT")
             }
             MasterVerdict::Odown => Phrase::new(format!("{name} ODOWN"), Ink::Bad).or("ODOWN"),
-            MasterVerdict::FirstSdown => {
-                let text = tr!(self.lang, "first: {name} SDOWN", "最先判定 {name} SDOWN");
-                Phrase::new(text, Ink::Warn).or(format!("{name} SDOWN")).or("SDOWN")
-            }
+
             MasterVerdict::Sdown => Phrase::new(format!("{name} SDOWN"), Ink::Warn).or("SDOWN"),
             MasterVerdict::SilentFor(silence) => {
                 let time = format_clock(silence.0 as i64);

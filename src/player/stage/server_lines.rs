@@ -20,10 +20,7 @@ enum ServerLine {
     Replaced {
         by: usize,
     },
-    Suspects {
-        nodes: Vec<usize>,
-        is_first: bool,
-    },
+    Suspects(Vec<usize>),
     SeesFailed(Vec<usize>),
     Keys(u64),
     CopiedKeys(u64),
@@ -161,8 +158,7 @@ impl Scene<'_> {
         }
         let nodes = self.open_doubts(node, Opinion::Suspected);
         if !nodes.is_empty() {
-            let is_first = matches!(nodes[..], [only] if self.first_to_suspect(only) == Some(node));
-            return Some(ServerLine::Suspects { nodes, is_first });
+            return Some(ServerLine::Suspects(nodes));
         }
         let mut failed = self.open_doubts(node, Opinion::Failed);
         failed.retain(|&other| self.is_responsive(other));
@@ -233,18 +229,16 @@ impl Scene<'_> {
                 Phrase::new(text, Ink::Bad).or(tr!(self.lang, "refuses", "拒绝"))
             }
             ServerLine::Replaced { by } => self.describe_reputation(Reputation::ReplacedBy(by)),
-            ServerLine::Suspects { nodes, is_first } => {
+            ServerLine::Suspects(nodes) => {
                 let names = self.names(&nodes);
                 let count = nodes.len();
-                let mut forms = vec![
+                let forms = [
                     tr!(self.lang, "suspects {names}", "怀疑 {names}"),
                     tr!(self.lang, "suspects {count} nodes", "怀疑 {count} 个节点"),
                     tr!(self.lang, "{names}: PFAIL", "{names}：PFAIL"),
                     tr!(self.lang, "suspects {count}", "怀疑 {count} 个"),
                 ];
-                if is_first {
-                    forms.insert(0, tr!(self.lang, "first to suspect {names}", "最先怀疑 {names}"));
-                }
+
                 Phrase::of(forms, Ink::Warn)
             }
             ServerLine::SeesFailed(nodes) => {

@@ -5,9 +5,9 @@ use super::{
 };
 use crate::base::{Dur, Id, tr};
 use crate::player::panels::Ink;
-use crate::trace::{Fact, HostId, phase::Phase, sentinel::Kind};
+use crate::trace::HostId;
 use crate::world::probe::view::Opinion;
-use crate::world::probe::waits::{Silence, Wait};
+use crate::world::probe::waits::Silence;
 
 /// A PING is normally answered much sooner.
 pub(super) const PING_OVERDUE_AFTER: Dur = Dur::ms(200);
@@ -40,12 +40,6 @@ impl Scene<'_> {
         peers.filter_map(|peer| Some((peer, self.silence(node, peer)?))).collect()
     }
 
-    /// Returns how much of the time has passed after which a node suspects a silent peer.
-    pub(super) fn timer(&self, node: usize, peer: usize) -> Option<u32> {
-        let Silence { passed, left, .. } = self.silence(node, peer)?;
-        Some(fill(passed, passed + left))
-    }
-
     /// Returns a row for each peer of a node. If there are too many, the missed ones stay.
     pub(super) fn timer_rows(&self, node: usize, cue: &Cue) -> Option<Vec<FigureRow>> {
         let mut silences = self.silences(node);
@@ -55,11 +49,17 @@ impl Scene<'_> {
         (!rows.is_empty()).then_some(rows)
     }
 
+    /// Returns the peer that a node is about to suspect.
+    fn most_overdue(&self, node: usize) -> Option<(usize, Silence)> {
+        let mut silences = self.silences(node);
+        silences.retain(|(_, it)| is_worrying(it) && it.left > Dur::ZERO);
+        silences.into_iter().min_by_key(|(_, it)| it.left)
+    }
+
     /// Shows the first timer of the selected node that is running out.
     pub(super) fn running_timer(&self, cue: &Cue) -> Option<Figure> {
         let node = self.watcher(cue)?;
-        let is_running_out = |it: &Silence| is_worrying(it) && it.left > Dur::ZERO;
-        let (peer, silence) = self.silences(node).into_iter().find(|(_, it)| is_running_out(it))?;
+        let (peer, silence) = self.most_overdue(node)?;
         Some(Figure::new(vec![self.timer_row(node, peer, &silence, cue)]))
     }
 
@@ -86,54 +86,18 @@ impl Scene<'_> {
         FigureRow { label, gauge: Some(Gauge::Bar(vec![bar])), text }
     }
 
-    /// Returns the node or the sentinel whose timer for a master has run out first, while its
-    /// failover is under way.
-    pub(super) fn first_to_suspect(&self, victim: usize) -> Option<usize> {
-        let failover = self.failover().filter(|it| it.victim == victim && it.winner.is_none());
-        let suspected = failover?.end_of(Phase::Silence)?;
-        let port = self.world.plan.nodes[victim].addr().port;
-        let mut events = self.events_since(suspected).iter().take_while(|it| it.at == suspected);
-        let first = events.find(|event| match &event.fact {
-            Fact::Pfail { node } => self.owner(*node) == Some(victim),
-            Fact::Sentinel(news) => {
-                news.event == Kind::Sdown
-                    && news.about.as_ref().is_some_and(|it| it.at.port == port)
-            }
-            _ => false,
-        })?;
-        Some(first.host.index())
-    }
-
-    /// Returns the PINGs of running cluster nodes that have gone unanswered for a while.
-    fn overdue_pings(&self) -> &[Wait] {
-        self.derived.overdue_pings.get_or_init(|| self.find_overdue_pings())
-    }
-
-    fn find_overdue_pings(&self) -> Vec<Wait> {
-        if self.world.formed_at.is_none() || !self.is_cluster() {
-            return Vec::new();
-        }
-        let mut waits = self.world.waits();
-        waits.retain(|wait| {
-            let by = wait.by.index();
-            let timeout = Dur::ms(self.world.plan.nodes[by].conf.cluster_node_timeout);
-            self.is_responsive(by)
-                && wait.left > Dur::ZERO
-                && wait.left + PING_OVERDUE_AFTER < timeout
-        });
-        waits
-    }
-
     /// Says for whom a cluster node has waited longest, and how full that timer is.
     pub(super) fn ping_timer(&self, node: usize) -> Option<(Phrase, u32)> {
-        let own = self.overdue_pings().iter().filter(|wait| wait.by.index() == node);
-        let peer = own.min_by_key(|wait| wait.left)?.of.index();
+        if self.world.formed_at.is_none() || !self.is_cluster() || !self.is_responsive(node) {
+            return None;
+        }
+        let (peer, Silence { unanswered, left, .. }) = self.most_overdue(node)?;
         let silent = self.name(peer);
         let forms = [
             tr!(self.lang, "waits for {silent}", "等待 {silent}"),
             tr!(self.lang, "{silent}?", "{silent}？"),
         ];
-        Some((Phrase::of(forms, Ink::Warn), self.timer(node, peer)?))
+        Some((Phrase::of(forms, Ink::Warn), fill(unanswered, unanswered + left)))
     }
 }
 

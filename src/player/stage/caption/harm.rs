@@ -19,7 +19,7 @@ const FAILURE_WINDOW: Dur = Dur::secs(1);
 enum ClientHarm {
     Lost {
         writes: u64,
-        causes: LossCauses,
+        latest: CauseCount,
     },
     AtRisk {
         writes: u64,
@@ -39,17 +39,6 @@ enum ClientHarm {
         client: usize,
         failed: usize,
         all: usize,
-    },
-}
-
-/// Why writes were lost.
-enum LossCauses {
-    Only(Cause),
-    /// The cause of the latest loss has also cost the most writes.
-    Mainly(CauseCount),
-    Mixed {
-        main: CauseCount,
-        latest: CauseCount,
     },
 }
 
@@ -119,16 +108,7 @@ impl Scene<'_> {
     fn lost_writes(&self) -> Option<ClientHarm> {
         let latest = self.loss()?;
         let ledger = self.accounts.at(self.now())?;
-        let (&cause, &count) = ledger.lost_by_cause.iter().max_by_key(|(_, count)| **count)?;
-        let main = CauseCount { cause, count };
-        let causes = if latest.count == ledger.lost {
-            LossCauses::Only(latest.cause)
-        } else if latest.count == main.count {
-            LossCauses::Mainly(latest)
-        } else {
-            LossCauses::Mixed { main, latest }
-        };
-        Some(ClientHarm::Lost { writes: ledger.lost, causes })
+        Some(ClientHarm::Lost { writes: ledger.lost, latest })
     }
 
     fn risk(&self) -> Option<ClientHarm> {
@@ -186,7 +166,7 @@ impl Scene<'_> {
 
     fn describe_harm(&self, harm: ClientHarm) -> String {
         match harm {
-            ClientHarm::Lost { writes, causes } => self.describe_loss(writes, causes),
+            ClientHarm::Lost { writes, latest } => self.describe_loss(writes, latest),
             ClientHarm::AtRisk { writes, masters } => self.describe_risk(writes, &masters),
             ClientHarm::StaleReads { stale, reads } => tr!(
                 self.lang,
@@ -227,31 +207,21 @@ impl Scene<'_> {
         }
     }
 
-    fn describe_loss(&self, writes: u64, causes: LossCauses) -> String {
+    fn describe_loss(&self, writes: u64, CauseCount { cause, count }: CauseCount) -> String {
         let total = self.acknowledged_writes(writes);
-        match causes {
-            LossCauses::Only(cause) => tr!(
+        let cause = self.why_lost(cause);
+        if count == writes {
+            return tr!(
                 self.lang,
                 "Lost: {total}, because {cause}.",
-                "丢失了 {total}，因为{cause}。",
-                cause = self.why_lost(cause)
-            ),
-            LossCauses::Mainly(CauseCount { cause, count }) => tr!(
-                self.lang,
-                "Lost: {total}, {count} of them because {cause}.",
-                "丢失了 {total}，其中 {count} 次是因为{cause}。",
-                cause = self.why_lost(cause)
-            ),
-            LossCauses::Mixed { main, latest } => tr!(
-                self.lang,
-                "Lost: {total}, {most} because {main_cause}, and {count} because {cause}.",
-                "丢失了 {total}，其中 {most} 次是因为{main_cause}，{count} 次是因为{cause}。",
-                most = main.count,
-                main_cause = self.why_lost(main.cause),
-                count = latest.count,
-                cause = self.why_lost(latest.cause)
-            ),
+                "丢失了 {total}，因为{cause}。"
+            );
         }
+        tr!(
+            self.lang,
+            "Lost: {total}, {count} of them because {cause}.",
+            "丢失了 {total}，其中 {count} 次是因为{cause}。"
+        )
     }
 
     fn describe_risk(&self, writes: u64, masters: &BTreeSet<HostId>) -> String {

@@ -1,35 +1,11 @@
 //! The captions that quote the account of the service.
 
-use crate::base::{Dur, Id, localized, tr};
+use super::clauses::first_clause;
+use crate::base::{Id, localized, tr};
 use crate::explain::outage::story;
 use crate::player::stage::Scene;
 use crate::player::text::about;
 use crate::service::Reason;
-
-/// Why a lost master is not replaced.
-enum NoSuccessor {
-    NoReplica,
-    /// The reason, as a clause.
-    Obstacle(String),
-    Unexplained,
-}
-
-/// How the latest failover went.
-enum Recovery {
-    Several {
-        count: usize,
-        outage: Dur,
-    },
-    /// A client was stuck, so the outage would not tell how long it has suffered.
-    WithStuckClient {
-        took: Dur,
-    },
-    AfterOutage(Dur),
-    Instant,
-    WithoutOutage {
-        took: Dur,
-    },
-}
 
 /// What will end a time with two masters.
 enum Arbiter {
@@ -55,26 +31,23 @@ impl Scene<'_> {
         let all = self.accounts.lost_masters(self.timeline, self.lang);
         let name = self.name(master);
         let lost = all.into_iter().find(|lost| lost.masters.iter().any(|other| other == name))?;
-        lost.causes.into_iter().next()
-    }
-
-    fn why_no_successor(&self, master: usize) -> NoSuccessor {
-        if self.shard_of(master).is_some_and(|shard| shard.nodes.len() == 1) {
-            return NoSuccessor::NoReplica;
-        }
-        self.obstacle(master).map_or(NoSuccessor::Unexplained, NoSuccessor::Obstacle)
+        lost.causes.first().map(|obstacle| first_clause(obstacle).into())
     }
 
     pub(super) fn explain_lost_master(&self, master: usize) -> String {
         let state = self.state_of(master);
-        match self.why_no_successor(master) {
-            NoSuccessor::NoReplica => {
-                tr!(self.lang, "{state}, and it has no replica.", "{state}，而且它没有从节点。")
-            }
-            NoSuccessor::Obstacle(obstacle) => {
+        if self.shard_of(master).is_some_and(|shard| shard.nodes.len() == 1) {
+            return tr!(
+                self.lang,
+                "{state}, and it has no replica.",
+                "{state}，而且它没有从节点。"
+            );
+        }
+        match self.obstacle(master) {
+            Some(obstacle) => {
                 tr!(self.lang, "{state}, and {obstacle}.", "{state}，而且 {obstacle}。")
             }
-            NoSuccessor::Unexplained => tr!(
+            None => tr!(
                 self.lang,
                 "{state}, and nothing can replace it.",
                 "{state}，没有节点能自动接替它。"
@@ -93,12 +66,6 @@ impl Scene<'_> {
         ))
     }
 
-    /// Returns the number of failovers in the outage of the latest one.
-    fn failovers_in_outage(&self) -> usize {
-        let outage = self.failover().and_then(|failover| failover.outage);
-        1 + self.other_failovers().iter().filter(|other| other.outage == outage).count()
-    }
-
     pub(super) fn explain_return(&self, victim: usize, winner: usize) -> String {
         let victim = self.name(victim);
         let winner = self.name(winner);
@@ -110,54 +77,19 @@ impl Scene<'_> {
         )
     }
 
-    fn recovery(&self) -> Option<Recovery> {
-        let failover = self.failover()?;
-        let count = self.failovers_in_outage();
-        let took = failover.last_phase_end().since(failover.began);
-        Some(match failover.outage {
-            Some(outage) if count > 1 => Recovery::Several { count, outage: outage.length() },
-            Some(_) if self.stuck_client().is_some() => Recovery::WithStuckClient { took },
-            Some(outage) => Recovery::AfterOutage(outage.length()),
-            None if took == Dur::ZERO => Recovery::Instant,
-            None => Recovery::WithoutOutage { took },
-        })
-    }
-
     pub(super) fn explain_recovery(&self, victim: usize, winner: usize) -> Option<String> {
-        let victim = self.name(victim);
-        let winner = self.name(winner);
-        Some(match self.recovery()? {
-            Recovery::Several { count, outage } => tr!(
-                self.lang,
-                "Writes succeeded again after {time} and {count} failovers, the last from \
-                 {victim} to {winner}.",
-                "经过 {count} 次故障转移（最后一次由 {winner} 接替 {victim}），{time} \
-                 之后恢复写入。",
-                time = about(outage)
+        let _language = self.lang.enter();
+        let failover = self.failover()?;
+        let [victim, winner] = [victim, winner].map(|node| self.name(node));
+        let change = tr!("{winner} took over from {victim}", "{winner} 接替了 {victim}");
+        Some(match failover.outage.map(|outage| about(outage.length())) {
+            // The outage would not tell how long a stuck client has suffered.
+            Some(_) if self.stuck_client().is_some() => self.sentence(&change),
+            Some(time) => tr!(
+                "{change}, and writes succeeded again after {time}.",
+                "{change}，{time} 之后恢复写入。"
             ),
-            Recovery::WithStuckClient { took } => tr!(
-                self.lang,
-                "{winner} took over from {victim}, {time} after the trouble began.",
-                "故障出现 {time} 后，{winner} 接替了 {victim}。",
-                time = about(took)
-            ),
-            Recovery::AfterOutage(outage) => tr!(
-                self.lang,
-                "{winner} took over from {victim}, and writes succeeded again after {time}.",
-                "{winner} 接替了 {victim}，{time} 之后恢复写入。",
-                time = about(outage)
-            ),
-            Recovery::Instant => tr!(
-                self.lang,
-                "{winner} took over from {victim} at once, with no outage.",
-                "{winner} 立即接替了 {victim}，服务没有中断。"
-            ),
-            Recovery::WithoutOutage { took } => tr!(
-                self.lang,
-                "{winner} took over from {victim} in {time}, with no outage.",
-                "{winner} 接替了 {victim}，用时 {time}，服务没有中断。",
-                time = about(took)
-            ),
+            None => tr!("{change}, with no outage.", "{change}，服务没有中断。"),
         })
     }
 
