@@ -171,6 +171,8 @@ fn a_harmful_answer_is_told_what_it_has_harmed() {
         (6, "solve; n4> CONFIG SET cluster-replica-no-failover yes", "If n1 died now"),
         (6, "solve; n1> CONFIG SET maxmemory 1", "Some writes still fail"),
         (6, "solve; pause n1; go 5; resume n1", "stops writes for 4"),
+        (6, "solve; n2> SET user:1001 junk", "destroys keys"),
+        (6, "solve; n2> EXPIRE user:1001 600", "destroys keys"),
         (18, "solve; n5> CLUSTER RESET", "fewer replicas in sync"),
         (19, "solve; n1> FLUSHALL", "loses acknowledged writes"),
         (19, "solve; slow-disk n4 10ms", "You left n4 with a fault"),

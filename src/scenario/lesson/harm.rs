@@ -1,9 +1,9 @@
 //! The check that all exercises share: an answer does no harm that the task does not ask for.
 //!
 //! The run of the exercise's solution shows what the task allows. An answer is compared with it by
-//! the faults that it leaves, by its lost data and downtime, and by what the deployment would survive
-//! afterwards. Each cause is compared by itself, so that a loss that the exercise has anyway does
-//! not excuse another one.
+//! the faults that it leaves, by its lost data and downtime, and by what the deployment would
+//! survive afterwards. Each cause is compared by itself, so that a loss that the exercise has
+//! anyway does not excuse another one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +11,7 @@ use crate::base::{Dur, Lang, SimTime, tr};
 use crate::check::Book;
 use crate::check::ledger::{Cause, ledger};
 use crate::check::recovery::RunLength;
+use crate::redis::data::keyspace::Object;
 use crate::redis::repl::LinkState;
 use crate::rerun::readiness::{Readiness, Victim, readiness};
 use crate::rerun::{Budget, Harm, HarmKind, OneByOne};
@@ -200,11 +201,14 @@ fn first_excess<C: Copy + Ord>(
     None
 }
 
-/// Counts the keys that the answer lacks, although they exist both with the solution and without
-/// any answer. Which keys the clients have written depends on timing, so the ledger judges those.
+/// Counts the keys that the answer has removed or changed, although the solution leaves them alone.
+/// Which keys the clients have written depends on timing, so the ledger judges those.
 fn lost_keys(answer: &World, solution: &World, idle: &World) -> Option<NeedlessHarm> {
-    let mut lost =
-        &(&keys_of_masters(solution) & &keys_of_masters(idle)) - &keys_of_masters(answer);
+    let [answered, solved, untouched] = [answer, solution, idle].map(keys_of_masters);
+    let mut lost = Vec::from_iter(solved.keys().copied());
+    lost.retain(|key| {
+        solved.get(key) == untouched.get(key) && solved.get(key) != answered.get(key)
+    });
     let unserved = Service::of(answer).unserved;
     let commands = idle.plan.steps.iter().filter_map(|step| step.action.request());
     let named = BTreeSet::from_iter(commands.flatten().map(String::as_bytes));
@@ -213,11 +217,14 @@ fn lost_keys(answer: &World, solution: &World, idle: &World) -> Option<NeedlessH
     (!lost.is_empty()).then_some(NeedlessHarm::LostKeys(lost.len()))
 }
 
-fn keys_of_masters(world: &World) -> BTreeSet<&[u8]> {
-    let mut keys = BTreeSet::new();
+/// Returns each key with its value, and whether it expires.
+fn keys_of_masters(world: &World) -> BTreeMap<&[u8], (&Object, bool)> {
+    let mut keys = BTreeMap::new();
     for (_, master) in world.servers().filter(|(_, server)| server.is_master()) {
         for (_, keyspace) in master.db.non_empty() {
-            keys.extend(keyspace.iter().map(|(key, _)| &key[..]));
+            for (key, value) in keyspace.iter() {
+                keys.insert(&key[..], (value, keyspace.expire_at(key).is_some()));
+            }
         }
     }
     keys
@@ -294,8 +301,8 @@ impl NeedlessHarm {
             ),
             NeedlessHarm::LostKeys(lost) => tr!(
                 lang,
-                "Your answer loses keys that the solution keeps: {lost}.",
-                "你的做法丢失了 {lost} 个键，而参考答案不会丢。"
+                "Your answer destroys keys that the solution leaves alone: {lost}.",
+                "你的做法破坏了 {lost} 个键，而参考答案不会动它们。"
             ),
             NeedlessHarm::LostWrites { lost, needed } => tr!(
                 lang,
