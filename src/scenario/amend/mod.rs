@@ -66,6 +66,11 @@ pub(crate) fn amended_with_mark(
 ) -> Result<String, Box<Diagnostics>> {
     let (scenario, _) = parse_staged(name, text, dir, directives)?;
     let (untrue, findings) = check::untrue(&scenario.plan, &scenario.script, scenario.seed);
+    if !untrue.is_empty()
+        && let Some(text) = with_step_tables(text)
+    {
+        return amended_with_mark(name, &text, dir, directives, remarks, other_run);
+    }
     let Ok(tree) = DeTable::parse(text) else { return Ok(text.to_string()) };
     let tree = tree.get_ref();
     let mut edits = Vec::new();
@@ -87,6 +92,14 @@ pub(crate) fn amended_with_mark(
         edits.push(amend_breaks(text, tree, &findings, remarks.broken.get(remarks.lang)));
     }
     Ok(edit::apply(text, edits))
+}
+
+/// Rewrites an inline list of steps as `[[step]]`, because only whole lines can become comments.
+fn with_step_tables(text: &str) -> Option<String> {
+    let mut file: toml_edit::DocumentMut = text.parse().ok()?;
+    let steps = file.remove("step").filter(|steps| steps.is_array())?;
+    file.insert("step", steps.into_array_of_tables().ok()?.into());
+    Some(file.to_string())
 }
 
 fn items<'a, 'b>(list: Option<&'a Value<'b>>) -> impl Iterator<Item = &'a Value<'b>> {
@@ -272,5 +285,16 @@ say = "Before: x"
             let out = amend(&steps);
             assert!(out.contains("# not so:\n# ") && out.contains(left), "{out}");
         }
+    }
+
+    #[test]
+    fn amends_an_inline_list_of_steps() {
+        let text = "title = 't'\nreplication.replicas = 1\nstep = [{ at = '1s', do.kill = 'n1' }, \
+                    { at = '3s', expect.link.n2 = 'up' },\n]\n[[client]]\nkind = 'app'";
+        let remark = crate::base::localized("not so:", "不成立：");
+        let remarks = Remarks { lang: Lang::En, untrue: remark, broken: remark, other_run: None };
+        let out = amended("t", text, Path::new(""), &remarks).expect("a scenario");
+        let saved = crate::scenario::parse("t", &out, Path::new("")).expect(&out);
+        assert!(out.contains("n2 = \"down\"") && saved.plan.steps.len() == 1, "{out}");
     }
 }

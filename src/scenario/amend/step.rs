@@ -47,17 +47,12 @@ enum Syntax {
     Header,
     /// `expect = { ... }`, on lines of its own.
     Braces,
-    /// The same, in a step that is itself in braces.
-    NestedBraces,
 }
 
 impl Syntax {
     fn of(text: &str, expect: &Value<'_>) -> Syntax {
-        let (before, value) = text.split_at(expect.span().start);
-        let line_start = before.rsplit('\n').next().unwrap_or_default();
-        match value.chars().next() {
-            Some('{') if line_start.trim_start().starts_with("expect") => Syntax::Braces,
-            Some('{') => Syntax::NestedBraces,
+        match text[expect.span().start..].chars().next() {
+            Some('{') => Syntax::Braces,
             Some('[') => Syntax::Header,
             _ => Syntax::DottedKeys,
         }
@@ -78,11 +73,6 @@ pub(super) fn amend_step(
         syntax == Syntax::Braces || amendments.iter().any(|a| a.key == key && a.has_failed)
     };
     let old = match syntax {
-        Syntax::NestedBraces => {
-            // A part of a line cannot be kept as a comment.
-            edits.push(TextEdit { place: expect.span(), new: "{}".into() });
-            return;
-        }
         Syntax::Braces => vec![whole_lines(text, &expect.span())],
         Syntax::DottedKeys | Syntax::Header => {
             let gone = table.iter().filter(|(key, _)| is_replaced(key.get_ref()));

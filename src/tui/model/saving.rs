@@ -45,7 +45,7 @@ impl Model {
             named: &named,
             seed: self.seed,
             actions: &actions,
-            end: self.window.length(),
+            end: self.window.length().max(self.now().since(formed)),
         };
         try_save(&run, None, file, scenario::Directives::Known, self.lang)
     }
