@@ -87,7 +87,8 @@ fn command_for_directive(words: &[String]) -> Option<String> {
         };
     }
     // `save` is also a command of Redis and of the console, but neither takes numbers.
-    let is_schedule = name == "save" && words.len() > 2 && words[1].parse::<u64>().is_ok();
+    let is_schedule =
+        name == "save" && words[1..].concat().chars().all(|c| c.is_ascii_digit() || c == ' ');
     if words.len() < 2 || command::lookup(name.as_bytes()).is_some() && !is_schedule {
         return None;
     }

@@ -1,4 +1,4 @@
-//! The pace that suits the moment: slow for a vote, and for each phase the time to read its caption.
+//! The pace that suits the moment: slow for a vote, and with time to read each caption.
 
 use serde::Serialize;
 

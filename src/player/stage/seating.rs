@@ -62,6 +62,12 @@ impl Scene<'_> {
     /// Returns a column for each shard. Nodes without a shard fill the places of missing replicas,
     /// and then form columns of two.
     fn columns(&self) -> Vec<Vec<usize>> {
+        // The servers of a single group stay together, also while two of them are masters.
+        let confs = self.world.plan.nodes.iter().filter_map(|node| node.sentinel.as_ref());
+        let servers = Vec::from_iter(self.node_hosts().filter(|&node| !self.is_sentinel(node)));
+        if confs.map(|conf| conf.masters.len()).max() == Some(1) && !servers.is_empty() {
+            return vec![servers];
+        }
         let mut columns = Vec::from_iter(self.shards().iter().map(|shard| shard.nodes.clone()));
         let is_alone = |node: &usize| !self.is_sentinel(*node) && self.shard_of(*node).is_none();
         let mut alone = Vec::from_iter(self.node_hosts().filter(is_alone));

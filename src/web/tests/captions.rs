@@ -21,7 +21,8 @@ pub(super) const CLUSTER_SANDBOX: &str = "cluster/sandbox";
 pub(super) const SENTINEL_SANDBOX: &str = "sentinel/sandbox";
 const SANDBOXES: [&str; 2] = [CLUSTER_SANDBOX, SENTINEL_SANDBOX];
 /// What a caption says only while all slots are served.
-const ALL_CLEAR: [&str; 3] = ["succeeded again", "still succeed", "imulated Redis"];
+const ALL_CLEAR: [&str; 4] =
+    ["after an outage", "succeeded again", "still succeed", "imulated Redis"];
 /// For this long, a loss has only just happened.
 const JUST_NOW: u64 = Dur::secs(3).0;
 /// The ranges of time between two looks. Most steps of a failover come just after the timeout.

@@ -34,6 +34,7 @@ export function flaws() {
     wall: ".wall.lit, .arrow.cut.lit",
     arrow: ".arrow.lit",
     hello: ".arrow.lit",
+    links: "#mesh .lit",
     epoch: ".actor.lit",
     reply: ".exchange.lit",
   };

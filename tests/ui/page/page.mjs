@@ -113,7 +113,7 @@ step("the page starts by itself, and the first kill leads to a failover", async 
   await page.locator("#arrows .label", { hasText: "vote?" }).first().waitFor();
   assert.match(await text(page, "#slow"), /slower/);
   await page.locator("#arrows .label", { hasText: "yes" }).first().waitFor();
-  await page.getByText("n5 replaces n2").waitFor();
+  await page.locator('#lanes [title^="n5 replaces n2"]').waitFor();
   await page.keyboard.press("Escape");
   await buttonNamed(page, "Lesson 18 explains this").waitFor();
   assert.ok(await isInSight(page, buttonNamed(page, "Lesson 18 explains this")));
@@ -201,7 +201,7 @@ step("with reduced motion, nothing moves by itself", async () => {
 
 step("the guide says why two dead masters are not replaced", async () => {
   const page = await open(`${home}#run=cluster/sandbox&do=1+kill+n1&do=1.1+kill+n2&t=20`);
-  assert.match(await text(page, "#guide"), /No replica can take over/);
+  assert.match(await text(page, "#guide"), /no replica can take over/);
   await page.close();
 });
 
@@ -321,8 +321,8 @@ async function clickOn(page, locator) {
 
 step("a click opens a packet, and reduced motion hides those that move", async () => {
   const page = await visit(`${home}#run=cluster/sandbox&t=3.1`, { reducedMotion: "reduce" });
-  assert.equal(await page.locator("#mesh path").count(), 15);
-  await clickOn(page, page.locator(".packet.watched .target").last());
+  assert.equal(await page.locator("#mesh path").count(), 5);
+  await clickOn(page, page.locator(".packet .target").last());
   assert.match(await text(page, ".figure.lit"), /P[IO]NG n\d → n\d[^]*gossip\s+n\d is fine/);
   await page.locator("#play").click();
   await page.locator(".figure.lit").waitFor({ state: "detached" });

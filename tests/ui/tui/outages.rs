@@ -18,7 +18,8 @@ use crate::support::sweep;
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/inputs/outage");
 /// Captions that say that writes are served.
-const ALL_CLEAR: [&str; 4] = ["succeeded again", "still succeed", "no outage", " healthy"];
+const ALL_CLEAR: [&str; 5] =
+    ["after an outage", "succeeded again", "still succeed", "no outage", " healthy"];
 
 fn fixture(name: &str) -> String {
     format!("{FIXTURES}/{name}.toml")

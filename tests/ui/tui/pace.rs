@@ -12,11 +12,19 @@ fn caption(user: &Visitor) -> String {
     Vec::from_iter(screen.lines().filter_map(|row| row.strip_prefix(" ┃ "))).join(" ")
 }
 
+/// Returns the ports of the nodes in each row of the screen.
+fn places_of_nodes(user: &Visitor) -> Vec<String> {
+    let ports = |row: &str| row.split(" :").skip(1).flat_map(|it| it.chars().take(4)).collect();
+    user.screen().lines().map(ports).collect()
+}
+
 /// Returns each caption before the final one, with the seconds for which it was shown.
 fn captions_of_failover(user: &mut Visitor) -> Vec<(String, f64)> {
     let mut shown: Vec<(String, f64)> = Vec::new();
+    let places = places_of_nodes(user);
     for _ in 0..1000 {
         let text = caption(user);
+        assert_eq!(places_of_nodes(user), places, "{}", user.screen());
         if text.contains("Enter") {
             return shown;
         }

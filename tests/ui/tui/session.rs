@@ -164,9 +164,9 @@ fn explains_the_first_kill_step_by_step() {
     user.type_in("K").wait(1.0).sees("n1 is down, but nobody suspects it yet").sees("K start");
     user.until("others now suspect it (PFAIL)")
         .until("most masters agree")
-        .until("writes succeeded again after");
+        .until("after an outage of");
     let screen = user.screen();
-    let took = screen.split("again after ").nth(1).and_then(|rest| rest.split(" s").next());
+    let took = screen.split("outage of ").nth(1).and_then(|rest| rest.split(" s").next());
     let took: f64 = took.expect("how long").parse().expect("seconds");
     assert!((5.0..9.0).contains(&took), "a timeout of 5 s and an election: {took}\n{screen}");
     // The timeline says where the seconds went.
@@ -326,10 +326,7 @@ fn shows_votes_on_their_way() {
     user.wait(1.0).type_in("K").wait(0.5).sees("▶ 1.5 s");
     user.press(KeyCode::Tab).sees("at +1.0").press(KeyCode::Tab);
     user.until("refuses commands").sees("0.2x").until("vote?").sees("0.000").until("yes");
-    user.until("1 of 2 votes")
-        .until("replaced by n4")
-        .until("writes succeeded again")
-        .sees_no("vote?");
+    user.until("1 of 2 votes").until("replaced by n4").until("after an outage of").sees_no("vote?");
 }
 
 #[test]
@@ -365,7 +362,7 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
         .until("n1 silent")
         .until("quorum")
         .sees_no("PFAIL");
-    user.until("writes succeeded again after").sees("see why in lesson 13");
+    user.until("after an outage of").sees("see why in lesson 13");
 }
 
 #[test]

@@ -250,6 +250,5 @@ fn describe_refusal(subject: &str, refusal: Refusal, lang: Lang) -> String {
 
 /// Returns an obstacle without the further sentences that a report has room for.
 pub(super) fn first_clause(obstacle: &str) -> &str {
-obstacle.split_once(". ").or(obstacle.split_once('。')).map_or(obstacle, |(first, _)| first)
+    obstacle.split_once(". ").or(obstacle.split_once('。')).map_or(obstacle, |(first, _)| first)
 }
-

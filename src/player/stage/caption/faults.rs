@@ -66,8 +66,8 @@ impl Scene<'_> {
         faults.into_iter().next().map(|fault| self.describe_fault(fault))
     }
 
-    /// Whether [`Scene::first_fault`] has anything to say. Unlike its wording, this does not depend on
-    /// the situation.
+    /// Whether [`Scene::first_fault`] has anything to say. Unlike its wording, this does not depend
+    /// on the situation.
     pub(in crate::player::stage) fn has_faults(&self) -> bool {
         !self.silent_by_reason().is_empty()
             || self.cut_off_sides().iter().flatten().any(|&host| self.is_in_use(host))

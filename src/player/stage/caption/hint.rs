@@ -20,7 +20,7 @@ impl Scene<'_> {
             ),
             Situation::Suspected(_) => localized(
                 "Watch the sentinels compare notes, until a quorum agrees.",
-                "注意看：这样认为的哨兵要达到法定人数。",
+                "注意看：哨兵们互相询问，直到凑够法定人数。",
             ),
             Situation::Failed(_) if self.is_cluster() => localized(
                 "Watch its replica wait a moment before it asks for votes.",

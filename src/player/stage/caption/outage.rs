@@ -85,10 +85,9 @@ impl Scene<'_> {
         Some(match failover.outage.map(|outage| about(outage.length())) {
             // The outage would not tell how long a stuck client has suffered.
             Some(_) if self.stuck_client().is_some() => self.sentence(&change),
-            Some(time) => tr!(
-                "{change}, and writes succeeded again after {time}.",
-                "{change}，{time} 之后恢复写入。"
-            ),
+            Some(time) => {
+                tr!("{change}, after an outage of {time}.", "{change}，服务中断了 {time}。")
+            }
             None => tr!("{change}, with no outage.", "{change}，服务没有中断。"),
         })
     }

@@ -92,7 +92,7 @@ impl Reply<'_> {
     }
 
     pub fn lesson(&self, is_cluster: bool) -> Option<&'static str> {
-        match self.meaning().or(self.topic()).and_then(|meaning| meaning.lesson) {
+        match self.meaning().and_then(|meaning| meaning.lesson) {
             None if is_cluster => self.lesson_on_key(),
             lesson => lesson,
         }
