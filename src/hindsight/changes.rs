@@ -170,7 +170,6 @@ impl Changes {
         if confirmations == 0 && replicas > 0 {
             self.add_needing_a_replica(vec![setting("client.wait", 1)]);
         }
-
         if confirmations > 0 {
             self.add("client.wait", "off", StuckClient);
         }

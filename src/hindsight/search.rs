@@ -46,7 +46,6 @@ pub(crate) struct ChangeSearch {
     reserve: u64,
     tried: usize,
     untried: Vec<Change>,
-
     vetting: Vetting,
     /// The changes that have yet to be tried with the seed of the run.
     unscreened: Vec<(Change, Arc<Plan>)>,
@@ -94,7 +93,6 @@ impl ChangeSearch {
             reserve: budget.left() / 2,
             tried: 0,
             untried,
-
             vetting: Vetting::new(original, repeat, harm),
             unscreened,
             candidates: VecDeque::new(),

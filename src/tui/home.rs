@@ -18,7 +18,6 @@ pub(crate) struct Offers {
     /// The learner's next lesson.
     next: Option<Offer>,
     all: Vec<Offer>,
-
     /// The catalog indices of the sandboxes, each with the word that opens it at the prompt.
     sandboxes: Vec<(&'static str, usize)>,
 }

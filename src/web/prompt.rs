@@ -58,7 +58,6 @@ impl Session {
     /// Runs a console line at time `t` of the run.
     fn run_line(&mut self, t: SimTime, line: &str, selected: usize) -> Result<Value, Error> {
         let lang = self.lang;
-
         if adviser::is_request(line) {
             return self.advise(t);
         }

@@ -103,7 +103,6 @@ impl Repeat {
     pub fn of(original: &World, script: &Script, length: RunLength) -> Repeat {
         let end = script.over();
         let lasted = original.now().since(original.formed_at.unwrap_or_default());
-
         let mut repeat = Repeat {
             end,
             length,

@@ -118,7 +118,6 @@ impl SearchProvenance {
             if p.tries_orders { tr!("on", "开") } else { tr!("off", "关") }
         };
         let mut found = Differences::then_and_now();
-
         found.values(&tr!("the first seed", "第一个种子"), self.first_seed, now.first_seed);
         found.words("--faults", &self.faults, &now.faults);
         found.values("--orders", orders(self), orders(now));

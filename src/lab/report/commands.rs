@@ -1,7 +1,6 @@
 //! The command lines with which a reader repeats an experiment, or one of its trials.
 
 use super::study::Study;
-
 use crate::files::shell_quote;
 use crate::lab::experiment::{Grid, SCENARIO, SERVER, VERSION_OPTION};
 use crate::lab::metric::Metric;

@@ -33,7 +33,6 @@ mod sheets;
 pub mod spark;
 mod statistic;
 pub(crate) mod study;
-
 pub(crate) mod terminal;
 pub(crate) mod verdict;
 

@@ -160,7 +160,6 @@ impl Scene<'_> {
         if !arrows.is_empty() || self.vote_in_progress().is_some() {
             return arrows;
         }
-
         arrows = self.claim_arrows();
         if arrows.is_empty()
             && let Some(suspicion) = self.suspicion(cue)

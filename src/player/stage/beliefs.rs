@@ -33,7 +33,6 @@ impl Scene<'_> {
         if speakers.len() < 2 || cue.eyes.is_some() {
             return None;
         }
-
         if !is_split && let Some(master) = self.agreed_master(&speakers) {
             return Some(Figure::new(vec![self.agreement_row(master)]));
         }

@@ -23,7 +23,6 @@ impl Scene<'_> {
             self.node_hosts().partition(|&node| self.is_sentinel(node));
         // In the order of the plan, because columns by shard would give the roles away.
         let columns = if self.is_cluster() { columns_of_two(&servers) } else { vec![servers] };
-
         let map = self.is_cluster().then(|| self.reported_map(&asked, cue));
         StageFrame {
             status: vec![Span::new(tr!(self.lang, "state unknown", "状态未知"), Ink::Faint)],

@@ -242,7 +242,6 @@ impl Scene<'_> {
 /// Keeps only the links that a host takes part in, and adds the replication that it believes in.
 fn show_believed_links(eyes: usize, beliefs: &[NodeBelief], stage: &mut StageFrame) {
     stage.wall = None;
-
     stage.arrows.retain(|arrow| match arrow.kind {
         ArrowKind::Message => arrow.from == eyes || arrow.to == eyes,
         ArrowKind::Traffic => arrow.from == eyes,

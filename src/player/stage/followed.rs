@@ -148,7 +148,6 @@ impl Scene<'_> {
     pub(super) fn write_figure(&self) -> Option<Figure> {
         let FollowedWrite { exchange, key } = self.followed_write()?;
         let WriteRoute { mut stations, last_node } = self.route(key, exchange)?;
-
         if exchange.status == CommandStatus::Failed {
             stations.push(Span::new(tr!(self.lang, "not stored", "没有写入"), Ink::Warn));
         } else if let Some(effect) = self.effect() {

@@ -161,7 +161,6 @@ struct SceneCache<'a> {
     sides: OnceCell<PartitionSides>,
     failover: OnceCell<Option<FailoverProgress>>,
     situation: OnceCell<Situation>,
-
     recent_events_of: OnceCell<BTreeMap<HostId, Vec<&'a Event>>>,
     followed_write: OnceCell<Option<FollowedWrite>>,
 }

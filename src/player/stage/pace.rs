@@ -21,7 +21,6 @@ pub(super) const MAX_FLIGHT: Dur = Dur::ms(200);
 const SLOW_VOTE: Dur = Dur::secs(5);
 /// The simulated time for which playback stays slow after a failure is agreed on.
 const AGREEMENT_SHOWN: Dur = Dur::ms(1500);
-
 /// After this much of a silence, its caption has been read.
 const LONG_SILENCE: Dur = Dur::secs(6);
 /// A suspicion that follows another within this time begins no phase.

@@ -14,7 +14,6 @@ enum MasterVerdict {
     /// The sentinel is in TILT mode, and judges nothing.
     Tilt,
     Odown,
-
     Sdown,
     SilentFor(Dur),
     Up,
@@ -99,7 +98,6 @@ impl Scene<'_> {
 
     fn master_verdict(&self, view: &SentinelView, group: &GroupView) -> MasterVerdict {
         let master = &group.master;
-
         if view.tilt {
             MasterVerdict::Tilt
         } else if master.o_down {
@@ -120,7 +118,6 @@ impl Scene<'_> {
                 Phrase::new(text, Ink::Warn).or("TILT")
             }
             MasterVerdict::Odown => Phrase::new(format!("{name} ODOWN"), Ink::Bad).or("ODOWN"),
-
             MasterVerdict::Sdown => Phrase::new(format!("{name} SDOWN"), Ink::Warn).or("SDOWN"),
             MasterVerdict::SilentFor(silence) => {
                 let time = format_clock(silence.0 as i64);

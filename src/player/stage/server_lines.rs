@@ -238,7 +238,6 @@ impl Scene<'_> {
                     tr!(self.lang, "{names}: PFAIL", "{names}：PFAIL"),
                     tr!(self.lang, "suspects {count}", "怀疑 {count} 个"),
                 ];
-
                 Phrase::of(forms, Ink::Warn)
             }
             ServerLine::SeesFailed(nodes) => {

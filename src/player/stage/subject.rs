@@ -86,7 +86,6 @@ impl Scene<'_> {
         if is_counting && let Some(meters) = self.meters(cue) {
             return Some(meters);
         }
-
         let beliefs = self.beliefs_figure(cue);
         if beliefs.is_none() && !self.is_down() && self.is_write_lost() {
             return self.write_figure();

@@ -169,7 +169,6 @@ fn needless_fault(answer: &EndedRun, solution: &EndedRun) -> Option<NeedlessHarm
 fn needless_cost(answer: &EndedRun, solution: &EndedRun, idle: &EndedRun) -> Option<NeedlessHarm> {
     let caused = answer.harm();
     let needed = solution.harm();
-
     // Shards differ a little in size, and the task may leave the choice of one to the learner.
     if slots_left_down(&caused) * 100 > slots_left_down(&needed) * (100 + SPARE_SLOTS_PERCENT) {
         return Some(NeedlessHarm::NoRecovery);

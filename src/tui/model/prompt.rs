@@ -167,7 +167,6 @@ impl Model {
         }
         self.prompt.waiting.push_back(line.trim().into());
         self.overlay = Overlay::None;
-
         true
     }
 

@@ -32,7 +32,6 @@ pub(crate) fn missing(m: &Model, screen: &Buffer) -> Vec<String> {
     if m.is_cluster() && !rendered.has_slot_map() {
         missing.push(Pointer::Slots.to_string());
     }
-
     let scene = m.scene();
     for pointer in &m.cue.pointers {
         // On a stage with only this pointer, everything that is lit belongs to it.

@@ -19,7 +19,6 @@ const SPACED_VOTERS: usize = 7;
 const MAX_DOTS: usize = 10;
 /// What stands between the sides of a figure.
 const WALL: &str = " ┃ ";
-
 /// A cell of a timer, from empty to full.
 const TIMER_LEVELS: [char; 6] = ['▁', '▂', '▃', '▄', '▅', '▆'];
 

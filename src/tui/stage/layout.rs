@@ -58,7 +58,6 @@ impl StageLayout {
 
         // Only a long card, advice, or a lesson that points at too much takes rows from the hosts.
         let notes = StageNotes::new(m, stage, width);
-
         let needs_timeline = stage.timeline.is_pointed_at() || !m.has_card_below();
         let timeline_min =
             if needs_timeline { axis::AxisRows::least(&stage.timeline).total() } else { 0 };

@@ -13,7 +13,6 @@ use crate::tui::theme::Ink;
 const BROKEN_SPACING: i32 = 2;
 /// The rows between the nodes that a line needs.
 const ROWS_FOR_LINES: u16 = 2;
-
 /// The places for a label, in tenths of its wire. The best comes first.
 const LABEL_PLACES: [u32; 5] = [4, 2, 0, 6, 8];
 

@@ -123,7 +123,6 @@ impl ExchangeFormat {
         lines.extend(
             exchange.reply.iter().filter(|line| line.lit).flat_map(|line| self.reply(line)),
         );
-
         lines
     }
 }

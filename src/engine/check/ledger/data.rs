@@ -7,7 +7,6 @@ use super::loss::OwnerChange;
 use super::{Book, Cause};
 use crate::base::{Bytes, SimTime};
 use crate::redis::data::keyspace::{Databases, Object};
-
 use crate::slot::key_slot;
 use crate::trace::HostId;
 use crate::world::{World, plan::Plan};

@@ -30,7 +30,6 @@ impl Drill {
     /// `account` saves time if it has followed the original's run.
     pub fn begin(original: &World, victim: &Victim, account: RunningAccount) -> Drill {
         let nodes = original.node_hosts().filter(|&node| victim.includes(original, node));
-
         Drill::strike(original, &Vec::from_iter(nodes), victim.fault(), account)
     }
 

@@ -19,7 +19,6 @@ pub use drill::Drill;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Victim {
     Master(HostId),
-
     Host(String),
     Zone(String),
 }

@@ -16,7 +16,6 @@ const MAX_CLIENTS: usize = 6;
 /// Returns the metrics that measure harms, the worst first.
 pub(super) fn harms(cases: &[Case<'_>], trials: &[&Metrics]) -> Vec<Metric> {
     let has_downtime = trials.iter().all(|trial| metric::has_account(trial));
-
     let mut metrics = Vec::new();
     for kind in HarmKind::ALL {
         metrics.extend(match kind {

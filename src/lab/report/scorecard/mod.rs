@@ -45,7 +45,6 @@ impl Scorecard {
         let harms = harms(cases, &trials).into_iter().map(|metric| (metric, Role::Harm));
         let figures = figures(&trials).into_iter().map(|metric| (metric, Role::Figure));
         let mut rows: Vec<Row> = Vec::new();
-
         let costs = [Metric::ReshardTime, Metric::LatencyMedian].map(|metric| (metric, Role::Cost));
         for (metric, role) in asked.chain(harms).chain(costs).chain(figures) {
             if rows.iter().all(|row| row.metric != metric) {

@@ -86,7 +86,6 @@ impl SlicedSearch {
             let Scenario { plan, seed, script, .. } = &self.own.scenario;
             return SlicedRun::new(plan, *seed, script.end, LENGTH, patience(plan), OWN_BUDGET);
         };
-
         let runs_left = self.wanted.len() - self.results.len();
         request.begin(self.events_left / runs_left as u64)
     }

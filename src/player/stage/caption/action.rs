@@ -3,7 +3,7 @@
 use super::phrasebook::{self, Meaning};
 use super::reply::Reply;
 use crate::base::{SimTime, tr};
-use crate::player::last_action::changes::{self};
+use crate::player::last_action::changes;
 use crate::player::last_action::{LastAction, is_command};
 use crate::player::stage::{Scene, Situation};
 use crate::player::steps;

@@ -153,7 +153,6 @@ impl Scene<'_> {
                 "{} 的 cluster-require-full-coverage 为 no，所以仍然接受写入。",
                 self.with_verb(&masters, "still accepts", "still accept")
             ),
-
             Complication::NeedlessFailover(master, trouble) => {
                 self.describe_link_trouble(self.name(master), trouble)
             }

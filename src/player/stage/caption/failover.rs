@@ -102,7 +102,6 @@ impl Scene<'_> {
         needed: usize,
     ) -> String {
         let state = self.describe_causes(None).unwrap_or_else(|| self.state_of(victim));
-
         if self.is_cluster() {
             tr!(
                 self.lang,

@@ -80,7 +80,6 @@ impl Scene<'_> {
     fn cut_links(&self) -> Option<ActiveFault<'_>> {
         let apart = self.cuts_within_sides();
         let (host, others) = apart.iter().rev().max_by_key(|(_, others)| others.len())?;
-
         let alike = apart.iter().filter(|(_, theirs)| *theirs == others).map(|(host, _)| *host);
         let suspicion = others.iter().chain([host]).find_map(|it| self.lone_suspicion(it.index()));
         Some(ActiveFault::CutLinks { ones: alike.collect(), others: others.clone(), suspicion })

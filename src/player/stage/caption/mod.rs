@@ -39,6 +39,7 @@ pub(crate) struct Guide {
 impl Guide {
     pub const SENTENCES: usize = 2;
 }
+
 const CLUSTER_LESSON: &str = "lessons/18-automatic-failover";
 const SENTINEL_LESSON: &str = "lessons/13-sentinel";
 

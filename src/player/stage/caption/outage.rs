@@ -69,7 +69,6 @@ impl Scene<'_> {
     pub(super) fn explain_return(&self, victim: usize, winner: usize) -> String {
         let victim = self.name(victim);
         let winner = self.name(winner);
-
         tr!(
             self.lang,
             "{victim} is back as a replica, and {winner} remains the master.",

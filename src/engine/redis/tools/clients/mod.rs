@@ -56,8 +56,6 @@ pub enum ClientSpec {
     Outside(Arc<session::Session>),
 }
 
-impl ClientSpec {}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     Acked,
