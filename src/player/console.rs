@@ -211,17 +211,6 @@ pub fn read(line: &str, plan: &Plan, selected: usize, lang: Lang) -> Result<Requ
 
 /// Like [`read`], with an error in both languages.
 pub(crate) fn parse(line: &str, plan: &Plan, selected: usize) -> Result<Request, Error> {
-    let verbs: Vec<&str> = VERBS.iter().map(|verb| verb.word).collect();
-    parse_among(line, &verbs, plan, selected)
-}
-
-/// Like [`parse`], but suggests one of `verbs` for a misspelt command.
-pub(crate) fn parse_among(
-    line: &str,
-    verbs: &[&str],
-    plan: &Plan,
-    selected: usize,
-) -> Result<Request, Error> {
     if line.len() > MAX_LINE_BYTES {
         return Err(error!(
             "The line has {} bytes, and the console takes up to {MAX_LINE_BYTES}.",
@@ -229,6 +218,17 @@ pub(crate) fn parse_among(
             line.len()
         ));
     }
+    let verbs: Vec<&str> = VERBS.iter().map(|verb| verb.word).collect();
+    parse_among(line, &verbs, plan, selected)
+}
+
+/// Like [`parse`] for a line of any length. Suggests one of `verbs` for a misspelt command.
+pub(crate) fn parse_among(
+    line: &str,
+    verbs: &[&str],
+    plan: &Plan,
+    selected: usize,
+) -> Result<Request, Error> {
     let line = normalize(line)?;
     let addressed = named(&line);
     let (node, rest) = match addressed {
