@@ -2,8 +2,8 @@
 
 use crossterm::event::Event;
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use tui_input::InputRequest;
 use tui_input::backend::crossterm::to_input_request;
-use tui_input::{Input, InputRequest};
 
 use super::{Ask, Model, Overlay};
 use crate::base::{Error, text};
@@ -88,15 +88,17 @@ impl Model {
             (KeyModifiers::ALT, KeyCode::Char('f') | KeyCode::Right) => {
                 Some(InputRequest::GoToNextWord)
             }
+            (KeyModifiers::ALT, KeyCode::Char('d')) => Some(InputRequest::DeleteNextWord),
             (KeyModifiers::CONTROL, KeyCode::Char('d')) => Some(InputRequest::DeleteNextChar),
             _ => to_input_request(&Event::Key(key)),
         };
         let Some(request) = request else { return line };
         let cursor = self.split_at_cursor(&line).0.chars().count();
-        let mut input = Input::new(line).with_cursor(cursor);
-        input.handle(request);
-        self.prompt.after_cursor = input.value().chars().count() - input.cursor();
-        input.into()
+        let editor = &mut self.prompt.editor;
+        *editor = std::mem::take(editor).with_value(line).with_cursor(cursor);
+        editor.handle(request);
+        self.prompt.after_cursor = editor.value().chars().count() - editor.cursor();
+        editor.value().into()
     }
 
     /// Inserts text at the cursor. In the console, each line that this completes will run in turn.

@@ -41,6 +41,8 @@ pub(super) struct Prompt {
     pub(super) waiting: VecDeque<String>,
     /// The number of characters between the cursor and the end of the input line.
     pub(super) after_cursor: usize,
+    /// Applies the editing keys, and keeps the text that Ctrl-Y brings back.
+    pub(super) editor: tui_input::Input,
 }
 
 /// What the letters of the keyboard do on the stage.

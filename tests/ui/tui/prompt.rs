@@ -106,6 +106,7 @@ fn the_line_has_the_editing_keys_of_a_shell() {
     let mut user = visitor();
     user.type_in("cho 你 wrong").ctrl('w').ctrl('a').type_in("e").ctrl('e').type_in("ac");
     user.press(KeyCode::Left).paste("b").press(KeyCode::End).sees("n1> echo 你").sees(" abc▏");
+    user.ctrl('w').sees_no("abc").ctrl('y').ctrl('y').sees(" abcabc▏");
 }
 
 #[test]
