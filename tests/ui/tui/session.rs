@@ -353,6 +353,13 @@ fn says_why_a_replica_does_not_take_over() {
 }
 
 #[test]
+fn announces_no_election_for_a_master_that_is_back() {
+    let mut user = Visitor::new(Lang::En, (80, 24));
+    user.enter("cut n1 n4").enter("sleep 12").enter("heal").enter("sleep 5");
+    user.sees("still marked as failed").sees("verdict is lifted").sees_no("asks for votes");
+}
+
+#[test]
 fn explains_a_failover_in_the_terms_of_sentinel() {
     let mut user = Visitor::with_shortcuts(Lang::En, (80, 24));
     user.palette().enter("sentinel/sandbox").wait(0.5);

@@ -122,9 +122,17 @@ impl Scene<'_> {
     }
 
     pub(super) fn explain_failure(&self, master: usize) -> String {
-        let is_back = self.absence_of(master).is_none() && self.nodes_apart_from(master).is_empty();
         let state = self.state_of(master);
-        if is_back { self.describe_stale_verdict(&state) } else { self.describe_verdict(&state) }
+        if self.is_back(master) {
+            self.describe_stale_verdict(&state)
+        } else {
+            self.describe_verdict(&state)
+        }
+    }
+
+    /// Whether a node runs, and all others can reach it.
+    pub(super) fn is_back(&self, node: usize) -> bool {
+        self.absence_of(node).is_none() && self.nodes_apart_from(node).is_empty()
     }
 
     fn describe_stale_verdict(&self, state: &str) -> String {

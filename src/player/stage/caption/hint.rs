@@ -22,6 +22,10 @@ impl Scene<'_> {
                 "Watch the sentinels compare notes, until a quorum agrees.",
                 "注意看：哨兵们互相询问，直到凑够法定人数。",
             ),
+            Situation::Failed(master) if self.is_back(master) => localized(
+                "Watch whether that verdict is lifted before a replica takes over.",
+                "注意看：是这个判定先撤销，还是从节点先接管。",
+            ),
             Situation::Failed(_) if self.is_cluster() => localized(
                 "Watch its replica wait a moment before it asks for votes.",
                 "注意看：从节点要等片刻才请求投票。",
