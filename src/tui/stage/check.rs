@@ -68,8 +68,9 @@ pub(crate) fn clutter(m: &Model, screen: &Buffer, last: &mut Arrangement) -> Vec
     let Some(cast) = &layout.cast else { return Vec::new() };
     let mut found = Vec::new();
     // A table has signs for the roles.
-    for Actor { host, name, role, .. } in stage.actors().filter(|_| !cast.is_table()) {
-        if !ScreenText::within(screen, cast.area_of(*host).unwrap_or_default()).has(role) {
+    for Actor { host, name, role, .. } in stage.actors() {
+        let area = cast.area_of(*host).unwrap_or_default();
+        if !cast.is_table() && !ScreenText::within(screen, area).has(role) {
             found.push(tr!("{name} does not show its role", "{name} 没有显示角色"));
         }
     }

@@ -16,13 +16,18 @@ pub(super) fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
         };
         return Some(tr!("{ask} to see what to do.", "{ask}看看该怎么做。"));
     }
-    if let Some(number) = lesson.filter(|_| scene.lesson().is_some()) {
+    if let Some(number) = lesson
+        && scene.lesson().is_some()
+    {
         return Some(tr!(
             "Press Enter to see why in lesson {number}.",
             "按 Enter 到第 {number} 课看看为什么。"
         ));
     }
-    let kill = how_to_kill(m).filter(|_| scene.situation().is_calm())?;
+    if !scene.situation().is_calm() {
+        return None;
+    }
+    let kill = how_to_kill(m)?;
     Some(match lesson {
         Some(number) => tr!(
             "{kill}, or press Enter for lesson {number}.",

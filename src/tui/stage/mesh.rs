@@ -40,7 +40,7 @@ pub(super) fn is_straight(arrow: &Arrow, stage: &StageFrame, cast: &Cast) -> boo
 /// Returns the line between two nodes, if the gap between the rows has room for it.
 pub(super) fn link_between(cast: &Cast, a: usize, b: usize) -> Option<Wire> {
     let has_room = cast.gap().height >= ROWS_FOR_LINES && is_at_gap(cast, a) && is_at_gap(cast, b);
-    Wire::between(cast, a, b).filter(|_| has_room)
+    if has_room { Wire::between(cast, a, b) } else { None }
 }
 
 /// Draws the lines and the packets on cells that nothing else needs. In the smallest gap the lines

@@ -71,30 +71,38 @@ impl Scene<'_> {
 
     /// Returns the first two of all that there is to say, in the order of its importance.
     fn sentences(&self) -> Vec<Span> {
-        let harm = self.harm();
-        let mut all = Vec::from_iter(self.state().map(plain));
-        if !self.situation().is_calm() {
-            all.extend(harm);
-            all.extend(self.further_trouble().map(plain));
-            all.extend(self.stray_masters().filter(|_| self.has_recovered()).map(plain));
-            all.extend(self.what_to_watch().map(|text| Span::new(text, Ink::Voice)));
-        } else {
-            let action = self.explain_action();
-            let mut weakness = self.weakness();
-            if all.is_empty() {
-                all.extend(action.outcome.or_else(|| weakness.take()).map(plain));
-            }
-            all.extend(harm);
-            let mut protection = self.explain_protection();
-            all.extend(
-                protection.take_if(|_| action.has_changed_something && self.is_unprotected()),
-            );
-            all.extend(action.meaning.into_iter().chain(weakness).map(plain));
-            all.extend(
-                protection.filter(|_| action.has_changed_something || self.is_unprotected()),
-            );
-        }
+        let mut all =
+            if self.situation().is_calm() { self.news_at_rest() } else { self.news_of_trouble() };
         all.truncate(Guide::SENTENCES);
+        all
+    }
+
+    fn news_of_trouble(&self) -> Vec<Span> {
+        let mut all = Vec::from_iter(self.state().map(plain));
+        all.extend(self.harm());
+        all.extend(self.further_trouble().map(plain));
+        if self.has_recovered() {
+            all.extend(self.stray_masters().map(plain));
+        }
+        all.extend(self.what_to_watch().map(|text| Span::new(text, Ink::Voice)));
+        all
+    }
+
+    fn news_at_rest(&self) -> Vec<Span> {
+        let action = self.explain_action();
+        let mut weakness = self.weakness();
+        let opening = self.state().or(action.outcome).or_else(|| weakness.take());
+        let mut all = Vec::from_iter(opening.map(plain));
+        all.extend(self.harm());
+        // An action that has cost a master its protection needs that warning before its meaning.
+        let is_urgent = action.has_changed_something && self.is_unprotected();
+        if is_urgent {
+            all.extend(self.explain_protection());
+        }
+        all.extend(action.meaning.into_iter().chain(weakness).map(plain));
+        if !is_urgent && (action.has_changed_something || self.is_unprotected()) {
+            all.extend(self.explain_protection());
+        }
         all
     }
 
