@@ -305,8 +305,8 @@ impl NeedlessHarm {
             ),
             NeedlessHarm::LostWrites { lost, needed } => tr!(
                 lang,
-                "Your answer loses acknowledged writes: {lost}, where the solution loses {needed} \
-                 that way.",
+                "Your answer loses acknowledged writes: {lost}, against the solution's {needed} \
+                 from the same cause.",
                 "你的做法丢失了 {lost} 次已确认的写入，参考答案因同样的原因丢失 {needed} 次。"
             ),
             NeedlessHarm::Downtime { down, needed } => {
@@ -314,7 +314,8 @@ impl NeedlessHarm {
                 let needed = needed.rounded();
                 tr!(
                     lang,
-                    "Your answer stops writes for {down}, and the solution for {needed} that way.",
+                    "Your answer stops writes for {down}, against the solution's {needed} from \
+                     the same cause.",
                     "你的做法让写入中断了 {down}，参考答案因同样的原因中断 {needed}。"
                 )
             }
