@@ -90,7 +90,7 @@ fn verbs_and_nodes(typed: &str, nodes: &[&str]) -> Vec<String> {
         && let Some((before, last)) = typed.rsplit_once(' ')
         && VERBS.iter().any(|verb| verb.word == first && verb.form.contains("NODE"))
     {
-        let words = nodes.iter().chain(&["from"]).filter(|word| word.starts_with(last));
+        let words = nodes.iter().chain(&["from", "to"]).filter(|word| word.starts_with(last));
         return words.map(|word| format!("{before} {word}")).collect();
     }
     let verbs = VERBS.iter().map(|verb| verb.word).filter(|word| word.starts_with(typed));

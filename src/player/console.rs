@@ -117,7 +117,7 @@ pub const VERBS: &[Verb] = verbs! {
     "power-loss" "NODE..." localized("cut its power; start turns it on again", "让机器断电；start 重新开机");
     "pause" "NODE..." localized("SIGSTOP", "SIGSTOP（暂停）");
     "resume" "NODE..." localized("SIGCONT", "SIGCONT（继续）");
-    "cut" "NODE... [from NODE...]" localized("cut these nodes off from all others, or from the nodes after `from`", "切断这些节点与其他节点（或指定节点）之间的网络");
+    "cut" "NODE... [from|to NODE...]" localized("cut these nodes off from all others, or from those named; `to` cuts one way", "切断这些节点与其他节点（或指定节点）之间的网络；`to` 表示单向");
     "heal" "[NODE...]" localized("undo all cuts, or only those of these nodes", "恢复所有被切断的网络，或只恢复这些节点的");
     "slow" "NODE TIME" localized("delay all its packets by this time; 0ms undoes it", "让进出它的每个报文都延迟这么久；0ms 恢复");
     "clock" "NODE TIME" localized("set its clock forward or back: +5s, -5s", "把它的时钟拨快或拨慢：+5s、-5s");
@@ -360,6 +360,8 @@ mod tests {
         );
         let Action::Cut { from, to, both } = &does("cut n1")[0] else { panic!("a cut") };
         assert_eq!((from.len(), to.len(), *both), (1, 6, true), "the client is cut off too");
+        let one_way = Action::Cut { from: vec!["n1".into()], to: vec!["n2".into()], both: false };
+        assert_eq!(does(&crate::player::steps::line(&one_way)), [one_way]);
         let Action::RedisCli { words, .. } = &does("redis-cli --cluster check {n1}")[0] else {
             panic!("redis-cli")
         };

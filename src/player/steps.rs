@@ -27,7 +27,10 @@ pub fn line(action: &Action) -> String {
         Action::Crash { node } => format!("power-loss {node}"),
         Action::Pause { node } => format!("pause {node}"),
         Action::Resume { node } => format!("resume {node}"),
-        Action::Cut { from, to, .. } => format!("cut {} from {}", from.join(" "), to.join(" ")),
+        Action::Cut { from, to, both } => {
+            let word = if *both { "from" } else { "to" };
+            format!("cut {} {word} {}", from.join(" "), to.join(" "))
+        }
         Action::Heal { from, .. } if from.is_empty() => "heal".into(),
         Action::Heal { from, .. } => format!("heal {}", from.join(" ")),
         Action::Slow { from, extra, .. } => format!("slow {} {extra}", from.join(" ")),

@@ -100,7 +100,7 @@ impl VerbLine<'_> {
     }
 
     fn cut(&self) -> Result<Action, Error> {
-        let mut sides = self.arguments.splitn(2, |word| word == "from");
+        let mut sides = self.arguments.splitn(2, |word| word == "from" || word == "to");
         let from = self.hosts(sides.next().unwrap_or_default())?;
         if from.is_empty() {
             return Err(self.usage());
@@ -109,7 +109,8 @@ impl VerbLine<'_> {
             Some(to) => self.hosts(to)?,
             None => self.hosts_except(&from),
         };
-        Ok(Action::Cut { from, to, both: true })
+        let is_one_way = self.arguments.iter().any(|word| word == "to");
+        Ok(Action::Cut { from, to, both: !is_one_way })
     }
 
     fn removals(&self) -> Result<Vec<Action>, Error> {
