@@ -43,12 +43,13 @@ pub(crate) enum Pointer {
 }
 
 /// How each pointer is written, and what it shows.
-pub(crate) const FORMS: [(&str, &str); 29] = [
+pub(crate) const FORMS: [(&str, &str); 30] = [
     ("NAME", "a node or a client"),
     ("slots", "the slot map"),
     ("slot NUMBER", "one slot on the map"),
     ("key KEY", "the key's tag, its CRC16 and its slot on the map"),
-    ("map NAME", "the slot map that this client or node believes in"),
+    ("map CLIENT", "the slot map that the client believes in"),
+    ("map NODE", "the slot map that the node believes in"),
     ("timeline", "the timeline"),
     ("phase PHASE", "a phase of the failover: silence, agreement, delay, vote or first write"),
     ("wall", "a partition or a cut link"),
