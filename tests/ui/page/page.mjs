@@ -420,7 +420,7 @@ for (const language of ["en", "zh"]) {
 }
 
 step("the check of the lessons notices what is hidden or too wide", async () => {
-  const page = await open(`${home}#run=lessons/07-distribution&lesson=1&picture=1`, {
+  const page = await open(`${home}#run=lessons/20-lost-writes&lesson=1&picture=1`, {
     viewport: PHONE,
   });
   assert.deepEqual(await page.evaluate(flaws), []);
