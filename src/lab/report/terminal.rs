@@ -212,7 +212,7 @@ pub(super) fn worst_trial(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Opt
     Some(ReplayHint { intro, command })
 }
 
-/// Prefers the harms in which the first sentence finds a difference.
+/// Prefers the harms in which the first sentence finds a difference, and then its other harms.
 fn replay_of_worst_harm(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Option<String> {
     let mut rows = Vec::new();
     for Exhibit { row, finding } in &conclusion.first().exhibits {
@@ -220,6 +220,7 @@ fn replay_of_worst_harm(study: &Study<'_>, conclusion: &Conclusion<'_>) -> Optio
             rows.push(*row);
         }
     }
+    rows.extend(conclusion.first().exhibits.iter().map(|exhibit| exhibit.row));
     rows.extend(&study.scorecard.rows);
     rows.retain(|row| row.is_judged() && row.role != Role::Cost);
     let (side, amount) = rows.into_iter().find_map(highest)?;
