@@ -110,6 +110,15 @@ impl PairedRuns<'_> {
             let amount = harm.amount(kind);
             Amount { is_open: amount.is_open && kind == HarmKind::NoRecovery, ..amount }
         };
-        self.before.iter().map(seen).zip(self.after.iter().map(seen)).collect()
+        // A client that now counts as stuck may have waited even longer in an outage.
+        let seen_before = |harm: &Harm| {
+            let outage = harm.amount(HarmKind::Downtime).value;
+            let mut amount = seen(harm);
+            if kind == HarmKind::StuckClient {
+                amount.value = amount.value.max(outage);
+            }
+            amount
+        };
+        self.before.iter().map(seen_before).zip(self.after.iter().map(seen)).collect()
     }
 }
