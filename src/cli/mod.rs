@@ -55,6 +55,7 @@ mod scenarios;
 mod screenshot;
 pub mod serve;
 mod servers;
+mod signature;
 pub mod slot;
 mod typed;
 mod usage_error;

@@ -25,7 +25,6 @@ mod merge;
 mod no_failover;
 pub mod no_return;
 mod outputs;
-mod signature;
 pub mod versions;
 
 const DEFAULT_TRIALS: u64 = 100;

@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use crate::base::{Error, Histogram, error, text};
 use crate::cli::json::{ms, since_formed};
+use crate::cli::signature::origin;
 use crate::explain::experience::Experience;
 use crate::lab::report::chart::Chart;
 use crate::lab::report::course::{self, Course};
@@ -35,7 +36,7 @@ pub(super) fn chart(w: &World, title: String, subtitle: String) -> Result<String
     let experience = Experience::of(w);
     let plot = course::plot(&[(String::new(), &[course])], experience.has_notable_lag());
     let caption = experience.request_sentence().unwrap_or_default();
-    Ok(Chart { title, subtitle, caption, plot }.svg())
+    Ok(Chart { title, subtitle, caption, plot }.svg_with_footer(&origin(w.seed).with_command()))
 }
 
 /// The requests of all applications. Times are in ms.

@@ -11,7 +11,6 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use super::no_failover::explain_missing_failover;
-use super::signature::{Signed, origin};
 use super::write_chart;
 use crate::base::{Dur, Error, Lang, error, tr};
 use crate::cli::destinations::Destinations;
@@ -21,6 +20,7 @@ use crate::cli::output;
 use crate::cli::overrides::Overrides;
 use crate::cli::progress::{Threads, format_progress};
 use crate::cli::servers::ServerOptions;
+use crate::cli::signature::{Signed, origin};
 use crate::lab::budget::{
     Detector, Goal, MeasuredCost, Pauses, TIMEOUTS, add_missing_fault, best_candidate,
 };

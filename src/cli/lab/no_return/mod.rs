@@ -7,7 +7,6 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 
-use super::signature::{Signed, origin};
 use super::write_chart;
 use crate::base::halt::unless_interrupted;
 use crate::base::{Error, tr};
@@ -18,6 +17,7 @@ use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::overrides::Overrides;
 use crate::cli::progress::{Job, format_progress};
+use crate::cli::signature::{Signed, origin};
 use crate::lab::no_return::{
     Answer, Ending, Examined, Question, UnfinishedAt, examine_runs_of_length, turning_events,
 };

@@ -12,7 +12,6 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use super::no_failover::explain_missing_failover;
-use super::signature::{Signed, origin};
 use super::write_chart;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::check::recovery::RunLength;
@@ -23,6 +22,7 @@ use crate::cli::options::parse_version;
 use crate::cli::output;
 use crate::cli::overrides::Overrides;
 use crate::cli::progress::Threads;
+use crate::cli::signature::{Signed, origin};
 use crate::lab::report::verdict::recovery_warning;
 use crate::redis::rules::Version;
 use crate::report::counted;

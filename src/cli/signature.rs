@@ -1,4 +1,4 @@
-//! Signs the charts and the JSON of the subcommands of `lab` with their origin.
+//! Signs charts and JSON with their origin.
 
 use serde::Serialize;
 
