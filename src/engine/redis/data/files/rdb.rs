@@ -5,18 +5,22 @@ use std::sync::Arc;
 use super::{FileError, quoted};
 use crate::base::{Bytes, Hex, Release};
 use crate::redis::data::keyspace::rdb::{
-    Input, Output, Reason, TRUNCATED, VERSION, checksum, kind, kind_of,
+    Input, Output, Reason, TRUNCATED, VERSION, checksum, extend_checksum, kind, kind_of,
 };
 use crate::redis::{Databases, Keyspace, Rdb, ReplId, registry::NodeName};
 
-/// The RDB versions that can be read, as written by Redis 3.2 to 7.2.
-const SUPPORTED: std::ops::RangeInclusive<u16> = 7..=11;
+/// The RDB versions whose data the simulator loads, as written by Redis 3.2 to 7.2.
+const LOADABLE: std::ops::RangeInclusive<u16> = 7..=11;
 const MAGIC: &[u8] = b"REDIS";
+/// Valkey has its own magic word since version 9, and numbers its formats from 80 on.
+const VALKEY_MAGIC: &[u8] = b"VALKEY";
 /// The length of the magic word and the version.
 const HEADER_LEN: usize = 9;
 
 /// redis: rdb.h RDB_OPCODE_* @7.0.15
 mod opcode {
+    /// What modules attach to a key since Redis 8.6. In Valkey, slots that are being imported.
+    pub const KEY_METADATA_OR_IMPORT: u8 = 243;
     /// The sizes of a slot, since Redis 7.4.
     pub const SLOT_SIZES: u8 = 244;
     pub const LIBRARY: u8 = 245;
@@ -113,16 +117,23 @@ impl RdbFile {
     ///
     /// redis: rdbLoadRio, rdbLoadRioWithLoadingCtx @7.0.15
     pub fn read_preamble(file: &[u8]) -> Result<(RdbFile, usize), FileError> {
-        let mut rest = file;
-        let reader = RdbReader::start(&mut rest)?;
+        let reader = RdbReader::start(&mut &*file)?;
+        if !LOADABLE.contains(&reader.version) {
+            let text = format!(
+                "the RDB version is {}, but only {} to {} are supported (Redis 3.2 to 7.2)",
+                reader.version,
+                LOADABLE.start(),
+                LOADABLE.end()
+            );
+            return Err(FileError::at(MAGIC.len() as u64, text));
+        }
         RdbFile::read_items(file, reader)
     }
 
     /// Like [`RdbFile::read`], also for later versions. They keep the encodings of the types that
     /// the simulator has.
     pub(crate) fn read_any_version(file: &[u8]) -> Result<RdbFile, FileError> {
-        let reader = RdbReader { offset: HEADER_LEN as u64, db: 0 };
-        RdbFile::read_items(file, reader).map(|(rdb, _)| rdb)
+        RdbFile::read_items(file, RdbReader::start(&mut &*file)?).map(|(rdb, _)| rdb)
     }
 
     fn read_items(file: &[u8], mut reader: RdbReader) -> Result<(RdbFile, usize), FileError> {
@@ -147,23 +158,10 @@ impl RdbFile {
                 Item::End => break,
             }
         }
-        let end = file.len() - rest.len();
-        let Some((sum, _)) = rest.split_first_chunk() else {
-            return Err(FileError::truncated(end as u64, "the file ends before its checksum"));
-        };
-        // Zero means that checksums are disabled.
-        let sum = u64::from_le_bytes(*sum);
-        let expected = checksum(&file[..end]);
-        if sum != 0 && sum != expected {
-            let text = format!(
-                "the checksum is {sum:016x}, but should be {expected:016x}: the file is corrupt"
-            );
-            return Err(FileError::at(end as u64, text));
-        }
         databases.select(0);
         found.rdb.data = Arc::new(databases);
         found.rdb.repl.take_if(|(id, ..)| *id == ReplId::default());
-        Ok((found, end + 8))
+        Ok((found, file.len() - rest.len()))
     }
 
     /// Applies an auxiliary field. Unknown fields are ignored.
@@ -201,6 +199,7 @@ pub enum Item<'a> {
     Library(Vec<u8>),
     /// Auxiliary data of the module with this name.
     Module(String),
+    /// The end of the data, with a correct checksum.
     End,
 }
 
@@ -223,7 +222,9 @@ impl Entry<'_> {
         let wrong =
             |text: String| Err(FileError::at(self.offset, format!("key {} {text}", self.name())));
         let unsupported = match self.kind {
-            kind::STREAM | kind::STREAM_2 | kind::STREAM_3 => Some("a stream"),
+            kind::STREAM | kind::STREAM_2 | kind::STREAM_3 | kind::STREAM_4 | kind::STREAM_5 => {
+                Some("a stream")
+            }
             kind::MODULE_2 => Some("a module type"),
             kind::HASH_ZIPMAP => Some("a hash in the format of Redis 2.4"),
             _ => None,
@@ -262,40 +263,35 @@ pub struct RdbReader {
     /// The number of bytes read.
     pub offset: u64,
     db: u32,
+    version: u16,
+    is_valkey: bool,
+    /// The checksum of the bytes read.
+    sum: u64,
 }
 
 impl RdbReader {
-    /// Reads the header.
+    /// Reads the header. A later version is accepted, up to the first value of an unknown type.
     pub fn start(rest: &mut &[u8]) -> Result<RdbReader, FileError> {
         let Some((head, more)) = rest.split_first_chunk::<HEADER_LEN>() else {
             return Err(FileError::truncated(0, "the file is too short for an RDB file"));
         };
-        let version =
-            head.strip_prefix(MAGIC).and_then(|v| std::str::from_utf8(v).ok()?.parse::<u16>().ok());
-        match version {
-            None if head.starts_with(b"VALKEY") => Err(FileError::at(
-                0,
-                "this is an RDB file of Valkey 9 or later, but only the format of Redis 3.2 to \
-                 7.2 is supported",
-            )),
-            None => Err(FileError::at(
-                0,
-                "not an RDB file, because it does not begin with REDIS and a version",
-            )),
-            Some(version) if !SUPPORTED.contains(&version) => {
-                let first = SUPPORTED.start();
-                let last = SUPPORTED.end();
-                let text = format!(
-                    "the RDB version is {version}, but only {first} to {last} are supported \
-                     (Redis 3.2 to 7.2)"
-                );
-                Err(FileError::at(MAGIC.len() as u64, text))
-            }
-            Some(_) => {
-                *rest = more;
-                Ok(RdbReader { offset: head.len() as u64, db: 0 })
-            }
+        let digits = head.strip_prefix(MAGIC).or(head.strip_prefix(VALKEY_MAGIC));
+        let Some(version) = digits.and_then(|it| std::str::from_utf8(it).ok()?.parse().ok()) else {
+            let text = "not an RDB file, because it does not begin with REDIS and a version";
+            return Err(FileError::at(0, text));
+        };
+        if version < *LOADABLE.start() {
+            let text = format!("the RDB version is {version}, from before Redis 3.2");
+            return Err(FileError::at(MAGIC.len() as u64, text));
         }
+        *rest = more;
+        Ok(RdbReader {
+            offset: HEADER_LEN as u64,
+            db: 0,
+            version,
+            is_valkey: head.starts_with(VALKEY_MAGIC),
+            sum: checksum(head),
+        })
     }
 
     /// Reads the next item. If `reader` is `None`, instead reads the header, initialises `reader`
@@ -319,7 +315,7 @@ impl RdbReader {
         let before = self.offset;
         let len = rest.len();
         let offset = |input: &Input<'_>| before + (len - input.0.len()) as u64;
-        let mut item = next_item(&mut input, &mut db)
+        let mut item = next_item(&mut input, &mut db, self.is_valkey)
             .map_err(|reason| read_error(offset(&input), "an entry", reason))?;
         if let Item::Key(entry) = &mut item {
             entry.offset = offset(&input);
@@ -327,11 +323,32 @@ impl RdbReader {
                 read_error(offset(&input), &format!("the value of key {}", entry.name()), reason)
             })?;
         }
+        let sum = extend_checksum(self.sum, &rest[..len - input.0.len()]);
+        if let Item::End = item {
+            let at = offset(&input);
+            check_sum(&mut input, sum, at)?;
+        }
+        self.sum = sum;
         self.offset = offset(&input);
         self.db = db;
         *rest = input.0;
         Ok(item)
     }
+}
+
+/// Reads the checksum, which is at the offset `at`.
+fn check_sum(input: &mut Input<'_>, expected: u64, at: u64) -> Result<(), FileError> {
+    let Ok(sum) = input.array().map(u64::from_le_bytes) else {
+        return Err(FileError::truncated(at, "the file ends before its checksum"));
+    };
+    // Zero means that checksums are disabled.
+    if sum != 0 && sum != expected {
+        let text = format!(
+            "the checksum is {sum:016x}, but should be {expected:016x}: the file is corrupt"
+        );
+        return Err(FileError::at(at, text));
+    }
+    Ok(())
 }
 
 /// The error for `what`, which could not be read beyond the offset `at`.
@@ -344,7 +361,7 @@ fn read_error(at: u64, what: &str, reason: Reason) -> FileError {
 }
 
 /// Reads the next item. For a key, stops before its value.
-fn next_item<'a>(input: &mut Input<'a>, db: &mut u32) -> Result<Item<'a>, Reason> {
+fn next_item<'a>(input: &mut Input<'a>, db: &mut u32, is_valkey: bool) -> Result<Item<'a>, Reason> {
     let mut expire_at = None;
     loop {
         match input.byte()? {
@@ -353,11 +370,17 @@ fn next_item<'a>(input: &mut Input<'a>, db: &mut u32) -> Result<Item<'a>, Reason
             opcode::IDLE => {
                 input.count()?;
             }
-            opcode::SLOT_SIZES => {
-                for _ in 0..3 {
-                    input.count()?;
-                }
+            opcode::SLOT_SIZES => input.skip_counts(3)?,
+            opcode::KEY_METADATA_OR_IMPORT if is_valkey => {
+                // The name of the migration, and its ranges of slots.
+                input.string()?;
+                input.skip_each(|input| input.skip_counts(2))?;
             }
+            opcode::KEY_METADATA_OR_IMPORT => input.skip_each(|input| {
+                // The class of the metadata, and its value.
+                input.skip(4)?;
+                input.skip_module()
+            })?,
             opcode::FREQUENCY => {
                 input.byte()?;
             }

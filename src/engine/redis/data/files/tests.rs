@@ -198,7 +198,7 @@ fn reports_the_position_of_errors() {
             .starts_with("byte 5: the RDB version is 12, but only 7 to 11 are supported")
     );
     assert!(dump(b"PK\x03\x04 and more").starts_with("byte 0: not an RDB file"));
-    assert!(dump(b"VALKEY080\xff").starts_with("byte 0: this is an RDB file of Valkey 9 or later"));
+    assert!(dump(b"VALKEY080\xff").starts_with("byte 5: the RDB version is 80, but only"));
     let stream = b"REDIS0010\x0f\x01s\0\0\0\0\0\xff\0\0\0\0\0\0\0\0";
     let says = "byte 12: key 's' in database 0 is a stream, but the simulator supports strings, \
                 lists, sets, hashes and sorted sets";

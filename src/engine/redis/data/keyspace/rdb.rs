@@ -38,6 +38,17 @@ pub mod kind {
     /// A listpack-encoded set, added in Redis 7.2.
     pub const SET_LISTPACK: u8 = 20;
     pub const STREAM_3: u8 = 21;
+    /// A hash with expiring fields in Valkey 9. Only candidates for Redis 7.4 used this number too.
+    pub const VALKEY_EXPIRING_HASH: u8 = 22;
+    /// The same since Redis 7.4, as a table and as a listpack.
+    pub const EXPIRING_HASH: u8 = 24;
+    pub const EXPIRING_HASH_LISTPACK: u8 = 25;
+    /// A stream with idempotent producers, since Redis 8.6.
+    pub const STREAM_4: u8 = 26;
+    /// A stream with entries that XNACK has released, since Redis 8.8.
+    pub const STREAM_5: u8 = 27;
+    /// A sparse array, since Redis 8.8.
+    pub const ARRAY: u8 = 28;
 }
 /// redis: quicklist.h QUICKLIST_NODE_CONTAINER_* @7.0.15
 const PLAIN: u64 = 1;
@@ -51,11 +62,20 @@ const ELEMENT_OVERHEAD: usize = 8;
 /// The maximum length of a string, in bytes.
 const MAX_LEN: u64 = 512 << 20;
 
-const CRC: crc::Crc<u64> = crc::Crc::<u64>::new(&crc::CRC_64_REDIS);
+static CRC: crc::Crc<u64, crc::Table<16>> =
+    crc::Crc::<u64, crc::Table<16>>::new(&crc::CRC_64_REDIS);
 
 /// Computes the CRC-64 that is stored at the end of a payload or file.
 pub fn checksum(bytes: &[u8]) -> u64 {
     CRC.checksum(bytes)
+}
+
+/// Returns the checksum of these bytes and the earlier ones, whose checksum is `before`.
+pub(crate) fn extend_checksum(before: u64, bytes: &[u8]) -> u64 {
+    // This CRC is reflected, so the crate reverses the initial value.
+    let mut digest = CRC.digest_with_initial(before.reverse_bits());
+    digest.update(bytes);
+    digest.finalize()
 }
 
 /// Serialises a value into a DUMP payload.

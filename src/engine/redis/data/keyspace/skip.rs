@@ -13,6 +13,14 @@ mod module {
     pub const STRING: u64 = 5;
 }
 
+/// The types of an array's elements.
+mod element {
+    pub const STRING: u64 = 0;
+    pub const INTEGER: u64 = 1;
+    pub const FLOAT: u64 = 2;
+    pub const SHORT_STRING: u64 = 3;
+}
+
 /// In a sorted set with textual scores, a length from here up stands for NaN or an infinity.
 const FIRST_SPECIAL_SCORE: u8 = 253;
 const STREAM_ID_LEN: u64 = 16;
@@ -43,7 +51,26 @@ impl<'a> Input<'a> {
                 input.count()?;
                 input.skip_string()
             })?,
-            kind::STREAM | kind::STREAM_2 | kind::STREAM_3 => self.skip_stream(kind)?,
+            kind::VALKEY_EXPIRING_HASH => self.skip_each(|input| {
+                input.skip_pair()?;
+                input.skip(TIME_LEN)
+            })?,
+            // These begin with the earliest expiry, from which the others count.
+            kind::EXPIRING_HASH => {
+                self.skip(TIME_LEN)?;
+                self.skip_each(|input| {
+                    input.skip_counts(1)?;
+                    input.skip_pair()
+                })?;
+            }
+            kind::EXPIRING_HASH_LISTPACK => {
+                self.skip(TIME_LEN)?;
+                self.skip_string()?;
+            }
+            kind::STREAM | kind::STREAM_2 | kind::STREAM_3 | kind::STREAM_4 | kind::STREAM_5 => {
+                self.skip_stream(kind)?
+            }
+            kind::ARRAY => self.skip_array()?,
             kind::MODULE_2 => {
                 self.count()?;
                 self.skip_module()?;
@@ -53,7 +80,7 @@ impl<'a> Input<'a> {
         Ok(&all[..all.len() - self.0.len()])
     }
 
-    fn skip(&mut self, n: u64) -> Result<(), Reason> {
+    pub(crate) fn skip(&mut self, n: u64) -> Result<(), Reason> {
         self.take(check_len(n)?)?;
         Ok(())
     }
@@ -74,13 +101,16 @@ impl<'a> Input<'a> {
         self.skip_string()
     }
     /// Reads a count, then skips that many elements.
-    fn skip_each(&mut self, skip: fn(&mut Input<'a>) -> Result<(), Reason>) -> Result<(), Reason> {
+    pub(crate) fn skip_each(
+        &mut self,
+        skip: fn(&mut Input<'a>) -> Result<(), Reason>,
+    ) -> Result<(), Reason> {
         for _ in 0..self.count()? {
             skip(self)?;
         }
         Ok(())
     }
-    fn skip_counts(&mut self, n: usize) -> Result<(), Reason> {
+    pub(crate) fn skip_counts(&mut self, n: usize) -> Result<(), Reason> {
         for _ in 0..n {
             self.count()?;
         }
@@ -106,9 +136,44 @@ impl<'a> Input<'a> {
             })?;
             for _consumer in 0..self.count()? {
                 self.skip_string()?;
-                // When the consumer was last seen and, in the newest format, last active.
-                self.skip(if kind == kind::STREAM_3 { 2 * TIME_LEN } else { TIME_LEN })?;
+                // When the consumer was last seen and, in newer formats, last active.
+                self.skip(if kind >= kind::STREAM_3 { 2 * TIME_LEN } else { TIME_LEN })?;
                 self.skip_each(|input| input.skip(STREAM_ID_LEN))?;
+            }
+            if kind >= kind::STREAM_5 {
+                // The pending entries that no consumer has.
+                self.skip_each(|input| input.skip(STREAM_ID_LEN))?;
+            }
+        }
+        if kind >= kind::STREAM_4 { self.skip_producers() } else { Ok(()) }
+    }
+
+    /// Skips what a stream remembers in order to recognise repeated messages.
+    fn skip_producers(&mut self) -> Result<(), Reason> {
+        // For how long it keeps messages, and how many.
+        self.skip_counts(2)?;
+        for _producer in 0..self.count()? {
+            self.skip_string()?;
+            // The producer's name for each message, and its ID in the stream.
+            self.skip_each(|input| {
+                input.skip_string()?;
+                input.skip_counts(2)
+            })?;
+        }
+        // The numbers of added and of repeated messages.
+        self.skip_counts(2)
+    }
+
+    fn skip_array(&mut self) -> Result<(), Reason> {
+        let elements = self.count()?;
+        let has_cursor = self.count()? == 1;
+        self.skip_counts(has_cursor.into())?;
+        for _ in 0..elements {
+            let _index = self.count()?;
+            match self.count()? {
+                element::STRING | element::SHORT_STRING => self.skip_string()?,
+                element::INTEGER | element::FLOAT => self.skip(8)?,
+                _ => return Err("an element in it has an unknown type"),
             }
         }
         Ok(())
