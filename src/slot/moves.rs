@@ -53,13 +53,14 @@ pub enum Choice {
     /// The heaviest slot whose move pushes neither master past the mean load, or else the lightest
     /// slot.
     Any,
-    /// Always the lowest slot, like `redis-cli --cluster reshard`.
+    /// Always the lowest slot, like `redis-cli --cluster reshard`. Slots keep going the same way
+    /// while that helps, so that few commands are needed.
     Lowest,
 }
 
 /// Plans moves that bring each master's load to within `permille` thousandths of the mean.
 ///
-/// Each step moves one slot from the most loaded to the least loaded master, and no slot moves
+/// Slots move one at a time from the most loaded to the least loaded master, and no slot moves
 /// twice. [`Choice::Any`] keeps the total load moved close to the minimum. Stops early if
 /// individual slots are so large that any further move would worsen the balance.
 pub fn plan_moves(
@@ -74,12 +75,20 @@ pub fn plan_moves(
         Vec::from_iter(masters.iter().map(|set| movable_slots(tally, set, measure, choice)));
     let band = LoadBand::around_mean(&load, permille);
     let at_least = band.least_to_move(&load);
-    let mut moves = Vec::new();
+    let mut moves: Vec<Move> = Vec::new();
     // Moved slots are removed from `owned`, so each slot moves at most once.
     while !band.contains_all(&load) {
         let by_load = |&i: &usize| (load[i], i);
-        let Some(from) = (0..load.len()).max_by_key(by_load) else { break };
-        let Some(to) = (0..load.len()).min_by_key(by_load) else { break };
+        let Some(mut from) = (0..load.len()).max_by_key(by_load) else { break };
+        let Some(mut to) = (0..load.len()).min_by_key(by_load) else { break };
+        if choice == Choice::Lowest
+            && let Some(last) = moves.last()
+            && let Some(next) = owned[last.from].first()
+            && band.gains_by(load[last.from], load[last.to], next.weight)
+        {
+            from = last.from;
+            to = last.to;
+        }
         let gap = load[from] - load[to];
         let surplus = load[from].saturating_sub(band.mean);
         let shortfall = band.mean.saturating_sub(load[to]);
@@ -124,6 +133,13 @@ impl LoadBand {
 
     fn contains_all(&self, loads: &[u64]) -> bool {
         loads.iter().all(|load| (self.low..=self.high).contains(load))
+    }
+
+    /// Returns whether moving `weight` from one load to another helps either of them into the band,
+    /// without taking one of them past the mean.
+    fn gains_by(&self, from: u64, to: u64, weight: u64) -> bool {
+        let has_room = from - weight >= self.mean && to + weight <= self.mean;
+        has_room && !self.contains_all(&[from, to])
     }
 
     /// Returns a lower bound on the load that must move to bring all masters into the band.
@@ -192,6 +208,17 @@ mod tests {
             assert_eq!(plan.after.iter().sum::<u64>(), t.total().keys);
             let mut seen = SlotSet::EMPTY;
             assert!(plan.moves.iter().all(|m| m.from != m.to && seen.insert(m.slot)));
+        }
+    }
+
+    #[test]
+    fn redis_cli_needs_fewer_commands_than_there_are_masters() {
+        for masters in [3, 6, 20] {
+            let t = tally(|s| 100 + u64::from(s / 400) + u64::from(s % 7));
+            let plan = plan_moves(&t, &even_split(masters), Measure::Keys, 20, Choice::Lowest);
+            let commands = plan.moves.chunk_by(|a, b| (a.from, a.to) == (b.from, b.to)).count();
+            assert!(plan.reached && commands < masters.into(), "{commands} for {masters}");
+            assert!(plan.moved() <= plan.at_least * 3 / 2, "{} for {masters}", plan.moved());
         }
     }
 
