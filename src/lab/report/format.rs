@@ -17,6 +17,8 @@ pub(crate) enum Scale {
     FineShare,
     /// Bytes: `1.50 GiB`.
     Size,
+    /// A number above zero, which a chart draws on a logarithmic axis.
+    Logarithmic,
 }
 
 impl Scale {
@@ -38,9 +40,9 @@ impl Scale {
             Scale::Share => percent((size * 1e6).round() as u64, 1_000_000),
             Scale::FineShare => fine_percent((size * 1e9).round() as u64, 1_000_000_000),
             Scale::Size => bytes(size.round() as u64),
-            Scale::Number if size >= 100.0 => grouped(size.round() as u64),
+            Scale::Number | Scale::Logarithmic if size >= 100.0 => grouped(size.round() as u64),
             Scale::Number if size > 0.0 && size < 0.005 => "<0.01".into(),
-            Scale::Number => number(size),
+            Scale::Number | Scale::Logarithmic => number(size),
         };
         format!("{sign}{digits}")
     }

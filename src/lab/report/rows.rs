@@ -269,7 +269,7 @@ pub(crate) fn describe_summary(report: &mut Report, samples: &Samples, table: &S
 
 /// Quotes a CSV field if necessary. Text that a spreadsheet would evaluate as a formula is prefixed
 /// with an apostrophe.
-fn csv_field(text: &str) -> String {
+pub(crate) fn csv_field(text: &str) -> String {
     if text.starts_with(['=', '+', '-', '@']) {
         return csv_field(&format!("'{text}"));
     }

@@ -1,5 +1,6 @@
 //! The parts of all charts: text, shapes, axes and the legend.
 
+use libm::log10;
 use plotters::coord::{Shift, ranged1d::Ranged, types::RangedCoordf64};
 use plotters::prelude::*;
 use plotters::style::FontStyle;
@@ -115,7 +116,9 @@ impl Ruler {
             Scale::Size if high >= GIB => (GIB, tr!("{name} (GiB)", "{name}（GiB）")),
             Scale::Size if high >= MIB => (MIB, tr!("{name} (MiB)", "{name}（MiB）")),
             Scale::Size => (1.0, tr!("{name} (bytes)", "{name}（字节）")),
-            Scale::Number | Scale::Share | Scale::FineShare => (1.0, name.clone()),
+            Scale::Number | Scale::Share | Scale::FineShare | Scale::Logarithmic => {
+                (1.0, name.clone())
+            }
         };
         Ruler { scale: axis.scale, title, low, high, ends, unit }
     }
@@ -123,6 +126,9 @@ impl Ruler {
     /// Returns the pixel of a value.
     pub fn pixel_of(&self, value: f64) -> f64 {
         let (first, last) = self.ends;
+        if self.scale == Scale::Logarithmic {
+            return first + (last - first) * log10(value / self.low) / log10(self.high / self.low);
+        }
         first + (last - first) * (value - self.low) / (self.high - self.low)
     }
 
@@ -135,6 +141,10 @@ impl Ruler {
 
     /// Returns at most `most` round values.
     pub fn ticks(&self, most: usize) -> Vec<f64> {
+        if self.scale == Scale::Logarithmic {
+            let exponents = log10(self.low).ceil() as i32..=log10(self.high).floor() as i32;
+            return exponents.map(|exponent| 10_f64.powi(exponent)).take(most).collect();
+        }
         let unit = if self.scale == Scale::Size { self.unit } else { 1.0 };
         let round = RangedCoordf64::from(self.low / unit..self.high / unit).key_points(most);
         let mut ticks = Vec::from_iter(round.into_iter().map(|tick| tick * unit));
@@ -221,14 +231,14 @@ impl Canvas<'_, '_> {
         area.top = y + 32.0;
     }
 
-    /// Draws a vertical axis from zero, with its title above and grid lines across. Shrinks the
-    /// area to what is inside this axis and a horizontal one.
-    pub fn y_axis(&self, area: &mut Area, axis: &Axis, high: f64) -> Ruler {
+    /// Draws a vertical axis, with its title above and grid lines across. Shrinks the area to what
+    /// is inside this axis and a horizontal one.
+    pub fn y_axis(&self, area: &mut Area, axis: &Axis, range: (f64, f64)) -> Ruler {
         let font = Font::new(TEXT, SOFT).right();
         let corner = (area.left, area.top + 10.0);
         area.top += 44.0;
         area.bottom -= X_AXIS_HEIGHT;
-        let ruler = Ruler::new(axis, (0.0, high), (area.bottom, area.top));
+        let ruler = Ruler::new(axis, range, (area.bottom, area.top));
         self.text(&ruler.title, Font::new(TEXT, INK), corner);
         let ticks = ruler.ticks(7);
         let widest = ticks.iter().map(|&tick| font.width(&ruler.label(tick))).fold(0.0, f64::max);

@@ -34,7 +34,7 @@ impl Histogram {
         let open = self.sample.len() - values.len();
         let most = counts.iter().copied().fold(open, usize::max);
         let trials = Axis { title: tr!("Trials", "试验次数"), scale: Scale::Number };
-        let y = canvas.y_axis(&mut area, &trials, (most as f64 * 1.15).max(5.0));
+        let y = canvas.y_axis(&mut area, &trials, (0.0, (most as f64 * 1.15).max(5.0)));
 
         if open > 0 {
             area.right -= OPEN_ROOM;

@@ -4,6 +4,7 @@ use plotters::style::{Color as _, RGBColor, WHITE};
 
 use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, Xy, colour, fit};
 use super::{Axis, Estimate};
+use crate::lab::report::Scale;
 use crate::lab::report::charts::{COLOURS, INK, SOFT};
 use crate::report::wrap::wrap;
 
@@ -54,6 +55,13 @@ impl Lines {
         values
     }
 
+    fn y_start(&self) -> f64 {
+        if self.y.scale != Scale::Logarithmic {
+            return 0.0;
+        }
+        self.points().map(|(_, estimate)| estimate.value.low() / 2.0).fold(1.0, f64::min)
+    }
+
     fn y_limit(&self) -> f64 {
         let mut high = self.points().map(|(_, estimate)| estimate.top()).fold(0.0, f64::max);
         for guide in &self.guides {
@@ -69,7 +77,7 @@ impl Lines {
     pub(super) fn draw(&self, canvas: &Canvas<'_, '_>, mut area: Area) {
         let names: Vec<String> = self.lines.iter().map(|line| line.name.clone()).collect();
         canvas.legend(&mut area, &self.legend_title, &names);
-        let y = canvas.y_axis(&mut area, &self.y, self.y_limit());
+        let y = canvas.y_axis(&mut area, &self.y, (self.y_start(), self.y_limit()));
 
         let xs = self.x_values();
         let range = (xs.first().copied().unwrap_or(0.0), xs.last().copied().unwrap_or(1.0));

@@ -57,7 +57,7 @@ pub(crate) enum Plot {
     Distributions(Distributions),
 }
 
-/// A numeric axis. It includes zero, and the unit of its scale is added to its title.
+/// A numeric axis. Unless it is logarithmic, it includes zero. Its unit is added to its title.
 #[derive(Clone)]
 pub(crate) struct Axis {
     pub title: String,
