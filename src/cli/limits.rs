@@ -9,7 +9,8 @@ use crate::check::recovery;
 use crate::fidelity::recording;
 use crate::files::{size, table};
 use crate::import::compose;
-use crate::keys::{groups::MAX_GROUP_BYTES, read::MAX_KEY_BYTES};
+use crate::keys::groups::MAX_GROUP_BYTES;
+use crate::keys::read::{MAX_KEPT_BYTES, MAX_KEY_BYTES};
 use crate::lab::experiment;
 use crate::report::grouped;
 use crate::resp::RequestLimits;
@@ -114,6 +115,7 @@ fn input_limits() -> Vec<Limit> {
         ),
         Limit::new("a key in a list of keys", size(MAX_KEY_BYTES as u64))
             .with_effect("rejected, as in Redis"),
+        Limit::new("keys for `slot --bench` or `slot --format csv`", size(MAX_KEPT_BYTES as u64)),
         Limit::new("a group of keys for `slot --groups`", size(MAX_GROUP_BYTES as u64)),
         Limit::new("a row of a table of keys or hosts", size(table::MAX_ROW_BYTES as u64)),
         Limit::new("cells of such a row", grouped(table::MAX_CELLS)),

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use super::coverage::missing_slots;
 use super::layout::{Master, SlotOwners};
 use super::resize::resize;
 use super::statistics::{chi_square, expected_max};
@@ -36,6 +37,9 @@ pub struct Distribution {
     pub masters: Vec<MasterRow>,
     /// Keys in slots without an owner.
     pub unowned: Totals,
+    /// Ranges of slots that have no key although they should, because the list seems to lack the
+    /// keys of some nodes. Then there is no plan. Empty if there are none.
+    pub missing_slots: String,
     /// How many keys have a hash tag, and the most frequent tags.
     pub tags: TagsReport,
     /// How the load would spread over fewer or more masters.
@@ -190,6 +194,7 @@ impl Distribution {
             unowned.remove_all(&master.slots);
         }
         let unowned = tally.of(&unowned);
+        let missing = missing_slots(tally, layout);
 
         Distribution {
             keys: total.keys,
@@ -199,9 +204,10 @@ impl Distribution {
             slots: SlotsReport::of(&keys, total.keys),
             masters,
             unowned: Totals { keys: unowned.keys, bytes: unowned.bytes },
+            missing_slots: missing.to_string(),
             tags: TagsReport::of(counted, options.top),
             masters_more_or_less: resize_estimates(counted, &layout.slot_sets(), measure),
-            balance: Balance::of(tally, layout, options),
+            balance: Balance::of(tally, layout, options, missing.is_empty()),
             bytes_per_slot: tally.slots().iter().map(|l| l.bytes).collect(),
             keys_per_slot: keys,
         }
@@ -209,10 +215,20 @@ impl Distribution {
 }
 
 impl Balance {
-    fn of(tally: &Tally, layout: &SlotOwners, options: &DistributionOptions) -> Balance {
+    fn of(
+        tally: &Tally,
+        layout: &SlotOwners,
+        options: &DistributionOptions,
+        has_all_nodes: bool,
+    ) -> Balance {
         let sets = layout.slot_sets();
-        let plan = plan_moves(tally, &sets, options.measure, options.permille, Choice::Any);
-        let reshard = plan_moves(tally, &sets, options.measure, options.permille, Choice::Lowest);
+        let [plan, reshard] = [Choice::Any, Choice::Lowest].map(|choice| {
+            if has_all_nodes {
+                plan_moves(tally, &sets, options.measure, options.permille, choice)
+            } else {
+                MovePlan { moves: Vec::new(), after: Vec::new(), reached: false, at_least: 0 }
+            }
+        });
         Balance {
             threshold_percent: options.permille as f64 / 10.0,
             commands: reshard_commands(&reshard, layout, &options.address),

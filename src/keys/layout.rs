@@ -58,18 +58,27 @@ impl SlotOwners {
     }
 
     /// Parses a nodes.conf, or the output of CLUSTER NODES or `redis-cli --cluster check`. Also
-    /// returns a note if any lines were ignored.
-    pub fn parse(file: &str, text: &str) -> Result<(SlotOwners, Option<String>), Error> {
+    /// returns notes on what was left out.
+    pub fn parse(file: &str, text: &str) -> Result<(SlotOwners, Vec<String>), Error> {
         let (nodes, note) = try_nodes(file, text).map_err(Error::listed)?;
-        let owners = nodes
-            .nodes
-            .iter()
-            .filter(|node| node.flags.has(NodeFlags::MASTER) && !node.slots.is_empty());
-        let masters: Vec<Master> = owners.map(Master::of).collect();
+        let mut notes = Vec::from_iter(note);
+        let mut masters = Vec::new();
+        for node in nodes.nodes.iter().filter(|node| node.flags.has(NodeFlags::MASTER)) {
+            let master = Master::of(node);
+            if !master.slots.is_empty() {
+                masters.push(master);
+            } else if !node.flags.has(NodeFlags::FAIL) {
+                notes.push(tr!(
+                    "left out {}, a master without slots; give it one slot to include it",
+                    "{} 是没有槽的主节点，没有计入；分给它一个槽即可计入",
+                    master.name
+                ));
+            }
+        }
         if masters.is_empty() {
             return Err(error!("{file}: no master owns a slot", "{file}: 没有任何主节点拥有槽"));
         }
-        Ok((SlotOwners::new(masters), note))
+        Ok((SlotOwners::new(masters), notes))
     }
 
     pub fn owner(&self, slot: u16) -> Option<&Master> {

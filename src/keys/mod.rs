@@ -3,14 +3,17 @@
 //! `read` counts the keys of a list in any format, with the most frequent hash tags from `tags`.
 //! `distribution` compares the counts with the masters of a `layout`, using `statistics` and
 //! `resize`. `groups` finds commands whose keys cross slots, `braces` proposes hash tags for them,
-//! and `odd` notices keys that may have been garbled. `bench` measures the slot functions.
+//! and `odd` notices keys that may have been garbled, and `coverage` those that are missing.
+//! `bench` measures the slot functions, and `placement` compares slots with other ways to shard.
 
 pub mod bench;
 pub(crate) mod braces;
+pub(crate) mod coverage;
 pub(crate) mod distribution;
 pub(crate) mod groups;
 pub(crate) mod layout;
 pub(crate) mod odd;
+pub(crate) mod placement;
 pub(crate) mod read;
 mod resize;
 mod statistics;

@@ -2,6 +2,8 @@
 
 pub(crate) mod differential;
 #[cfg(has_preload)]
+mod dumps;
+#[cfg(has_preload)]
 mod preload;
 pub(crate) mod recordings;
 #[cfg(has_preload)]

@@ -1,6 +1,7 @@
 //! The slots of keys that are given as arguments.
 
 use std::collections::BTreeSet;
+use std::io::Write as _;
 
 use serde::Serialize;
 
@@ -8,6 +9,7 @@ use crate::base::{Error, Localized, localized, tr};
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::keys::{braces::TagProposal, display_key, layout::SlotOwners, odd::OddKeys};
+use crate::lab::report::rows::csv_field;
 use crate::report::{Column, Report, Table, Tone};
 use crate::slot::{TagRule, hash_tag, key_slot};
 
@@ -113,6 +115,21 @@ pub fn show(keys: &[&[u8]], layout: &SlotOwners, format: Format) -> Result<(), E
         add_tag_advice(&mut report, keys);
     }
     output::show(&report)
+}
+
+pub fn print_csv<'a>(
+    keys: impl IntoIterator<Item = &'a [u8]>,
+    layout: &SlotOwners,
+) -> Result<(), Error> {
+    output::print(|out| {
+        writeln!(out, "key,slot,owner")?;
+        for key in keys {
+            let slot = key_slot(key);
+            let owner = layout.owner(slot).map_or("", |master| &master.name);
+            writeln!(out, "{},{slot},{}", csv_field(&display_key(key)), csv_field(owner))?;
+        }
+        Ok(())
+    })
 }
 
 fn answer(report: &mut Report, rows: &[KeyRow], slots: usize) {

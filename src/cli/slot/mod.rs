@@ -1,8 +1,8 @@
 //! `slotscope slot`: the hash slots of keys, and reports on lists of keys.
 //!
 //! `lookup` reports on keys that are given as arguments, `groups` on commands that cross slots,
-//! `list` on a list, with `summary` and `heat`, and `speed` on the benchmark. The work is done in
-//! `crate::keys`.
+//! `list` on a list, with `summary` and `heat`, and `speed` on the benchmark, with `speed_chart`.
+//! The work is done in `crate::keys`.
 
 use std::ffi::OsString;
 use std::num::NonZeroUsize;
@@ -14,6 +14,7 @@ use super::input::read_paste;
 use super::options::Format;
 use super::output;
 use crate::base::{Error, error, text, tr};
+use crate::files::shell_quote;
 use crate::keys::groups::Groups;
 use crate::keys::layout::SlotOwners;
 use crate::keys::read::decorated;
@@ -24,6 +25,7 @@ mod heat;
 mod list;
 mod lookup;
 mod speed;
+mod speed_chart;
 mod summary;
 #[cfg(test)]
 mod tests;
@@ -33,14 +35,15 @@ pub use crate::keys::bench;
 /// The options of `slotscope slot`.
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
-    "Compute hash slots, and show how keys spread across masters",
-    "计算哈希槽，查看键在各主节点上的分布"
+    "Compute hash slots, show how keys spread, or benchmark hashing",
+    "计算哈希槽，查看键的分布，或测试哈希的速度"
 ))]
 #[command(long_about = tr!(
     "With keys as arguments, this prints the slot, hash tag and owner of each, and whether one \
-     command can use them all. With --keys, it reports on a list of any length.",
+     command can use them all. With --keys, it reports on a list of any length. With --bench, it \
+     times the hashing.",
     "以键为参数时，显示每个键的槽、哈希标签和归属，以及它们能否用在同一条命令中。\
-     使用 --keys 时，分析任意长度的键列表。"
+     使用 --keys 时，分析任意长度的键列表。使用 --bench 时，测试哈希计算的速度。"
 ))]
 pub struct SlotArgs {
     #[arg(value_name = "KEY", conflicts_with_all = ["keys", "bench", "groups"])]
@@ -49,14 +52,15 @@ pub struct SlotArgs {
         "要计算的键，可以包含任意字节"
     ))]
     key: Vec<OsString>,
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["bench", "groups"])]
+    #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with = "groups")]
     #[arg(help = tr!(
         "Report on the keys in FILE (`-` for standard input): one per line, as `redis-cli --scan` \
-         prints them, any other output of redis-cli that lists keys, or an RDB file",
+         prints them, any other output of redis-cli that lists keys, or an RDB file. For a \
+         cluster, give a file for each master",
         "分析 FILE（`-` 表示标准输入）中的键：可以每行一个（如 `redis-cli --scan` 的输出），\
-         也可以是 redis-cli 列出键的其他输出，或 RDB 文件"
+         也可以是 redis-cli 列出键的其他输出，或 RDB 文件。对于集群，每个主节点各给一个文件"
     ))]
-    keys: Option<PathBuf>,
+    keys: Vec<PathBuf>,
     #[arg(long, requires = "keys", conflicts_with_all = ["resp", "csv", "raw"])]
     #[arg(help = tr!(
         "Keys end with a NUL byte instead of a newline",
@@ -112,23 +116,33 @@ pub struct SlotArgs {
         "主节点负载允许偏离平均值的百分比"
     ))]
     threshold: f64,
-    #[arg(long, value_name = "N", default_value_t = 10)]
+    #[arg(long, value_name = "N")]
     #[arg(help = tr!(
-        "Number of hash tags to list with -v and in JSON",
-        "-v 和 JSON 中列出的哈希标签个数"
+        "Number of hash tags to list [default: 3, or 10 with -v and in JSON]",
+        "列出的哈希标签个数 [默认：3；-v 和 JSON 中为 10]"
     ))]
-    top: usize,
-    #[arg(long, value_name = "FILE", requires = "keys")]
-    #[arg(help = tr!("Write a heat map of all slots", "输出所有槽的热力图"))]
+    top: Option<usize>,
+    #[arg(long, value_name = "FILE")]
+    #[arg(help = tr!(
+        "Write a heat map of all slots or, with --bench, a chart of the time by key length",
+        "输出所有槽的热力图；与 --bench 连用时，输出耗时随键长变化的图表"
+    ))]
     svg: Option<PathBuf>,
     #[arg(long, value_name = "N")]
     #[arg(help = tr!("Number of threads [default: one per core]", "线程数 [默认：每个核心一个]"))]
     threads: Option<NonZeroUsize>,
-    #[arg(long, value_enum, default_value_t = Format::Text)]
-    #[arg(help = tr!("Output format", "输出格式"))]
-    format: Format,
+    #[arg(long, value_enum, default_value_t = SlotFormat::Text)]
+    #[arg(help = tr!(
+        "Output format. CSV has the slot of each key",
+        "输出格式。CSV 列出每个键的槽"
+    ))]
+    format: SlotFormat,
     #[arg(long)]
-    #[arg(help = tr!("Benchmark the slot functions on this machine", "在本机测试槽计算函数的性能"))]
+    #[arg(help = tr!(
+        "Time slot hashing on this machine, with --keys on your keys, and compare slots with \
+         other ways to place keys",
+        "在本机测试槽计算的速度（加上 --keys 则使用你的键），并把哈希槽与其他分片方式作比较"
+    ))]
     bench: bool,
     #[arg(long, value_name = "NAME", requires = "bench", value_delimiter = ',')]
     #[arg(help = tr!(
@@ -142,6 +156,20 @@ pub struct SlotArgs {
 enum LoadUnit {
     Keys,
     Bytes,
+}
+
+#[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq)]
+enum SlotFormat {
+    Text,
+    Json,
+    Csv,
+}
+
+impl SlotFormat {
+    /// Returns the format of a report. CSV has none, and is English like JSON.
+    fn of_report(self) -> Format {
+        if self == SlotFormat::Text { Format::Text } else { Format::Json }
+    }
 }
 
 fn parse_percent(text: &str) -> Result<f64, Error> {
@@ -161,26 +189,28 @@ pub fn run(args: &SlotArgs) -> ExitCode {
 }
 
 fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
-    if args.bench {
-        speed::run(&args.kernel, args.format)?;
-        return Ok(ExitCode::SUCCESS);
-    }
     check_options(args)?;
     let layout = read_layout(args)?;
     if let Some(path) = &args.groups {
-        return check_groups(path, &layout, args.format);
+        return check_groups(path, &layout, args.format.of_report());
     }
-    if let Some(path) = &args.keys {
-        list::run(path, args, &layout)?;
+    if args.bench {
+        speed::run(args, &layout)?;
+    } else if !args.keys.is_empty() {
+        list::run(args, &layout)?;
     } else if args.key.is_empty() {
         let help = text!(
-            "pass keys, --keys FILE or --groups FILE",
-            "请给出键、--keys FILE 或 --groups FILE"
+            "pass keys, --keys FILE, --groups FILE or --bench",
+            "请给出键、--keys FILE、--groups FILE 或 --bench"
         );
         return Err(error!("no keys given", "没有给出键").with_help(help));
     } else {
+        note_file_among_keys(&args.key);
         let keys: Vec<&[u8]> = args.key.iter().map(|k| k.as_encoded_bytes()).collect();
-        lookup::show(&keys, &layout, args.format)?;
+        match args.format {
+            SlotFormat::Csv => lookup::print_csv(keys, &layout)?,
+            format => lookup::show(&keys, &layout, format.of_report())?,
+        }
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -188,14 +218,23 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
 fn check_options(args: &SlotArgs) -> Result<(), Error> {
     // clap does not enforce `requires` if another argument conflicts with --keys.
     let needs_list = args.null || args.raw || args.resp || args.csv || args.svg.is_some();
-    if needs_list && args.keys.is_none() {
+    if needs_list && args.keys.is_empty() && !args.bench {
         return Err(error!(
             "--null, --raw, --resp, --csv and --svg need --keys FILE",
             "--null、--raw、--resp、--csv 和 --svg 需要与 --keys FILE 一起使用"
         ));
     }
-    let reads_stdin = |path: &Option<PathBuf>| path.as_deref() == Some(Path::new("-"));
-    if reads_stdin(&args.nodes) && (reads_stdin(&args.keys) || reads_stdin(&args.groups)) {
+    let is_report = args.bench || args.groups.is_some() || args.svg.is_some();
+    if args.format == SlotFormat::Csv && is_report {
+        let help = text!("use --format json", "请使用 --format json");
+        return Err(error!(
+            "--bench, --groups and --svg do not work with CSV",
+            "--bench、--groups 和 --svg 不能与 CSV 一起使用"
+        )
+        .with_help(help));
+    }
+    let inputs = args.keys.iter().chain(&args.nodes).chain(&args.groups);
+    if inputs.filter(|path| *path == Path::new("-")).count() > 1 {
         return Err(error!(
             "only one file can be read from standard input",
             "只能从标准输入读取一个文件"
@@ -204,12 +243,23 @@ fn check_options(args: &SlotArgs) -> Result<(), Error> {
     Ok(())
 }
 
+/// Anyone who names a file most likely means the keys in it.
+fn note_file_among_keys(keys: &[OsString]) {
+    if let Some(file) = keys.iter().find(|key| *key == "-" || Path::new(key).is_file()) {
+        let file = shell_quote(&file.to_string_lossy()).into_owned();
+        output::note(tr!(
+            "this hashes the word {file}; for the keys in that file, use `--keys {file}`",
+            "这里计算的是 {file} 这个词本身的槽；要读取该文件中的键，请用 `--keys {file}`"
+        ));
+    }
+}
+
 fn read_layout(args: &SlotArgs) -> Result<SlotOwners, Error> {
     let Some(path) = &args.nodes else {
-        return Ok(args.format.lang().scope(|| SlotOwners::even(args.masters)));
+        return Ok(args.format.of_report().lang().scope(|| SlotOwners::even(args.masters)));
     };
-    let (layout, note) = SlotOwners::parse(&path.display().to_string(), &read_paste(path)?)?;
-    print_notes(path, note.as_slice());
+    let (layout, notes) = SlotOwners::parse(&path.display().to_string(), &read_paste(path)?)?;
+    print_notes(path, &notes);
     Ok(layout)
 }
 

@@ -1,51 +1,151 @@
-//! `slotscope slot --bench`: runs the benchmark and reports its results.
+//! `slotscope slot --bench`: times the slot functions, and shows why Redis has slots.
 
+use std::time::Duration;
+
+use serde::Serialize;
+
+use super::{SlotArgs, SlotFormat, list, speed_chart};
 use crate::base::{Error, error, text, tr};
-use crate::cli::options::Format;
+use crate::cli::destinations::Destinations;
 use crate::cli::output;
 use crate::cli::progress::progress_bar;
-use crate::keys::bench::{self, BASELINE, Effort, Measured};
-use crate::report::{Column, Report, Table, Tone};
+use crate::files;
+use crate::keys::bench::timing::{Timing, first_disagreement, time};
+use crate::keys::bench::{self, BASELINE, BATCH, BITWISE, Contender, Effort, SINGLE, Workload};
+use crate::keys::display_key;
+use crate::keys::layout::SlotOwners;
+use crate::keys::placement::Placements;
+use crate::report::{Column, Report, Table, Tone, counted};
 
-const SINGLE: &str = "key_slot";
-const BATCH: &str = "key_slots";
-/// The functions that programs call, which use the best kernel of the machine.
-const IN_USE: [&str; 3] = [BASELINE, SINGLE, BATCH];
-const TYPICAL_WORKLOADS: [&str; 6] = ["9 B", "16 B", "64 B", "1024 B", "tagged", "mixed 1M"];
+/// The functions that are timed unless `-v` or `--kernel` asks for others, the slowest first.
+const USUAL: [&str; 4] = [BITWISE, BASELINE, SINGLE, BATCH];
+/// The most keys and bytes that are timed. A processor cannot learn the branches of so many.
+const SAMPLE_KEYS: usize = 100_000;
+const SAMPLE_BYTES: usize = 4 << 20;
+/// For the keys of the answer. Many rounds outlast a short burst of other work.
+const THOROUGH: Effort =
+    Effort { slice: Duration::from_micros(100), rounds: 41, patience: Duration::from_secs(3) };
 
-pub fn run(kernels: &[String], format: Format) -> Result<(), Error> {
+/// A row of `--format json`.
+#[derive(Serialize)]
+struct BenchRow<'a> {
+    #[serde(flatten)]
+    timing: &'a Timing,
+    /// Only in the last row: how its keys spread over masters, with slots and without.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    placement: Option<&'a Placements>,
+}
+
+pub(super) fn run(args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
     let mut report = output::report();
-    let is_summary = format == Format::Text && kernels.is_empty() && !report.is_verbose();
-    let mut contenders = bench::of_kernels(kernels)?;
+    let wants_all = args.format == SlotFormat::Json || report.is_verbose();
+    let mut contenders = contenders(&args.kernel, wants_all)?;
+    Destinations::default().file("--svg", args.svg.as_deref()).check()?;
     warn_if_unoptimised();
-    let mut workloads = bench::workloads();
-    if is_summary {
-        contenders.retain(|contender| IN_USE.contains(&contender.name.as_str()));
-        workloads.retain(|workload| TYPICAL_WORKLOADS.contains(&workload.name.as_str()));
+    let keys = keys_to_time(args)?;
+    check_agreement(&keys, &mut contenders)?;
+
+    let mut others = bench::workloads();
+    if !wants_all || !args.keys.is_empty() {
+        others.retain(|it| args.svg.is_some() && speed_chart::LENGTHS.contains(&it.mean_len()));
     }
-    let bar = progress_bar(workloads.len() as u64, &tr!("kinds of keys", "种键"));
-    let mut rows = Vec::new();
-    for workload in &workloads {
-        rows.extend(bench::measure(workload, &mut contenders, Effort::normal(workload)));
-        bar.inc(1);
+    let rows = time_all(&others, &sample(&keys), &mut contenders);
+    let (by_kind, main) = rows.split_at(rows.len() - contenders.len());
+    if rows.iter().any(|row| row.disturbed) {
+        output::warn(disturbance_warning());
     }
-    bar.finish_and_clear();
-    if format == Format::Json {
-        return output::json(&rows);
+    let placements = Placements::of(keys.keys(), &layout.slot_sets());
+    let headline = headline(main, args.kernel.first());
+    if let Some(path) = &args.svg {
+        let svg = speed_chart::svg(args, &headline, by_kind);
+        files::replace_file(path, svg.as_bytes())?;
     }
-    answer(&mut report, &rows, kernels);
-    if is_summary {
-        summarise(&mut report, &rows);
-    } else {
-        report.aside(bench::processor().trim_end());
+    if args.format == SlotFormat::Json {
+        return print_json(&rows, &placements);
+    }
+
+    report.answer(Tone::Strong, headline);
+    report.text(in_practice(main, args.kernel.first()));
+    report.blank();
+    report.table(time_table(main));
+    report.aside(describe_keys(&keys, !args.keys.is_empty()));
+    add_placements(&mut report, &placements);
+    if report.is_verbose() {
         report.blank();
-        report.table(bench::all_results(&rows));
+        report.aside(bench::processor().trim_end());
+        report.table(bench::all_results(by_kind.iter().map(|row| &row.measured)));
     }
     output::show(&report)
 }
 
+fn contenders(kernels: &[String], wants_all: bool) -> Result<Vec<Contender<'static>>, Error> {
+    let mut all = bench::of_kernels(kernels)?;
+    if kernels.is_empty() {
+        all.push(bench::bitwise());
+        all.retain(|contender| wants_all || USUAL.contains(&contender.name.as_str()));
+    }
+    Ok(all)
+}
+
+/// Returns the names of Slotscope's functions for one key and for batches.
+pub(super) fn ours(kernel: Option<&String>) -> [String; 2] {
+    match kernel {
+        Some(kernel) => [kernel.clone(), format!("{kernel} batch")],
+        None => [SINGLE.into(), BATCH.into()],
+    }
+}
+
+fn keys_to_time(args: &SlotArgs) -> Result<Workload, Error> {
+    if args.keys.is_empty() {
+        return Ok(Workload { name: "mixed 100k".into(), ..bench::mixed(SAMPLE_KEYS) });
+    }
+    let keys = list::read_and_keep(args)?.kept.take().unwrap_or_default().keys;
+    if keys.is_empty() {
+        return Err(error!("the list has no keys to time", "列表中没有可以测试的键"));
+    }
+    Ok(keys)
+}
+
+/// Takes keys from all parts of a long list.
+fn sample(keys: &Workload) -> Workload {
+    let step = keys.len().div_ceil(SAMPLE_KEYS).max(keys.bytes.len().div_ceil(SAMPLE_BYTES));
+    Workload::new(&keys.name, keys.keys().iter().step_by(step).map(Vec::from))
+}
+
+fn check_agreement(keys: &Workload, contenders: &mut [Contender<'_>]) -> Result<(), Error> {
+    let Some(index) = first_disagreement(keys, contenders) else { return Ok(()) };
+    let key = display_key(keys.keys().get(index).unwrap_or_default());
+    Err(error!(
+        "the functions disagree on the slot of '{key}', which is a bug in Slotscope",
+        "各函数算出的 '{key}' 的槽不一致，这是 Slotscope 的缺陷"
+    ))
+}
+
+/// Returns a row for each kind of keys and each function. Those of the `main` keys come last.
+fn time_all(others: &[Workload], main: &Workload, contenders: &mut [Contender<'_>]) -> Vec<Timing> {
+    let was_busy = bench::machine::is_busy();
+    let bar = progress_bar(others.len() as u64 + 1, &tr!("kinds of keys", "种键"));
+    let mut rows = Vec::new();
+    for workload in others {
+        rows.extend(time(workload, contenders, Effort::normal(workload)));
+        bar.inc(1);
+    }
+    rows.extend(time(main, contenders, THOROUGH));
+    bar.finish_and_clear();
+    if was_busy || bench::machine::is_busy() {
+        for row in &mut rows {
+            row.disturbed = true;
+        }
+    }
+    rows
+}
+
+pub(super) fn is_unoptimised() -> bool {
+    env!("SLOTSCOPE_OPT_LEVEL") == "0"
+}
+
 fn warn_if_unoptimised() {
-    if env!("SLOTSCOPE_OPT_LEVEL") == "0" {
+    if is_unoptimised() {
         let warning = error!(
             "this build is only partly optimised, so its times and ratios are misleading",
             "当前构建只做了部分优化，测得的耗时和倍数没有参考价值"
@@ -55,70 +155,112 @@ fn warn_if_unoptimised() {
     }
 }
 
-fn answer(report: &mut Report, rows: &[Measured], kernels: &[String]) {
-    let in_use = crate::slot::kernels().last().map_or("", |kernel| kernel.name);
-    let (kernel, single, batch) = match kernels.first() {
-        Some(kernel) => (kernel.as_str(), kernel.clone(), format!("{kernel} batch")),
-        None => (in_use, SINGLE.into(), BATCH.into()),
-    };
-    // The last workload has realistic keys.
-    let speed = |name: &str| {
-        let row = rows.iter().rfind(|row| row.contender == name);
-        row.map(format_ratio).unwrap_or_default()
-    };
-    let text = tr!(
-        "On mixed keys, {kernel} is {} as fast as {BASELINE}, and {} in batches.",
-        "对混合键，{kernel} 内核的速度是 {BASELINE} 的 {}，批量计算时为 {}。",
-        speed(&single),
-        speed(&batch)
-    );
-    report.answer(Tone::Strong, text);
+fn disturbance_warning() -> Error {
+    error!(
+        "other work on this machine has disturbed the timing, so the figures may be off",
+        "本机上的其他任务干扰了计时，结果可能不准"
+    )
+    .with_help(text!("run it again when the machine is quiet", "请在机器空闲时重新运行"))
 }
 
-/// Adds a row for each workload. `rows` has the functions of [`IN_USE`] for each in turn.
-fn summarise(report: &mut Report, rows: &[Measured]) {
+fn print_json(rows: &[Timing], placements: &Placements) -> Result<(), Error> {
+    let mut json = Vec::from_iter(rows.iter().map(|timing| BenchRow { timing, placement: None }));
+    if let Some(last) = json.last_mut() {
+        last.placement = Some(placements);
+    }
+    output::json(&json)
+}
+
+fn row_of<'a>(rows: &'a [Timing], name: &str) -> &'a Timing {
+    rows.iter().find(|row| row.measured.contender == name).expect("this function was timed")
+}
+
+fn headline(rows: &[Timing], kernel: Option<&String>) -> String {
+    let [single, batch] = ours(kernel).map(|name| row_of(rows, &name).measured.ratio);
+    let name = kernel.map_or("Slotscope", String::as_str);
+    tr!(
+        "{name} is {single:.1}x as fast as Redis's table, and {batch:.1}x in batches.",
+        "{name} 的速度是 Redis 查表法的 {single:.1} 倍，批量计算时为 {batch:.1} 倍。"
+    )
+}
+
+fn in_practice(rows: &[Timing], kernel: Option<&String>) -> String {
+    let [single, _] = ours(kernel);
+    // A million times a nanosecond is a thousandth of a second.
+    let share = |name| format!("{:.1}%", row_of(rows, name).measured.ns_per_key / 10.0);
+    tr!(
+        "At a million keys a second, hashing takes {} of a core instead of {}.",
+        "每秒处理一百万个键时，哈希计算占用一个核心的 {}，查表法则是 {}。",
+        share(&single),
+        share(BASELINE)
+    )
+}
+
+/// Returns the name of a function for people.
+pub(super) fn label(function: &str) -> String {
+    match function {
+        BITWISE => tr!("loop over bits", "逐位计算"),
+        BASELINE => tr!("one table, as in Redis", "查表法（同 Redis）"),
+        SINGLE => tr!("Slotscope, one key", "Slotscope，单个键"),
+        BATCH => tr!("Slotscope, in batches", "Slotscope，批量"),
+        kernel => kernel.into(),
+    }
+}
+
+fn time_table(rows: &[Timing]) -> Table {
     let mut table = Table::new([
-        Column::left(tr!("keys", "键")),
-        Column::right(BASELINE),
-        Column::right(tr!("one key", "单个键")),
-        Column::right(""),
-        Column::right(tr!("batch", "批量")),
-        Column::right(""),
+        Column::left(tr!("function", "函数")),
+        Column::right(tr!("ns per key", "每键纳秒数")),
+        Column::left(""),
+        Column::right(tr!("speed", "速度")),
     ]);
-    let (by_workload, _) = rows.as_chunks();
-    for [baseline, single, batch] in by_workload {
-        let keys = match baseline.workload.as_str() {
-            "tagged" => tr!("tagged", "带标签"),
-            "mixed 1M" => tr!("mixed", "混合"),
-            length => length.into(),
-        };
+    let mut rows = Vec::from_iter(rows);
+    rows.sort_by_key(|row| USUAL.iter().position(|&it| it == row.measured.contender));
+    for row in rows {
         table.row([
-            keys,
-            format_time(baseline),
-            format_time(single),
-            format_ratio(single),
-            format_time(batch),
-            format_ratio(batch),
+            label(&row.measured.contender),
+            format!("{:.1}", row.measured.ns_per_key),
+            format!("± {:.1}", row.spread_ns),
+            format!("{:.1}x", row.measured.ratio),
         ]);
     }
+    table
+}
+
+fn describe_keys(keys: &Workload, are_own: bool) -> String {
+    let count = counted(keys.len(), "key", "个键");
+    let source = if are_own {
+        tr!("Your list", "你的列表")
+    } else {
+        tr!("A typical mix", "典型的混合键")
+    };
+    tr!(
+        "{source}: {count}, {:.1} bytes on average. All slots agree.",
+        "{source}：{count}，平均 {:.1} 字节。各函数算出的槽完全一致。",
+        keys.mean_len()
+    )
+}
+
+fn add_placements(report: &mut Report, placements: &Placements) {
+    let masters = counted(placements.masters, "master", "个主节点");
+    let mut table = Table::new([
+        Column::left(masters),
+        Column::right(tr!("fullest", "最满的节点")),
+        Column::right(tr!("moved if one joins", "加一个时迁移")),
+        Column::right(tr!("if one leaves", "减一个时迁移")),
+    ]);
+    let excess = |ratio: f64| format!("{:+.1}%", 100.0 * (ratio - 1.0));
+    let share = |share: f64| format!("{:.0}%", 100.0 * share);
+    for method in &placements.methods {
+        let on_leave = method.moved_on_leave.map_or("-".into(), share);
+        let label = method.label.to_string();
+        table.row([label, excess(method.fullest), share(method.moved_on_join), on_leave]);
+    }
+    table.row([tr!("chance alone", "纯随机"), excess(placements.fullest_by_chance)]);
     report.blank();
     report.table(table);
-    report.blank();
     report.aside(tr!(
-        "Times are per key, with the kernel in use. All kernels: -v",
-        "以上为当前所用内核处理每个键的耗时。全部内核：-v"
+        "Only with slots can you choose which keys move, and to which master.",
+        "只有哈希槽能让你决定迁移哪些键、迁往哪个主节点。"
     ));
-}
-
-/// Writes the time per key with at least three digits.
-fn format_time(row: &Measured) -> String {
-    match row.ns_per_key {
-        ns if ns < 10.0 => format!("{ns:.2} ns"),
-        ns if ns < 100.0 => format!("{ns:.1} ns"),
-        ns => format!("{ns:.0} ns"),
-    }
-}
-
-fn format_ratio(row: &Measured) -> String {
-    format!("{:.1}x", row.ratio)
 }

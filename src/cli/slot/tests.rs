@@ -1,17 +1,15 @@
 //! Tests for the report on a list of keys.
 
-use std::num::NonZeroUsize;
-
 use super::{heat, summary};
 use crate::keys::distribution::{Distribution, DistributionOptions};
 use crate::keys::layout::SlotOwners;
-use crate::keys::read::KeyCounts;
 use crate::keys::read::delimited::{Delimiter, count_delimited};
+use crate::keys::read::{KeyCounts, Reading};
 use crate::report::{Report, Screen};
 use crate::slot::Measure;
 
 fn lines(bytes: &[u8]) -> KeyCounts {
-    count_delimited(bytes, Delimiter::Line, NonZeroUsize::MIN).unwrap()
+    count_delimited(bytes, Delimiter::Line, Reading::Keys).unwrap()
 }
 
 #[test]

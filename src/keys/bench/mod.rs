@@ -1,17 +1,15 @@
-//! Benchmark of slot functions for `slotscope slot --bench`, and for `benches/slot.rs`, which adds
-//! other crates.
+//! Benchmark of slot functions for `slotscope slot --bench`. `benches/slot` compiles `timing` and
+//! `workload` without the simulator, so they may only use `crate::slot`.
 
-mod timing;
+pub(crate) mod machine;
+pub(crate) mod timing;
 mod workload;
-
-use std::hint::black_box;
-use std::ops::Range;
 
 use crate::base::tr;
 use crate::report::{Column, Report, Screen, Table};
-use crate::slot::{self, Keys, SLOTS};
+use crate::slot::{self, SLOTS};
 
-pub use timing::{Effort, Measured, measure};
+pub use timing::{Contender, Effort, Measured, measure};
 pub use workload::{Workload, mixed, of_length, tagged, workloads};
 
 /// Lists the processor features that the kernels use, and whether this machine has them.
@@ -31,42 +29,15 @@ fn feature_names(features: &[(&str, bool)]) -> String {
     if names.is_empty() { tr!("none", "无") } else { names.join(" ") }
 }
 
-type Run<'a> = Box<dyn FnMut(&Keys<'_>, &mut [u16]) + 'a>;
-
-/// A slot function in the benchmark.
-pub struct Contender<'a> {
-    pub name: String,
-    run: Run<'a>,
-}
-
-impl<'a> Contender<'a> {
-    /// Creates a contender from a function that hashes one key.
-    pub fn single(name: &str, f: impl Fn(&[u8]) -> u16 + 'a) -> Contender<'a> {
-        let run = move |keys: &Keys<'_>, out: &mut [u16]| {
-            for (slot, key) in out.iter_mut().zip(keys.iter()) {
-                *slot = f(key);
-            }
-        };
-        Contender { name: name.to_owned(), run: Box::new(run) }
-    }
-
-    /// Creates a contender from a function that hashes many keys.
-    pub fn batch(name: &str, run: impl FnMut(&Keys<'_>, &mut [u16]) + 'a) -> Contender<'a> {
-        Contender { name: name.to_owned(), run: Box::new(run) }
-    }
-
-    /// Computes the slots of all keys of a workload.
-    pub fn run(&mut self, workload: &Workload, out: &mut [u16]) {
-        self.run_part(workload, 0..workload.len(), out);
-    }
-
-    fn run_part(&mut self, workload: &Workload, part: Range<usize>, out: &mut [u16]) {
-        (self.run)(&black_box(workload.keys_in(part)), out);
-        black_box(out);
-    }
-}
-
 pub(crate) const BASELINE: &str = "crc16 0.4";
+pub(crate) const BITWISE: &str = "bitwise";
+pub(crate) const SINGLE: &str = "key_slot";
+pub(crate) const BATCH: &str = "key_slots";
+
+/// Returns the function that textbooks print, with a loop over the bits of each byte.
+pub(crate) fn bitwise() -> Contender<'static> {
+    Contender::single(BITWISE, |key| slot::crc16_bitwise(plain_tag(key)) % SLOTS)
+}
 
 /// Computes a slot with the `crc16` crate, like redis-rs.
 pub fn baseline(key: &[u8]) -> u16 {
@@ -92,13 +63,13 @@ pub fn ours() -> Vec<Contender<'static>> {
     for kernel in slot::kernels().into_iter().skip(1) {
         all.push(Contender::single(kernel.name, move |key| kernel.slot(key)));
     }
-    all.push(Contender::single("key_slot", slot::key_slot));
+    all.push(Contender::single(SINGLE, slot::key_slot));
     for kernel in slot::kernels() {
         all.push(Contender::batch(&format!("{} batch", kernel.name), move |keys, out| {
             kernel.slots(keys, out);
         }));
     }
-    all.push(Contender::batch("key_slots", |keys, out| {
+    all.push(Contender::batch(BATCH, |keys, out| {
         slot::key_slots(keys, out);
     }));
     all
@@ -133,7 +104,7 @@ pub fn table(rows: &[Measured]) -> String {
     report.render(Screen::PLAIN)
 }
 
-pub(crate) fn all_results(rows: &[Measured]) -> Table {
+pub(crate) fn all_results<'a>(rows: impl IntoIterator<Item = &'a Measured>) -> Table {
     let mut table = Table::new([
         Column::fixed(tr!("keys", "键")),
         Column::right(tr!("mean length", "平均长度")),
@@ -166,8 +137,7 @@ mod tests {
     fn the_mixed_workload_does_not_change() {
         let workload = mixed(100_000);
         assert!((26.6..26.8).contains(&workload.mean_len()), "{}", workload.mean_len());
-        let tagged =
-            workload.keys_in(0..workload.len()).iter().filter(|k| k.starts_with(b"{")).count();
+        let tagged = workload.keys().iter().filter(|k| k.starts_with(b"{")).count();
         assert!((19_000..21_000).contains(&tagged), "{tagged}");
     }
 
@@ -180,6 +150,16 @@ mod tests {
         assert!(rows.iter().all(|r| r.ns_per_key > 0.0 && r.ratio > 0.0));
         assert_eq!(rows[0].ratio, 1.0);
         assert_eq!(table(&rows).lines().count(), 1 + rows.len());
+    }
+
+    #[test]
+    fn finds_the_first_key_on_which_a_function_is_wrong() {
+        let keys = Workload::new("", ["a", "b", "{a}b"].map(Vec::from));
+        let mut all = ours();
+        all.push(bitwise());
+        assert_eq!(timing::first_disagreement(&keys, &mut all), None);
+        all.push(Contender::single("no tags", |key| slot::crc16(key) % SLOTS));
+        assert_eq!(timing::first_disagreement(&keys, &mut all), Some(2));
     }
 
     #[test]

@@ -4,11 +4,67 @@ use std::hint::black_box;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-use super::{Contender, Workload};
+use super::workload::Workload;
+use crate::slot::Keys;
 
 /// A sample is disturbed if the fixed work took this many times as long as at best.
 const MAX_SLOWDOWN: f64 = 1.08;
 const MIN_ROUNDS: usize = 5;
+/// A result is disturbed if its spread is a larger share of it.
+const MAX_SPREAD: f64 = 0.1;
+/// Some processors lower their clock for about 2 ms after instructions on 512-bit registers.
+const CLOCK_RECOVERY: Duration = Duration::from_millis(3);
+const WARM_UP: Duration = Duration::from_millis(100);
+
+type Run<'a> = Box<dyn FnMut(&Keys<'_>, &mut [u16]) + 'a>;
+
+/// A slot function in the benchmark.
+pub struct Contender<'a> {
+    pub name: String,
+    run: Run<'a>,
+}
+
+impl<'a> Contender<'a> {
+    /// Creates a contender from a function that hashes one key.
+    pub fn single(name: &str, f: impl Fn(&[u8]) -> u16 + 'a) -> Contender<'a> {
+        let run = move |keys: &Keys<'_>, out: &mut [u16]| {
+            for (slot, key) in out.iter_mut().zip(keys.iter()) {
+                *slot = f(key);
+            }
+        };
+        Contender { name: name.to_owned(), run: Box::new(run) }
+    }
+
+    /// Creates a contender from a function that hashes many keys.
+    pub fn batch(name: &str, run: impl FnMut(&Keys<'_>, &mut [u16]) + 'a) -> Contender<'a> {
+        Contender { name: name.to_owned(), run: Box::new(run) }
+    }
+
+    /// Computes the slots of all keys of a workload.
+    pub fn run(&mut self, workload: &Workload, out: &mut [u16]) {
+        self.run_part(workload, 0..workload.len(), out);
+    }
+
+    fn run_part(&mut self, workload: &Workload, part: Range<usize>, out: &mut [u16]) {
+        (self.run)(&black_box(workload.keys_in(part)), out);
+        black_box(out);
+    }
+}
+
+/// Returns the index of a key for which the functions give different results, if there is one.
+pub(crate) fn first_disagreement(
+    workload: &Workload,
+    contenders: &mut [Contender<'_>],
+) -> Option<usize> {
+    let (first, others) = contenders.split_first_mut()?;
+    let mut expected = vec![0; workload.len()];
+    first.run(workload, &mut expected);
+    others.iter_mut().find_map(|other| {
+        let mut found = vec![u16::MAX; workload.len()];
+        other.run(workload, &mut found);
+        found.iter().zip(&expected).position(|(found, expected)| found != expected)
+    })
+}
 
 /// The result of one function on one workload.
 #[derive(serde::Serialize)]
@@ -33,6 +89,17 @@ impl Measured {
     pub fn gb_per_s(&self) -> f64 {
         self.mean_len / self.ns_per_key
     }
+}
+
+/// A result, and how far it can be trusted.
+#[derive(serde::Serialize)]
+pub(crate) struct Timing {
+    #[serde(flatten)]
+    pub measured: Measured,
+    /// Half the distance between the quartiles of the time per key, in nanoseconds.
+    pub spread_ns: f64,
+    /// Whether other work on the machine may have changed the result.
+    pub disturbed: bool,
 }
 
 /// How thoroughly to measure a workload.
@@ -68,15 +135,20 @@ fn time_fixed_work() -> f64 {
     start.elapsed().as_nanos() as f64
 }
 
-/// Spins for 100 ms to bring the processor up to full speed, and returns the shortest
-/// [`time_fixed_work`] time seen.
+/// Brings the processor up to full speed, and returns the shortest [`time_fixed_work`] seen.
 fn warm_up() -> f64 {
     let start = Instant::now();
     let mut calmest = f64::INFINITY;
-    while start.elapsed() < Duration::from_millis(100) {
+    while start.elapsed() < WARM_UP {
         calmest = f64::min(calmest, time_fixed_work());
     }
     calmest
+}
+
+/// Keeps a function from paying for the previous one, which may have lowered the clock.
+fn await_full_speed(calmest: f64) {
+    let start = Instant::now();
+    while time_fixed_work() > calmest * MAX_SLOWDOWN && start.elapsed() < CLOCK_RECOVERY {}
 }
 
 /// The time of one measurement, and the slower of the [`time_fixed_work`] runs before and after it.
@@ -95,8 +167,17 @@ pub fn measure(
     contenders: &mut [Contender<'_>],
     effort: Effort,
 ) -> Vec<Measured> {
+    time(workload, contenders, effort).into_iter().map(|timing| timing.measured).collect()
+}
+
+/// Like [`measure`], with the spread of each result.
+pub(crate) fn time(
+    workload: &Workload,
+    contenders: &mut [Contender<'_>],
+    effort: Effort,
+) -> Vec<Timing> {
     let mut out = vec![0; workload.len()];
-    let noise_limit = warm_up() * MAX_SLOWDOWN;
+    let calmest = warm_up();
     let mut all = Vec::new();
     for contender in contenders {
         let passes = passes_per_sample(workload, contender, &mut out, effort);
@@ -104,21 +185,29 @@ pub fn measure(
             workload.chunks().into_iter().map(|keys| PartSamples { keys, samples: Vec::new() });
         all.push(ContenderSamples { contender, passes, parts: parts.collect() });
     }
-    sample_in_rounds(&mut all, workload, &mut out, effort, noise_limit);
+    sample_in_rounds(&mut all, workload, &mut out, effort, calmest);
     let mut rows = Vec::new();
     let mut baseline_ns = None;
-    for ContenderSamples { contender, parts, .. } in all {
-        let calm = parts.iter().map(|part| part.undisturbed(noise_limit)).min();
-        let ns: f64 = parts.into_iter().map(|part| part.median_ns(noise_limit)).sum();
-        let ns_per_key = ns / workload.len() as f64;
-        rows.push(Measured {
+    for timed in all {
+        let calm = timed.undisturbed();
+        let noise_limit = timed.noise_limit();
+        let ContenderSamples { contender, parts, .. } = timed;
+        let quartiles = Vec::from_iter(parts.into_iter().map(|part| part.quartiles(noise_limit)));
+        let per_key = |quartile: usize| {
+            quartiles.iter().map(|part| part[quartile]).sum::<f64>() / workload.len() as f64
+        };
+        let [low, median, high] = [0, 1, 2].map(per_key);
+        let measured = Measured {
             workload: workload.name.clone(),
             mean_len: workload.mean_len(),
             contender: contender.name.clone(),
-            ns_per_key,
-            ratio: *baseline_ns.get_or_insert(ns_per_key) / ns_per_key,
-            calm: calm.unwrap_or(0),
-        });
+            ns_per_key: median,
+            ratio: *baseline_ns.get_or_insert(median) / median,
+            calm,
+        };
+        let spread_ns = (high - low) / 2.0;
+        let disturbed = calm < MIN_ROUNDS || spread_ns > median * MAX_SPREAD;
+        rows.push(Timing { measured, spread_ns, disturbed });
     }
     rows
 }
@@ -129,16 +218,16 @@ fn sample_in_rounds(
     workload: &Workload,
     out: &mut [u16],
     effort: Effort,
-    noise_limit: f64,
+    calmest: f64,
 ) {
     let begin = Instant::now();
     for round in 0.. {
-        let mut parts = all.iter().flat_map(|timed| &timed.parts);
-        let has_enough = parts.all(|part| part.undisturbed(noise_limit) >= effort.rounds);
+        let has_enough = all.iter().all(|timed| timed.undisturbed() >= effort.rounds);
         if has_enough || (round >= MIN_ROUNDS && begin.elapsed() >= effort.patience) {
             break;
         }
         for timed in all.iter_mut() {
+            await_full_speed(calmest);
             timed.sample_each_part(workload, out);
         }
     }
@@ -170,7 +259,25 @@ struct ContenderSamples<'c, 'a> {
 }
 
 impl ContenderSamples<'_, '_> {
+    /// Each function has its own limit, because it may lower the clock itself.
+    fn noise_limit(&self) -> f64 {
+        let samples = self.parts.iter().flat_map(|part| &part.samples);
+        samples.map(|sample| sample.noise).fold(f64::INFINITY, f64::min) * MAX_SLOWDOWN
+    }
+
+    /// Returns the number of undisturbed samples of the part that has the fewest.
+    fn undisturbed(&self) -> usize {
+        let noise_limit = self.noise_limit();
+        self.parts.iter().map(|part| part.undisturbed(noise_limit)).min().unwrap_or(0)
+    }
+
     fn sample_each_part(&mut self, workload: &Workload, out: &mut [u16]) {
+        // An untimed pass fills the caches, and lets the clock settle.
+        if let Some(first) = self.parts.first() {
+            for _ in 0..self.passes {
+                self.contender.run_part(workload, first.keys.clone(), out);
+            }
+        }
         let mut before = time_fixed_work();
         for PartSamples { keys, samples } in &mut self.parts {
             let start = Instant::now();
@@ -196,13 +303,13 @@ impl PartSamples {
         self.samples.iter().filter(|sample| sample.noise < noise_limit).count()
     }
 
-    /// Returns the median time of the undisturbed samples. If fewer than a quarter are
-    /// undisturbed, uses the least disturbed quarter.
-    fn median_ns(mut self, noise_limit: f64) -> f64 {
+    /// Returns the three quartiles of the undisturbed samples, in nanoseconds. If fewer than a
+    /// quarter are undisturbed, uses the least disturbed quarter.
+    fn quartiles(mut self, noise_limit: f64) -> [f64; 3] {
         let enough = self.undisturbed(noise_limit).max(self.samples.len() / 4).max(1);
         self.samples.sort_by(|a, b| a.noise.total_cmp(&b.noise));
         let kept = &mut self.samples[..enough];
         kept.sort_by(|a, b| a.ns.total_cmp(&b.ns));
-        kept[kept.len() / 2].ns
+        [1, 2, 3].map(|quarters| kept[kept.len() * quarters / 4].ns)
     }
 }

@@ -15,11 +15,18 @@ impl Workload {
     pub fn new(name: &str, keys: impl IntoIterator<Item = Vec<u8>>) -> Workload {
         let mut workload = Workload { name: name.to_owned(), bytes: Vec::new(), offsets: vec![0] };
         for key in keys {
-            workload.bytes.extend_from_slice(&key);
-            let end = u32::try_from(workload.bytes.len()).expect("bench keys are small");
-            workload.offsets.push(end);
+            workload.push(&key);
         }
         workload
+    }
+
+    pub(crate) fn push(&mut self, key: &[u8]) {
+        self.bytes.extend_from_slice(key);
+        self.offsets.push(u32::try_from(self.bytes.len()).expect("the keys have less than 4 GiB"));
+    }
+
+    pub(crate) fn keys(&self) -> Keys<'_> {
+        self.keys_in(0..self.len())
     }
 
     pub(super) fn keys_in(&self, part: Range<usize>) -> Keys<'_> {
@@ -29,7 +36,7 @@ impl Workload {
 
     /// Splits the keys into small chunks, so that a burst of noise affects only a few measurements.
     pub(super) fn chunks(&self) -> Vec<Range<usize>> {
-        const PART: usize = 8192;
+        const PART: usize = 2048;
         (0..self.len()).step_by(PART).map(|first| first..self.len().min(first + PART)).collect()
     }
 

@@ -2,7 +2,7 @@
 
 use memchr::{memchr, memchr_iter};
 
-use super::{KeyCounts, delimited::Delimiter};
+use super::{KeyCounts, Reading, delimited::Delimiter};
 use crate::keys::odd::OddKeys;
 use crate::slot::{Keys, Load, key_slots};
 
@@ -20,8 +20,8 @@ pub(super) struct BatchCounter {
 }
 
 impl BatchCounter {
-    pub fn new(delimiter: Delimiter) -> BatchCounter {
-        BatchCounter { delimiter, ..BatchCounter::default() }
+    pub fn new(delimiter: Delimiter, reading: Reading) -> BatchCounter {
+        BatchCounter { counted: reading.empty_counts(), delimiter, ..BatchCounter::default() }
     }
 
     /// Counts a block of whole keys. Only the last key of a list may lack its delimiter.
@@ -67,6 +67,11 @@ impl BatchCounter {
         key_slots(&keys, &mut self.slots);
         for ((&slot, &start), &end) in self.slots.iter().zip(&self.starts).zip(&self.ends) {
             self.counted.tally.add(slot, Load { keys: 1, bytes: u64::from(end - start) });
+        }
+        if let Some(kept) = &mut self.counted.kept {
+            for key in keys.iter() {
+                kept.add(key);
+            }
         }
         self.count_tags(block, first as usize, last as usize);
         if !OddKeys::is_plain_ascii(&block[first as usize..last as usize]) {

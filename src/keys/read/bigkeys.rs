@@ -3,7 +3,7 @@
 use std::io::{BufRead, BufReader, Read};
 use std::{borrow::Cow, collections::BTreeMap};
 
-use super::{InputError, KeyCounts, quoted::unquote, terminal::MAX_LINE_BYTES};
+use super::{InputError, KeyCounts, Reading, quoted::unquote, terminal::MAX_LINE_BYTES};
 use crate::base::tr;
 use crate::slot::Load;
 
@@ -20,7 +20,7 @@ pub fn is_bigkeys_output(sample: &[u8]) -> bool {
 
 /// Counts the keys in the output of `--bigkeys`, `--memkeys` or `--hotkeys`. A key that is listed
 /// several times counts once. Sizes are only used if the output gives them in bytes for all keys.
-pub fn count_bigkeys(input: impl Read) -> Result<KeyCounts, InputError> {
+pub fn count_bigkeys(input: impl Read, reading: Reading) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::new(input);
     let mut all = BTreeMap::new();
     let mut line = Vec::new();
@@ -34,7 +34,7 @@ pub fn count_bigkeys(input: impl Read) -> Result<KeyCounts, InputError> {
     }
     // --bigkeys gives bytes for strings, but the number of items for lists.
     let all_have_sizes = all.values().all(Option::is_some);
-    let mut counted = KeyCounts::default();
+    let mut counted = reading.empty_counts();
     for (key, bytes) in &all {
         let bytes = match bytes {
             Some(bytes) if all_have_sizes => *bytes,

@@ -6,7 +6,7 @@ use memchr::{memchr, memrchr};
 
 use super::counts::CrLfCounts;
 use super::delimited::Delimiter;
-use super::{InputError, check_length, long_key::LongKey};
+use super::{InputError, Reading, check_length, long_key::LongKey};
 
 /// Number of bytes that a thread handles at a time, chosen to fit in the L2 cache.
 const BLOCK_BYTES: usize = 512 << 10;
@@ -14,6 +14,7 @@ const BLOCK_BYTES: usize = 512 << 10;
 pub(super) struct BlockReader<R> {
     input: R,
     delimiter: Delimiter,
+    reading: Reading,
     /// Bytes that have been read, but belong to the next block.
     leftover: Vec<u8>,
     offset: u64,
@@ -23,10 +24,11 @@ pub(super) struct BlockReader<R> {
 }
 
 impl<R: Read> BlockReader<R> {
-    pub fn new(input: R, delimiter: Delimiter) -> BlockReader<R> {
+    pub fn new(input: R, delimiter: Delimiter, reading: Reading) -> BlockReader<R> {
         BlockReader {
             input,
             delimiter,
+            reading,
             leftover: Vec::new(),
             offset: 0,
             is_at_eof: false,
@@ -37,7 +39,7 @@ impl<R: Read> BlockReader<R> {
     /// Fills `block` with complete keys. Returns their total length in bytes, or 0 at the end of
     /// the input.
     pub fn fill(&mut self, block: &mut Vec<u8>) -> Result<usize, InputError> {
-        block.resize(BLOCK_BYTES, 0);
+        block.resize(BLOCK_BYTES.max(self.leftover.len()), 0);
         let mut used = self.take_leftover(block);
         while !self.is_at_eof {
             if used < block.len() {
@@ -45,6 +47,9 @@ impl<R: Read> BlockReader<R> {
             } else if let Some(end) = memrchr(self.delimiter.byte(), block) {
                 self.leftover.extend_from_slice(&block[end + 1..]);
                 return Ok(end + 1);
+            } else if self.reading.keeps_keys() {
+                check_length(used, self.offset - used as u64)?;
+                block.resize(2 * used, 0);
             } else {
                 self.count_long_key(block)?;
                 used = self.take_leftover(block);

@@ -1,8 +1,41 @@
 //! The result of reading a list of keys.
 
 use super::long_key::LongKey;
-use crate::keys::{odd::OddKeys, tags::TopTags};
+use crate::keys::{bench::Workload, odd::OddKeys, tags::TopTags};
 use crate::slot::{Load, TagRule, Tally, key_slot};
+
+/// The memory that kept keys may take, with four bytes more for each.
+pub const MAX_KEPT_BYTES: usize = 1 << 30;
+
+/// The keys themselves, in the order of the list.
+pub struct KeptKeys {
+    pub keys: Workload,
+    /// Whether some are missing because of [`MAX_KEPT_BYTES`].
+    pub is_overfull: bool,
+}
+
+impl Default for KeptKeys {
+    fn default() -> KeptKeys {
+        KeptKeys { keys: Workload::new("your keys", []), is_overfull: false }
+    }
+}
+
+impl KeptKeys {
+    pub(super) fn add(&mut self, key: &[u8]) {
+        self.is_overfull |=
+            self.keys.bytes.len() + 4 * self.keys.len() + key.len() > MAX_KEPT_BYTES;
+        if !self.is_overfull {
+            self.keys.push(key);
+        }
+    }
+
+    fn merge(&mut self, other: KeptKeys) {
+        for key in other.keys.keys().iter() {
+            self.add(key);
+        }
+        self.is_overfull |= other.is_overfull;
+    }
+}
 
 /// The load of each slot and tag, and statistics about unusual lines in the list.
 #[derive(Default)]
@@ -19,9 +52,13 @@ pub struct KeyCounts {
     pub is_crlf: bool,
     /// 1 if the last key is followed by neither a newline nor a carriage return, otherwise 0.
     pub(super) unterminated: u64,
+    /// Whether the bytes are more than the lengths of the keys.
+    pub has_value_sizes: bool,
     pub odd_keys: OddKeys,
     /// Notes on how the list was interpreted.
     pub notes: Vec<String>,
+    /// `None` unless the keys are needed, because only these take memory for each key.
+    pub kept: Option<KeptKeys>,
 }
 
 impl KeyCounts {
@@ -32,8 +69,14 @@ impl KeyCounts {
         self.ending_in_cr += other.ending_in_cr;
         self.ending_in_blank += other.ending_in_blank;
         self.unterminated += other.unterminated;
+        self.has_value_sizes |= other.has_value_sizes;
         self.odd_keys.merge(other.odd_keys);
         self.notes.extend(other.notes);
+        match (&mut self.kept, other.kept) {
+            (Some(kept), Some(more)) => kept.merge(more),
+            (kept @ None, more) => *kept = more,
+            (Some(_), None) => {}
+        }
     }
 
     /// Counts a key, using its length in bytes as its size.
@@ -53,7 +96,11 @@ impl KeyCounts {
     pub fn add(&mut self, key: &[u8], load: Load) {
         let slot = key_slot(key);
         self.tally.add(slot, load);
+        self.has_value_sizes |= load.bytes > load.keys.saturating_mul(key.len() as u64);
         self.odd_keys.add(key);
+        if let Some(kept) = &mut self.kept {
+            kept.add(key);
+        }
         if let TagRule::Tag { start, end } = TagRule::of(key) {
             self.tags.add(&key[start..end], slot, load);
         }

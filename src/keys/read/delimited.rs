@@ -8,7 +8,7 @@ use std::sync::{Mutex, PoisonError};
 use super::batches::BatchCounter;
 use super::blocks::BlockReader;
 use super::counts::CrLfCounts;
-use super::{InputError, KeyCounts};
+use super::{InputError, KeyCounts, Reading};
 use crate::base::Lang;
 
 /// The delimiter after each key in a list.
@@ -41,10 +41,10 @@ impl Delimiter {
 pub fn count_delimited(
     input: impl Read + Send,
     delimiter: Delimiter,
-    threads: NonZeroUsize,
+    reading: Reading,
 ) -> Result<KeyCounts, InputError> {
-    let reader = Mutex::new(BlockReader::new(input, delimiter));
-    let results = on_threads(threads, || count_blocks(&reader, delimiter));
+    let reader = Mutex::new(BlockReader::new(input, delimiter, reading));
+    let results = on_threads(reading.threads(), || count_blocks(&reader, delimiter, reading));
     let mut total = reader.into_inner().unwrap_or_else(PoisonError::into_inner).long_keys;
     for counts in results {
         total.merge(counts?);
@@ -75,9 +75,10 @@ fn on_threads<T: Send>(threads: NonZeroUsize, work: impl Fn() -> T + Sync) -> Ve
 fn count_blocks(
     reader: &Mutex<BlockReader<impl Read>>,
     delimiter: Delimiter,
+    reading: Reading,
 ) -> Result<CrLfCounts, InputError> {
-    let mut trimmed = BatchCounter::new(delimiter);
-    let mut with_cr = BatchCounter::new(Delimiter::Line);
+    let mut trimmed = BatchCounter::new(delimiter, reading);
+    let mut with_cr = BatchCounter::new(Delimiter::Line, reading);
     let mut block = Vec::new();
     loop {
         let used = reader.lock().unwrap_or_else(PoisonError::into_inner).fill(&mut block)?;

@@ -1,14 +1,12 @@
 //! Detects the format of a key list from its first 64 KiB, and counts the keys. If the sample is
 //! ambiguous, the whole list is counted under both interpretations.
 
-use std::num::NonZeroUsize;
-
 use super::csv::{count_csv, detect_shape};
 use super::delimited::count_delimited;
 use super::source::KeyList;
 use super::terminal::TerminalStyle;
 use super::wrong_file::WrongFile;
-use super::{InputError, KeyCounts, bigkeys, decorated, quoted, rdb, resp, terminal};
+use super::{InputError, KeyCounts, Reading, bigkeys, decorated, quoted, rdb, resp, terminal};
 use crate::base::{listed, tr};
 
 /// What the user says that a list is.
@@ -77,10 +75,10 @@ impl ListFormat {
 pub fn count(
     mut list: KeyList<'_>,
     expected: ExpectedList,
-    threads: NonZeroUsize,
+    reading: Reading,
 ) -> Result<KeyCounts, InputError> {
     if rdb::is_rdb_file(&list.start) {
-        return rdb::count(list.into_reader());
+        return rdb::count(list.into_reader(), reading);
     }
     if expected == ExpectedList::Any {
         list.normalize_line_endings();
@@ -104,12 +102,12 @@ pub fn count(
     let mut notes = list.notes.clone();
     notes.extend(format.note(array_line));
     let mut counted = match format {
-        ListFormat::Bigkeys => bigkeys::count_bigkeys(list.into_reader())?,
-        ListFormat::Resp => resp::count(list.into_reader())?,
-        ListFormat::Array => quoted::count_array(list.into_reader())?,
-        ListFormat::Terminal => terminal::count_terminal_output(list.into_reader(), threads)?,
-        ListFormat::Table => count_csv(list.into_reader())?,
-        ListFormat::Lines => count_lines(list, &mut notes, threads)?,
+        ListFormat::Bigkeys => bigkeys::count_bigkeys(list.into_reader(), reading)?,
+        ListFormat::Resp => resp::count(list.into_reader(), reading)?,
+        ListFormat::Array => quoted::count_array(list.into_reader(), reading)?,
+        ListFormat::Terminal => terminal::count_terminal_output(list.into_reader(), reading)?,
+        ListFormat::Table => count_csv(list.into_reader(), reading)?,
+        ListFormat::Lines => count_lines(list, &mut notes, reading)?,
     };
     counted.notes.splice(..0, notes);
     Ok(counted)
@@ -119,7 +117,7 @@ pub fn count(
 fn count_lines(
     list: KeyList<'_>,
     notes: &mut Vec<String>,
-    threads: NonZeroUsize,
+    reading: Reading,
 ) -> Result<KeyCounts, InputError> {
     if has_header(&list.start) {
         notes.push(tr!(
@@ -131,7 +129,7 @@ fn count_lines(
     notes.extend(decorated::decoration_note(sample).or_else(|| decorated::indent_note(sample)));
     let end = list.delimiter();
     let has_bom = list.has_bom;
-    let counted = count_delimited(list.into_reader(), end, threads)?;
+    let counted = count_delimited(list.into_reader(), end, reading)?;
     let mut left_out = Vec::new();
     if has_bom {
         left_out.push(tr!("the byte-order mark at the start", "开头的字节序标记"));

@@ -4,10 +4,11 @@
 //! `bigkeys`, `quoted` and `rdb` each count the keys of one format into [`KeyCounts`].
 
 use std::io;
+use std::num::NonZeroUsize;
 
 use crate::base::tr;
 use crate::files::table::TableError;
-pub(crate) use counts::KeyCounts;
+pub(crate) use counts::{KeptKeys, KeyCounts, MAX_KEPT_BYTES};
 
 mod batches;
 mod bigkeys;
@@ -20,7 +21,7 @@ pub(crate) mod delimited;
 pub(crate) mod format;
 mod long_key;
 mod quoted;
-mod rdb;
+pub mod rdb;
 pub(crate) mod resp;
 pub(crate) mod source;
 mod terminal;
@@ -33,6 +34,29 @@ pub const MAX_KEY_BYTES: usize = 512 << 20;
 
 /// The size of the buffer for formats that one thread reads.
 const BUFFER_BYTES: usize = 256 << 10;
+
+/// What is wanted of a list.
+#[derive(Clone, Copy)]
+pub enum Reading {
+    /// Only the counts, for which this many threads may share the work.
+    Counts(NonZeroUsize),
+    /// Also the keys themselves, in their order.
+    Keys,
+}
+
+impl Reading {
+    fn keeps_keys(self) -> bool {
+        matches!(self, Reading::Keys)
+    }
+
+    fn threads(self) -> NonZeroUsize {
+        if let Reading::Counts(threads) = self { threads } else { NonZeroUsize::MIN }
+    }
+
+    fn empty_counts(self) -> KeyCounts {
+        KeyCounts { kept: self.keeps_keys().then(KeptKeys::default), ..KeyCounts::default() }
+    }
+}
 
 /// An error in a list of keys.
 #[derive(Debug, thiserror::Error)]

@@ -6,7 +6,7 @@ use std::io::{BufRead, BufReader, Read};
 use memchr::memchr;
 
 use super::source::SampleExtent;
-use super::{BUFFER_BYTES, InputError, KeyCounts, check_length};
+use super::{BUFFER_BYTES, InputError, KeyCounts, Reading, check_length};
 use crate::base::tr;
 use crate::resp::decode_escape;
 
@@ -138,9 +138,9 @@ fn is_closed(inner: &[u8]) -> bool {
 
 /// Counts the keys in arrays of quoted strings, as redis-cli prints them. The cursor at the start
 /// of a SCAN reply is not a key.
-pub fn count_array(input: impl Read) -> Result<KeyCounts, InputError> {
+pub fn count_array(input: impl Read, reading: Reading) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
-    let mut counter = ArrayCounter::default();
+    let mut counter = ArrayCounter { counted: reading.empty_counts(), ..ArrayCounter::default() };
     let mut at = 0_u64;
     let mut text = Vec::new();
     while let Some(&first) = input.fill_buf()?.first() {
@@ -270,11 +270,14 @@ mod tests {
 
     #[test]
     fn does_not_count_cursors() {
-        let keys = |text: &str| count_array(text.as_bytes()).unwrap().tally.total().keys;
+        let keys =
+            |text: &str| count_array(text.as_bytes(), Reading::Keys).unwrap().tally.total().keys;
         assert_eq!(keys("[\"12\",[\"a\",\"b\"]]"), 2);
         assert_eq!(keys("[\"12\",\"13\"]"), 2);
         assert_eq!(keys("[\"0\",[]]"), 0);
         assert_eq!(keys("\"12\",\"a\\\"\",\"b\""), 3);
-        assert!(count_array(&b"\"a\",\"b"[..]).is_err() && count_array(&b"\"a\",b"[..]).is_err());
+        for bad in [r#""a","b"#, r#""a",b"#] {
+            assert!(count_array(bad.as_bytes(), Reading::Keys).is_err(), "{bad}");
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, BufReader, Read};
 
-use super::{BUFFER_BYTES, InputError, KeyCounts, check_length};
+use super::{BUFFER_BYTES, InputError, KeyCounts, Reading, check_length};
 use crate::base::tr;
 
 /// Maximum nesting depth of a reply.
@@ -10,9 +10,9 @@ const MAX_DEPTH: usize = 64;
 
 /// Counts the keys in a series of RESP replies: KEYS and SCAN replies, sets, and single bulk
 /// strings. Skips SCAN cursors and maps, such as the reply to HELLO 3.
-pub fn count(input: impl Read) -> Result<KeyCounts, InputError> {
+pub fn count(input: impl Read, reading: Reading) -> Result<KeyCounts, InputError> {
     let mut reader = RespReader { input: BufReader::with_capacity(BUFFER_BYTES, input), offset: 0 };
-    let mut counted = KeyCounts::default();
+    let mut counted = reading.empty_counts();
     let mut open: Vec<OpenList> = Vec::new();
     let mut key = Vec::new();
     while let Some(header) = reader.read_header()? {

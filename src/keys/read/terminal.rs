@@ -1,12 +1,12 @@
 //! Counts keys in redis-cli's terminal output: numbered lists of quoted keys.
 
+use std::borrow::Cow;
 use std::io::{BufRead, BufReader, Read};
-use std::{borrow::Cow, num::NonZeroUsize};
 
 use super::delimited::{Delimiter, count_delimited};
 use super::quoted::unquote;
 use super::source::SampleExtent;
-use super::{BUFFER_BYTES, InputError, KeyCounts};
+use super::{BUFFER_BYTES, InputError, KeyCounts, Reading};
 use crate::base::tr;
 use crate::redis_output::paste::is_shell_noise;
 
@@ -68,11 +68,11 @@ pub fn detect_terminal_output(sample: &[u8], extent: SampleExtent) -> Option<Ter
 /// ways.
 pub fn count_terminal_output(
     input: impl Read + Send,
-    threads: NonZeroUsize,
+    reading: Reading,
 ) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
-    let mut parsed = TerminalCounter::default();
-    let mut as_is = KeyCounts::default();
+    let mut parsed = TerminalCounter { counted: reading.empty_counts(), held_number: None };
+    let mut as_is = reading.empty_counts();
     let mut line = Vec::new();
     for number in 1_u64.. {
         line.clear();
@@ -84,7 +84,7 @@ pub fn count_terminal_output(
         let item = if is_too_long { TerminalLine::Other } else { parse_line(text) };
         if matches!(item, TerminalLine::Other) {
             let rest = line.as_slice().chain(input);
-            as_is.merge(count_delimited(rest, Delimiter::Line, threads)?);
+            as_is.merge(count_delimited(rest, Delimiter::Line, reading)?);
             as_is.notes.push(plain_list_note(number));
             return Ok(as_is);
         }
@@ -108,7 +108,6 @@ fn plain_list_note(number: u64) -> String {
     )
 }
 
-#[derive(Default)]
 struct TerminalCounter {
     counted: KeyCounts,
     /// A number that begins a list. If the second item is a list, it is SCAN's cursor, not a key.

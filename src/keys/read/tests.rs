@@ -2,14 +2,17 @@
 
 use std::num::NonZeroUsize;
 
+use proptest::prelude::*;
+
 use super::csv::count_csv;
 use super::delimited::{Delimiter, count_delimited};
 use super::source::KeyList;
 use super::*;
+use crate::base::fuzz;
 use crate::keys::tags::CountedTag;
 use crate::slot::{Load, Tally, key_slot};
 
-const TWO: NonZeroUsize = NonZeroUsize::new(2).unwrap();
+const TWO: Reading = Reading::Counts(NonZeroUsize::new(2).unwrap());
 
 fn lines(bytes: &[u8]) -> KeyCounts {
     count_delimited(bytes, Delimiter::Line, TWO).unwrap()
@@ -78,9 +81,13 @@ fn counts_keys_across_blocks_once() {
             }
         }
     }
-    for threads in [1, 2, 5] {
-        let threads = NonZeroUsize::new(threads).unwrap();
-        let counts = count_delimited(SlowReader(&text, 70_001), Delimiter::Line, threads).unwrap();
+    let on_threads = [1, 2, 5].map(|count| Reading::Counts(NonZeroUsize::new(count).unwrap()));
+    for reading in on_threads.into_iter().chain([Reading::Keys]) {
+        let counts = count_delimited(SlowReader(&text, 70_001), Delimiter::Line, reading).unwrap();
+        if let Some(kept) = &counts.kept {
+            let lines = text.split(|&byte| byte == b'\n').filter(|line| !line.is_empty());
+            assert!(kept.keys.keys().iter().eq(lines));
+        }
         assert!(counts.tally == want);
         assert_eq!(counts.tags.total().keys, 25_001);
         assert_eq!(counts.tags.top(1)[0].load.keys, 1000);
@@ -89,7 +96,7 @@ fn counts_keys_across_blocks_once() {
 
 #[test]
 fn counts_keys_of_resp_replies() {
-    let count = |text: &'static [u8]| resp::count(text);
+    let count = |text: &'static [u8]| resp::count(text, TWO);
     let counts = count(b"*2\r\n$1\r\n7\r\n*2\r\n$3\r\nfoo\r\n$4\r\nb\r\n\0\r\n").unwrap();
     assert_eq!(counts.tally.total().keys, 2, "the cursor does not count");
     let counts = count(b"*2\r\n$3\r\nfoo\r\n$3\r\nbar\r\n*1\r\n$0\r\n\r\n").unwrap();
@@ -109,7 +116,7 @@ fn counts_keys_of_resp_replies() {
 
 #[test]
 fn reads_counts_and_bytes_from_csv() {
-    let count = |text: &str| count_csv(text.as_bytes());
+    let count = |text: &str| count_csv(text.as_bytes(), TWO);
     let counts = count("bytes,key\n100,foo\n50,\"a,b\"\n").unwrap();
     assert_eq!(counts.tally.total(), Load { keys: 2, bytes: 150 });
     let counts = count("foo,10\n{x}y,5,7\nz\n").unwrap();
@@ -124,12 +131,29 @@ fn counts_keys_of_an_rdb_file() {
     let file =
         b"REDIS0010\xfe\0\0\x08{user}:1\x01v\xfe\x01\x0f\x08{user}:2\0\0\0\0\0\xff\0\0\0\0\0\0\0\0";
     assert!(rdb::is_rdb_file(file) && !rdb::is_rdb_file(b"REDIS0010:key\n"));
-    let counts = rdb::count(SlowReader(file, 3)).unwrap();
+    let counts = rdb::count(SlowReader(file, 3), TWO).unwrap();
     assert_eq!(counts.tally.total(), Load { keys: 2, bytes: 14 + 17 });
     assert_eq!(counts.tags.top(1)[0].tag, b"user");
     assert!(counts.notes[1].starts_with("counted the keys of 2 databases"), "{:?}", counts.notes);
-    let error = rdb::count(&file[..20]).err().unwrap().to_string();
+    let error = rdb::count(&file[..20], TWO).err().unwrap().to_string();
     assert!(error.contains("the file ends in the middle of an entry"), "{error}");
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(fuzz::cases(200)))]
+
+    #[test]
+    fn mutated_dumps_give_the_same_keys_or_an_error(
+        server in prop::sample::select(&["redis-8.8", "valkey-9.1"]),
+        changes in fuzz::changes(),
+    ) {
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/inputs/slot/dumps");
+        let dump = std::fs::read(format!("{folder}/{server}.rdb")).expect("a dump");
+        let keys = |dump: &[u8]| rdb::count(dump, TWO).map(|counts| counts.tally);
+        if let Ok(found) = keys(&fuzz::mutate(&dump, &changes)) {
+            prop_assert_eq!(found.total().keys, keys(&dump).expect("keys").total().keys);
+        }
+    }
 }
 
 /// Returns a list's decoded bytes, its line ending and the number of notes.

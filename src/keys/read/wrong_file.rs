@@ -10,7 +10,6 @@ const SAMPLE_LINES: usize = 100;
 
 pub(super) enum WrongFile {
     Compressed,
-    ValkeyRdb,
     OtherOutput { kind: Kind, spread: Option<KeySpread> },
 }
 
@@ -18,9 +17,6 @@ impl WrongFile {
     pub fn detect(sample: &[u8]) -> Option<WrongFile> {
         if sample.starts_with(GZIP_MAGIC) {
             return Some(WrongFile::Compressed);
-        }
-        if sample.starts_with(b"VALKEY0") {
-            return Some(WrongFile::ValkeyRdb);
         }
         let text = String::from_utf8_lossy(sample);
         if !is_output_of_redis(&text) {
@@ -35,11 +31,6 @@ impl WrongFile {
             WrongFile::Compressed => tr!(
                 "this file is compressed: use `zcat FILE | slotscope slot --keys -`",
                 "这是压缩文件：请用 `zcat FILE | slotscope slot --keys -`"
-            ),
-            WrongFile::ValkeyRdb => tr!(
-                "this is an RDB file of Valkey, but only the format of Redis 3.2 to 7.2 is \
-                 supported",
-                "这是 Valkey 的 RDB 文件，但目前只支持 Redis 3.2 到 7.2 的格式"
             ),
             WrongFile::OtherOutput { kind, spread } => {
                 let text = tr!(

@@ -16,7 +16,8 @@ transcripts![
     #[ignore = "slow: .ci/run long"]
     balance,
     lookup,
-    mistakes
+    mistakes,
+    nodes
 ];
 
 fn slot() -> Command {
@@ -103,10 +104,12 @@ fn shows_owners_from_cluster_nodes() {
         "{}",
         text(&out)
     );
-    // With all load on the first master, the plan names both nodes and the command.
+    // With most load on the first master, the plan names both nodes and the command.
     let keys: String = (0..20_000).map(|i| format!("k{i}\n")).collect();
-    let low: Vec<&str> =
-        keys.lines().filter(|k| slotscope::slot::key_slot(k.as_bytes()) <= 8000).collect();
+    let low: Vec<&str> = keys
+        .lines()
+        .filter(|k| k.ends_with('0') || slotscope::slot::key_slot(k.as_bytes()) <= 8000)
+        .collect();
     let out =
         with_input(&["--nodes", path.to_str().unwrap(), "--keys", "-"], low.join("\n").as_bytes());
     let report = text(&out);

@@ -9,6 +9,7 @@ mod cluster;
 mod data;
 mod data_commands;
 mod files;
+mod key_lists;
 mod lines;
 mod live;
 mod persist;

@@ -8,9 +8,14 @@ use crate::keys::distribution::{Distribution, MasterRow};
 use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
 use crate::slot::Measure;
 
-/// The number of masters and hash tags that the default report lists.
+/// The number of masters that the default report lists.
 const MAX_MASTERS: usize = 8;
-const MAX_TAGS: usize = 3;
+/// Lists the keys of each master that has slots.
+const SCAN_ALL_MASTERS: [&str; 3] = [
+    "redis-cli -h HOST -p PORT cluster nodes >nodes.txt",
+    "awk -F'[ @]' 'NF > 9 {print $2}' nodes.txt | xargs -I% redis-cli -u redis://% --scan >keys.txt",
+    "slotscope slot --keys keys.txt --nodes nodes.txt",
+];
 /// A deviation within this many percentage points of the threshold is rounded to it.
 const ROUNDING_MARGIN: f64 = 0.05;
 const BAR_WIDTH: usize = 16;
@@ -40,6 +45,9 @@ struct KeyListSummary<'a> {
 
 impl KeyListSummary<'_> {
     fn describe(&self, report: &mut Report) {
+        if !self.list.missing_slots.is_empty() {
+            return self.ask_for_other_nodes(report);
+        }
         self.answer(report);
         if self.list.empty_lines_skipped > 0 {
             let lines = counted(self.list.empty_lines_skipped, "empty line", "个空行");
@@ -71,6 +79,31 @@ impl KeyListSummary<'_> {
                 "Heat map: --svg FILE. Statistics and all commands: -v",
                 "热力图：--svg FILE。统计数据和全部命令：-v"
             ));
+        }
+    }
+
+    fn ask_for_other_nodes(&self, report: &mut Report) {
+        let keys = counted(self.list.keys, "key", "个键");
+        report.answer(
+            Tone::Warning,
+            tr!(
+                "This list seems to have only some nodes' keys, so it cannot show the load.",
+                "这个列表似乎只包含部分节点的键，无法判断负载是否均衡。"
+            ),
+        );
+        report.text(tr!(
+            "Of its {keys}, none is in the slots {}.",
+            "在这 {keys}中，没有一个属于槽 {}。",
+            self.list.missing_slots
+        ));
+        self.list_tags(report);
+        report.blank();
+        report.text(tr!(
+            "SCAN and dumps cover one node. Give --keys a file for each master, or run:",
+            "SCAN 和 RDB 文件只包含一个节点的键。请给 --keys 提供每个主节点的文件，或者运行："
+        ));
+        for command in SCAN_ALL_MASTERS {
+            report.command(command);
         }
     }
 
@@ -176,8 +209,10 @@ impl KeyListSummary<'_> {
         report.table(self.short_master_table(&listed));
         let more = self.list.masters.len() - listed.len();
         if more > 0 {
-            let text = tr!("and {more} more, closer to the average", "其余 {more} 个更接近平均值");
-            report.item(text);
+            report.item(tr!(
+                "and {more} more, no farther from the average",
+                "其余 {more} 个的偏差不比这些大"
+            ));
         }
     }
 
@@ -238,8 +273,7 @@ impl KeyListSummary<'_> {
             Column::right(tr!("share", "占比")),
             Column::right(tr!("slot", "槽")),
         ]);
-        let most = if report.is_verbose() { usize::MAX } else { MAX_TAGS };
-        for row in tags.top.iter().take(most) {
+        for row in &tags.top {
             let tag = format!("{{{}}}", row.tag);
             table.row([
                 tag,

@@ -5,7 +5,7 @@ mod notes;
 use std::io::{BufReader, Read};
 
 use super::source::is_fence;
-use super::{BUFFER_BYTES, InputError, KeyCounts};
+use super::{BUFFER_BYTES, InputError, KeyCounts, Reading};
 use crate::base::tr;
 use crate::files::decode_lossy;
 use crate::files::lookalike::{Lookalike, is_wide_separator};
@@ -86,14 +86,14 @@ pub fn detect_shape(start: &[u8]) -> Shape {
 
 /// Counts the keys in a CSV table with the columns key, count and bytes. The count defaults to 1,
 /// and bytes to the key's length times the count.
-pub fn count_csv(input: impl Read) -> Result<KeyCounts, InputError> {
+pub fn count_csv(input: impl Read, reading: Reading) -> Result<KeyCounts, InputError> {
     let (start, input) = super::source::read_sample(input)?;
     let shape = detect_shape(&start);
     let mut rows =
         shape.rows(BufReader::with_capacity(BUFFER_BYTES, start.as_slice().chain(input)))?;
     let header = shape.header.as_ref();
     let columns = header.map_or_else(KeyColumns::without_header, KeyColumns::of);
-    let mut counted = KeyCounts::default();
+    let mut counted = reading.empty_counts();
     if header.is_none() && shape.separator != b',' {
         let by = shape.separator.escape_ascii();
         counted.notes.push(tr!(

@@ -1,0 +1,189 @@
+//! Compares hash slots with other ways to place keys on masters.
+//!
+//! All of them hash the same part of a key, so keys with one hash tag always stay together.
+
+use serde::Serialize;
+
+use super::resize::resize;
+use super::statistics::expected_max;
+use crate::base::rng::mix;
+use crate::base::{Localized, localized};
+use crate::redis::data::keyspace::rdb::checksum;
+use crate::slot::{Keys, SLOTS, SlotSet, hash_tag, key_slot};
+
+/// As in libketama.
+const POINTS_PER_MASTER: u64 = 160;
+
+#[derive(Serialize)]
+pub struct Placements {
+    /// Number of masters.
+    pub masters: u16,
+    /// The expected `fullest` if each key, or each hash tag, went to a random master.
+    pub fullest_by_chance: f64,
+    /// The ways to place keys.
+    pub methods: Vec<Placement>,
+}
+
+#[derive(Serialize)]
+pub struct Placement {
+    /// `slots`, `modulo`, `ring` or `jump`.
+    pub name: &'static str,
+    #[serde(skip)]
+    pub label: Localized,
+    /// The keys of the fullest master, divided by the average.
+    pub fullest: f64,
+    /// Share of the keys that move when a master joins, from 0 to 1.
+    pub moved_on_join: f64,
+    /// The same when the last master leaves. Null if it is the only one.
+    pub moved_on_leave: Option<f64>,
+}
+
+impl Placements {
+    /// `owners` has the slots of each master. There must be at least one key.
+    pub fn of(keys: Keys<'_>, owners: &[SlotSet]) -> Placements {
+        let masters = owners.len() as u16;
+        let slots = Vec::from_iter(keys.iter().map(key_slot));
+        let hashes = Vec::from_iter(keys.iter().map(|key| mix(checksum(hash_tag(key)))));
+        let by_slots = |masters| {
+            let owner_of = owner_of_each_slot(&resize(owners, masters).masters);
+            slots.iter().map(|&slot| owner_of[usize::from(slot)]).collect()
+        };
+        let by_modulo =
+            |masters| hashes.iter().map(|hash| (hash % u64::from(masters)) as u16).collect();
+        let by_ring = |masters| {
+            let ring = Ring::new(masters);
+            hashes.iter().map(|&hash| ring.owner(hash)).collect()
+        };
+        let by_jumps = |masters| hashes.iter().map(|&hash| jump(hash, masters)).collect();
+        let methods = vec![
+            Placement::of("slots", localized("hash slots", "哈希槽"), masters, by_slots),
+            Placement::of("modulo", localized("hash mod N", "哈希取模"), masters, by_modulo),
+            Placement::of("ring", localized("ring (ketama)", "哈希环（ketama）"), masters, by_ring),
+            Placement::of("jump", localized("jump hash", "跳跃哈希"), masters, by_jumps),
+        ];
+        Placements { masters, fullest_by_chance: fullest_by_chance(hashes, masters), methods }
+    }
+}
+
+impl Placement {
+    /// `place` returns the master of each key, for a number of masters.
+    fn of(
+        name: &'static str,
+        label: Localized,
+        masters: u16,
+        place: impl Fn(u16) -> Vec<u16>,
+    ) -> Placement {
+        let now = place(masters);
+        let share = |keys: usize| keys as f64 / now.len() as f64;
+        let moved = |later: Vec<u16>| share(now.iter().zip(later).filter(|(a, b)| *a != b).count());
+        let mut loads = vec![0; masters.into()];
+        for &master in &now {
+            if let Some(load) = loads.get_mut(usize::from(master)) {
+                *load += 1;
+            }
+        }
+        Placement {
+            name,
+            label,
+            fullest: share(loads.into_iter().max().unwrap_or(0)) * f64::from(masters),
+            moved_on_join: moved(place(masters + 1)),
+            moved_on_leave: (masters > 1).then(|| moved(place(masters - 1))),
+        }
+    }
+}
+
+/// A slot without an owner gets a number that no master has.
+fn owner_of_each_slot(masters: &[SlotSet]) -> Vec<u16> {
+    let mut owners = vec![u16::MAX; SLOTS.into()];
+    for (master, slots) in (0..).zip(masters) {
+        for slot in slots.iter() {
+            owners[usize::from(slot)] = master;
+        }
+    }
+    owners
+}
+
+/// Points on a circle, each with its master. A key belongs to the next point.
+struct Ring(Vec<(u64, u16)>);
+
+impl Ring {
+    fn new(masters: u16) -> Ring {
+        let mut points = Vec::new();
+        for master in 0..masters {
+            for point in 0..POINTS_PER_MASTER {
+                points.push((mix(u64::from(master) * POINTS_PER_MASTER + point), master));
+            }
+        }
+        points.sort_unstable();
+        Ring(points)
+    }
+
+    fn owner(&self, hash: u64) -> u16 {
+        let next = self.0.partition_point(|&(point, _)| point < hash);
+        let (_, master) = self.0[next % self.0.len()];
+        master
+    }
+}
+
+/// Lamping and Veach, "A Fast, Minimal Memory, Consistent Hash Algorithm", 2014.
+fn jump(mut hash: u64, masters: u16) -> u16 {
+    let mut master = 0;
+    loop {
+        hash = hash.wrapping_mul(2_862_933_555_777_941_757).wrapping_add(1);
+        let next = ((master + 1) << 31) / ((hash >> 33) + 1);
+        if next >= masters.into() {
+            return master as u16;
+        }
+        master = next;
+    }
+}
+
+/// Keys that share a tag are one draw, so they vary as much as a smaller number of single keys.
+fn fullest_by_chance(mut hashes: Vec<u64>, masters: u16) -> f64 {
+    hashes.sort_unstable();
+    let squares: f64 = hashes.chunk_by(|a, b| a == b).map(|tag| (tag.len() as f64).powi(2)).sum();
+    let mean = (hashes.len() as f64).powi(2) / squares / f64::from(masters);
+    expected_max(mean, masters.into()) / mean
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::keys::bench::{Workload, mixed};
+    use crate::slot::even_split;
+
+    #[test]
+    fn the_shares_of_moved_keys_agree_with_theory() {
+        let keys = mixed(20_000);
+        for masters in [3, 10] {
+            let n = f64::from(masters);
+            for method in Placements::of(keys.keys(), &even_split(masters)).methods {
+                let (on_join, on_leave) = match method.name {
+                    "modulo" => (n / (n + 1.0), (n - 1.0) / n),
+                    _ => (1.0 / (n + 1.0), 1.0 / n),
+                };
+                // A master's part of the ring varies by one in the root of its 160 points.
+                let tolerance = if method.name == "ring" { 0.25 } else { 0.08 };
+                let is_near = |found: f64, share: f64| (found / share - 1.0).abs() < tolerance;
+                assert!(is_near(method.moved_on_join, on_join), "{}, {n}", method.name);
+                assert!(is_near(method.moved_on_leave.unwrap(), on_leave), "{}, {n}", method.name);
+            }
+        }
+    }
+
+    #[test]
+    fn chance_predicts_the_fullest_master_also_with_hash_tags() {
+        for keys_per_tag in [1, 20] {
+            let mut by_chance = 0.0;
+            let mut found = 0.0;
+            for list in 0..30 {
+                let key = |i: usize| format!("{{{list}:{}}}{i}", i / keys_per_tag).into_bytes();
+                let keys = Workload::new("", (0..1000).map(key));
+                let placements = Placements::of(keys.keys(), &even_split(4)[..]);
+                by_chance += placements.fullest_by_chance - 1.0;
+                found += placements.methods[1].fullest - 1.0;
+            }
+            assert!((0.75..1.25).contains(&(found / by_chance)), "{found}, not {by_chance}");
+        }
+    }
+}
