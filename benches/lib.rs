@@ -1,1 +1,1 @@
-//! Benchmarks: `cargo bench -p slotscope-benches`.
+//! Benchmarks of the simulator: `cargo bench -p slotscope-benches`. Those of slots are in `slot/`.
