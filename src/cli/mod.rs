@@ -58,6 +58,7 @@ mod servers;
 mod signature;
 pub mod slot;
 mod typed;
+mod unused;
 mod usage_error;
 pub mod verify;
 pub mod what_if;
@@ -196,6 +197,7 @@ fn run_command() -> ExitCode {
     let Some((name, options)) = found.subcommand() else {
         return play::open(global.lang, global.palette);
     };
+    unused::warn(name, options);
     let mut all = listed_subcommands().chain(legacy_subcommands());
     let subcommand = all.find(|subcommand| subcommand.name == name);
     let code = subcommand.map_or(ExitCode::FAILURE, |found| (found.run)(options));

@@ -99,7 +99,19 @@ impl Outputs {
             )
             .with_help(text!("name two files, or add --sweep", "请给出两个文件，或加上 --sweep")));
         }
+        if !self.metric.is_empty() && matches!(self.format, LabFormat::Csv | LabFormat::Jsonl) {
+            output::note(tr!(
+                "CSV and JSON Lines have all metrics, whatever --metric names",
+                "无论 --metric 指定什么，CSV 和 JSON Lines 都包含全部指标"
+            ));
+        }
         Ok(())
+    }
+
+    /// Returns whether any option asks for more than the usual text.
+    pub fn shape_a_report(&self) -> bool {
+        let has_files = self.svg.is_some() || self.html.is_some();
+        has_files || !self.metric.is_empty() || self.format != LabFormat::Text
     }
 
     /// Returns whether a report will show the requests over time.

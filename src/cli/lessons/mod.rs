@@ -24,7 +24,7 @@ use crate::scenario::lesson::{
 use crate::scenario::{Loaded, library};
 use crate::tui::lesson::walk::{self, Tour};
 use crate::tui::picture::svg;
-use crate::tui::theme::{Depth, Theme};
+use crate::tui::theme::{Depth, Palette, Theme};
 
 const MIN_SIZE: (u16, u16) = (80, 24);
 
@@ -83,6 +83,8 @@ pub struct LessonsArgs {
     replay: Option<PathBuf>,
     #[arg(from_global)]
     lang: Option<Lang>,
+    #[arg(from_global)]
+    palette: Option<Palette>,
 }
 
 pub fn run(args: &LessonsArgs) -> ExitCode {
@@ -168,7 +170,9 @@ fn print_lessons(
             output::print(|out| print_screens(out, loaded.tour(&[lang], &[size])))?;
         } else if let Some(out) = &args.svg {
             Destinations::default().file_or_stdout("--svg", Some(out)).check()?;
-            write_output(out, &picture(loaded.tour(&[lang], &[size]), args.screen)?)?;
+            let theme = Theme::new(Depth::True).with(args.palette.unwrap_or_default());
+            let svg = picture(Tour { theme, ..loaded.tour(&[lang], &[size]) }, args.screen)?;
+            write_output(out, &svg)?;
             let mut receipt = Receipt::new();
             receipt.add_file(
                 out,

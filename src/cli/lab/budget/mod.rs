@@ -141,6 +141,13 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, Error> {
     let Loaded { mut scenario, source, .. } = args.overrides.load(&args.file, directives)?;
     let source = args.overrides.apply(source, directives)?;
     let detector = Detector::try_of(&source, directives)?;
+    let timeout = detector.directive();
+    if args.overrides.set.iter().any(|setting| setting.key.ends_with(timeout)) {
+        output::warn(tr!(
+            "--set {timeout} has no effect, because --timeouts names the values to try",
+            "--set {timeout} 不起作用，要尝试的取值由 --timeouts 指定"
+        ));
+    }
     args.servers.note_unused_settings(&scenario);
     Destinations::default().file("--svg", args.svg.as_deref()).check()?;
     let killed = add_missing_fault(&mut scenario);

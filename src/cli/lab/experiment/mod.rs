@@ -220,11 +220,11 @@ fn check_outputs(
             "请在 `slotscope lab merge` 中使用它"
         )));
     }
-    if shard.of > 1 && (options.outputs.svg.is_some() || options.outputs.html.is_some()) {
+    if shard.of > 1 && options.outputs.shape_a_report() {
         output::warn(
             error!(
-                "a shard writes no --svg or --html",
-                "只运行一份试验时，不会写出 --svg 和 --html"
+                "a shard writes no report, so --svg, --html, --format and --metric have no effect",
+                "只运行一份试验时不会生成报告，--svg、--html、--format 和 --metric 都不起作用"
             )
             .with_help(text!(
                 "give them to `slotscope lab merge`",

@@ -81,7 +81,8 @@ fn check_options(args: &LabArgs) -> Result<(), Error> {
     let has_same_trials =
         args.trials == DEFAULT_TRIALS && args.seed == DEFAULT_SEED && options.precision.is_none();
     let stores_nothing = options.out.is_none() && options.log.is_none();
-    if args.files.len() == 1 && options.changes_nothing() && has_same_trials && stores_nothing {
+    let is_alone = args.files.len() == 1 && args.compare.is_none();
+    if is_alone && options.changes_nothing() && has_same_trials && stores_nothing {
         return Ok(());
     }
     Err(error!("a stored experiment is repeated as it is", "已保存的实验只能原样重做").with_help(

@@ -106,7 +106,7 @@ pub fn run(args: &VersionsArgs) -> ExitCode {
 
 fn try_run(args: &VersionsArgs) -> Result<ExitCode, Error> {
     args.threads.apply();
-    if args.overrides.version.is_some() {
+    if args.overrides.settings().iter().any(|setting| setting.key == "version") {
         return Err(error!(
             "--version does not apply to a comparison of versions",
             "比较版本时不能使用 --version"
