@@ -544,7 +544,7 @@ step("a recording plays the failover, and offers no actions", async () => {
   await goToSecond(page, 8);
   await page.locator("#play").click();
   await page.locator("#arrows .label", { hasText: "vote?" }).first().waitFor({ timeout: 120_000 });
-  await page.getByText("n4 replaces n1").waitFor();
+  await page.getByText("n4 took over from n1").waitFor();
   await page.close();
 });
 
@@ -597,7 +597,7 @@ step("the animation in the README plays a failover", async () => {
   };
   assert.match(await wordsAt(1), /kill n1.* to kill a master/);
   assert.doesNotMatch(await wordsAt(1), /took over/);
-  assert.match(await wordsAt(25), /n4 took over from n1/);
+  assert.match(await wordsAt(33), /n4 took over from n1/);
   await page.close();
 });
 
