@@ -191,6 +191,9 @@ pub(crate) fn time(
     for timed in all {
         let calm = timed.undisturbed();
         let noise_limit = timed.noise_limit();
+        // Even on an idle machine, chance leaves some part with few undisturbed samples.
+        let all_calm: usize = timed.parts.iter().map(|part| part.undisturbed(noise_limit)).sum();
+        let has_few_samples = all_calm < MIN_ROUNDS * timed.parts.len();
         let ContenderSamples { contender, parts, .. } = timed;
         let quartiles = Vec::from_iter(parts.into_iter().map(|part| part.quartiles(noise_limit)));
         let per_key = |quartile: usize| {
@@ -206,7 +209,7 @@ pub(crate) fn time(
             calm,
         };
         let spread_ns = (high - low) / 2.0;
-        let disturbed = calm < MIN_ROUNDS || spread_ns > median * MAX_SPREAD;
+        let disturbed = has_few_samples || spread_ns > median * MAX_SPREAD;
         rows.push(Timing { measured, spread_ns, disturbed });
     }
     rows
