@@ -4,6 +4,8 @@
 //! `cargo bench -- table` prints the table of the book instead. There the functions take turns, so
 //! that a noisy machine distorts their ratios less.
 
+#![allow(clippy::disallowed_types, clippy::disallowed_methods)] // it measures real time
+
 // The keys and the stopwatch of `slotscope slot --bench`.
 #[allow(dead_code)]
 #[path = "../../src/keys/bench/timing.rs"]

@@ -1,5 +1,7 @@
 //! The pace of a failover, on the player's own clock.
 
+#![allow(clippy::disallowed_types)] // the seconds of a reader have decimals
+
 use ratatui::crossterm::event::KeyCode;
 use slotscope::scenario::lesson::Lang;
 

@@ -492,6 +492,7 @@ fn one_key_shows_what_a_node_or_a_client_believes() {
 }
 
 #[test]
+#[allow(clippy::disallowed_types)] // the screen shows decimals
 fn a_timer_appears_when_a_peer_is_missed_and_its_bar_follows_its_number() {
     let mut model = built_in("@/cluster/sandbox.toml");
     go(&mut model, 1_000);
