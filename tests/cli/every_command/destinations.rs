@@ -106,5 +106,6 @@ fn outputs_may_share_a_new_folder_or_be_discarded() {
 
 #[test]
 fn a_shard_says_that_it_draws_no_chart() {
-    run(&folder(), "lab s.toml --trials 1 --out d --shard 1/2 --svg a").has(&["writes no report, so --svg"]);
+    run(&folder(), "lab s.toml --trials 1 --out d --shard 1/2 --svg a")
+        .has(&["writes no report, so --svg"]);
 }
