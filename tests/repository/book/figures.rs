@@ -53,23 +53,19 @@ fn packages_and_the_page_on_upgrading_have_the_number_of_this_release() {
 
 #[test]
 fn the_readme_has_the_speed_of_slot_hashing() {
-    const TAGGED: usize = 6;
-    const MIXED: usize = 7;
+    const MIXED: usize = 8;
     let rows = table("book/src/slots.md", "function");
-    let [ours, _in_a_batch, others @ ..] = rows.as_slice() else { panic!("too few rows") };
+    let [ours, in_batches, others @ ..] = rows.as_slice() else { panic!("too few rows") };
     assert_eq!(ours[0], "`key_slot`");
     let fastest = others.iter().min_by(|a, b| number(&a[MIXED]).total_cmp(&number(&b[MIXED])));
     let fastest = fastest.expect("other crates");
     let (name, _version) = fastest[0].split_once(' ').expect("a crate and its version");
-    let speedup = |keys: usize| number(&fastest[keys]) / number(&ours[keys]);
+    let speedup = |row: &[String]| number(&fastest[MIXED]) / number(&row[MIXED]);
 
-    assert_says(
-        README,
-        &format!("twice as fast as the fastest other crate, {name}, on mixed keys"),
-    );
-    assert!((1.8..2.2).contains(&speedup(MIXED)));
-    assert_says(README, "as fast on short keys with a `{tag}`");
-    assert!((0.9..1.1).contains(&speedup(TAGGED)));
+    assert_says(README, "twice as fast as the fastest other crate");
+    assert_says(README, &format!("{name}, on mixed keys, and three times in batches"));
+    assert!((1.8..2.2).contains(&speedup(ours)));
+    assert!((2.8..3.5).contains(&speedup(in_batches)));
 }
 
 #[test]
