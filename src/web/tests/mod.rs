@@ -131,9 +131,17 @@ fn repeats_a_changed_run_from_its_actions() {
     assert_eq!(*title, format!("n5 replaces n2: {outage}"), "the comparison agrees");
     assert_eq!(after["lesson"], "lessons/18-automatic-failover");
 
-    // Playback stops where the vote begins, and is slow there.
-    let vote = ask(&mut session, json!({"do": "see", "since": 2_000_000, "t": 60_000_000}));
-    assert!(vote["t"].as_u64() < Some(20_000_000) && vote["speed"][1].as_u64() >= Some(100));
+    // Playback stops where each short phase begins, and is slow at the vote.
+    let mut since = 2_000_000;
+    loop {
+        let frame = ask(&mut session, json!({"do": "see", "since": since, "t": 60_000_000}));
+        let stop = frame["t"].as_u64().expect("a time");
+        assert!(since < stop && stop < 20_000_000, "from {since} to {stop}");
+        if frame["speed"][1].as_u64() >= Some(100) {
+            break;
+        }
+        since = stop;
+    }
 
     // The same action at the same time gives the same run.
     let mut other = open("cluster/sandbox");
