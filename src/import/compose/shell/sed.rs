@@ -51,20 +51,39 @@ impl<'a> Substitution<'a> {
     /// Returns `None` if the line would grow too much.
     fn apply(&self, line: &str) -> Option<String> {
         let Substitution { old, new, .. } = self;
-        let Some((before, after)) = line.split_once(old) else { return Some(line.into()) };
+        let found = if self.is_at_end && !self.takes_rest {
+            line.strip_suffix(old).map(|before| (before, ""))
+        } else {
+            line.split_once(old)
+        };
+        let Some((before, after)) = found else { return Some(line.into()) };
         if self.is_at_start && !before.is_empty() {
             return Some(line.into());
         }
         if self.takes_rest {
             return Some(format!("{before}{new}"));
         }
-        if self.is_at_end && !after.is_empty() {
-            return Some(line.into());
-        }
-        if !self.is_global || self.is_at_start {
+        if !self.is_global || self.is_at_start || self.is_at_end {
             return Some(format!("{before}{new}{after}"));
         }
         let growth = line.matches(old).count().saturating_mul(new.len());
         (growth as u64 <= MAX_BYTES).then(|| line.replace(old, new))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_dollar_sign_matches_only_at_the_end_of_the_line() {
+        for (command, result) in [
+            ("s/3$/2/", "6379 2\n2\n30\n"),
+            ("s/3$/2/g", "6379 2\n2\n30\n"),
+            ("s/^3$/2/", "6379 3\n2\n30\n"),
+            ("s/3.*$/2/", "62\n2\n2\n"),
+        ] {
+            assert_eq!(substitute(command, "6379 3\n3\n30\n").as_deref(), Some(result));
+        }
     }
 }
