@@ -180,6 +180,7 @@ impl Project {
             let most = size(MAX_BYTES);
             return Err(error!("{name} is larger than {most}", "{name} 超过了 {most}"));
         }
+        self.warn_of_lookalike(name, text);
         let interpolate = |value: &str| self.variables.interpolate(value, &self.budget);
         let parse =
             |text: &str| yaml::parse(name, &lookalike::plain(text), &self.budget, &interpolate);
@@ -196,7 +197,21 @@ impl Project {
         let bytes = files::read_bytes(path, MAX_BYTES).ok()?;
         self.budget.spend(bytes.len());
         let text = files::decode_text(bytes).ok()?.text;
+        self.warn_of_lookalike(&path.display().to_string(), &text);
         Some(lookalike::plain(&text).replace("\r\n", "\n"))
+    }
+
+    /// Names the first lookalike outside comments.
+    fn warn_of_lookalike(&self, name: &str, text: &str) {
+        let in_line = |(number, line): (usize, &str)| {
+            Some((number, lookalike::strays(line.split('#').next()?).next()?))
+        };
+        if let Some((line, (_, found))) = (1..).zip(text.lines()).find_map(in_line) {
+            self.unreadable.borrow_mut().warn(tr!(
+                "{name}:{line}: {found} is read as it looks. Docker and Redis take it literally.",
+                "{name}:{line}: {found}已按外观读取，但 Docker 和 Redis 会按原样处理它。"
+            ));
+        }
     }
 }
 

@@ -113,7 +113,7 @@ impl Sample {
         let is_named = got.text().contains(&format!("U+{:04X} (", u32::from(character)));
         let is_reported = is_named && (self.has_keys || got.code == Some(2));
         let is_clean_but_noted =
-            is_named && got.code == clean.code && without_name_note(&got.out) == clean.out;
+            is_named && got.code == clean.code && without_notes(got) == without_notes(clean);
         // A byte order mark at the start of a file is not part of a key.
         let may_be_clean =
             !self.has_keys || self.files.iter().any(|(_, text)| text.starts_with('\u{feff}'));
@@ -126,9 +126,10 @@ fn is_same(got: &Output, clean: &Output) -> bool {
     got.code == clean.code && got.out == clean.out
 }
 
-/// Removes the note that a scenario gets for a name with only one spelling.
-fn without_name_note(out: &str) -> String {
-    out.split_inclusive('\n').filter(|line| !line.contains("is kept as part of the name")).collect()
+/// Removes the note about a name with only one spelling, and the comments that `new` writes.
+fn without_notes(output: &Output) -> Vec<&str> {
+    let is_note = |line: &str| line.contains("is kept as part of") || line.starts_with('#');
+    output.out.lines().filter(|line| !line.is_empty() && !is_note(line)).collect()
 }
 
 #[derive(Clone, Copy)]
