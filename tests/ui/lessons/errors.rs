@@ -41,6 +41,12 @@ fn with_text(keys: &str) -> String {
 }
 
 #[test]
+fn rejects_an_expectation_in_a_step_of_the_exercise() {
+    let text = changed(&[(r#""500ms", do.kill = "n6""#, r#""500ms", expect.role.n1 = "down""#)]);
+    assert_rejected(&text, &["`expect` is not checked in this step"]);
+}
+
+#[test]
 fn rejects_a_text_without_a_translation() {
     assert_rejected(&changed(&[(r#", zh = "小""#, "")]), &["`title` has no `zh`"]);
 }
