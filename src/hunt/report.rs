@@ -13,7 +13,7 @@ use crate::check::{
     CheckedRun, Invariant, InvariantResult, Outcome, Role, Violation, ledger, role_of,
 };
 use crate::files::{self, printable};
-use crate::lab::steps::step_in_words;
+use crate::lab::steps::{step_in_words, with_routine};
 use crate::real_server::Executable;
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
@@ -224,7 +224,7 @@ fn evidence(replays: &[RealReplay], shown: &[Reproduction], runs: u64) -> String
 /// Lists the steps, each with its time or the event that it waits for.
 pub(super) fn numbered_steps(plan: &Plan) -> String {
     let mut out = String::new();
-    for (n, (_, step, trigger)) in (1..).zip(plan.scheduled()) {
+    for (n, (index, step, trigger)) in (1..).zip(plan.scheduled()) {
         let when = match trigger {
             None => format!("at {}", step.at.rounded()),
             Some(Trigger { event, by: Dur::ZERO }) => {
@@ -235,6 +235,7 @@ pub(super) fn numbered_steps(plan: &Plan) -> String {
             }
         };
         let line = format!("{when}, {}", in_words(plan, &step.action));
+        let line = Lang::En.scope(|| with_routine(line, plan.routine_at(index)));
         let _ = writeln!(out, "{n}. {}", escape_markdown(&line));
     }
     out

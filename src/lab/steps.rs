@@ -3,6 +3,7 @@
 use crate::base::{Address, Dur, listed, tr};
 use crate::scenario::command_line;
 use crate::world::plan::{Action, Plan};
+use crate::world::routine::{Routine, Schedule};
 use crate::world::trigger::Trigger;
 
 /// Returns whether an action can interrupt a node or start a failover.
@@ -26,6 +27,19 @@ pub(crate) fn step_in_words(plan: &Plan, action: &Action, trigger: Option<&Trigg
     }
     let delay = by.rounded();
     tr!("{delay} after the event `{event}`, {action}", "事件 `{event}` 发生 {delay} 后，{action}")
+}
+
+/// Adds to the words of a step how long its fault lasts, and how often it is repeated.
+pub(crate) fn with_routine(mut step: String, routine: Option<Routine>) -> String {
+    match routine {
+        Some(Routine::Fault(Schedule { times, lasts, .. })) => {
+            step.extend(lasts.map(|time| tr!(", for {}", "，持续 {}", time.rounded())));
+            step.extend((times > 1).then(|| tr!(", {times} times", "，共 {times} 次")));
+        }
+        Some(Routine::Rolling(_)) => step += &tr!(", as a rolling restart", "（滚动重启）"),
+        None => {}
+    }
+    step
 }
 
 fn action_in_words(plan: &Plan, action: &Action) -> String {

@@ -4,7 +4,7 @@ use super::summary::{CauseRow, add_omitted_count, invariant_names, listed_entrie
 use crate::base::tr;
 use crate::check::{Invariant, InvariantResult};
 use crate::hunt::results::Way;
-use crate::lab::steps::step_in_words;
+use crate::lab::steps::{step_in_words, with_routine};
 use crate::report::{Column, Report, Table, counted};
 use crate::scenario::Scenario;
 use crate::world::plan::Plan;
@@ -80,8 +80,9 @@ impl Reduced {
 pub(super) fn add_steps(report: &mut Report, plan: &Plan) {
     let steps: Vec<_> = plan.scheduled().collect();
     let mut table = Table::new([Column::right(""), Column::left("")]);
-    for (_, step, trigger) in listed_entries(report, &steps) {
-        table.row([step.at.readable(), step_in_words(plan, &step.action, trigger.as_ref())]);
+    for (index, step, trigger) in listed_entries(report, &steps) {
+        let words = step_in_words(plan, &step.action, trigger.as_ref());
+        table.row([step.at.readable(), with_routine(words, plan.routine_at(*index))]);
     }
     report.table(table);
     add_omitted_count(report, steps.len());

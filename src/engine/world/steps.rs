@@ -175,7 +175,7 @@ impl Routine {
         pseudo_action(vec![ROUTINE_MARKER.into(), json])
     }
 
-    fn decode(action: &Action) -> Option<Routine> {
+    pub fn decode(action: &Action) -> Option<Routine> {
         match pseudo_words(action)? {
             [marker, json] if marker == ROUTINE_MARKER => serde_json::from_str(json).ok(),
             _ => None,

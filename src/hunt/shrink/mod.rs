@@ -15,6 +15,7 @@ use crate::base::Dur;
 use crate::check::Invariant;
 use crate::scenario::Scenario;
 use crate::world::plan::{Action, Plan, Step};
+use crate::world::routine::Routine;
 use topology::{Reduction, drop_last, drop_mentions, reduce_topology};
 
 /// Maximum number of runs to spend on shrinking a scenario.
@@ -90,8 +91,8 @@ pub(super) fn shrink_while(
 /// these are hard to reproduce on real servers.
 pub(crate) fn keep_repeatable_steps(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
-    Arc::make_mut(&mut scenario.plan).steps.retain(|step| {
-        !matches!(
+    filter_map_steps(&mut Arc::make_mut(&mut scenario.plan).steps, |_, step| {
+        let is_hard = matches!(
             step.action,
             Action::Cut { .. }
                 | Action::Heal { .. }
@@ -100,7 +101,8 @@ pub(crate) fn keep_repeatable_steps(scenario: &Scenario) -> Scenario {
                 | Action::DiskFull { .. }
                 | Action::SlowDisk { .. }
                 | Action::Error { .. }
-        )
+        );
+        (!is_hard).then_some(step)
     });
     scenario
 }
@@ -285,15 +287,22 @@ fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
     let undone_by: Vec<Option<usize>> = (0..steps.len()).map(|i| undoing_step(steps, i)).collect();
     let is_dropped =
         |i: usize| dropped.contains(&i) || undone_by[i].is_some_and(|undo| dropped.contains(&undo));
-    let mut kept = Vec::new();
-    for (index, step) in steps.iter().enumerate() {
+    filter_map_steps(steps, |index, step| {
         let faults = Vec::from_iter((0..index).filter(|&fault| undone_by[fault] == Some(index)));
         let is_orphaned = !faults.is_empty() && faults.into_iter().all(is_dropped);
-        if !is_dropped(index) && !is_orphaned {
-            kept.push(step.clone());
+        (!is_dropped(index) && !is_orphaned).then_some(step)
+    });
+}
+
+/// Replaces or drops each step. A routine is dropped with its template, because it would otherwise
+/// apply to the next step.
+fn filter_map_steps(steps: &mut Vec<Step>, edit: impl Fn(usize, Step) -> Option<Step>) {
+    for (index, step) in std::mem::take(steps).into_iter().enumerate() {
+        match edit(index, step) {
+            Some(step) => steps.push(step),
+            None => drop(steps.pop_if(|last| Routine::decode(&last.action).is_some())),
         }
     }
-    *steps = kept;
 }
 
 /// Returns the index of the first later step that undoes a step.
@@ -372,5 +381,17 @@ mod tests {
                 assert!(steps.len() == 1 && steps[0].action == command("PING"), "{steps:?}");
             }
         }
+    }
+
+    #[test]
+    fn a_routine_is_dropped_together_with_its_template() {
+        let text = "title = 't'\ncluster = {}\nstep = [\
+            { at = '1s', do.slow = { from = 'replica of n1', extra = '1s' }, for = '3s' },\
+            { at = '2s', do.kill = 'n2' }]";
+        let scenario = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario");
+        let mut steps = scenario.plan.steps.clone();
+        drop_steps(&mut steps, 1..2);
+        assert_eq!(steps.len(), 1, "{steps:?}");
+        assert_eq!(keep_repeatable_steps(&scenario).plan.steps.len(), 1);
     }
 }

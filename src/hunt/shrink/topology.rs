@@ -103,10 +103,9 @@ type Renaming<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 /// Renames the nodes in all steps, and drops steps and clients whose node no longer exists.
 fn rename_nodes(plan: &mut Plan, rename: Renaming<'_>) {
-    let steps = std::mem::take(&mut plan.steps);
-    let renamed =
-        |step: Step| Some(Step { at: step.at, action: rename_in_action(step.action, rename)? });
-    plan.steps = steps.into_iter().filter_map(renamed).collect();
+    super::filter_map_steps(&mut plan.steps, |_, step| {
+        Some(Step { at: step.at, action: rename_in_action(step.action, rename)? })
+    });
     let there: Vec<_> = plan.nodes.iter().map(|n| n.addr()).collect();
     plan.clients.retain_mut(|c| match &mut c.spec {
         ClientSpec::Writer { node, .. } | ClientSpec::Prober { node, .. } => there.contains(node),

@@ -25,6 +25,7 @@ use crate::support::transcript::transcripts;
 
 transcripts![
     continued,
+    durations,
     format_1,
     #[ignore = "slow: .ci/run long"]
     options,
