@@ -21,7 +21,7 @@ use self::edit::KeyEdit;
 use self::keys::{directive_at, path_of, siblings, unknown_setting_error};
 use super::faults::{self, FAULT};
 use super::{Directives, Scenario, lesson::staging::Staging, parse_staged};
-use crate::base::{Dur, Error, error, text, tr};
+use crate::base::{Bilingual, Dur, Error, error, text, tr};
 use crate::params::{Kind, Number, Unit, any_directive};
 use crate::redis::rules::Rules;
 
@@ -114,7 +114,32 @@ pub(crate) fn vary_staged(
         let shown = shown.join(" ");
         error!("{name} with {shown}: {}", "{name} 设置 {shown} 后：{}", first.message)
             .with_optional_help(first.help.as_deref())
+            .with_optional_help(help_without_steps(&changed, dir, directives))
     })
+}
+
+/// Returns the options that remove the offending steps, if the scenario is valid without them.
+fn help_without_steps(text: &str, dir: &Path, directives: Directives) -> Option<Bilingual> {
+    /// Each step costs one parse of the scenario.
+    const MAX_STEPS: usize = 30;
+    let mut file: Table = text.parse().ok()?;
+    let steps = file.get("step")?.as_array().filter(|steps| steps.len() <= MAX_STEPS)?.clone();
+    let mut kept = Vec::new();
+    let mut options = String::new();
+    for (index, step) in steps.into_iter().enumerate() {
+        kept.push(step);
+        file.insert("step".into(), kept.clone().into());
+        if parse_staged("", &toml::to_string(&file).ok()?, dir, directives).is_err() {
+            kept.pop();
+            // The last step comes first, because a removal renumbers the later ones.
+            options.insert_str(0, &format!(" --set step.{index}={OFF}"));
+        }
+    }
+    let options = options.strip_prefix(' ').filter(|_| !kept.is_empty())?;
+    Some(text!(
+        "or leave out the steps that do not fit: `{options}`",
+        "也可以去掉不适用的步骤：`{options}`"
+    ))
 }
 
 /// Returns the text of a scenario with `settings` applied.
