@@ -66,7 +66,7 @@ impl Overrides {
 
     /// Returns the scenario and the options as words of a command that the user can copy.
     pub fn command_words(&self, file: &Path) -> String {
-        let mut words = shell_quote(&file.to_string_lossy()).into_owned();
+        let mut words = scenario::path_in_command(file);
         for setting in &self.set {
             words += &format!(" --set {}", shell_quote(&setting.to_string()));
         }

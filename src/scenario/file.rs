@@ -83,11 +83,18 @@ pub(crate) fn source_of_text(
 /// Returns the folder in which a scenario's relative paths begin. Standard input and the pipes of a
 /// shell are in no folder, so they get the current one.
 fn folder_of(path: &Path) -> &Path {
-    const DESCRIPTORS: [&str; 3] = ["/dev", "/dev/fd", "/proc/self/fd"];
-    match path.parent() {
-        Some(folder) if !DESCRIPTORS.map(Path::new).contains(&folder) => folder,
-        _ => Path::new(""),
-    }
+    path.parent().filter(|_| !is_descriptor(path)).unwrap_or(Path::new(""))
+}
+
+/// Returns a scenario's path as a word of a suggested command. A pipe cannot be read again.
+pub(crate) fn path_in_command(path: impl AsRef<Path>) -> String {
+    let path = if is_descriptor(path.as_ref()) { Path::new("FILE") } else { path.as_ref() };
+    crate::files::shell_quote(&path.to_string_lossy()).into_owned()
+}
+
+fn is_descriptor(path: &Path) -> bool {
+    let folders = ["/dev", "/dev/fd", "/proc/self/fd"].map(Path::new);
+    path.parent().is_some_and(|folder| folders.contains(&folder))
 }
 
 /// Looks for a similarly named file in the same folder and returns its path.

@@ -75,9 +75,9 @@ use crate::world::plan::Plan;
 pub(crate) use amend::{CaptionMark, amended_with_mark};
 pub use amend::{Remarks, amended};
 pub use diagnostics::{Diagnostics, Problem};
-#[cfg(all(feature = "lab", feature = "terminal"))]
-pub(crate) use file::source_of_text;
 pub use file::{Source, source};
+#[cfg(all(feature = "lab", feature = "terminal"))]
+pub(crate) use file::{path_in_command, source_of_text};
 pub(crate) use json_schema::json_schema;
 pub use lesson::Lesson;
 pub(crate) use loaded::Loaded;

@@ -242,8 +242,7 @@ fn describe(report: &mut Report, loaded: &LoadedLesson) {
     }
     report.blank();
     report.aside(tr!("Play this lesson:", "开始这一课："));
-    let file = loaded.file.to_string_lossy();
-    report.command(format!("slotscope play {}", crate::files::shell_quote(&file)));
+    report.command(format!("slotscope play {}", crate::scenario::path_in_command(&loaded.file)));
 }
 
 /// Returns the narration and the questions by time. A question comes before its answer.

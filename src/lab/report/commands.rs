@@ -5,7 +5,7 @@ use crate::files::shell_quote;
 use crate::lab::experiment::{Grid, SCENARIO, SERVER, VERSION_OPTION};
 use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
-use crate::scenario::vary::Setting;
+use crate::scenario::{path_in_command, vary::Setting};
 
 impl Provenance {
     /// Returns the command that repeats the experiment.
@@ -13,7 +13,7 @@ impl Provenance {
         let identity = &grid.identity;
         let mut command = "slotscope lab".to_string();
         for index in 0..grid.scenario_count() {
-            command += &format!(" {}", shell_quote(&self.source(index).shown));
+            command += &format!(" {}", path_in_command(&self.source(index).shown));
         }
         command += &format!(" --trials {} --seed {}", identity.trials, identity.first_seed);
         for setting in identity.settings.iter().filter_map(|setting| setting.parse().ok()) {
@@ -59,7 +59,7 @@ impl Study<'_> {
         let grid = self.results.grid;
         let file = self.provenance.source(grid.scenario_of(point)).shown;
         let verb = if self.provenance.programs.is_empty() { "play" } else { "run" };
-        let mut command = format!("slotscope {verb} {} --seed {seed}", shell_quote(&file));
+        let mut command = format!("slotscope {verb} {} --seed {seed}", path_in_command(file));
         for setting in grid.settings(point) {
             command += &self.provenance.option(&setting);
         }
