@@ -115,8 +115,8 @@ impl NodeFolder {
         }
         let dir = self.aof_folder();
         let manifest = Manifest::from_legacy_file(name);
-        fs::create_dir_all(&dir).map_err(|e| file_error(&path, e))?;
-        fs::rename(&legacy_file, dir.join(name)).map_err(|e| file_error(&path, e))?;
+        fs::create_dir_all(&dir).map_err(|e| file_error(&dir, e))?;
+        fs::rename(&legacy_file, dir.join(name)).map_err(|e| file_error(&legacy_file, e))?;
         replace_without_sync(&path, manifest.text().as_bytes())?;
         Ok(Some(manifest))
     }
@@ -131,14 +131,15 @@ impl NodeFolder {
             replay::load(&self.manifest, self.conf.aof_load_truncated, &mut open)
                 .map_err(|e| e.to_string())?;
 
-        let manifest_path = self.manifest_path();
-        let fail = |e: io::Error| file_error(&manifest_path, e);
         if let Some((name, valid_bytes)) = truncation {
-            let file = File::options().write(true).open(dir.join(&name)).map_err(fail)?;
-            file.set_len(valid_bytes).map_err(fail)?;
+            let path = dir.join(name);
+            let file = File::options().write(true).open(&path);
+            file.and_then(|file| file.set_len(valid_bytes)).map_err(|e| file_error(&path, e))?;
         }
         if let Some(last) = self.manifest.incremental.last() {
-            let file = File::options().append(true).open(dir.join(&last.file)).map_err(fail)?;
+            let path = dir.join(&last.file);
+            let file =
+                File::options().append(true).open(&path).map_err(|e| file_error(&path, e))?;
             self.incremental_aof = Some(file);
         }
         Ok(Some(Box::new(image)))
@@ -188,7 +189,6 @@ impl NodeFolder {
     /// they replace.
     fn begin_aof(&mut self, image: &AofImage, now: u64) -> Result<(), Error> {
         let dir = self.aof_folder();
-        let fail = |e: io::Error| file_error(&dir, e);
         let mut manifest = Manifest::of(&self.conf.appendfilename, image);
         if self.manifest.base.as_ref().map(|base| base.sequence) == Some(image.sequence) {
             manifest.base.clone_from(&self.manifest.base);
@@ -196,7 +196,7 @@ impl NodeFolder {
         if manifest == self.manifest {
             return Ok(());
         }
-        fs::create_dir_all(&dir).map_err(fail)?;
+        fs::create_dir_all(&dir).map_err(|e| file_error(&dir, e))?;
         if manifest.base != self.manifest.base
             && let Some(base) = &manifest.base
             && let StoredData::Data(data) = &image.written
@@ -208,7 +208,8 @@ impl NodeFolder {
         }
         self.incremental_aof = None;
         if let Some(last) = manifest.incremental.last() {
-            self.incremental_aof = Some(File::create(dir.join(&last.file)).map_err(fail)?);
+            let path = dir.join(&last.file);
+            self.incremental_aof = Some(File::create(&path).map_err(|e| file_error(&path, e))?);
         }
         replace_without_sync(&self.manifest_path(), manifest.text().as_bytes())?;
         let old = std::mem::replace(&mut self.manifest, manifest);
@@ -276,5 +277,24 @@ mod tests {
         assert_eq!(folder.refused_writes(&conf), Refused { dump: true, conf: true, script: false });
         let set = |script: &str| request(&["sentinel", "SET", "m", "notification-script", script]);
         assert!(folder.lacks_script(&set("nothing")) && !folder.lacks_script(&set("/bin/sh")));
+    }
+
+    #[test]
+    fn names_the_part_of_an_aof_that_cannot_be_written() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let mut conf = Config::default();
+        conf.dir = dir.path().to_string_lossy().into();
+        conf.appendonly = true;
+        let aof = dir.path().join(&conf.appenddirname);
+        fs::create_dir(&aof).expect("a folder");
+        fs::write(aof.join("appendonly.aof.manifest"), "file part seq 1 type i\n").expect("a file");
+        let part = File::create(aof.join("part")).expect("a file");
+        let mut permissions = part.metadata().expect("a file").permissions();
+        permissions.set_readonly(true);
+        part.set_permissions(permissions).expect("a read-only file");
+        // It succeeds for root.
+        if let Err(error) = NodeFolder::open(None, Arc::new(conf), &mut Registry::default()) {
+            assert!(error.to_string().contains("part: "), "{error}");
+        }
     }
 }
