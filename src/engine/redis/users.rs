@@ -52,6 +52,8 @@ struct Permissions {
     /// omitted.
     rules: Vec<String>,
     keys: Vec<KeyPattern>,
+    /// Set by `allkeys` and `~*`. Redis treats `%RW~*` as an ordinary pattern.
+    has_all_keys: bool,
     channels: Vec<Bytes>,
 }
 
@@ -366,10 +368,7 @@ impl Permissions {
     }
 
     fn is_unlimited(&self) -> bool {
-        self.commands == Commands::All && self.has_all_keys() && self.has_all_channels()
-    }
-    fn has_all_keys(&self) -> bool {
-        self.keys.iter().any(|key| key.access == "RW" && *key.pattern == *b"*")
+        self.commands == Commands::All && self.has_all_keys && self.has_all_channels()
     }
     fn has_all_channels(&self) -> bool {
         self.channels.iter().any(|pattern| *pattern == *b"*")
@@ -385,8 +384,14 @@ impl Permissions {
         };
         let lower = rule.to_ascii_lowercase();
         match (lower.as_str(), rule.split_at_checked(1)) {
-            ("allkeys" | "~*", _) => self.keys = vec![KeyPattern::read_write("*")],
-            ("resetkeys", _) => self.keys.clear(),
+            ("allkeys" | "~*", _) => {
+                self.keys = vec![KeyPattern::read_write("*")];
+                self.has_all_keys = true;
+            }
+            ("resetkeys", _) => {
+                self.keys.clear();
+                self.has_all_keys = false;
+            }
             ("allchannels" | "&*", _) => self.channels = vec!["*".into()],
             ("resetchannels", _) => self.channels.clear(),
             ("allcommands" | "+@all", _) => {
@@ -397,7 +402,7 @@ impl Permissions {
                 self.commands = Commands::default();
                 self.rules.clear();
             }
-            (_, Some(("~" | "%", _))) if self.has_all_keys() => {
+            (_, Some(("~" | "%", _))) if self.has_all_keys => {
                 return useless("allkeys", "resetkeys", "patterns");
             }
             (_, Some(("~", pattern))) => self.keys.push(KeyPattern::read_write(pattern)),
@@ -605,5 +610,16 @@ mod tests {
                 .load("user ann on\nann on", false)
                 .is_err_and(|why| why.starts_with("2: should start with user"))
         );
+    }
+
+    /// redis-server 7.0.15 gives the same replies.
+    #[test]
+    fn only_allkeys_makes_later_patterns_an_error() {
+        let accepts = |rules: &str| {
+            let rules = Vec::from_iter(rules.split(' ').map(Bytes::from));
+            Users::default().set("ann", &rules, false).is_ok()
+        };
+        assert!(["%RW~* ~a", "%WR~* ~a", "~* resetkeys ~a"].into_iter().all(accepts));
+        assert!(!accepts("~* ~a") && !accepts("allkeys %R~a"));
     }
 }
