@@ -12,12 +12,12 @@ use super::exit::finish;
 use super::input::{join_errors, read_paste};
 use super::options::parse_version;
 use super::output;
-use crate::base::{Dur, Error, error, text, tr};
+use crate::base::{Bilingual, Dur, Error, error, text, tr};
 use crate::explain::summary::abbreviated_names;
 use crate::files::{create_if_absent, replace_file, shell_quote};
 use crate::import::{compose, replies};
 use crate::redis::rules::Version;
-use crate::redis_output::paste::KubernetesFile;
+use crate::redis_output::paste::{Kind, KubernetesFile, kind};
 use crate::report::{Column, Report, Table, Tone, counted};
 use crate::scenario::MAX_NODES;
 use crate::scenario::draft::{Draft, NodeGroup, Remarks, Sentinels};
@@ -228,6 +228,11 @@ fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, Error> {
             version: args.version,
         });
     }
+    if let Some(kind @ (Kind::RedisConf | Kind::SentinelConf)) = kind(&text)
+        && !replies::are_readable(&text)
+    {
+        return Err(conf_file_error(kind).at(name));
+    }
     if !replies::are_replies(&text) {
         return Err(unknown_source_error(&name));
     }
@@ -235,6 +240,19 @@ fn from_file(args: &NewArgs, source: &Path) -> Result<Draft, Error> {
         return Err(error!("--service needs a compose file", "--service 只能用于 compose 文件"));
     }
     replies::read(&name, &text, args.version, args.timeout.is_some()).map_err(join_errors)
+}
+
+fn conf_file_error(kind: Kind) -> Error {
+    let example = if kind == Kind::SentinelConf { "sentinel-failover" } else { "failover" };
+    let key = Bilingual::new(|| kind.reader().unwrap_or_default());
+    error!("this is {kind}, which --from does not read", "这是{kind}，--from 不能读取它").with_help(
+        text!(
+            "list one file per node under {key}. `slotscope scenarios {example} --save DIR` writes \
+         such a scenario",
+            "请在场景中 {key} 里为每个节点列出一个文件。`slotscope scenarios {example} --save DIR` \
+         会生成一个这样的场景"
+        ),
+    )
 }
 
 fn unknown_source_error(name: &str) -> Error {

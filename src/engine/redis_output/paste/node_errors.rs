@@ -63,7 +63,15 @@ impl OtherText {
                  the address of a node or a sentinel",
                 "请提供 `{command}` 的输出，或用某个节点或哨兵的地址运行 \
                  `slotscope what-if redis://HOST:PORT`"
-            )),
+            ))
+            .with_optional_help((format == "YAML").then(|| {
+                text!(
+                    "for a compose file, run `slotscope new my.toml --from FILE`, then \
+                     `slotscope what-if my.toml`",
+                    "如果是 compose 文件，请先运行 `slotscope new my.toml --from FILE`，再运行 \
+                     `slotscope what-if my.toml`"
+                )
+            })),
             OtherText::WrongKind(mistake) => Error::new(mistake),
             OtherText::Unknown => {
                 error!("this is not the output of CLUSTER NODES", "这不是 CLUSTER NODES 的输出")
