@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use super::host_map::{self, HostMapLine, known_columns};
 use crate::base::{Bilingual, Error, error, text};
+use crate::explain::summary::abbreviated_names;
 use crate::files::lookalike;
 use crate::redis_output::paste::without_colours;
 
@@ -39,8 +40,8 @@ const MIN_ID_PREFIX: usize = 4;
 /// node's port or id overrides one with just its IP address.
 ///
 /// # Errors
-/// Reports every line that matches no node, every node that no line matches, and every node with
-/// conflicting lines.
+/// Reports every node that no line matches, and every node with conflicting lines. A line that
+/// matches no node is only reported along with these, because its node may have been removed.
 pub fn places(name: &str, text: &str, keys: &[(&str, &str)]) -> Result<Vec<Place>, Vec<String>> {
     let key = |&(addr, id): &(&str, &str)| ProcessNames {
         addr: addr.into(),
@@ -66,7 +67,7 @@ pub(super) fn places_of(
 }
 
 fn match_lines(file: &str, text: &str, keys: &[ProcessNames]) -> Result<Matched, Vec<Error>> {
-    let map = host_map::read(text).map_err(|error| vec![error.at(file)])?;
+    let mut map = host_map::read(text).map_err(|error| vec![error.at(file)])?;
     let mut matcher = Matcher::new(keys);
     let mut errors = Vec::new();
     for (index, line) in map.lines.into_iter().enumerate() {
@@ -81,8 +82,15 @@ fn match_lines(file: &str, text: &str, keys: &[ProcessNames]) -> Result<Matched,
             None => errors.push(error!("{} has no line", "缺少 {} 的那一行", key.addr).at(file)),
         }
     }
-    if !errors.is_empty() {
+    if errors.len() > matcher.unknown.len() {
         return Err(errors);
+    }
+    if !matcher.unknown.is_empty() {
+        let nodes = Bilingual::new(|| abbreviated_names(&matcher.unknown));
+        map.notes.push(text!(
+            "the host map names {nodes}, but the replies do not. Such lines are ignored",
+            "主机表中有 {nodes}，但回复中没有，相应的行已被忽略"
+        ));
     }
     let names = places
         .iter()
@@ -118,6 +126,8 @@ struct Matcher<'a> {
     spellings: BTreeMap<String, String>,
     /// One entry for each of `keys`.
     assignments: Vec<Option<Assignment>>,
+    /// The names that match no process. Their errors alone do not reject the map.
+    unknown: Vec<String>,
 }
 
 impl<'a> Matcher<'a> {
@@ -127,6 +137,7 @@ impl<'a> Matcher<'a> {
             names: NameIndex::new(keys),
             spellings: BTreeMap::new(),
             assignments: vec![None; keys.len()],
+            unknown: Vec::new(),
         }
     }
 
@@ -140,7 +151,11 @@ impl<'a> Matcher<'a> {
         let respelled = self.with_first_spellings(&place);
         let processes = self.names.find(node);
         if processes.is_empty() {
-            return vec![unknown_node(node, &line.fields, is_first)];
+            if is_first && !node.contains(|c: char| c.is_ascii_digit()) {
+                return vec![unknown_header(node, &line.fields)];
+            }
+            self.unknown.push(format!("`{node}`"));
+            return vec![error!("there is no node `{node}`", "没有节点 `{node}`")];
         }
         let mut errors = Vec::new();
         for (process, precision) in processes {
@@ -201,12 +216,8 @@ fn parse_fields(fields: &[String]) -> Result<(&str, Place), Error> {
     Ok((node, Place { host: host.clone(), rack: rack.cloned(), zone: zone.cloned() }))
 }
 
-/// Reports a line that matches no process. The first line may be meant as a header.
-fn unknown_node(node: &str, fields: &[String], is_first: bool) -> Error {
-    let may_be_header = is_first && !node.contains(|c: char| c.is_ascii_digit());
-    if !may_be_header {
-        return error!("there is no node `{node}`", "没有节点 `{node}`");
-    }
+/// Reports a first line that matches no process, and may be meant as a header.
+fn unknown_header(node: &str, fields: &[String]) -> Error {
     let columns = fields.join("`, `");
     error!(
         "there is no node `{node}`. If `{columns}` are columns, {}",

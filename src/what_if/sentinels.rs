@@ -185,7 +185,7 @@ impl Watch {
     /// # Errors
     /// Same as `places`.
     pub fn place(&mut self, name: &str, text: &str) -> Result<(), Vec<String>> {
-        self.try_place(name, text, Lang::current()).map_err(Error::into_strings)
+        self.try_place(name, text, None, Lang::current()).map_err(Error::into_strings)
     }
 
     /// Like [`Watch::place`]. The notes are in `lang`.
@@ -193,14 +193,21 @@ impl Watch {
         &mut self,
         name: &str,
         text: &str,
+        asked: Option<&Address>,
         lang: Lang,
     ) -> Result<(), Vec<Error>> {
-        // The map can refer to the queried sentinel as `ASKED`, or by its IP address if that is
-        // known.
-        let key = |process: &Process| ProcessNames {
-            addr: process.addr.clone(),
-            id: String::new(),
-            hostname: process.host.clone(),
+        // The map can refer to the queried sentinel as `ASKED`, or by its address if that is known.
+        let key = |process: &Process| match asked {
+            Some(Address { host, port }) if process.addr == ASKED => ProcessNames {
+                addr: format!("{host}:{port}"),
+                id: ASKED.into(),
+                hostname: String::new(),
+            },
+            _ => ProcessNames {
+                addr: process.addr.clone(),
+                id: String::new(),
+                hostname: process.host.clone(),
+            },
         };
         let (found, notes) =
             places_of(name, text, &self.processes.iter().map(key).collect::<Vec<_>>())?;

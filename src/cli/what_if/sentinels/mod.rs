@@ -59,7 +59,7 @@ pub(super) fn run(
     };
     watch.version = args.version_of(reading.text);
     if let Some(hosts) = hosts {
-        watch.try_place(&hosts.name, &hosts.text, lang).map_err(join_errors)?;
+        watch.try_place(&hosts.name, &hosts.text, asked.as_ref(), lang).map_err(join_errors)?;
     }
     if args.node_timeout() != super::NODE_TIMEOUT_MS {
         output::warn(tr!(
