@@ -26,6 +26,11 @@ pub(super) fn merge_logs<S: Source>(
     let mut errors = duplicate_names(logs);
     let log_scans: Vec<LogScan> = logs.iter().map(|log| LogScan::scan(log, &mut errors)).collect();
     let writers = hosts::writers(logs, &log_scans);
+    if writers.is_empty() && errors.is_empty() {
+        errors.extend(
+            logs.iter().map(|log| error!("this log is empty", "这份日志是空的").at(log.name())),
+        );
+    }
     let own_ids = ids::find(&writers, known, &mut errors);
     let mut names = hosts::registry(&writers, &own_ids);
     let year = first_year(&log_scans, known);

@@ -42,6 +42,8 @@ pub(super) struct LogScan {
     steps_back: u64,
     /// Whether the output of several processes with the same name is interleaved.
     is_interleaved: bool,
+    /// Whether any line is not blank.
+    has_text: bool,
 }
 
 #[derive(Debug)]
@@ -88,13 +90,13 @@ pub(super) struct ScannedDemotion {
 }
 
 impl LogScan {
-    /// Scans a log and appends any error to `errors`. At least one line must come from a server.
-    /// Other lines are tolerated, because they occur in crash reports.
+    /// Scans a log and appends any error to `errors`. Unless it is empty, at least one line must
+    /// come from a server. Other lines are tolerated, because they occur in crash reports.
     pub fn scan(log: &impl Source, errors: &mut Vec<Error>) -> LogScan {
         let mut scan = LogScan::default();
         if let Err(error) = scan.identify_writers(log) {
             errors.push(error);
-        } else if scan.processes.is_empty() {
+        } else if scan.has_text && scan.processes.is_empty() {
             errors.push(not_a_log(log, scan.first_skipped.as_ref()));
         }
         scan
@@ -123,6 +125,7 @@ impl LogScan {
     }
 
     fn process_line(&mut self, unwrapper: &mut Unwrapper, number: u64, text: &str) {
+        self.has_text = self.has_text || !text.trim().is_empty();
         let unwrapped = unwrapper.line(text);
         let Some(line) = line(unwrapped.text) else {
             self.skip_line(number, unwrapped.text);
@@ -178,6 +181,9 @@ impl LogScan {
 
     /// Returns the notes about ignored lines.
     pub fn notes(&self, log: &str) -> Vec<Bilingual> {
+        if !self.has_text {
+            return vec![text!("{log}: skipped, because it is empty", "{log}: 日志是空的，已跳过")];
+        }
         let mut notes = Vec::from_iter(self.skipped_note(log));
         if let Some(SkippedLine { number, text }) = &self.skipped_trouble {
             let meaning = Bilingual::new(|| meaning(text).unwrap_or_default());
