@@ -10,6 +10,7 @@ use crate::explain::recap::{KeyMoment, Recap};
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, HostId, Names as _};
 use crate::world::World;
+use crate::world::journal::FaultKind;
 use crate::world::plan::Action;
 use crate::world::probe::stances::Role;
 use links::describe_links;
@@ -169,7 +170,15 @@ pub(super) fn faults(w: &World, events: &[Event]) -> Vec<KeyMoment> {
 }
 
 fn fault_operations(w: &World, events: &[Event]) -> Vec<Operation> {
-    let faults: Vec<&Event> = events.iter().filter(|event| is_fault(w, event)).collect();
+    let mut faults: Vec<&Event> = events.iter().filter(|event| is_fault(w, event)).collect();
+    // Unlike other faults, a power loss is in the trace even if it hits nothing.
+    for miss in w.journal.misses.iter().filter(|miss| miss.kind == Some(FaultKind::PowerLoss)) {
+        let is_miss =
+            |e: &&Event| (e.at, Some(e.host), &e.fact) == (miss.at, miss.node, &Fact::Crashed);
+        if let Some(index) = faults.iter().rposition(is_miss) {
+            faults.remove(index);
+        }
+    }
     let is_alike =
         |a: &&Event, b: &&Event| a.at == b.at && discriminant(&a.fact) == discriminant(&b.fact);
     faults.chunk_by(is_alike).map(|group| describe_fault(w, group)).collect()

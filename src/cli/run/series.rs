@@ -192,8 +192,13 @@ fn describe_turns(
     if group[0].at == end {
         return Some(format!("{names} {predicate}"));
     }
-    let text = tr!("{names} {predicate} in turn", "{names} 依次{predicate}");
-    if turns > hosts.len() {
+    let is_rolling = rolling_restart_of(w, group[0]).is_some();
+    let text = if is_rolling {
+        tr!("{names} {predicate} in turn", "{names} 依次{predicate}")
+    } else {
+        format!("{names} {predicate}")
+    };
+    if !is_rolling || turns > hosts.len() {
         return Some(with_count(w, &text, group.len(), end));
     }
     let end = time_since_formed(w, end);
