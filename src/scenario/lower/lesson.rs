@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::{Lower, span};
+use super::Lower;
 use crate::base::{Dur, localized, tr};
 use crate::check::{Pattern, expect::WriteCount};
 use crate::scenario::lesson::staging::{QuestionPointers, implied_pointers};
@@ -285,17 +285,17 @@ impl Lower {
 
     /// Converts the steps of another run than the lesson's own.
     pub(super) fn separate_steps(&mut self, list: &[Spanned<schema::Step>]) -> Vec<Step> {
-        for place in list.iter().filter_map(|step| span(&step.get_ref().expect)) {
-            let message =
-                tr!("`expect` is not checked in this step", "这个步骤中的 `expect` 不会被检查");
-            let help = tr!(
-                "remove it, or move it to a `check` table or a top-level [[step]]",
-                "请删除它，或把它移到 `check` 表或顶层的 [[step]] 中"
-            );
-            self.report(place, message, help);
-        }
         let own_steps = std::mem::take(&mut self.timeline.steps);
+        let own_expectations = self.timeline.expectations.len();
         self.steps(list);
+        if self.timeline.expectations.len() > own_expectations {
+            self.timeline.expectations.truncate(own_expectations);
+            self.notes.push(tr!(
+                "`expect` is not checked in the steps of an exercise. Move it to a `check` table \
+                 or a top-level [[step]]",
+                "练习步骤中的 `expect` 不会被检查。请把它移到 `check` 表或顶层的 [[step]] 中"
+            ));
+        }
         encode(std::mem::replace(&mut self.timeline.steps, own_steps))
     }
 

@@ -41,9 +41,10 @@ fn with_text(keys: &str) -> String {
 }
 
 #[test]
-fn rejects_an_expectation_in_a_step_of_the_exercise() {
+fn warns_of_an_expectation_in_a_step_of_the_exercise() {
     let text = changed(&[(r#""500ms", do.kill = "n6""#, r#""500ms", expect.role.n1 = "down""#)]);
-    assert_rejected(&text, &["`expect` is not checked in this step"]);
+    let notes = parse(&text).expect("a lesson").notes;
+    assert!(notes.iter().any(|note| note.starts_with("`expect` is not checked")), "{notes:?}");
 }
 
 #[test]
