@@ -1,5 +1,6 @@
 //! The commands that an application has in flight. Each occupies a lane.
 
+use super::Outcome;
 use std::ops::{Index, IndexMut};
 
 use super::history::{LONG_WAIT, Setback};
@@ -60,13 +61,13 @@ impl Lane {
     }
 
     /// Returns what has held up a command that ends now.
-    pub fn setback(&self, ok: bool, now: NodeTime) -> Option<Setback> {
-        if !ok && self.stage == Activity::WaitSent {
-            Some(Setback::Unconfirmed)
-        } else if now.since(self.began) >= LONG_WAIT {
-            Some(Setback::Waited)
-        } else {
-            (!ok).then_some(Setback::Failed)
+    pub fn setback(&self, outcome: Outcome, now: NodeTime) -> Option<Setback> {
+        let has_waited = now.since(self.began) >= LONG_WAIT;
+        match outcome {
+            Outcome::Acked => has_waited.then_some(Setback::Waited),
+            _ if self.stage == Activity::WaitSent => Some(Setback::Unconfirmed),
+            Outcome::Unknown if has_waited => Some(Setback::Waited),
+            Outcome::Unknown | Outcome::Refused => Some(Setback::Failed),
         }
     }
 

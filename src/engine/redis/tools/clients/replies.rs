@@ -302,7 +302,7 @@ impl App {
         let lane = &self.lanes[id];
         let Lane { key, version, node, slot, began, .. } = *lane;
         let ok = outcome == Outcome::Acked;
-        let setback = lane.setback(ok, cx.now);
+        let setback = lane.setback(outcome, cx.now);
         if ok && self.spec.reads > 0 {
             self.history.record_ack_time(key, version, cx.now);
         }

@@ -8,7 +8,7 @@ use crate::base::{Dur, NodeTime};
 /// What kept a client from writing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Setback {
-    /// Commands failed at once.
+    /// Commands got errors.
     Failed,
     /// Commands waited for a connection or a reply.
     Waited,
@@ -22,7 +22,7 @@ pub struct Struggle {
     pub from: NodeTime,
     pub to: NodeTime,
     pub is_over: bool,
-    /// The last one, unless WAIT has failed for a third of the time.
+    /// The one that has taken the most time. WAIT needs only a third of it.
     pub setback: Setback,
 }
 
@@ -43,8 +43,8 @@ struct Outage {
     /// The struggle since `last_ok`.
     struggle: Option<Struggle>,
     last_setback_at: NodeTime,
-    /// The part of `struggle` in which WAIT has failed.
-    unconfirmed: Dur,
+    /// The part of `struggle` that each [`Setback`] has taken.
+    parts: [Dur; 3],
     longest_struggle: Option<Struggle>,
 }
 
@@ -56,11 +56,15 @@ impl Outage {
         // Any client needs one more command to find out that its map is outdated, so the idle time
         // before the last one does not count.
         let to = previous + now.since(began.max(previous));
-        if setback == Setback::Unconfirmed {
-            self.unconfirmed += to.since(previous);
-        }
-        let is_mostly_wait = self.unconfirmed * 3 > to.since(from);
-        let setback = if is_mostly_wait { Setback::Unconfirmed } else { setback };
+        self.parts[setback as usize] += to.since(self.struggle.map_or(from, |known| known.to));
+        let [failed, waited, unconfirmed] = self.parts;
+        let setback = if unconfirmed * 3 > to.since(from) {
+            Setback::Unconfirmed
+        } else if waited > failed {
+            Setback::Waited
+        } else {
+            Setback::Failed
+        };
         self.struggle = Some(Struggle { from, to, is_over: false, setback });
     }
 
@@ -80,7 +84,7 @@ impl Outage {
             self.longest_struggle = Some(Struggle { is_over: true, ..struggle });
         }
         self.struggle = None;
-        self.unconfirmed = Dur::ZERO;
+        self.parts = Default::default();
     }
 }
 
