@@ -1,5 +1,5 @@
 //! The standard faults. A drill applies one of them to a deployment that has run for a while.
-//! Reviews, the prices of advice and readiness all take their faults from here.
+//! Reviews, the prices of advice, readiness and `what-if` all take their faults from here.
 
 use crate::base::{Dur, Localized, localized};
 use crate::world::plan::{Action, Formation, NodeSpec, Plan};
@@ -38,6 +38,13 @@ pub const KILL: StandardFault = StandardFault {
     lasts: None,
     is_brief: false,
     suits: |_| true,
+};
+
+pub const RESTART: StandardFault = StandardFault {
+    name: "restart",
+    text: localized("a master restarts", "主节点立即重启"),
+    action: |node| Action::Restart { node, wipe: false },
+    ..KILL
 };
 
 pub const HOST: StandardFault = StandardFault {
@@ -95,12 +102,7 @@ pub const ALL: &[StandardFault] = &[
         is_brief: true,
         ..KILL
     },
-    StandardFault {
-        name: "restart",
-        text: localized("a master restarts", "主节点立即重启"),
-        action: |node| Action::Restart { node, wipe: false },
-        ..KILL
-    },
+    RESTART,
     StandardFault {
         name: "partition",
         text: localized("a master is cut off", "主节点被隔离"),

@@ -1,6 +1,7 @@
 //! The data that a node has in memory, or would load from its files.
 
 use super::World;
+use super::plan::Action;
 use super::plan::Plan;
 use crate::base::Id as _;
 use crate::params::Config;
@@ -23,17 +24,23 @@ impl Dataset<'_> {
     }
 }
 
+impl Action {
+    /// Returns whether it is a command that may write keys.
+    #[doc(hidden)]
+    pub fn may_write_keys(&self) -> bool {
+        let name = self.request().and_then(|request| request.first());
+        name.and_then(|name| command::lookup(name.as_bytes())).is_some_and(|spec| {
+            spec.flags.contains(CommandFlags::WRITE)
+                || ["debug", "eval", "fcall"].contains(&spec.name)
+        })
+    }
+}
+
 impl Plan {
     /// Returns the commands of steps that may write keys.
     pub(crate) fn writing_commands(&self) -> impl Iterator<Item = &[String]> {
-        let may_write = |request: &&[String]| {
-            let spec = request.first().and_then(|name| command::lookup(name.as_bytes()));
-            spec.is_some_and(|spec| {
-                spec.flags.contains(CommandFlags::WRITE)
-                    || ["debug", "eval", "fcall"].contains(&spec.name)
-            })
-        };
-        self.steps.iter().filter_map(|step| step.action.request()).filter(may_write)
+        let actions = self.steps.iter().map(|step| &step.action);
+        actions.filter(|action| action.may_write_keys()).filter_map(Action::request)
     }
 }
 

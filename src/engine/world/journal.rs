@@ -1,5 +1,5 @@
 //! The faults and commands that have been applied to the world, and for how long each was in force.
-//! Reports look here for the cause of a harm. Nothing in a run depends on it.
+//! Reports name faults from here. Nothing in a run depends on it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -70,6 +70,8 @@ pub struct Entry {
     pub sides: Arc<[BTreeSet<HostId>; 2]>,
     /// The time in the plan of the step that it comes from.
     pub step: Option<Dur>,
+    /// The index of that step.
+    pub step_index: Option<usize>,
     pub from: SimTime,
     /// [`SimTime::MAX`] while it is in force.
     pub until: SimTime,
@@ -120,8 +122,8 @@ pub struct Journal {
     last_useful_repair: Option<SimTime>,
     /// The numbers of the entries that are in force.
     open: Vec<usize>,
-    /// The time in the plan of the step that is being carried out.
-    step: Option<Dur>,
+    /// The index in the plan of the step that is being carried out.
+    step: Option<usize>,
 }
 
 impl Journal {
@@ -145,7 +147,7 @@ impl Journal {
 impl World {
     /// Calls `work`, and attributes the entries that it causes to a step of the plan.
     pub(super) fn on_behalf_of_step(&mut self, step: usize, work: impl FnOnce(&mut World)) {
-        let outer = self.journal.step.replace(self.plan.steps[step].at);
+        let outer = self.journal.step.replace(step);
         work(self);
         self.journal.step = outer;
     }
@@ -180,7 +182,8 @@ impl World {
             action: Arc::new(action.clone()),
             node,
             sides: Arc::new(sides),
-            step: self.journal.step,
+            step: self.journal.step.map(|index| self.plan.steps[index].at),
+            step_index: self.journal.step,
             from: self.now,
             until,
             id,

@@ -142,6 +142,21 @@ impl Plan {
         plan
     }
 
+    /// Returns the plan without these steps. The others keep their indexes, and so their random
+    /// numbers.
+    #[doc(hidden)]
+    pub fn without_steps(&self, indexes: &[usize]) -> Plan {
+        let nothing = Action::Say { text: String::new() };
+        let mut plan = self.clone();
+        for &index in indexes {
+            plan.steps[index].action = nothing.clone();
+            if self.routine_at(index).is_some() {
+                plan.steps[index - 1].action = nothing.clone();
+            }
+        }
+        plan
+    }
+
     /// Inserts a step that has no trigger, keeping the steps sorted by time. Returns its index.
     pub(super) fn insert_step(&mut self, at: Dur, action: Action) -> usize {
         let first = self.steps.partition_point(|s| s.at < at);

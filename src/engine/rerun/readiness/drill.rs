@@ -33,7 +33,8 @@ impl Drill {
         Drill::strike(original, &Vec::from_iter(nodes), victim.fault(), account)
     }
 
-    pub(super) fn strike(
+    /// Like [`Drill::begin`], for any fault and any processes.
+    pub fn strike(
         original: &World,
         nodes: &[HostId],
         fault: &StandardFault,
@@ -116,7 +117,7 @@ fn time_to_miss_a_replica(w: &World) -> Dur {
 }
 
 /// Returns a copy of the world without clients and without further steps.
-pub(super) fn quiet_copy(w: &World) -> World {
+pub fn quiet_copy(w: &World) -> World {
     let mut world = w.clone();
     world.cancel_steps();
     for host in world.hosts.ids() {

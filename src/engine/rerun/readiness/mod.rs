@@ -14,7 +14,7 @@ use crate::service::{Reason, RunningAccount, Service};
 use crate::trace::HostId;
 use crate::world::{World, plan::Place};
 
-pub use drill::Drill;
+pub use drill::{Drill, quiet_copy};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Victim {

@@ -40,7 +40,7 @@ impl SyncCause {
                 "上一次同步因 `repl-timeout` 而中止",
             ),
             SyncCause::Interrupted => {
-                localized("the one before lost its connection", "上一次同步的连接断开了")
+                localized("the one before was not completed", "上一次同步没有完成")
             }
             SyncCause::Unknown => localized("see the logs (`--log`)", "请查看日志（`--log`）"),
         }
