@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::json::{ms, names, since_formed};
 use crate::base::tr;
 use crate::check::ledger::LostData;
-use crate::explain::blame::{Blame, describe_fault};
+use crate::explain::causes::{Causes, describe_fault};
 use crate::explain::losses::{LostWrites, Removal};
 use crate::explain::summary::Summary;
 use crate::report::{Report, counted};
@@ -55,7 +55,10 @@ pub(super) struct FaultJson<'a> {
 }
 
 impl FaultJson<'_> {
-    pub fn all<'a>(w: &'a World, blame: &Blame) -> Vec<FaultJson<'a>> {
+    pub fn all<'a, 'e>(
+        w: &'a World,
+        faults: impl IntoIterator<Item = &'e Entry>,
+    ) -> Vec<FaultJson<'a>> {
         let json = |fault: &Entry| FaultJson {
             kind: kind_name(fault.kind),
             node: fault.node.map(|node| w.names.host_name(node)),
@@ -63,7 +66,7 @@ impl FaultJson<'_> {
             step_at_ms: fault.step.map(ms),
             text: describe_fault(w, fault),
         };
-        blame.faults(w).map(json).collect()
+        faults.into_iter().map(json).collect()
     }
 }
 
@@ -99,7 +102,7 @@ pub(super) struct LossJson<'a> {
     at_ms: f64,
     /// The event that removed the last copy; null if a node still has one, or if it is not known.
     removal: Option<RemovalJson<'a>>,
-    /// The faults and commands behind the loss, as far as the run shows them.
+    /// The [causes](run.md#causes) of lost writes that came before it.
     faults: Vec<FaultJson<'a>>,
     /// All of this in a few sentences.
     text: String,
@@ -117,7 +120,7 @@ struct RemovalJson<'a> {
 
 impl LossJson<'_> {
     /// Must be called in English.
-    pub fn all<'a>(w: &'a World, summary: &Summary) -> Vec<LossJson<'a>> {
+    pub fn all<'a>(w: &'a World, summary: &Summary, causes: &Causes) -> Vec<LossJson<'a>> {
         let removal = |Removal { node, at, is_by_sync }| RemovalJson {
             node: w.names.host_name(node),
             event: if is_by_sync { "full-sync" } else { "stop" },
@@ -130,7 +133,7 @@ impl LossJson<'_> {
             last_ack_ms: since_formed(w, lost.loss.last_ack),
             at_ms: since_formed(w, lost.loss.at.max(lost.loss.last_ack)),
             removal: lost.removal.map(removal),
-            faults: FaultJson::all(w, &lost.blame),
+            faults: FaultJson::all(w, lost.faults(causes)),
             text: lost.describe(w),
         };
         summary.losses.iter().flatten().map(json).collect()

@@ -6,11 +6,12 @@ use serde::Serialize;
 
 use super::causes::FaultJson;
 use super::json::{ms, names, since_formed};
-use crate::base::tr;
-use crate::explain::grounds::behind_causes;
+use crate::base::{SimTime, tr};
+use crate::explain::causes::Causes;
 use crate::explain::outage::{self, spared_sentence, stalls_sentence, story, why_stuck};
 use crate::explain::summary::Summary;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
+use crate::rerun::HarmKind;
 use crate::service::{Account, Outage, Reason, Span};
 use crate::slot::SLOTS;
 use crate::world::World;
@@ -80,7 +81,7 @@ fn longest_rows(w: &World, summary: &Summary, most: usize) -> Vec<OutageRow> {
     }
     for time in summary.account.splits() {
         let masters = outage::names(w, &time.masters);
-        let cause = tr!("two masters: {masters}", "两个主节点：{masters}");
+        let cause = tr!("rival masters: {masters}", "并存的主节点：{masters}");
         rows.push(OutageRow { span: time.span, slots: String::new(), cause });
     }
     rows.sort_by_key(|row| rank(row.span));
@@ -162,8 +163,7 @@ struct CauseJson<'a> {
     from_ms: f64,
     /// When it ended; null if it had not when the run ended.
     to_ms: Option<f64>,
-    /// The faults and commands behind it, as far as the run shows them. A brief cause has none, and
-    /// neither has one that follows from the absence of another master.
+    /// The [causes](run.md#causes) of downtime that came since the previous outage, or still lasted.
     faults: Vec<FaultJson<'a>>,
 }
 
@@ -205,7 +205,7 @@ struct StuckJson<'a> {
 
 impl ServiceJson<'_> {
     /// Must be called in English.
-    pub fn of(w: &World) -> ServiceJson<'_> {
+    pub fn of<'a>(w: &'a World, causes: &Causes) -> ServiceJson<'a> {
         let account = Account::of(w);
         let mut two_masters = Vec::new();
         for time in &account.two_masters {
@@ -229,10 +229,16 @@ impl ServiceJson<'_> {
                 why: why_stuck(w, &stuck),
             });
         }
+        let mut outages = Vec::new();
+        let mut calm_since = SimTime::ZERO;
+        for outage in &account.outages {
+            outages.push(outage_json(w, outage, causes, calm_since));
+            calm_since = outage.span.to;
+        }
         ServiceJson {
             outage_ms: account.longest_outage().map_or(0.0, |outage| ms(outage.span.length())),
             downtime_ms: ms(account.downtime()),
-            outages: account.outages.iter().map(|outage| outage_json(w, outage)).collect(),
+            outages,
             stalls: account.stalls.iter().map(|stall| stall_json(w, stall)).collect(),
             two_masters,
             stuck_clients,
@@ -246,9 +252,14 @@ fn stall_json<'a>(w: &'a World, stall: &Outage) -> StallJson<'a> {
     StallJson { from_ms, to_ms, masters }
 }
 
-fn outage_json<'a>(w: &'a World, outage: &Outage) -> OutageJson<'a> {
+fn outage_json<'a>(
+    w: &'a World,
+    outage: &Outage,
+    blamed: &Causes,
+    calm_since: SimTime,
+) -> OutageJson<'a> {
     let mut causes = Vec::new();
-    for (&(cause, span), behind) in outage.causes.iter().zip(behind_causes(w, outage)) {
+    for &(cause, span) in &outage.causes {
         let (from_ms, to_ms) = ends(w, span);
         let (reason, error) = match cause.reason {
             Reason::Down => ("down", None),
@@ -262,7 +273,7 @@ fn outage_json<'a>(w: &'a World, outage: &Outage) -> OutageJson<'a> {
             Reason::Unannounced => ("unannounced", None),
         };
         let master = w.names.host_name(cause.master);
-        let faults = behind.map(|it| FaultJson::all(w, &it.blame)).unwrap_or_default();
+        let faults = FaultJson::all(w, blamed.during(HarmKind::Downtime, calm_since, span.to));
         causes.push(CauseJson { master, reason, error, from_ms, to_ms, faults });
     }
     let (from_ms, to_ms) = ends(w, outage.span);

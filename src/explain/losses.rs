@@ -1,23 +1,23 @@
-//! The causes of lost writes: who acknowledged them and in which situation, what removed the last
-//! copy, and the faults behind that.
+//! How writes were lost: who acknowledged them and in which situation, and what removed the last
+//! copy.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::blame::{self, Blame, is_stop};
+use super::causes::{Causes, describe_faults};
 use super::outage::names;
-use super::recap::Recap;
 use crate::base::{Id as _, SimTime, tr};
 use crate::check::ledger::{Loss, LossCourse, LostData};
 use crate::check::{Book, Cause};
 use crate::report::{bytes, counted};
+use crate::rerun::HarmKind;
 use crate::service::syncs::Syncs;
 use crate::trace::{Fact, HostId};
 use crate::world::World;
 use crate::world::journal::{Entry, FaultKind};
 use crate::world::probe::stances::Role;
 
-/// Writes that were lost in the same way, through the same faults.
+/// Writes that were lost in the same way.
 #[derive(Clone, Debug)]
 pub(crate) struct LostWrites {
     pub count: u64,
@@ -26,7 +26,6 @@ pub(crate) struct LostWrites {
     lag: Option<Lag>,
     /// `None` if a node still has them, or the trace does not show it.
     pub removal: Option<Removal>,
-    pub blame: Blame,
 }
 
 /// Why a successor did not receive the writes of its master.
@@ -48,8 +47,8 @@ pub(crate) struct Removal {
     pub is_by_sync: bool,
 }
 
-/// Returns the losses of a run, the largest first. `recaps` are its failovers and failed attempts.
-pub(super) fn lost_writes(w: &World, book: &Book, recaps: &[&Recap]) -> Vec<LostWrites> {
+/// Returns the losses of a run, the largest first.
+pub(super) fn lost_writes(w: &World, book: &Book) -> Vec<LostWrites> {
     let losses = book.losses(w);
     if losses.is_empty() {
         return Vec::new();
@@ -57,12 +56,10 @@ pub(super) fn lost_writes(w: &World, book: &Book, recaps: &[&Recap]) -> Vec<Lost
     let syncs = Syncs::of(w);
     let mut all: Vec<LostWrites> = Vec::new();
     for (loss, count) in losses {
-        let (lag, behind_lag) = lag(w, &syncs, loss);
-        let blame = faults_behind(w, recaps, loss, &behind_lag);
+        let lag = lag(w, &syncs, loss);
         let is_same = |known: &&mut LostWrites| {
             let Loss { cause, course, copy_on, .. } = known.loss;
-            (cause, course, copy_on) == (loss.cause, loss.course, loss.copy_on)
-                && known.blame == blame
+            (cause, course, copy_on) == (loss.cause, loss.course, loss.copy_on) && known.lag == lag
         };
         if let Some(known) = all.iter_mut().find(is_same) {
             known.count += count;
@@ -70,124 +67,30 @@ pub(super) fn lost_writes(w: &World, book: &Book, recaps: &[&Recap]) -> Vec<Lost
             known.loss.last_ack = known.loss.last_ack.max(loss.last_ack);
         } else {
             let acked_by = BTreeSet::from_iter(loss.acked_by);
-            all.push(LostWrites { count, loss, acked_by, lag, removal: removal(w, loss), blame });
+            all.push(LostWrites { count, loss, acked_by, lag, removal: removal(w, loss) });
         }
     }
     all.sort_by_key(|lost| Reverse(lost.count));
     all
 }
 
-fn faults_behind(w: &World, recaps: &[&Recap], loss: Loss, behind_lag: &Blame) -> Blame {
-    let triggers = trigger(w, recaps, loss, behind_lag);
-    let mut blame = triggers.clone();
-    blame.add(behind_lag.clone());
-    // A fault that both holds the writes back and ends the master's term needs no other.
-    blame.prefer(w, |fault| triggers.contains(fault) && behind_lag.contains(fault));
-    blame
-}
-
-/// Returns why a successor lacked the writes, from its situation when they were acknowledged.
-fn lag(w: &World, syncs: &Syncs, loss: Loss) -> (Option<Lag>, Blame) {
-    let LossCourse::Unreplicated { master, successor, had_restarted } = loss.course else {
-        return (None, Blame::default());
-    };
+/// Returns the situation of a successor when the writes that it lacked were acknowledged.
+fn lag(w: &World, syncs: &Syncs, loss: Loss) -> Option<Lag> {
+    let LossCourse::Unreplicated { master, successor, .. } = loss.course else { return None };
     let at = loss.last_ack;
-    let mut blame = blame::broken_replication(w, master, successor, at);
-    let mut lag = blame.faults(w).find_map(|fault| lag_through(w, fault.kind, successor, at));
-    if had_restarted {
-        blame.add(blame::last_stop(w, successor, loss.at));
+    let faults = || w.journal.in_force(at);
+    let is_on_link = |kind| faults().any(|it| it.kind == kind && it.is_between(master, successor));
+    if w.stances.at(successor, at).is_some_and(|(_, stance)| stance.role == Role::Down) {
+        Some(Lag::Down)
+    } else if is_on_link(FaultKind::Cut) {
+        Some(Lag::CutOff)
+    } else if faults().any(|it| it.kind.freezes_process() && it.node == Some(successor)) {
+        Some(Lag::Frozen)
+    } else if is_on_link(FaultKind::Delay) {
+        Some(Lag::SlowLink)
+    } else {
+        syncs.gap_at(successor, at).map(|_| Lag::OutOfSync)
     }
-    if blame.is_empty()
-        && let Some(gap) = syncs.gap_at(successor, at)
-    {
-        lag = Some(Lag::OutOfSync);
-        blame = blame::broken_replication(w, master, successor, gap.from);
-        blame.add(blame::incapacity(w, master, gap.from));
-    }
-    (lag, blame)
-}
-
-fn lag_through(w: &World, fault: FaultKind, replica: HostId, at: SimTime) -> Option<Lag> {
-    match fault {
-        FaultKind::Cut => Some(Lag::CutOff),
-        FaultKind::Delay => Some(Lag::SlowLink),
-        _ => {
-            let (_, stance) = w.stances.at(replica, at)?;
-            if stance.role == Role::Down {
-                Some(Lag::Down)
-            } else {
-                fault.freezes_process().then_some(Lag::Frozen)
-            }
-        }
-    }
-}
-
-/// Returns what made the node that had the writes lose its place or its data.
-fn trigger(w: &World, recaps: &[&Recap], loss: Loss, behind_lag: &Blame) -> Blame {
-    match loss.course {
-        LossCourse::Unreplicated { master, successor, .. } => {
-            let mut blame = replacement(w, recaps, master, successor, loss.at);
-            // A replica that keeps up would lose next to nothing through the master's fault alone.
-            if !behind_lag.is_empty() || blame.is_empty() {
-                blame.add(blame::incapacity(w, master, loss.at));
-            }
-            blame
-        }
-        LossCourse::Stray { master, owner: Some(owner), was_replaced: true } => {
-            let mut blame = replacement(w, recaps, master, owner, loss.at);
-            let lasts = |fault: &Entry| fault.until > loss.last_ack;
-            let later = later_absences(w, master, loss);
-            // Beside a fault that lasts throughout, a shorter one has added nothing.
-            let has_lasting = blame.faults(w).any(lasts);
-            blame.add(Blame::of(later.faults(w).filter(|fault| !has_lasting || lasts(fault))));
-            blame
-        }
-        LossCourse::Restart { master } => behind_restart(w, master, loss),
-        LossCourse::Other if matches!(loss.cause, Cause::Overtaken | Cause::Unexplained) => {
-            Blame::default()
-        }
-        LossCourse::Stray { .. } | LossCourse::Other => blame::last_command(w, loss.at),
-    }
-}
-
-fn behind_restart(w: &World, master: HostId, loss: Loss) -> Blame {
-    let is_wipe = |it: &&Entry| it.kind == FaultKind::EmptyDisk && it.node == Some(master);
-    let wipes = Blame::of(w.journal.during(loss.last_ack, loss.at).filter(is_wipe));
-    let mut blame = if wipes.is_empty() { blame::last_stop(w, master, loss.at) } else { wipes };
-    // What an isolated master acknowledges would be lost without the restart, too.
-    let isolation = w.isolating_faults(master, loss.last_ack).into_iter();
-    let dooms = |it: &&Entry| it.kind == FaultKind::Cut && blame::outlasts_timeout(w, it);
-    blame.add(Blame::of(isolation.filter(dooms)));
-    blame
-}
-
-/// Returns the pauses and partitions that kept a replaced master from learning of its successor.
-fn later_absences(w: &World, master: HostId, loss: Loss) -> Blame {
-    let is_absence = |fault: &&Entry| {
-        let isolates =
-            || w.isolating_faults(master, fault.from).iter().any(|it| it.number == fault.number);
-        let freezes = fault.kind.freezes_process() && fault.node == Some(master);
-        blame::outlasts_timeout(w, fault) && (freezes || fault.kind == FaultKind::Cut && isolates())
-    };
-    Blame::of(w.journal.during(loss.at, loss.last_ack).filter(is_absence))
-}
-
-/// Returns what began the failover in which a master was replaced at about this time.
-fn replacement(w: &World, recaps: &[&Recap], old: HostId, new: HostId, at: SimTime) -> Blame {
-    let is_match = |recap: &Recap| {
-        recap.master == w.names.host_name(old)
-            && recap.successor.as_deref().is_none_or(|name| name == w.names.host_name(new))
-            && recap.milestones.began <= Some(at)
-    };
-    let matching = recaps.iter().filter(|recap| is_match(recap));
-    let Some(recap) = matching.max_by_key(|recap| recap.milestones.began) else {
-        return blame::last_command(w, at);
-    };
-    let times = recap.milestones;
-    if times.is_manual {
-        return blame::last_command(w, times.began.unwrap_or(at));
-    }
-    blame::silence(w, old, times.failed.or(times.suspected).unwrap_or(at))
 }
 
 fn removal(w: &World, loss: Loss) -> Option<Removal> {
@@ -207,7 +110,8 @@ fn removal(w: &World, loss: Loss) -> Option<Removal> {
     for event in events.iter().filter(|event| event.host == node) {
         let is_saved = has_aof || matches!(event.fact, Fact::Exited { .. });
         let is_by_sync = matches!(event.fact, Fact::SyncFlushing | Fact::SyncDone);
-        if is_by_sync || is_stop(&event.fact) && (is_restart || !is_saved) {
+        let is_stop = matches!(event.fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. });
+        if is_by_sync || is_stop && (is_restart || !is_saved) {
             return Some(Removal { node, at: event.at, is_by_sync });
         }
     }
@@ -240,18 +144,25 @@ pub(super) fn lost_data_sentence(w: &World, losses: &[LostData]) -> Option<Strin
 }
 
 impl LostWrites {
-    /// Names the faults, and says how they led to the loss.
+    /// Returns those causes of lost writes that came before this loss.
+    pub fn faults<'a>(&self, causes: &'a Causes) -> Vec<&'a Entry> {
+        causes.during(HarmKind::LostWrites, SimTime::ZERO, self.loss.at.max(self.loss.last_ack))
+    }
+
+    /// Says how the writes were lost. If the run has only one fault, names it too.
     pub fn describe(&self, w: &World) -> String {
+        let causes = Causes::without_reruns(w);
+        let faults = self.faults(&causes);
         let writes = counted(self.count, "lost write", "次写入丢失");
         let mut course = self.course_clause(w);
-        let mut text = if self.blame.is_empty() {
-            tr!("Cause of {writes}: {course}.", "{writes}的原因：{course}。")
+        let mut text = if faults.is_empty() {
+            tr!("{writes}: {course}.", "{writes}：{course}。")
         } else {
             // The other courses begin with the name of a node, and so can begin a sentence.
             if self.loss.course == LossCourse::Other {
                 course = tr!("In short, {course}", "{course}");
             }
-            let faults = self.blame.describe(w);
+            let faults = describe_faults(w, &faults);
             tr!("Cause of {writes}: {faults}. {course}.", "{writes}的原因：{faults}。{course}。")
         };
         if let Some(Removal { node, at, is_by_sync: true }) = self.removal {

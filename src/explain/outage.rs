@@ -1,9 +1,8 @@
-//! The story of an outage: what was wrong with which masters, and which faults were behind it.
+//! The story of an outage: what was wrong with which masters.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::blame::Blame;
 use super::grounds::{Backdrop, Ground, grounds};
 pub(crate) use super::impact::{
     describe_setback, outages_sentence, second_master_sentence, spared_sentence, split_sentence,
@@ -16,7 +15,6 @@ use crate::report::counted;
 use crate::service::{MIN_OUTAGE, Outage, Reason, Refusal};
 use crate::trace::HostId;
 use crate::world::World;
-use crate::world::journal::Entry;
 
 /// The number of reasons that the story of an outage names.
 const MAX_REASONS: usize = 3;
@@ -29,9 +27,7 @@ pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
     let left_out = grounds.len().saturating_sub(MAX_REASONS);
     keep_longest(&mut grounds);
     for ground in &grounds {
-        let mut text = describe_ground(w, outage, ground);
-        text.extend(hidden_faults(w, ground, &grounds));
-        moments.push(KeyMoment { at: ground.began, text });
+        moments.push(KeyMoment { at: ground.began, text: describe_ground(w, outage, ground) });
     }
     moments.sort_by_key(|moment| moment.at);
     let mut clauses = Vec::from_iter(moments.into_iter().map(|moment| moment.text));
@@ -110,22 +106,6 @@ fn describe_cuts(w: &World, outage: &Outage) -> String {
 /// Lists the first few of some hosts, and counts the rest.
 pub(crate) fn names<'a>(w: &World, hosts: impl IntoIterator<Item = &'a HostId>) -> String {
     abbreviated_names(&Vec::from_iter(hosts.into_iter().map(|&host| w.names.host_name(host))))
-}
-
-/// Names the faults of a ground that the words for `all` grounds do not reveal.
-fn hidden_faults(w: &World, ground: &Ground, all: &[Ground]) -> Option<String> {
-    let is_told =
-        |fault: &Entry| all.iter().any(|it| it.blame.contains(fault) && it.tells(fault.kind));
-    let hidden = Blame::of(ground.blame.faults(w).filter(|fault| !is_told(fault)));
-    if hidden.is_empty() {
-        return None;
-    }
-    let is_first_told = ground.blame.faults(w).next().is_some_and(is_told);
-    Some(if is_first_told && ground.reason.is_absence() {
-        tr!(" (overlapped by {})", "（与{}重叠）", hidden.describe(w))
-    } else {
-        tr!(", after {}", "，起因是 {}", ground.blame.describe(w))
-    })
 }
 
 fn describe_backdrop(w: &World, backdrop: Backdrop, masters: &[HostId]) -> String {

@@ -30,7 +30,7 @@ pub(crate) fn no_help_text(hindsight: &Hindsight) -> String {
 pub(crate) fn gain_text(before: &Harm, help: &Help) -> String {
     let gain = reduction_text(before, help);
     if help.gain.measured_as() == HarmKind::Downtime {
-        with_stuck_client(gain, before, &help.harm)
+        with_stuck_client(gain, &help.harm)
     } else {
         gain
     }
@@ -65,19 +65,13 @@ fn reduction_text(before: &Harm, help: &Help) -> String {
 }
 
 /// Adds to a shorter downtime that a client does not profit from it, if that is so.
-fn with_stuck_client(gain: String, before: &Harm, after: &Harm) -> String {
+fn with_stuck_client(gain: String, after: &Harm) -> String {
     let stuck = after.amount(HarmKind::StuckClient);
-    let time = amount_text(HarmKind::StuckClient, stuck);
     if !stuck.is_notable {
-        gain
-    } else if before.amount(HarmKind::StuckClient).is_notable {
-        tr!(
-            "{gain}, but a client is still stuck for {time}",
-            "{gain}，但客户端仍有 {time} 写不进去"
-        )
-    } else {
-        tr!("{gain}, but a client is stuck for {time}", "{gain}，但客户端有 {time} 写不进去")
+        return gain;
     }
+    let time = amount_text(HarmKind::StuckClient, stuck);
+    tr!("{gain}, but a client is still stuck for {time}", "{gain}，但客户端仍有 {time} 写不进去")
 }
 
 /// Names the worst harm that the change adds, and the drills that are missing.

@@ -6,6 +6,7 @@ pub mod english;
 pub mod files;
 pub mod memory;
 pub mod program;
+pub mod random;
 pub mod settled;
 #[path = "../../src/engine/base/sweep.rs"]
 pub mod sweep;

@@ -78,8 +78,8 @@ pub struct ExplainArgs {
     ))]
     no_plan: bool,
     #[arg(long, value_name = "EVENTS", default_value_t = DEFAULT_BUDGET, help = tr!(
-        "Limit for the reruns that find out what would have helped. 0 skips them",
-        "为找出有用的改动而重跑时，事件数的上限。0 表示不重跑"
+        "Limit for the reruns that find causes and what would have helped. 0 skips them",
+        "为找出原因和有用的改动而重跑时，事件数的上限。0 表示不重跑"
     ))]
     budget: u64,
     #[command(flatten)]

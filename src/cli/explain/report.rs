@@ -44,6 +44,7 @@ fn lay_out(
     }
     answer::add(&mut report, w, summary, &run.ending, phases);
     if let Some(reruns) = &run.reruns {
+        reruns.add_causes(&mut report, w);
         reruns.add_helps(&mut report, max_helps);
     }
     report.blank();

@@ -1,17 +1,18 @@
-//! What `explain` finds out by reruns: what would have helped, and what the deployment would
-//! survive when the run ends.
+//! What `explain` finds out by reruns: the causes, what would have helped, and what the deployment
+//! would survive when the run ends.
 
 use std::mem::discriminant;
 
-use crate::base::{Dur, tr};
+use crate::base::{Dur, listed, tr};
 use crate::cli::progress::Job;
+use crate::explain::causes::{Causes, describe_faults, has_one_fault};
 use crate::explain::summary::abbreviated_names;
 use crate::files::shell_quote;
 use crate::hindsight::words::{gain_text, no_help_text, price_text};
-use crate::hindsight::{Change, Hindsight, Original, hindsight};
+use crate::hindsight::{Change, Hindsight, Original, causes, hindsight};
 use crate::report::{Column, Report, Table, Tone, counted};
-use crate::rerun::Budget;
 use crate::rerun::readiness::{Readiness, Victim, readiness};
+use crate::rerun::{Budget, HarmKind};
 use crate::scenario::vary::Setting;
 use crate::world::World;
 
@@ -20,8 +21,12 @@ pub(super) const DEFAULT_BUDGET: u64 = 10_000_000;
 /// The number of changes that are shown without `-v`, if the screen has room.
 pub(super) const MAX_HELPS: usize = 3;
 
-#[derive(Default)]
+/// The number of sentences about causes without `-v`.
+const MAX_CAUSES: usize = 2;
+
 pub(super) struct Reruns {
+    /// `None` if the budget was too small.
+    pub causes: Option<Causes>,
     pub hindsight: Option<Hindsight>,
     /// `None` for a victim for which the budget was too small.
     pub readiness: Vec<(Victim, Option<Readiness>)>,
@@ -38,11 +43,38 @@ impl Reruns {
     ) -> Option<Reruns> {
         let job = Job::new(0, &tr!("reruns", "次重跑"));
         let mut budget = Budget::new(events, &job);
+        let causes = causes(original, &mut budget);
         let hindsight = hindsight(original, changes, &mut budget);
         let answers = readiness(&original.outcome.world, &victims, &mut budget);
         job.bar.finish_and_clear();
         let readiness = victims.into_iter().zip(answers).collect();
-        (!job.is_stopped()).then(|| Reruns { hindsight, readiness, events: budget.spent() })
+        (!job.is_stopped()).then(|| Reruns { causes, hindsight, readiness, events: budget.spent() })
+    }
+
+    /// Names the causes of a run with several faults. Without `-v`, only for the worst harms.
+    pub fn add_causes(&self, report: &mut Report, w: &World) {
+        let Some(causes) = &self.causes else {
+            return report.aside(tr!(
+                "The causes were not found, for lack of --budget.",
+                "--budget 不够，没有找出原因。"
+            ));
+        };
+        if has_one_fault(w) {
+            return;
+        }
+        let mut groups: Vec<(String, Vec<String>)> = Vec::new();
+        for (&kind, faults) in &causes.0 {
+            let faults = describe_faults(w, &Vec::from_iter(faults));
+            match groups.iter_mut().find(|(known, _)| *known == faults) {
+                Some((_, harms)) => harms.push(harm_noun(kind)),
+                None => groups.push((faults, vec![harm_noun(kind)])),
+            }
+        }
+        let most = if report.is_verbose() { groups.len() } else { MAX_CAUSES };
+        for (faults, harms) in groups.iter().take(most) {
+            let harms = listed(harms);
+            report.text(tr!("Main cause of {harms}: {faults}.", "{harms}的主要原因：{faults}。"));
+        }
     }
 
     /// Adds at most `most` of the changes that would have helped, and what was not tried.
@@ -128,6 +160,17 @@ impl Reruns {
         report.blank();
         report.table(table);
         report.blank();
+    }
+}
+
+fn harm_noun(kind: HarmKind) -> String {
+    match kind {
+        HarmKind::NoRecovery => tr!("the lack of recovery", "无法恢复"),
+        HarmKind::LostData => tr!("the lost data", "数据丢失"),
+        HarmKind::LostWrites => tr!("the lost writes", "写入丢失"),
+        HarmKind::StuckClient => tr!("the stuck client", "客户端卡住"),
+        HarmKind::OutOfSync => tr!("the time out of sync", "同步中断"),
+        _ => tr!("the downtime", "不可用"),
     }
 }
 

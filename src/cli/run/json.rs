@@ -10,6 +10,7 @@ use crate::check::{self, CheckedRun, Finding, Outcome, Verdict, ledger::Ledger};
 use crate::cli::causes::{LossJson, LostDataJson, MissJson};
 use crate::cli::json::ms;
 use crate::cli::{ending::Ending, outages::ServiceJson};
+use crate::explain::causes::Causes;
 use crate::explain::{self, Failover, experience::Experience};
 use crate::redis::tools::clients::App;
 use crate::scenario::Scenario;
@@ -145,6 +146,7 @@ impl<'a> RunJson<'a> {
         let experience = Experience::of(w);
         let ending = Ending::of_run(outcome);
         let summary = ending.summary();
+        let causes = Causes::without_reruns(w);
         RunJson {
             header: HeaderJson {
                 scenario: &scenario.name,
@@ -157,9 +159,9 @@ impl<'a> RunJson<'a> {
                 ok: outcome.ok() && !run.is_stopped,
                 stopped: run.is_stopped,
             },
-            service: ServiceJson::of(w),
+            service: ServiceJson::of(w, &causes),
             verdict: ending.json(),
-            losses: LossJson::all(w, &summary),
+            losses: LossJson::all(w, &summary, &causes),
             lost_data: LostDataJson::all(w, &summary),
             missed_steps: MissJson::all(w),
             failovers: failovers.iter().map(|failover| MomentsJson::of(failover, w)).collect(),

@@ -37,6 +37,10 @@ fn is_optional(file: &str, field: &str) -> bool {
     if file.contains("one-view") {
         return field.contains(".advice.") && field.contains("[]");
     }
+    // With several faults, `run` blames none. `run.json` has one, and shows what the entries have.
+    if file == "run-sentinel.json" {
+        return field.contains(" losses[].faults[]");
+    }
     // This run warned only in favour of a plan that went around the sentinels.
     file == "explain-sentinel.json" && field.ends_with(" advice.warnings[]")
 }

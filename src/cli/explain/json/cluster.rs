@@ -5,9 +5,9 @@ use serde::Serialize;
 use super::{PhaseJson, ms};
 use crate::cli::explain::cluster::{explain_event, mechanisms};
 use crate::explain::recap::Recap;
-use crate::explain::summary::{Lost, other_lost_masters};
+use crate::explain::summary::Lost;
 use crate::explain::{self, Ballot, Failover};
-use crate::service::Account;
+use crate::service::{Account, Service};
 use crate::trace::Event;
 use crate::trace::text::{denied, headline};
 use crate::world::World;
@@ -109,8 +109,14 @@ impl<'a> ClusterJson<'a> {
             recap.link_to(w, &account);
             json.failovers.push(FailoverJson::of(failover, &recap, w, outlook));
         }
-        let away = explain::absences(&w.trace, &w.names, &w.plan, &failovers);
-        for lost in other_lost_masters(w, &failovers, &away) {
+        let is_told = |name: &String| {
+            failovers.iter().any(|it| it.winner.is_none() && w.host(name) == Some(it.victim))
+        };
+        for mut lost in Lost::all(w, &Service::of(w)) {
+            lost.masters.retain(|name| !is_told(name));
+            if lost.masters.is_empty() {
+                continue;
+            }
             let hindrances = [&lost.causes, outlook].concat();
             json.unserved.push(UnservedJson { masters: lost.masters, hindrances });
         }
@@ -186,8 +192,8 @@ fn hindrances(failover: &Failover, w: &World, outlook: &[String]) -> Vec<String>
     if failover.winner.is_some() {
         return Vec::new();
     }
-    match Lost::of(w, failover.victim, Some(failover.victim_node), None) {
-        Some(lost) => [&lost.causes, outlook].concat(),
+    match explain::lost_master(w, failover.victim, Some(failover.victim_node)) {
+        Some(lost) => [&lost.reasons(), outlook].concat(),
         None => vec!["it is back when the run ends".into()],
     }
 }

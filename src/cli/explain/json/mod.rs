@@ -8,6 +8,7 @@ use crate::base::SimTime;
 use crate::cli::causes::LossJson;
 use crate::cli::outages::ServiceJson;
 use crate::explain::Phase;
+use crate::explain::causes::Causes;
 use cluster::ClusterJson;
 use reruns::RerunsJson;
 use sentinel::SentinelJson;
@@ -23,7 +24,7 @@ pub(super) struct ExplanationJson<'a> {
     service: ServiceJson<'a>,
     verdict: Option<DiagnosisJson>,
     losses: Vec<LossJson<'a>>,
-    reruns: Option<RerunsJson>,
+    reruns: Option<RerunsJson<'a>>,
     advice: Option<AdviceJson>,
     #[serde(flatten)]
     deployment: DeploymentJson<'a>,
@@ -59,12 +60,14 @@ impl<'a> ExplanationJson<'a> {
             let outlook = rehearsed.map(|rehearsed| rehearsed.sentences(directory));
             DeploymentJson::Cluster(ClusterJson::of(w, &outlook.unwrap_or_default()))
         };
+        let found = run.reruns.as_ref().and_then(|reruns| reruns.causes.clone());
+        let causes = found.unwrap_or_else(|| Causes::without_reruns(w));
         ExplanationJson {
             scenario: &scenario.title,
             seed: scenario.seed,
-            service: ServiceJson::of(w),
+            service: ServiceJson::of(w, &causes),
             verdict: ending.json(),
-            losses: LossJson::all(w, &ending.summary()),
+            losses: LossJson::all(w, &ending.summary(), &causes),
             reruns: run.reruns.as_ref().map(|reruns| RerunsJson::of(w, reruns)),
             advice: rehearsed.map(|rehearsed| rehearsed.advice.json(directory)),
             deployment,

@@ -3,8 +3,10 @@
 use serde::Serialize;
 
 use crate::base::Dur;
+use crate::cli::causes::FaultJson;
 use crate::cli::explain::reruns::{Reruns, victim_name};
 use crate::cli::json::ms;
+use crate::explain::causes::Causes;
 use crate::hindsight::words::{gain_text, price_text};
 use crate::hindsight::{Change, Hindsight};
 use crate::rerun::readiness::{Readiness, Victim};
@@ -12,11 +14,13 @@ use crate::rerun::{Evidence, Harm, HarmKind};
 use crate::world::World;
 
 #[derive(Serialize)]
-pub(super) struct RerunsJson {
+pub(super) struct RerunsJson<'a> {
     /// The events that the reruns took from `--budget`.
     events: u64,
     /// The harm of the run; null if it had none that is worth a change.
     harm: Option<HarmJson>,
+    /// The [causes](run.md#causes) of each harm, the worst first; null if the budget was too small.
+    causes: Option<Vec<HarmCausesJson<'a>>>,
     /// The changes that would have helped, the best for each kind of harm first.
     helps: Vec<HelpJson>,
     /// The number of changes that were tried.
@@ -52,6 +56,14 @@ struct HarmJson {
 }
 
 #[derive(Serialize)]
+struct HarmCausesJson<'a> {
+    /// A field of `harm`.
+    harm: &'static str,
+    /// The faults and commands that it needs.
+    faults: Vec<FaultJson<'a>>,
+}
+
+#[derive(Serialize)]
 struct HelpJson {
     /// The values of `--set` that repeat it.
     set: Vec<String>,
@@ -77,14 +89,19 @@ struct ReadinessJson {
     downtime_ms: Option<f64>,
 }
 
-impl RerunsJson {
+impl RerunsJson<'_> {
     /// Must be called in English.
-    pub fn of(w: &World, reruns: &Reruns) -> RerunsJson {
+    pub fn of<'a>(w: &'a World, reruns: &Reruns) -> RerunsJson<'a> {
         let hindsight = reruns.hindsight.as_ref();
         let answers = reruns.readiness.iter();
+        let harms = || hindsight.iter().flat_map(|it| it.harm.kinds());
+        let causes = reruns.causes.as_ref().map(|causes| {
+            Vec::from_iter(harms().filter_map(|kind| HarmCausesJson::of(w, causes, kind)))
+        });
         RerunsJson {
             events: reruns.events,
             harm: hindsight.map(|it| HarmJson::of(&it.harm)),
+            causes,
             helps: hindsight.map(HelpJson::all).unwrap_or_default(),
             tried: hindsight.map_or(0, |it| it.tried),
             faults_tried: hindsight.map_or(0, |it| it.drills_done),
@@ -94,6 +111,13 @@ impl RerunsJson {
             untried: hindsight.iter().flat_map(|it| &it.untried).map(settings).collect(),
             readiness: answers.map(|(victim, it)| ReadinessJson::of(w, victim, *it)).collect(),
         }
+    }
+}
+
+impl HarmCausesJson<'_> {
+    fn of<'a>(w: &'a World, causes: &Causes, kind: HarmKind) -> Option<HarmCausesJson<'a>> {
+        let faults = FaultJson::all(w, causes.0.get(&kind)?);
+        Some(HarmCausesJson { harm: field_name(kind)?, faults })
     }
 }
 

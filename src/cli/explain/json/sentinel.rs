@@ -6,8 +6,10 @@ use serde::Serialize;
 
 use super::{PhaseJson, ms};
 use crate::base::Dur;
+use crate::cli::explain::reruns::DEFAULT_BUDGET;
 use crate::explain::recap::Recap;
 use crate::explain::sentinel::{self, Attempt, Clock, Placement, Row, Vote, placements_now};
+use crate::rerun::{Budget, OneByOne};
 use crate::trace::text::headline;
 use crate::trace::thought::Eligible;
 use crate::world::World;
@@ -146,7 +148,11 @@ impl<'a> SentinelJson<'a> {
         for (attempt, recap) in sentinel::analyse(&w.trace, &w.names, &w.plan) {
             attempts.push(AttemptJson::of(&attempt, &recap, w));
         }
-        let placements = placements_now(w).into_iter().map(PlacementJson::of).collect();
+        let mut budget = Budget::new(DEFAULT_BUDGET, &OneByOne);
+        let mut placements = Vec::new();
+        for placement in placements_now(w) {
+            placements.push(PlacementJson::of(w, placement, &mut budget));
+        }
         SentinelJson { attempts, placements }
     }
 }
@@ -217,7 +223,11 @@ impl<'a> ClockJson<'a> {
 }
 
 impl PlacementJson {
-    fn of(placement: Placement) -> PlacementJson {
+    fn of(w: &World, placement: Placement, budget: &mut Budget<'_>) -> PlacementJson {
+        let mut rows = Vec::new();
+        for row in &placement.rows {
+            rows.push(LostHostsJson::of(row.clone(), placement.verdict(w, row, budget)));
+        }
         PlacementJson {
             group: placement.group,
             sentinels: placement.sentinels,
@@ -225,15 +235,15 @@ impl PlacementJson {
             quorum: placement.quorum,
             votes_needed: placement.needed,
             hosts: placement.hosts.into_iter().collect(),
-            rows: placement.rows.into_iter().map(LostHostsJson::of).collect(),
+            rows,
         }
     }
 }
 
 impl LostHostsJson {
-    fn of(row: Row) -> LostHostsJson {
+    fn of(row: Row, verdict: &'static str) -> LostHostsJson {
         LostHostsJson {
-            verdict: row.verdict(),
+            verdict,
             lost: row.lost,
             sentinels_left: row.sentinels_left,
             detects: row.detects,

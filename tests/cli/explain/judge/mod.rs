@@ -5,7 +5,6 @@
 #![allow(clippy::disallowed_types)] // the JSON has floats
 
 mod prices;
-mod random;
 
 use std::io::Write as _;
 use std::ops::Range;
@@ -14,17 +13,23 @@ use std::process::{Command, Stdio};
 use rayon::prelude::*;
 use serde_json::Value;
 
+use crate::support::broken::setting;
 use crate::support::program::optimised;
-use random::{Case, Step};
+use crate::support::random::{Case, Step};
 
 const CASES: u64 = 300;
 const SEEDS_FOR_CAUSES: Range<u64> = 1000..1008;
 const SEEDS_FOR_CHANGES: Range<u64> = 1000..1016;
-/// Smaller harms vanish in the noise of the seeds.
-const MIN_OUTAGE_MS: f64 = 500.0;
-const MIN_LOST_WRITES: f64 = 5.0;
-/// With another seed, the same thing happens up to this much earlier.
-const JITTER_MS: f64 = 1500.0;
+/// The fields of `reruns.harm` that have causes, each with the least amount that does not vanish in
+/// the noise of the seeds.
+const HARMS: [(&str, f64); 6] = [
+    ("no_recovery", 1.0),
+    ("lost_keys", 1.0),
+    ("lost_writes", 5.0),
+    ("downtime_ms", 1000.0),
+    ("stuck_client_ms", 500.0),
+    ("out_of_sync_ms", 500.0),
+];
 
 fn json(command: &str, case: &Case, options: &[String]) -> Value {
     let mut child = Command::new(optimised())
@@ -55,56 +60,18 @@ fn number(value: &Value) -> f64 {
     value.as_f64().unwrap_or_else(|| panic!("{value} is no number"))
 }
 
-/// Returns the end of a span. That of a span that is not over lies far in the future.
-fn end_ms(span: &Value) -> f64 {
-    span["to_ms"].as_f64().unwrap_or(1e9)
-}
-
 fn causes(report: &Value) -> impl Iterator<Item = &Value> {
     list(&report["service"]["outages"]).iter().flat_map(|outage| list(&outage["causes"]))
 }
 
-/// A report says that these steps have caused a harm.
+/// A report says that a harm needs these steps, and no others.
 #[derive(Clone, Debug)]
 struct Claim {
-    harm: Harm,
+    /// A field of `reruns.harm`.
+    harm: &'static str,
     amount: f64,
-    /// Later steps cannot be its cause.
-    until_ms: f64,
+    end_ms: u64,
     blamed: Vec<u64>,
-}
-
-#[derive(Clone, Debug)]
-enum Harm {
-    /// The slots of this master were down at this time, in an outage that began at `began_ms`.
-    Outage { master: Value, time: Range<f64>, began_ms: f64 },
-    /// Lost writes that these nodes have acknowledged, the last of them at this time or later.
-    Loss { acked_by: Vec<Value>, since_ms: f64 },
-}
-
-impl Harm {
-    /// Returns how much of it another run has.
-    fn amount_in(&self, report: &Value) -> f64 {
-        let mut sum = 0.0;
-        match self {
-            Harm::Outage { master, time, .. } => {
-                for cause in causes(report).filter(|cause| cause["master"] == *master) {
-                    let from = number(&cause["from_ms"]).max(time.start);
-                    sum += (end_ms(cause).min(time.end) - from).max(0.0);
-                }
-            }
-            Harm::Loss { acked_by, since_ms } => {
-                for loss in list(&report["losses"]) {
-                    let is_earlier = number(&loss["last_ack_ms"]) < *since_ms;
-                    if !is_earlier && list(&loss["acked_by"]).iter().any(|it| acked_by.contains(it))
-                    {
-                        sum += number(&loss["writes"]);
-                    }
-                }
-            }
-        }
-        sum
-    }
 }
 
 #[derive(Debug, PartialEq)]
@@ -113,117 +80,96 @@ enum Ruling {
     NothingBlamed,
     /// The harm hardly occurs with other seeds.
     Rare,
-    /// The harm stays without the blamed steps.
-    NotTheCause,
-    /// This step makes no difference, with or without any of the other blamed ones.
+    /// The blamed steps alone do far less harm.
+    NotEnough,
+    /// This step makes no difference, with or without those that are not blamed.
     Innocent(u64),
+    /// Most of the harm needs this step, which is not blamed.
+    Unnamed(u64),
 }
 
-/// Returns how early the last of these writes can be acknowledged with another seed. Writes from
-/// before a restart of their node are a different loss.
-fn earliest_last_ack_ms(report: &Value, loss: &Value) -> f64 {
-    let last_ack_ms = number(&loss["last_ack_ms"]);
-    let mut earliest_ms = last_ack_ms - JITTER_MS;
-    for cause in causes(report) {
-        let is_same_node = list(&loss["acked_by"]).contains(&cause["master"]);
-        if is_same_node && cause["reason"] == "down" && end_ms(cause) < last_ack_ms {
-            earliest_ms = earliest_ms.max(end_ms(cause));
-        }
-    }
-    earliest_ms
-}
-
-fn claims(report: &Value) -> Vec<Claim> {
-    let blamed = |harm: &Value| {
-        let faults = list(&harm["faults"]).iter();
-        let mut steps = Vec::from_iter(faults.map(|fault| number(&fault["step_at_ms"]) as u64));
-        steps.sort_unstable();
-        steps.dedup();
-        steps
-    };
+fn claims(case: &Case) -> Vec<Claim> {
+    let reruns = json("explain", case, &["--no-plan".into()])["reruns"].take();
+    let report = run(case, 1, &[]);
     let mut claims = Vec::new();
-    for outage in list(&report["service"]["outages"]) {
-        let mut causes = Vec::from_iter(list(&outage["causes"]));
-        // Of an outage for which nothing is blamed, one cause remains, to be counted as such.
-        let longest =
-            causes.iter().copied().max_by_key(|it| (end_ms(it) - number(&it["from_ms"])) as u64);
-        causes.retain(|cause| !blamed(cause).is_empty());
-        for cause in if causes.is_empty() { Vec::from_iter(longest) } else { causes } {
-            let time = number(&cause["from_ms"])..end_ms(cause).min(number(&report["end_ms"]));
-            let amount = time.end - time.start;
-            let until_ms = time.end;
-            if amount >= MIN_OUTAGE_MS {
-                let began_ms = number(&outage["from_ms"]);
-                let harm = Harm::Outage { master: cause["master"].clone(), time, began_ms };
-                claims.push(Claim { harm, amount, until_ms, blamed: blamed(cause) });
-            }
+    for (field, least) in HARMS {
+        let amount = amount(&report, field);
+        let reported = &reruns["harm"][field];
+        if amount < least || !(*reported == true || reported.as_f64() >= Some(least)) {
+            continue;
         }
-    }
-    for loss in list(&report["losses"]) {
-        let amount = number(&loss["writes"]);
-        if amount >= MIN_LOST_WRITES {
-            let until_ms = number(&loss["at_ms"]);
-            let acked_by = list(&loss["acked_by"]).to_vec();
-            let harm = Harm::Loss { acked_by, since_ms: earliest_last_ack_ms(report, loss) };
-            claims.push(Claim { harm, amount, until_ms, blamed: blamed(loss) });
+        let mut causes = list(&reruns["causes"]).iter().filter(|it| it["harm"] == field).peekable();
+        // A report mentions only some of the times for which replicas are out of sync.
+        if field == "out_of_sync_ms" && causes.peek().is_none() {
+            continue;
         }
+        let faults = causes.flat_map(|it| list(&it["faults"]));
+        let mut blamed = Vec::from_iter(faults.map(|fault| number(&fault["step_at_ms"]) as u64));
+        blamed.dedup();
+        let end_ms = number(&report["end_ms"]) as u64;
+        claims.push(Claim { harm: field, amount, end_ms, blamed });
     }
     claims
 }
 
+/// Like [`harm`], but a client does not count as stuck while the servers are down.
+fn amount(report: &Value, field: &str) -> f64 {
+    let excused = if field == "stuck_client_ms" { harm(report, "downtime_ms") } else { 0.0 };
+    (harm(report, field) - excused).max(0.0)
+}
+
 impl Claim {
-    /// Returns the mean of a harm without some steps.
-    fn without(&self, harm: &Harm, case: &Case, undone: &[u64]) -> f64 {
+    /// Returns the mean of the harm without some steps.
+    fn without(&self, case: &Case, undone: &[u64], seeds: Range<u64>) -> f64 {
         let mut case = case.clone();
-        case.steps.retain(|it| it.at_ms as f64 <= self.until_ms && !undone.contains(&it.at_ms));
-        let end = [format!("end={}ms", (self.until_ms as u64).min(40_000) + 15_000)];
-        let sum: f64 = SEEDS_FOR_CAUSES.map(|it| harm.amount_in(&run(&case, it, &end))).sum();
-        sum / SEEDS_FOR_CAUSES.count() as f64
+        case.steps.retain(|it| !undone.contains(&it.at_ms));
+        let end = [format!("end={}ms", self.end_ms)];
+        let sum: f64 = seeds.clone().map(|it| amount(&run(&case, it, &end), self.harm)).sum();
+        sum / seeds.count() as f64
     }
 
     fn judge(&self, case: &Case) -> Ruling {
+        let without = |undone: &[u64]| self.without(case, undone, SEEDS_FOR_CAUSES);
+        let with_all = without(&[]);
+        if with_all < self.amount / 2.0 {
+            return Ruling::Rare;
+        }
+        for step in case.steps.iter().map(|step| step.at_ms) {
+            if !self.blamed.contains(&step)
+                && self.without(case, &[step], 1..2) < self.amount / 2.0
+                && without(&[step]) < with_all / 3.0
+            {
+                return Ruling::Unnamed(step);
+            }
+        }
         if self.blamed.is_empty() {
             return Ruling::NothingBlamed;
         }
-        let with_all = self.without(&self.harm, case, &[]);
-        if with_all < self.amount / 4.0 {
-            return Ruling::Rare;
+        let mut others = Vec::from_iter(case.steps.iter().map(|step| step.at_ms));
+        others.retain(|step| !self.blamed.contains(step));
+        let with_blamed = without(&others);
+        if with_blamed < with_all / 3.0 {
+            return Ruling::NotEnough;
         }
-        let margin = self.amount.min(with_all) / 10.0;
-        if self.without(&self.harm, case, &self.blamed) >= with_all - margin {
-            return Ruling::NotTheCause;
-        }
-        if self.blamed.len() > 1
-            && let Some(&step) = self.blamed.iter().find(|&&it| !self.matters(case, it, margin))
-        {
-            return Ruling::Innocent(step);
+        for &step in &self.blamed {
+            let matters = without(&[&others[..], &[step]].concat()) < with_blamed * 0.9
+                || without(&[step]) < with_all * 0.9;
+            if !matters {
+                return Ruling::Innocent(step);
+            }
         }
         Ruling::Confirmed
     }
+}
 
-    /// Returns whether a step makes a difference, with or without any of the other blamed ones.
-    fn matters(&self, case: &Case, step: u64, margin: f64) -> bool {
-        // Alone, a fault may do its harm earlier, or cause only the start of a long outage.
-        let (harm, margin) = match self.harm.clone() {
-            Harm::Loss { acked_by, .. } => (Harm::Loss { acked_by, since_ms: 0.0 }, margin),
-            Harm::Outage { master, time, began_ms } => {
-                let harm = Harm::Outage { master, time: began_ms..time.end, began_ms };
-                (harm, margin.min(MIN_OUTAGE_MS))
-            }
-        };
-        let others = Vec::from_iter(self.blamed.iter().copied().filter(|&it| it != step));
-        let mut backgrounds = vec![Vec::new(), others.clone()];
-        backgrounds.extend(others.iter().map(|&other| vec![other]));
-        backgrounds.iter().any(|undone| {
-            let also_step = [&undone[..], &[step]].concat();
-            self.without(&harm, case, &also_step) < self.without(&harm, case, undone) - margin
-        })
-    }
+fn claim(case: &Case, harm: &str) -> Claim {
+    claims(case).into_iter().find(|claim| claim.harm == harm).expect("such a harm")
 }
 
 fn sentinel_case(steps: &[(u64, &str)]) -> Case {
     let deployment = r#"
         title = "t"
+        end = "25s"
         [replication]
         replicas = 1
         config.repl-diskless-sync-delay = 0
@@ -231,6 +177,7 @@ fn sentinel_case(steps: &[(u64, &str)]) -> Case {
         down-after-milliseconds = 1000
         [[client]]
         kind = "app"
+        name = "web"
         rate = 5
     "#;
     let steps = steps.iter().map(|&(at_ms, keys)| Step { at_ms, keys: keys.into() }).collect();
@@ -238,57 +185,47 @@ fn sentinel_case(steps: &[(u64, &str)]) -> Case {
 }
 
 #[test]
+#[ignore = "slow: .ci/run long"]
 fn the_judge_rejects_a_fault_that_came_after_the_loss() {
     let case = sentinel_case(&[
         (1000, "do.command = { node = 's1', run = 'SENTINEL FAILOVER mymaster' }"),
         (20_000, "do.kill = 'n1'"),
     ]);
-    let claim = claims(&run(&case, 1, &[])).remove(0);
-    assert!(matches!(claim.harm, Harm::Loss { .. }) && claim.blamed == [1000], "{claim:?}");
-    assert_eq!(claim.judge(&case), Ruling::Confirmed);
-    assert_eq!(Claim { blamed: vec![20_000], ..claim }.judge(&case), Ruling::NotTheCause);
-}
-
-/// Without the kill, n1 comes back empty and wipes n2, which loses the writes before the restart.
-/// With the kill, n2 keeps those, and the writes after the restart are lost.
-#[test]
-fn the_judge_tells_the_writes_before_a_restart_from_those_after_it() {
-    let deployment = r#"
-        title = "t"
-        [replication]
-        replicas = 1
-        config.save = ""
-        [sentinel]
-        down-after-milliseconds = 2000
-        [[client]]
-        kind = "app"
-        rate = 30
-    "#;
-    let restart = Step { at_ms: 2000, keys: "do.kill = 'n1'\nfor = '500ms'".into() };
-    let kill = Step { at_ms: 3000, keys: "do.kill = 'n1'".into() };
-    let case = Case { deployment: deployment.into(), steps: vec![restart, kill] };
-    let claim = claims(&run(&case, 1, &[])).pop().expect("a claim");
-    assert!(matches!(claim.harm, Harm::Loss { .. }) && claim.blamed == [3000], "{claim:?}");
-    assert_eq!(claim.judge(&case), Ruling::Confirmed);
+    let claim = claim(&case, "lost_writes");
+    assert_eq!((claim.judge(&case), &claim.blamed[..]), (Ruling::Confirmed, &[1000][..]));
+    assert_eq!(
+        Claim { blamed: vec![1000, 20_000], ..claim }.judge(&case),
+        Ruling::Innocent(20_000)
+    );
 }
 
 #[test]
-fn the_judge_wants_both_of_two_faults_that_each_suffice() {
-    let case = sentinel_case(&[(1000, "do.kill = 'n1'"), (1001, "do.pause = 'n1'")]);
-    let claim = claims(&run(&case, 1, &[])).remove(0);
-    assert_eq!(claim.blamed, [1000, 1001]);
-    assert_eq!(Claim { blamed: vec![1000], ..claim }.judge(&case), Ruling::NotTheCause);
+#[ignore = "slow: .ci/run long"]
+fn the_judge_wants_each_fault_that_a_harm_needs() {
+    let case = sentinel_case(&[(1000, "do.kill = 'n2'"), (2000, "do.kill = 'n1'")]);
+    let claim = claim(&case, "no_recovery");
+    assert_eq!(claim.blamed, [1000, 2000]);
+    assert_eq!(Claim { blamed: vec![2000], ..claim }.judge(&case), Ruling::Unnamed(1000));
+}
+
+#[test]
+#[ignore = "slow: .ci/run long"]
+fn of_two_faults_that_each_suffice_the_first_is_blamed() {
+    let case = sentinel_case(&[(1000, "do.kill = 'n1'"), (1001, "do.cut.from = 'n1'")]);
+    let claim = claim(&case, "downtime_ms");
+    assert_eq!((claim.judge(&case), &claim.blamed[..]), (Ruling::Confirmed, &[1000][..]));
 }
 
 #[test]
 #[ignore = "slow: .ci/run reports"]
-fn optimised_undoing_what_a_report_blames_makes_the_harm_smaller() {
+fn optimised_explain_blames_the_faults_that_a_harm_needs_and_no_others() {
     let judge = |number: u64| {
         let case = Case::random(number);
-        let claims = claims(&run(&case, 1, &[]));
+        let claims = claims(&case);
         Vec::from_iter(claims.into_iter().map(|claim| (claim.judge(&case), claim, case.text())))
     };
-    let rulings: Vec<_> = (0..CASES).into_par_iter().flat_map(judge).collect();
+    let rulings: Vec<_> =
+        (0..setting("SLOTSCOPE_STATES").unwrap_or(CASES)).into_par_iter().flat_map(judge).collect();
     let count = |ruling: Ruling| rulings.iter().filter(|(it, ..)| *it == ruling).count();
     let [confirmed, unblamed, rare] =
         [Ruling::Confirmed, Ruling::NothingBlamed, Ruling::Rare].map(count);
@@ -304,7 +241,8 @@ fn optimised_undoing_what_a_report_blames_makes_the_harm_smaller() {
 
 /// Returns a field of `reruns.harm`, from the figures that `run` has always had.
 fn harm(report: &Value, field: &str) -> f64 {
-    let length = |span: &Value| end_ms(span) - number(&span["from_ms"]);
+    let end_ms = number(&report["end_ms"]);
+    let length = |span: &Value| span["to_ms"].as_f64().unwrap_or(end_ms) - number(&span["from_ms"]);
     let outages = list(&report["service"]["outages"]);
     match field {
         "no_recovery" => outages.iter().filter(|it| it["to_ms"].is_null()).count() as f64,
