@@ -6,7 +6,7 @@ use crate::advice::json::DiagnosisJson;
 use crate::base::tr;
 use crate::check::recovery::{are_writes_unconfirmed, is_client_struggling};
 use crate::check::{Book, Outcome};
-use crate::explain::blame::Blame;
+use crate::explain::causes::describe_fault;
 use crate::explain::outage::names;
 use crate::explain::summary::{Lost, Summary, abbreviated_names};
 use crate::report::{Report, Tone, counted};
@@ -165,11 +165,7 @@ impl<'a> Ending<'a> {
                 let name = &self.directory.entry(node).name;
                 lost.iter().any(|lost| lost.masters.contains(name))
             }),
-            ProblemKind::Tilt => {
-                let sentinels: Vec<String> =
-                    problem.nodes.iter().map(|&node| self.directory.names(&[node])).collect();
-                lost.iter().any(|lost| lost.in_tilt == sentinels)
-            }
+            ProblemKind::Tilt => lost.iter().any(|lost| lost.has_tilt),
             // The finding about a fenced master already says that it is cut off.
             ProblemKind::CutOff => is_fenced(diagnosis) && !lasting_faults(self.world).is_empty(),
             _ => false,
@@ -199,16 +195,16 @@ fn is_fenced(diagnosis: &Diagnosis) -> bool {
 }
 
 /// Returns the faults of the network that are in force.
-fn lasting_faults(w: &World) -> Blame {
+fn lasting_faults(w: &World) -> Vec<&Entry> {
     let is_of_network = |it: &&Entry| matches!(it.kind, FaultKind::Cut | FaultKind::Delay);
-    Blame::of(w.journal.in_force(w.now()).filter(is_of_network))
+    w.journal.in_force(w.now()).filter(is_of_network).collect()
 }
 
 fn describe_lasting_faults(w: &World) -> Option<String> {
-    let blame = lasting_faults(w);
-    let faults = blame.describe(w);
-    let has = if blame.faults(w).count() == 1 { "has" } else { "have" };
-    (!blame.is_empty()).then(|| tr!("{faults} {has} not ended", "{faults}还没有结束"))
+    let faults = Vec::from_iter(lasting_faults(w).into_iter().map(|it| describe_fault(w, it)));
+    let has = if faults.len() == 1 { "has" } else { "have" };
+    let names = abbreviated_names(&faults);
+    (!faults.is_empty()).then(|| tr!("{names} {has} not ended", "{names}还没有结束"))
 }
 
 fn describe_fenced(w: &World, diagnosis: &Diagnosis) -> String {

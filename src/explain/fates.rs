@@ -1,10 +1,10 @@
-//! Finds out which masters of a run were replaced, lost or restarted.
+//! Finds out which masters of a run were replaced or restarted.
 
-use super::blame::just_before;
 use super::recap::Recap;
-use super::summary::{Lost, Restart, other_lost_masters, stopped_at};
+use super::story::just_before;
+use super::summary::Restart;
 use super::{Absence, Failover, absences, analyse, by_command, sentinel};
-use crate::base::{Id as _, tr};
+use crate::base::Id as _;
 use crate::trace::{Event, Fact};
 use crate::world::World;
 use crate::world::probe::stances::Role;
@@ -14,7 +14,7 @@ use crate::world::probe::stances::Role;
 pub(super) struct MasterFates {
     pub failovers: Vec<Recap>,
     pub attempts: Vec<Recap>,
-    pub lost: Vec<Lost>,
+
     pub restarts: Vec<Restart>,
     pub remarks: Vec<String>,
 }
@@ -42,31 +42,17 @@ impl MasterFates {
         let mut away = absences(&w.trace, &w.names, &w.plan, &all);
         if !w.is_cluster() {
             away.retain(|absence| !was_replaced(w, &failovers, absence));
-            away.extend(lost_successor(w, &failovers));
         }
-        let lost = lost_masters(w, &all, &away);
+
         away.extend(all.iter().filter(|f| f.winner.is_none()).filter_map(|f| restart_of(w, f)));
-        MasterFates { restarts: restarts(w, &away, &lost), failovers, attempts, lost, remarks }
+        MasterFates { restarts: restarts(w, &away), failovers, attempts, remarks }
     }
 
     fn with_sentinels(w: &World) -> MasterFates {
         let (failovers, attempts) = sentinel_recaps(w);
-        let mut lost = Vec::new();
-        let mut remarks = Vec::new();
-        for down in sentinel::lost_masters(w) {
-            let master = &down.masters[0];
-            if has_running_successor(w, &failovers, master) {
-                remarks.push(tr!(
-                    "When the run ends, a sentinel still names {master} as the master.",
-                    "运行结束时，仍有哨兵把 {master} 当作主节点。"
-                ));
-            } else {
-                lost.push(down);
-            }
-        }
         let mut away = absences(&w.trace, &w.names, &w.plan, &[]);
         away.retain(|absence| !was_replaced(w, &failovers, absence));
-        MasterFates { restarts: restarts(w, &away, &lost), failovers, attempts, lost, remarks }
+        MasterFates { restarts: restarts(w, &away), failovers, attempts, remarks: Vec::new() }
     }
 }
 
@@ -90,26 +76,13 @@ fn sentinel_recaps(w: &World) -> (Vec<Recap>, Vec<Recap>) {
     (failovers, attempts)
 }
 
-/// Returns the lost masters by cause, first those that had an unsuccessful failover.
-fn lost_masters(w: &World, failovers: &[Failover], away: &[Absence]) -> Vec<Lost> {
-    let unsuccessful = failovers.iter().filter(|f| f.winner.is_none());
-    let victims = unsuccessful
-        .filter_map(|f| Lost::of(w, f.victim, Some(f.victim_node), Some(f.injected_at)));
-    let mut grouped = Vec::new();
-    for lost in victims.chain(other_lost_masters(w, failovers, away)) {
-        lost.merge_into(&mut grouped);
-    }
-    grouped
-}
-
-fn restarts(w: &World, away: &[Absence], lost: &[Lost]) -> Vec<Restart> {
+fn restarts(w: &World, away: &[Absence]) -> Vec<Restart> {
     let mut restarts = Vec::new();
     for absence in away {
         let master = w.names.host_name(absence.host).to_string();
         let before = w.stances.at(absence.host, just_before(absence.from));
         if let Some(to) = absence.to
             && before.is_none_or(|(_, stance)| !matches!(stance.role, Role::Replica { .. }))
-            && !lost.iter().any(|lost| lost.masters.contains(&master))
         {
             restarts.push(Restart { master, from: absence.from, to });
         }
@@ -123,23 +96,6 @@ fn was_replaced(w: &World, failovers: &[Recap], absence: &Absence) -> bool {
         recap.master == w.names.host_name(absence.host)
             && absence.to.is_none_or(|to| recap.milestones.began <= Some(to))
     })
-}
-
-/// Returns whether the last failover that involved a master replaced it with a node that still
-/// runs as a master.
-fn has_running_successor(w: &World, failovers: &[Recap], master: &String) -> bool {
-    let involves = |r: &&Recap| r.master == *master || r.successor.as_ref() == Some(master);
-    let last = failovers.iter().rfind(involves).filter(|recap| recap.master == *master);
-    let successor = last.and_then(|recap| w.host(recap.successor.as_ref()?));
-    successor.is_some_and(|host| {
-        w.hosts[host].is_active() && w.server(host).is_some_and(|s| !s.repl.is_replica())
-    })
-}
-
-/// Returns the last promoted node if it is down when the run ends.
-fn lost_successor(w: &World, failovers: &[Recap]) -> Option<Absence> {
-    let host = w.host(failovers.last()?.successor.as_ref()?)?;
-    Some(Absence { host, from: stopped_at(w, host)?, to: None })
 }
 
 /// Adds to an attempt what an earlier one about the same failure has found.

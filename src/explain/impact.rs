@@ -128,7 +128,7 @@ pub(crate) fn describe_setback(stuck: &StuckClient) -> String {
             tr!("too few replicas confirmed its writes", "确认写入的从节点不够")
         }
         Setback::Waited => tr!("its commands waited for replies", "它的命令一直在等待回复"),
-        Setback::Failed => tr!("its commands kept failing", "它的命令一直失败"),
+        Setback::Failed => tr!("its commands got errors", "它的命令收到的是错误"),
     }
 }
 

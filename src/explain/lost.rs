@@ -1,155 +1,182 @@
-//! Finds out why no replica has replaced a lost master in a simulated world.
+//! Reads from a simulated world which masters are lost, and what decides whether they are replaced.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::copies::{self, Relation};
-use super::obstacle::{CandidateReplica, LostMaster, MasterState};
+use super::obstacle::{Drawback, Heir, LostMaster, Obstacle, Votes};
+use super::sentinel;
 use crate::base::Id as _;
 use crate::redis::bus::node::{Flags, Row};
+use crate::redis::rules::{Cluster, majority};
 use crate::redis::{Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId};
+use crate::service::{Reason, Service};
 use crate::slot::{SLOTS, SlotSet};
 use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
-/// Returns what the nodes know about a master when the run ends. `None` if the master is running
-/// and needs no replacement. `node` is `None` for a master outside a cluster.
-pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Option<LostMaster<'_>> {
+/// Returns the masters that do not serve, and that nobody has replaced.
+pub(crate) fn lost_masters(w: &World, service: &Service) -> Vec<LostMaster> {
+    if service.is_up() {
+        return Vec::new();
+    }
+    let is_unserved = |master: HostId| match service.reason_of(master) {
+        None => w.is_cluster() && !service.writers.contains(&master),
+        // Unless it is outnumbered, it is the clients that are cut off.
+        Some(Reason::CutOff) => is_outnumbered(w, master),
+        Some(_) => true,
+    };
+    if w.plan.has_sentinels() {
+        let mut lost = sentinel::lost_masters(w);
+        lost.retain(|lost| w.host(&lost.name).is_none_or(is_unserved));
+        return lost;
+    }
+    let mut masters = BTreeMap::new();
+    masters.extend(service.absent_masters().into_iter().map(|host| (host, w.node_id(host))));
+    masters.extend(last_owners(w).0.into_iter().map(|(host, id)| (host, Some(id))));
+    masters.retain(|&host, _| is_unserved(host));
+    masters.into_iter().filter_map(|(host, id)| lost_master(w, host, id)).collect()
+}
+
+/// Returns what the nodes know about a master without sentinels. `None` if it is running and needs
+/// no replacement. `node` is `None` outside a cluster.
+pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Option<LostMaster> {
     let connectivity = Connectivity { w };
-    let name = w.names.host_name(host).into();
-    let rules = &w.plan.nodes[host.index()].rules.cluster;
+    let mut lost = LostMaster { name: w.names.host_name(host).into(), ..LostMaster::default() };
     let view = node.and_then(|node| observer(connectivity, host, node));
     let (Some(node), Some(bus)) = (node, view) else {
-        let state = unobserved_state(connectivity, host)?;
-        return Some(LostMaster { name, state, voters: 0, votes: 0, replicas: Vec::new(), rules });
+        lost.impediments.push(why_unobserved(connectivity, host)?);
+        return Some(lost);
     };
-    let electorate = Electorate::of(connectivity, bus);
-    let state = electorate.state_of(host, bus.row(bus.find(node)?))?;
-    let replicas = copies::cluster_holders(w, host, node, Some(bus))
-        .into_iter()
-        .filter(|holder| holder.relation == Relation::Replica)
-        .map(|holder| electorate.candidate(holder.host, host, node))
-        .collect();
-    let votes = electorate.running.len();
-    let mut lost = LostMaster { name, state, voters: electorate.size, votes, replicas, rules };
-    // If a replica can stand for election, only the voters that it reaches count.
-    if let Some(candidate) = lost.candidate().and_then(|replica| w.host(&replica.name)) {
-        lost.votes = electorate.reached_by(candidate).count();
+    let electorate = Electorate::of(connectivity, bus, host);
+    let row = bus.row(bus.find(node)?);
+    if w.node_id(host) != Some(node) {
+        lost.impediments.push(Obstacle::Emptied);
+    } else if connectivity.is_running(host) && !electorate.is_cut_off() {
+        lost.impediments.push(electorate.has_moved().then_some(Obstacle::Moved)?);
+        return Some(lost);
     }
+    if row.is(Flags::NOADDR) && !row.failed() && !electorate.rules.noaddr_is_fail {
+        lost.impediments.push(Obstacle::NoAddress);
+    }
+    for holder in copies::cluster_holders(w, host, node, Some(bus)) {
+        if holder.relation == Relation::Replica {
+            let name = w.names.host_name(holder.host).into();
+            lost.replicas.push(Heir { name, drawback: electorate.drawback(holder.host, node) });
+        }
+    }
+    let (able, all) = (electorate.votes, electorate.size);
+    lost.votes = Some(Votes { able, needed: majority(all), all, is_second_hand: false });
+    lost.knows_all_replicas = true;
     Some(lost)
 }
 
-/// Returns the state of a master that no running node has in its table. `None` if it is running.
-fn unobserved_state(connectivity: Connectivity<'_>, master: HostId) -> Option<MasterState> {
+/// Returns the drawback of a replica whose process is not active.
+pub(super) fn absence(w: &World, replica: &str) -> Drawback {
+    let is_frozen = w.host(replica).is_some_and(|host| w.hosts[host].is_up());
+    if is_frozen { Drawback::Silent } else { Drawback::Down }
+}
+
+/// Returns why no running node has a master in its table. `None` if it is running.
+fn why_unobserved(connectivity: Connectivity<'_>, master: HostId) -> Option<Obstacle> {
     let w = connectivity.w;
     if connectivity.is_running(master) {
         None
     } else if !w.is_cluster() {
-        Some(MasterState::Unwatched)
+        Some(Obstacle::Unwatched)
     } else if w.node_hosts().any(|other| connectivity.is_running(other)) {
-        Some(MasterState::Forgotten)
+        Some(Obstacle::Forgotten)
     } else {
-        Some(MasterState::Alone)
+        Some(Obstacle::Alone)
     }
 }
 
-/// The masters that may vote, as one node knows them.
+/// The masters that may vote on the successor of one of them, as one node knows them.
 struct Electorate<'a> {
     connectivity: Connectivity<'a>,
+    master: HostId,
+    rules: &'a Cluster,
     size: usize,
     /// Those that still have their node id.
     hosts: Vec<HostId>,
-    running: Vec<HostId>,
+    /// Those of `hosts` that run, except for `master`.
+    others: Vec<HostId>,
+    /// The most of `others` that any node reaches.
+    votes: usize,
 }
 
 impl<'a> Electorate<'a> {
-    fn of(connectivity: Connectivity<'a>, bus: &Bus) -> Electorate<'a> {
+    fn of(connectivity: Connectivity<'a>, bus: &Bus, master: HostId) -> Electorate<'a> {
         let voters: Vec<&Row> = bus.in_order().filter(|row| row.may_vote()).collect();
         let hosts = Vec::from_iter(voters.iter().filter_map(|row| connectivity.host(row)));
-        let running = hosts.iter().copied().filter(|&host| connectivity.is_running(host)).collect();
-        Electorate { connectivity, size: voters.len(), hosts, running }
+        let mut others = hosts.clone();
+        others.retain(|&host| host != master && connectivity.is_running(host));
+        let rules = &connectivity.w.plan.nodes[master.index()].rules.cluster;
+        let size = voters.len();
+        let mut electorate =
+            Electorate { connectivity, master, rules, size, hosts, others, votes: 0 };
+        for node in connectivity.w.node_hosts().filter(|&node| connectivity.is_running(node)) {
+            if electorate.votes < electorate.others.len() {
+                electorate.votes = electorate.votes.max(electorate.reached_by(node).count());
+            }
+        }
+        electorate
     }
 
     fn is_majority(&self, votes: usize) -> bool {
-        votes > self.size / 2
+        votes >= majority(self.size)
     }
 
     fn reached_by(&self, host: HostId) -> impl Iterator<Item = HostId> {
-        self.running.iter().copied().filter(move |&voter| self.connectivity.can_talk(host, voter))
+        self.others.iter().copied().filter(move |&voter| self.connectivity.can_talk(host, voter))
     }
 
-    /// Returns the state of the master that `row` describes. `None` if it needs no replacement.
-    fn state_of(&self, master: HostId, row: &Row) -> Option<MasterState> {
-        let unmarked = row.is(Flags::NOADDR) && !row.failed();
-        if self.connectivity.w.node_id(master) != Some(row.id) {
-            Some(MasterState::Emptied { unmarked })
-        } else if self.connectivity.is_running(master) {
-            self.isolation_of(master)
-        } else if unmarked {
-            Some(MasterState::NoAddress)
-        } else {
-            Some(MasterState::Down)
-        }
+    fn is_cut_from(&self, other: HostId) -> bool {
+        other != self.master && self.connectivity.w.is_cut_between(other, self.master)
     }
 
-    /// Returns why a running master reaches no majority. `None` if it needs no replacement, because
-    /// it does reach one or the other masters are down.
-    fn isolation_of(&self, master: HostId) -> Option<MasterState> {
-        if self.is_majority(self.reached_by(master).count()) {
-            return None;
-        }
-        let connectivity = self.connectivity;
-        let is_cut =
-            |other: HostId| other != master && connectivity.w.is_cut_between(other, master);
-        let cut = self.hosts.iter().filter(|&&voter| is_cut(voter)).count();
-        if !self.is_majority(self.size - cut) {
-            return Some(MasterState::CutOff);
-        }
+    /// Returns whether cuts keep the master from a majority.
+    fn is_cut_off(&self) -> bool {
+        let cut = self.hosts.iter().filter(|&&voter| self.is_cut_from(voter)).count();
+        !self.is_majority(self.size - cut)
+    }
+
+    /// Returns whether the master reaches no majority, and changed addresses are a reason.
+    fn has_moved(&self) -> bool {
+        let Electorate { connectivity, master, .. } = *self;
         let w = connectivity.w;
-        let mut others =
-            w.node_hosts().filter(|&h| connectivity.is_running(h) && w.bus(h).is_some());
-        let has_moved = others.any(|other| !is_cut(other) && !connectivity.can_talk(other, master));
-        has_moved.then_some(MasterState::Moved)
+        let mut nodes = w.node_hosts().filter(|&it| w.bus(it).is_some() && w.hosts[it].is_active());
+        !self.is_majority(1 + self.reached_by(master).count())
+            && nodes.any(|other| !self.is_cut_from(other) && !connectivity.can_talk(other, master))
     }
 
-    /// Names the voters that do not know a replica, if that alone costs it the majority.
-    fn decisive_strangers(&self, replica: HostId) -> Vec<String> {
+    /// Returns what keeps a replica from replacing the master, whose id is `master`.
+    fn drawback(&self, replica: HostId, master: NodeId) -> Option<Drawback> {
         let w = self.connectivity.w;
-        let Some(id) = w.node_id(replica) else { return Vec::new() };
-        let reached = self.reached_by(replica).count();
-        let strangers = Vec::from_iter(
-            self.reached_by(replica).filter(|&voter| known_epoch(w, voter, id).is_none()),
-        );
-        if !self.is_majority(reached) || self.is_majority(reached - strangers.len()) {
-            return Vec::new();
-        }
-        strangers.into_iter().map(|voter| w.names.host_name(voter).into()).collect()
-    }
-
-    /// Returns what keeps a replica from replacing `master`.
-    fn candidate(&self, replica: HostId, host: HostId, master: NodeId) -> CandidateReplica {
-        let w = self.connectivity.w;
-        let server = w.server(replica);
+        let Some(server) = w.server(replica).filter(|_| w.hosts[replica].is_active()) else {
+            return Some(absence(w, w.names.host_name(replica)));
+        };
+        let last_io = server.repl.last_io_for_failover();
+        let age = w.hosts[replica].clock.read(w.now()).unix().saturating_sub(last_io);
+        let costs_majority = |votes: &dyn Fn(HostId) -> bool| {
+            self.is_majority(self.votes)
+                && !self.is_majority(self.reached_by(replica).filter(|&it| votes(it)).count())
+        };
+        let own_id = w.node_id(replica)?;
         let epoch = known_epoch(w, replica, master);
-        let others = self.running.iter().filter(|&&voter| voter != host).count();
-        let reached = self.reached_by(replica).count();
-        let votes = self
-            .reached_by(replica)
-            .filter(|&voter| known_epoch(w, voter, master) <= epoch)
-            .count();
-        CandidateReplica {
-            unknown_to: self.decisive_strangers(replica),
-            name: w.names.host_name(replica).into(),
-            is_down: !self.connectivity.is_running(replica),
-            is_cut_off: self.is_majority(others) && !self.is_majority(reached),
-            no_failover: server.is_some_and(|s| s.conf.cluster_replica_no_failover),
-            never_synced: server.is_some_and(|s| s.repl.last_io_for_failover() == 0),
-            data_too_old: server.is_some_and(|s| {
-                let time = w.hosts[replica].clock.read(w.now()).unix();
-                let age = time.saturating_sub(s.repl.last_io_for_failover());
-                s.cluster_enabled && is_too_old(&s.conf, age)
-            }),
-            epoch_too_old: self.is_majority(reached) && !self.is_majority(votes),
+        if server.conf.cluster_replica_no_failover {
+            Some(Drawback::Declining)
+        } else if costs_majority(&|_| true) {
+            Some(Drawback::CutOff)
+        } else if server.cluster_enabled && is_too_old(&server.conf, age) {
+            Some(if last_io == 0 { Drawback::NeverSynced } else { Drawback::TooOld })
+        } else if costs_majority(&|voter| known_epoch(w, voter, own_id).is_some()) {
+            Some(Drawback::Unknown)
+        } else {
+            // Since Valkey 8.0.5 and 8.1.2, a master that denies a vote also sends the newer epoch,
+            // so a retry can succeed.
+            let is_denied = costs_majority(&|voter| known_epoch(w, voter, master) <= epoch);
+            (is_denied && !self.rules.denied_vote_sends_update).then_some(Drawback::OldEpoch)
         }
     }
 }

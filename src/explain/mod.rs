@@ -6,7 +6,8 @@
 //! [`Failover`], then [`failovers`]. `votes` has the elections, `mechanism` the mechanisms, `story`
 //! the state of hosts at a given time, and `words` the sentences. [`sentinel`] does the same for
 //! failovers by sentinels. `summary` condenses both for reports. `grounds` and `losses` say what
-//! was behind outages and lost writes, and `blame` finds the faults for them.
+//! was behind outages and lost writes, and `causes` names the faults. `obstacle` decides why
+//! nobody replaces a master.
 //!
 //! ```
 //! use slotscope::explain::failovers;
@@ -27,20 +28,21 @@
 
 mod absence;
 mod anatomy;
-pub(crate) mod blame;
 mod by_command;
+pub(crate) mod causes;
 pub(crate) mod copies;
 pub(crate) mod experience;
 mod fates;
 mod formation;
 pub(crate) mod gate;
-pub(crate) mod grounds;
+mod grounds;
 mod impact;
 pub(crate) mod losses;
 mod lost;
 mod mechanism;
 mod membership;
 pub(crate) mod obstacle;
+mod obstacle_text;
 pub(crate) mod outage;
 mod outline;
 mod phase_table;
@@ -67,11 +69,11 @@ pub use absence::{Absence, absences};
 pub(crate) use anatomy::analyse;
 pub use anatomy::{failovers, unreplaced};
 pub use formation::waits_for;
-pub(crate) use lost::{is_outnumbered, last_owners, lost_master};
+pub(crate) use lost::{is_outnumbered, last_owners, lost_master, lost_masters};
 pub use mechanism::Mechanism;
 pub(crate) use promotions::RunningPromotions;
-pub(crate) use story::failed_node;
 pub use story::rules_at;
+pub(crate) use story::{failed_node, just_before};
 pub(crate) use votes::ElectionPlan;
 pub use votes::{Ballot, Loser, LoserWhy, Refusal};
 pub use words::{why, why_by};

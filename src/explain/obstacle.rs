@@ -1,254 +1,143 @@
-//! Determines why no replica replaces a lost master of a cluster.
+//! Decides why nobody replaces a lost master, in a cluster and with sentinels.
 //!
-//! `lost` describes the master as a [`LostMaster`], and [`LostMaster::obstacles`] returns what
-//! prevents a failover.
+//! A world (`lost`), replies (`what_if`) and logs (`ingest`) each have a reader that fills in a
+//! [`LostMaster`]. `obstacle_text` has the words.
 
-use crate::base::{listed, tr};
-use crate::redis::rules::majority;
-use crate::redis::rules::{Cluster, Rules, Version};
+use super::gate::Gate;
+use crate::base::Dur;
 
-/// A master whose slots are not served, with the facts that decide whether a replica can replace
-/// it.
-#[derive(Clone, Debug)]
-pub(crate) struct LostMaster<'a> {
+/// What is known about a master that does not serve. A fact that is missing is unknown.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LostMaster {
     pub name: String,
-    pub state: MasterState,
-    /// Number of masters with slots, including the lost one.
-    pub voters: usize,
-    /// How many of the `voters` can vote for a replica.
-    pub votes: usize,
-    /// The one with the most data comes first.
-    pub replicas: Vec<CandidateReplica>,
-    /// The rules of the version that the replicas run.
-    pub rules: &'a Cluster,
+    pub by_sentinels: bool,
+    /// What keeps the voters from acting, however many they are.
+    pub impediments: Vec<Obstacle>,
+    pub votes: Option<Votes>,
+    pub replicas: Vec<Heir>,
+    /// Whether it has no other replicas than these.
+    pub knows_all_replicas: bool,
+    /// The step at which the processes themselves say that the failover stands.
+    pub reached: Option<Gate>,
 }
 
+/// The masters with slots, or the sentinels, that could take part in an election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum MasterState {
-    /// The master is down or paused.
-    Down,
-    /// The master is running, but other nodes cannot reach it.
-    CutOff,
-    /// The other nodes have no address for the master (`noaddr`), because another node answers at
-    /// its old one.
-    NoAddress,
-    /// The master is running, but since an address change it can no longer connect to or be reached
-    /// by most other masters.
-    Moved,
-    /// The master is not in a cluster, and no sentinel monitors it.
-    Unwatched,
-    /// No other node of the master's cluster is running.
-    Alone,
-    /// Other nodes are running, but none of them has the master in its table.
-    Forgotten,
-    /// The master was started with an empty disk, which made it a new node without slots. It
-    /// is `unmarked` if the other nodes regard the old node as `noaddr`, but not as FAIL.
-    Emptied { unmarked: bool },
+pub(crate) struct Votes {
+    pub able: usize,
+    pub needed: usize,
+    pub all: usize,
+    /// Whether the others are only known to be silent towards some processes.
+    pub is_second_hand: bool,
 }
 
 /// A replica of the lost master.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct CandidateReplica {
+#[derive(Clone, Debug)]
+pub(crate) struct Heir {
     pub name: String,
-    pub is_down: bool,
-    /// Most masters with slots are running, but the replica cannot reach that many.
-    pub is_cut_off: bool,
-    /// The masters whose votes it needs, and that do not have it in their table.
-    pub unknown_to: Vec<String>,
-    /// `cluster-replica-no-failover` is yes.
-    pub no_failover: bool,
-    /// The replica was disconnected from its master for longer than
-    /// `cluster-replica-validity-factor` allows.
-    pub data_too_old: bool,
-    /// Whether it has had no link to its master yet, which Redis counts as too old.
-    pub never_synced: bool,
-    /// Masters refuse to vote for the replica, because they have seen a newer configEpoch for its
-    /// master.
-    pub epoch_too_old: bool,
+    /// `None` if nothing is known against it.
+    pub drawback: Option<Drawback>,
 }
 
-/// A reason why no replica takes over, with the names of the nodes involved.
+/// Why a replica does not take over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Drawback {
+    /// The deployment has no node at its address.
+    Missing,
+    Down,
+    Silent,
+    CutOff,
+    /// It has `cluster-replica-no-failover yes`, or `replica-priority 0`.
+    Declining,
+    /// It has been without its master for too long.
+    TooOld,
+    NeverSynced,
+    /// Too many voters do not have it in their tables.
+    Unknown,
+    /// The voters have seen a newer configEpoch of its master.
+    OldEpoch,
+    OldInfo,
+    LacksConfig,
+}
+
+/// A reason why no replica takes over.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Obstacle {
-    Unwatched { master: String },
+    /// The master is not in a cluster, and no sentinel monitors it.
+    Unwatched,
+    /// No other node of the cluster is running, or no sentinel.
     Alone,
+    /// No running node has the master in its table.
     Forgotten,
-    Emptied { master: String },
+    /// The master has come back without its nodes.conf.
+    Emptied,
+    /// Most masters cannot find each other since their addresses changed.
     Moved,
-    TooFewVotes { votes: usize, voters: usize },
-    CutOff { replica: String, votes: usize, voters: usize },
-    Unknown { replica: String, voters: Vec<String> },
-    NoAddress { master: String },
-    NoReplica { master: String },
-    ReplicasDown { replicas: Vec<String> },
-    NoFailover { replica: String },
-    DataTooOld { replica: String },
-    NeverSynced { replica: String },
-    EpochTooOld { replica: String, master: String },
+    /// The master is marked `noaddr`, and this version does not mark it FAIL then.
+    NoAddress,
+    /// These sentinels have stopped monitoring the master.
+    Leavers(Vec<String>),
+    /// The master's host name does not resolve, so sentinels do not recognise it.
+    UnrecognisedName(String),
+    /// These sentinels announce addresses at which they do not listen.
+    WrongAddresses(Vec<String>),
+    /// These sentinels do not know all others, perhaps since a SENTINEL RESET.
+    Strangers {
+        sentinels: Vec<String>,
+        were_reset: bool,
+    },
+    SameId(Vec<String>),
+    Tilt(Vec<String>),
+    /// The master's host name does not resolve, and each lookup blocks a sentinel for this long.
+    SlowLookups(String, Option<Dur>),
+    TooFewVotes(Votes),
+    NoReplica,
+    Unfit(Drawback, Vec<String>),
 }
 
 impl Obstacle {
-    /// Returns the reason as a sentence without a full stop.
-    pub fn describe(&self) -> String {
+    fn gate(&self) -> Gate {
         match self {
-            Obstacle::Unwatched { master } => {
-                tr!(
-                    "nobody watches {master}: without sentinels or a cluster, no replica takes \
-                     over",
-                    "没有谁在监控 {master}：既没有哨兵也不是集群，从节点不会自动接替"
-                )
-            }
-            Obstacle::Alone => tr!("no other node is running", "没有其他节点在运行"),
-            Obstacle::Forgotten => {
-                tr!("no running node knows the master", "运行中的节点都不认识该主节点")
-            }
-            Obstacle::Emptied { master } => {
-                tr!(
-                    "{master} was started with an empty disk: it is a new node without slots",
-                    "{master} 以空磁盘启动，成了一个没有槽的新节点"
-                )
-            }
-            Obstacle::Moved => tr!(
-                "the nodes have new addresses, and each still connects to the old \
-                 ones of the others",
-                "节点的地址都变了，而它们仍在连接彼此的旧地址"
-            ),
-            Obstacle::TooFewVotes { votes, voters } => {
-                let needed = majority(*voters);
-                tr!(
-                    "{votes} of {voters} masters with slots can vote, and an election needs \
-                     {needed}",
-                    "{voters} 个持有槽的主节点中只有 {votes} 个能投票，而选举需要 {needed} 票"
-                )
-            }
-            Obstacle::CutOff { replica, votes, voters } => {
-                let needed = majority(*voters);
-                tr!(
-                    "{replica}, its replica, reaches {votes} of {voters} masters with slots, and \
-                     needs {needed} votes",
-                    "它的从节点 {replica} 只连得上 {voters} 个持有槽的主节点中的 {votes} 个，\
-                     而选举需要 {needed} 票"
-                )
-            }
-            Obstacle::Unknown { replica, voters } => tr!(
-                "{replica}, its replica, is unknown to {}, and so gets too few votes",
-                "{} 不认识它的从节点 {replica}，所以票数不够",
-                listed(voters)
-            ),
-            Obstacle::NoAddress { master } => {
-                let marks = |v: &Version| Rules::of(*v).cluster.noaddr_is_fail;
-                let since = Version::ALL.into_iter().find(marks).unwrap_or_default();
-                tr!(
-                    "{master} is marked noaddr, because another node answers at its address, and \
-                     only {since} or later marks it FAIL then",
-                    "{master} 被标记为 noaddr，因为它的地址上是另一个节点在应答；\
-                     只有 {since} 及以后的版本会在这时把它标记为 FAIL"
-                )
-            }
-            Obstacle::NoReplica { master } => tr!("{master} has no replica", "{master} 没有从节点"),
-            Obstacle::ReplicasDown { replicas } => match &replicas[..] {
-                [one] => {
-                    tr!("{one}, its replica, is not running either", "它的从节点 {one} 也没有运行")
-                }
-                all => tr!(
-                    "{}, its replicas, are not running either",
-                    "它的从节点 {} 也没有运行",
-                    all.join(&tr!(", ", "、"))
-                ),
-            },
-            Obstacle::NoFailover { replica } => {
-                tr!(
-                    "{replica} does not start a failover: cluster-replica-no-failover is yes",
-                    "{replica} 不会发起故障转移：cluster-replica-no-failover 为 yes"
-                )
-            }
-            Obstacle::DataTooOld { replica } => {
-                tr!(
-                    "{replica} does not start a failover: its data is too old for \
-                     cluster-replica-validity-factor",
-                    "{replica} 不会发起故障转移：按 cluster-replica-validity-factor，它的数据太旧"
-                )
-            }
-            Obstacle::NeverSynced { replica } => tr!(
-                "{replica} may not take over: it has not yet synchronised with its master",
-                "{replica} 不能接管：它还没有完成与主节点的同步"
-            ),
-            Obstacle::EpochTooOld { replica, master } => {
-                tr!(
-                    "the masters refuse to vote for {replica}, which does not know the latest \
-                     configEpoch of {master}",
-                    "主节点拒绝给 {replica} 投票，因为它不知道 {master} 最新的 configEpoch"
-                )
-            }
+            Obstacle::NoReplica | Obstacle::Unfit(..) | Obstacle::Emptied => Gate::Candidate,
+            Obstacle::Unwatched | Obstacle::Alone | Obstacle::Forgotten => Gate::Suspicion,
+            _ => Gate::Agreement,
         }
     }
 }
 
-impl LostMaster<'_> {
-    /// Returns the obstacles to an automatic failover. Empty if a replica will take over without
-    /// help.
+impl LostMaster {
+    /// Returns the known obstacles to an automatic failover.
     pub fn obstacles(&self) -> Vec<Obstacle> {
-        let master = || self.name.clone();
-        match self.state {
-            MasterState::Moved => return vec![Obstacle::Moved],
-            MasterState::Alone => return vec![Obstacle::Alone],
-            MasterState::Forgotten => return vec![Obstacle::Forgotten],
-            MasterState::Unwatched => return vec![Obstacle::Unwatched { master: master() }],
-            _ => {}
+        let mut found = self.impediments.clone();
+        // Sentinels that do not know enough others lack votes for that reason.
+        if let Some(votes) = self.votes.filter(|votes| votes.able < votes.needed)
+            && (votes.needed <= votes.all || found.is_empty())
+        {
+            found.push(Obstacle::TooFewVotes(votes));
         }
-        let mut out = Vec::new();
-        if self.votes <= self.voters / 2 && !self.candidate().is_some_and(|it| it.is_cut_off) {
-            out.push(Obstacle::TooFewVotes { votes: self.votes, voters: self.voters });
-        }
-        let is_unmarked =
-            matches!(self.state, MasterState::NoAddress | MasterState::Emptied { unmarked: true });
-        if is_unmarked && !self.rules.noaddr_is_fail {
-            out.push(Obstacle::NoAddress { master: master() });
-        }
-        let replicas: Vec<String> = self.replicas.iter().map(|r| r.name.clone()).collect();
-        match self.candidate() {
-            Some(replica) => out.extend(self.obstacles_of(replica)),
-            None if replicas.is_empty() => out.push(Obstacle::NoReplica { master: master() }),
-            None => out.push(Obstacle::ReplicasDown { replicas }),
-        }
+        found.extend(self.lack_of_replicas());
         // If a replica can take over, it does not matter that the master is empty.
-        if matches!(self.state, MasterState::Emptied { .. }) && !out.is_empty() {
-            out.insert(0, Obstacle::Emptied { master: master() });
-        }
-        out
+        if found == [Obstacle::Emptied] { Vec::new() } else { found }
     }
 
-    fn obstacles_of(&self, candidate: &CandidateReplica) -> Vec<Obstacle> {
-        let replica = || candidate.name.clone();
-        let mut out = Vec::new();
-        if candidate.is_cut_off {
-            let LostMaster { votes, voters, .. } = *self;
-            out.push(Obstacle::CutOff { replica: replica(), votes, voters });
+    fn lack_of_replicas(&self) -> Vec<Obstacle> {
+        if self.replicas.is_empty() && self.knows_all_replicas {
+            return vec![Obstacle::NoReplica];
         }
-        if !candidate.unknown_to.is_empty() {
-            let voters = candidate.unknown_to.clone();
-            out.push(Obstacle::Unknown { replica: replica(), voters });
+        let mut groups: Vec<(Drawback, Vec<String>)> = Vec::new();
+        for Heir { name, drawback } in &self.replicas {
+            let Some(drawback) = *drawback else { return Vec::new() };
+            match groups.iter_mut().find(|(known, _)| *known == drawback) {
+                Some((_, names)) => names.push(name.clone()),
+                None => groups.push((drawback, vec![name.clone()])),
+            }
         }
-        if candidate.no_failover {
-            out.push(Obstacle::NoFailover { replica: replica() });
-        }
-        if candidate.data_too_old && candidate.never_synced {
-            out.push(Obstacle::NeverSynced { replica: replica() });
-        } else if candidate.data_too_old {
-            out.push(Obstacle::DataTooOld { replica: replica() });
-        }
-        // Since Valkey 8.0.5 and 8.1.2, a master that denies a vote also sends the newer epoch, so
-        // a retry can succeed.
-        if candidate.epoch_too_old && !self.rules.denied_vote_sends_update {
-            out.push(Obstacle::EpochTooOld { replica: replica(), master: self.name.clone() });
-        }
-        out
+        groups.into_iter().map(|(drawback, names)| Obstacle::Unfit(drawback, names)).collect()
     }
 
-    /// Returns a running replica, preferably one that can take over without help.
-    pub fn candidate(&self) -> Option<&CandidateReplica> {
-        let running = self.replicas.iter().filter(|r| !r.is_down);
-        running.min_by_key(|r| !self.obstacles_of(r).is_empty())
+    /// Returns the step that the failover cannot pass, or else the one that it has reached.
+    pub fn gate(&self) -> Option<Gate> {
+        self.obstacles().iter().map(Obstacle::gate).min().or(self.reached)
     }
 }
 
@@ -256,26 +145,27 @@ impl LostMaster<'_> {
 mod tests {
     use super::*;
 
-    /// Returns the obstacles for a master with one replica, in a cluster of three masters.
-    fn obstacles(state: MasterState, version: Version, replica: CandidateReplica) -> Vec<Obstacle> {
-        let rules = &Rules::of(version).cluster;
-        let replicas = vec![replica];
-        LostMaster { name: "m".into(), state, voters: 3, votes: 2, replicas, rules }.obstacles()
+    fn with_replicas(drawbacks: &[Option<Drawback>]) -> LostMaster {
+        let heir = |(i, &drawback)| Heir { name: format!("r{i}"), drawback };
+        LostMaster {
+            replicas: drawbacks.iter().enumerate().map(heir).collect(),
+            ..LostMaster::default()
+        }
     }
 
     #[test]
-    fn some_obstacles_depend_on_the_version() {
-        let refused = CandidateReplica { epoch_too_old: true, ..CandidateReplica::default() };
-        let old = obstacles(MasterState::Down, Version::REDIS_70, refused.clone());
-        assert!(matches!(old[..], [Obstacle::EpochTooOld { .. }]), "{old:?}");
-        assert_eq!(obstacles(MasterState::Down, Version::VALKEY_80, refused), []);
+    fn what_is_unknown_is_no_obstacle() {
+        let unknown = with_replicas(&[]);
+        assert_eq!((unknown.obstacles(), unknown.gate()), (vec![], None));
+        let known = LostMaster { knows_all_replicas: true, ..unknown };
+        assert_eq!(known.obstacles(), [Obstacle::NoReplica]);
+    }
 
-        let old =
-            obstacles(MasterState::NoAddress, Version::VALKEY_80, CandidateReplica::default());
-        assert!(matches!(old[..], [Obstacle::NoAddress { .. }]), "{old:?}");
-        assert_eq!(
-            obstacles(MasterState::NoAddress, Version::VALKEY_81, CandidateReplica::default()),
-            []
-        );
+    #[test]
+    fn one_fit_replica_is_enough() {
+        let down = Some(Drawback::Down);
+        assert_eq!(with_replicas(&[down, None]).obstacles(), []);
+        let both = Obstacle::Unfit(Drawback::Down, vec!["r0".into(), "r1".into()]);
+        assert_eq!(with_replicas(&[down, down]).obstacles(), [both]);
     }
 }

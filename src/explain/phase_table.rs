@@ -99,6 +99,10 @@ impl Recap {
             Phase::ElectionDelay if self.is_retry => {
                 tr!("an earlier attempt has failed", "此前的尝试失败了")
             }
+            Phase::ElectionDelay if let Some(time) = self.late_news => {
+                let time = time.readable();
+                tr!("{} hears of FAIL after {time}", "{} 过了 {time} 才得知 FAIL", candidate?)
+            }
             Phase::ElectionDelay => {
                 tr!("{} waits before asking", "{} 等待，然后请求投票", candidate?)
             }

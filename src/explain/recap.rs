@@ -29,6 +29,8 @@ pub(crate) struct Recap {
     pub agreeing: Option<u32>,
     /// Whether the cluster refused writes from FAIL on.
     pub is_cluster_down: bool,
+    /// How long the winner took to learn of FAIL, if that was notably long.
+    pub late_news: Option<Dur>,
     /// Whether sentinels had tried to replace the master before.
     pub is_retry: bool,
     /// The sentinel that led the failover.

@@ -4,9 +4,12 @@ use std::collections::BTreeMap;
 
 use super::story::{TraceStory, marked_as_failed};
 use super::{Ballot, Failover, recap::Recap};
-use crate::base::{Dur, SimTime, tr};
+use crate::base::{Dur, Id as _, SimTime, tr};
 use crate::trace::phase::{Milestones, Phase};
 use crate::trace::{Event, Fact, FailoverKind, HostId};
+
+/// A replica normally learns of FAIL, and then schedules its election, within this time.
+const USUAL_DELAY: Dur = Dur::secs(1);
 
 /// Condenses a failover whose times and ballots are known.
 pub(super) fn recap(story: TraceStory<'_>, failover: &Failover) -> Recap {
@@ -31,7 +34,8 @@ pub(super) fn recap(story: TraceStory<'_>, failover: &Failover) -> Recap {
         first_to_suspect: detection.suspicion.map(|e| name(e.host)),
         first_to_confirm: detection.quorum.map(|quorum| name(quorum.seen_by)),
         agreeing: detection.quorum.map(|quorum| quorum.reports),
-        is_cluster_down: detection.is_cluster_down(),
+        is_cluster_down: detection.is_cluster_down(story),
+        late_news: late_news(story, failover),
         votes: won.map(|ballot| ballot.votes()),
         votes_needed: won.map(|ballot| ballot.needed).filter(|needed| *needed > 0),
         client: first_write.and_then(|(winner, at)| story.client_of_write(winner, at)),
@@ -121,9 +125,12 @@ impl<'a> Detection<'a> {
         Detection { suspicion, quorum, refusing: refusing_nodes(story, failover) }
     }
 
-    fn is_cluster_down(&self) -> bool {
+    fn is_cluster_down(&self, story: TraceStory<'_>) -> bool {
         // Nodes behind a partition refuse writes, too, so ask the node that marked the master FAIL.
-        self.quorum.is_some_and(|quorum| self.refusing.contains(&quorum.seen_by))
+        let Some(Quorum { seen_by, .. }) = self.quorum else { return false };
+        let node = story.plan.nodes.get(seen_by.index());
+        node.is_some_and(|node| node.conf.cluster_require_full_coverage)
+            && self.refusing.contains(&seen_by)
     }
 }
 
@@ -199,7 +206,7 @@ fn describe_election_delay(
             held.as_ms()
         );
     }
-    if !detection.refusing.is_empty() {
+    if detection.is_cluster_down(story) {
         reason = tr!(
             "{reason}; meanwhile, all masters refuse writes",
             "{reason}；这期间所有主节点都拒绝写入"
@@ -208,20 +215,28 @@ fn describe_election_delay(
     Some(reason)
 }
 
-/// Returns how long the winner waited between learning of its master's failure and scheduling an
-/// election. `None` if this was at most 1 s. The only possible reason for a longer wait is that the
-/// winner's data was too old, which Redis does not log at first.
-///
-/// redis: cluster.c clusterHandleSlaveFailover, clusterLogCantFailover @7.0.15
-fn delay_before_scheduling(story: TraceStory<'_>, failover: &Failover) -> Option<Dur> {
-    const USUAL_DELAY: Dur = Dur::secs(1);
-    let planned =
-        failover.times.scheduled.filter(|&at| failover.ballots.iter().all(|b| b.started >= at))?;
+/// Returns when the winner learned of its master's failure.
+fn informed_at(story: TraceStory<'_>, failover: &Failover) -> Option<SimTime> {
     let knows = |e: &&Event| {
         Some(e.host) == failover.winner && marked_as_failed(&e.fact) == Some(failover.victim_node)
     };
-    let known = story.events(failover.injected_at, planned).find(knows)?;
-    Some(planned.since(known.at)).filter(|&held| held > USUAL_DELAY)
+    Some(story.events(failover.injected_at, failover.times.scheduled?).find(knows)?.at)
+}
+
+fn late_news(story: TraceStory<'_>, failover: &Failover) -> Option<Dur> {
+    let time = informed_at(story, failover)?.since(failover.times.fail_first?);
+    (time > USUAL_DELAY).then_some(time)
+}
+
+/// Returns how long the winner waited between learning of its master's failure and scheduling an
+/// election, if that is unusual. The only possible reason is that the winner's data was too old,
+/// which Redis does not log at first.
+///
+/// redis: cluster.c clusterHandleSlaveFailover, clusterLogCantFailover @7.0.15
+fn delay_before_scheduling(story: TraceStory<'_>, failover: &Failover) -> Option<Dur> {
+    let planned =
+        failover.times.scheduled.filter(|&at| failover.ballots.iter().all(|b| b.started >= at))?;
+    Some(planned.since(informed_at(story, failover)?)).filter(|&held| held > USUAL_DELAY)
 }
 
 /// Describes the phases up to the election of a manual failover.

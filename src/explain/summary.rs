@@ -20,13 +20,13 @@ use super::obstacle::Obstacle;
 use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
 use super::recap::{KeyMoment, Recap};
 use super::story::stops_process;
-use super::{Absence, Failover, is_outnumbered, last_owners, lost_master, waits_for};
+use super::{lost_masters, waits_for};
 use crate::base::{SimTime, listed, tr};
 use crate::check::Book;
 use crate::check::ledger::LostData;
 use crate::report::{Report, counted};
 use crate::service::{Account, Reason, Refusal, Service, Span, StuckClient};
-use crate::trace::{HostId, NodeId};
+use crate::trace::HostId;
 use crate::world::World;
 
 /// The number of names from which on a list ends with "and N more".
@@ -60,12 +60,12 @@ pub(crate) struct Summary {
 #[derive(Clone, Debug)]
 pub(crate) struct Lost {
     pub masters: Vec<String>,
-    /// When the first of them failed, if that is known.
+    /// When the first of them stopped or froze, if it did.
     pub since: Option<SimTime>,
     /// Why no replica takes over. Empty if no obstacle was found.
     pub causes: Vec<String>,
-    /// The sentinels whose TILT is among the causes.
-    pub in_tilt: Vec<String>,
+    /// Whether TILT is among the causes.
+    pub has_tilt: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -78,14 +78,15 @@ pub(crate) struct Restart {
 impl Summary {
     pub fn of(w: &World) -> Summary {
         let unformed = w.formed_at.is_none().then(|| waits_for(w));
-        let MasterFates { mut failovers, attempts, lost, restarts, remarks } = MasterFates::of(w);
+        let MasterFates { mut failovers, attempts, mut restarts, remarks } = MasterFates::of(w);
         let account = Account::of(w);
         failovers.sort_by_key(|recap| recap.milestones.promoted);
         for recap in &mut failovers {
             recap.link_to(w, &account);
         }
         let service = Service::of(w);
-        let lost = without_serving_masters(w, &service, lost);
+        let lost = if unformed.is_none() { Lost::all(w, &service) } else { Vec::new() };
+        restarts.retain(|restart| !lost.iter().any(|lost| lost.masters.contains(&restart.master)));
         Summary {
             unformed,
             stuck: account.stuck_clients(w),
@@ -105,8 +106,7 @@ impl Summary {
     pub fn add_losses(&mut self, w: &World, book: &Book) {
         self.lost_data = book.lost_data(w);
         if crate::check::ledger(w, book, None).sent > 0 {
-            let recaps = Vec::from_iter(self.failovers.iter().chain(&self.attempts));
-            self.losses = Some(lost_writes(w, book, &recaps));
+            self.losses = Some(lost_writes(w, book));
         }
     }
 
@@ -297,46 +297,22 @@ impl Summary {
 }
 
 impl Lost {
-    /// Returns `None` if the master is running and needs no replacement.
-    pub fn of(
-        w: &World,
-        host: HostId,
-        node: Option<NodeId>,
-        since: Option<SimTime>,
-    ) -> Option<Lost> {
-        let lost = lost_master(w, host, node)?;
-        let causes = lost.obstacles().iter().map(Obstacle::describe).collect();
-        Some(Lost { masters: vec![lost.name], since, causes, in_tilt: Vec::new() })
-    }
-
-    /// Adds these masters to those with the same causes, or else as a new group.
-    pub(super) fn merge_into(self, all: &mut Vec<Lost>) {
-        match all.iter_mut().find(|known| known.causes == self.causes) {
-            Some(known) => {
-                known.masters.extend(self.masters);
-                known.since = known.since.into_iter().chain(self.since).min();
+    /// Returns the lost masters of a world, grouped by their causes.
+    pub fn all(w: &World, service: &Service) -> Vec<Lost> {
+        let mut all: Vec<Lost> = Vec::new();
+        for master in lost_masters(w, service) {
+            let causes = master.reasons();
+            let since = w.host(&master.name).and_then(|host| stopped_at(w, host));
+            if let Some(known) = all.iter_mut().find(|known| known.causes == causes) {
+                known.masters.push(master.name);
+                known.since = known.since.into_iter().chain(since).min();
+            } else {
+                let has_tilt = master.obstacles().iter().any(|it| matches!(it, Obstacle::Tilt(_)));
+                all.push(Lost { masters: vec![master.name], since, causes, has_tilt });
             }
-            None => all.push(self),
         }
+        all
     }
-}
-
-/// A node may be suspected by a few that are cut off themselves, and serve all the same.
-fn without_serving_masters(w: &World, service: &Service, mut all: Vec<Lost>) -> Vec<Lost> {
-    if service.is_up() {
-        return Vec::new();
-    }
-    let serves = |master: HostId| match service.reason_of(master) {
-        None => service.writers.contains(&master),
-        // It is the clients that are cut off.
-        Some(Reason::CutOff) => !is_outnumbered(w, master),
-        Some(_) => false,
-    };
-    for lost in &mut all {
-        lost.masters.retain(|name| !w.host(name).is_some_and(serves));
-    }
-    all.retain(|lost| !lost.masters.is_empty());
-    all
 }
 
 fn isolated_masters(w: &World, service: &Service, lost: &[Lost]) -> Vec<String> {
@@ -347,29 +323,8 @@ fn isolated_masters(w: &World, service: &Service, lost: &[Lost]) -> Vec<String> 
     lost.iter().flat_map(|lost| &lost.masters).filter(is_isolated).cloned().collect()
 }
 
-/// Returns the masters whose slots are not served when the run ends, except those with an
-/// unsuccessful failover in `told`.
-pub(crate) fn other_lost_masters(w: &World, told: &[Failover], away: &[Absence]) -> Vec<Lost> {
-    let (owners, _) = last_owners(w);
-    let mut masters: Vec<_> = owners.iter().map(|&(host, node)| (host, Some(node))).collect();
-    for absence in away.iter().filter(|absence| absence.to.is_none()) {
-        if owners.iter().all(|(host, _)| *host != absence.host) {
-            masters.push((absence.host, w.node_id(absence.host)));
-        }
-    }
-    masters.retain(|&(host, _)| !told.iter().any(|f| f.victim == host && f.winner.is_none()));
-    let mut grouped = Vec::new();
-    for (host, node) in masters {
-        let since = away.iter().rfind(|absence| absence.host == host).map(|absence| absence.from);
-        if let Some(lost) = Lost::of(w, host, node, since) {
-            lost.merge_into(&mut grouped);
-        }
-    }
-    grouped
-}
-
 /// Returns when a host stopped or froze, unless it is running.
-pub(super) fn stopped_at(w: &World, host: HostId) -> Option<SimTime> {
+fn stopped_at(w: &World, host: HostId) -> Option<SimTime> {
     if w.hosts[host].is_active() {
         return None;
     }

@@ -1,13 +1,12 @@
-//! What the sentinels know about a master, and whether they can replace it. `sentinel::obstacle`
-//! says why not.
+//! What the sentinels know about a master, and whether they can replace it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use super::obstacle::Heir;
 use super::reach::NodeReach;
-use crate::base::{Dur, listed, tr};
+use crate::base::Dur;
 use crate::redis::rules::majority;
-use crate::trace::thought::Unfit;
 
 /// A master as seen by its sentinels.
 #[derive(Clone, Debug)]
@@ -41,16 +40,16 @@ pub(crate) struct SentinelKnowledge {
     pub master: String,
     pub config_epoch: u64,
     pub quorum: usize,
-    /// Its `announce-ip`, if it does not listen there.
-    pub wrong_address: Option<String>,
+    /// Whether it does not listen at its `announce-ip`.
+    pub has_wrong_address: bool,
     pub peers: Vec<KnownPeer>,
-    pub replicas: Vec<KnownReplica>,
+    pub replicas: Vec<Heir>,
     pub sees_down: bool,
     /// Whether the sentinel is replacing the master because of SENTINEL FAILOVER.
     pub is_forcing: bool,
     pub tilt: bool,
-    /// Time of the sentinel's last SENTINEL RESET, in microseconds since the deployment was formed.
-    pub reset_at: Option<i64>,
+    /// Whether it has had a SENTINEL RESET.
+    pub was_reset: bool,
 }
 
 /// A peer known to a sentinel.
@@ -58,23 +57,6 @@ pub(crate) struct SentinelKnowledge {
 pub(crate) struct KnownPeer {
     pub id: String,
     pub at: String,
-}
-
-/// A replica known to a sentinel.
-#[derive(Clone, Debug)]
-pub(crate) struct KnownReplica {
-    pub name: String,
-    /// Why the replica cannot be promoted, or `None` if it can.
-    pub drawback: Option<Drawback>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Drawback {
-    /// The deployment has no node at its address.
-    Missing,
-    Down,
-    CutOff,
-    Unfit(Unfit),
 }
 
 /// The prospects of a failover led by one sentinel, given the nodes that it can reach.
@@ -153,7 +135,7 @@ impl MonitoredMaster {
     fn prospect_of<'a>(&'a self, by: &'a SentinelKnowledge, reach: NodeReach<'_>) -> Prospect<'a> {
         let is_heard = |s: &&SentinelKnowledge| {
             let is_known = s.myid != by.myid && by.peers.iter().any(|other| other.id == s.myid);
-            is_known && s.wrong_address.is_none() && reach.connects(&by.name, &s.name)
+            is_known && !s.has_wrong_address && reach.connects(&by.name, &s.name)
         };
         let heard: Vec<&SentinelKnowledge> = self.running(reach).filter(is_heard).collect();
         let alert = heard.iter().copied().filter(|s| !s.tilt);
@@ -181,31 +163,4 @@ impl MonitoredMaster {
 /// Sentinels with the same id count as one.
 fn distinct_ids<'a>(sentinels: impl Iterator<Item = &'a SentinelKnowledge>) -> usize {
     BTreeSet::from_iter(sentinels.map(|sentinel| &sentinel.myid)).len()
-}
-
-/// Explains that these sentinels are in TILT, so they do not report a master as down.
-pub(crate) fn describe_tilt(names: &[&str]) -> String {
-    let who = listed(names);
-    let is = if names.len() == 1 { "is" } else { "are" };
-    tr!(
-        "{who} {is} in TILT: until it ends, a sentinel does not report a master as down",
-        "{who} 处于 TILT 模式：在它结束之前，哨兵不会报告主节点下线"
-    )
-}
-
-/// Explains how a lost node's unresolvable host name causes TILT. `lookup` is how long a DNS lookup
-/// blocks a sentinel, if known.
-pub(crate) fn describe_slow_lookups(name: &str, lookup: Option<Dur>) -> String {
-    match lookup.map(Dur::rounded) {
-        Some(time) => tr!(
-            "{name} does not resolve any more. Each lookup blocks a sentinel for {time}, and more \
-             than 2 s cause TILT",
-            "{name} 已无法解析。每次查询都会让哨兵阻塞 {time}，而阻塞超过 2 s 就会进入 TILT 模式"
-        ),
-        None => tr!(
-            "{name} does not resolve any more. Each lookup blocks a sentinel, and more than 2 s \
-             cause TILT",
-            "{name} 已无法解析。每次查询都会让哨兵阻塞，而阻塞超过 2 s 就会进入 TILT 模式"
-        ),
-    }
 }

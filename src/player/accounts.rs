@@ -9,10 +9,11 @@ use super::last_action::{LastAction, Snapshots};
 use super::protection::Protection;
 use super::service_cache::ServiceCache;
 use super::write_history::WriteHistory;
-use crate::base::{Dur, Lang, SimTime};
+use crate::base::{Dur, SimTime};
 use crate::check::ledger::WriteSet;
 use crate::check::{Book, Cause, Ledger};
-use crate::explain::{RunningPromotions, recap::Recap, summary::Lost};
+use crate::explain::obstacle::LostMaster;
+use crate::explain::{RunningPromotions, recap::Recap};
 use crate::service::{Account, RunningAccount, Service, Span};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
 use crate::world::{World, plan::Plan, timeline::Timeline};
@@ -147,9 +148,8 @@ impl Accounts {
         self.shown_service.is_up(timeline.world())
     }
 
-    /// Returns the masters that have not been replaced at the current time of the timeline.
-    pub(crate) fn lost_masters(&self, timeline: &Timeline, lang: Lang) -> Vec<Lost> {
-        self.shown_service.lost_masters(timeline.world(), lang)
+    pub(crate) fn lost_master(&self, timeline: &Timeline, name: &str) -> Option<LostMaster> {
+        self.shown_service.lost_master(timeline.world(), name)
     }
 
     pub fn takeovers(&self, t: SimTime) -> &[Takeover] {

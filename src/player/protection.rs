@@ -8,9 +8,9 @@ use std::collections::VecDeque;
 use super::{MAX_RERUN_NODES, accounts::Accounts};
 use crate::base::{Bilingual, Dur, SimTime};
 use crate::check::recovery::time_limit;
-use crate::explain::{lost_master, sentinel};
+use crate::explain::lost_masters;
 use crate::rerun::readiness::{Drill, Readiness, Victim, masters};
-use crate::service::{Cause, RunningAccount};
+use crate::service::{Cause, RunningAccount, Service};
 use crate::trace::{HostId, Level};
 use crate::world::World;
 use crate::world::timeline::{Replay, Timeline};
@@ -195,14 +195,6 @@ impl MasterDrill {
 
 /// Says why a dead master has not been replaced, in the current language.
 fn obstacle(w: &World, master: HostId) -> Option<String> {
-    let name = w.names.host_name(master);
-    let mut monitored = sentinel::lost_masters(w).into_iter();
-    if let Some(lost) = monitored.find(|lost| lost.masters.iter().any(|other| other == name)) {
-        return lost.causes.into_iter().next();
-    }
-    // The sentinels may not have found it down yet, or may have replaced it.
-    if w.sentinels().any(|(_, sentinel)| !sentinel.group_order.is_empty()) {
-        return None;
-    }
-    Some(lost_master(w, master, w.node_id(master))?.obstacles().first()?.describe())
+    let mut lost = lost_masters(w, &Service::of(w)).into_iter();
+    lost.find(|lost| lost.name == w.names.host_name(master))?.reasons().into_iter().next()
 }

@@ -2,8 +2,8 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::base::{Dur, Lang, SimTime};
-use crate::explain::summary::{Lost, Summary};
+use crate::base::{Dur, SimTime};
+use crate::explain::{lost_masters, obstacle::LostMaster};
 use crate::service::{Account, RunningAccount, Service};
 use crate::world::World;
 
@@ -30,8 +30,7 @@ struct CacheEntry {
 struct LostMasters {
     /// The number of the [`OBSTACLE_PERIOD`] in which they were found.
     period: u64,
-    lang: Lang,
-    masters: Vec<Lost>,
+    masters: Vec<LostMaster>,
 }
 
 impl Clone for ServiceCache {
@@ -56,13 +55,13 @@ impl ServiceCache {
         self.current_entry(w).service.is_up()
     }
 
-    /// Returns [`Summary::lost`], as it was at most [`OBSTACLE_PERIOD`] away from now.
-    pub fn lost_masters(&self, w: &World, lang: Lang) -> Vec<Lost> {
-        let mut entry = self.current_entry(w);
+    /// Returns what is known about a lost master, as of at most [`OBSTACLE_PERIOD`] away from now.
+    pub fn lost_master(&self, w: &World, name: &str) -> Option<LostMaster> {
+        let entry = &mut *self.current_entry(w);
         let period = w.now().0 / OBSTACLE_PERIOD.0;
-        entry.lost.take_if(|lost| lost.period != period || lost.lang != lang);
-        let find = || LostMasters { period, lang, masters: lang.scope(|| Summary::of(w).lost) };
-        entry.lost.get_or_insert_with(find).masters.clone()
+        entry.lost.take_if(|lost| lost.period != period);
+        let find = || LostMasters { period, masters: lost_masters(w, &entry.service) };
+        entry.lost.get_or_insert_with(find).masters.iter().find(|lost| lost.name == name).cloned()
     }
 
     fn current_entry(&self, w: &World) -> MutexGuard<'_, CacheEntry> {

@@ -272,6 +272,18 @@ impl Block {
     }
 }
 
+/// Turns a clause into a sentence.
+pub(crate) fn sentence(clause: &str) -> String {
+    let mut letters = clause.chars();
+    // The name of a node keeps its spelling.
+    let is_word =
+        clause.split([' ', ',']).next().is_some_and(|word| word.chars().all(char::is_alphabetic));
+    let first =
+        letters.next().map(|letter| if is_word { letter.to_ascii_uppercase() } else { letter });
+    let text: String = first.into_iter().chain(letters).collect();
+    tr!("{text}.", "{text}。")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -96,7 +96,7 @@ fn context<'a>(story: TraceStory<'a>, id: FactId, start: &'a Event) -> Option<At
     let injected = match master {
         _ if is_manual => story.find_cause(id, |fact| matches!(fact, Fact::Command { .. })),
         Some(master) if story.is_unreachable(master, suspected) => {
-            story.last_fault(master, suspected)
+            story.start_of_absence(master, suspected)
         }
         _ => None,
     };

@@ -3,7 +3,7 @@
 use super::Clock;
 use super::attempt::{AttemptContext, name_at, sentinel_event, thought};
 use crate::base::{Dur, Id as _, SimTime, tr};
-use crate::explain::blame::earlier_by;
+use crate::explain::story::earlier_by;
 use crate::trace::sentinel::{Kind, Place, SentinelEvent, Watched};
 use crate::trace::thought::{DownWhy, SentinelThought};
 use crate::trace::{Event, HostId};

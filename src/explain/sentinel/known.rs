@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::attempt::sentinel_event;
-use crate::base::{Address, Id as _, SimTime};
-use crate::explain::watch::{
-    Drawback, KnownPeer, KnownReplica, MonitoredMaster, SentinelKnowledge, UnresolvedName,
-};
+use crate::base::{Address, Id as _};
+use crate::explain::obstacle::{Drawback, Heir};
+use crate::explain::watch::{KnownPeer, MonitoredMaster, SentinelKnowledge, UnresolvedName};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::Addr;
 use crate::redis::sentinel::state::InstanceFlags;
@@ -97,12 +96,12 @@ fn sentinel_view(
         master: name_at(w, &monitor.host, monitor.port),
         config_epoch: monitor.config_epoch,
         quorum: usize::try_from(monitor.quorum).unwrap_or(usize::MAX),
-        wrong_address: wrong_address(w, sentinel_host, conf),
+        has_wrong_address: has_wrong_address(w, sentinel_host, conf),
         peers: peers
             .map(|(host, port, id)| KnownPeer { id: id.clone(), at: format!("{host}:{port}") })
             .collect(),
         replicas: replicas
-            .map(|(host, port)| KnownReplica {
+            .map(|(host, port)| Heir {
                 name: name_at(w, host, *port),
                 drawback: view.drawback(addr(host, *port), when),
             })
@@ -110,17 +109,16 @@ fn sentinel_view(
         sees_down: view.master_has(InstanceFlags::S_DOWN),
         is_forcing: view.master_has(InstanceFlags::FORCE_FAILOVER),
         tilt: when == Horizon::Now && view.is_in_tilt(),
-        reset_at: view.last_reset().map(|at| w.since_formed(at)),
+        was_reset: view.was_reset(),
     }
 }
 
-/// Returns the `announce-ip` of a sentinel, if that address does not lead to it.
-fn wrong_address(w: &World, sentinel: HostId, conf: &SentinelConf) -> Option<String> {
-    let announced = conf.announce_ip.as_ref()?;
-    let ip = Address::parse_ip(announced)?;
+/// Returns whether a sentinel has an `announce-ip` that does not lead to it.
+fn has_wrong_address(w: &World, sentinel: HostId, conf: &SentinelConf) -> bool {
+    let Some(ip) = conf.announce_ip.as_deref().and_then(Address::parse_ip) else { return false };
     let own_port = w.plan.nodes[sentinel.index()].conf.port;
     let port = u16::try_from(conf.announce_port).ok().filter(|port| *port > 0).unwrap_or(own_port);
-    (w.host_at(Addr { ip, port }) != Some(sentinel)).then(|| announced.clone())
+    w.host_at(Addr { ip, port }) != Some(sentinel)
 }
 
 /// A sentinel, running or not, and one of the masters in its configuration.
@@ -145,11 +143,16 @@ impl MonitorView<'_> {
         if (when == Horizon::Now || is_cut_off)
             && let Some(unfit) = self.why_ineligible(replica)
         {
-            return Some(Drawback::Unfit(unfit));
+            return Some(match unfit {
+                Unfit::Down | Unfit::Disconnected | Unfit::Silent => Drawback::Silent,
+                Unfit::PriorityZero => Drawback::Declining,
+                Unfit::OldInfo => Drawback::OldInfo,
+                Unfit::LinkDownTooLong => Drawback::TooOld,
+            });
         }
         let Some(node) = node else { return Some(Drawback::Missing) };
         let conf = w.server(node).map_or(&w.plan.nodes[node.index()].conf, |server| &server.conf);
-        (conf.replica_priority == 0).then_some(Drawback::Unfit(Unfit::PriorityZero))
+        (conf.replica_priority == 0).then_some(Drawback::Declining)
     }
 
     fn why_ineligible(&self, replica: Addr) -> Option<Unfit> {
@@ -175,12 +178,12 @@ impl MonitorView<'_> {
         sentinel.is_some_and(|s| s.group(&self.monitor.name).is_some() && s.is_in_tilt())
     }
 
-    fn last_reset(&self) -> Option<SimTime> {
+    fn was_reset(&self) -> bool {
         let is_reset = |event: &SentinelEvent| {
             event.event == Kind::Reset && event.group() == Some(&*self.monitor.name)
         };
         let mut own = self.w.trace.events.iter().filter(|e| e.host == self.host);
-        Some(own.rfind(|e| sentinel_event(e).is_some_and(is_reset))?.at)
+        own.any(|e| sentinel_event(e).is_some_and(is_reset))
     }
 }
 

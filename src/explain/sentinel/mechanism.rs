@@ -10,8 +10,7 @@ use super::attempt::{
 };
 use super::suspicion::Suspicion;
 use crate::base::{Dur, SimTime, listed, tr};
-use crate::explain::blame::earlier_by;
-use crate::explain::story::stops_process;
+use crate::explain::story::{earlier_by, stops_process};
 use crate::trace::sentinel::{Kind, Place};
 use crate::trace::{Event, Fact, HostId, thought::SentinelThought};
 

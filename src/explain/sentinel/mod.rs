@@ -11,7 +11,6 @@ mod clocks;
 mod known;
 mod lost;
 mod mechanism;
-mod obstacle;
 mod placement;
 mod steps;
 mod suspicion;
@@ -23,7 +22,7 @@ use crate::trace::{FactId, HostId, phase, thought::Eligible};
 pub(crate) use attempt::analyse;
 pub use attempt::attempts;
 pub(super) use attempt::attempts_from;
-pub(crate) use lost::lost_masters;
+pub(super) use lost::lost_masters;
 pub(crate) use placement::placements_now;
 pub use placement::{Placement, Row, placements, watched_replicas};
 

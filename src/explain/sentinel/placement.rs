@@ -10,6 +10,8 @@ use crate::base::{Address, Lang, localized};
 use crate::explain::reach::{NodeReach, machine_of};
 use crate::explain::watch::{KnownPeer, MonitoredMaster, Prospect, SentinelKnowledge};
 use crate::redis::Addr;
+use crate::rerun::Budget;
+use crate::rerun::readiness::{Aftermath, Readiness, readiness_without};
 use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Formation, NodeSpec, Plan};
@@ -81,6 +83,24 @@ impl Row {
             ),
         };
         verdict.get(Lang::current())
+    }
+}
+
+impl Placement {
+    /// Returns the verdict of a row. If its counts promise writes, a drill has the last word.
+    pub(crate) fn verdict(&self, w: &World, row: &Row, budget: &mut Budget<'_>) -> &'static str {
+        let can_fail_over = row.detects && row.authorises && row.replicas_left > 0;
+        if row.master_lost && !can_fail_over || w.is_real() || w.formed_at.is_none() {
+            return row.verdict();
+        }
+        let hosts = self.hosts.iter().filter(|(host, _)| row.lost.contains(host));
+        let lost = hosts.flat_map(|(_, processes)| processes).filter_map(|name| w.host(name));
+        match readiness_without(w, &[lost.collect()], budget)[..] {
+            [Some(Aftermath { readiness: Readiness::NoRecovery, .. })] => {
+                localized("writes stop", "写入中断").get(Lang::current())
+            }
+            _ => row.verdict(),
+        }
     }
 }
 

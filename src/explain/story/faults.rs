@@ -1,5 +1,6 @@
 //! Finds the faults that affected a host at a given time.
 
+use super::just_before;
 use super::{TraceStory, stops_process};
 use crate::base::{Dur, Id, Lang, SimTime, tr};
 use crate::trace::text::headline_in;
@@ -31,24 +32,42 @@ impl TraceStory<'_> {
         node.is_some_and(|node| node.sentinel.is_some()) || self.is_master(other, at)
     }
 
-    /// Returns the host's most recent fault at or before `until`. If the host was already down or
-    /// frozen then, or if several faults happened at the same time, returns the first.
-    pub fn last_fault(self, host: HostId, until: SimTime) -> Option<FactId> {
+    /// Returns the fault with which a host's latest absence before `until` began. Of several at the
+    /// same time, returns the first.
+    pub fn start_of_absence(self, host: HostId, until: SimTime) -> Option<FactId> {
         let story = self.without_peer_reports();
-        let at = story.events(SimTime::ZERO, until).rfind(|e| self.is_fault_of(e, host))?.at;
-        let at = self.down_since(host, at).unwrap_or(at);
-        story.between(at, at).find(|(_, e)| self.is_fault_of(e, host)).map(|(id, _)| id)
+        let mut began = None;
+        for e in story.events(SimTime::ZERO, until).rev().filter(|e| self.is_fault_of(e, host)) {
+            began = Some(e.at);
+            if !self.is_absent(host, just_before(e.at)) {
+                break;
+            }
+        }
+        let began = began?;
+        story.between(began, began).find(|(_, e)| self.is_fault_of(e, host)).map(|(id, _)| id)
+    }
+
+    /// Returns whether a node is dead, paused or busy, or cut off from at least half of the voters.
+    fn is_absent(self, host: HostId, at: SimTime) -> bool {
+        let (cut, voters) = self.cut_voters(host, at);
+        self.is_silent(host, at) || cut > 0 && cut * 2 >= voters
+    }
+
+    fn is_silent(self, host: HostId, at: SimTime) -> bool {
+        let slow_command = self.index.busy.get(&host).and_then(|all| all.range(..=at).next_back());
+        !self.index.running.contains(host, at) || slow_command.is_some_and(|(_, &end)| end >= at)
+    }
+
+    /// Counts the voters from which a node is cut off, and all voters.
+    fn cut_voters(self, host: HostId, at: SimTime) -> (usize, usize) {
+        let nodes = (0..self.plan.nodes.len()).map(HostId::new);
+        let voters = Vec::from_iter(nodes.filter(|&it| self.leads_to_voter(host, (host, it), at)));
+        (voters.iter().filter(|&&voter| self.is_cut(host, voter, at)).count(), voters.len())
     }
 
     /// Returns whether a node is dead, paused or busy, or cut off from a voter.
     pub fn is_unreachable(self, host: HostId, at: SimTime) -> bool {
-        let slow_command = self.index.busy.get(&host).and_then(|all| all.range(..=at).next_back());
-        let mut nodes = (0..self.plan.nodes.len()).map(HostId::new);
-        !self.index.running.contains(host, at)
-            || slow_command.is_some_and(|(_, &end)| end >= at)
-            || nodes.any(|node| {
-                self.is_cut(host, node, at) && self.leads_to_voter(host, (host, node), at)
-            })
+        self.is_silent(host, at) || self.cut_voters(host, at).0 > 0
     }
 
     /// Returns whether the link between two hosts is cut in any direction.
@@ -61,7 +80,7 @@ impl TraceStory<'_> {
     pub fn fault_behind_failure(self, host: HostId, at: SimTime) -> Option<FactId> {
         let silent_since = SimTime(at.0.saturating_sub(Dur::ms(self.node_timeout(host)).0));
         let moment = [at, silent_since].into_iter().find(|&it| self.is_unreachable(host, it))?;
-        self.last_fault(host, moment)
+        self.start_of_absence(host, moment)
     }
 
     /// Returns when the host's process stopped or froze, if it is not running at `at`.

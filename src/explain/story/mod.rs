@@ -220,6 +220,15 @@ pub fn rules_at(trace: &Trace, plan: &Plan, host: HostId, at: SimTime) -> Arc<Ru
     release.map_or(first.clone(), |version| Arc::new(first.in_version(version)))
 }
 
+/// Returns the moment that is `time` before `at`, or else the start of the simulation.
+pub(super) fn earlier_by(at: SimTime, time: Dur) -> SimTime {
+    SimTime(at.0.saturating_sub(time.0))
+}
+
+pub(crate) fn just_before(at: SimTime) -> SimTime {
+    earlier_by(at, Dur::us(1))
+}
+
 /// Returns whether the event stops or freezes a process.
 pub(super) fn stops_process(fact: &Fact) -> bool {
     matches!(fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Paused)

@@ -9,11 +9,13 @@ mod task;
 
 use std::sync::Arc;
 
+use crate::advice::standing::Standing;
+
 pub(crate) use sheet::{SheetEntry, SheetPart};
 
 use self::task::PlanTask;
 use super::{accounts::counting_world, steps};
-use crate::advice::diagnosis::{Diagnosis, Stall, Standing};
+use crate::advice::diagnosis::{Diagnosis, Stall};
 use crate::advice::directory::Directory;
 use crate::advice::{Advice, Case, advise};
 use crate::base::{Dur, Localized, SimTime, localized};

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::Consultation;
 use crate::advice::Advice;
-use crate::advice::diagnosis::Standing;
+use crate::advice::standing::Standing;
 use crate::base::{Lang, tr};
 use crate::player::{panels::Ink, stage::format_clock};
 

@@ -4,7 +4,7 @@ use super::failover::{FailoverProgress, VoteRequest};
 use super::sentinels::is_leading;
 use super::{Scene, shards::StageShard};
 use crate::base::Id;
-use crate::redis::rules::majority;
+use crate::explain::obstacle::Obstacle;
 use crate::service::{MIN_OUTAGE, Reason};
 use crate::trace::{CantFailover, HostId};
 use crate::world::probe::sentinels::GroupView;
@@ -61,11 +61,7 @@ pub(crate) enum Situation {
     /// This master is down or cut off, and nothing can replace it.
     ShardLost(usize),
     /// Too few masters or sentinels are running to elect anyone.
-    NoMajority {
-        victim: usize,
-        left: usize,
-        needed: usize,
-    },
+    NoMajority(usize),
 }
 
 impl Situation {
@@ -79,7 +75,7 @@ impl Situation {
             | Situation::Voting { victim, .. }
             | Situation::Promoting { victim, .. }
             | Situation::ShardLost(victim)
-            | Situation::NoMajority { victim, .. } => Some(victim),
+            | Situation::NoMajority(victim) => Some(victim),
             _ => None,
         }
     }
@@ -171,8 +167,8 @@ impl Scene<'_> {
     /// Reads the step of a failover from what the nodes think now. Its history would mislead,
     /// because suspicions are withdrawn and elections expire.
     fn shard_situation(&self, shard: &StageShard) -> Option<Situation> {
-        if let Some(situation) = self.missing_majority(shard.master) {
-            return Some(situation);
+        if let Some(Obstacle::TooFewVotes(_)) = self.obstacle(shard.master) {
+            return Some(Situation::NoMajority(shard.master));
         }
         let Some(failover) = self.failover() else {
             return self.situation_without_failover(shard.master);
@@ -255,20 +251,5 @@ impl Scene<'_> {
             self.is_sentinel(*node) || self.view.slots.iter().any(|run| run.owner == Some(*node))
         };
         self.node_hosts().filter(has_vote).collect()
-    }
-
-    /// Returns [`Situation::NoMajority`] if too few voters can take part in an election.
-    fn missing_majority(&self, victim: usize) -> Option<Situation> {
-        let electorate = self.voting_nodes();
-        let present = |side: &Vec<usize>| {
-            electorate
-                .iter()
-                .filter(|node| side.contains(node) && self.is_responsive(**node))
-                .count()
-        };
-        let left = self.sides().iter().map(present).max().unwrap_or(0);
-        let needed = majority(electorate.len());
-        let is_missing = left < needed && electorate.len() > 1;
-        is_missing.then_some(Situation::NoMajority { victim, left, needed })
     }
 }

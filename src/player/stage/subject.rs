@@ -81,7 +81,7 @@ impl Scene<'_> {
                 | Situation::Voting { .. }
                 | Situation::Promoting { .. }
                 | Situation::Won { .. }
-                | Situation::NoMajority { .. }
+                | Situation::NoMajority(_)
         );
         if is_counting && let Some(meters) = self.meters(cue) {
             return Some(meters);

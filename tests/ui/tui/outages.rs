@@ -123,15 +123,11 @@ fn a_successor_that_refuses_writes_does_not_end_the_outage() {
 
 #[test]
 fn says_why_no_replica_takes_over() {
-    let stuck = "n1 is down, and n4 does not start a failover";
+    let stuck = "n1 is down, and the replica n4 has";
     let mut model = wide_player(&fixture("no-failover"));
     assert_shows(&mut model, 20_000, &[stuck, "cluster-replica-no-failover", "outage 17 s…"]);
     let mut model = wide_player(&fixture("priority-0"));
-    assert_shows(
-        &mut model,
-        20_000,
-        &["n1 is down, and no replica can", "priority", "outage 19 s…"],
-    );
+    assert_shows(&mut model, 20_000, &["n1 is down, and the replica", "priority", "outage 19 s…"]);
 }
 
 #[test]
@@ -166,7 +162,7 @@ fn a_pause_of_writes_is_an_outage_that_ends_by_itself() {
     assert_shows(
         &mut model,
         4_000,
-        &["Writes succeeded again after 2.00 s, in which n2 paused writes, after"],
+        &["Writes succeeded again after 2.00 s, in which n2 paused writes."],
     );
     assert_shows(&mut model, 2_500, &["n2 is holding writes back", "outage 1.50 s"]);
 }

@@ -198,14 +198,18 @@ fn explains_each_kind_of_kill() {
         .type_in("K")
         .wait(1.0)
         .sees("If n1 died now, nothing would replace it");
-    user.press(KeyCode::Up).type_in("K").wait(1.0).sees("n1 is down, and n4").sees("K start");
+    user.press(KeyCode::Up)
+        .type_in("K")
+        .wait(1.0)
+        .sees("n1 is down, and the replica n4")
+        .sees("K start");
     // The arrows move as the boxes lie, and `k` only moves up.
     user.press(KeyCode::Right)
         .press(KeyCode::Down)
         .type_in("kk")
         .wait(1.0)
         .sees_no("it needs the votes");
-    user.type_in("K").wait(1.0).sees("it needs the votes of 2");
+    user.type_in("K").wait(1.0).sees("a failover needs 2 of the 3");
     user.type_in("K").type_in("1K").until("! unprotected");
 }
 
@@ -347,7 +351,7 @@ fn explains_a_partition() {
 fn says_why_a_replica_does_not_take_over() {
     let mut user = Visitor::new(Lang::En, (80, 24));
     user.enter("kill n4").enter("kill n1").enter("start n4").wait(0.2);
-    user.until("n1 is down, and n4").sees("may not take over");
+    user.until("n1 is down, and the replica n4").sees("not synchronised");
     user.sees("Type “advise” to see what to do");
     user.enter("start n1").until("healthy");
 }

@@ -406,7 +406,7 @@ fn sentinels_show_their_opinions_and_two_meters() {
     for text in ["n1 ODOWN", "voted for itself", "1 (1 needed) ✓", "votes for s3 in epoch"] {
         assert_shows(&model, text);
     }
-    assert_shows(&model, "no failover can begin");
+    assert_shows(&model, "a failover needs 2 of the 3 sentinels");
 }
 
 #[test]
@@ -415,11 +415,8 @@ fn says_why_no_replica_takes_over() {
     go(&mut model, 1_000);
     line(&mut model, "kill n1 n2");
     go(&mut model, 12_000);
-    assert_shows(
-        &model,
-        "n1 and n2 are down, and no replica can take over: it needs the votes of 2",
-    );
-    assert_shows(&model, "masters, and can get 1");
+    assert_shows(&model, "n1 and n2 are down, and a failover needs 2 of the 3 masters");
+    assert_shows(&model, "but only 1 can");
 }
 
 #[test]
@@ -431,7 +428,7 @@ fn names_what_is_wrong_although_writes_succeed() {
         ("cluster", "pause n4", "n4 is frozen, but"),
         ("sentinel", "n2> REPLICAOF NO ONE", "n2 has become a master"),
         ("sentinel", "kill s1", "a replica would take over in about"),
-        ("sentinel", "kill s1 s2 s3", "because no sentinel of mymaster"),
+        ("sentinel", "kill s1 s2 s3", "because no sentinel is running"),
     ] {
         let mut model = built_in(&format!("@/{sandbox}/sandbox.toml"));
         go(&mut model, 1_000);

@@ -56,7 +56,8 @@ impl Scene<'_> {
     fn rest_of_pause(&self, master: HostId) -> Option<Dur> {
         let end_ms = self.world.server(master)?.paused_until_ms()?;
         let now_ms = self.world.hosts[master].clock.read(self.now()).ms();
-        end_ms.checked_sub(now_ms).map(Dur::ms)
+        // A pause without an end has the largest number.
+        end_ms.checked_sub(now_ms)?.checked_mul(1000).map(Dur)
     }
 
     fn defeated_replica(&self, master: usize) -> Option<usize> {

@@ -247,8 +247,3 @@ fn describe_refusal(subject: &str, refusal: Refusal, lang: Lang) -> String {
         }
     }
 }
-
-/// Returns an obstacle without the further sentences that a report has room for.
-pub(super) fn first_clause(obstacle: &str) -> &str {
-    obstacle.split_once(". ").or(obstacle.split_once('。')).map_or(obstacle, |(first, _)| first)
-}

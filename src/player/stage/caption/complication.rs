@@ -73,7 +73,7 @@ impl Scene<'_> {
             return None;
         }
         match self.situation() {
-            Situation::NoMajority { .. } => Some(Complication::StoppedByMinority(masters)),
+            Situation::NoMajority(_) => Some(Complication::StoppedByMinority(masters)),
             Situation::ShardLost(_) | Situation::Unserved => {
                 Some(Complication::StoppedByCoverage(masters))
             }

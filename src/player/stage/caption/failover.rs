@@ -95,32 +95,6 @@ impl Scene<'_> {
         )
     }
 
-    pub(super) fn explain_missing_majority(
-        &self,
-        victim: usize,
-        left: usize,
-        needed: usize,
-    ) -> String {
-        let state = self.describe_causes(None).unwrap_or_else(|| self.state_of(victim));
-        if self.is_cluster() {
-            tr!(
-                self.lang,
-                "{state}, and no replica can take over: it needs the votes of {needed} masters, \
-                 and can get {left}.",
-                "{state}，而且没有从节点能接管：当选需要 {needed} 个主节点的票，现在最多能得到 \
-                 {left} 票。"
-            )
-        } else {
-            tr!(
-                self.lang,
-                "{state}, and no failover can begin: its leader needs the votes of {needed} \
-                 sentinels, and can get {left}.",
-                "{state}，故障转移却无法开始：领头哨兵需要 {needed} 票，现在最多能得到 {left} \
-                 票。"
-            )
-        }
-    }
-
     pub(super) fn explain_failure(&self, master: usize) -> String {
         let state = self.state_of(master);
         if self.is_back(master) {

@@ -110,7 +110,7 @@ impl Scene<'_> {
     fn state(&self) -> Option<String> {
         let sentence = self.explanation()?;
         let is_complete =
-            matches!(self.situation(), Situation::Unserved | Situation::NoMajority { .. });
+            matches!(self.situation(), Situation::Unserved | Situation::NoMajority(_));
         match self.describe_causes(self.situation().victim()) {
             Some(causes) if !is_complete && self.unannounced_master().is_none() => {
                 let clause = sentence.trim_end_matches(['.', '。']);
@@ -157,7 +157,7 @@ impl Scene<'_> {
 
     /// Whether a master is lost, and something stands in the way of a failover.
     pub fn is_stuck(&self) -> bool {
-        matches!(self.situation(), Situation::ShardLost(_) | Situation::NoMajority { .. })
+        matches!(self.situation(), Situation::ShardLost(_) | Situation::NoMajority(_))
     }
 
     /// Whether something is wrong that the user may want advice on.
@@ -191,9 +191,10 @@ impl Scene<'_> {
             Situation::Unserved => self.sentence(&self.describe_causes(None)?),
             Situation::Restored => self.explain_restoration()?,
             Situation::TwoMasters => self.explain_two_masters(),
-            Situation::ShardLost(node) => self.explain_lost_master(node),
-            Situation::NoMajority { victim, left, needed } => {
-                self.explain_missing_majority(victim, left, needed)
+            Situation::ShardLost(node) => self.explain_lost_master(node, &self.state_of(node)),
+            Situation::NoMajority(node) => {
+                let state = self.describe_causes(None).unwrap_or_else(|| self.state_of(node));
+                self.explain_lost_master(node, &state)
             }
         })
     }

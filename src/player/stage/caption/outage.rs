@@ -1,7 +1,7 @@
 //! The captions that quote the account of the service.
 
-use super::clauses::first_clause;
 use crate::base::{Id, localized, tr};
+use crate::explain::obstacle::{LostMaster, Obstacle};
 use crate::explain::outage::story;
 use crate::player::stage::Scene;
 use crate::player::text::about;
@@ -26,32 +26,21 @@ impl Scene<'_> {
         self.is_down() && self.service.causes.iter().all(|it| it.reason == Reason::BrokenMigration)
     }
 
-    /// Returns why no replica replaces this master, as a clause.
-    pub(in crate::player::stage) fn obstacle(&self, master: usize) -> Option<String> {
-        let all = self.accounts.lost_masters(self.timeline, self.lang);
-        let name = self.name(master);
-        let lost = all.into_iter().find(|lost| lost.masters.iter().any(|other| other == name))?;
-        lost.causes.first().map(|obstacle| first_clause(obstacle).into())
+    /// Returns the first reason why no replica replaces this master.
+    pub(in crate::player::stage) fn obstacle(&self, master: usize) -> Option<Obstacle> {
+        self.lost_master(master)?.obstacles().into_iter().next()
     }
 
-    pub(super) fn explain_lost_master(&self, master: usize) -> String {
-        let state = self.state_of(master);
-        if self.shard_of(master).is_some_and(|shard| shard.nodes.len() == 1) {
-            return tr!(
-                self.lang,
-                "{state}, and it has no replica.",
-                "{state}，而且它没有从节点。"
-            );
-        }
-        match self.obstacle(master) {
-            Some(obstacle) => {
-                tr!(self.lang, "{state}, and {obstacle}.", "{state}，而且 {obstacle}。")
-            }
-            None => tr!(
-                self.lang,
-                "{state}, and nothing can replace it.",
-                "{state}，没有节点能自动接替它。"
-            ),
+    fn lost_master(&self, master: usize) -> Option<LostMaster> {
+        self.accounts.lost_master(self.timeline, self.name(master))
+    }
+
+    /// `state` says what is wrong with the master.
+    pub(super) fn explain_lost_master(&self, master: usize, state: &str) -> String {
+        let _language = self.lang.enter();
+        match self.lost_master(master).and_then(|lost| lost.reasons().into_iter().next()) {
+            Some(obstacle) => tr!("{state}, and {obstacle}.", "{state}，而且 {obstacle}。"),
+            None => tr!("{state}.", "{state}。"),
         }
     }
 

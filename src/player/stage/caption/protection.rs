@@ -1,6 +1,5 @@
 //! What the death of a master would do: a sentence, and a mark on each master.
 
-use super::clauses::first_clause;
 use crate::base::{Bilingual, Dur, Id, tr};
 use crate::player::panels::Ink;
 use crate::player::protection::Prospect;
@@ -89,7 +88,7 @@ impl Scene<'_> {
         let master = self.name(prospect.master.index());
         match Deadlock::of(prospect) {
             Deadlock::Obstacle(obstacle) => {
-                let obstacle = first_clause(obstacle.get(self.lang));
+                let obstacle = obstacle.get(self.lang);
                 tr!(
                     self.lang,
                     "If {master} died now, nothing would replace it, because {obstacle}.",
