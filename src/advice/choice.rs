@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::clauses::is_alike;
-use super::diagnosis::{Diagnosis, ProblemKind, Standing};
+use super::diagnosis::{Diagnosis, ProblemKind};
 use super::operator::{Intent, approaches, propose};
 use super::rank::rank;
 use super::rehearsal::{MANY_NODES, RehearsalOutcome, recovery_limit, rehearse};
 use super::remedy::{Remedy, RemedyStep};
+use super::standing::Standing;
 use super::{Advice, Case, HarmfulRemedy, Recommendation, RepairPlan, Until};
 use crate::base::Dur;
 use crate::rerun::{Workers, map_with};

@@ -6,19 +6,8 @@ use super::copies::Copies;
 use super::directory::Directory;
 use super::remedy::{Condition, Remedy, RemedyStep};
 use crate::base::tr;
+use crate::report::sentence;
 use crate::trace::HostId;
-
-/// Turns a clause into a sentence.
-pub(crate) fn sentence(clause: &str) -> String {
-    let mut letters = clause.chars();
-    // The name of a node keeps its spelling.
-    let is_word =
-        clause.split([' ', ',']).next().is_some_and(|word| word.chars().all(char::is_alphabetic));
-    let first =
-        letters.next().map(|letter| if is_word { letter.to_ascii_uppercase() } else { letter });
-    let text: String = first.into_iter().chain(letters).collect();
-    tr!("{text}.", "{text}。")
-}
 
 /// Returns what a remedy does, as one clause for its copies and for each group of similar steps.
 pub(crate) fn clauses(remedy: &Remedy, directory: &Directory) -> Vec<String> {

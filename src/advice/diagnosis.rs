@@ -3,42 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use super::standing::{Standing, Writes};
 use super::{cluster, replication};
 use crate::base::tr;
 use crate::explain::gate::Gate;
-use crate::report::counted;
+use crate::explain::{lost_masters, obstacle::LostMaster};
 use crate::service::{Reason, Service};
-use crate::slot::{SLOTS, SlotSet};
+use crate::slot::SlotSet;
 use crate::trace::HostId;
 use crate::world::World;
-
-/// How well a deployment is, from worst to best.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Standing {
-    /// Two masters accept writes for the same keys.
-    Split,
-    /// Clients cannot write to some keys.
-    Outage,
-    /// Clients can write, but something is wrong.
-    Degraded,
-    Healthy,
-}
-
-impl Standing {
-    pub fn is_writable(self) -> bool {
-        self >= Standing::Degraded
-    }
-
-    /// Returns the name in JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Standing::Split => "split",
-            Standing::Outage => "outage",
-            Standing::Degraded => "degraded",
-            Standing::Healthy => "healthy",
-        }
-    }
-}
 
 /// The kinds of problems, most severe first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -165,10 +138,19 @@ impl Diagnosis {
         Scope::default().diagnose(w)
     }
 
+    fn writes(&self) -> Writes {
+        Writes {
+            refused: Some(self.service.unserved.len()),
+            unknown: 0,
+            has_two_masters: self.service.has_two_masters(),
+        }
+    }
+
     pub fn standing(&self) -> Standing {
-        let worst = self.problems.iter().map(|problem| problem.kind.standing()).min();
-        let best = if self.service.is_up() { Standing::Healthy } else { Standing::Outage };
-        worst.unwrap_or(best).min(best)
+        match self.writes().standing() {
+            Some(standing) if !standing.is_writable() || !self.problems.is_empty() => standing,
+            _ => Standing::Healthy,
+        }
     }
 
     /// Returns the nodes that have a problem of this kind.
@@ -205,28 +187,21 @@ impl Diagnosis {
         })
     }
 
+    /// Returns the step that the failover cannot pass, or else the one that it has reached.
+    pub fn gate(&self, w: &World) -> Option<Gate> {
+        let blocked = lost_masters(w, &self.service).iter().filter_map(LostMaster::gate).min();
+        blocked.or_else(|| Some(self.stall(w)?.gate))
+    }
+
     /// Says in one sentence whether clients can write.
     pub fn verdict(&self) -> String {
-        match self.standing() {
-            Standing::Split => {
-                tr!(
-                    "Two masters accept writes for the same keys.",
-                    "两个主节点都在接受同一批键的写入。"
-                )
-            }
-            Standing::Outage if self.service.unserved.len() == SLOTS => {
-                tr!("Clients cannot write.", "客户端无法写入。")
-            }
-            Standing::Outage => {
-                let slots = counted(self.service.unserved.len(), "slot", "个槽");
-                tr!("Clients cannot write to {slots}.", "客户端无法写入 {slots}。")
-            }
-            Standing::Degraded => tr!("Clients can write.", "客户端可以写入。"),
-            Standing::Healthy => tr!(
-                "Clients can write, the replicas follow, and all agree.",
-                "客户端可以写入，从节点正常复制，各方看法一致。"
-            ),
+        if self.standing() != Standing::Healthy {
+            return self.writes().sentence();
         }
+        tr!(
+            "Clients can write, the replicas follow, and all agree.",
+            "客户端可以写入，从节点正常复制，各方看法一致。"
+        )
     }
 }
 
@@ -242,34 +217,6 @@ impl ProblemKind {
             Reason::Refuses(refusal) => {
                 ProblemKind::Refusing(write_error(w, master).or(refusal.code()).unwrap_or("ERR"))
             }
-        }
-    }
-
-    fn standing(self) -> Standing {
-        match self {
-            ProblemKind::TwoMasters => Standing::Split,
-            ProblemKind::LostMaster
-            | ProblemKind::Unassigned
-            | ProblemKind::NoMaster
-            | ProblemKind::Refusing(_)
-            | ProblemKind::Paused
-            | ProblemKind::BrokenMigration
-            | ProblemKind::OutOfReach => Standing::Outage,
-            ProblemKind::Stopped
-            | ProblemKind::Frozen
-            | ProblemKind::CutOff
-            | ProblemKind::DiskFull
-            | ProblemKind::Moved
-            | ProblemKind::Ghosts
-            | ProblemKind::Stray
-            | ProblemKind::Denying(_)
-            | ProblemKind::OutOfSync
-            | ProblemKind::Idle
-            | ProblemKind::Strangers
-            | ProblemKind::Outdated
-            | ProblemKind::OpenSlots
-            | ProblemKind::Tilt
-            | ProblemKind::Unwatched(_) => Standing::Degraded,
         }
     }
 

@@ -8,6 +8,7 @@ use super::directory::Directory;
 use super::script::ScriptBranch;
 use super::{Advice, Recommendation, RepairPlan, clauses, script};
 use crate::base::Dur;
+use crate::explain::gate::Gate;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -65,7 +66,7 @@ impl Diagnosis {
         DiagnosisJson {
             standing: self.standing().name(),
             problems: self.findings(directory),
-            gate: stall.as_ref().map(|stall| stall.gate.name()),
+            gate: self.gate(w).map(Gate::name),
             evidence: stall.map(|stall| CitationJson {
                 from: directory.entry(stall.witness).name.clone(),
                 line: stall.line,

@@ -36,6 +36,7 @@ mod replication;
 mod report;
 pub(crate) mod saved;
 pub(crate) mod script;
+pub(crate) mod standing;
 
 use std::collections::BTreeMap;
 

@@ -5,7 +5,8 @@ use super::directory::Directory;
 use crate::base::tr;
 use crate::slot::{SLOTS, SlotSet};
 
-/// Like `tr!`, with one English sentence for a count of one, and another for all other counts.
+/// Like `tr!`, with one English sentence for a count of one, and another for all other counts. The
+/// Chinese sentence must suit both.
 macro_rules! tr_plural {
     ($count:expr, $one:literal, $other:literal, $zh:literal) => {
         if $count == 1 { tr!($one, $zh) } else { tr!($other, $zh) }
@@ -33,7 +34,7 @@ impl Problem {
                     count,
                     "there is no master: {nodes} is a replica",
                     "there is no master: {nodes} are replicas",
-                    "没有主节点：{nodes} 都是从节点"
+                    "没有主节点：{nodes} 是从节点"
                 )
             }
             ProblemKind::Refusing(error) => {
@@ -88,7 +89,7 @@ impl Problem {
                 count,
                 "{nodes} is a second master, which no sentinel names",
                 "{nodes} are masters too, but no sentinel names them",
-                "{nodes} 也是主节点，但没有哨兵指向它"
+                "{nodes} 也是主节点，但不被哨兵认可"
             ),
             ProblemKind::Denying(what) => {
                 let what = first_word(what);

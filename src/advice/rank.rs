@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
-use super::diagnosis::Standing;
 use super::rehearsal::RehearsalOutcome;
+use super::standing::Standing;
 use crate::base::Dur;
 
 /// Times to recover that differ by less than this count as equal, so the milder remedy wins.

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Case;
-use super::diagnosis::{Diagnosis, Problem, ProblemKind, Scope, Standing};
+use super::diagnosis::{Diagnosis, Problem, ProblemKind, Scope};
 use super::loss::{self, Discard};
 use super::machines::is_responsive;
 use super::remedy::{Condition, Remedy, RemedyStep};
+use super::standing::Standing;
 use crate::base::{Dur, SimTime};
 use crate::explain::gate::Gate;
 use crate::rerun::Branch;
@@ -325,7 +326,7 @@ impl Rehearsal {
         RehearsalOutcome {
             demoted: BTreeSet::from_iter(demoted),
             standing: diagnosis.standing(),
-            gate: diagnosis.stall(self.world()).map(|stall| stall.gate),
+            gate: diagnosis.gate(self.world()),
             is_finished,
             writable_after: self.writable_since.map(after),
             healthy_after: self.healthy_since.map(after),

@@ -1,18 +1,20 @@
 //! The words for a diagnosis and for advice.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
-use super::clauses::{self, sentence};
-use super::copies::Copies;
-use super::diagnosis::{Diagnosis, Problem, ProblemKind, Standing};
+use super::clauses;
+use super::copies::{Copies, Holding};
+use super::diagnosis::{Diagnosis, Problem, ProblemKind};
 use super::directory::{Contact, Directory};
 use super::rehearsal::RehearsalOutcome;
 use super::remedy::RemedyStep;
 use super::script::listing;
+use super::standing::Standing;
 use super::{Advice, HarmfulRemedy, Recommendation, RepairPlan, Until};
 use crate::base::{Dur, Lang, tr};
 use crate::explain::gate::Gate;
-use crate::report::{Report, Tone, counted};
+use crate::report::{Report, Tone, counted, sentence};
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -416,8 +418,14 @@ impl HarmfulRemedy {
             return tr!("that loses {writes}", "那样会丢失 {writes}");
         }
         let victims = directory.names(&self.victims);
-        let holdings = self.victims.iter().map(|&v| directory.entry(v).holding.as_ref());
-        match holdings.filter_map(|holding| holding?.keys).reduce(u64::saturating_add) {
+        let holdings = self.victims.iter().filter_map(|&v| directory.entry(v).holding.as_ref());
+        // The servers of a shard have copies of the same keys.
+        let mut by_shard = BTreeMap::new();
+        for Holding { shard, keys, .. } in holdings {
+            let most: &mut Option<u64> = by_shard.entry(shard).or_default();
+            *most = (*most).max(*keys);
+        }
+        match by_shard.into_values().flatten().reduce(u64::saturating_add) {
             Some(keys) => {
                 let keys = counted(keys, "key", "个键");
                 tr!("that destroys up to {keys} on {victims}", "那样会毁掉 {victims} 上多达 {keys}")

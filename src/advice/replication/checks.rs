@@ -51,7 +51,8 @@ fn check_service(w: &World, diagnosis: &mut Diagnosis) {
         let cause = service.causes.iter().find(|cause| is_member(&cause.master)).copied();
         diagnosis.add(ProblemKind::TwoMasters, rivals);
         let Some(cause) = cause else { continue };
-        let head = set.expected_master(w);
+        // Without sentinels, clients expect the server that was last a master.
+        let head = if set.group.is_empty() { cause.master } else { set.expected_master(w) };
         match ProblemKind::of_master(w, cause.master, cause.reason) {
             _ if !is_responsive(w, head) => diagnosis.add(ProblemKind::LostMaster, [head]),
             _ if set.masters(w).next().is_none() => {

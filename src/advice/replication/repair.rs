@@ -7,9 +7,9 @@ use std::cmp::Reverse;
 
 use super::checks::{Permission, SENTINEL_PERMISSIONS, denies, is_in_sync};
 use super::set::{ReplicationSet, active_nodes, master_of};
-use crate::advice::diagnosis::Standing;
 use crate::advice::operator::{Approach, DeadEnd, Intent, Operator, Side};
 use crate::advice::remedy::{Condition, RemedyStep, StepArgument, password};
+use crate::advice::standing::Standing;
 use crate::explain::copies::{has_all_of, replication_holders};
 use crate::redis::users::DEFAULT;
 use crate::trace::HostId;
@@ -19,6 +19,7 @@ pub(in crate::advice) const APPROACHES: &[Approach] = &[
     Approach { intent: Intent::Wait, run: wait_for_failovers },
     Approach { intent: Intent::Restore, run: restore_the_masters },
     Approach { intent: Intent::Replace, run: fail_over_and_restore },
+    Approach { intent: Intent::Replace, run: restore_the_sentinels },
     Approach { intent: Intent::Replace, run: |operator| promote_by_hand(operator, best_candidate) },
     Approach { intent: Intent::Replace, run: |operator| promote_by_hand(operator, second_master) },
     Approach { intent: Intent::Fallback, run: fail_over_without_repairs },
@@ -55,6 +56,18 @@ fn wait_for_failovers(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
         wait_for_the_switch(operator, &set)?;
     }
     restore(operator)
+}
+
+/// Brings back only the sentinels at first, so that they can fail over by themselves.
+fn restore_the_sentinels(operator: &mut Operator<'_>) -> Result<(), DeadEnd> {
+    let sets = sets_without_master(operator);
+    let mut absent = Vec::from_iter(sets.into_iter().flat_map(|set| set.sentinels));
+    absent.retain(|&sentinel| !operator.world().hosts[sentinel].is_active());
+    if absent.is_empty() {
+        return Err(DeadEnd);
+    }
+    operator.bring_back(&absent)?;
+    wait_for_failovers(operator)
 }
 
 /// Until the sentinels name the new master, they would send clients to the old one if it came back.

@@ -3,12 +3,12 @@
 use std::ops::Range;
 
 use super::commands::CommandWriter;
-use crate::advice::clauses::{clause, describe_wait, instruction, is_alike, sentence, settle};
+use crate::advice::clauses::{clause, describe_wait, instruction, is_alike, settle};
 use crate::advice::copies::Copies;
 use crate::advice::directory::Directory;
 use crate::advice::remedy::{Condition, Remedy, RemedyStep};
 use crate::base::tr;
-use crate::report::Report;
+use crate::report::{Report, sentence};
 
 /// The commands that belong to the step before them.
 const SEQUELS: [&str; 3] = ["CONFIG REWRITE", "CONFIG SET masteruser", "CLUSTER BUMPEPOCH"];

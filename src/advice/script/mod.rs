@@ -8,13 +8,14 @@ mod conditions;
 pub(crate) mod listing;
 mod translation;
 
-use super::clauses::{describe_wait, instruction, sentence, settle};
+use super::clauses::{describe_wait, instruction, settle};
 use super::copies::Copies;
 use super::directory::{Directory, StateSign};
 use super::rehearsal::{Role, Roles};
 use super::remedy::{Condition, Remedy, RemedyStep, StepArgument};
 use crate::base::tr;
 use crate::files::shell_quote;
+use crate::report::sentence;
 use crate::trace::HostId;
 use commands::{CommandWriter, SavedSetting};
 use listing::{Content, numbered_steps};

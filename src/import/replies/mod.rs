@@ -6,10 +6,10 @@ mod sentinel;
 
 use std::collections::BTreeSet;
 
-use crate::advice::clauses::sentence;
 use crate::base::{Dur, Error, Lang, tr};
 use crate::params::{any_directive, sentinel::RUN_ID_LEN};
 use crate::redis::rules::Version;
+use crate::report::sentence;
 use crate::scenario::draft::{Draft, DraftNode, NODE_TIMEOUT, Remarks, Settings};
 use crate::what_if::Layout;
 use crate::what_if::evidence::{Address, Evidence, Fields, Reading, Witness};
