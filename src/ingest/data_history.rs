@@ -12,6 +12,9 @@ pub(super) const SOON: Dur = Dur::secs(300);
 /// A limit that keeps the memory constant.
 const MAX_RECORDS: usize = 10_000;
 
+const AHEAD_OF_MASTER: &str = "Partial resynchronization not accepted: Requested offset for second \
+                               ID was %, but I can reply up to %";
+
 /// What a log shows of the data that a process has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum HeldData {
@@ -61,6 +64,12 @@ pub(super) struct SentCopy {
     pub line: Quote,
 }
 
+/// A replica that had got further than its new master, which therefore refused to continue.
+pub(super) struct Discard {
+    pub bytes: u64,
+    pub line: Quote,
+}
+
 /// A process that began to serve without having loaded a key.
 pub(super) struct EmptyStart {
     pub is_restart: bool,
@@ -84,6 +93,7 @@ pub(super) struct DataHistory {
     receiving: Option<ReceivedCopy>,
     pub copies: Vec<ReceivedCopy>,
     pub empty_starts: Vec<EmptyStart>,
+    pub discards: Vec<Discard>,
     /// When it began to serve, if the log does not show what it had loaded.
     unexplained_start: Option<u64>,
     /// The line with which it refused a replica's history soon after that.
@@ -147,6 +157,10 @@ impl DataHistory {
         let quote = || Quote::new(host, line.clock, line.text);
         match fact {
             Some(Fact::FullResync { offset, .. }) => {
+                // No line shows CLUSTER REPLICATE, but the master's address changes.
+                if self.copies.last().is_some_and(|last| last.source.address != upstream.address) {
+                    self.redirection.get_or_insert(Redirection::Command);
+                }
                 self.receiving = Some(ReceivedCopy {
                     source: upstream.clone(),
                     redirection: self.redirection,
@@ -199,6 +213,11 @@ impl DataHistory {
                 self.held = HeldData::Nothing;
             } else {
                 self.record_some_data();
+            }
+        } else if let Some(found) = find(AHEAD_OF_MASTER) {
+            let bytes = found.numbers[0].abs_diff(found.numbers[1]);
+            if self.discards.len() < MAX_RECORDS {
+                self.discards.push(Discard { bytes, line: quote() });
             }
         } else if find("Partial resynchronization not accepted: Replication ID").is_some() {
             if self.unexplained_start.is_some_and(|at| elapsed(at, line.clock) < SOON) {

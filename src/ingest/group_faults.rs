@@ -1,7 +1,6 @@
 //! The words for what `groups` finds.
 
 use super::verdict::{Harm, LogProblem, Quote};
-use super::views::ViewedPeer;
 use crate::base::{listed, tr};
 use crate::explain::gate::Gate;
 
@@ -15,7 +14,7 @@ pub(super) enum GroupFault<'a> {
     TwoMasters { group: &'a str, addresses: Vec<&'a str> },
     UnreachableReplica { address: &'a str },
     FollowsOldMaster { replica: &'a str, other: &'a str, master: &'a str },
-    CannotLead { sentinel: &'a str, needed: usize, reached: usize },
+    UnreachableSentinels(Vec<String>),
 }
 
 impl GroupFault<'_> {
@@ -50,18 +49,30 @@ impl GroupFault<'_> {
                 listed(addresses)
             ),
             Self::UnreachableReplica { address } => {
-                tr!("The replica {address} is unreachable.", "从节点 {address} 连不上。")
+                tr!(
+                    "The sentinels consider the replica {address} down.",
+                    "哨兵认为从节点 {address} 已下线。"
+                )
             }
             Self::FollowsOldMaster { replica, other, master } => tr!(
                 "{replica} follows {other}, not {master}.",
                 "{replica} 跟随的是 {other}，而不是 {master}。"
             ),
-            Self::CannotLead { sentinel, needed, reached } => tr!(
-                "{sentinel} cannot lead a failover: that takes {needed} sentinels, and it reaches \
-                 {reached}, counting itself.",
-                "{sentinel} 无法主持故障转移：这需要 {needed} 个哨兵，\
-                 而它连同自己只能联系到 {reached} 个。"
-            ),
+            Self::UnreachableSentinels(addresses) => {
+                let who = listed(addresses);
+                match addresses.len() {
+                    1 => tr!(
+                        "The sentinel at {who} is considered down.",
+                        "位于 {who} 的哨兵被判定为下线。"
+                    ),
+                    _ => {
+                        tr!(
+                            "The sentinels at {who} are considered down.",
+                            "位于 {who} 的哨兵被判定为下线。"
+                        )
+                    }
+                }
+            }
         }
     }
 }
@@ -80,30 +91,15 @@ pub(super) fn may_be_master(name: &str, master: &str, line: &Quote) -> LogProble
 
 /// Returns the problem of a replaced master that the sentinels do not reach.
 pub(super) fn unreachable_master(name: &str, line: &Quote) -> LogProblem {
-    let text = tr!("The old master {name} is still unreachable.", "原主节点 {name} 仍然连不上。");
+    let text =
+        tr!("The old master {name} is still considered down.", "原主节点 {name} 仍被判定为下线。");
     LogProblem::new(Harm::OldMaster, text, line).because(tr!(
         "If it is only cut off, it still accepts writes.",
         "如果它只是被隔离了，那么它仍在接受写入。"
     ))
 }
 
-/// Says what to check if a peer may never have answered.
-pub(super) fn never_up_hint(peer: &ViewedPeer) -> Option<String> {
-    Some(tr!(
-        "{} has been down since {} after its discovery. Check its announced address and its \
-         password.",
-        "{} 被发现 {} 后就一直处于下线状态。请检查它通告的地址和它的密码。",
-        peer.address,
-        peer.down_from_the_start()?.rounded()
-    ))
-}
-
 /// Says `who` considers the server at `address` the master.
 pub(super) fn named_by(address: &str, who: &str) -> String {
     tr!("{address} is named by {who}.", "{who} 给出的是 {address}。")
-}
-
-/// Ends each clause with a full stop.
-pub(super) fn sentences(clauses: &[String]) -> Vec<String> {
-    clauses.iter().map(|clause| tr!("{clause}.", "{clause}。")).collect()
 }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use super::Sighting;
 use super::verdict::Quote;
-use super::views::{LoggedView, address, down_addresses};
+use super::views::{LoggedView, address};
+use crate::explain::obstacle::Votes;
 use crate::explain::watch::votes_needed;
 use crate::trace::HostId;
 use crate::trace::sentinel::{Detail, SentinelEvent, Subject, Watched};
@@ -18,16 +19,6 @@ pub(super) struct GroupViews {
     pub former_masters: BTreeSet<String>,
     /// The address of every sentinel that was ever seen, by id.
     pub addresses: BTreeMap<Arc<str>, String>,
-}
-
-/// The state of sentinels that consider the master down, but have not agreed on that.
-pub(super) struct MissingQuorum {
-    pub sentinels: usize,
-    pub quorum: Option<usize>,
-    /// The sentinels that have found no other since a SENTINEL RESET.
-    pub reset: Vec<HostId>,
-    /// The addresses of the sentinels that they do not reach.
-    pub unreachable: Vec<String>,
 }
 
 impl GroupViews {
@@ -71,15 +62,12 @@ impl GroupViews {
         votes_needed(known, self.quorum.unwrap_or(0))
     }
 
-    pub fn missing_quorum(&self) -> MissingQuorum {
-        let mut down = self.running();
-        down.retain(|(_, view)| view.failure.down.is_some());
-        let reset = down.iter().filter(|(_, view)| view.reset_without_peers().is_some());
-        MissingQuorum {
-            sentinels: down.len(),
-            quorum: self.quorum,
-            reset: reset.map(|(host, _)| *host).collect(),
-            unreachable: down_addresses(down.iter().flat_map(|(_, view)| view.sentinels.values())),
-        }
+    /// Returns the votes that a sentinel can get, if its log shows all that it knows. A log that
+    /// begins later names only those that are down.
+    pub fn votes(&self, view: &LoggedView) -> Option<Votes> {
+        let all = view.sentinels.len() + 1;
+        let knows_all = all > 1 && view.sentinels.values().all(|peer| peer.was_discovered);
+        let (able, needed) = (view.reached_sentinels(), self.votes_needed(all));
+        knows_all.then_some(Votes { able, needed, all, is_second_hand: true })
     }
 }

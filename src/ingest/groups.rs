@@ -1,19 +1,16 @@
 //! The verdict for a master that sentinels monitor, together with its replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use super::group_faults::{
-    GroupFault, may_be_master, named_by, never_up_hint, sentences, unreachable_master,
-};
+use super::group_faults::{GroupFault, may_be_master, named_by, unreachable_master};
 use super::group_views::GroupViews;
 use super::link::MasterLink;
 use super::process::LoggedProcess;
 use super::servers::{LoggedServers, stopped};
-use super::stuck_hints::unreachable_sentinels;
-use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
+use super::verdict::{Harm, LogProblem, LogVerdict, Quote};
 use super::views::{LoggedView, ViewedPeer, down_addresses};
 use crate::explain::gate::Gate;
+use crate::explain::obstacle::{LostMaster, Obstacle};
 use crate::trace::HostId;
 
 pub(super) struct GroupJudge<'a> {
@@ -26,10 +23,8 @@ pub(super) struct GroupJudge<'a> {
     pub promoted: &'a BTreeMap<String, HostId>,
     /// The sentinels in TILT, each with the line that says so.
     pub tilts: &'a BTreeMap<HostId, Quote>,
-    /// Sentences about why sentinels do not act.
-    pub idleness: &'a [String],
-    /// The host names that a sentinel could not resolve.
-    pub unresolved: &'a BTreeSet<Arc<str>>,
+    /// What keeps sentinels from acting.
+    pub idleness: &'a [Obstacle],
 }
 
 pub(super) type HostAndView<'a> = (HostId, &'a LoggedView);
@@ -37,11 +32,8 @@ pub(super) type HostAndView<'a> = (HostId, &'a LoggedView);
 impl<'a> GroupJudge<'a> {
     pub fn verdict(&self) -> LogVerdict {
         let running = self.views.running();
-        let mut verdict = LogVerdict {
-            shows_agreement: running.len() > 1,
-            running: self.running_address(&running),
-            ..LogVerdict::default()
-        };
+        let mut verdict =
+            LogVerdict { running: self.running_address(&running), ..LogVerdict::default() };
         let mut named = supporters_by_master(&running);
         let mut unfit = Vec::new();
         named.retain(|address, _| {
@@ -71,7 +63,6 @@ impl<'a> GroupJudge<'a> {
         running: &[HostAndView<'a>],
         verdict: &mut LogVerdict,
     ) {
-        verdict.witness = self.witness(master, supporters);
         self.add_dissenters(master, supporters, running, verdict);
         self.add_tilts(supporters, verdict);
         self.add_other_masters(master, supporters, verdict);
@@ -81,16 +72,6 @@ impl<'a> GroupJudge<'a> {
         if let Some(server) = self.server_at(master) {
             verdict.problems.extend(server.disk_problem(self.servers.name(server.host)));
         }
-    }
-
-    /// Returns the latest line that shows `master` answering a sentinel or a replica.
-    fn witness(&self, master: &str, supporters: &[HostAndView<'a>]) -> Option<Quote> {
-        let lost = supporters.iter().map(|(_, view)| view.last_loss).min()?;
-        let follows =
-            |server: &&LoggedProcess| server.ties.upstream.address.as_deref() == Some(master);
-        let syncs = self.members().filter(follows).filter_map(|server| server.run.link.synced());
-        let answers = supporters.iter().filter_map(|(_, view)| view.up.as_ref());
-        latest(answers.chain(syncs.filter(|line| line.clock > lost)))
     }
 
     pub(super) fn server_at(&self, address: &str) -> Option<&'a LoggedProcess> {
@@ -144,8 +125,8 @@ impl<'a> GroupJudge<'a> {
         Some(problem)
     }
 
-    pub(super) fn idle_sentences(&self) -> Vec<String> {
-        sentences(self.idleness)
+    fn idle_sentences(&self) -> Vec<String> {
+        idle_sentences(self.idleness)
     }
 
     fn two_masters(&self, named: &BTreeMap<&str, Vec<HostAndView<'a>>>) -> Option<LogProblem> {
@@ -220,7 +201,7 @@ impl<'a> GroupJudge<'a> {
         others.retain(|server| Some(server.host) != own);
         let is_placed =
             |server: &LoggedProcess| self.servers.directory.address_of(server.host).is_some();
-        // A single master whose address is unknown is probably the one that the sentinels name.
+        // A single master whose address is unknown may be the one that the sentinels name.
         if own.is_none() && matches!(others[..], [only] if !is_placed(only)) {
             others.clear();
         }
@@ -248,7 +229,10 @@ impl<'a> GroupJudge<'a> {
                     verdict.problems.push(unreachable_master(&peer.address, line));
                 }
             } else if server.is_none_or(|server| server.run.is_replica) {
-                verdict.problems.extend(self.replica_down(peer));
+                let fault = GroupFault::UnreachableReplica { address: &peer.address };
+                verdict
+                    .problems
+                    .extend(peer.down.as_ref().map(|it| fault.problem(Harm::Replica, it)));
             }
         }
     }
@@ -262,15 +246,6 @@ impl<'a> GroupJudge<'a> {
             down.remove(peer.address.as_str());
         }
         down.into_values().collect()
-    }
-
-    pub(super) fn replica_down(&self, replica: &ViewedPeer) -> Option<LogProblem> {
-        let fault = GroupFault::UnreachableReplica { address: &replica.address };
-        let mut problem = fault.problem(Harm::Replica, replica.down.as_ref()?);
-        if !self.views.former_masters.contains(&replica.address) {
-            problem.details.extend(never_up_hint(replica));
-        }
-        Some(problem)
     }
 
     fn add_replica_problems(
@@ -297,34 +272,22 @@ impl<'a> GroupJudge<'a> {
                 let fault = GroupFault::FollowsOldMaster { replica: name, other, master };
                 verdict.problems.push(fault.problem(Harm::Replica, line));
             }
-            verdict.shows_replicas |= server.run.link.synced().is_some();
         }
     }
 
     /// Returns the problem of sentinels that are down, according to the best connected one.
     fn missing_sentinels(&self, supporters: &[HostAndView<'a>]) -> Option<LogProblem> {
-        let reached =
-            |view: &LoggedView| view.sentinels.values().filter(|p| p.down.is_none()).count() + 1;
-        let (host, view) = supporters.iter().max_by_key(|(_, view)| reached(view))?;
-        let first = view.sentinels.values().find(|peer| peer.down.is_some())?;
-        let unreachable = unreachable_sentinels(&down_addresses(view.sentinels.values()))?;
-        let line = first.down.as_ref()?;
-        let known = view.sentinels.len() + 1;
-        let needed = self.views.votes_needed(known);
-        let reached = reached(view);
-        // A log that begins later names only the sentinels that are down.
-        let knows_all = view.sentinels.values().all(|peer| peer.discovered_at.is_some());
-        let mut problem = if reached < needed && knows_all {
-            let lacks_quorum = self.views.quorum.is_some_and(|quorum| reached < quorum);
-            let gate = if lacks_quorum { Gate::Agreement } else { Gate::Votes };
-            let fault =
-                GroupFault::CannotLead { sentinel: self.servers.name(*host), needed, reached };
-            fault.problem(Harm::Risk, line).at(gate).because(unreachable)
-        } else {
-            LogProblem::new(Harm::Risk, unreachable, line)
+        let (_, view) = supporters.iter().max_by_key(|(_, view)| view.reached_sentinels())?;
+        let line = view.sentinels.values().find_map(|peer| peer.down.as_ref())?;
+        let addresses = down_addresses(view.sentinels.values());
+        let mut problem = GroupFault::UnreachableSentinels(addresses).problem(Harm::Risk, line);
+        let lost = LostMaster {
+            by_sentinels: true,
+            votes: self.views.votes(view),
+            ..LostMaster::default()
         };
-        problem.details.extend(never_up_hint(first));
-        Some(problem)
+        problem.gate = lost.gate();
+        Some(problem.with_reasons(&lost))
     }
 
     /// Returns the address of a sentinel that all running ones reach.
@@ -336,8 +299,12 @@ impl<'a> GroupJudge<'a> {
         let own = running.iter().filter_map(|(_, view)| view.id.as_ref());
         let others = running.iter().flat_map(|(_, view)| view.sentinels.keys());
         let mut reached = own.chain(others).filter(|id| is_reached(id));
-        reached.find_map(|id| self.views.addresses.get(id)).cloned()
+        reached.find_map(|id| self.views.addresses.get(id).cloned())
     }
+}
+
+pub(super) fn idle_sentences(idleness: &[Obstacle]) -> Vec<String> {
+    idleness.iter().map(|obstacle| LostMaster::default().sentence(obstacle)).collect()
 }
 
 /// Groups the sentinels that consider their master up by its address.

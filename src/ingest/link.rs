@@ -12,19 +12,9 @@ use crate::trace::read::{Line, captures};
 pub(super) enum MasterLink {
     #[default]
     Unknown,
-    /// With the line that ends the sync.
-    Up(Quote),
+    Up,
     /// With the latest error, or else the line that shows the loss.
     Down(Quote),
-}
-
-impl MasterLink {
-    pub fn synced(&self) -> Option<&Quote> {
-        match self {
-            MasterLink::Up(line) => Some(line),
-            _ => None,
-        }
-    }
 }
 
 /// A period in which the master answered each attempt to sync.

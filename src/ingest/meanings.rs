@@ -1,4 +1,4 @@
-//! What the lines that report trouble mean, and where to look next.
+//! What the lines that report trouble mean.
 
 use super::sync_failure::SyncCause;
 use crate::base::{Localized, localized};
@@ -9,8 +9,8 @@ const MEANINGS: &[(&str, Localized)] = &[
     (
         "Address updated for node ~now 127.",
         localized(
-            "A node now knows another by a loopback address, which works only on one host. Check `bind`, `cluster-announce-ip`, and the address in CLUSTER MEET.",
-            "某个节点现在用回环地址来联系另一个节点，这只在同一台主机上行得通。请检查 `bind`、`cluster-announce-ip`，以及 CLUSTER MEET 中的地址。",
+            "A node now knows another by a loopback address, which works only on one host.",
+            "某个节点现在用回环地址来联系另一个节点，这只在同一台主机上行得通。",
         ),
     ),
     (
@@ -23,29 +23,29 @@ const MEANINGS: &[(&str, Localized)] = &[
     (
         "+tilt",
         localized(
-            "A sentinel stalled for 2 s, or its clock jumped. It then does not act for 30 s. Check slow DNS, limits on its CPU, and the clock.",
-            "哨兵卡顿了 2 秒，或者时钟发生了跳变。此后 30 秒内它不会采取任何行动。请检查 DNS 是否缓慢、CPU 是否受限，以及时钟。",
+            "A sentinel stalled for 2 s, or its clock jumped. It then does not act for 30 s.",
+            "哨兵卡顿了 2 秒，或者时钟发生了跳变。此后 30 秒内它不会采取任何行动。",
         ),
     ),
     (
         "+sdown sentinel",
         localized(
-            "A sentinel got no valid reply from another. If that one runs, check its announced address, the firewall and the sentinels' password.",
-            "一个哨兵收不到另一个哨兵的有效回复。如果对方在运行，请检查它公布的地址、防火墙和哨兵的密码。",
+            "A sentinel got no valid reply from another.",
+            "一个哨兵收不到另一个哨兵的有效回复。",
         ),
     ),
     (
         "+sdown replica",
         localized(
-            "A sentinel got no valid reply from a replica, and does not promote it meanwhile. If it runs, check its announced address and `auth-pass`.",
-            "哨兵收不到某个从节点的有效回复，在此期间不会提升它。如果它在运行，请检查它公布的地址和 `auth-pass`。",
+            "A sentinel got no valid reply from a replica, and does not promote it meanwhile.",
+            "哨兵收不到某个从节点的有效回复，在此期间不会提升它。",
         ),
     ),
     (
         "+sdown master",
         localized(
-            "A sentinel got no valid reply from the master for `down-after-milliseconds`. If the master ran, look for slow commands, a slow fork or disk, or the network.",
-            "哨兵在 `down-after-milliseconds` 内没有收到主节点的有效回复。如果主节点一直在运行，请排查慢命令、缓慢的 fork 或磁盘，以及网络。",
+            "A sentinel got no valid reply from the master for `down-after-milliseconds`.",
+            "哨兵在 `down-after-milliseconds` 内没有收到主节点的有效回复。",
         ),
     ),
     (
@@ -58,8 +58,8 @@ const MEANINGS: &[(&str, Localized)] = &[
     (
         "+fix-slave-config",
         localized(
-            "A replica followed another address than the sentinel expects, and was told to change. If that repeats, check the `replicaof` with which it starts.",
-            "某个从节点跟随的地址与哨兵预期的不同，已被要求更改。如果反复出现，请检查它启动时的 `replicaof`。",
+            "A replica followed another address than the sentinel expects, and was told to change.",
+            "某个从节点跟随的地址与哨兵预期的不同，已被要求更改。",
         ),
     ),
     (
@@ -135,15 +135,15 @@ const MEANINGS: &[(&str, Localized)] = &[
     (
         "~fork: Cannot allocate memory",
         localized(
-            "The kernel refused a fork, so there is no dump and no full sync. Check `vm.overcommit_memory` and the limit on memory.",
-            "内核拒绝了 fork，所以无法转储，也无法全量同步。请检查 `vm.overcommit_memory` 和内存上限。",
+            "The kernel refused a fork, so there is no dump and no full sync.",
+            "内核拒绝了 fork，所以无法转储，也无法全量同步。",
         ),
     ),
     (
         "~terminated by signal 9",
         localized(
-            "A child process was killed, usually for lack of memory. The kernel's log shows that.",
-            "子进程被杀掉了，通常是因为内存不足。内核日志里会有记录。",
+            "A child process was killed. The kernel's log says whether memory ran out.",
+            "子进程被杀掉了。是不是因为内存不足，请看内核日志。",
         ),
     ),
     ("~No space left on device", localized("The disk is full.", "磁盘已满。")),
@@ -178,8 +178,8 @@ const MEANINGS: &[(&str, Localized)] = &[
     (
         "Unable to connect to Cluster Node",
         localized(
-            "A node could not even begin a connection to another's bus port. Check the route, and that `bind` does not begin with a loopback address.",
-            "某个节点无法向另一个节点的总线端口发起连接。请检查路由，并确认 `bind` 的第一个地址不是回环地址。",
+            "A node could not even begin a connection to another's bus port.",
+            "某个节点无法向另一个节点的总线端口发起连接。",
         ),
     ),
     (
@@ -199,8 +199,8 @@ const MEANINGS: &[(&str, Localized)] = &[
     (
         "Failover auth denied~is up",
         localized(
-            "A master refused its vote, because it had not marked the candidate's master FAIL. Check whether all masters reach each other.",
-            "某个主节点拒绝投票，因为它还没有把候选者的主节点标记为 FAIL。请检查各主节点之间是否互通。",
+            "A master refused its vote, because it had not marked the candidate's master FAIL.",
+            "某个主节点拒绝投票，因为它还没有把候选者的主节点标记为 FAIL。",
         ),
     ),
     (

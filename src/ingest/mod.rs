@@ -13,7 +13,7 @@
 //!
 //! The `verdict` comes from the state at the end. `process` and `views` follow each server and each
 //! sentinel, `ties` finds out who replicates whom, and `shards`, `groups` and `standalone` judge a
-//! cluster, sentinels and plain replication. `lost_master` and `stuck` say why a cluster or
+//! cluster, sentinels and plain replication. `lost_master` and `stuck` read why a cluster or
 //! sentinels have not replaced a master. `wipes`, `sync_loops`, `startup` and `handovers` find what
 //! needs no failover, in any kind of deployment, and `warnings` counts the lines that report
 //! trouble and has their `meanings`. `overall` combines the findings.
@@ -54,7 +54,6 @@ mod source;
 mod standalone;
 mod startup;
 mod stuck;
-mod stuck_hints;
 mod sync_failure;
 mod sync_loops;
 mod ties;

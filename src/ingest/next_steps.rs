@@ -28,10 +28,10 @@ impl LogVerdict {
     pub fn warning(&self) -> Option<String> {
         self.problems.iter().any(|problem| problem.is_master_down).then(|| {
             tr!(
-                "Check a master's files before you start it. Until it has been replaced, its \
-                 replicas copy whatever it loads.",
-                "启动主节点之前请先检查它的文件。主节点如果在被接替之前重启，就仍然是主节点，\
-                 它的从节点会复制它加载的数据。"
+                "Do not start a master whose files you have not looked at. Until it has been \
+                 replaced, its replicas copy whatever it loads.",
+                "没看过文件之前，不要启动主节点。它如果在被接替之前重启，就仍然是主节点，\
+                 从节点会复制它加载的数据。"
             )
         })
     }

@@ -3,13 +3,11 @@
 
 use super::activity::LogActivity;
 use super::incident::{Incident, unresolved};
-use super::link::MasterLink;
 use super::servers::LoggedServers;
 use super::startup::StartFailure;
 use super::verdict::{Harm, LogProblem, LogVerdict};
-use super::views::USUAL_DETECTION;
 use super::wipes::{self, Wipe};
-use super::{cluster, elapsed, handovers, standalone, sync_loops, watched, wipe_signs};
+use super::{cluster, handovers, standalone, sync_loops, watched, wipe_signs};
 use crate::base::{Dur, tr};
 use crate::trace::Trace;
 
@@ -31,7 +29,7 @@ pub(super) fn find(
     incidents.sort_by_key(Incident::first_time);
 
     let parts = cluster_verdict.into_iter().chain(group_verdicts);
-    let verdict = verdict(servers, parts, &wipes, node_timeout, end);
+    let verdict = verdict(servers, parts, &wipes, end);
     let is_undecided = ends_too_early(&verdict, end);
     for i in unresolved(&incidents) {
         incidents[i].advice = verdict.advice();
@@ -51,16 +49,13 @@ fn verdict(
     servers: LoggedServers<'_>,
     parts: impl Iterator<Item = LogVerdict>,
     wipes: &[Wipe<'_>],
-    node_timeout: Dur,
     end: u64,
 ) -> LogVerdict {
     let mut verdict = parts.reduce(LogVerdict::and).unwrap_or_else(|| standalone::verdict(servers));
-    // This questions only what the parts concluded, so it comes before further problems.
-    let detection = (node_timeout * 2).max(USUAL_DETECTION);
-    doubt_unnoticed_losses(servers, &mut verdict, end, detection);
     verdict.problems.extend(wipes.iter().map(|wipe| wipe.problem(servers)));
     verdict.problems.extend(wipe_signs::early_promotion(servers));
     verdict.problems.extend(wipe_signs::suspect(servers));
+    verdict.problems.extend(servers.all().filter_map(|it| wipe_signs::discards(servers, it)));
     sync_loops::add_problems(servers, &mut verdict);
     // A failed start takes the place of the problem that it explains, so all must be known.
     for process in servers.processes {
@@ -93,36 +88,6 @@ fn start_problem(
         details.insert(0, consequence.text);
     }
     LogProblem { text, details, evidence: failure.line.clone(), has_cause: true, ..consequence }
-}
-
-/// Withdraws "clients can write" if a replica has lost its master after the witness, and the
-/// logs `end` before others could notice. That takes up to `detection`.
-fn doubt_unnoticed_losses(
-    servers: LoggedServers<'_>,
-    verdict: &mut LogVerdict,
-    end: u64,
-    detection: Dur,
-) {
-    let Some(witnessed) = verdict.writes_evidence().map(|line| line.clock) else { return };
-    for replica in servers.all().filter(|replica| !replica.run.is_isolated) {
-        let MasterLink::Down(line) = &replica.run.link else { continue };
-        let Some(since) = replica.contact.silent_since else { continue };
-        let master = servers.master_of(replica).and_then(|host| servers.get(host));
-        let has_logged_since = master.is_some_and(|master| master.last >= since);
-        let silence = elapsed(since, end);
-        if since < witnessed || silence > detection || has_logged_since {
-            continue;
-        }
-        if let Some(problem) = verdict.problems.iter_mut().find(|p| p.evidence == *line) {
-            problem.harm = Harm::Doubt;
-            problem.details.push(tr!(
-                "Its master has been silent for {}. If it has failed, the others may not have \
-                 noticed yet.",
-                "它的主节点已有 {} 没有回应。如果主节点发生了故障，其他节点可能还没有察觉。",
-                silence.rounded()
-            ));
-        }
-    }
 }
 
 /// Names no obstacle for a failover that had only just begun when the logs `end`.

@@ -2,27 +2,18 @@
 
 use super::process::LoggedProcess;
 use super::servers::{LoggedServers, stopped};
-use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
+use super::verdict::{Harm, LogProblem, LogVerdict};
 
 pub(super) fn verdict(servers: LoggedServers<'_>) -> LogVerdict {
     let running = servers.all().filter(|server| servers.exit_evidence(server).is_none());
-    let (replicas, masters): (Vec<_>, Vec<_>) = running.partition(|server| server.run.is_replica);
-    let (witness, address) = match masters[..] {
-        [master] => (last_sync_with(servers, master), servers.directory.address_of(master.host)),
-        _ => (None, None),
+    let address = match Vec::from_iter(running.filter(|server| !server.run.is_replica))[..] {
+        [master] => servers.directory.address_of(master.host),
+        _ => None,
     };
     LogVerdict {
         problems: servers.all().filter_map(|server| problem(servers, server)).collect(),
-        shows_replicas: replicas.iter().any(|replica| replica.run.link.synced().is_some()),
-        shows_agreement: witness.is_some(),
-        witness,
         running: address.map(str::to_string),
     }
-}
-
-fn last_sync_with(servers: LoggedServers<'_>, master: &LoggedProcess) -> Option<Quote> {
-    let replicas = servers.all().filter(|server| servers.master_of(server) == Some(master.host));
-    latest(replicas.filter_map(|replica| replica.run.link.synced()))
 }
 
 fn problem(servers: LoggedServers<'_>, server: &LoggedProcess) -> Option<LogProblem> {

@@ -1,43 +1,22 @@
-//! Finds out why sentinels have not replaced a master that they consider down. `stuck_hints` has
-//! the words.
+//! Reads from the logs of sentinels what decides whether they can replace a master that they
+//! consider down.
 
 use super::groups::{GroupJudge, HostAndView};
-use super::stuck_hints::no_sentinel_running;
 use super::verdict::{Harm, LogProblem, Quote};
 use super::views::{AttemptStep, LoggedView};
+use crate::base::tr;
 use crate::explain::gate::Gate;
+use crate::explain::obstacle::{Drawback, Heir, LostMaster, Obstacle};
 use crate::trace::sentinel::Kind;
 
-/// What holds up a failover.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Hindrance {
-    NoQuorum,
-    NoAttempt,
-    /// A sentinel without a log may have won the election.
-    MaybeOutvoted,
-    NotElected,
-    NoSuitableReplica,
-    PromotionTimedOut,
-    NotPromoted,
-}
-
-impl Hindrance {
-    fn gate(self) -> Option<Gate> {
-        match self {
-            Hindrance::NoQuorum => Some(Gate::Agreement),
-            Hindrance::NoAttempt | Hindrance::MaybeOutvoted => None,
-            Hindrance::NotElected => Some(Gate::Votes),
-            Hindrance::NoSuitableReplica => Some(Gate::Candidate),
-            Hindrance::PromotionTimedOut | Hindrance::NotPromoted => Some(Gate::Promotion),
-        }
-    }
-}
-
-pub(super) struct StuckFailover<'a> {
-    pub hindrance: Hindrance,
-    pub line: &'a Quote,
+/// How far the failover has got.
+struct Progress<'a> {
+    gate: Option<Gate>,
+    line: &'a Quote,
     /// Whether it may only need more time.
     is_pending: bool,
+    /// Whether a sentinel without a log may see the master, or may have replaced it.
+    is_in_doubt: bool,
 }
 
 impl<'a> GroupJudge<'a> {
@@ -45,40 +24,75 @@ impl<'a> GroupJudge<'a> {
         let suspicions = running.iter().filter_map(|&(_, view)| view.announced_master_down());
         let Some(first_down) = suspicions.min_by_key(|line| line.clock) else {
             let last_lines = self.views.by_host.values().filter_map(|view| view.last.as_ref());
-            return last_lines.max_by_key(|line| line.clock).map(no_sentinel_running);
-        };
-        let stuck = self.stuck_failover(running, first_down);
-        let harm = match stuck.hindrance {
-            Hindrance::NoQuorum if self.lacks_logs(running) => Harm::Doubt,
-            Hindrance::MaybeOutvoted => Harm::Doubt,
-            _ => Harm::Outage,
+            let text = tr!("No sentinel in these logs is running.", "这些日志中没有哨兵在运行。");
+            return Some(LogProblem::new(Harm::Doubt, text, last_lines.max_by_key(|it| it.clock)?));
         };
         let address = self.views.by_host[&first_down.host].announced_master();
+        let progress = self.progress(running, first_down);
+        let lost = self.lost_master(address, running, progress.gate);
         let server = self.server_at(address);
-        let demoted = server.filter(|server| server.run.is_replica).map(|server| server.host);
-        Some(LogProblem {
-            gate: stuck.hindrance.gate(),
-            details: self.explain_stuck(&stuck, first_down.host, running, demoted),
+        let demoted = server.filter(|server| server.run.is_replica);
+        let harm = if progress.is_in_doubt { Harm::Doubt } else { Harm::Outage };
+        let mut problem = LogProblem {
+            gate: lost.gate(),
             is_master_down: demoted.is_none(),
             down_master: server.map(|server| server.host),
-            pending_since: stuck.is_pending.then_some(first_down.clock),
-            ..LogProblem::new(harm, self.describe_suspicion(address, running), stuck.line)
-        })
+            pending_since: progress.is_pending.then_some(first_down.clock),
+            ..LogProblem::new(harm, self.describe_suspicion(address, running), progress.line)
+        };
+        if let Some(name) = demoted.map(|server| self.servers.name(server.host)) {
+            let role = tr!(
+                "According to its log, {name} is a replica.",
+                "根据 {name} 的日志，它是从节点。"
+            );
+            problem.details.push(role);
+        }
+        Some(problem.with_reasons(&lost))
     }
 
-    fn stuck_failover(
+    fn lost_master(
         &self,
+        address: &str,
         running: &[HostAndView<'a>],
-        first_down: &'a Quote,
-    ) -> StuckFailover<'a> {
+        reached: Option<Gate>,
+    ) -> LostMaster {
+        let mut impediments = self.idleness.to_vec();
+        let reset = running.iter().filter(|(_, view)| view.reset_without_peers().is_some());
+        let sentinels = Vec::from_iter(reset.map(|&(host, _)| self.servers.name(host).into()));
+        if !sentinels.is_empty() {
+            impediments.push(Obstacle::Strangers { sentinels, were_reset: true });
+        }
+        let down = self.down_replicas(running);
+        let mut replicas = Vec::new();
+        for peer in running.iter().flat_map(|(_, view)| view.replicas.values()) {
+            if replicas.iter().all(|known: &Heir| known.name != peer.address) {
+                let is_down = down.iter().any(|it| it.address == peer.address);
+                let drawback = is_down.then_some(Drawback::Silent);
+                replicas.push(Heir { name: peer.address.clone(), drawback });
+            }
+        }
+        let best = running.iter().max_by_key(|(_, view)| view.reached_sentinels());
+        LostMaster {
+            name: address.into(),
+            by_sentinels: true,
+            impediments,
+            votes: best.and_then(|(_, view)| self.views.votes(view)),
+            replicas,
+            knows_all_replicas: false,
+            reached,
+        }
+    }
+
+    fn progress(&self, running: &[HostAndView<'a>], first_down: &'a Quote) -> Progress<'a> {
         if running.iter().any(|(_, view)| view.has_quorum()) {
             return self.furthest_attempt(running, first_down);
         }
         let reset = running.iter().find_map(|&(_, view)| view.reset_without_peers());
-        StuckFailover {
-            hindrance: Hindrance::NoQuorum,
+        Progress {
+            gate: Some(Gate::Agreement),
             line: reset.unwrap_or(first_down),
             is_pending: !running.iter().all(|(_, view)| is_cut_off(view)),
+            is_in_doubt: self.lacks_logs(running),
         }
     }
 
@@ -89,44 +103,49 @@ impl<'a> GroupJudge<'a> {
     }
 
     /// Finds where the attempt that came furthest has stopped, after the line `first_down`.
-    fn furthest_attempt(
-        &self,
-        running: &[HostAndView<'a>],
-        first_down: &'a Quote,
-    ) -> StuckFailover<'a> {
-        const FURTHEST_LAST: [Kind; 6] = [
-            Kind::TryFailover,
-            Kind::AbortNotElected,
-            Kind::Elected,
-            Kind::AbortNoGoodSlave,
-            Kind::AbortMasterTimeout,
-            Kind::AbortSlaveTimeout,
+    fn furthest_attempt(&self, running: &[HostAndView<'a>], first_down: &'a Quote) -> Progress<'a> {
+        const FURTHEST_LAST: [(Kind, Gate); 6] = [
+            (Kind::TryFailover, Gate::Votes),
+            (Kind::AbortNotElected, Gate::Votes),
+            (Kind::Elected, Gate::Promotion),
+            (Kind::AbortNoGoodSlave, Gate::Candidate),
+            (Kind::AbortMasterTimeout, Gate::Promotion),
+            (Kind::AbortSlaveTimeout, Gate::Promotion),
         ];
         let steps = running.iter().filter_map(|&(_, view)| view.failure.progress.as_ref());
-        let rank = |kind: Kind| FURTHEST_LAST.iter().position(|other| *other == kind);
+        let rank = |kind: Kind| FURTHEST_LAST.iter().position(|(other, _)| *other == kind);
         let furthest = steps.max_by_key(|step| (rank(step.kind), step.line.clock));
         let Some(AttemptStep { kind, line }) = furthest else {
-            return StuckFailover {
-                hindrance: Hindrance::NoAttempt,
-                line: first_down,
-                is_pending: true,
-            };
+            return Progress { gate: None, line: first_down, is_pending: true, is_in_doubt: false };
         };
         let view = &self.views.by_host[&line.host];
-        let reaches_all = view.sentinels.values().all(|peer| peer.down.is_none());
-        let lost_once_with_own_vote = view.failure.defeats == [1];
-        let may_have_rival = lost_once_with_own_vote && reaches_all && self.lacks_logs(running);
-        let hindrance = match kind {
-            Kind::AbortNotElected if may_have_rival => Hindrance::MaybeOutvoted,
-            Kind::TryFailover | Kind::AbortNotElected => Hindrance::NotElected,
-            Kind::AbortNoGoodSlave => Hindrance::NoSuitableReplica,
-            Kind::AbortSlaveTimeout => Hindrance::PromotionTimedOut,
-            _ => Hindrance::NotPromoted,
-        };
-        StuckFailover {
-            hindrance,
+        let may_have_rival = *kind == Kind::AbortNotElected
+            && view.failure.defeats == [1]
+            && !is_cut_off(view)
+            && self.lacks_logs(running);
+        Progress {
+            gate: rank(*kind).filter(|_| !may_have_rival).map(|rank| FURTHEST_LAST[rank].1),
             line,
             is_pending: matches!(kind, Kind::TryFailover | Kind::Elected),
+            is_in_doubt: may_have_rival,
+        }
+    }
+
+    fn describe_suspicion(&self, address: &str, running: &[HostAndView<'a>]) -> String {
+        let views = || running.iter().map(|(_, view)| *view);
+        let name = self.name;
+        let accusers = views().filter(|view| view.announced_master_down().is_some()).count();
+        let is_confirmed = self.views.quorum != Some(1) && views().any(LoggedView::has_quorum);
+        if accusers == 1 && !is_confirmed {
+            tr!(
+                "One sentinel considers the master of {name}, {address}, down.",
+                "有一个哨兵认为 {name} 的主节点 {address} 已下线。"
+            )
+        } else {
+            tr!(
+                "The sentinels consider the master of {name}, {address}, down.",
+                "哨兵认为 {name} 的主节点 {address} 已下线。"
+            )
         }
     }
 }

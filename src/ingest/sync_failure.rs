@@ -83,14 +83,10 @@ impl SyncCause {
         }
     }
 
-    /// Returns whole sentences, for a line that is only quoted.
+    /// Returns a sentence, for a line that is only quoted.
     pub fn meaning(self) -> String {
         let why = self.clause();
-        let text = tr!("A replica failed to sync, because {why}.", "从节点曾同步失败，因为{why}。");
-        match self.what_to_check() {
-            Some(check) => tr!("{text} {check}", "{text}{check}"),
-            None => text,
-        }
+        tr!("A replica failed to sync, because {why}.", "从节点曾同步失败，因为{why}。")
     }
 
     /// Says in a clause what goes wrong for the replica.
@@ -142,49 +138,10 @@ impl SyncCause {
         }
     }
 
-    /// Says what to check. `None` if the cause may be only a symptom of a failed master.
-    fn what_to_check(self) -> Option<String> {
-        Some(match self {
-            SyncCause::Password => tr!(
-                "Compare its masterauth and masteruser with the master's password and users.",
-                "请把它的 masterauth 和 masteruser 与主节点的密码和用户进行核对。"
-            ),
-            SyncCause::Permission => tr!(
-                "Check that its masteruser may run PING, REPLCONF and PSYNC.",
-                "请检查它的 masteruser 能否执行 PING、REPLCONF 和 PSYNC。"
-            ),
-            SyncCause::ProtectedMode => tr!(
-                "Check the master's password and its protected-mode.",
-                "请检查主节点的密码和 protected-mode。"
-            ),
-            SyncCause::MasterCannotSave => tr!(
-                "Such a master refuses writes by default. Check its disk, `dir` and memory.",
-                "这样的主节点默认会拒绝写入。请检查它的磁盘、`dir` 和内存。"
-            ),
-            SyncCause::BufferLimit => tr!(
-                "The limit for replicas must hold all writes that arrive during one full sync.",
-                "从节点的缓冲区上限必须容得下一次全量同步期间的全部写入。"
-            ),
-            SyncCause::NewerFormat => tr!(
-                "Compare their versions. A replica must not be older than its master.",
-                "请比较两者的版本。从节点的版本不能比主节点旧。"
-            ),
-            SyncCause::ReplicaCannotStore => tr!(
-                "Check CONFIG GET dir. If you did not set that folder, an intruder may have. If you \
-                 did, it needs free space and write access.",
-                "请检查 CONFIG GET dir。如果这个目录不是你设置的，服务器可能已被入侵；\
-                 如果是，请确认它有剩余空间和写权限。"
-            ),
-            SyncCause::ReplicaCannotLoad => tr!(
-                "Read the lines before that one. Check `dir`, and the versions and modules of both.",
-                "请查看这一行之前的几行，检查 `dir`，并比较双方的版本和模块。"
-            ),
-            SyncCause::Refused
-            | SyncCause::Unreachable
-            | SyncCause::UnknownName
-            | SyncCause::MasterHasNoLink
-            | SyncCause::Timeout => return None,
-        })
+    /// Returns whether it may be only a symptom of a failed master.
+    fn may_be_symptom(self) -> bool {
+        use SyncCause::{MasterHasNoLink, Refused, Timeout, UnknownName, Unreachable};
+        matches!(self, Refused | Unreachable | UnknownName | MasterHasNoLink | Timeout)
     }
 }
 
@@ -198,11 +155,10 @@ pub(super) struct SyncFailure {
 impl SyncFailure {
     /// Returns the problem that `text` and `detail` describe, with this failure as its evidence.
     pub fn problem(&self, harm: Harm, text: String, detail: Option<String>) -> LogProblem {
-        let check = self.cause.what_to_check();
         let mut problem = LogProblem::new(harm, text, &self.line);
-        problem.has_cause = check.is_some();
+        problem.has_cause = !self.cause.may_be_symptom();
         problem.details.extend(detail);
-        problem.details.extend(check);
+
         problem
     }
 }

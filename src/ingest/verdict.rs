@@ -1,8 +1,11 @@
 //! The state of a deployment when its logs end, and the lines that show it.
 
 use super::elapsed;
+use crate::advice::standing::Writes;
 use crate::base::Dur;
 use crate::explain::gate::Gate;
+use crate::explain::obstacle::LostMaster;
+use crate::slot::SLOTS;
 use crate::trace::HostId;
 
 /// A line of a log.
@@ -20,10 +23,6 @@ impl Quote {
     }
 }
 
-pub(super) fn latest<'a>(lines: impl IntoIterator<Item = &'a Quote>) -> Option<Quote> {
-    lines.into_iter().max_by_key(|line| line.clock).cloned()
-}
-
 /// What a problem means for the deployment. The worst comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Harm {
@@ -36,6 +35,8 @@ pub(crate) enum Harm {
     Doubt,
     /// A master that was replaced is out of reach, so it may not know that.
     OldMaster,
+    /// A full sync has discarded replication, which need not have had any writes.
+    Discarded,
     Disagreement,
     /// A replica begins one full sync after another.
     SyncLoop,
@@ -51,10 +52,6 @@ impl Harm {
     /// Returns whether it is, or may be, worse than an outage that has ended.
     pub fn outranks_downtime(self) -> bool {
         self <= Harm::Doubt
-    }
-
-    fn affects_writes(self) -> bool {
-        matches!(self, Harm::Outage | Harm::TwoMasters | Harm::Doubt | Harm::OldMaster)
     }
 }
 
@@ -105,24 +102,23 @@ impl LogProblem {
         LogProblem { gate: Some(gate), ..self }
     }
 
+    /// Adds the known reasons why nobody takes over.
+    pub(super) fn with_reasons(mut self, lost: &LostMaster) -> LogProblem {
+        self.details.extend(lost.obstacles().iter().map(|obstacle| lost.sentence(obstacle)));
+        self
+    }
+
     pub(super) fn because(mut self, detail: String) -> LogProblem {
         self.details.push(detail);
         self
     }
 }
 
-/// Whether clients can write, whether replicas follow their masters, and whether all agree on who
-/// those are. A "no" needs a problem and a "yes" needs evidence. Otherwise the answer is `None`.
+/// What is wrong when the logs end. Logs can show that something fails, but not that it works.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogVerdict {
     /// The worst problem comes first.
     pub problems: Vec<LogProblem>,
-    /// The line that shows a working master. Silence is not enough.
-    pub(super) witness: Option<Quote>,
-    /// Whether the logs show that replicas follow.
-    pub(super) shows_replicas: bool,
-    /// Whether the logs show that several processes agree on the masters.
-    pub(super) shows_agreement: bool,
     /// `HOST:PORT` of a node or sentinel that was running when the logs end.
     pub(super) running: Option<String>,
 }
@@ -132,37 +128,21 @@ impl LogVerdict {
         self.problems.iter().any(|problem| problem.harm == harm)
     }
 
-    /// Returns whether clients can write to exactly one master for each slot or group.
-    pub fn writable(&self) -> Option<bool> {
-        if self.has(Harm::Outage) || self.has(Harm::TwoMasters) {
-            return Some(false);
+    pub fn writes(&self) -> Writes {
+        Writes {
+            refused: if self.has(Harm::Outage) { None } else { Some(0) },
+            unknown: SLOTS,
+            // No line shows that a master accepts writes.
+            has_two_masters: false,
         }
-        self.writes_evidence().map(|_| true)
     }
 
-    /// Returns the line that shows that clients can write, unless a problem casts doubt on it.
-    pub fn writes_evidence(&self) -> Option<&Quote> {
-        if self.affects_writes() { None } else { self.witness.as_ref() }
+    pub fn has_lagging_replica(&self) -> bool {
+        self.has(Harm::Replica) || self.has(Harm::SyncLoop)
     }
 
-    /// Returns whether a problem keeps clients from writing to exactly one master, or may do so.
-    pub fn affects_writes(&self) -> bool {
-        self.problems.iter().any(|problem| problem.harm.affects_writes())
-    }
-
-    pub fn replicas_follow(&self) -> Option<bool> {
-        if self.has(Harm::Replica) || self.has(Harm::SyncLoop) {
-            return Some(false);
-        }
-        (self.shows_replicas && self.writable() == Some(true)).then_some(true)
-    }
-
-    pub fn all_agree(&self) -> Option<bool> {
-        if self.has(Harm::Disagreement) || self.has(Harm::TwoMasters) {
-            return Some(false);
-        }
-        (self.shows_agreement && !self.has(Harm::Doubt) && !self.has(Harm::OldMaster))
-            .then_some(true)
+    pub fn has_disagreement(&self) -> bool {
+        self.has(Harm::Disagreement) || self.has(Harm::TwoMasters)
     }
 
     /// Returns the step at which the worst problem is stuck.
@@ -179,11 +159,6 @@ impl LogVerdict {
     /// Combines the verdicts for two parts of a deployment.
     pub(super) fn and(mut self, other: LogVerdict) -> LogVerdict {
         self.problems.extend(other.problems);
-        // Each part needs a witness, and the whole is only as recent as the older one.
-        let both = self.witness.zip(other.witness);
-        self.witness = both.map(|(a, b)| std::cmp::min_by_key(a, b, |line| line.clock));
-        self.shows_replicas &= other.shows_replicas;
-        self.shows_agreement &= other.shows_agreement;
         self.running = self.running.or(other.running);
         self
     }

@@ -3,22 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::elapsed;
 use super::verdict::Quote;
-use crate::base::Dur;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, Subject, Watched};
-
-/// A little more than the default `down-after-milliseconds`.
-pub(super) const USUAL_DETECTION: Dur = Dur::secs(35);
 
 /// A replica or another sentinel.
 #[derive(Default)]
 pub(super) struct ViewedPeer {
     pub address: String,
-    /// When it was discovered, if the log shows that.
-    pub discovered_at: Option<u64>,
+    /// Whether the log shows its discovery.
+    pub was_discovered: bool,
     pub down: Option<Quote>,
-    has_recovered: bool,
 }
 
 /// Whether a quorum considers the master down.
@@ -59,22 +53,15 @@ pub(super) struct LoggedView {
     master: String,
     /// The replica that it has promoted, until it switches to it.
     promoted: Option<String>,
-    /// When it began to monitor the master, if the log shows that.
-    pub watching_since: Option<u64>,
-    /// The last line that it could only log because the master answered, unless it has lost the
-    /// master since.
-    pub up: Option<Quote>,
     pub failure: ViewedFailure,
-    last_answer: u64,
-    /// When it last lost a master, or voted to replace one.
-    /// A restart or a reset keeps this.
-    pub last_loss: u64,
+    /// Whether it has seen the master answer again, or has switched to another one.
+    pub has_seen_master_up: bool,
     /// The number of sentinels that considered the master down at its last `+odown`.
     pub agreeing: Option<u32>,
     /// The last event, of any kind.
     pub last: Option<Quote>,
     pub rebooted: Option<u64>,
-    switched_at: Option<u64>,
+
     reset: Option<Quote>,
     /// The other sentinels, by id.
     pub sentinels: BTreeMap<Arc<str>, ViewedPeer>,
@@ -92,14 +79,6 @@ pub(super) fn switched_to(detail: &Detail) -> Option<String> {
         Detail::Switch { to, .. } => Some(address(to)),
         Detail::Words(words) => words.rsplit(' ').next().map(str::to_string),
         _ => None,
-    }
-}
-
-impl ViewedPeer {
-    /// Returns how soon after its discovery it went down, if it may never have answered.
-    pub fn down_from_the_start(&self) -> Option<Dur> {
-        let after = Dur(self.down.as_ref()?.clock.checked_sub(self.discovered_at?)?);
-        (!self.has_recovered && after <= USUAL_DETECTION).then_some(after)
     }
 }
 
@@ -122,6 +101,11 @@ impl LoggedView {
         if self.sentinels.is_empty() { self.reset.as_ref() } else { None }
     }
 
+    /// Counts the sentinels that it does not consider down, including itself.
+    pub fn reached_sentinels(&self) -> usize {
+        1 + self.sentinels.values().filter(|peer| peer.down.is_none()).count()
+    }
+
     pub fn has_quorum(&self) -> bool {
         self.failure.quorum != QuorumState::Missing
     }
@@ -138,7 +122,7 @@ impl LoggedView {
         self.has_exited = false;
         self.forget_master();
         for peer in self.sentinels.values_mut().chain(self.replicas.values_mut()) {
-            peer.has_recovered |= peer.down.take().is_some();
+            peer.down = None;
         }
     }
 
@@ -147,43 +131,12 @@ impl LoggedView {
         self.failure = ViewedFailure::default();
     }
 
-    fn lose_master(&mut self, line: Quote) {
-        self.up = None;
-        self.last_loss = line.clock;
-        self.failure.down = Some(line);
-    }
-
     /// Records a line that a sentinel only logs once a quorum considers the master down.
     pub fn record_quorum(&mut self, line: Quote) {
         if !self.has_quorum() {
             self.failure.quorum = QuorumState::Implied;
         }
-        if self.failure.down.is_none() {
-            self.lose_master(line);
-        }
-    }
-
-    /// Returns how soon after its start it lost the master, if that may never have answered.
-    pub fn down_from_the_start(&self) -> Option<Dur> {
-        let since = self.watching_since?;
-        let after = Dur(self.failure.suspected_at?.checked_sub(since)?);
-        (self.last_answer < since && after <= USUAL_DETECTION).then_some(after)
-    }
-
-    /// Records a vote. Some sentinel wants to replace the master, so earlier answers are outdated.
-    pub fn record_vote(&mut self, now: u64) {
-        self.up = None;
-        self.last_loss = now;
-    }
-
-    fn record_answer(&mut self, line: Quote) {
-        self.last_answer = line.clock;
-        self.up = Some(line);
-    }
-
-    /// Returns whether it switched masters a moment ago. It then lists the replicas from memory.
-    fn has_just_switched(&self, now: u64) -> bool {
-        self.switched_at.is_some_and(|at| elapsed(at, now) < Dur::secs(1))
+        self.failure.down.get_or_insert(line);
     }
 
     /// Returns when it logged `+sdown` for its master, if that is the one at `address`.
@@ -220,7 +173,7 @@ impl LoggedView {
         if event.event == Kind::Switch
             && let Some(to) = switched_to(&event.detail)
         {
-            return Some(self.switch_master(to, line));
+            return Some(self.switch_master(to));
         }
         if about.kind == Watched::Master {
             self.apply_master_event(event.event, line);
@@ -231,24 +184,22 @@ impl LoggedView {
     }
 
     /// Returns the address of the old master.
-    fn switch_master(&mut self, to: String, line: Quote) -> String {
+    fn switch_master(&mut self, to: String) -> String {
         self.forget_master();
         self.replicas.clear();
-        self.switched_at = Some(line.clock);
-        self.record_answer(line);
+        self.has_seen_master_up = true;
         std::mem::replace(&mut self.master, to)
     }
 
     fn apply_master_event(&mut self, kind: Kind, line: Quote) {
         match kind {
-            Kind::Monitor => self.watching_since = Some(line.clock),
             Kind::Sdown => {
                 self.failure.suspected_at = Some(line.clock);
-                self.lose_master(line);
+                self.failure.down = Some(line);
             }
             Kind::SdownCleared => {
                 self.failure = ViewedFailure::default();
-                self.record_answer(line);
+                self.has_seen_master_up = true;
             }
             Kind::Odown => {
                 self.failure.quorum = QuorumState::LoggedAt(line.clock);
@@ -279,21 +230,7 @@ impl LoggedView {
         self.failure.progress.as_ref().is_some_and(|step| step.kind != Kind::TryFailover)
     }
 
-    /// Returns whether an event about a replica shows that the master answers. A sentinel learns of
-    /// replicas from the master, and corrects them only while it answers.
-    fn implies_answer(&self, kind: Kind, now: u64) -> bool {
-        match kind {
-            Kind::Promoted => true,
-            Kind::Slave => self.failure.down.is_none() && !self.has_just_switched(now),
-            Kind::ConvertToSlave | Kind::FixSlaveConfig => self.failure.down.is_none(),
-            _ => false,
-        }
-    }
-
     fn apply_peer_event(&mut self, kind: Kind, about: &Subject, line: Quote) {
-        if self.implies_answer(kind, line.clock) {
-            self.record_answer(line.clone());
-        }
         let at = address(&about.at);
         let peer = if about.kind == Watched::Sentinel {
             self.sentinels.entry(about.name.clone()).or_default()
@@ -303,17 +240,10 @@ impl LoggedView {
         peer.address.clone_from(&at);
         match kind {
             Kind::Slave | Kind::Sentinel => {
-                *peer = ViewedPeer {
-                    address: at,
-                    discovered_at: Some(line.clock),
-                    ..ViewedPeer::default()
-                };
+                *peer = ViewedPeer { address: at, was_discovered: true, down: None };
             }
             Kind::Sdown => peer.down = Some(line),
-            Kind::SdownCleared => {
-                peer.down = None;
-                peer.has_recovered = true;
-            }
+            Kind::SdownCleared => peer.down = None,
             Kind::Promoted => self.promoted = Some(at),
             _ => {}
         }

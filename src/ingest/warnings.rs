@@ -42,7 +42,8 @@ const HARMLESS: [&str; 22] = [
 ];
 
 /// Advice about the machine that servers give at every start.
-const AT_START: [&str; 12] = [
+const AT_START: [&str; 13] = [
+    "<lua> Unable to determine",
     "WARNING: Redis does not require authentication",
     "WARNING supervised by",
     "WARNING Memory overcommit",

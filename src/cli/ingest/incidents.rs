@@ -156,13 +156,16 @@ pub(super) fn add_incident(report: &mut Report, incident: &Incident, room: Room)
     }
     room.add_blank(report);
     let (first, last) = incident.span();
-    report.text(if first == last {
-        tr!("{}.", "{}。", format_timestamp(first))
+    if first == last {
+        report.text(tr!("{}.", "{}。", format_timestamp(first)));
+    } else if incident.sign.is_some() {
+        let length = Dur(last - first).readable();
+        report.text(tr!("{} ({length}).", "{}（{length}）。", format_span((first, last))));
     } else {
-        tr!("{} ({}).", "{}（{}）。", format_span((first, last)), Dur(last - first).readable())
-    });
+        report.text(tr!("{}.", "{}。", format_span((first, last))));
+    }
     if let Some(evidence) = start_evidence(incident)
-        && (room == Room::Enough || incident.length().is_some())
+        && (room == Room::Enough || incident.is_over())
     {
         report.text(evidence);
     }
@@ -203,18 +206,16 @@ fn start_evidence(incident: &Incident) -> Option<String> {
             "日志中看不出是哪个主节点故障，也看不出故障的时间。"
         ),
         None => tr!(
-            "The logs do not show when the master failed. Its log or SLOWLOG may say why.\n\
-             If you know when, add `{fault}`.",
-            "日志中看不出主节点故障的时间。原因可以查它自己的日志或 SLOWLOG。\n\
-             如果你知道时间，请加上 `{fault}`。"
+            "The logs do not show when the master failed. If you know, add `{fault}`.",
+            "日志中看不出主节点故障的时间。如果你知道，请加上 `{fault}`。"
         ),
         Some(Sign::LastLine) => tr!(
             "Measured from the last line that {master} logged.\nIf it failed later, add `{fault}`.",
             "从 {master} 的最后一行日志算起。\n如果故障发生得更晚，请加上 `{fault}`。"
         ),
         Some(Sign::Link) => tr!(
-            "Measured from the moment a replica lost its connection; --fault sets the start.",
-            "以从节点断开连接的时刻为起点；可以用 --fault 另行指定。"
+            "Measured from a replica's last contact with the master; --fault sets the start.",
+            "以从节点与主节点最后一次联系为起点；可以用 --fault 另行指定。"
         ),
         Some(Sign::Exit) => {
             tr!("Measured from the shutdown of {master}.", "从 {master} 关闭的时刻算起。")

@@ -29,12 +29,12 @@ const EXAMPLE: &str = "23 Nov 2026 09:48:33.119";
     about = tr!("Explain real failovers from your servers' logs", "根据服务器日志分析真实的故障转移"),
     long_about = tr!(
         "Explain real failovers from your servers' logs\n\n\
-         Shows where each failover spent its time, and whether clients can write when the logs \
+         Shows where each failover spent its time, and what is wrong when the logs \
          end. With -v, also merges the logs into one timeline. \
          Reads logs of Redis 2.8 to 8, Valkey 7.2 to 9.1 and their sentinels from files, \
          containers and journals: up to 16 GiB per log and two million events in total.",
         "根据服务器日志分析真实的故障转移\n\n\
-         显示每次故障转移的时间花在了哪里，以及日志结束时客户端能否写入。\
+         显示每次故障转移的时间花在了哪里，以及日志结束时有什么问题。\
          加上 -v，还会把各份日志合并成一条时间线。\
          支持 Redis 2.8 至 8、Valkey 7.2 至 9.1 及其哨兵的日志，来源可以是文件、容器或系统日志。\
          每份日志最大 16 GiB，事件总数最多两百万。"

@@ -6,7 +6,6 @@ use crate::ingest::Analysis;
 use crate::ingest::incident::unresolved;
 use crate::ingest::outage::time_of_day;
 use crate::ingest::verdict::{Harm, LogProblem, LogVerdict, Quote};
-use crate::ingest::warnings::LogWarning;
 use crate::report::{Report, Tone, counted};
 use crate::trace::read::is_id;
 
@@ -16,44 +15,36 @@ const DAY_US: u64 = 86_400_000_000;
 /// The number of digits to which a quote shortens an id.
 const ID_DIGITS: usize = 8;
 
-/// Adds the problems, each with its evidence, and whether clients can write, replicas follow and
-/// all agree.
+/// Adds the problems, each with its evidence, and whether writes fail.
 pub(super) fn add_verdict(report: &mut Report, analysis: &Analysis, room: Room) {
-    let verdict = &analysis.verdict;
-    let writes = FinalWrites::of(analysis).describe();
-    let has_other_answers = verdict.writable().is_some()
-        || verdict.replicas_follow().is_some()
-        || verdict.all_agree().is_some();
-    if let Some(worst) = verdict.problems.first() {
-        if matches!(worst.harm, Harm::Outage | Harm::TwoMasters) {
-            report.answer(Tone::Bad, tr!("{writes} {}", "{writes}{}", worst.text));
-            add_problems(report, analysis, room);
-            report.text(other_answers(verdict));
-            return;
-        }
-        let tone = if worst.harm == Harm::LostData { Tone::Bad } else { Tone::Warning };
+    let writes = analysis.verdict.writes();
+    let worst = analysis.verdict.problems.first();
+    if let Some(worst) = worst.filter(|_| writes.standing().is_some()) {
+        let writes = writes.sentence().to_lowercase();
+        // One process may be the one that is cut off.
+        let state = match analysis.logs {
+            1 => tr!("By this one log, {writes}", "仅从这一份日志看，{writes}"),
+            _ => tr!("When the logs end, {writes}", "日志结束时，{writes}"),
+        };
+        report.answer(Tone::Bad, tr!("{state} {}", "{state}{}", worst.text));
+        return add_problems(report, analysis, room);
+    }
+    if let Some(worst) = worst {
+        let tone = if worst.harm <= Harm::TwoMasters { Tone::Bad } else { Tone::Warning };
         report.answer(tone, &worst.text);
         add_problems(report, analysis, room);
     }
-    if has_other_answers {
-        report.text(tr!("{writes} {}", "{writes}{}", other_answers(verdict)));
-    } else {
-        report.text(writes);
-    }
-    add_writes_evidence(report, analysis);
-}
-
-/// Quotes the line that shows a working master. In uneventful logs, says that there is none.
-fn add_writes_evidence(report: &mut Report, analysis: &Analysis) {
-    if let Some(line) = analysis.verdict.writes_evidence() {
-        report.item(format_quote(line, analysis));
-    } else if analysis.verdict.problems.is_empty()
-        && analysis.incidents.is_empty()
-        && !analysis.warnings.iter().any(LogWarning::needs_attention)
+    if analysis
+        .verdict
+        .problems
+        .iter()
+        .any(|problem| matches!(problem.harm, Harm::TwoMasters | Harm::Doubt))
     {
-        report.item(tr!(
-            "No line shows that a master is down, but none shows that all of them work.",
-            "没有哪行日志表明有主节点下线，但也没有哪行表明主节点都在正常工作。"
+        report.text(writes.sentence());
+    } else {
+        report.text(tr!(
+            "No line shows that writes fail in the end.",
+            "没有哪行日志表明最终写入会失败。"
         ));
     }
 }
@@ -91,79 +82,6 @@ pub(super) fn max_shown(report: &Report, room: Room, most: usize) -> usize {
         Room::Enough => most,
         Room::Tight => most / 2,
     }
-}
-
-/// Whether clients can write when the logs end. One log is the view of one process, which may be
-/// the one that is cut off, so it only shows what is probable.
-enum FinalWrites {
-    Succeed,
-    ProbablySucceed,
-    Fail,
-    ProbablyFail,
-    TwoMasters,
-    Unknown,
-}
-
-impl FinalWrites {
-    fn of(analysis: &Analysis) -> FinalWrites {
-        let verdict = &analysis.verdict;
-        let is_outage = verdict.problems.iter().any(|problem| problem.harm == Harm::Outage);
-        let has_one_log = analysis.logs == 1;
-        match verdict.writable() {
-            Some(true) if has_one_log => FinalWrites::ProbablySucceed,
-            Some(true) => FinalWrites::Succeed,
-            Some(false) if !is_outage => FinalWrites::TwoMasters,
-            Some(false) if has_one_log => FinalWrites::ProbablyFail,
-            Some(false) => FinalWrites::Fail,
-            None => FinalWrites::Unknown,
-        }
-    }
-
-    fn describe(self) -> String {
-        match self {
-            FinalWrites::Succeed => {
-                tr!("Clients can write when the logs end.", "日志结束时，客户端可以写入。")
-            }
-            FinalWrites::ProbablySucceed => tr!(
-                "By this one log, clients can probably write.",
-                "仅从这一份日志看，客户端多半可以写入。"
-            ),
-            FinalWrites::Fail => tr!("Writes fail when the logs end.", "日志结束时，写入会失败。"),
-            FinalWrites::ProbablyFail => {
-                tr!("By this one log, writes probably fail.", "仅从这一份日志看，写入多半会失败。")
-            }
-            FinalWrites::TwoMasters => {
-                tr!(
-                    "There is more than one master when the logs end.",
-                    "日志结束时，主节点不止一个。"
-                )
-            }
-            FinalWrites::Unknown => tr!(
-                "The logs do not show whether clients can write in the end.",
-                "日志中看不出最终客户端能否写入。"
-            ),
-        }
-    }
-}
-
-fn replicas_sentence(verdict: &LogVerdict) -> String {
-    match verdict.replicas_follow() {
-        Some(true) => tr!("The replicas are in sync.", "从节点都保持同步。"),
-        Some(false) => tr!("Not all servers are in sync.", "并非所有服务器都保持同步。"),
-        None => tr!(
-            "The logs do not show whether the replicas are in sync.",
-            "日志中看不出从节点是否保持同步。"
-        ),
-    }
-}
-
-fn other_answers(verdict: &LogVerdict) -> String {
-    let agreement = match verdict.all_agree() {
-        Some(true) => tr!("All agree on the roles.", "各方对角色的看法一致。"),
-        Some(false) => tr!("Not all agree on the roles.", "各方对角色的看法不一致。"),
-        None => return replicas_sentence(verdict),
-    };
-    tr!("{} {agreement}", "{}{agreement}", replicas_sentence(verdict))
 }
 
 /// Adds the command that shows the present state, unless the logs show the cause, and the warning.

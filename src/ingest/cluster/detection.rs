@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{NodeFailure, remarks::ClusterRemark};
+use super::NodeFailure;
 use crate::base::{Dur, SimTime};
 use crate::ingest::{Sighting, activity::LogActivity, elapsed, incident::Incident};
 use crate::ingest::{node_history::NodeHistory, outage::Sign, servers::LoggedServers};
@@ -35,11 +35,6 @@ impl FailureEvidence<'_> {
         incident.recap.first_to_suspect = first.map(|first| name(first.by));
         incident.recap.milestones.failed = Some(SimTime(failed.at));
         incident.recap.first_to_confirm = Some(name(failed.by));
-        if began.is_none() && self.seems_cut_off(node, failed.at) {
-            let master = &incident.recap.master;
-            let remark = ClusterRemark::KeptLogging { master, node_timeout: self.node_timeout };
-            incident.remarks.push(remark.text());
-        }
         incident
     }
 
@@ -107,13 +102,5 @@ impl FailureEvidence<'_> {
             .names
             .owner(node)
             .is_some_and(|host| self.activity.has_logged_between(host, from, failed))
-    }
-
-    fn seems_cut_off(&self, node: NodeId, failed: u64) -> bool {
-        let server = self.servers.names.owner(node).and_then(|host| self.servers.get(host));
-        let has_restarted = server.is_some_and(|server| {
-            server.has_just_restarted(failed) && server.run.started <= Some(failed)
-        });
-        self.kept_logging(node, failed) && !has_restarted
     }
 }

@@ -110,7 +110,7 @@ pub(super) fn outages(
     for node in reader.failures.keys().copied().filter(is_lost).collect::<Vec<_>>() {
         reader.close_failure(node, end, FailureEnd::Unknown);
     }
-    if verdict.writable() == Some(false) {
+    if verdict.writes().standing().is_some() {
         reader.add_unfinished_elections(end);
         reader.add_cluster_down(end);
     }

@@ -11,10 +11,6 @@ use crate::trace::{DenyReason, Fact};
 
 /// A note about how an outage began or ended.
 pub(super) enum ClusterRemark<'a> {
-    KeptLogging {
-        master: &'a str,
-        node_timeout: Dur,
-    },
     MarkedFail {
         at: u64,
     },
@@ -37,13 +33,6 @@ pub(super) enum ClusterRemark<'a> {
 impl ClusterRemark<'_> {
     pub fn text(self) -> String {
         match self {
-            Self::KeptLogging { master, node_timeout } => tr!(
-                "{master} kept logging, as a node that is cut off does. It became unreachable at \
-                 least one node timeout ({}) before it was marked FAIL",
-                "{master} 一直在写日志，被隔离的节点就是这样。它在被标记为 FAIL 之前，\
-                 至少已失联一个节点超时（{}）",
-                node_timeout.rounded()
-            ),
             Self::MarkedFail { at } => {
                 tr!(
                     "the master was marked FAIL at {}",

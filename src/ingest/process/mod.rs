@@ -67,7 +67,7 @@ pub(super) struct LoggedProcess {
     pub was_ever_replica: bool,
     /// The last line at which its role changed, or else its first line.
     pub role_line: Option<Quote>,
-    /// The last refused connection to each address of a master.
+    /// For each address of a master, the last failure to sync, if it was a refused connection.
     pub refusals: BTreeMap<String, Quote>,
     pub cluster: ClusterMember,
     pub data: DataHistory,
@@ -193,12 +193,15 @@ impl LoggedProcess {
                 self.ties.take_upstream();
             }
             Fact::MasterLinkLost | Fact::MasterTimedOut => self.lose_link(line),
-            Fact::FullResync { .. } => self.forget_handshake_failure(),
+            Fact::FullResync { .. } => {
+                self.run.link = MasterLink::Down(self.quote(line));
+                self.forget_handshake_failure();
+            }
             Fact::ReplicaofEnabled { .. } | Fact::Reconfigured { .. } => {
                 self.run.sync_failure = None
             }
             Fact::SyncDone | Fact::PartialResync { .. } => {
-                self.run.link = MasterLink::Up(self.quote(line));
+                self.run.link = MasterLink::Up;
                 self.run.has_synced = true;
                 self.run.sync_failure = None;
                 self.run.election = None;
@@ -214,10 +217,12 @@ impl LoggedProcess {
             self.lose_link(line);
         } else if is_sync_error(line.text) || SyncCause::of_transfer(line.text).is_some() {
             self.record_sync_failure(line);
-            if line.text.ends_with("Connection refused")
-                && let Some(address) = &self.ties.upstream.address
-            {
-                self.refusals.insert(address.clone(), self.quote(line));
+            if let Some(address) = &self.ties.upstream.address {
+                if line.text.ends_with("Connection refused") {
+                    self.refusals.insert(address.clone(), self.quote(line));
+                } else {
+                    self.refusals.remove(address);
+                }
             }
         } else if is("No cluster configuration found") || is("Node hard reset") {
             self.record_new_identity(line);

@@ -43,10 +43,8 @@ fn cannot_append(name: &str, line: &Quote) -> LogProblem {
 fn cannot_save(name: &str, line: &Quote) -> LogProblem {
     let text = tr!("The last snapshot of {name} failed.", "{name} 最近一次保存快照失败。");
     LogProblem::new(Harm::Doubt, text, line).because(tr!(
-        "It refuses writes with MISCONF unless stop-writes-on-bgsave-error is off. Check its disk, \
-         `dir` and memory.",
-        "除非关闭了 stop-writes-on-bgsave-error，否则它会以 MISCONF 拒绝写入。\
-         请检查它的磁盘、`dir` 和内存。"
+        "It refuses writes with MISCONF unless stop-writes-on-bgsave-error is off.",
+        "除非关闭了 stop-writes-on-bgsave-error，否则它会以 MISCONF 拒绝写入。"
     ))
 }
 
@@ -62,8 +60,5 @@ fn link_down(name: &str, line: &Quote, rejection: Option<String>) -> LogProblem 
     let text = tr!("{name} is not in sync with a master.", "{name} 没有与主节点保持同步。");
     let mut problem = LogProblem::new(Harm::Replica, text, line);
     problem.details.extend(rejection);
-    problem.because(tr!(
-        "Check the address of its master, and then that master's log.",
-        "请先核对主节点的地址，再查看主节点的日志。"
-    ))
+    problem
 }

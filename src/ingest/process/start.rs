@@ -5,17 +5,11 @@ use crate::base::Dur;
 use crate::ingest::failed_starts::is_ready;
 use crate::ingest::scan::{is_start, is_start_up};
 use crate::ingest::startup::{StartFailure, StartObstacle};
-use crate::ingest::{distance, elapsed, ties::connects_to};
+use crate::ingest::{distance, ties::connects_to};
 use crate::trace::Fact;
 use crate::trace::read::{Line, captures};
 
 impl LoggedProcess {
-    /// Returns whether it restarted so shortly before this time that the restart may be a cause.
-    pub fn has_just_restarted(&self, clock: u64) -> bool {
-        const SOON: Dur = Dur::secs(300);
-        self.run.is_restart && self.run.started.is_some_and(|at| elapsed(at, clock) < SOON)
-    }
-
     /// Returns the start event if this is a process's first line. In containers, every process has
     /// pid 1, so a new process is recognised by its start-up banner.
     pub fn start(&mut self, line: &Line<'_>) -> Option<Fact> {

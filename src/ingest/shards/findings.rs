@@ -2,7 +2,8 @@
 
 use crate::base::tr;
 use crate::explain::gate::Gate;
-use crate::ingest::lost_master::describe_election;
+use crate::explain::obstacle::LostMaster;
+use crate::ingest::lost_master::heir;
 use crate::ingest::process::PendingElection;
 use crate::ingest::servers::{LoggedServers, stopped};
 use crate::ingest::verdict::{Harm, LogProblem, Quote};
@@ -62,11 +63,12 @@ impl LoggedNodeFault<'_> {
             Self::UnexplainedElection(election) => {
                 let text =
                     tr!("{name} tries to replace its master.", "{name} 正在尝试接替它的主节点。");
-                LogProblem {
-                    details: describe_election(election, servers),
-                    is_master_down: true,
-                    ..LogProblem::new(Harm::Outage, text, &election.line).at(election.gate)
-                }
+                let lost = LostMaster {
+                    replicas: Vec::from_iter(servers.get(host).map(|it| heir(it, servers))),
+                    ..LostMaster::default()
+                };
+                let problem = LogProblem::new(Harm::Outage, text, &election.line).at(election.gate);
+                LogProblem { is_master_down: true, ..problem.with_reasons(&lost) }
             }
         }
     }
@@ -78,13 +80,6 @@ pub(super) struct FailStates<'a> {
     pub harm: Harm,
     pub gate: Option<Gate>,
     pub evidence: &'a Quote,
-    pub hints: Vec<FailStateHint>,
-}
-
-pub(super) enum FailStateHint {
-    /// No master is known to be lost.
-    UnknownCause,
-    AfterRestart,
 }
 
 impl FailStates<'_> {
@@ -95,35 +90,6 @@ impl FailStates<'_> {
             2..=4 => tr!("{who} report cluster_state:fail.", "{who} 报告 cluster_state:fail。"),
             n => tr!("{n} nodes report cluster_state:fail.", "{n} 个节点报告 cluster_state:fail。"),
         };
-        LogProblem {
-            gate: self.gate,
-            details: self.hints.iter().map(FailStateHint::describe).collect(),
-            ..LogProblem::new(self.harm, text, self.evidence)
-        }
+        LogProblem { gate: self.gate, ..LogProblem::new(self.harm, text, self.evidence) }
     }
-}
-
-impl FailStateHint {
-    fn describe(&self) -> String {
-        match self {
-            Self::UnknownCause => tr!(
-                "A node reports this if it cannot reach most masters, or if some slots have no \
-                 working master.",
-                "节点连不上多数主节点，或者有些槽没有可用的主节点时，就会这样报告。"
-            ),
-            Self::AfterRestart => tr!(
-                "This follows a restart. Check whether the addresses of the nodes have changed.",
-                "这发生在重启之后。请检查节点的地址是否变了。"
-            ),
-        }
-    }
-}
-
-/// Says where to look if `count` nodes have failed together.
-pub(super) fn common_cause_hint(count: usize) -> String {
-    tr!(
-        "{count} nodes were marked FAIL together, so look for a host or network that they \
-         share.",
-        "有 {count} 个节点同时被标记为 FAIL，请排查它们共用的主机或网络。"
-    )
 }

@@ -1,10 +1,9 @@
 //! Finds the nodes that are marked FAIL when the logs end, although the logs may disagree.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use crate::base::Dur;
 use crate::ingest::process::{HealthMark, LoggedProcess};
-use crate::ingest::{causes::node_of, elapsed, servers::LoggedServers, verdict::Quote};
+use crate::ingest::{causes::node_of, servers::LoggedServers, verdict::Quote};
 use crate::trace::HostId;
 
 /// The nodes that are marked FAIL, each with the first line that says so.
@@ -32,15 +31,6 @@ pub(super) fn failed_nodes(servers: LoggedServers<'_>) -> FailedNodes<'_> {
         }
     }
     failed
-}
-
-/// Returns whether enough nodes have failed at once to suggest a common cause.
-pub(super) fn have_failed_together(failed: &FailedNodes<'_>) -> bool {
-    const MIN_NODES: usize = 3;
-    const MAX_SPREAD: Dur = Dur::secs(5);
-    let times: BTreeSet<u64> = failed.values().map(|line| line.clock).collect();
-    let (Some(&first), Some(&last)) = (times.first(), times.last()) else { return false };
-    failed.len() >= MIN_NODES && elapsed(first, last) <= MAX_SPREAD
 }
 
 /// Returns what the other nodes last logged about each node.

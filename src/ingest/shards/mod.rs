@@ -12,10 +12,10 @@ use std::collections::BTreeSet;
 
 use super::process::LoggedProcess;
 use super::servers::LoggedServers;
-use super::verdict::{Harm, LogVerdict, Quote, latest};
+use super::verdict::{Harm, LogVerdict, Quote};
 use crate::explain::gate::Gate;
 use crate::trace::HostId;
-use findings::{FailStateHint, FailStates, LoggedNodeFault, common_cause_hint};
+use findings::{FailStates, LoggedNodeFault};
 use history::LoggedShard;
 use nodes::FinalNodes;
 
@@ -27,21 +27,16 @@ pub(super) fn judge(
     history: &FailoverHistory,
 ) -> (LogVerdict, BTreeSet<HostId>) {
     let nodes = FinalNodes::new(servers, history);
-    let witness = latest(nodes.witnesses.iter().filter_map(|node| node.ok_line()));
+
     let mut judge = ClusterJudge {
         servers,
         nodes: &nodes,
         serving: Vec::new(),
         lost: BTreeSet::new(),
-        verdict: LogVerdict { witness, ..LogVerdict::default() },
+        verdict: LogVerdict::default(),
     };
     for shard in history.shards(servers, &nodes.failed).values() {
         judge.judge_shard(shard);
-    }
-    if marks::have_failed_together(&nodes.failed)
-        && let Some(first) = judge.verdict.problems.first_mut()
-    {
-        first.details.push(common_cause_hint(nodes.failed.len()));
     }
     judge.judge_elections();
     judge.judge_states();
@@ -100,10 +95,6 @@ impl<'a> ClusterJudge<'a> {
         }
         if let Some(node) = self.servers.get(host) {
             self.verdict.problems.extend(node.disk_problem(self.servers.name(host)));
-            // A master starts in the state `fail`, and does not log that.
-            if node.run.started.is_some() && node.run.state.is_none() {
-                self.verdict.witness = None;
-            }
         }
     }
 
@@ -136,12 +127,7 @@ impl<'a> ClusterJudge<'a> {
         let failing: Vec<&Quote> =
             self.nodes.witnesses.iter().filter_map(|n| n.says_fail()).collect();
         let healthy = self.nodes.witnesses.iter().filter(|node| node.says_ok()).count();
-        let is_one_isolated = self.servers.all().any(|node| node.run.is_isolated);
-        let is_unanimous = healthy == 0 || failing.is_empty() && !is_one_isolated;
-        let stated = failing.len() + healthy;
-        self.verdict.shows_agreement =
-            is_unanimous && stated > 1 && stated == self.nodes.witnesses.len();
-        if self.verdict.writable() != Some(false)
+        if self.verdict.writes().standing().is_none()
             && let Some(states) = self.fail_states(&failing, healthy)
         {
             self.verdict.problems.push(states.problem(self.servers));
@@ -158,21 +144,9 @@ impl<'a> ClusterJudge<'a> {
         });
         let is_everywhere = healthy == 0 && failing.len() > 1;
         let harm = if refusing.is_some() || is_everywhere { Harm::Outage } else { Harm::Doubt };
-        let follows_restart = failing.iter().all(|line| {
-            self.servers.get(line.host).is_some_and(|node| node.has_just_restarted(line.clock))
-        });
-
-        let mut gate = None;
-        let mut hints = Vec::new();
-        if self.lost.is_empty() {
-            gate = (harm == Harm::Outage).then_some(Gate::Agreement);
-            hints.push(FailStateHint::UnknownCause);
-        }
-        if follows_restart {
-            hints.push(FailStateHint::AfterRestart);
-        }
+        let gate = (self.lost.is_empty() && harm == Harm::Outage).then_some(Gate::Agreement);
         let hosts = failing.iter().map(|line| line.host).collect();
-        Some(FailStates { hosts, harm, gate, evidence: refusing.unwrap_or(first), hints })
+        Some(FailStates { hosts, harm, gate, evidence: refusing.unwrap_or(first) })
     }
 
     fn judge_replicas(&mut self) {
@@ -184,7 +158,6 @@ impl<'a> ClusterJudge<'a> {
             } else if let Some(fault) = self.without_working_master(node) {
                 self.report(node.host, fault);
             }
-            self.verdict.shows_replicas |= node.run.link.synced().is_some();
         }
     }
 

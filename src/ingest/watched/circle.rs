@@ -73,9 +73,8 @@ impl OrderedLink<'_> {
 fn describe_circle(name: &str, servers: usize) -> String {
     if servers == 1 {
         tr!(
-            "A sentinel has told the master of {name} to replicate itself. Check whether its \
-             sentinel.conf lists that address as a replica too.",
-            "有哨兵让 {name} 的主节点去复制它自己。请检查 sentinel.conf 是否把这个地址也列为从节点。"
+            "A sentinel has told the master of {name} to replicate itself.",
+            "有哨兵让 {name} 的主节点去复制它自己。"
         )
     } else {
         tr!(

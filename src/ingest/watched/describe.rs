@@ -6,11 +6,10 @@ use super::outage::{
 };
 use crate::base::{Lang, SimTime, tr};
 use crate::explain::recap::Recap;
-use crate::ingest::stuck_hints::{describe_missing_quorum, promotion_hint, selection_hint};
 use crate::ingest::{incident::Incident, outage::time_of_day};
 use crate::redis::registry::Registry;
 use crate::report::counted;
-use crate::trace::{HostId, sentinel::Kind};
+use crate::trace::HostId;
 
 impl GroupOutage {
     pub fn incident(&self, names: &Registry) -> Incident {
@@ -59,10 +58,12 @@ impl GroupOutage {
         match &self.outcome {
             OutageOutcome::Replaced(new) => describe_replacement(new, self.milestones.promoted),
             OutageOutcome::Aborted(failed) => describe_attempts(failed, names),
-            OutageOutcome::Returned { back, missing_quorum, .. } => {
-                let reasons =
-                    missing_quorum.iter().flat_map(|it| describe_missing_quorum(it, names));
-                reasons.chain([describe_return(*back)]).collect()
+            OutageOutcome::Returned { back, had_quorum: true, .. } => vec![describe_return(*back)],
+            OutageOutcome::Returned { back, had_quorum: false, .. } => {
+                vec![
+                    tr!("no line shows a quorum", "没有哪行日志表明达到了 quorum"),
+                    describe_return(*back),
+                ]
             }
             OutageOutcome::Unfinished => {
                 vec![tr!("the logs end before the failover does", "日志结束时，故障转移还没有完成")]
@@ -112,7 +113,6 @@ fn describe_attempts(failed: &FailedAttempts, names: &Registry) -> Vec<String> {
                 let why = describe_abort(abort, names);
                 if !remarks.contains(&why) {
                     remarks.push(why);
-                    remarks.extend(abort_hint(abort));
                 }
             }
         }
@@ -146,14 +146,4 @@ fn not_elected(name: &str, votes: usize, known: usize, needed: usize) -> String 
         "{name} 没有当选：得到 {counted_votes}，至少需要 {needed} 票（它至少知道 {}）",
         counted(known, "sentinel", "个哨兵")
     )
-}
-
-/// Says what to check. While the master is down, the verdict does that.
-fn abort_hint(abort: &AbortedAttempt) -> Option<String> {
-    let AbortCause::Other(event) = &abort.cause else { return None };
-    match event.event {
-        Kind::AbortSlaveTimeout if !abort.is_master_down => Some(promotion_hint()),
-        Kind::AbortNoGoodSlave if !abort.is_master_down => Some(selection_hint()),
-        _ => None,
-    }
 }

@@ -6,8 +6,8 @@ use super::SentinelReader;
 use super::circle::ReplicationCircle;
 use super::group::{LoggedGroup, MonitoredMaster};
 use super::outage::OutageOutcome;
-use crate::explain::watch::{describe_slow_lookups, describe_tilt};
-use crate::ingest::group_faults::sentences;
+use crate::explain::obstacle::Obstacle;
+use crate::ingest::groups::idle_sentences;
 use crate::ingest::verdict::{Harm, LogProblem, LogVerdict};
 use crate::ingest::{groups::GroupJudge, incident::Incident, link::MasterLink};
 use crate::ingest::{outage::Sign, process::LoggedProcess, standalone};
@@ -16,8 +16,7 @@ use crate::trace::HostId;
 impl SentinelReader<'_> {
     /// Returns all outages of logs that end at `end`, and the verdicts.
     pub fn finish(&self, end: u64) -> (Vec<Incident>, Vec<LogVerdict>) {
-        let mut incidents: Vec<Incident> =
-            self.outages.iter().map(|outage| outage.incident(self.servers.names)).collect();
+        let mut incidents = self.past_incidents();
         let promoted = self.promoted_servers();
         let idleness = self.idle_sentinels();
         let mut verdicts = Vec::new();
@@ -30,14 +29,13 @@ impl SentinelReader<'_> {
                 promoted: &promoted,
                 tilts: &self.idleness.tilts,
                 idleness: &idleness,
-                unresolved: &self.idleness.unresolved,
             };
             let mut verdict = judge.verdict();
             let mut open = self.unfinished(group);
             if let Some(circle) = ReplicationCircle::find(name, group, self.servers) {
                 open.push(circle.incident(self.servers, end));
                 verdict.problems.insert(0, circle.problem());
-            } else if open.is_empty() && verdict.writable() != Some(true) {
+            } else if open.is_empty() {
                 open.extend(self.untried_outage(name, group, end));
             }
             incidents.extend(open);
@@ -47,6 +45,24 @@ impl SentinelReader<'_> {
             verdicts.extend(self.tilt_verdict(&idleness));
         }
         (incidents, verdicts)
+    }
+
+    /// Attempts that failed before a successful one are part of its incident.
+    fn past_incidents(&self) -> Vec<Incident> {
+        let mut incidents: Vec<Incident> = Vec::new();
+        for outage in &self.outages {
+            let mut incident = outage.incident(self.servers.names);
+            let is_earlier_attempt =
+                |other: &Incident| other.recap.master == incident.recap.master && !other.is_over();
+            if incident.recap.successor.is_some()
+                && let Some(index) = incidents.iter().rposition(is_earlier_attempt)
+            {
+                incident.recap.is_retry = true;
+                incident.remarks.splice(..0, incidents.remove(index).remarks);
+            }
+            incidents.push(incident);
+        }
+        incidents
     }
 
     /// Returns the servers that sentinels have promoted, by address.
@@ -63,9 +79,9 @@ impl SentinelReader<'_> {
     }
 
     /// Returns the verdict for an excerpt that only has lines about TILT, which name no group.
-    fn tilt_verdict(&self, idleness: &[String]) -> Option<LogVerdict> {
+    fn tilt_verdict(&self, idleness: &[Obstacle]) -> Option<LogVerdict> {
         let line = self.idleness.tilts.values().next()?;
-        let mut causes = sentences(idleness).into_iter();
+        let mut causes = idle_sentences(idleness).into_iter();
         let mut problem = LogProblem::new(Harm::Risk, causes.next()?, line);
         problem.details.extend(causes);
         let mut verdict = standalone::verdict(self.servers);
@@ -123,14 +139,15 @@ impl SentinelReader<'_> {
         replicas.filter_map(|replica| self.data_nodes.lost_links.get(&replica.host)).min().copied()
     }
 
-    /// Explains why the sentinels are not acting: they are in TILT, or cannot resolve a host name.
-    fn idle_sentinels(&self) -> Vec<String> {
-        let names: Vec<&str> =
-            self.idleness.tilts.keys().map(|&host| self.servers.name(host)).collect();
-        if names.is_empty() {
+    /// Returns why sentinels are not acting: they are in TILT, or cannot resolve a host name.
+    fn idle_sentinels(&self) -> Vec<Obstacle> {
+        let tilted = self.idleness.tilts.keys().map(|&host| self.servers.name(host).to_string());
+        let tilted = Vec::from_iter(tilted);
+        if tilted.is_empty() {
             return Vec::new();
         }
-        let lookup = self.idleness.unresolved.first().map(|name| describe_slow_lookups(name, None));
-        [describe_tilt(&names)].into_iter().chain(lookup).collect()
+        let unresolved = self.idleness.unresolved.first();
+        let lookups = unresolved.map(|name| Obstacle::SlowLookups(name.to_string(), None));
+        [Obstacle::Tilt(tilted)].into_iter().chain(lookups).collect()
     }
 }

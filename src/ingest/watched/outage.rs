@@ -2,7 +2,7 @@
 
 use super::group::MonitoredMaster;
 use crate::base::Dur;
-use crate::ingest::{group_views::MissingQuorum, incident::milestone_times, outage::Sign};
+use crate::ingest::{incident::milestone_times, outage::Sign};
 use crate::trace::{HostId, phase::Milestones, sentinel::SentinelEvent};
 
 pub(super) struct GroupOutage {
@@ -24,7 +24,7 @@ pub(super) enum OutageOutcome {
     Returned {
         back: MasterReturn,
         length: Dur,
-        missing_quorum: Option<MissingQuorum>,
+        had_quorum: bool,
     },
     /// An attempt is under way when the logs end.
     Unfinished,
@@ -61,7 +61,7 @@ pub(super) struct AbortedAttempt {
     pub by: HostId,
     pub at: u64,
     pub cause: AbortCause,
-    pub is_master_down: bool,
+
     /// The time from which the sentinel said it would try again.
     pub next_attempt: Option<u64>,
 }

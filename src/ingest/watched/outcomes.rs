@@ -18,7 +18,7 @@ impl SentinelReader<'_> {
         let (began, sign) = command.or_else(|| self.outage_start(attempt)).unzip();
         let has_tried = attempt.milestones.asked.is_some() || attempt.is_elected();
         let votes = match self.elections.votes_for(attempt) {
-            // With only its own vote in the log, the lines of the others are probably missing.
+            // With only its own vote in the log, the lines of the others are missing.
             Some(votes) if attempt.is_elected() && votes > 1 => Some(votes as u32),
             _ => None,
         };
@@ -92,9 +92,9 @@ impl SentinelReader<'_> {
         if !views.is_down() || length < MIN_SUSPICION && !view.has_quorum() {
             return;
         }
-        let missing_quorum = (!view.has_quorum()).then(|| views.missing_quorum());
+
         let attempt = group.unstarted_attempt(&about.group, host, now);
-        let outcome = OutageOutcome::Returned { back, length, missing_quorum };
+        let outcome = OutageOutcome::Returned { back, length, had_quorum: view.has_quorum() };
         self.outages.push(self.outage(&attempt, outcome));
     }
 
@@ -116,10 +116,10 @@ impl SentinelReader<'_> {
         } else {
             AbortCause::Other(Box::new(event.clone()))
         };
-        let abort = AbortedAttempt { by: host, at: now, cause, is_master_down, next_attempt: None };
+        let abort = AbortedAttempt { by: host, at: now, cause, next_attempt: None };
         let index = match self.continued_outage(&attempt) {
             Some(index) => index,
-            None => self.add_aborted_outage(attempt, &abort),
+            None => self.add_aborted_outage(attempt, now, event.event, is_master_down),
         };
         if let OutageOutcome::Aborted(failed) = &mut self.outages[index].outcome {
             failed.record_abort(abort);
@@ -142,20 +142,29 @@ impl SentinelReader<'_> {
         (is_same_outage || given_up >= attempt.began).then_some(index)
     }
 
-    /// Adds an outage whose first attempt has failed, and returns its index.
+    /// Adds an outage whose first attempt has ended with `abort`, and returns its index.
     fn add_aborted_outage(
         &mut self,
         mut attempt: FailoverAttempt,
-        abort: &AbortedAttempt,
+        now: u64,
+        abort: Kind,
+        is_master_down: bool,
     ) -> usize {
         let milestones = &mut attempt.milestones;
         // Giving up ends the phase under way, which is only known if no earlier line is missing.
-        if milestones.is_manual || milestones.suspected.and(milestones.failed).is_some() {
-            milestones.given_up = Some(SimTime(abort.at));
+        let start_of_phase = match abort {
+            Kind::AbortNotElected => milestones.asked,
+            Kind::AbortNoGoodSlave => milestones.elected,
+            _ => milestones.instructed,
+        };
+        let has_start =
+            milestones.is_manual || milestones.suspected.and(milestones.failed).is_some();
+        if has_start && start_of_phase.is_some() {
+            milestones.given_up = Some(SimTime(now));
         }
         // A command can fail although the master works, and a master can return during an attempt.
-        let is_over = !abort.is_master_down && milestones.asked.is_some();
-        let failed = FailedAttempts { events: Vec::new(), until: abort.at, is_over };
+        let is_over = !is_master_down && milestones.asked.is_some();
+        let failed = FailedAttempts { events: Vec::new(), until: now, is_over };
         self.outages.push(self.outage(&attempt, OutageOutcome::Aborted(failed)));
         self.outages.len() - 1
     }

@@ -89,7 +89,7 @@ do.command = {{ node = "n1", run = "PING" }}
 
 /// Writes the logs as `run --log` does with `loglevel notice`. In containers, all servers have the
 /// same port, so it must be possible to do without the lines that name the ports.
-fn write_logs(world: &World, folder: &Path, has_ports: bool) {
+pub fn write_logs(world: &World, folder: &Path, has_ports: bool) {
     let mut texts = vec![String::new(); world.plan.nodes.len()];
     let mut logger = Logger::default();
     for (i, event) in world.trace.events.iter().enumerate() {

@@ -2,7 +2,7 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
-mod broken;
+pub(crate) mod broken;
 mod formats;
 mod lines;
 mod simulated;
