@@ -4,42 +4,37 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::sentinels::{Part, Process, Watch};
-use super::trial::node_ip;
+use super::trial::{downtime, for_trial, node_ip, nodes};
 use crate::base::Dur;
 use crate::params::{Config, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf};
 use crate::redis::rules::Rules;
-use crate::service::{Account, Service};
-use crate::trace::Level;
+use crate::rerun::drills::KILL;
+use crate::trace::{HostId, Level};
 use crate::world::World;
 use crate::world::net::NetModel;
-use crate::world::plan::{Action, Formation, NodeSpec, Plan, Start};
+use crate::world::plan::{Formation, NodeSpec, Plan, Start};
 
 const SERVER_PORT: u16 = 6379;
-/// The time that a failover may take beyond its timeouts.
-const MARGIN_MS: u64 = 30_000;
-const CHECK_INTERVAL: Dur = Dur::ms(500);
+const SETTLING_TIME: Dur = Dur::secs(2);
 
 impl Watch {
     /// Simulates the loss of these processes. Returns the outage in ms, which ends when a sentinel
     /// names a new master. `None` if no master has replaced the old one in time.
     pub fn outage(&self, lost: &BTreeSet<usize>, seed: u64) -> Option<f64> {
-        let mut w = World::new(Arc::new(self.plan()), seed, Level::Headline);
-        if !w.run_until_formed() {
-            return None;
-        }
-        w.run_for(time_before_loss(seed));
-        let timeouts_ms = (self.down_after_ms + 2 * self.failover_timeout_ms).max(0) as u64;
-        let limit = w.now() + Dur::ms(timeouts_ms + MARGIN_MS);
-        for (index, process) in self.processes.iter().enumerate() {
-            if lost.contains(&index) || process.down {
-                w.act(&Action::Kill { node: node_name(index) });
-            }
-        }
-        while w.now() < limit && !Service::of(&w).is_up() {
-            w.run_for(CHECK_INTERVAL);
-        }
-        let outage = Account::of(&w).longest_outage()?.span;
-        outage.is_over.then(|| outage.length().0 as f64 / 1000.0)
+        let before = for_trial(&self.world()?, seed);
+        downtime(&before, &self.nodes(lost), &KILL, &|| true)?.ms().filter(|&ms| ms > 0.0)
+    }
+
+    /// Returns a model of the layout. `None` if it does not form.
+    pub(crate) fn world(&self) -> Option<World> {
+        let mut w = World::new(Arc::new(self.plan()), 1, Level::Headline);
+        w.run_until_formed().then(|| w.run_for(SETTLING_TIME))?;
+        Some(w)
+    }
+
+    /// Returns the nodes of [`Watch::world`] that are down after a loss.
+    pub(crate) fn nodes(&self, lost: &BTreeSet<usize>) -> Vec<HostId> {
+        nodes(&(lost | &self.down()))
     }
 
     /// Returns a plan of the deployment on a local network, with a separate address for each
@@ -88,9 +83,4 @@ fn config(process: &Process, master_ip: &str) -> Config {
 
 fn node_name(index: usize) -> String {
     format!("p{index}")
-}
-
-/// Spreads the losses of consecutive seeds over the second between two pings of a sentinel.
-fn time_before_loss(seed: u64) -> Dur {
-    Dur::secs(2) + Dur::ms(seed.wrapping_mul(137) % 1000)
 }

@@ -2,8 +2,8 @@
 //! same type, and simulates the resulting outages.
 //!
 //! Losses are equivalent if the protocol cannot tell them apart: they have the same number of lost
-//! masters, surviving replicas and spare votes. Only one loss from each equivalence class is
-//! simulated.
+//! masters, surviving replicas and spare votes, and the same fault and timeouts. Only one loss
+//! from each equivalence class is simulated.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use super::loss::{Class, ClassReason, Kind as UnitKind, Unit, Verdict, are_two, 
 use super::outages::Outages;
 use super::proof::Proof;
 use super::shards::{Aftermath, LossSummary, Shards};
-use super::trial::{SMALL, outages};
+use super::trial::{SMALL, Strike, fault_of, outages, outages_in};
 use super::trouble::{Examiner, Objection};
 use crate::base::{Error, listed};
 use crate::lab::parallel::{par_filter_map, par_map};
@@ -63,15 +63,14 @@ impl LostUnits {
 /// A class of equivalent losses (see the module documentation). Only its first member is simulated.
 #[derive(Clone, Debug)]
 struct LossGroup {
-    /// The nodes that are down in the simulation, including any that were down before.
-    lost: BTreeSet<usize>,
+    strike: Strike,
     outages: Outages,
 }
 
 /// Equivalent losses that a rearranged layout survives.
 struct FixedLosses {
-    /// The nodes that are down in the loss that is simulated.
-    first: BTreeSet<usize>,
+    /// The loss that is simulated.
+    first: Strike,
     count: usize,
 }
 
@@ -109,6 +108,8 @@ pub struct Survey<'a> {
     /// Nodes whose host is unknown.
     unplaced: BTreeSet<usize>,
     groups: Vec<LossGroup>,
+    /// The `cluster-node-timeout` of each node. Empty if the examiner's world is not timed.
+    timeouts: Vec<u64>,
     /// Why cases are fatal that the layout would survive, by their units.
     objections: BTreeMap<LostUnits, Objection>,
     /// Number of unit pairs left unchecked because the job was cancelled.
@@ -126,6 +127,9 @@ struct EquivalenceKey {
     replicas_left: Vec<usize>,
     /// At most [`MANY_VOTES`].
     spare_votes: u32,
+    fault: &'static str,
+    /// The timeouts of the lost masters and their replicas, where they are known.
+    timeouts: Vec<u64>,
 }
 
 /// Cap on the number of spare votes (surviving votes beyond a majority). Any more make no
@@ -150,6 +154,7 @@ impl<'a> Survey<'a> {
             singles: Vec::new(),
             doubles: Vec::new(),
             groups: Vec::new(),
+            timeouts: Vec::new(),
             objections: BTreeMap::new(),
             untried: 0,
         };
@@ -236,6 +241,7 @@ impl<'a> Survey<'a> {
 
     /// If the job is cancelled, the pairs that have not been grouped are dropped.
     fn group_equivalent_cases(&mut self, goes_on: &dyn Fn() -> bool) {
+        self.groups.clear();
         let mut known = BTreeMap::new();
         for i in 0..self.singles.len() {
             if !goes_on() {
@@ -262,10 +268,11 @@ impl<'a> Survey<'a> {
         if case.summary.class != Class::Degraded {
             return None;
         }
-        let lost = self.down_nodes(case.units);
-        let key = equivalence_key(&self.shards, &lost);
+        let fault = fault_of(&self.units[case.first()]);
+        let strike = Strike { lost: self.down_nodes(case.units), fault };
+        let key = equivalence_key(&self.shards, &strike, &self.timeouts);
         Some(*known.entry(key).or_insert_with(|| {
-            self.groups.push(LossGroup { lost, outages: Outages::default() });
+            self.groups.push(LossGroup { strike, outages: Outages::default() });
             self.groups.len() as u32 - 1
         }))
     }
@@ -289,7 +296,6 @@ impl<'a> Survey<'a> {
             if objections.contains_key(&case.units) {
                 case.summary.class = Class::Fatal;
                 case.summary.stranded = case.summary.slots;
-                case.group = None;
             }
             let is_fatal_alone = |unit: usize| objections.contains_key(&LostUnits::single(unit));
             if case.second().is_some() && case.units.positions().any(is_fatal_alone) {
@@ -297,6 +303,16 @@ impl<'a> Survey<'a> {
             }
         }
         self.objections = objections;
+        if let Some(w) = examiner.timing_world() {
+            let timeout = |member: usize| {
+                let node = examiner.nodes(&[member].into()).pop();
+                node.map_or(0, |node| w.saved_config(node).cluster_node_timeout)
+            };
+            self.timeouts = (0..self.layout.members.len()).map(timeout).collect();
+        }
+        if !self.objections.is_empty() || !self.timeouts.is_empty() {
+            self.group_equivalent_cases(&|| true);
+        }
     }
 
     /// Returns why a case is fatal, if the layout would survive it.
@@ -310,20 +326,25 @@ impl<'a> Survey<'a> {
     }
 
     /// Simulates one representative of each group of equivalent losses, with `trials` different
-    /// seeds. The observer can stop this early.
+    /// seeds, and in the world of the examiner if it has one. The observer can stop this early.
     ///
     /// # Errors
     /// See [`Base::new`].
     pub fn simulate(
         &mut self,
+        examiner: &Examiner,
         timeout_ms: u64,
         trials: u64,
         observer: &impl Observer,
     ) -> Result<(), Error> {
         observer.expects(self.simulations(trials));
-        let losses: Vec<BTreeSet<usize>> =
-            self.groups.iter().map(|group| group.lost.clone()).collect();
-        let known = outages(self.layout, &self.shards, &losses, timeout_ms, trials, observer)?;
+        let strikes = Vec::from_iter(self.groups.iter().map(|group| group.strike.clone()));
+        let known = match examiner.timing_world() {
+            Some(w) => Vec::from_iter(strikes.iter().map(|Strike { lost, fault }| {
+                outages_in(w, &examiner.nodes(lost), fault, trials, observer)
+            })),
+            None => outages(self.layout, &self.shards, &strikes, timeout_ms, trials, observer)?,
+        };
         for (group, outages) in self.groups.iter_mut().zip(known) {
             group.outages = outages;
         }
@@ -365,8 +386,9 @@ impl<'a> Survey<'a> {
             }
             let lost = self.with_dead(now.get(&(unit.kind, unit.name.as_str())).unwrap_or(&unit));
             if shards.summarise_loss(&lost).class != Class::Fatal {
-                let key = equivalence_key(&shards, &lost);
-                groups.entry(key).or_insert(FixedLosses { first: lost, count: 0 }).count += 1;
+                let first = Strike { lost, fault: fault_of(unit) };
+                let key = equivalence_key(&shards, &first, &[]);
+                groups.entry(key).or_insert(FixedLosses { first, count: 0 }).count += 1;
             }
         }
         let losses = Vec::from_iter(groups.values().map(|group| group.first.clone()));
@@ -438,18 +460,23 @@ impl<'a> Survey<'a> {
     }
 }
 
-/// Returns the [`EquivalenceKey`] of an outage. `lost` contains all nodes that are down, including
-/// those that were down before.
-fn equivalence_key(shards: &Shards, lost: &BTreeSet<usize>) -> EquivalenceKey {
-    let left = |master: usize| {
-        shards.replicas(master).iter().filter(|replica| !lost.contains(replica)).count()
-    };
-    let mut replicas_left: Vec<usize> =
-        lost.iter().copied().filter(|&node| shards.is_voter(node)).map(left).collect();
-    replicas_left.sort();
+/// `timeouts` has that of each node, or none.
+fn equivalence_key(shards: &Shards, strike: &Strike, timeouts: &[u64]) -> EquivalenceKey {
+    let Strike { lost, fault } = strike;
     let summary = shards.summarise_loss(lost);
-    let spare_votes = summary.votes.saturating_sub(summary.needed).min(MANY_VOTES);
-    EquivalenceKey { replicas_left, spare_votes }
+    let mut key = EquivalenceKey {
+        replicas_left: Vec::new(),
+        spare_votes: summary.votes.saturating_sub(summary.needed).min(MANY_VOTES),
+        fault: fault.name,
+        timeouts: Vec::new(),
+    };
+    for &master in lost.iter().filter(|&&node| shards.is_voter(node)) {
+        let left = shards.replicas(master).iter().filter(|replica| !lost.contains(replica));
+        key.replicas_left.push(left.clone().count());
+        key.timeouts.extend([&master].into_iter().chain(left).filter_map(|&it| timeouts.get(it)));
+    }
+    key.replicas_left.sort_unstable();
+    key
 }
 
 #[cfg(test)]
@@ -502,8 +529,8 @@ mod tests {
         // 120 nodes on 60 hosts, each running one master and another master's replica. A pair is
         // either two nodes or two hosts.
         assert_eq!((s.singles.len(), s.doubles.len()), (180, 120 * 119 / 2 + 60 * 59 / 2));
-        // Only two kinds of losses need a simulation: one lost master, and two lost masters.
-        assert_eq!(s.simulations(20), 2 * 20);
+        // Four kinds of losses need a simulation: one master or two, with or without the host.
+        assert_eq!(s.simulations(20), 4 * 20);
         assert_eq!(s.progress(20).1, 180 + 120 * 119 / 2 + 60 * 59 / 2);
     }
 
@@ -511,10 +538,10 @@ mod tests {
     fn keeps_finished_simulations_when_stopped_early() {
         let l = ring(3, &["a", "b", "c"]);
         let mut s = Survey::new(&l, false, &Counter(AtomicU64::new(0), 1));
-        let observer = Counter(AtomicU64::new(0), 2);
-        s.simulate(1000, 50, &observer).unwrap();
+        let observer = Counter(AtomicU64::new(0), 40);
+        s.simulate(&Examiner::default(), 1000, 50, &observer).unwrap();
         let (tried, all) = s.progress(50);
-        let known = s.outages(&s.singles[0]).trials();
+        let known = s.groups.iter().map(|group| group.outages.trials()).min().unwrap();
         assert!((1..50).contains(&known) && tried < all, "{known} {tried} {all}");
         assert_eq!(s.progress(known as u64), (all, all));
     }
@@ -531,7 +558,8 @@ mod tests {
                 m.no_failover = false;
             }
             let mut s = Survey::new(&l, false, &Counter(AtomicU64::new(0), 1));
-            s.simulate(1000, 1, &Counter(AtomicU64::new(0), u64::MAX)).unwrap();
+            s.simulate(&Examiner::default(), 1000, 1, &Counter(AtomicU64::new(0), u64::MAX))
+                .unwrap();
             // Disable replica migration, because the survey's rules ignore it.
             let formed = |l: &Layout| {
                 Base::new_cancellable(l, 1000, seed, ReplicaMigration::Off, &|| true)

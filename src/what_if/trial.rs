@@ -1,4 +1,4 @@
-//! Simulates the loss of nodes, with several seeds for each set of lost nodes.
+//! Times the outage that follows the loss of nodes, in several trials.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -7,17 +7,20 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use super::extract::{Extract, extracts};
 use super::layout::{Layout, Member};
+use super::loss::{Kind, Unit};
 use super::outages::{Downtime, Outages};
 use super::shards::Shards;
 use super::survey::Observer;
-use crate::base::{Dur, Error, SimTime, error};
-use crate::lab::parallel::{par_map, try_par_map};
+use crate::base::{Dur, Error, Id as _, SimTime, error};
+use crate::lab::parallel::{par_filter_map, par_map, try_par_map};
 use crate::params::Config;
 use crate::redis::rules::Rules;
-use crate::service::{Account, Service};
+use crate::rerun::drills::{HOST, KILL, StandardFault};
+use crate::rerun::readiness::{Drill, Readiness, quiet_copy};
+use crate::service::RunningAccount;
 use crate::slot::SlotSet;
-use crate::trace::Level;
-use crate::world::plan::{Action, Formation, NodeLayout, NodeSpec, Plan, Start};
+use crate::trace::{HostId, Level};
+use crate::world::plan::{Formation, NodeLayout, NodeSpec, Plan, Start};
 use crate::world::{FORMATION_LIMIT, World, net::NetModel};
 
 /// Clusters of up to this many nodes are simulated in full. Larger ones are simulated on extracts.
@@ -34,7 +37,6 @@ const EVENTS_PER_CHECK: u32 = 10_000;
 #[derive(Clone, Debug)]
 pub struct Base {
     world: World,
-    timeout: Dur,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -127,81 +129,106 @@ impl Base {
                 }
             }
         }
-        Ok(wanted().then(|| Base { world, timeout: Dur::ms(node_timeout_ms) }))
-    }
-
-    /// Returns a copy whose random generators are reseeded with `number`. Zero leaves them
-    /// unchanged.
-    fn branch(&self, number: u64) -> Base {
-        let mut base = self.clone();
-        if number > 0 {
-            base.world.branch(number);
-        }
-        base
+        Ok(wanted().then(|| Base { world }))
     }
 
     /// Kills the nodes in a copy of the cluster. Returns the time in ms until all slots are served
-    /// again, or `None` if that takes longer than an election plus one retry.
+    /// again, or `None` if that does not happen.
     pub fn outage(&self, lost: &BTreeSet<usize>) -> Option<f64> {
-        self.clone().simulate_loss(lost, &|| true)?.ms()
-    }
-
-    /// Like [`Base::outage`], but without cloning the world. Returns `None` if cancelled.
-    pub(super) fn simulate_loss(
-        self,
-        lost: &BTreeSet<usize>,
-        wanted: &dyn Fn() -> bool,
-    ) -> Option<Downtime> {
-        let mut w = self.world;
-        let at = w.now();
-        for &index in lost {
-            w.act(&Action::Kill { node: w.plan.nodes[index].name.clone() });
-        }
-        // Allow time for failure detection, an election, and one retry after 4 x node-timeout.
-        let limit = at + Dur(self.timeout.0 * 8) + Dur::secs(10);
-        let mut checked = at;
-        while !Service::of(&w).is_up() {
-            if checked >= limit {
-                return Some(Downtime::Endless);
-            }
-            if !wanted() {
-                return None;
-            }
-            checked += Dur::ms(500);
-            w.run_until(checked);
-        }
-        let outage = Account::of(&w).longest_outage().map(|outage| outage.span.length());
-        Some(Downtime::Ms(outage.unwrap_or_default().0 as f64 / 1000.0))
+        downtime(&self.world, &nodes(lost), &KILL, &|| true)?.ms()
     }
 }
 
-/// Simulates the loss of each set of nodes several times, and returns the outages of each. Trials
-/// are missing if `observer` cancels the job.
+/// Returns the nodes that stand for these processes in a model of the layout.
+pub(super) fn nodes(lost: &BTreeSet<usize>) -> Vec<HostId> {
+    lost.iter().copied().map(HostId::new).collect()
+}
+
+/// Returns how a unit fails. Unlike a process that is killed, a machine closes no connections.
+pub(crate) fn fault_of(unit: &Unit) -> &'static StandardFault {
+    if unit.kind == Kind::Node { &KILL } else { &HOST }
+}
+
+/// Returns a copy of the world for a trial. Trials differ in all random events, and are spread over
+/// the second between two pings.
+pub(super) fn for_trial(w: &World, trial: u64) -> World {
+    let mut world = quiet_copy(w);
+    world.branch(trial);
+    world.run_for(Dur::ms(trial.wrapping_mul(137) % 1000));
+    world
+}
+
+/// Returns for how long writes fail after a fault. `None` if it is no longer `wanted`.
+pub(super) fn downtime(
+    w: &World,
+    nodes: &[HostId],
+    fault: &StandardFault,
+    wanted: &dyn Fn() -> bool,
+) -> Option<Downtime> {
+    let mut drill = Drill::strike(w, nodes, fault, RunningAccount::default());
+    while wanted() {
+        match drill.advance(w, EVENTS_PER_CHECK.into(), |_| {}) {
+            Some(Readiness::Ready { downtime } | Readiness::LosesData { downtime }) => {
+                return Some(Downtime::Ms(downtime.0 as f64 / 1000.0));
+            }
+            Some(Readiness::NoRecovery) => return Some(Downtime::Endless),
+            None => {}
+        }
+    }
+    None
+}
+
+/// Times one loss in a world. Trials are missing if `observer` cancels the job.
+pub(crate) fn outages_in(
+    w: &World,
+    nodes: &[HostId],
+    fault: &StandardFault,
+    trials: u64,
+    observer: &impl Observer,
+) -> Outages {
+    Outages::of(&par_filter_map(trials as usize, |trial| {
+        let wanted = || observer.goes_on();
+        let before = wanted().then(|| for_trial(w, trial as u64 + 1))?;
+        downtime(&before, nodes, fault, &wanted).inspect(|_| observer.one_more())
+    }))
+}
+
+/// The nodes that are down after a fault, including any that were down before.
+#[derive(Clone, Debug)]
+pub(super) struct Strike {
+    pub lost: BTreeSet<usize>,
+    pub fault: &'static StandardFault,
+}
+
+/// Times each strike in a model of the layout, and returns the outages of each. Trials are missing
+/// if `observer` cancels the job.
 ///
 /// # Errors
 /// See [`Base::new`].
 pub(super) fn outages(
     layout: &Layout,
     shards: &Shards,
-    losses: &[BTreeSet<usize>],
+    strikes: &[Strike],
     node_timeout_ms: u64,
     trials: u64,
     observer: &impl Observer,
 ) -> Result<Vec<Outages>, Error> {
-    let downtimes = Mutex::new(vec![Vec::new(); losses.len()]);
-    let job = Trials { node_timeout_ms, count: trials, observer, downtimes };
+    let downtimes = Mutex::new(vec![Vec::new(); strikes.len()]);
+    let job = Trials { strikes, node_timeout_ms, count: trials, observer, downtimes };
     if layout.members.len() > SMALL {
-        for extract in extracts(layout, shards, losses) {
+        let losses = Vec::from_iter(strikes.iter().map(|strike| strike.lost.clone()));
+        for extract in extracts(layout, shards, &losses) {
             job.run_on_extract(&extract)?;
         }
-    } else if !losses.is_empty() {
-        job.run_in_full(layout, losses)?;
+    } else if !strikes.is_empty() {
+        job.run_in_full(layout)?;
     }
     let downtimes = job.downtimes.into_inner().unwrap_or_else(PoisonError::into_inner);
     Ok(downtimes.iter().map(|trials| Outages::of(trials)).collect())
 }
 
 struct Trials<'a> {
+    strikes: &'a [Strike],
     node_timeout_ms: u64,
     /// The number of trials for each loss.
     count: u64,
@@ -211,11 +238,11 @@ struct Trials<'a> {
 }
 
 impl Trials<'_> {
-    fn run_in_full(&self, layout: &Layout, losses: &[BTreeSet<usize>]) -> Result<(), Error> {
+    fn run_in_full(&self, layout: &Layout) -> Result<(), Error> {
         try_par_map(self.count as usize, |trial| -> Result<(), Error> {
             if let Some(base) = self.form(layout, trial as u64 + 1, ReplicaMigration::On)? {
-                for (position, lost) in losses.iter().enumerate() {
-                    self.simulate(base.clone(), position, lost);
+                for (position, strike) in self.strikes.iter().enumerate() {
+                    self.simulate(&base.world, position, &strike.lost);
                 }
             }
             Ok(())
@@ -236,7 +263,7 @@ impl Trials<'_> {
             let next = AtomicUsize::new(0);
             par_map(workers, |_| {
                 while let Some(&(branch, loss)) = jobs.get(next.fetch_add(1, Relaxed)) {
-                    self.simulate(base.branch(branch), loss.position, &loss.nodes);
+                    self.simulate(&for_trial(&base.world, branch), loss.position, &loss.nodes);
                 }
             });
         }
@@ -253,8 +280,9 @@ impl Trials<'_> {
         Base::new_cancellable(layout, self.node_timeout_ms, seed, migration, &wanted)
     }
 
-    fn simulate(&self, base: Base, position: usize, lost: &BTreeSet<usize>) {
-        if let Some(downtime) = base.simulate_loss(lost, &|| self.observer.goes_on()) {
+    fn simulate(&self, w: &World, position: usize, lost: &BTreeSet<usize>) {
+        let fault = self.strikes[position].fault;
+        if let Some(downtime) = downtime(w, &nodes(lost), fault, &|| self.observer.goes_on()) {
             self.downtimes.lock().unwrap_or_else(PoisonError::into_inner)[position].push(downtime);
             self.observer.one_more();
         }

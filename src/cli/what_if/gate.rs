@@ -21,13 +21,6 @@ enum GateLimit {
     Outage { quantile: f64, limit_ms: f64 },
 }
 
-/// The reason why a condition does not hold.
-enum GateBreach<'a> {
-    Fatal(&'a FailureRow<'a>),
-    SeveralFatal { first: &'a FailureRow<'a>, count: usize },
-    LongOutage(&'a FailureRow<'a>, Downtime),
-}
-
 impl std::str::FromStr for GateOption {
     type Err = Error;
 
@@ -60,39 +53,33 @@ impl GateLimit {
             _ => None,
         }
     }
-
-    fn breach<'a>(self, singles: &'a [FailureRow<'a>]) -> Option<GateBreach<'a>> {
-        let fatal: Vec<_> = singles.iter().filter(|row| row.class == Class::Fatal).collect();
-        match (self, fatal.first().copied()) {
-            (GateLimit::Fatal(most), Some(first)) if fatal.len() > most => match fatal.len() {
-                1 => Some(GateBreach::Fatal(first)),
-                count => Some(GateBreach::SeveralFatal { first, count }),
-            },
-            (GateLimit::Fatal(_), _) => None,
-            (GateLimit::Outage { .. }, Some(first)) => Some(GateBreach::Fatal(first)),
-            (GateLimit::Outage { quantile, limit_ms }, None) => singles.iter().find_map(|row| {
-                let downtime = outage(row, quantile)?;
-                (downtime >= Downtime::Ms(limit_ms))
-                    .then_some(GateBreach::LongOutage(row, downtime))
-            }),
-        }
-    }
 }
 
 impl GateOption {
-    /// Returns why the single failures violate the condition, or `None` if it holds.
-    pub(super) fn failure(&self, singles: &[FailureRow<'_>]) -> Option<String> {
-        let why = match self.limit.breach(singles)? {
-            GateBreach::Fatal(row) => {
-                tr!("the failure of {} is fatal", "{} 的故障是致命的", row.title())
-            }
-            GateBreach::SeveralFatal { first, count } => tr!(
-                "{} are fatal, such as that of {}",
-                "有 {}是致命的，例如{}",
-                counted(count, "single failure", "种单个故障"),
-                first.title()
+    /// Returns why the single failures violate the condition, or `None` if it holds. `wiped` has
+    /// the masters whose restart loses all their keys, which counts as fatal.
+    pub(super) fn failure(&self, singles: &[FailureRow<'_>], wiped: &[&str]) -> Option<String> {
+        let rows = singles.iter().filter(|row| row.class == Class::Fatal);
+        let losses = rows.map(|row| tr!("the failure of {}", "{} 的故障", row.title()));
+        let restarts =
+            wiped.iter().map(|name| tr!("a restart of master {name}", "主节点 {name} 的重启"));
+        let fatal = Vec::from_iter(losses.chain(restarts));
+        let why = match (self.limit, &fatal[..]) {
+            (GateLimit::Fatal(most), _) if fatal.len() <= most => return None,
+            (GateLimit::Outage { quantile, limit_ms }, []) => singles.iter().find_map(|row| {
+                let downtime = outage(row, quantile).filter(|&it| it >= Downtime::Ms(limit_ms))?;
+                Some(outage_too_long_message(row, downtime))
+            })?,
+            (GateLimit::Fatal(_), [first, _, ..]) => tr!(
+                "{} are fatal, such as {first}",
+                "有 {}是致命的，例如{first}",
+                if wiped.is_empty() {
+                    counted(fatal.len(), "single failure", "种单个故障")
+                } else {
+                    tr!("{} failures or restarts", "{} 种故障或重启", fatal.len())
+                }
             ),
-            GateBreach::LongOutage(row, downtime) => outage_too_long_message(row, downtime),
+            _ => tr!("{} is fatal", "{}是致命的", fatal[0]),
         };
         Some(self.failure_message(&why))
     }

@@ -1,9 +1,7 @@
 //! `slotscope what-if`: says how to get a real deployment out of trouble, finds which node, host,
 //! rack and zone failures it survives, and suggests commands that remove single points of failure.
 
-use std::collections::BTreeSet;
 use std::io::Write as _;
-use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -17,7 +15,8 @@ use crate::base::{Error, error, text, tr};
 use crate::explain::summary::abbreviated_names;
 use crate::redis::rules::Version;
 use crate::what_if::evidence::live::{self, LiveTarget};
-use crate::what_if::evidence::{Address, Evidence, Reading};
+use crate::what_if::evidence::{Address, Reading};
+use crate::what_if::trouble::NODE_TIMEOUTS_MS;
 use crate::what_if::{host_map, sentinels::is_sentinel, survey::Observer};
 use crate::world::World;
 use gate::GateOption;
@@ -35,12 +34,11 @@ mod report;
 mod rows;
 mod scenario;
 mod sentinels;
+mod settings;
 mod trouble;
 
 /// The default of `cluster-node-timeout`.
 const NODE_TIMEOUT_MS: u64 = 15_000;
-/// The values of `cluster-node-timeout` that can be simulated.
-const NODE_TIMEOUTS_MS: RangeInclusive<u64> = 100..=600_000;
 
 /// Maximum number of suggested moves or, with Sentinel, changes. A change may take several
 /// commands.
@@ -104,7 +102,10 @@ pub struct WhatIfArgs {
          the input has it, or 15s]",
         "集群的 cluster-node-timeout，例如 5s 或 5000 [默认：输入中节点的设置，否则为 15s]"
     ))]
-    known_node_timeout: Option<u64>,
+    given_node_timeout: Option<u64>,
+    /// The longest timeout in the input.
+    #[arg(skip)]
+    found_node_timeout: Option<u64>,
     #[arg(long, value_name = "N", default_value_t = 20)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=10_000), help = tr!(
         "Number of trials for each kind of outage",
@@ -163,9 +164,13 @@ impl WhatIfArgs {
         self.known_version(text).unwrap_or_default()
     }
 
-    /// Returns the timeout to simulate.
+    fn known_node_timeout(&self) -> Option<u64> {
+        self.given_node_timeout.or(self.found_node_timeout)
+    }
+
+    /// Returns the timeout to simulate for nodes whose own is not known.
     fn node_timeout(&self) -> u64 {
-        self.known_node_timeout.unwrap_or(NODE_TIMEOUT_MS)
+        self.known_node_timeout().unwrap_or(NODE_TIMEOUT_MS)
     }
 
     /// Returns whether the report has the commands that change the deployment.
@@ -242,11 +247,10 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, Error> {
         Input::Replies(paste) => examine(args, &paste, hosts.as_ref(), None),
         Input::Scenario(scenario) => {
             let ScenarioDeployment { replies, hosts: places, version, node_timeout, world } =
-                ScenarioDeployment::of(&scenario, &args.nodes[0])?;
-            // Options take precedence over the scenario.
+                ScenarioDeployment::of(*scenario, args)?;
             let args = WhatIfArgs {
-                version: args.version.or(Some(version)),
-                known_node_timeout: args.known_node_timeout.or(node_timeout),
+                version: Some(version),
+                found_node_timeout: node_timeout,
                 ..args.clone()
             };
             examine(&args, &replies, Some(&hosts.unwrap_or(places)), Some(world))
@@ -262,11 +266,14 @@ fn examine(
     simulation: Option<World>,
 ) -> Result<ExitCode, Error> {
     let reading = Reading::of(&paste.name, &paste.text);
-    let known_node_timeout = match (args.known_node_timeout, &reading) {
-        (None, Ok(reading)) => node_timeout(&reading.evidence),
-        (given, _) => given,
-    };
-    let args = &WhatIfArgs { known_node_timeout, ..args.clone() };
+    let mut args = args.clone();
+    if let Ok(Reading { evidence, .. }) = &reading {
+        settings::warn_of_differences(evidence);
+        if args.known_node_timeout().is_none() {
+            args.found_node_timeout = settings::node_timeout(evidence);
+        }
+    }
+    let args = &args;
     if let Some(NamedText { name, text }) = hosts
         && !args.gate.is_empty()
     {
@@ -295,33 +302,6 @@ fn print_script(args: &WhatIfArgs) -> Result<ExitCode, Error> {
     let script = live::script(&args.targets()?, args.master.as_deref());
     output::print(|out| out.write_all(script.as_bytes()))?;
     Ok(ExitCode::SUCCESS)
-}
-
-/// Returns the nodes' `cluster-node-timeout` in ms. If they differ, it warns and returns the
-/// longest.
-fn node_timeout(evidence: &Evidence) -> Option<u64> {
-    const SETTING: &str = "cluster-node-timeout";
-    let mut timeouts = BTreeSet::new();
-    for witness in &evidence.witnesses {
-        timeouts.extend(witness.fields.get(SETTING).and_then(|ms| ms.parse::<u64>().ok()));
-    }
-    let shortest = *timeouts.first()?;
-    let longest = *timeouts.last()?;
-    let simulated = longest.clamp(*NODE_TIMEOUTS_MS.start(), *NODE_TIMEOUTS_MS.end());
-    if shortest != longest {
-        output::warn(tr!(
-            "the nodes' {SETTING} ranges from {shortest} to {longest}, but {simulated} is \
-             simulated for all",
-            "各节点的 {SETTING} 从 {shortest} 到 {longest} 不等，模拟时统一使用 {simulated}"
-        ));
-    } else if simulated != longest {
-        output::warn(tr!(
-            "the nodes' {SETTING} is {longest}, but {simulated} is simulated, which is the \
-             limit",
-            "节点的 {SETTING} 是 {longest}，超出了可模拟的范围，模拟时使用 {simulated}"
-        ));
-    }
-    Some(simulated)
 }
 
 /// Returns the sentence about what the input does not show. Empty if nothing is assumed.

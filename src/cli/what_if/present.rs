@@ -9,7 +9,8 @@ use crate::cli::output;
 use crate::cli::progress::Job;
 use crate::what_if::evidence::{Evidence, Witness};
 use crate::what_if::trouble::{
-    Assumptions, Calm, Examiner, FollowUp, Present, Surveyed, Trouble, TroubleJson,
+    Assumptions, Calm, Examiner, FollowUp, Present, Restart, RestartLoss, Surveyed, Trouble,
+    TroubleJson,
 };
 use crate::world::World;
 
@@ -30,6 +31,7 @@ pub(super) struct CurrentState {
 pub(super) struct PresentJson<'a> {
     judged_by: Basis,
     question: Option<&'a FollowUp>,
+    restarts: Option<&'a [Restart]>,
     trouble: Option<TroubleJson<'a>>,
 }
 
@@ -53,7 +55,11 @@ impl CurrentState {
             return empty;
         }
         let version = args.version_of(text);
-        let assumed = Assumptions { version, node_timeout_ms: args.node_timeout() };
+        let assumed = Assumptions {
+            version,
+            node_timeout_ms: args.node_timeout(),
+            overrides_timeouts: args.given_node_timeout.is_some(),
+        };
         match args.format.lang().scope(|| Present::of(evidence, &assumed)) {
             Present::Troubled(trouble) => CurrentState { trouble: Some(trouble), ..empty },
             Present::Calm(calm) => CurrentState { question: calm.question(), calm, ..empty },
@@ -119,6 +125,12 @@ impl CurrentState {
         self.trouble.is_some()
     }
 
+    /// Returns the masters whose restart would lose this much.
+    pub fn masters_that_lose(&self, loss: RestartLoss) -> Vec<&str> {
+        let restarts = self.examiner.restarts.iter().flatten();
+        restarts.filter(|restart| restart.loses == loss).map(|it| it.master.as_str()).collect()
+    }
+
     /// Returns how to ask the other processes, unless the report on the trouble says so.
     pub fn open_question(&self) -> Option<&FollowUp> {
         if self.has_trouble() { None } else { self.question.as_ref() }
@@ -132,6 +144,7 @@ impl CurrentState {
                 Basis::Layout
             },
             question: self.question.as_ref(),
+            restarts: self.examiner.restarts.as_deref(),
             trouble: self.trouble.as_deref().map(Trouble::json),
         }
     }

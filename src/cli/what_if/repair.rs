@@ -2,9 +2,8 @@
 
 use super::WhatIfArgs;
 use super::report::SurveySummary;
-use crate::advice::clauses::sentence;
 use crate::base::tr;
-use crate::report::{Report, Tone, counted};
+use crate::report::{Report, Tone, counted, sentence};
 use crate::what_if::procedure::{RehearsedProcedure, Rejection};
 use crate::what_if::proof::Proof;
 
@@ -130,10 +129,10 @@ impl Repair<'_> {
                 "{changes} remove{s} every single point of failure:",
                 "{changes}可以消除所有单点："
             ),
-            (_, left) => tr!(
-                "{changes} help{s}, but leave{s} {} of failure:",
-                "{changes}有所帮助，但仍会留下 {}：",
-                counted(left, "single point", "个单点")
+            (_, after) => tr!(
+                "{changes} help{s}, but the new layout has {} of failure:",
+                "{changes}有所帮助，但新的布局有 {}：",
+                counted(after, "single point", "个单点")
             ),
         }
     }

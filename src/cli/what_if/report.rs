@@ -5,12 +5,13 @@ use serde::Serialize;
 use super::WhatIfArgs;
 use super::present::CurrentState;
 use super::repair::Repair;
-use super::rows::{ClassCounts, FailureRow, detailed_table, grouped_singles_table};
+use super::rows::{ClassCounts, FailureRow, UnitNoun, detailed_table, grouped_singles_table};
 use crate::base::tr;
 use crate::cli::output;
 use crate::cli::progress::format_progress;
 use crate::report::{Report, Tone, counted, grouped};
 use crate::what_if::Class;
+use crate::what_if::trouble::RestartLoss;
 
 /// The default of `--show`, without and with `-v`.
 const DEFAULT_ROWS: usize = 4;
@@ -51,18 +52,6 @@ impl Doubles<'_> {
     pub fn max_rows(show: Option<usize>) -> usize {
         show.unwrap_or(VERBOSE_ROWS)
     }
-}
-
-/// Whether the deployment survives every single failure.
-enum Survival<'a> {
-    /// `certain` is the number of fatal failures that rest on no guess.
-    Fatal {
-        worst: &'a FailureRow<'a>,
-        certain: usize,
-    },
-    NotAlways(&'a FailureRow<'a>),
-    ByLayout,
-    Simulated,
 }
 
 impl SurveySummary<'_> {
@@ -125,53 +114,99 @@ impl SurveySummary<'_> {
         self.fatal_rows().into_iter().min_by_key(|row| row.guessed.is_some())
     }
 
-    fn survival(&self) -> Survival<'_> {
+    fn add_verdict(&self, report: &mut Report) {
+        let subject = &self.subject;
+        let wiped = self.present.masters_that_lose(RestartLoss::Everything);
+        let unsure = self.singles.iter().find(|row| row.outages.unrecovered_trials() > 0);
         if let Some(worst) = self.worst_row() {
             let certain = self.fatal_rows().iter().filter(|row| row.guessed.is_none()).count();
-            return Survival::Fatal { worst, certain };
+            report.answer(Tone::Bad, fatal_verdict(subject, &worst.title(), certain));
+        } else if let Some(master) = wiped.first() {
+            report.answer(
+                Tone::Bad,
+                tr!(
+                    "The {subject} would not survive a restart of master {master}.",
+                    "{subject}承受不了主节点 {master} 的重启。"
+                ),
+            );
+        } else if let Some(row) = unsure {
+            report.answer(
+                Tone::Warning,
+                tr!(
+                    "The {subject} did not always recover from the failure of {}.",
+                    "{} 故障后，{subject}并非每次都能恢复。",
+                    row.title()
+                ),
+            );
+        } else {
+            let is_clear = self.present.examiner.has_tried_all() && !self.present.has_trouble();
+            report.answer(if is_clear { Tone::Good } else { Tone::Plain }, self.survival());
         }
-        match self.singles.iter().find(|row| row.outages.unrecovered_trials() > 0) {
-            Some(row) => Survival::NotAlways(row),
-            None if self.present.examiner.has_tried_all() => Survival::Simulated,
-            None => Survival::ByLayout,
+        let is_survived = self.worst_row().is_none();
+        if let Some(restarts) = self.describe_restarts()
+            && (is_survived || !wiped.is_empty() && !self.present.has_trouble())
+        {
+            report.answer(Tone::Plain, restarts);
+        }
+        if is_survived && wiped.is_empty() {
+            report.answer(
+                Tone::Dim,
+                if self.present.examiner.restarts.is_some() {
+                    tr!(
+                        "Not checked: partitions, logins, clients.",
+                        "未检查：网络分区、登录认证、客户端。"
+                    )
+                } else {
+                    tr!(
+                        "Not checked: restarts, partitions, logins, clients.",
+                        "未检查：重启、网络分区、登录认证、客户端。"
+                    )
+                },
+            );
         }
     }
 
-    fn add_verdict(&self, report: &mut Report) {
+    /// Says which losses the deployment survives, and on what that rests.
+    fn survival(&self) -> String {
         let subject = &self.subject;
-        let has_trouble = self.present.has_trouble();
-        let survival = self.survival();
-        let tone = match survival {
-            Survival::Fatal { .. } => Tone::Bad,
-            Survival::NotAlways(_) => Tone::Warning,
-            Survival::Simulated if !has_trouble => Tone::Good,
-            Survival::Simulated | Survival::ByLayout => Tone::Plain,
+        let has = |noun| self.singles.iter().any(|row| row.target().noun == noun);
+        let units = match (has(UnitNoun::Rack), has(UnitNoun::Zone)) {
+            (false, false) => tr!("node or host", "节点或主机"),
+            (true, false) => tr!("node, host or rack", "节点、主机或机架"),
+            (false, true) => tr!("node, host or zone", "节点、主机或可用区"),
+            (true, true) => tr!("node, host, rack or zone", "节点、主机、机架或可用区"),
         };
-        let verdict = match survival {
-            Survival::Fatal { worst, certain } => fatal_verdict(subject, &worst.title(), certain),
-            Survival::NotAlways(row) => tr!(
-                "The {subject} did not always recover from the failure of {}.",
-                "{} 故障后，{subject}并非每次都能恢复。",
-                row.title()
+        let further =
+            if self.present.has_trouble() { tr!("further", "再") } else { tr!("one", "") };
+        if self.present.examiner.has_tried_all() {
+            tr!(
+                "The {subject} would survive the loss of any {further} {units}.",
+                "{subject}能承受{further}失去任何一个{units}。"
+            )
+        } else {
+            tr!(
+                "By its layout, the {subject} would survive the loss of any {further} {units}.",
+                "单看布局，{subject}能承受{further}失去任何一个{units}。"
+            )
+        }
+    }
+
+    /// Says what the worst restart of a master loses. `None` if restarts were not tried.
+    fn describe_restarts(&self) -> Option<String> {
+        let restarts = self.present.examiner.restarts.iter().flatten();
+        Some(match restarts.map(|restart| restart.loses).max()? {
+            RestartLoss::Nothing => {
+                tr!("A quick restart of a master keeps its data.", "主节点立即重启不会丢失数据。")
+            }
+            RestartLoss::RecentWrites => tr!(
+                "A quick restart of a master can lose the writes since its last dump.",
+                "主节点立即重启可能丢失上次快照之后的写入。"
             ),
-            Survival::ByLayout if has_trouble => tr!(
-                "Apart from that, the layout has no single point of failure.",
-                "除此之外，单看布局没有单点。"
+            RestartLoss::Everything => tr!(
+                "A master that saves nothing comes back empty, and wipes its replicas.",
+                "不保存数据的主节点重启后是空的，还会连带清空它的从节点。"
             ),
-            Survival::Simulated if has_trouble => tr!(
-                "Apart from that, the {subject} has no single point of failure.",
-                "除此之外，{subject}没有单点。"
-            ),
-            Survival::ByLayout => tr!(
-                "By its layout, the {subject} would survive any single failure.",
-                "单看布局，{subject}能承受任何单个故障。"
-            ),
-            Survival::Simulated => tr!(
-                "The {subject} would survive any single failure.",
-                "{subject}能承受任何单个故障。"
-            ),
-        };
-        report.answer(tone, verdict);
+        })
     }
 
     fn add_grouped_failures(&self, report: &mut Report, most: usize) {

@@ -41,7 +41,7 @@ impl UnitNoun {
 
 /// A node, host, rack or zone that fails.
 pub(super) struct FailedUnit {
-    noun: UnitNoun,
+    pub noun: UnitNoun,
     name: String,
 }
 
@@ -145,7 +145,7 @@ impl FailureRow<'_> {
     }
 
     /// Returns what fails in a single failure.
-    fn target(&self) -> &FailedUnit {
+    pub fn target(&self) -> &FailedUnit {
         &self.targets[0]
     }
 }

@@ -1,12 +1,13 @@
 //! Lets `what-if` examine the deployment of a scenario, by asking it what it would ask a real one.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use super::{NamedText, WhatIfArgs};
 use crate::base::{Error, Id as _, error, text};
 use crate::cli::progress;
 use crate::files::Text;
-use crate::redis::rules::Version;
+use crate::redis::rules::{Rules, Version};
 use crate::scenario::{self, Scenario};
 use crate::trace::HostId;
 use crate::what_if::sentinels::ASKED;
@@ -64,9 +65,19 @@ fn is_scenario(path: &Path, text: &str) -> bool {
 }
 
 impl ScenarioDeployment {
-    pub fn of(scenario: &Scenario, path: &Path) -> Result<ScenarioDeployment, Error> {
-        let name = path.display().to_string();
-        let mut w = progress::form(scenario);
+    /// Options take precedence over the scenario.
+    pub fn of(mut scenario: Scenario, args: &WhatIfArgs) -> Result<ScenarioDeployment, Error> {
+        let name = args.nodes[0].display().to_string();
+        let rules = args.version.map(|version| Arc::new(Rules::of(version)));
+        for node in &mut Arc::make_mut(&mut scenario.plan).nodes {
+            if let Some(rules) = &rules {
+                node.rules = rules.clone();
+            }
+            if let Some(timeout) = args.given_node_timeout {
+                Arc::make_mut(&mut node.conf).cluster_node_timeout = timeout;
+            }
+        }
+        let mut w = progress::form(&scenario);
         let asked = if w.formed_at.is_some() { host_to_ask(&w) } else { None };
         let Some(asked) = asked else {
             return Err(error!(

@@ -61,10 +61,9 @@ impl Gap {
     fn sign(&self) -> String {
         match self {
             Gap::NotJoined => tr!(
-                "the cluster has not formed: redis-cli is still waiting for the nodes to join. \
-                 Check that they reach each other's bus port, usually the port plus 10000",
-                "集群还没有组建起来：redis-cli 仍在等待各节点加入。\
-                 请检查节点之间的总线端口是否连通，它通常是服务端口加 10000"
+                "the cluster has not formed: redis-cli is still waiting for the nodes to meet on \
+                 their bus ports",
+                "集群还没有组建起来：redis-cli 仍在等待各节点通过总线端口互相连上"
             ),
             Gap::PartialRow(line) => tr!("line {line} is cut off", "第 {line} 行被截断了"),
             Gap::MissingRows(line) => tr!(

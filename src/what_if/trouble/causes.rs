@@ -7,46 +7,35 @@ use super::deployment::Deployment;
 use super::node::{ObservedNode, Presence};
 use super::symptom::{Symptom, describe_memory};
 use super::table::roughly;
-use super::takeover::{Stage, TakeoverBlocker};
+use super::takeover::lost_master;
 use crate::base::tr;
 use crate::explain::gate::Gate;
-use crate::report::counted;
 
 /// Returns what keeps masters from serving, and the step at which the first failover is stuck.
 pub(super) fn of_masters(deployment: &Deployment) -> (Vec<String>, Option<Gate>) {
-    let mut lost: BTreeMap<Predicament, Vec<usize>> = BTreeMap::new();
-    for master in deployment.indices_where(ObservedNode::is_lost_master) {
-        let node = &deployment.nodes[master];
-        let predicament = Predicament {
-            presence: node.presence,
-            blocker: TakeoverBlocker::of(deployment, master),
-            stage: if node.was_asked { None } else { Stage::of(deployment, master) },
-        };
-        lost.entry(predicament).or_default().push(master);
+    let lost = deployment.indices_where(ObservedNode::is_lost_master);
+    // The masters with the same presence and the same reason share a sentence.
+    let mut groups: Vec<(Presence, Option<String>, Vec<usize>)> = Vec::new();
+    for &master in &lost {
+        let presence = deployment.nodes[master].presence;
+        let record = lost_master(deployment, master);
+        let symptom = record.reached.map(|gate| gate.failure().to_string());
+        let why = record.reasons().into_iter().next().or(symptom);
+        match groups.iter_mut().find(|group| group.0 == presence && group.1 == why) {
+            Some((_, _, masters)) => masters.push(master),
+            None => groups.push((presence, why, vec![master])),
+        }
     }
-    let mut lost = Vec::from_iter(lost);
-    lost.sort_by_key(|(_, masters)| masters[0]);
-    let gate = lost.first().and_then(|(predicament, _)| predicament.blocker.gate());
     let mut causes = Vec::new();
-    for (Predicament { presence, blocker, stage }, masters) in lost {
+    for (presence, why, masters) in groups {
         let loss = describe_loss(deployment, presence, &masters);
-        let why =
-            blocker.describe(deployment, &masters).or(stage.map(|it| it.describe(deployment)));
         causes.push(match why {
             Some(why) => tr!("{loss}, and {why}", "{loss}；{why}"),
             None => loss,
         });
     }
     causes.extend(symptoms(deployment, ObservedNode::heads_shard));
-    (causes, gate)
-}
-
-/// The lost masters with the same predicament share a sentence.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Predicament {
-    presence: Presence,
-    blocker: TakeoverBlocker,
-    stage: Option<Stage>,
+    (causes, lost.first().and_then(|&master| lost_master(deployment, master).gate()))
 }
 
 /// Describes the symptoms of the running servers that pass a test.
@@ -167,20 +156,6 @@ pub(super) fn evictions(deployment: &Deployment) -> Vec<String> {
         texts.push(tr!(
             "{name} would evict keys as a master: {usage}",
             "{name} 成为主节点后会淘汰键：{usage}"
-        ));
-    }
-    texts
-}
-
-pub(super) fn stray_keys(deployment: &Deployment) -> Vec<String> {
-    let mut texts = Vec::new();
-    for master in deployment.indices_where(|node| node.faults.stray_keys > 0) {
-        let name = deployment.names(&[master]);
-        let keys = counted(deployment.nodes[master].faults.stray_keys, "key", "个键");
-        texts.push(tr!(
-            "{name} has {keys} that clients cannot read, in slots that it does not serve, unless \
-             keys were deleted while they were counted",
-            "{name} 上有 {keys}位于它不负责的槽中，客户端读不到（除非统计期间恰好有键被删除）"
         ));
     }
     texts

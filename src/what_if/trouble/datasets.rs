@@ -142,7 +142,6 @@ impl Deployment {
 
     /// Describes each choice between the files of a silent master and other datasets.
     pub fn conflicts_with_files(&self) -> Vec<String> {
-        let has_aof = self.nodes.iter().any(|node| node.field("aof_enabled") == Some("1"));
         let mut conflicts = Vec::new();
         for (master, rivals) in self.contested_shards() {
             if self.nodes[master].is_running() {
@@ -150,21 +149,12 @@ impl Deployment {
             }
             let names = self.names(&rivals);
             let name = self.names(&[master]);
-            conflicts.push(if has_aof {
-                tr!(
-                    "{name} probably has an append-only file, with writes that no replica has. Look \
-                     at its files before you choose between {names}",
-                    "{name} 多半有 AOF 文件，里面有从节点没有的写入。\
-                     请先查看它的文件，再在 {names} 之间做选择"
-                )
-            } else {
-                tr!(
-                    "the files of {name} may have the newest data, or none. Look at them before you \
+            conflicts.push(tr!(
+                "the files of {name} may have the newest data, or none. Look at them before you \
                      choose between {names}",
-                    "{name} 的文件里可能有最新的数据，也可能什么都没有。\
+                "{name} 的文件里可能有最新的数据，也可能什么都没有。\
                      请先查看这些文件，再在 {names} 之间做选择"
-                )
-            });
+            ));
         }
         conflicts
     }

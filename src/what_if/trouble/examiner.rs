@@ -5,14 +5,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::MAX_REBUILT;
 use super::deployment::{Deployment, hosts};
 use super::fit;
 use super::heirs::{Flaw, Succession};
 use super::history::{HealthyDeployment, write_to_each_master};
+use super::process::saves;
+use super::restart::{self, Restart};
 use crate::base::{Id as _, tr};
-use crate::rerun::readiness::{Aftermath, Readiness, readiness_without};
+use crate::rerun::readiness::{Aftermath, Readiness, masters, readiness_without};
 use crate::rerun::{Budget, Workers};
-use crate::service::{Reason, Refusal};
+use crate::service::{Reason, Refusal, Service};
 use crate::trace::HostId;
 use crate::what_if::evidence::{Address, Evidence};
 use crate::world::World;
@@ -44,6 +47,8 @@ pub(crate) struct Examiner {
     has_strangers: bool,
     /// The result of each kind of loss that was tried. `None` if the budget did not suffice.
     drills: BTreeMap<LossKind, Option<Aftermath>>,
+    /// If restarts could not be tried, only those that are sure to lose everything, or else `None`.
+    pub restarts: Option<Vec<Restart>>,
 }
 
 /// A process as the survey knows it.
@@ -102,6 +107,14 @@ impl Examiner {
                 representative: equivalent.unwrap_or(index),
             });
         }
+        if let Some(mut world) = examiner.faithful_world().cloned() {
+            let files = |master: HostId| saves(&deployment.nodes[master.index()]);
+            let mut masters = masters(&Service::of(&world)).into_iter();
+            if masters.all(|master| restart::adopt_files(&mut world, master, files(master))) {
+                examiner.try_restarts(&world);
+            }
+        }
+        examiner.restarts = examiner.restarts.or_else(|| restart::certain_wipes(deployment));
         examiner
     }
 
@@ -120,7 +133,33 @@ impl Examiner {
                 representative: index,
             });
         }
-        Examiner { processes, world: Some(world), ..Examiner::default() }
+        let mut examiner = Examiner { processes, ..Examiner::default() };
+        examiner.try_restarts(&world);
+        Examiner { world: Some(world), ..examiner }
+    }
+
+    fn try_restarts(&mut self, world: &World) {
+        let restart = |(master, loses): (HostId, _)| Restart {
+            master: self.processes[master.index()].name.clone(),
+            loses,
+        };
+        let losses = restart::losses(world, EVENTS);
+        self.restarts = losses.map(|losses| losses.into_iter().map(restart).collect());
+    }
+
+    /// Returns the world, if it gives the real replies.
+    fn faithful_world(&self) -> Option<&World> {
+        self.world.as_ref().filter(|_| self.differences.is_empty() && !self.has_strangers)
+    }
+
+    /// Returns the world in which outages are timed. `None` if a model of the layout has to do.
+    pub fn timing_world(&self) -> Option<&World> {
+        self.faithful_world().filter(|_| self.processes.len() <= MAX_REBUILT)
+    }
+
+    /// Returns the nodes of the world that stand for these processes of the survey.
+    pub fn nodes(&self, lost: &BTreeSet<usize>) -> Vec<HostId> {
+        hosts(&self.translate(lost))
     }
 
     /// Learns the processes of the survey. Losses are sets of positions in this list.
@@ -156,10 +195,7 @@ impl Examiner {
 
     /// Returns whether all losses so far were tried in a world that gives the real replies.
     pub fn has_tried_all(&self) -> bool {
-        self.world.is_some()
-            && self.differences.is_empty()
-            && !self.has_strangers
-            && self.drills.values().all(Option::is_some)
+        self.faithful_world().is_some() && self.drills.values().all(Option::is_some)
     }
 
     /// Tries one loss of each kind that has not been tried yet.

@@ -3,8 +3,8 @@
 use super::deployment::Deployment;
 use super::known::KnownTrouble;
 use super::takeover::lacks_config;
-use super::verdict::WriteVerdict;
 use super::{ForecastObstacle, causes, meanings};
+use crate::advice::standing::Writes;
 use crate::base::tr;
 use crate::explain::gate::Gate;
 use crate::what_if::evidence::{Complaint, Evidence};
@@ -24,7 +24,7 @@ impl TroubleFacts {
     pub fn of(
         deployment: &Deployment,
         evidence: &Evidence,
-        verdict: &WriteVerdict,
+        verdict: &Writes,
         known: &[KnownTrouble],
         obstacle: Option<&ForecastObstacle>,
     ) -> Option<TroubleFacts> {
@@ -48,7 +48,7 @@ impl TroubleFacts {
         all.extend(causes::symptoms(deployment, |node| !node.heads_shard()));
         all.extend(details.iter().cloned());
         all.extend(causes::evictions(deployment));
-        all.extend(causes::stray_keys(deployment));
+
         all.extend(evidence.complaints.iter().map(quote));
         all.extend(deployment.findings.caveats.iter().cloned());
 

@@ -32,7 +32,7 @@ impl ObservedNode {
         let counts: Vec<u64> = databases.filter_map(|(_, text)| count(text)).collect();
         // The full reply to INFO has no line for an empty database.
         let is_known = !counts.is_empty() || self.fields.contains_key("uptime_in_seconds");
-        is_known.then(|| counts.iter().sum())
+        is_known.then(|| counts.into_iter().fold(0, u64::saturating_add))
     }
 
     pub fn offset(&self) -> Option<i64> {

@@ -149,20 +149,14 @@ impl Deployment {
 
     fn describe_disconnected(&self, replicas: &[usize]) -> String {
         let names = self.names(replicas);
-        if replicas.iter().any(|&replica| self.nodes[replica].faults.is_locked_out) {
-            tr!(
-                "replication is down on {names}, and the master has refused logins, so `masterauth` \
-                 is probably wrong. The replica's log has the reason",
-                "{names} 的复制已中断，而主节点拒绝过登录，所以多半是 `masterauth` 不对。\
-                 从节点的日志里有具体原因"
-            )
+        let master = if replicas.iter().any(|&replica| self.nodes[replica].faults.is_locked_out) {
+            tr!("and the master has refused logins", "而主节点拒绝过登录")
         } else {
-            tr!(
-                "replication is down on {names}, although the master runs. The replica's log has \
-                 the reason, such as a wrong `masterauth`",
-                "{names} 的复制已中断，而主节点仍在运行。从节点的日志里有具体原因，\
-                 比如 `masterauth` 不对"
-            )
-        }
+            tr!("although the master runs", "而主节点仍在运行")
+        };
+        tr!(
+            "replication is down on {names}, {master}. The replica's log has the reason",
+            "{names} 的复制已中断，{master}。从节点的日志里有具体原因"
+        )
     }
 }

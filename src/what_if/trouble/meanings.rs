@@ -63,8 +63,8 @@ const MEANINGS: [(&str, Localized); 20] = [
     (
         "MISCONF",
         localized(
-            "The server refuses writes, because it cannot save. Its log says why: check `dir`, the free space and the memory.",
-            "服务器无法保存数据，因此拒绝写入。原因见它的日志：请检查 `dir`、剩余空间和内存。",
+            "The server refuses writes, because it cannot save. Its log says why.",
+            "服务器无法保存数据，因此拒绝写入。原因见它的日志。",
         ),
     ),
     (

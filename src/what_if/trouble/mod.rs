@@ -36,6 +36,7 @@ mod question;
 mod remarks;
 mod replay;
 mod report;
+mod restart;
 mod sentinel;
 mod statements;
 mod symptom;
@@ -47,6 +48,7 @@ mod way_out;
 
 use crate::advice::directory::Directory;
 use crate::advice::rehearsal::recovery_limit;
+use crate::advice::standing::Writes;
 use crate::advice::{Advice, advise, saved};
 use crate::base::Dur;
 use crate::redis::rules::Version;
@@ -63,17 +65,22 @@ use known::KnownTrouble;
 use node::{LONG_SILENCE, ObservedNode};
 pub(crate) use question::FollowUp;
 pub(crate) use report::TroubleJson;
+pub(crate) use restart::{Restart, RestartLoss};
 use statements::ReplyDifference;
-use verdict::WriteVerdict;
 
 /// The largest number of processes for which a deployment is rebuilt.
 pub(crate) const MAX_REBUILT: usize = 100;
+
+/// The values of `cluster-node-timeout` that can be simulated.
+pub(crate) const NODE_TIMEOUTS_MS: std::ops::RangeInclusive<u64> = 100..=600_000;
 
 /// Defaults for facts that the evidence does not show.
 #[derive(Clone, Debug)]
 pub(crate) struct Assumptions {
     pub version: Version,
     pub node_timeout_ms: u64,
+    /// Whether that timeout also replaces those in the replies.
+    pub overrides_timeouts: bool,
 }
 
 /// What the replies show of a deployment's present state.
@@ -92,7 +99,7 @@ pub(crate) struct Calm {
 
 pub(crate) struct Trouble {
     deployment: Deployment,
-    verdict: WriteVerdict,
+    verdict: Writes,
     facts: TroubleFacts,
     known: Vec<KnownTrouble>,
     outlook: Outlook,
@@ -139,7 +146,7 @@ impl Present {
         };
         let known = KnownTrouble::all(&deployment);
         let obstacle = obstacle(&deployment, &known);
-        let verdict = WriteVerdict::of(&deployment);
+        let verdict = verdict::writes(&deployment);
         let facts = TroubleFacts::of(&deployment, evidence, &verdict, &known, obstacle.as_ref());
         let Some(facts) = facts else { return Present::Calm(Calm::of(deployment)) };
         let outlook = obstacle.map_or(Outlook::Pending, Outlook::Blocked);

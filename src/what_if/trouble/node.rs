@@ -216,7 +216,9 @@ impl ObservedNode {
     /// Returns whether more questions would add nothing to these replies.
     fn is_fully_asked(&self, witness: &Witness) -> bool {
         let has_view = witness.table.is_some() && !witness.is_check || !witness.records.is_empty();
-        let has_info = witness.fields.contains_key("role") && witness.fields.contains_key("db0");
+        let has = |name: &str| witness.fields.contains_key(name);
+        let lacks_setting = has("min_slaves_good_slaves") && !has("min-replicas-to-write");
+        let has_info = has("role") && has("db0") && !lacks_setting;
         witness.silence.is_some()
             || witness.lacks_the_master()
             || !witness.records.is_empty()

@@ -196,7 +196,7 @@ fn lag(deployment: &Deployment, replica: usize) -> Option<ReplicaLag> {
     }
 }
 
-fn saves(node: &ObservedNode) -> Option<Saves> {
+pub(super) fn saves(node: &ObservedNode) -> Option<Saves> {
     Some(match (node.field("aof_enabled")?, node.field("save")) {
         ("1", _) => Saves::Aof,
         // `save ""` turns snapshots off.

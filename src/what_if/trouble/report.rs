@@ -12,12 +12,11 @@ use super::{
     warnings, way_out,
 };
 use crate::advice::Recommendation;
-use crate::advice::clauses::sentence;
-use crate::advice::diagnosis::Standing;
 use crate::advice::json::{AdviceJson, CitationJson};
 use crate::advice::script::commands;
+use crate::advice::standing::Standing;
 use crate::base::{Dur, tr};
-use crate::report::{Report, Tone};
+use crate::report::{Report, Tone, sentence};
 
 /// The number of further facts that a report lists without `-v`.
 const MAX_FACTS: usize = 3;

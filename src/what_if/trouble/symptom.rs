@@ -27,8 +27,9 @@ impl Symptom {
         let has_misconf =
             is("rdb_last_bgsave_status", "err") && fields.contains_key("errorstat_MISCONF");
         let replicas = number(fields, "min_slaves_good_slaves");
-        let lacks_replicas =
-            replicas.is_some() && replicas < number(fields, "min-replicas-to-write");
+        // INFO only counts them if the setting is at least 1.
+        let needed = number(fields, "min-replicas-to-write").unwrap_or(1);
+        let lacks_replicas = replicas.is_some_and(|replicas| replicas < needed);
         if is("loading", "1") {
             Some(Symptom::Loading)
         } else if share_over_limit(fields).is_some() && !can_evict(fields) {
@@ -75,7 +76,7 @@ impl Symptom {
             Symptom::DiskError => tr!("writes to disk fail on {name}", "{name} 写磁盘失败"),
             Symptom::TooFewReplicas => {
                 let good = field("min_slaves_good_slaves");
-                let needed = field("min-replicas-to-write");
+                let needed = fields.get("min-replicas-to-write").map_or("≥ 1", String::as_str);
                 tr!(
                     "{name} has too few replicas in sync: {good}, with min-replicas-to-write {needed}",
                     "{name} 保持同步的从节点太少：只有 {good} 个，而 min-replicas-to-write 为 {needed}"

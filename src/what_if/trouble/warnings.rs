@@ -1,6 +1,7 @@
 //! What not to do. Warnings need only the replies, so no failed rehearsal can make one vanish.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use super::deployment::Deployment;
 use super::node::Presence;
@@ -49,9 +50,14 @@ fn endangered_replicas(deployment: &Deployment, master: usize) -> Vec<usize> {
     replicas
 }
 
-/// Returns `None` unless the keys of all these servers are known.
-fn total_keys(deployment: &Deployment, servers: &[usize]) -> Option<u64> {
-    servers.iter().try_fold(0, |sum, &it| Some(deployment.nodes[it].keys()?.saturating_add(sum)))
+/// Returns the keys of the fullest of these replicas in each shard. `None` unless all are known.
+fn total_keys(deployment: &Deployment, replicas: &[usize]) -> Option<u64> {
+    let mut fullest = BTreeMap::new();
+    for node in replicas.iter().map(|&replica| &deployment.nodes[replica]) {
+        let keys = fullest.entry(node.master).or_insert(0);
+        *keys = node.keys()?.max(*keys);
+    }
+    Some(fullest.into_values().fold(0, u64::saturating_add))
 }
 
 fn describe_wiping_start(deployment: &Deployment, masters: &[usize], victims: &[usize]) -> String {

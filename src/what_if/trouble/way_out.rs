@@ -4,8 +4,9 @@ use super::deployment::Deployment;
 use super::known::KnownTrouble;
 use super::sentinel::MASTER;
 use super::symptom::Symptom;
-use super::takeover::{Stage, TakeoverBlocker};
+use super::takeover::lost_master;
 use crate::base::tr;
+use crate::explain::obstacle::{Drawback, Obstacle};
 
 /// Returns whole sentences. It is empty if the replies show no cause that has a cure.
 pub(super) fn all(deployment: &Deployment, known: &[KnownTrouble]) -> Vec<String> {
@@ -60,10 +61,8 @@ pub(super) fn cure_of_symptom(symptom: Symptom) -> Option<String> {
             "调高 `maxmemory` 或删除一些键之后，写入就会恢复。"
         ),
         Symptom::DiskError => tr!(
-            "Check that `dir` exists, is writable and has free space. Until a dump succeeds, \
-             `stop-writes-on-bgsave-error no` allows writes, unless the append-only file fails.",
-            "请确认 `dir` 存在、可写并且有剩余空间。转储成功之前，\
-             可以用 `stop-writes-on-bgsave-error no` 放开写入，但它对 AOF 写入失败无效。"
+            "Writes resume when the server can save again. Its log says why it cannot.",
+            "服务器能重新保存数据之后，写入就会恢复。失败的原因见它的日志。"
         ),
         Symptom::TooFewReplicas => tr!(
             "Writes resume when enough replicas are back, or `min-replicas-to-write` is lower.",
@@ -73,88 +72,58 @@ pub(super) fn cure_of_symptom(symptom: Symptom) -> Option<String> {
     })
 }
 
+/// Returns the cure of the first obstacle. If none is known, says which logs would tell.
 fn cure_of_lost_master(deployment: &Deployment, master: usize) -> Option<String> {
     let is_cluster = deployment.is_cluster();
-    let stage = Stage::of(deployment, master);
-    let blocker = TakeoverBlocker::of(deployment, master);
-    let has_voters = !matches!(blocker, TakeoverBlocker::NoMajority(..));
-    if stage == Some(Stage::LongSuspected) && has_voters {
-        return Some(cure_of_stage(deployment, Stage::LongSuspected));
-    }
-    Some(match blocker {
-        TakeoverBlocker::NoReplica => tr!(
+    let Some(obstacle) = lost_master(deployment, master).obstacles().into_iter().next() else {
+        let is_overdue =
+            deployment.nodes[master].peer_view.is_marked_down && deployment.ask_again.is_none();
+        let writers =
+            if is_cluster { tr!("replicas", "从节点") } else { tr!("sentinels", "哨兵") };
+        return is_overdue.then(|| {
+            tr!(
+                "The logs of the {writers} say why nobody has taken over: `slotscope ingest LOG...`",
+                "为什么没有节点接替，要看{writers}的日志：`slotscope ingest LOG...`"
+            )
+        });
+    };
+    Some(match obstacle {
+        Obstacle::NoReplica => tr!(
             "Without a replica, the master has to come back with its files.",
             "没有从节点，就只能让主节点带着它的文件恢复运行。"
         ),
-        TakeoverBlocker::ReplicasDown => tr!(
+        Obstacle::Unfit(Drawback::Down | Drawback::Silent, _) => tr!(
             "A server of that shard has to come back. First copy the files of each, because the \
              master's data replaces that of its replicas.",
             "必须让这个分片的某个服务器恢复运行。请先备份它们各自的文件，\
              因为主节点的数据会取代从节点的数据。"
         ),
-        TakeoverBlocker::NoMajority(..) if is_cluster => tr!(
+        Obstacle::TooFewVotes(_) if is_cluster => tr!(
             "Only masters with slots vote, so most of them must come back. If they cannot, copy the \
              data files. CLUSTER FAILOVER TAKEOVER then promotes a replica without votes.",
             "只有持有槽的主节点才能投票，所以必须让其中的多数恢复运行。如果做不到，请先备份数据文件，\
              再用 CLUSTER FAILOVER TAKEOVER 提升从节点，它不需要投票。"
         ),
-        TakeoverBlocker::NoMajority(..) => tr!(
+        Obstacle::TooFewVotes(_) => tr!(
             "A failover can begin once enough sentinels are back.",
             "足够多的哨兵恢复之后，才能开始故障转移。"
         ),
-        TakeoverBlocker::Declining | TakeoverBlocker::TooOld if is_cluster => tr!(
+        Obstacle::Unfit(..) if is_cluster => tr!(
             "CLUSTER FAILOVER FORCE promotes such a replica. That gives up what only its master \
              has, so copy the master's files first.",
             "CLUSTER FAILOVER FORCE 可以提升这样的从节点。只有主节点才有的数据会被放弃，\
              所以请先备份主节点的文件。"
         ),
-        TakeoverBlocker::Declining => tr!(
+        Obstacle::Unfit(Drawback::Declining, _) => tr!(
             "With a `replica-priority` above 0, the sentinels promote a replica at their next try.",
             "把 `replica-priority` 设为大于 0，哨兵下次尝试时就会提升从节点。"
         ),
-        TakeoverBlocker::TooOld => tr!(
+        Obstacle::Unfit(Drawback::TooOld, _) => tr!(
             "Sentinels never promote such a replica. Either the master comes back with its files, \
              or you promote a replica by hand and make every sentinel monitor it.",
             "哨兵不会提升这样的从节点。要么让主节点带着它的文件恢复运行，\
              要么手动提升一个从节点，再让每个哨兵改为监控它。"
         ),
-        TakeoverBlocker::ConfigMissing => return None,
-        TakeoverBlocker::Unknown => cure_of_stage(deployment, stage?),
+        _ => return None,
     })
-}
-
-fn cure_of_stage(deployment: &Deployment, stage: Stage) -> String {
-    let is_cluster = deployment.is_cluster();
-    match stage {
-        Stage::JustSuspected => tr!(
-            "If the others miss it too, a failover begins within seconds.",
-            "如果其他节点也联系不上它，几秒内就会开始故障转移。"
-        ),
-        Stage::JustAgreed => {
-            tr!("A failover is probably seconds away.", "故障转移多半会在几秒内完成。")
-        }
-        Stage::LongSuspected if is_cluster => tr!(
-            "The others probably reach it, or they would have agreed by now. Check the link and \
-             the bus port, usually the port plus 10000.",
-            "其他节点多半能连上它，否则早该达成一致了。请检查这条链路和总线端口，\
-             后者通常是服务端口加 10000。"
-        ),
-        Stage::LongSuspected => tr!(
-            "Either the other sentinels reach it, or this one cannot ask them. Check its links and \
-             passwords.",
-            "要么其他哨兵能连上它，要么这个哨兵问不到它们。请检查它的网络和密码。"
-        ),
-        Stage::LongAgreed if is_cluster => tr!(
-            "Usually the replica's data is too old, or it gets no votes. Its log says which. In the \
-             first case, it takes CLUSTER FAILOVER FORCE.",
-            "常见原因是从节点的数据太旧，或者它得不到选票，它的日志会说明是哪一种。\
-             如果是前者，需要执行 CLUSTER FAILOVER FORCE。"
-        ),
-        Stage::LongAgreed => tr!(
-            "Usually no sentinel is elected, no replica is eligible, or the promotion is refused. \
-             The `-failover-abort` lines in the sentinels' logs say which.",
-            "常见原因是选不出领头的哨兵、没有合格的从节点，或者提升被拒绝。\
-             哨兵日志里的 `-failover-abort` 会说明是哪一种。"
-        ),
-    }
 }

@@ -20,6 +20,7 @@ use crate::support::program::{Output, interrupt, program, single_spaced};
 use crate::support::transcript::transcripts;
 
 transcripts![
+    drills,
     hosts,
     incomplete,
     #[ignore = "slow: .ci/run long"]

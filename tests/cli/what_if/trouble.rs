@@ -21,10 +21,7 @@ fn json_has_the_trouble_and_the_question_in_english() {
     let options = format!("{QUICK} --lang zh");
     let troubled = json_of(&options, &NODES.replace(" 0-5460", " 0-41 43-5460"));
     assert_eq!(troubled["trouble"]["standing"], "outage");
-    let notes = [
-        "Clients cannot write to at least 1 slot (all, unless full coverage is off).",
-        "slot 42 has no owner",
-    ];
+    let notes = ["Clients cannot write to at least 1 slot.", "slot 42 has no owner"];
     assert_eq!(troubled["notes"], json!(notes));
     let healthy = json_of(&options, NODES);
     assert_eq!(healthy.get("trouble"), Some(&Value::Null));

@@ -59,7 +59,7 @@ fn rearrange(seed: u64) -> Option<String> {
     assert_eq!(after["trouble"], Value::Null, "{context}");
     let singles = after["single"].as_array().expect("failures");
     match singles.iter().filter(|failure| failure["class"] == "fatal").count() {
-        0 => assert!(!heading.contains("but leave"), "none is left: {context}"),
+        0 => assert!(!heading.contains("but the new layout"), "none is left: {context}"),
         left => assert!(heading.contains(&format!(" {left} single point")), "{left}: {context}"),
     }
 

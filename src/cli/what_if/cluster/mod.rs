@@ -58,7 +58,7 @@ pub(super) fn run(
     present.prepare_survey(args, &reading.evidence, &Vec::from_iter(surveyed));
     let mut survey = Survey::new(&layout, !args.single, &job);
     survey.submit_to(&mut present.examiner, &job);
-    survey.simulate(args.node_timeout(), args.trials, &job)?;
+    survey.simulate(&present.examiner, args.node_timeout(), args.trials, &job)?;
     let advice = if present.is_healthy() && first_objection(&survey).is_none() {
         lang.scope(|| find_advice(args, &survey, &reading.evidence, &job))?
     } else {

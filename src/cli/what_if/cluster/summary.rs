@@ -73,7 +73,7 @@ impl ClusterFindings<'_> {
         let timeout = format!("cluster-node-timeout {}", Dur::ms(args.node_timeout()).rounded());
         for (setting, is_known) in [
             (layout.version.to_string(), self.is_version_known),
-            (timeout, args.known_node_timeout.is_some()),
+            (timeout, args.known_node_timeout().is_some()),
         ] {
             if is_known { known.push(setting) } else { assumed.push(setting) }
         }

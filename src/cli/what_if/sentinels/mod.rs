@@ -4,25 +4,27 @@ mod advice;
 mod json;
 mod summary;
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use super::conclusion::{SurveyResult, conclude};
 use super::present::CurrentState;
 use super::report::Interruption;
+use super::settings::{self, DOWN_AFTER, FAILOVER_TIMEOUT};
 use super::{NamedText, WhatIfArgs, partial, trouble};
 use crate::base::{Error, Lang, tr};
 use crate::cli::input::join_errors;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::progress::Job;
-use crate::lab::parallel::par_map;
 use crate::what_if::Class;
 use crate::what_if::evidence::{Address, Evidence, Reading};
 use crate::what_if::loss::{Unit, are_two};
 use crate::what_if::outages::{Downtime, Outages};
 use crate::what_if::sentinels::{Judged, Watch};
 use crate::what_if::survey::Observer as _;
+use crate::what_if::trial::{fault_of, outages_in};
 use crate::what_if::trouble::{Examiner, Objection, Surveyed};
 use advice::{SentinelAdvice, find_advice, no_advice};
 
@@ -61,7 +63,7 @@ pub(super) fn run(
     if let Some(hosts) = hosts {
         watch.try_place(&hosts.name, &hosts.text, asked.as_ref(), lang).map_err(join_errors)?;
     }
-    if args.node_timeout() != super::NODE_TIMEOUT_MS {
+    if args.given_node_timeout.is_some() {
         output::warn(tr!(
             "--node-timeout has no effect on sentinels, which use their own down-after-milliseconds",
             "--node-timeout 对哨兵不起作用，哨兵使用自己的 down-after-milliseconds"
@@ -102,7 +104,15 @@ fn survey<'a>(
         submit(cases, &down, &mut present.examiner, job);
     }
     let has_objection = singles.iter().any(|case| case.objection.is_some());
-    simulate_all(&mut singles, watch, args.trials, job);
+    // The model of the layout has one setting for all sentinels, so it takes the longest.
+    let mut slowest = watch.clone();
+    for (name, ms) in [
+        (DOWN_AFTER, &mut slowest.down_after_ms),
+        (FAILOVER_TIMEOUT, &mut slowest.failover_timeout_ms),
+    ] {
+        *ms = settings::values(evidence, name).pop_last().unwrap_or(*ms);
+    }
+    simulate_all(&mut singles, &slowest, &present.examiner, args.trials, job);
     let advice = if job.goes_on() && present.is_healthy() && !has_objection {
         args.format.lang().scope(|| find_advice(watch, asked, evidence, job))
     } else {
@@ -118,11 +128,24 @@ fn count_of(cases: &[SentinelCase], class: Class) -> usize {
 }
 
 /// Measures the outages of the single failures that cause a failover.
-fn simulate_all(singles: &mut [SentinelCase], watch: &Watch, trials: u64, job: &Job) {
+fn simulate_all(
+    singles: &mut [SentinelCase],
+    watch: &Watch,
+    examiner: &Examiner,
+    trials: u64,
+    job: &Job,
+) {
     job.expects(count_of(singles, Class::Degraded) as u64 * trials);
-    let outages = par_map(singles.len(), |i| singles[i].simulate(watch, trials, job));
-    for (case, outages) in singles.iter_mut().zip(outages) {
-        case.outages = outages;
+    let model = LazyCell::new(|| watch.world());
+    for case in singles.iter_mut().filter(|case| case.judged.class == Class::Degraded) {
+        let time = |w, nodes: Vec<_>| outages_in(w, &nodes, fault_of(&case.units[0]), trials, job);
+        case.outages = if let Some(w) = examiner.timing_world() {
+            time(w, examiner.nodes(&case.lost()))
+        } else if let Some(w) = &*model {
+            time(w, watch.nodes(&case.lost()))
+        } else {
+            Outages::of(&vec![Downtime::Endless; trials as usize])
+        };
     }
     job.bar.finish_and_clear();
 }
@@ -156,23 +179,6 @@ impl SentinelCase {
 
     fn lost(&self) -> BTreeSet<usize> {
         self.units.iter().flat_map(|unit| unit.nodes.iter().copied()).collect()
-    }
-
-    /// Simulates a single failure, if it causes a failover.
-    fn simulate(&self, watch: &Watch, trials: u64, job: &Job) -> Outages {
-        if self.judged.class != Class::Degraded {
-            return Outages::default();
-        }
-        let mut downtimes = Vec::new();
-        for seed in 1..=trials {
-            if !job.goes_on() {
-                break;
-            }
-            let ms = watch.outage(&self.units[0].nodes, seed);
-            downtimes.push(ms.map_or(Downtime::Endless, Downtime::Ms));
-            job.one_more();
-        }
-        Outages::of(&downtimes)
     }
 }
 

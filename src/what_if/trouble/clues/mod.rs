@@ -13,7 +13,6 @@ use crate::redis_output::paste::{Kind, kind};
 use crate::redis_output::subfields;
 use crate::what_if::evidence::{Address, Fields, skim};
 use crate::what_if::is_loopback;
-use sentinel::SentinelClue;
 
 /// Returns the clues of a text. The meanings of its errors come last, because they say least.
 pub(crate) fn clues(text: &str) -> Vec<String> {
@@ -24,7 +23,7 @@ pub(crate) fn clues(text: &str) -> Vec<String> {
     let mut found = Vec::new();
     for witness in &witnesses {
         found.extend(server::clues(witness));
-        found.extend(SentinelClue::all(witness, &replicas).iter().map(SentinelClue::describe));
+        found.extend(sentinel::clues(witness, &replicas));
     }
     found.extend(witnesses.iter().filter_map(|it| other_master(&it.fields, &named_masters)));
     found.extend(text.lines().filter_map(meaning));
@@ -44,8 +43,8 @@ fn local_address(text: &str, named: &BTreeSet<Address>) -> Option<String> {
         named.iter().map(|master| master.host.as_str()).find(is_local)?
     };
     Some(tr!(
-        "Clients are sent to {host}. If they run elsewhere, check that this address works there.",
-        "客户端会被指向 {host}。如果它们在别处运行，请确认这个地址在那里可用。"
+        "Clients are sent to {host}, wherever they run.",
+        "无论客户端在哪里运行，都会被指向 {host}。"
     ))
 }
 

@@ -1,9 +1,8 @@
 //! The clues in the replies of one server to INFO and CLUSTER INFO.
 
 use super::{has_value, numbered};
-use crate::advice::clauses::sentence;
 use crate::base::{Dur, tr};
-use crate::report::counted;
+use crate::report::{counted, sentence};
 use crate::slot::SLOTS;
 use crate::what_if::evidence::{Address, Fields, Witness};
 use crate::what_if::trouble::sentinel::record::number;
@@ -190,10 +189,8 @@ impl LinkTrouble {
             return joined(&fact, &if_sync_repeats());
         }
         let look = tr!(
-            "Its log says why, and `slotscope ingest LOG` reads it. The usual causes are a master \
-             that is down, a wrong address or `masterauth`, and `bind`, protected mode or a firewall.",
-            "原因在它的日志里，可以用 `slotscope ingest LOG` 读取。常见的有：主节点没有运行，\
-             地址或 `masterauth` 不对，或者被 `bind`、保护模式、防火墙挡住。"
+            "Its log says why, and `slotscope ingest LOG` reads it.",
+            "原因在它的日志里，可以用 `slotscope ingest LOG` 读取。"
         );
         joined(&fact, &look)
     }

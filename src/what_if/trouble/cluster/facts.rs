@@ -117,22 +117,17 @@ impl ClusterFact<'_> {
                 "没有分配任何槽，但各节点已经互相认识，所以 `redis-cli --cluster create` 会拒绝它们。\
                  请使用 CLUSTER ADDSLOTSRANGE 和 CLUSTER REPLICATE"
             ),
-            ClusterFact::OnlyOneNode => tr!(
-                "no other node is listed. If the cluster is new, check that its creation has finished, \
-                 and that the bus ports can be reached",
-                "没有列出其他节点。如果是新建的集群，请确认创建已经完成，并且总线端口能连通"
-            ),
+            ClusterFact::OnlyOneNode => tr!("no other node is listed", "没有列出其他节点"),
             ClusterFact::OwnersDisputed => {
                 tr!("the nodes disagree about the owners of slots", "各节点对槽的归属看法不一致")
             }
             ClusterFact::UnfinishedHandshake { host, port } => tr!(
-                "the handshake with {host} has not finished. Check that its bus port is {port}, and can be \
-                 reached",
-                "与 {host} 的握手还没有完成。请确认它的总线端口是 {port}，并且能连上"
+                "the handshake with {host} on bus port {port} has not finished",
+                "与 {host} 在总线端口 {port} 上的握手还没有完成"
             ),
             ClusterFact::UnusualBusPort(NodeLine { ip, port, cport, .. }) => tr!(
-                "{ip}:{port} has the unusual bus port {cport}. Check that the others can reach it",
-                "{ip}:{port} 的总线端口是 {cport}，与通常的不同。请确认其他节点能连上这个端口"
+                "{ip}:{port} has the unusual bus port {cport}",
+                "{ip}:{port} 的总线端口是 {cport}，与通常的不同"
             ),
             ClusterFact::StaleTable { master, failed, slots } => {
                 let master = deployment.names(&[master]);
@@ -188,10 +183,9 @@ impl Caveat {
                 "a master that is not listed may have had these slots, and their keys",
                 "这些槽和其中的键，可能原本属于一个没有列出的主节点"
             ),
-            Caveat::IncompleteText => tr!(
-                "the text may be incomplete: check that it has all lines of the reply",
-                "文本可能不完整：请确认回复的每一行都在其中"
-            ),
+            Caveat::IncompleteText => {
+                tr!("the text may lack lines of the reply", "文本可能缺少回复中的某些行")
+            }
         });
     }
 }

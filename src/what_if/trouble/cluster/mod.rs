@@ -7,7 +7,7 @@ mod node;
 mod roster;
 mod shards;
 mod tables;
-mod tags;
+pub(super) mod tags;
 mod views;
 
 use super::Assumptions;

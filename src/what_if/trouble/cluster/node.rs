@@ -70,6 +70,12 @@ fn node(
             node.apply_replies(witness, evidence);
         }
     }
+    if let Some(own) = node.number("cluster-node-timeout")
+        && !assumed.overrides_timeouts
+    {
+        let limits = &super::super::NODE_TIMEOUTS_MS;
+        node.conf().cluster_node_timeout = own.unsigned_abs().clamp(*limits.start(), *limits.end());
+    }
     node.claims = roster.best_line(index).map(slots_of).unwrap_or_default();
     node.peer_view = peer_view(roster, index);
     node.faults.sees_cluster_down = sees_cluster_down(&node, roster, index);

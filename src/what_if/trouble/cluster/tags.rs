@@ -21,6 +21,6 @@ static TAGS: LazyLock<Vec<u32>> = LazyLock::new(|| {
 });
 
 /// Returns a hash tag of keys in a slot.
-pub(super) fn tag_of(slot: u16) -> String {
+pub(in super::super) fn tag_of(slot: u16) -> String {
     TAGS[usize::from(slot)].to_string()
 }

@@ -36,7 +36,7 @@ impl GroupFact {
             GroupFact::SharedId => tr!(
                 "{names} have the same `myid`, as if sentinel.conf had been copied, so they do not know \
                  each other. Remove that line, and restart them one after the other",
-                "{names} 的 `myid` 相同（多半是复制了 sentinel.conf），所以互不认识。\
+                "{names} 的 `myid` 相同（复制 sentinel.conf 就会这样），所以互不认识。\
                  请删掉这一行，再逐个重启它们"
             ),
             GroupFact::NotMonitoring => tr!(

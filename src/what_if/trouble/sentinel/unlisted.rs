@@ -81,9 +81,8 @@ impl UnlistedSign {
                  在服务器上执行 `CLIENT LIST TYPE pubsub` 可以看到它们所在的主机"
             ),
             UnlistedSign::LargerQuorum { quorum, known } => tr!(
-                "the quorum is {quorum}, but only {known} can be found, so there are probably more \
-                 sentinels",
-                "quorum 是 {quorum}，却只找得到 {known} 个哨兵，所以多半还有别的哨兵"
+                "the quorum is {quorum}, but only {known} can be found",
+                "quorum 是 {quorum}，却只找得到 {known} 个哨兵"
             ),
             UnlistedSign::Unacquainted => tr!(
                 "the sentinels do not know each other, as after SENTINEL RESET, or if sentinel.conf \
