@@ -1,4 +1,4 @@
-//! The program as people run it: one folder per subcommand, and two for what all of them share.
+//! The program as people run it: one folder per subcommand, and three for what all of them share.
 
 pub(crate) mod every_command;
 pub(crate) mod explain;
@@ -10,6 +10,7 @@ pub(crate) mod new;
 pub(crate) mod run;
 pub(crate) mod serve;
 pub(crate) mod slot;
+pub(crate) mod truthful;
 pub(crate) mod typed;
 pub(crate) mod verify;
 pub(crate) mod what_if;

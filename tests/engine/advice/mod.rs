@@ -3,4 +3,4 @@
 mod followed;
 mod rearranged;
 mod shell;
-mod truth;
+pub(crate) mod truth;

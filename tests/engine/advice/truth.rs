@@ -7,7 +7,7 @@ use slotscope::check::{self, Monitor};
 use slotscope::resp::Value;
 use slotscope::scenario::Scenario;
 use slotscope::slot::{SLOTS, key_slot};
-use slotscope::trace::HostId;
+use slotscope::trace::{HostId, Level};
 use slotscope::world::host::Power;
 use slotscope::world::{World, probe};
 
@@ -23,11 +23,17 @@ pub struct Truth {
 }
 
 impl Truth {
-    /// Runs a scenario to its end.
-    pub fn after(scenario: &Scenario) -> Truth {
-        let world = World::new(scenario.plan.clone(), scenario.seed, scenario.explained_at());
+    /// Runs a scenario until its steps begin.
+    pub fn formed(scenario: &Scenario, level: Level) -> Truth {
+        let world = World::new(scenario.plan.clone(), scenario.seed, level);
         let mut truth = Truth { world, monitor: Monitor::default() };
         check::form(&mut truth.world, &mut truth.monitor);
+        truth
+    }
+
+    /// Runs a scenario to its end.
+    pub fn after(scenario: &Scenario) -> Truth {
+        let mut truth = Truth::formed(scenario, scenario.explained_at());
         truth.advance(scenario.script.over());
         truth
     }
