@@ -33,6 +33,8 @@ class Setup:
     # Whether each master has the same `dir` and `dbfilename` as its first replica.
     shared_folders: bool = False
     second_group: bool = False
+    # One value for each sentinel.
+    down_after_ms: tuple[int, ...] = (2000, 2000, 2000)
 
 
 def login_settings(login):
@@ -278,7 +280,8 @@ class Sentinels(Deployment):
         login = {"open": (), "same": self.login, "own": ("default", SENTINEL_PASSWORD)}[
             self.setup.sentinel_login
         ]
-        settings = self.monitor(name, master)
+        groups = {name: master}
+        settings = []
         if self.setup.second_group:
             other = self.add_server([], self.second_group)
             for _ in range(2):
@@ -288,13 +291,14 @@ class Sentinels(Deployment):
                 "the second group is online",
                 lambda: other.call("INFO", "replication").count(b"state=online") == 2,
             )
-            settings += self.monitor("sessions", other)
+            groups["sessions"] = other
         if login and login[0] == "ops":
             settings += ["sentinel sentinel-user ops", f'sentinel sentinel-pass "{PASSWORD}"']
         if self.setup.same_myid:
             settings.append(f"sentinel myid {self.rng.randbytes(20).hex()}")
-        for _ in range(3):
-            self.sentinels.append(self.launch(settings, login, is_sentinel=True))
+        for down_after_ms in self.setup.down_after_ms:
+            own = [line for group in groups.items() for line in self.monitor(*group, down_after_ms)]
+            self.sentinels.append(self.launch(own + settings, login, is_sentinel=True))
             self.sentinels[-1].start()
         peers = "0" if self.setup.same_myid else "2"
         require(
@@ -306,10 +310,10 @@ class Sentinels(Deployment):
         )
         require("the deployment is healthy", lambda: not self.ailment())
 
-    def monitor(self, name, master):
+    def monitor(self, name, master, down_after_ms):
         settings = [
             f"sentinel monitor {name} 127.0.0.1 {master.port} 2",
-            f"sentinel down-after-milliseconds {name} 2000",
+            f"sentinel down-after-milliseconds {name} {down_after_ms}",
             f"sentinel failover-timeout {name} 10000",
         ]
         if self.login:

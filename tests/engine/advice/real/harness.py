@@ -30,6 +30,11 @@ class Outcome:
     was_stopped: bool = False
     # What the survey said of the processes that were killed.
     claim: str = ""
+    # What the survey said that the restarted master loses.
+    restart_claim: str = ""
+    unequal_sentinels: bool = False
+    # The real outage divided by the longest predicted one, or 0 if no failover was timed.
+    outage_ratio: float = 0
 
     def describe(self):
         events = " ".join(" -> ".join(self.events).split())

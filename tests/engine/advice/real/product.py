@@ -11,6 +11,7 @@ from slow_operator import Confusion, Hang
 from waiting import sleep
 
 LONGEST_ANSWER = 180
+ONE_TRIAL = ["--trials", "1"]
 LOGIN_VARIABLES = ("REDISCLI_", "VALKEYCLI_", "SENTINEL_", "REDIS_CLI")
 
 
@@ -25,7 +26,7 @@ class Product:
     def ask(self, processes, folder):
         """Returns the answer's `trouble`. An exit with 2 becomes a trouble without any claim."""
         output = folder / "answer.json"
-        options = ["--script", folder / "plan.sh", "--format", "json"]
+        options = [*ONE_TRIAL, "--script", folder / "plan.sh", "--format", "json"]
         code = self.run(self.question(processes) + options, output)
         errors = output.with_suffix(".err").read_text().strip()
         if code == 2:
@@ -34,18 +35,19 @@ class Product:
             raise Confusion(f"what-if exited with {code}: {errors[-300:]}")
         return json.loads(output.read_text())["trouble"]
 
-    def survey(self, process, hosts, folder):
-        """Returns the whole answer."""
+    def survey(self, process, hosts, folder) -> tuple[dict, bool]:
+        """Returns the whole answer, and whether the gate `fatal = 0` has passed."""
         output = folder / "answer.json"
-        code = self.run(self.question([process]) + ["--hosts", hosts, "--format", "json"], output)
-        if code != 0:
+        options = ["--hosts", hosts, "--gate", "fatal = 0", "--format", "json"]
+        code = self.run(self.question([process]) + options, output)
+        if code not in (0, 1):
             errors = output.with_suffix(".err").read_text().strip()
             raise Confusion(f"what-if exited with {code}: {errors[-300:]}")
-        return json.loads(output.read_text())
+        return json.loads(output.read_text()), code == 0
 
     def record(self, processes, folder):
         """Stores the answer for people and the collector's transcript. Neither is judged."""
-        self.run(self.question(processes), folder / "text.txt")
+        self.run(self.question(processes) + ONE_TRIAL, folder / "text.txt")
         collector = folder / "collect.sh"
         url = self.deployment.url(processes[0])
         if self.run([self.binary, "what-if", "--collect", url], collector) == 0:
@@ -55,7 +57,7 @@ class Product:
         urls = [self.deployment.url(process) for process in processes]
         setup = self.deployment.setup
         group = ["--master", setup.master_name] if setup.second_group else []
-        return [self.binary, "what-if", *urls, *group, "--single", "--trials", "1"]
+        return [self.binary, "what-if", *urls, *group, "--single"]
 
     def run(self, command, output):
         deadline = time.monotonic() + LONGEST_ANSWER

@@ -4,17 +4,22 @@
 A deployment fails in these ways:
 
   DOWN   writes do not come back for good
-  LOST   a key that clients could read is gone
+  LOST   a key that clients could read is gone, and what-if did not predict that
+  SLOW   a failover takes over a fifth longer than the longest predicted outage
+  GATE   `--gate "fatal = 0"` has passed, but a restart wipes the shard
   ERROR  the judge itself could not finish
 
 Some deployments lose what the survey calls fatal instead. If they survive, that is counted but no
-failure, because chance may decide which replica takes over. Exits with 1 if any deployment fails.
+failure, because chance may decide which replica takes over. In others, a master is killed and
+started again at once. Exits with 1 if any deployment fails.
 """
 
 import itertools
+import math
 import random
 import shutil
 import sys
+import time
 from collections import Counter
 
 import faults
@@ -27,6 +32,10 @@ SETTLING_SECONDS = 14
 RECOVERY_SECONDS = 60
 STEADY_SECONDS = 4
 SHARE_OF_FATAL = 0.2
+SHARE_OF_RESTARTS = 0.3
+SHARE_OF_UNEQUAL_SENTINELS = 0.7
+DOWN_AFTER_MS = [1000, 2000, 3000, 5000, 8000]
+WORST_OUTAGE_RATIO = 1.2
 
 
 def some_servers(scene):
@@ -177,10 +186,10 @@ class Examination:
         weights = [30 if master in lost else 4 if lost & set(replicas) else 1 for lost in losses]
         return self.rng.choices(rows, weights)[0]
 
-    def run(self):
+    def kill(self) -> bool:
         """Returns whether there was anything to kill."""
         deployment = self.deployment
-        answer = self.survey()
+        answer, _ = self.survey()
         fatal = [row for row in answer["single"] if row["class"] == "fatal"]
         others = [row for row in answer["single"] if row["class"] != "fatal"]
         doubts_alarm = fatal and self.rng.random() < SHARE_OF_FATAL
@@ -188,47 +197,118 @@ class Examination:
             return False
         row = self.choose(fatal if doubts_alarm else others)
         victims = self.victims(row)
+        loses_master = any(victim.running and is_master(victim) for victim in victims)
         deployment.write(50)
-        readable = deployment.ledger.intact(deployment.send)
+        readable = self.readable()
+        killed_at = time.monotonic()
         for victim in victims:
             victim.kill()
-        recovers = within(RECOVERY_SECONDS, self.serves_steadily)
-        lost = readable - deployment.ledger.intact(deployment.send) if recovers else set()
+        recovered_at = self.await_recovery()
+        lost = readable - self.readable() if recovered_at else set()
 
         outcome = self.outcome
         outcome.claim = "fatal" if doubts_alarm else f"survivable by {answer['judged_by']}"
-        outcome.healthy = bool(recovers) and not lost
+        outcome.healthy = bool(recovered_at) and not lost
         ports = "+".join(str(victim.port) for victim in victims)
         outcome.events.append(f"{ports} is {outcome.claim} ({row['why']})")
         outcome.events.append("survived" if outcome.healthy else "did not survive")
-        if not doubts_alarm and not recovers:
+        if not doubts_alarm and not recovered_at:
             outcome.failures.append(("DOWN", f"no steady writes within {RECOVERY_SECONDS} s"))
         if not doubts_alarm and lost:
             outcome.failures.append(("LOST", f"{len(lost)} keys, such as {min(lost)}"))
+        if not doubts_alarm and recovered_at and loses_master:
+            self.judge_outage(row, 1000 * (recovered_at - killed_at))
         return True
 
-    def serves_steadily(self):
+    def judge_outage(self, row: dict, real_ms: float) -> None:
+        # A gate takes the outage of a harmless failure for 0.
+        predicted_ms = 0 if row["class"] == "survivable" else row["outage_ms"]["max"]
+        if predicted_ms is None:
+            self.outcome.events.append(f"outage of {real_ms:.0f} ms, no maximum predicted")
+            return
+        comparison = f"outage of {real_ms:.0f} ms, at most {predicted_ms:.0f} ms predicted"
+        self.outcome.events.append(comparison)
+        self.outcome.outage_ratio = real_ms / predicted_ms if predicted_ms else math.inf
+        if self.outcome.outage_ratio > WORST_OUTAGE_RATIO:
+            self.outcome.failures.append(("SLOW", comparison))
+
+    def restart(self) -> bool:
+        """Returns whether the shard still had its master to restart."""
+        deployment, outcome, master = self.deployment, self.outcome, self.shard[0]
+        if not is_master(master):
+            return False
+        # A fatal host would fail the gate whatever a restart loses.
+        self.hosts = {process: f"h{process.port}" for process in deployment.processes}
+        answer, gate_passed = self.survey()
+        claims = {row["master"]: row["loses"] for row in answer["restarts"] or []}
+        outcome.restart_claim = claim = claims.get(master.address, "unknown")
+        old = self.readable()
+        # With `save ""`, a dump would hide the loss.
+        if deployment.setup.persistence == "rdb":
+            master.save()
+        deployment.write(50)
+        readable = self.readable()
+        own = deployment.ledger.intact(master.pipeline)
+        master.kill()
+        master.start()
+        recovered_at = self.await_recovery()
+        lost = readable - self.readable()
+
+        gate = "passes" if gate_passed else "fails"
+        outcome.events.append(f"a restart of {master.port} loses {claim}, the gate {gate}")
+        outcome.events.append(f"lost {len(lost)} of {len(own)} keys")
+        if not recovered_at:
+            outcome.events.append("writes did not come back")
+        if broken := lost & {"nothing": readable, "recent-writes": old}.get(claim, set()):
+            outcome.failures.append(("LOST", f"{len(broken)} keys, such as {min(broken)}"))
+        if gate_passed and own <= lost:
+            outcome.failures.append(("GATE", f"all {len(own)} keys of the shard are gone"))
+        return True
+
+    def readable(self) -> set[bytes]:
+        return self.deployment.ledger.intact(self.deployment.send)
+
+    def await_recovery(self):
+        """The time since which writes have been accepted steadily, or None."""
         serves = self.deployment.serves
-        return serves() and not within(STEADY_SECONDS, lambda: not serves())
+
+        def steady_since():
+            if not serves():
+                return None
+            since = time.monotonic()
+            return None if within(STEADY_SECONDS, lambda: not serves()) else since
+
+        return within(RECOVERY_SECONDS, steady_since, pause=0.05)
+
+
+def is_master(process) -> bool:
+    return process.call("ROLE")[0] == b"master"
 
 
 def judge_deployment(options, seed):
     kind = random.Random(seed).choice(["cluster", "sentinel"])
     for attempt in itertools.count():
         rng = random.Random(f"{seed}/{attempt}")
-        drawn = {faults.pick(rng, kind, MISTAKES) for _ in range(rng.choice([1, 1, 2]))}
+        drawn = {faults.pick(rng, kind, MISTAKES) for _ in range(rng.choice([0, 1, 1, 2]))}
         setup = faults.draw_setup(rng, kind, drawn, bool(drawn & NEED_A_LOGIN))
+        traits = f"persistence {setup.persistence}"
+        if kind == "sentinel" and rng.random() < SHARE_OF_UNEQUAL_SENTINELS:
+            setup.down_after_ms = tuple(rng.choices(DOWN_AFTER_MS, k=3))
+            traits += f", down after {'/'.join(map(str, setup.down_after_ms))} ms"
+        restarts = rng.random() < SHARE_OF_RESTARTS
         with arena(options, seed, setup, rng) as (deployment, outcome):
             deployment.build()
             deployment.fill()
             scene = faults.Scene(deployment)
             for mistake in (mistake for mistake in MISTAKES if mistake in drawn):
                 next(mistake(scene))
-            outcome.description = f"{kind}: {'; '.join(scene.story)}"
+            outcome.description = f"{kind} ({traits}): {'; '.join(scene.story) or 'no mistake'}"
+            outcome.unequal_sentinels = len(set(setup.down_after_ms)) > 1
             sleep(SETTLING_SECONDS)
             if not deployment.serves():
                 continue
-            if not Examination(options.slotscope, scene, outcome).run():
+            examination = Examination(options.slotscope, scene, outcome)
+            if not (examination.restart() if restarts else examination.kill()):
                 continue
         return outcome
 
@@ -243,6 +323,14 @@ def main():
     failed = sorted(outcome.seed for outcome in outcomes if outcome.failures)
     if failed:
         print("Failed seeds:", *failed)
+    ratios = [outcome.outage_ratio for outcome in outcomes if outcome.outage_ratio]
+    print(
+        f"{len(outcomes)} deployments, {sum(claims.values())} kills, "
+        f"{sum(bool(outcome.restart_claim) for outcome in outcomes)} restarts, "
+        f"{sum(outcome.unequal_sentinels for outcome in outcomes)} with unequal sentinels, "
+        f"worst ratio of real to predicted outage {max(ratios, default=0):.2f} "
+        f"in {len(ratios)} failovers"
+    )
     return 1 if failed else 0
 
 
