@@ -176,18 +176,23 @@ impl SurveySummary<'_> {
             (false, true) => tr!("node, host or zone", "节点、主机或可用区"),
             (true, true) => tr!("node, host, rack or zone", "节点、主机、机架或可用区"),
         };
-        let further =
-            if self.present.has_trouble() { tr!("further", "再") } else { tr!("one", "") };
-        if self.present.examiner.has_tried_all() {
-            tr!(
-                "The {subject} would survive the loss of any {further} {units}.",
-                "{subject}能承受{further}失去任何一个{units}。"
-            )
-        } else {
-            tr!(
-                "By its layout, the {subject} would survive the loss of any {further} {units}.",
-                "单看布局，{subject}能承受{further}失去任何一个{units}。"
-            )
+        match (self.present.has_trouble(), self.present.examiner.has_tried_all()) {
+            (true, true) => tr!(
+                "Apart from that, the {subject} has no single point of failure.",
+                "除此之外，{subject}没有单点。"
+            ),
+            (true, false) => tr!(
+                "Apart from that, the layout has no single point of failure.",
+                "除此之外，单看布局没有单点。"
+            ),
+            (false, true) => tr!(
+                "The {subject} would survive the loss of any one {units}.",
+                "{subject}能承受失去任何一个{units}。"
+            ),
+            (false, false) => tr!(
+                "By its layout, the {subject} would survive the loss of any one {units}.",
+                "单看布局，{subject}能承受失去任何一个{units}。"
+            ),
         }
     }
 

@@ -24,7 +24,7 @@ const PLANNED: &[Incident] = &[
     plan(
         "cluster/link-down-for-hours.txt",
         &[
-            "its data is too old",
+            "data that is too old",
             "10,000 no link for 2 h AOF",
             "Do not start 10.20.0.1 before a failover",
             "If you keep the data of 10.20.0.1: 1. Copy the files of 10.20.0.1 and 10.20.0.4, then",
@@ -53,7 +53,7 @@ const PLANNED: &[Incident] = &[
     plan("sentinel/oom.txt", &["Clients cannot write.", "out of memory"]),
     plan(
         "sentinel/priority.txt",
-        &["`replica-priority 0`", "Do not start", "None of the rehearsed", "above 0"],
+        &["replica-priority 0", "Do not start", "None of the rehearsed", "above 0"],
     ),
     plan(
         "sentinel/no-quorum.txt",
@@ -74,9 +74,9 @@ const PLANNED: &[Incident] = &[
     ),
     plan(
         "sentinel/stale-replicas.txt",
-        &["`masterauth`", "may each have writes", "data of 10.40.2.11:"],
+        &["the master has refused logins", "may each have writes", "data of 10.40.2.11:"],
     ),
-    plan("sentinel/masterauth.txt", &["`masterauth` is probably wrong", "config set masterauth"]),
+    plan("sentinel/masterauth.txt", &["the master has refused logins", "config set masterauth"]),
 ];
 
 pub(super) fn folder() -> PathBuf {
