@@ -231,7 +231,8 @@ fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict()
     let first = setting("SLOTSCOPE_FIRST_STATE").unwrap_or(1);
     let mut wrong = Vec::new();
     let mut failovers = 0;
-    let mut decided = 0;
+    let mut outages = 0;
+    let mut noticed = 0;
     for seed in first..first + states {
         // The runs in which advice is followed may end before any process could log an outage.
         for (scenario, is_settled) in [(settled(seed), true), (broken::scenario(seed), false)] {
@@ -254,7 +255,8 @@ fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict()
             found.sort();
             let said = if is_settled { answer["verdict"]["writable"].as_bool() } else { None };
             let truth = is_writable(&mut world);
-            decided += u64::from(said.is_some());
+            outages += u64::from(is_settled && truth == Some(false));
+            noticed += u64::from(said == Some(false));
             if found != real || said.zip(truth).is_some_and(|(said, truth)| said != truth) {
                 let logs = folder.keep();
                 wrong.push(format!(
@@ -265,7 +267,7 @@ fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict()
             }
         }
     }
-    println!("{states} states, {failovers} failovers, {decided} verdicts that say yes or no");
+    println!("{states} states, {failovers} failovers, {noticed} of {outages} lasting outages");
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    assert!(failovers > 0 && decided * 4 >= states * 3, "{decided} of {states} verdicts");
+    assert!(failovers > 0 && noticed * 4 >= outages * 3, "{noticed} of {outages} outages");
 }
