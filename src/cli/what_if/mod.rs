@@ -157,7 +157,7 @@ impl WhatIfArgs {
 
     /// Returns `--version` if given, else the version that the input shows.
     fn known_version(&self, text: &str) -> Option<Version> {
-        self.version.or_else(|| Version::detect(text))
+        self.version.or_else(|| Version::detect(&text.replace('\r', "\n")))
     }
 
     fn version_of(&self, text: &str) -> Version {
