@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::Original;
 use crate::explain::causes::{Causes, has_one_fault};
 use crate::rerun::gain::is_reduced;
-use crate::rerun::{Budget, Harm, HarmKind, Repeat, run_all};
+use crate::rerun::{Amount, Budget, Harm, HarmKind, Repeat, run_all};
 use crate::world::World;
 
 /// The number of seeds, besides the run's own, with which a fault has to matter too.
@@ -46,8 +46,8 @@ struct CauseSearch<'a, 'b> {
 }
 
 impl CauseSearch<'_, '_> {
-    /// Takes away one step after the other, and returns those without which the harm is clearly
-    /// smaller. The last goes first, so of two faults that each suffice, the earlier one remains.
+    /// Returns the steps without which a harm is clearly smaller. If two faults each suffice,
+    /// neither is among those, so the other steps are then taken away one by one, the last first.
     fn steps_behind(&mut self, kind: HarmKind) -> Option<Steps> {
         let suspects = self.suspects(kind);
         // The changes that might have helped need the other half.
@@ -55,22 +55,34 @@ impl CauseSearch<'_, '_> {
             return None;
         }
         let mut needed = Vec::new();
-        let mut left_out = Vec::new();
-        let mut amount = self.harm.amount(kind);
-        for step in suspects.into_iter().rev() {
-            let fewer = [&left_out[..], &[step]].concat();
-            let without = self.harms(vec![(fewer.clone(), 0)])?[0].amount(kind);
-            if is_reduced(amount, without)
-                && self.holds_with_other_seeds(&left_out, &fewer, kind)?
-            {
+        for &step in &suspects {
+            if self.is_needed(step, &Vec::new(), kind)? {
                 needed.push(step);
-            } else if !is_reduced(amount, without) && !is_reduced(without, amount) {
-                // Any other step stays, because the run would be a different one without it.
+            }
+        }
+        let mut left_out = Vec::new();
+        // A step whose removal changes the harm stays, and gets a second turn.
+        for &step in suspects.iter().rev().chain(suspects.iter().rev()) {
+            if needed.contains(&step) || left_out.contains(&step) {
+                continue;
+            }
+            let fewer = [&left_out[..], &[step]].concat();
+            let (with, without) = (self.amount(&left_out, kind)?, self.amount(&fewer, kind)?);
+            if self.is_needed(step, &left_out, kind)? {
+                needed.push(step);
+            } else if !is_reduced(with, without) && !is_reduced(without, with) {
                 left_out = fewer;
-                amount = without;
             }
         }
         Some(needed)
+    }
+
+    /// Returns the harm of the run's own seed without these steps.
+    fn amount(&mut self, left_out: &Steps, kind: HarmKind) -> Option<Amount> {
+        if left_out.is_empty() {
+            return Some(self.harm.amount(kind));
+        }
+        Some(self.harms(vec![(left_out.clone(), 0)])?[0].amount(kind))
     }
 
     /// Returns the steps with faults and commands. One that has written keys is no cause of their
@@ -82,16 +94,15 @@ impl CauseSearch<'_, '_> {
         Vec::from_iter(BTreeSet::from_iter(entries.filter_map(|entry| entry.step_index)))
     }
 
-    /// Returns whether leaving out the second steps does less harm than leaving out the first, with
-    /// two thirds of the other seeds that have this harm.
-    fn holds_with_other_seeds(
-        &mut self,
-        first: &Steps,
-        second: &Steps,
-        kind: HarmKind,
-    ) -> Option<bool> {
-        let with = self.harms((1..=OTHER_SEEDS).map(|n| (first.clone(), n)).collect())?;
-        let without = self.harms((1..=OTHER_SEEDS).map(|n| (second.clone(), n)).collect())?;
+    /// Returns whether a run that lacks some steps is clearly better without one more: with its own
+    /// seed, and with two thirds of the other seeds that have this harm.
+    fn is_needed(&mut self, step: usize, left_out: &Steps, kind: HarmKind) -> Option<bool> {
+        let fewer = [&left_out[..], &[step]].concat();
+        if !is_reduced(self.amount(left_out, kind)?, self.amount(&fewer, kind)?) {
+            return Some(false);
+        }
+        let with = self.harms((1..=OTHER_SEEDS).map(|n| (left_out.clone(), n)).collect())?;
+        let without = self.harms((1..=OTHER_SEEDS).map(|n| (fewer.clone(), n)).collect())?;
         let mut harmed = 0;
         let mut reduced = 0;
         for (before, after) in with.iter().zip(&without) {

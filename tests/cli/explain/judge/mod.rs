@@ -112,10 +112,14 @@ fn claims(case: &Case) -> Vec<Claim> {
     claims
 }
 
-/// Like [`harm`], but a client does not count as stuck while the servers are down.
+/// Like [`harm`], but a client that only waits for the servers is not stuck.
 fn amount(report: &Value, field: &str) -> f64 {
-    let excused = if field == "stuck_client_ms" { harm(report, "downtime_ms") } else { 0.0 };
-    (harm(report, field) - excused).max(0.0)
+    if field != "stuck_client_ms" {
+        return harm(report, field);
+    }
+    let stuck = list(&report["service"]["stuck_clients"]).iter();
+    let end = |span: &Value| span["to_ms"].as_f64().unwrap_or(number(&report["end_ms"]));
+    stuck.map(|span| end(span) - number(&span["from_ms"])).fold(0.0, f64::max)
 }
 
 impl Claim {
@@ -224,8 +228,9 @@ fn optimised_explain_blames_the_faults_that_a_harm_needs_and_no_others() {
         let claims = claims(&case);
         Vec::from_iter(claims.into_iter().map(|claim| (claim.judge(&case), claim, case.text())))
     };
-    let rulings: Vec<_> =
-        (0..setting("SLOTSCOPE_STATES").unwrap_or(CASES)).into_par_iter().flat_map(judge).collect();
+    let first = setting("SLOTSCOPE_FIRST_STATE").unwrap_or(0);
+    let count = setting("SLOTSCOPE_STATES").unwrap_or(CASES);
+    let rulings: Vec<_> = (first..first + count).into_par_iter().flat_map(judge).collect();
     let count = |ruling: Ruling| rulings.iter().filter(|(it, ..)| *it == ruling).count();
     let [confirmed, unblamed, rare] =
         [Ruling::Confirmed, Ruling::NothingBlamed, Ruling::Rare].map(count);
