@@ -163,7 +163,8 @@ struct CauseJson<'a> {
     from_ms: f64,
     /// When it ended; null if it had not when the run ended.
     to_ms: Option<f64>,
-    /// The [causes](run.md#causes) of downtime that came since the previous outage, or still lasted.
+    /// The [causes](run.md#causes) of downtime that came since the previous outage, or still
+    /// lasted.
     faults: Vec<FaultJson<'a>>,
 }
 
