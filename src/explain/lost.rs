@@ -65,8 +65,9 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
             lost.replicas.push(Heir { name, drawback: electorate.drawback(holder.host, node) });
         }
     }
-    let (able, all) = (electorate.votes, electorate.size);
-    lost.votes = Some(Votes { able, needed: majority(all), all, is_second_hand: false });
+    let all = electorate.size;
+    lost.votes =
+        Some(Votes { able: electorate.votes, needed: majority(all), all, is_second_hand: false });
     lost.knows_all_replicas = true;
     Some(lost)
 }

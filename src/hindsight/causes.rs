@@ -67,7 +67,8 @@ impl CauseSearch<'_, '_> {
                 continue;
             }
             let fewer = [&left_out[..], &[step]].concat();
-            let (with, without) = (self.amount(&left_out, kind)?, self.amount(&fewer, kind)?);
+            let with = self.amount(&left_out, kind)?;
+            let without = self.amount(&fewer, kind)?;
             if self.is_needed(step, &left_out, kind)? {
                 needed.push(step);
             } else if !is_reduced(with, without) && !is_reduced(without, with) {

@@ -67,7 +67,8 @@ impl GroupViews {
     pub fn votes(&self, view: &LoggedView) -> Option<Votes> {
         let all = view.sentinels.len() + 1;
         let knows_all = all > 1 && view.sentinels.values().all(|peer| peer.was_discovered);
-        let (able, needed) = (view.reached_sentinels(), self.votes_needed(all));
+        let able = view.reached_sentinels();
+        let needed = self.votes_needed(all);
         knows_all.then_some(Votes { able, needed, all, is_second_hand: true })
     }
 }

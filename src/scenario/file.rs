@@ -83,7 +83,10 @@ pub(crate) fn source_of_text(
 /// Returns the folder in which a scenario's relative paths begin. Standard input and the pipes of a
 /// shell are in no folder, so they get the current one.
 fn folder_of(path: &Path) -> &Path {
-    path.parent().filter(|_| !is_descriptor(path)).unwrap_or(Path::new(""))
+    match path.parent() {
+        Some(folder) if !is_descriptor(path) => folder,
+        _ => Path::new(""),
+    }
 }
 
 /// Returns a scenario's path as a word of a suggested command. A pipe cannot be read again.

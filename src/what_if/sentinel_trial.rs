@@ -28,7 +28,10 @@ impl Watch {
     /// Returns a model of the layout. `None` if it does not form.
     pub(crate) fn world(&self) -> Option<World> {
         let mut w = World::new(Arc::new(self.plan()), 1, Level::Headline);
-        w.run_until_formed().then(|| w.run_for(SETTLING_TIME))?;
+        if !w.run_until_formed() {
+            return None;
+        }
+        w.run_for(SETTLING_TIME);
         Some(w)
     }
 

@@ -19,7 +19,9 @@ const ID_DIGITS: usize = 8;
 pub(super) fn add_verdict(report: &mut Report, analysis: &Analysis, room: Room) {
     let writes = analysis.verdict.writes();
     let worst = analysis.verdict.problems.first();
-    if let Some(worst) = worst.filter(|_| writes.standing().is_some()) {
+    if let Some(worst) = worst
+        && writes.standing().is_some()
+    {
         let writes = writes.sentence().to_lowercase();
         // One process may be the one that is cut off.
         let state = match analysis.logs {

@@ -13,7 +13,7 @@ use crate::cli::progress::Job;
 use crate::files::{replace_file, shell_quote};
 use crate::scenario;
 use crate::what_if::procedure::RehearsedProcedure;
-use crate::what_if::trouble::{RestartLoss, Trouble};
+use crate::what_if::trouble::Trouble;
 
 /// What the survey contributes to the files and to the exit code.
 #[derive(Default)]
@@ -25,7 +25,7 @@ pub(super) struct SurveyResult<'a> {
 
 impl<'a> SurveyResult<'a> {
     pub fn of(args: &WhatIfArgs, summary: &SurveySummary<'a>) -> Self {
-        let wiped = summary.present.masters_that_lose(RestartLoss::Everything);
+        let wiped = summary.present.wiped_masters();
         let failures = args.gate.iter().filter_map(|gate| gate.failure(&summary.singles, &wiped));
         SurveyResult {
             gate_failures: failures.collect(),

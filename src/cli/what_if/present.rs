@@ -125,10 +125,11 @@ impl CurrentState {
         self.trouble.is_some()
     }
 
-    /// Returns the masters whose restart would lose this much.
-    pub fn masters_that_lose(&self, loss: RestartLoss) -> Vec<&str> {
+    /// Returns the masters whose restart would lose all their keys.
+    pub fn wiped_masters(&self) -> Vec<&str> {
         let restarts = self.examiner.restarts.iter().flatten();
-        restarts.filter(|restart| restart.loses == loss).map(|it| it.master.as_str()).collect()
+        let wipes = restarts.filter(|restart| restart.loses == RestartLoss::Everything);
+        wipes.map(|restart| restart.master.as_str()).collect()
     }
 
     /// Returns how to ask the other processes, unless the report on the trouble says so.

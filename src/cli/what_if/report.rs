@@ -116,7 +116,7 @@ impl SurveySummary<'_> {
 
     fn add_verdict(&self, report: &mut Report) {
         let subject = &self.subject;
-        let wiped = self.present.masters_that_lose(RestartLoss::Everything);
+        let wiped = self.present.wiped_masters();
         let unsure = self.singles.iter().find(|row| row.outages.unrecovered_trials() > 0);
         if let Some(worst) = self.worst_row() {
             let certain = self.fatal_rows().iter().filter(|row| row.guessed.is_none()).count();

@@ -300,7 +300,9 @@ fn filter_map_steps(steps: &mut Vec<Step>, edit: impl Fn(usize, Step) -> Option<
     for (index, step) in std::mem::take(steps).into_iter().enumerate() {
         match edit(index, step) {
             Some(step) => steps.push(step),
-            None => drop(steps.pop_if(|last| Routine::decode(&last.action).is_some())),
+            None => {
+                steps.pop_if(|last| Routine::decode(&last.action).is_some());
+            }
         }
     }
 }

@@ -149,12 +149,12 @@ impl Examiner {
 
     /// Returns the world, if it gives the real replies.
     fn faithful_world(&self) -> Option<&World> {
-        self.world.as_ref().filter(|_| self.differences.is_empty() && !self.has_strangers)
+        if self.differences.is_empty() && !self.has_strangers { self.world.as_ref() } else { None }
     }
 
     /// Returns the world in which outages are timed. `None` if a model of the layout has to do.
     pub fn timing_world(&self) -> Option<&World> {
-        self.faithful_world().filter(|_| self.processes.len() <= MAX_REBUILT)
+        if self.processes.len() <= MAX_REBUILT { self.faithful_world() } else { None }
     }
 
     /// Returns the nodes of the world that stand for these processes of the survey.

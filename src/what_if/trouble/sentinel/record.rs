@@ -71,7 +71,9 @@ pub(super) fn info_in(record: &Fields) -> Fields {
     }
     // Until it has seen the server as a replica, a sentinel knows nothing about a link.
     let has_seen_link = record.get("master-host").is_none_or(|host| host != "?");
-    if let Some(status) = record.get("master-link-status").filter(|_| has_seen_link) {
+    if let Some(status) = record.get("master-link-status")
+        && has_seen_link
+    {
         let status = if status == "ok" { "up" } else { "down" };
         fields.insert("master_link_status".into(), status.into());
     }
