@@ -7,7 +7,7 @@ use super::{NamedText, WhatIfArgs};
 use crate::base::{Error, Id as _, error, text};
 use crate::cli::progress;
 use crate::files::Text;
-use crate::redis::rules::{Rules, Version};
+use crate::redis::rules::Version;
 use crate::scenario::{self, Scenario};
 use crate::trace::HostId;
 use crate::what_if::sentinels::ASKED;
@@ -68,12 +68,12 @@ impl ScenarioDeployment {
     /// Options take precedence over the scenario.
     pub fn of(mut scenario: Scenario, args: &WhatIfArgs) -> Result<ScenarioDeployment, Error> {
         let name = args.nodes[0].display().to_string();
-        let rules = args.version.map(|version| Arc::new(Rules::of(version)));
-        for node in &mut Arc::make_mut(&mut scenario.plan).nodes {
-            if let Some(rules) = &rules {
-                node.rules = rules.clone();
-            }
-            if let Some(timeout) = args.given_node_timeout {
+        let plan = Arc::make_mut(&mut scenario.plan);
+        if let Some(version) = args.version {
+            plan.set_version(version);
+        }
+        if let Some(timeout) = args.given_node_timeout {
+            for node in &mut plan.nodes {
                 Arc::make_mut(&mut node.conf).cluster_node_timeout = timeout;
             }
         }
