@@ -280,21 +280,17 @@ mod tests {
     }
 
     #[test]
-    fn names_the_part_of_an_aof_that_cannot_be_written() {
+    #[cfg(unix)]
+    fn names_the_folder_of_an_aof_that_cannot_be_created() {
         let dir = tempfile::tempdir().expect("a folder");
         let mut conf = Config::default();
         conf.dir = dir.path().to_string_lossy().into();
         conf.appendonly = true;
-        let aof = dir.path().join(&conf.appenddirname);
-        fs::create_dir(&aof).expect("a folder");
-        fs::write(aof.join("appendonly.aof.manifest"), "file part seq 1 type i\n").expect("a file");
-        let part = File::create(aof.join("part")).expect("a file");
-        let mut permissions = part.metadata().expect("a file").permissions();
-        permissions.set_readonly(true);
-        part.set_permissions(permissions).expect("a read-only file");
-        // It succeeds for root.
-        if let Err(error) = NodeFolder::open(None, Arc::new(conf), &mut Registry::default()) {
-            assert!(error.to_string().contains("part: "), "{error}");
-        }
+        fs::write(dir.path().join(&conf.appendfilename), "").expect("an AOF of Redis 6");
+        let folder = dir.path().join(&conf.appenddirname);
+        std::os::unix::fs::symlink("nowhere", &folder).expect("a link");
+        let opened = NodeFolder::open(None, Arc::new(conf), &mut Registry::default());
+        let error = opened.err().expect("the link is in the way").to_string();
+        assert!(error.contains(&format!("{}: ", folder.display())), "{error}");
     }
 }
