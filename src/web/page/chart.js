@@ -38,7 +38,7 @@ const drawn = {
 function zoom(factor) {
   const length = Math.max(SHORTEST, (drawn.to - drawn.from) * factor);
   drawn.longest = length >= view.t ? Infinity : length;
-  view.version++;
+  redraw();
 }
 
 /** Returns the states of a node so far. @param {NodeIndex} node */

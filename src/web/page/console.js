@@ -12,7 +12,7 @@ let printed = "";
 function printText(text) {
   printed = text;
   historyBox.open = text !== "";
-  view.version++;
+  redraw();
 }
 
 function drawConsole() {
@@ -35,7 +35,7 @@ function drawConsole() {
   if (hasChanged) reveal(pre, /** @type {Element} */ (pre.lastElementChild));
 }
 
-historyBox.ontoggle = () => view.version++;
+historyBox.ontoggle = redraw;
 
 inside($("console"), "form").onsubmit = (event) => {
   event.preventDefault();

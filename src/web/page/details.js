@@ -104,5 +104,5 @@ function drawPanel() {
   );
 }
 
-panelName.onchange = () => view.version++;
-detailsBox.ontoggle = () => view.version++;
+panelName.onchange = redraw;
+detailsBox.ontoggle = redraw;

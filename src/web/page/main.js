@@ -186,13 +186,9 @@ function switchTheme() {
   const isDark = dataset.theme ? dataset.theme === "dark" : prefersDark.matches;
   dataset.theme = isDark ? "light" : "dark";
   store("slotscope.theme", dataset.theme);
-  view.version++;
+  redraw();
 }
 const prefersDark = matchMedia("(prefers-color-scheme: dark)");
-
-let lastTick = 0;
-let shownVersion = -1;
-let rememberedAt = 0;
 
 /**
  * Whether a button is held down. Nothing is drawn meanwhile, because the browser drops a click if
@@ -205,32 +201,40 @@ function holdPicture({ target, button }) {
 }
 addEventListener("pointerdown", holdPicture, { capture: true });
 for (const end of ["pointerup", "pointercancel", "contextmenu", "blur"])
-  addEventListener(end, () => (isPressed = false));
+  addEventListener(end, () => {
+    isPressed = false;
+    wake();
+  });
 
 /** Computes, plays and draws. @param {number} now */
 function tick(now) {
-  if (document.body.dataset.broken) return;
-  requestAnimationFrame(tick);
+  if (document.body.dataset.broken || !view.info) return;
   if (view.formed && hasReruns()) workOnReruns(2 * BUDGET);
-  else if (!(view.done && view.counted)) work(view.playing ? BUDGET : 2 * BUDGET);
-  if (!view.playing || now >= loadFrame.next) {
-    advance(Math.min(250, now - lastTick));
-    lastTick = now;
-  }
-  if (view.formed && !view.playing && (view.frame.isUnfinished || repeatsHeartbeat())) loadFrame();
+  else if (!isComputed()) work(view.playing ? BUDGET : 2 * BUDGET);
+  if (now >= loadFrame.next) advance(now);
+  if (view.formed && !view.playing && changesAtRest()) loadFrame();
   $("wait").hidden = view.formed;
   $("stage").classList.toggle("forming", !view.formed);
   if (!view.formed) put($("wait"), say(view.done ? "unformed" : "forming"));
-  else if (view.version !== shownVersion && !isPressed) draw();
-  // Browsers limit how often the address may change.
-  if (view.live && view.formed && now - rememberedAt > 1000) {
-    rememberedAt = now;
-    remember();
-  }
+  else if (!view.isDrawn && !isPressed) draw();
+  if (!isComputed() || (view.formed && (view.playing || hasReruns() || changesAtRest()))) wake();
 }
 
+const isComputed = () => view.done && view.counted;
+const changesAtRest = () => view.frame.isUnfinished || repeatsHeartbeat();
+
+/** Browsers limit how often the address may change. */
+function rememberSoon() {
+  rememberSoon.timer ||= setTimeout(() => {
+    rememberSoon.timer = 0;
+    if (view.live && view.formed) remember();
+  }, 1000);
+}
+rememberSoon.timer = 0;
+
 function draw() {
-  shownVersion = view.version;
+  view.isDrawn = true;
+  rememberSoon();
   drawConsole();
   drawLesson();
   drawHeader();
@@ -264,8 +268,8 @@ speedChoice.onchange = () => {
 $("scene").onpointerdown = () => view.packet && pickPacket(null);
 scrub.oninput = () => goToTime(Number(scrub.value));
 inside($("note"), "button").onclick = () => note("");
-prefersDark.addEventListener("change", () => view.version++);
-new ResizeObserver(() => view.version++).observe($("stage"));
+prefersDark.addEventListener("change", redraw);
+new ResizeObserver(redraw).observe($("stage"));
 
 (async () => {
   const asked = new URLSearchParams(location.hash.slice(1)).get("lang") ?? stored("slotscope.lang");
@@ -291,7 +295,6 @@ new ResizeObserver(() => view.version++).observe($("stage"));
   if (isShown || recording) {
     ask = recorded(home);
     await goTo({ ...(await fromLink("")), t: place.t });
-    requestAnimationFrame(tick);
     // Draw first, because the engine is large.
     await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
   }
@@ -309,7 +312,6 @@ new ResizeObserver(() => view.version++).observe($("stage"));
       await visit("");
       note(why, true);
     }
-    if (!isShown && !recording) requestAnimationFrame(tick);
   }
   if (!view.live) $("wait").hidden = true;
   addEventListener("hashchange", () => location.hash && visit(location.hash));

@@ -170,7 +170,7 @@ function compareTimeouts(key, value, actions) {
   worker.postMessage([loadEngine.module, run, key, timeouts(value), actions]);
   worker.onmessage = ({ data: [ms, outage] }) => {
     tried.by.set(ms, outage);
-    view.version++;
+    redraw();
   };
 }
 

@@ -15,6 +15,8 @@ const SPEEDS = [
 ];
 /** Time for computing in each frame, in ms. The rest is for drawing. */
 const BUDGET = 7;
+/** After a longer break between two frames, in ms, playback does not catch up. */
+const LONGEST_STEP = 250;
 /** The stage follows a message to its end, so the run must be known this far ahead. */
 const LOOK_AHEAD = 300_000;
 /** A command that takes longer than this is played, and a quicker one is shown at once. */
@@ -59,8 +61,27 @@ const view = {
   /** The text of the scenario, unless it is a built-in one. */
   text: /** @type {string | undefined} */ (undefined),
   set: /** @type {string[]} */ ([]),
-  version: 0,
+  /** The names of the lessons that the reader has finished. */
+  finished: /** @type {string[]} */ ([]),
+  isDrawn: false,
 };
+
+/** Asks for a new picture. */
+function redraw() {
+  view.isDrawn = false;
+  wake();
+}
+
+/** Asks for the next turn of the page's loop, which rests while there is nothing to do. */
+function wake() {
+  if (wake.isDue) return;
+  wake.isDue = true;
+  requestAnimationFrame((now) => {
+    wake.isDue = false;
+    tick(now);
+  });
+}
+wake.isDue = false;
 
 /**
  * Returns whether the reader moves through time and acts. In a lesson, only the exercise lets them.
@@ -94,7 +115,7 @@ note.timer = 0;
 function setInfo(info) {
   view.info = info;
   view.done = view.counted = false;
-  view.version++;
+  redraw();
 }
 
 /** Opens a run. On an error, shows a message and returns false. @param {Partial<Link>} place */
@@ -171,7 +192,7 @@ function loadChart() {
   view.chart = ask({ do: "chart" });
   loadChart.at = performance.now();
   loadChart.took = loadChart.at - begin;
-  view.version++;
+  redraw();
 }
 loadChart.at = loadChart.took = 0;
 
@@ -192,7 +213,7 @@ function loadFrame(since) {
     view.t = view.frame.t;
   if (view.frame.coach.news) note(view.frame.coach.news);
   view.lessonOnRun = view.frame.lesson ?? view.lessonOnRun;
-  view.version++;
+  redraw();
   // Frames of large deployments are slow, so they leave time for input.
   const took = performance.now() - begin;
   loadFrame.next = took > 2 * BUDGET ? performance.now() + Math.min(took, 200) : 0;
@@ -220,8 +241,9 @@ function goToTime(t) {
 function play(on) {
   if (view.playing === on) return;
   view.playing = on;
+  advance.at = performance.now();
   view.packet = null;
-  view.version++;
+  redraw();
 }
 
 /** Plays or pauses. At the end, starts from the beginning. */
@@ -254,8 +276,10 @@ function isUnread(ms) {
   return reading.shownMs < reading_ms && !reading.isSkipping && !view.speed && !view.goal;
 }
 
-/** Advances playback by a number of milliseconds on the wall clock. @param {number} ms */
-function advance(ms) {
+/** Advances playback to a time on the wall clock, in milliseconds. @param {number} now */
+function advance(now) {
+  const ms = clamp(now - advance.at, 0, LONGEST_STEP);
+  advance.at = now;
   if (!view.playing || !view.formed) return;
   const mustStay = isUnread(ms);
   if (mustStay && reading.isAtEnd) return;
@@ -271,6 +295,7 @@ function advance(ms) {
   }
   if (view.t >= end) reachGoal();
 }
+advance.at = 0;
 
 /** Skips what is left of the way to the goal, and pauses. */
 function reachGoal() {
@@ -333,7 +358,7 @@ function startEngine() {
   startEngine.begun ??= (async () => {
     const engine = await loadEngine().catch(() => null);
     view.canRun = engine !== null;
-    view.version++;
+    redraw();
     if (!engine) return false;
     const { t, as, node, text, info, playing } = view;
     ask = engine;

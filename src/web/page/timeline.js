@@ -171,7 +171,7 @@ $("scale").onpointerdown = (event) => {
 $("scale").onpointermove = dragTo;
 $("scale").onlostpointercapture = () => {
   dragged = null;
-  view.version++;
+  redraw();
 };
 
 /** @param {Axis} own */
