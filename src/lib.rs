@@ -147,6 +147,7 @@
 //! | L5 | `keys` | lists of real keys, and how they spread over slots and masters |
 //! | L6 | `web` | the engine of the browser page |
 //! | L6 | [`tui`] | the terminal interface |
+//! | L6 | `browser` | the browser page, served on loopback |
 //! | L6 | `serve` | real clients connected to a simulated deployment |
 //! | L6 | `cli` | the command line, one file per subcommand |
 
@@ -160,6 +161,9 @@
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
 mod advice;
+
+#[cfg(all(feature = "lab", feature = "terminal"))]
+mod browser;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 #[doc(hidden)]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the world outside: clocks, files

@@ -17,8 +17,8 @@ use crate::resp::RequestLimits;
 use crate::servers::loopback;
 use crate::tui::{cast, html};
 use crate::world::timeline;
+use crate::{browser, params, player, redis_output, scenario, serve};
 use crate::{ingest, what_if, what_if::trouble};
-use crate::{params, player, redis_output, scenario, serve};
 
 const DAY: Dur = Dur::secs(86_400);
 
@@ -128,6 +128,11 @@ fn input_limits() -> Vec<Limit> {
             .with_effect("rejected; reverse it with `tac`"),
         Limit::new("events in the logs of one `ingest`", grouped(ingest::MAX_EVENTS))
             .with_effect("rejected; select a time with `--from` and `--to`"),
+        Limit::new("request to `play --browser`", size(browser::MAX_BODY_BYTES)),
+        Limit::new("headers of such a request", size(browser::MAX_HEAD_BYTES)),
+        Limit::new("runs of `play --browser`, one or two for each tab", grouped(browser::MAX_RUNS)),
+        Limit::new("connections to it", grouped(browser::MAX_CONNECTIONS))
+            .with_effect("the connection is closed"),
     ]
 }
 

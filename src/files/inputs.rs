@@ -5,16 +5,29 @@ use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use same_file::Handle;
 
-/// Canonical paths. Unset in programs that use the library, which may write what they have read.
+/// Each path as it was given, and in its canonical form. Unset in programs that use the library, which may write what they have read.
 static INPUTS: OnceLock<Mutex<BTreeSet<PathBuf>>> = OnceLock::new();
+static IS_COMPLETE: AtomicBool = AtomicBool::new(false);
 
 /// Protects every file that this process reads from now on.
 pub(crate) fn protect_inputs() {
     INPUTS.get_or_init(Mutex::default);
+}
+
+/// From now on, this process reads only the files that it has read before. So the texts that a
+/// browser sends cannot name others.
+pub(crate) fn allow_no_new_inputs() {
+    IS_COMPLETE.store(true, Relaxed);
+}
+
+/// Does not look at the disk, so the answer tells nothing about what is there.
+pub(super) fn may_read(path: &Path) -> bool {
+    !IS_COMPLETE.load(Relaxed) || inputs().is_some_and(|inputs| inputs.contains(path))
 }
 
 /// Opens a user's file for reading, and notes it as an input.
@@ -26,6 +39,7 @@ pub(crate) fn open_input(path: &Path) -> io::Result<File> {
 /// Notes an input that is not opened with [`open_input`].
 pub(crate) fn note_input(path: &Path) {
     if let Some(mut inputs) = inputs() {
+        inputs.insert(path.into());
         inputs.extend(fs::canonicalize(path));
     }
 }

@@ -21,7 +21,7 @@ pub use crate::base::wording::size;
 pub(crate) use crate::base::{lookalike, wording::too_large};
 #[doc(hidden)]
 pub use deprecated::*;
-pub(crate) use inputs::{note_input, open_input, protect_inputs};
+pub(crate) use inputs::{allow_no_new_inputs, note_input, open_input, protect_inputs};
 pub use lock::lock_within;
 pub use read::Text;
 #[cfg(all(feature = "lab", feature = "terminal"))]

@@ -32,6 +32,12 @@ pub(crate) fn load_text(path: &Path, limit: u64) -> Result<Text, Error> {
 
 /// Like [`load_text`], without decoding.
 pub(crate) fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Error> {
+    if !super::inputs::may_read(path) {
+        return Err(error!(
+            "is not read for a browser, unless you name its scenario: `slotscope play FILE --browser`",
+            "不会为浏览器读取，除非在命令行上指定它所属的场景：`slotscope play FILE --browser`"
+        ));
+    }
     if fs::metadata(path).map_err(unreadable)?.is_dir() {
         return Err(error!("is a directory, not a file", "这是目录，不是文件"));
     }

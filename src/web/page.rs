@@ -1,5 +1,5 @@
-//! Creates a web page that shows a run, either as a single HTML file that works offline, or as a
-//! website that includes the engine (the simulator compiled to WebAssembly).
+//! Creates a web page that shows a run: a single HTML file that works offline, a website that
+//! includes the engine (the simulator compiled to WebAssembly), or the page that the program serves.
 //!
 //! The single file contains pre-recorded engine replies. If this program was built with the engine,
 //! the file can embed the engine too, so that the reader can change the run.
@@ -115,13 +115,24 @@ fn pack(text: &str) -> String {
 /// Fails if the deployment does not form.
 pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, String); 2]>, Error> {
     let Some(engine) = ENGINE else { return Ok(None) };
+    let [engine_name, page_name] = SITE_FILES;
+    Ok(Some([(engine_name, engine.into()), (page_name, opening_with(session, "")?)]))
+}
+
+/// Returns the page that opens with this run, and sends its requests to the address that it came
+/// from.
+///
+/// # Errors
+/// Fails if the deployment does not form.
+pub(crate) fn served(session: &mut Session) -> Result<String, Error> {
+    opening_with(session, "window.SLOTSCOPE_IS_SERVED = true;\n")
+}
+
+/// Returns the page with the first frame of a run, and with `script` before its own scripts.
+fn opening_with(session: &mut Session, script: &str) -> Result<String, Error> {
     // Escape each `<`, so that no text in the scenario can close the script element.
     let first = first_frame_script(session)?.replace('<', "\\u003c");
-    let [engine_name, page_name] = SITE_FILES;
-    Ok(Some([
-        (engine_name, engine.into()),
-        (page_name, with_scripts(&format!("<script>{first}</script>\n"))),
-    ]))
+    Ok(with_scripts(&format!("<script>{script}{first}</script>\n")))
 }
 
 /// Returns a script containing the run's first frame in every language. The page shows it until

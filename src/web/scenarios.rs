@@ -19,10 +19,11 @@ pub fn source(request: &Value) -> Result<Source, String> {
         Some(text) => {
             Source { name: name.into(), shown: name.into(), text: text.into(), dir: "".into() }
         }
-        None if scenario::library::find(name).is_none() => {
-            return Err(unknown_scenario(name, request));
+        None => {
+            let path = scenario::library::find(name);
+            let path = path.ok_or_else(|| unknown_scenario(name, request))?;
+            scenario::source(path.as_ref()).map_err(|mistakes| mistakes.to_string())?
         }
-        None => scenario::source(name.as_ref()).map_err(|mistakes| mistakes.to_string())?,
     };
     if let Some(model) = request["model"].as_u64() {
         source.text = steps::with_key(&source.text, "model", &model.to_string());

@@ -7,15 +7,14 @@
 
 use std::cell::RefCell;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::{Reply, Session, library, misuse, source};
-use crate::base::Lang;
+use super::Tab;
 
 thread_local! {
     static REQUEST: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
     static REPLY: RefCell<String> = const { RefCell::new(String::new()) };
-    static SESSION: RefCell<Option<Session>> = const { RefCell::new(None) };
+    static TAB: RefCell<Tab> = RefCell::default();
 }
 
 /// Returns a buffer for a request of `len` bytes.
@@ -33,23 +32,9 @@ pub extern "C" fn room(len: usize) -> *mut u8 {
 #[unsafe(no_mangle)]
 pub extern "C" fn ask() -> u64 {
     let request: Value = REQUEST.with_borrow(|r| serde_json::from_slice(r)).unwrap_or_default();
-    let reply = reply(&request).unwrap_or_else(|error| json!({"error": error}));
+    let reply = TAB.with_borrow_mut(|tab| tab.ask(&request));
     REPLY.with_borrow_mut(|r| {
         *r = reply.to_string();
         (r.as_ptr() as u64) << 32 | r.len() as u64
     })
-}
-
-fn reply(request: &Value) -> Reply {
-    let lang = request["lang"].as_str().and_then(Lang::of).unwrap_or_default();
-    lang.make_current();
-    match request["do"].as_str() {
-        Some("open") => {
-            let session = Session::open(source(request)?, request["seed"].as_u64(), lang)?;
-            SESSION.with_borrow_mut(|s| s.insert(session).ask(&json!({"do": "info"})))
-        }
-        Some("library") => Ok(library(lang)),
-        _ => SESSION
-            .with_borrow_mut(|s| s.as_mut().ok_or_else(|| misuse("no run is open"))?.ask(request)),
-    }
 }

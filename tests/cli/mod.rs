@@ -7,6 +7,7 @@ pub(crate) mod hunt;
 pub(crate) mod ingest;
 pub(crate) mod lab;
 pub(crate) mod new;
+pub(crate) mod play;
 pub(crate) mod run;
 pub(crate) mod serve;
 pub(crate) mod slot;

@@ -194,15 +194,7 @@ impl LessonPlayer {
 
     /// Returns the number of correct answers.
     pub fn score(&self) -> usize {
-        self.path.replies().iter().filter(|reply| reply.right).count()
-    }
-
-    fn mark(&self) -> Mark {
-        Mark {
-            right: self.score(),
-            questions: self.path.replies().len(),
-            passed: self.has_passed(),
-        }
+        Mark::of(&self.path).right
     }
 
     pub(super) fn has_passed(&self) -> bool {
@@ -211,7 +203,7 @@ impl LessonPlayer {
 
     /// Saves the learner's progress in this lesson.
     pub fn keep(&mut self) {
-        let mark = self.mark();
+        let mark = Mark::of(&self.path);
         self.saved_mark = Some(mark);
         self.unkept = self.keeper.as_ref().and_then(|keeper| keeper(&self.name, mark).err());
     }
@@ -452,7 +444,7 @@ impl LessonPlayer {
     /// Saves the progress, and derives the card and the stage's cue from the path.
     fn refresh(&mut self) {
         self.publish_progress();
-        if self.current_stage() != Stage::Goal && self.saved_mark != Some(self.mark()) {
+        if self.current_stage() != Stage::Goal && self.saved_mark != Some(Mark::of(&self.path)) {
             self.keep();
         }
         self.card = self.path.card(self.attempt(), self.lang);

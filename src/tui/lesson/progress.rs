@@ -4,7 +4,9 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::{collections::BTreeMap, io, time::Duration};
 
+use crate::base::tr;
 use crate::files::{lock_within, path_error, replace_file};
+use crate::player::path::LessonPath;
 
 /// The learner's progress in one lesson.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -14,6 +16,16 @@ pub struct Mark {
     pub questions: usize,
     /// Whether the exercise is solved.
     pub passed: bool,
+}
+
+impl Mark {
+    pub(crate) fn of(path: &LessonPath) -> Mark {
+        Mark {
+            right: path.replies().iter().filter(|reply| reply.right).count(),
+            questions: path.replies().len(),
+            passed: path.has_passed(),
+        }
+    }
 }
 
 /// The learner's progress, keyed by lesson name.
@@ -61,6 +73,13 @@ pub fn keep(path: &Path, lesson: &str, now: Mark) -> Result<(), String> {
     // Preserve unrecognised lines, which may have been written by a newer version.
     let others = text.lines().filter(|l| parse_line(l).is_none()).map(|l| format!("{l}\n"));
     Ok(replace_file(path, others.chain([all.text()]).collect::<String>().as_bytes())?)
+}
+
+/// Like [`keep`], for the result of [`users_path`].
+pub(crate) fn keep_at(path: Option<&Path>, lesson: &str, now: Mark) -> Result<(), String> {
+    let nowhere =
+        || tr!("neither XDG_STATE_HOME nor HOME is set", "XDG_STATE_HOME 和 HOME 都没有设置");
+    keep(path.ok_or_else(nowhere)?, lesson, now)
 }
 
 /// Locks the file until the returned handle is dropped. Returns `None` if the file can't be opened

@@ -35,6 +35,7 @@ function follow(move) {
     play(view.goal !== null);
     view.t = move.from;
   }
+  if (move.hasPassed && move.unsaved) note(say("unsaved", move.unsaved), true);
   seek(view.t);
   if (view.formed) loadChart();
 }

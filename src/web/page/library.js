@@ -4,18 +4,24 @@
 const listDialog = /** @type {HTMLDialogElement} */ ($("list"));
 const searchInput = /** @type {HTMLInputElement} */ (inside(listDialog, "input"));
 
-/** Returns the names of the lessons that were finished in this browser. @returns {string[]} */
-function finishedLessons() {
+/** Reads the progress. The program shares it with the terminal, and other pages keep their own. */
+function loadFinished() {
+  if (program) {
+    if (view.live) view.finished = ask({ do: "finished" });
+    return;
+  }
   try {
-    return [...JSON.parse(stored("slotscope.done") ?? "[]")];
+    view.finished = [...JSON.parse(stored("slotscope.done") ?? "[]")];
   } catch {
-    return [];
+    view.finished = [];
   }
 }
 
 /** @param {string} name */
 function markFinished(name) {
-  store("slotscope.done", JSON.stringify([...new Set([...finishedLessons(), name])]));
+  loadFinished();
+  view.finished = [...new Set([...view.finished, name])];
+  if (!program) store("slotscope.done", JSON.stringify(view.finished));
 }
 
 /** Returns the built-in scenarios, lessons first. The engine must be running. */
@@ -44,7 +50,7 @@ async function openText(text, file) {
 /** @param {LibraryEntry} entry */
 function listRow({ name, title, lesson, section, core }) {
   const row = button("", () => choose(name), "plain");
-  const done = finishedLessons().includes(name)
+  const done = view.finished.includes(name)
     ? [" ", el("span", { className: "good", title: say("finished") }, "✓")]
     : [];
   row.append(
@@ -75,6 +81,7 @@ function drawList() {
 async function showList() {
   if (!view.canRun || !(await startEngine())) return;
   searchInput.value = "";
+  loadFinished();
   drawList();
   listDialog.showModal();
 }

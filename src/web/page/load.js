@@ -1,8 +1,12 @@
 "use strict";
-// Requests are answered by the engine or by a recording in the page. Both have the same interface.
+// Requests are answered by the program that serves the page, by the engine in WebAssembly, or by a
+// recording in the page. All have the same interface.
 
 /** The recorded run in an exported page. */
 const recording = document.getElementById("recording");
+
+/** The address of the program, if the page comes from `slotscope play --browser`. */
+const program = window.SLOTSCOPE_IS_SERVED ? new URL(".", location.href).href : null;
 
 /** Unpacks compressed data in base64. @param {string} packed @param {CompressionFormat} format */
 async function unpack(packed, format) {
@@ -13,10 +17,34 @@ async function unpack(packed, format) {
 }
 
 /**
- * Starts the engine and returns a function that sends it requests. Workers use it, too.
- * @param {WebAssembly.Module} module @returns {Promise<Ask>}
+ * Returns a function that sends requests to a run of its own. Workers use it, too.
+ * @param {EngineSource} source @param {() => void} [onLost] Called if the program drops the run.
  */
-async function connect(module) {
+function connect(source, onLost = () => {}) {
+  return typeof source === "string" ? connectToProgram(source, onLost) : connectToModule(source);
+}
+
+/** @param {string} address @param {() => void} onLost @returns {Promise<Ask>} */
+async function connectToProgram(address, onLost) {
+  const run = `${address}runs/${crypto.randomUUID()}`;
+  // The program keeps the run as long as this socket is open.
+  const socket = new WebSocket(run.replace("http", "ws"));
+  await new Promise((done) => (socket.onopen = socket.onclose = done));
+  socket.onclose = onLost;
+  const TOO_LARGE = 413;
+  return (question) => {
+    // It waits for the reply, so that no input comes between a request and its effect on the page.
+    const request = new XMLHttpRequest();
+    request.open("POST", run, false);
+    request.send(JSON.stringify(question));
+    if (request.status === TOO_LARGE) return { error: request.responseText };
+    if (request.status !== 200) throw new Error(request.responseText);
+    return JSON.parse(request.responseText);
+  };
+}
+
+/** @param {WebAssembly.Module} module @returns {Promise<Ask>} */
+async function connectToModule(module) {
   const { memory, room, ask } = /** @type {EngineExports} */ (
     (await WebAssembly.instantiate(module)).exports
   );
@@ -32,30 +60,51 @@ async function connect(module) {
   };
 }
 
-/**
- * Returns the engine. If it crashes later, a message appears and the page stops.
- * @returns {Promise<Ask>}
- */
-async function loadEngine() {
+async function loadModule() {
   // Exported pages already contain the engine, if they have one.
   if (!recording)
     await new Promise((done) =>
       document.head.append(el("script", { src: "engine.js", onload: done, onerror: done })),
     );
   if (!window.SLOTSCOPE_ENGINE) throw new Error("no engine");
-  loadEngine.module ??= await WebAssembly.compileStreaming(unpack(window.SLOTSCOPE_ENGINE, "gzip"));
-  const engine = await connect(loadEngine.module);
+  return WebAssembly.compileStreaming(unpack(window.SLOTSCOPE_ENGINE, "gzip"));
+}
+
+/**
+ * Returns the engine. If it fails later, a message appears and the page stops.
+ * @returns {Promise<Ask>}
+ */
+async function loadEngine() {
+  loadEngine.source ??= program ?? (await loadModule());
+  const engine = await connect(loadEngine.source, () => {
+    // The failure of a request tells whether the program has ended.
+    try {
+      engine({ do: "finished" });
+    } catch (error) {
+      halt(error);
+    }
+  });
   return (question) => {
     try {
       return engine({ lang: ["en", "zh"][lang], ...question });
     } catch (error) {
-      note(say("broke"), true);
-      document.body.dataset.broken = "yes";
+      halt(error);
       throw error;
     }
   };
 }
-loadEngine.module = /** @type {WebAssembly.Module | null} */ (null);
+loadEngine.source = /** @type {EngineSource | null} */ (null);
+
+/** Stops the page, and says why. @param {unknown} error */
+function halt(error) {
+  if (!program) note(say("broke"), true);
+  else if (error instanceof DOMException) note(say("ended"), true);
+  else note(/** @type {Error} */ (error).message, true);
+  document.body.dataset.broken = "yes";
+}
+
+// A page that returns from the browser's history has lost its run, but its address has the moment.
+addEventListener("pageshow", ({ persisted }) => persisted && program && location.reload());
 
 /**
  * Answers requests from a recording, which cannot be changed.

@@ -164,7 +164,7 @@ async function share() {
   const link = await remember();
   try {
     await navigator.clipboard.writeText(link);
-    note(say("shared"));
+    note(say(program ? "sharedHere" : "shared"));
   } catch {
     prompt(say("link"), link);
   }
@@ -172,7 +172,7 @@ async function share() {
 
 /** Switches the language and stays at the same moment. */
 async function switchLanguage() {
-  if (!(await startEngine())) return;
+  if (document.body.dataset.broken || !(await startEngine())) return;
   lang = 1 - lang;
   store("slotscope.lang", String(lang));
   translate();

@@ -19,8 +19,7 @@ function drawGuide() {
       " ",
     ]),
   );
-  const finished = finishedLessons();
-  const next = info.lessons.findIndex((name) => !finished.includes(name)) + 1;
+  const next = info.lessons.findIndex((name) => !view.finished.includes(name)) + 1;
   const { score, offersReview, isReplaying } = frame.coach;
   const state = [frame.hasTrouble, frame.situation, isFirstScreen()];
   const coach = [score, offersReview, isReplaying];
@@ -130,11 +129,11 @@ function timeouts(current) {
 
 /**
  * Repeats a run with other timeouts. It runs in a worker, so it can only use `connect`.
- * @param {WebAssembly.Module} module @param {{set: string[]}} run @param {string} key
+ * @param {EngineSource} source @param {{set: string[]}} run @param {string} key
  * @param {number[]} values @param {[Micros, string][]} actions
  */
-async function repeat(module, run, key, values, actions) {
-  const ask = await connect(module);
+async function repeat(source, run, key, values, actions) {
+  const ask = await connect(source);
   const reach = (/** @type {Micros} */ t) => {
     for (;;) {
       const work = ask({ do: "work", events: 20_000 });
@@ -152,6 +151,7 @@ async function repeat(module, run, key, values, actions) {
     const { outage, isOver } = ask({ do: "outage", t: end });
     postMessage([value, isOver ? (outage ?? 0) : Infinity]);
   }
+  close();
 }
 
 /**
@@ -164,10 +164,11 @@ function compareTimeouts(key, value, actions) {
   const id = JSON.stringify([run, actions]);
   if (id === tried.run) return;
   tried.worker?.terminate();
-  const code = `${connect}; ${repeat}; onmessage = (event) => repeat(...event.data)`;
+  const functions = [connect, connectToProgram, connectToModule, repeat].join("\n");
+  const code = `${functions}; onmessage = (event) => repeat(...event.data)`;
   const worker = new Worker(URL.createObjectURL(new Blob([code])));
   Object.assign(tried, { run: id, by: new Map(), worker });
-  worker.postMessage([loadEngine.module, run, key, timeouts(value), actions]);
+  worker.postMessage([loadEngine.source, run, key, timeouts(value), actions]);
   worker.onmessage = ({ data: [ms, outage] }) => {
     tried.by.set(ms, outage);
     redraw();

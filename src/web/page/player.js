@@ -57,7 +57,7 @@ const view = {
   /** Whether the engine runs. Before, the page shows a recording or only the first frame. */
   live: false,
   /** Whether the engine runs or can be started. Otherwise, the page offers no actions. */
-  canRun: "WebAssembly" in window && (!recording || "SLOTSCOPE_ENGINE" in window),
+  canRun: !!program || ("WebAssembly" in window && (!recording || "SLOTSCOPE_ENGINE" in window)),
   /** The text of the scenario, unless it is a built-in one. */
   text: /** @type {string | undefined} */ (undefined),
   set: /** @type {string[]} */ ([]),
@@ -146,6 +146,7 @@ function begin(info) {
   Object.assign(view, { t: 0, as: -1, node: -1, playing: false, goal: null });
   Object.assign(view, { formed: false, lessonOnRun: "", chart: { ...EMPTY } });
   printText("");
+  loadFinished();
   setInfo(info);
   work(100);
 }

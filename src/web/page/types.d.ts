@@ -8,6 +8,8 @@ type NodeIndex = number;
 interface Requests {
   open: [{ name?: string; text?: string; seed?: number; model?: number; set: string[] }, Info];
   library: [{}, LibraryEntry[]];
+  /** The lessons that were finished, here or in the terminal. Only the program answers it. */
+  finished: [{}, string[]];
   info: [{}, Info];
   work: [{ events: number }, Work];
   chart: [{}, Chart];
@@ -36,6 +38,9 @@ type RequestOf<Kind extends keyof Requests> = { do: Kind; lang?: string } & Requ
 type EngineRequest = { [Kind in keyof Requests]: RequestOf<Kind> }[keyof Requests];
 type EngineReply = Requests[keyof Requests][1] | { error: string };
 type Ask = <Kind extends keyof Requests>(question: RequestOf<Kind>) => Requests[Kind][1];
+
+/** The address of the program, or the compiled engine. */
+type EngineSource = string | WebAssembly.Module;
 
 /** The exports of the engine's WebAssembly module. */
 type EngineExports = { memory: WebAssembly.Memory; room(length: number): number; ask(): bigint };
@@ -300,6 +305,8 @@ interface Move {
   isFinished: boolean;
   /** The name of the next lesson. */
   next: string | null;
+  /** Why the program could not save the progress. */
+  unsaved?: string;
   error?: string;
 }
 
@@ -379,6 +386,8 @@ interface Recording {
 interface Window {
   /** The engine from `src/web/engine.sh`, compressed, in base64. */
   SLOTSCOPE_ENGINE?: string;
+  /** Whether the page comes from `slotscope play --browser`. */
+  SLOTSCOPE_IS_SERVED?: boolean;
   /** The run that opens by itself, in English and Chinese. It contains only the first frame. */
   SLOTSCOPE_FIRST: Omit<Recording, "chart">[];
 }

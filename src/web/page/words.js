@@ -8,6 +8,7 @@ const WORDS = {
   open: ["Lessons and scenarios", "课程与场景"],
   share: ["Copy link", "复制链接"],
   shared: ["Link to this moment copied", "已复制指向这一刻的链接"],
+  sharedHere: ["Link copied. It works on this computer, until the program ends.", "已复制链接。它只能在这台电脑上打开，程序结束后失效。"],
   link: ["Link to this moment:", "这个链接指向这一刻："],
   save: ["Save", "保存"],
   saveWhat: ["Save this run as a scenario file for the terminal", "把这次运行保存为场景文件，可在终端里打开"],
@@ -114,11 +115,13 @@ const WORDS = {
   is_sentinel: ["sentinel", "哨兵"],
 
   // Errors.
-  noEngine: ["This page contains only a recording of the run. To change the run, open it in a terminal with slotscope play.", "这个页面只保存了当时的运行过程，没有可以改变它的引擎。请在终端里用 slotscope play。"],
+  noEngine: ["This page contains only a recording of the run. To change the run, open it with slotscope play --browser.", "这个页面只保存了当时的运行过程。想修改它，请用 slotscope play --browser 打开。"],
   unformed: ["This cluster never finished forming.", "这个集群无法组建完成。"],
   broke: ["The engine stopped because of a bug in Slotscope. Reload the page to continue.", "引擎停止了。这是 Slotscope 的缺陷。请重新加载页面。"],
+  ended: ["The program behind this page has ended. Start it again with slotscope play --browser.", "这个页面背后的程序已经结束。请用 slotscope play --browser 重新启动。"],
+  unsaved: ["Your progress was not saved: {0}", "进度没有保存成功：{0}"],
   oldBrowser: ["This browser is too old to run the engine. Use a current version of Chrome, Edge, Firefox or Safari.", "这个浏览器太旧，无法运行引擎。请使用新版 Chrome、Edge、Firefox 或 Safari。"],
-  noEngineFile: ["engine.js is missing next to this page. Build it with src/web/engine.sh.", "页面旁边没有 engine.js。请用 src/web/engine.sh 生成。"],
+  noEngineFile: ["engine.js is missing next to this page. Build it with src/web/engine.sh, or run slotscope play --browser.", "页面旁边没有 engine.js。请用 src/web/engine.sh 生成，或者运行 slotscope play --browser。"],
   brokenLink: ["This link is damaged, so its scenario cannot be read. It may be incomplete. Copy the whole link again.", "这个链接已损坏，无法读出其中的场景，可能没有复制完整。请重新复制整个链接。"],
   chooseFirst: ["Select a node first, with ↑ ↓ or a click.", "请先选择一个节点：按 ↑ ↓，或点击它。"],
 

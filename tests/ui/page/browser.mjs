@@ -5,7 +5,8 @@ import { chromium } from "playwright-core";
 const executablePath = process.argv[2];
 /** The folder of the page. */
 export const web = process.argv[3];
-export const home = `file://${web}/index.html`;
+/** The page whose engine is WebAssembly. */
+export const pageOnDisk = `file://${web}/index.html`;
 export const PHONE = { width: 390, height: 844 };
 export const only = new RegExp(process.env.SLOTSCOPE_ONLY ?? "");
 

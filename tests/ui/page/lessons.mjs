@@ -83,7 +83,7 @@ export async function walk(page, look = async () => {}) {
       isPlaying: view.goal !== null,
     }));
     if (state.isOver || state.name !== name) {
-      const isFinished = await page.evaluate((name) => finishedLessons().includes(name), name);
+      const isFinished = await page.evaluate((name) => view.finished.includes(name), name);
       return isFinished ? found : [...found, `${name}: the solution does not solve the exercise`];
     }
     if (state.isPlaying) {

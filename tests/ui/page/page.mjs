@@ -1,11 +1,16 @@
 // Uses the page as a visitor: kills a master, branches, shares a link, and plays the lessons.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { statSync, writeFileSync } from "node:fs";
-import { browser, drawn, follow, home, lessons, only, open, PHONE, web } from "./browser.mjs";
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { browser, drawn, follow, lessons, only, open, pageOnDisk, PHONE, web } from "./browser.mjs";
 import { flaws, walk } from "./lessons.mjs";
+import { serve } from "./program.mjs";
 
-const [program, scratch, book] = process.argv.slice(4);
+const [engine, program, scratch, book] = process.argv.slice(4);
+const isServed = engine === "served";
+const state = `${scratch}/state`;
+const progressFile = `${state}/slotscope/lessons`;
+const home = isServed ? (await serve(program, state)).address : pageOnDisk;
 
 /** Waits until the whole run is computed. */
 async function settled(page) {
@@ -18,6 +23,13 @@ async function visit(address, options) {
   const page = await open(address, options);
   await settled(page);
   return page;
+}
+
+/** Returns the address of a page that opens a scenario file. */
+async function pageOf(scenario) {
+  if (isServed) return (await serve(program, state, [scenario])).address;
+  execFileSync(program, ["export", scenario, "--site", `${scenario}.site`]);
+  return `file://${scenario}.site/index.html`;
 }
 
 async function goToSecond(page, second) {
@@ -50,8 +62,17 @@ async function picture(page) {
 
 const steps = [];
 const step = (what, does) => steps.push([what, does]);
+const servedStep = (what, does) => isServed && step(what, does);
+const wasmStep = (what, does) => !isServed && step(what, does);
 
-step("the first picture needs no engine", async () => {
+/** Stores that a lesson is finished, where this page keeps its progress. */
+async function storeFinished(page, lesson) {
+  if (isServed) return writeFileSync(progressFile, `${lesson} passed 0 0\n`);
+  const names = JSON.stringify([`lessons/${lesson}`]);
+  await page.evaluate((names) => localStorage.setItem("slotscope.done", names), names);
+}
+
+wasmStep("the first picture needs no engine", async () => {
   const page = await browser.newPage();
   await page.route("**/engine.js", () => {});
   await page.goto(home, { waitUntil: "commit" });
@@ -93,11 +114,8 @@ step("the first screen offers lesson 1 at every size", async () => {
   );
   assert.match(await page.locator("#list li").first().innerText(), /§5\./);
 
-  // The offer follows the progress that is stored in the browser.
-  await page.evaluate(
-    (name) => localStorage.setItem("slotscope.done", JSON.stringify([name])),
-    `lessons/${lessons[0]}`,
-  );
+  // The offer follows the progress.
+  await storeFinished(page, lessons[0]);
   await page.getByRole("button", { name: "A cluster to play with" }).click();
   await buttonNamed(page, "Start lesson 2").waitFor();
   await page.close();
@@ -201,7 +219,7 @@ step("with reduced motion, nothing moves by itself", async () => {
 
 step("the guide says why two dead masters are not replaced", async () => {
   const page = await open(`${home}#run=cluster/sandbox&do=1+kill+n1&do=1.1+kill+n2&t=20`);
-  assert.match(await text(page, "#guide"), /no replica can take over/);
+  assert.match(await text(page, "#guide"), /needs 2 of the 3 masters, but only 1 can vote/);
   await page.close();
 });
 
@@ -278,8 +296,7 @@ step("a large cluster is a table, with a column for the zone that is cut off", a
     `title = "zones"\nend = "9s"\n[cluster]\nmasters = 10\nzones = ${zones}\n` +
       '[[step]]\nat = "1s"\ndo.cut.from = ["zone:a"]\n',
   );
-  execFileSync(program, ["export", scenario, "--site", `${scratch}/zones`]);
-  const page = await visit(`file://${scratch}/zones/index.html#t=5`, { viewport: PHONE });
+  const page = await visit(`${await pageOf(scenario)}#t=5`, { viewport: PHONE });
   assert.match(await text(page, "#table th.cut-off"), /^zone a/);
   assert.match(await page.locator("#table td.cut-off").first().innerText(), /n1/);
   assert.equal(await page.locator("#scene").isVisible(), false);
@@ -478,36 +495,84 @@ step("every lesson runs as in the terminal", async () => {
   await page.close();
 });
 
-step("it is small and quick", async () => {
+wasmStep("the engine is small", () => {
   const packed = (statSync(`${web}/engine.js`).size * 3) / 4;
   assert.ok(packed < 3_000_000, `${packed} bytes`);
-  const page = await visit(`${home}#run=lessons/18-automatic-failover`);
-  const times = await page.evaluate(async () => {
-    const run = () => {
-      ask({ do: "open", name: "lessons/18-automatic-failover" });
-      const begin = performance.now();
-      while (!ask({ do: "work", events: 50_000 }).done);
-      return view.info.end / 1000 / (performance.now() - begin);
-    };
-    const speeds = [run(), run(), run(), run()];
-    await visit("#run=lessons/18-automatic-failover&t=1");
+  console.log(`  ${(packed / 1e6).toFixed(2)} MB packed`);
+});
+
+step("a failover plays, and its speed is printed", async () => {
+  const viewport = { width: 1920, height: 1080 };
+  const page = await visit(`${home}#run=cluster/sandbox&t=1`, { viewport });
+  const { speed, gaps } = await page.evaluate(async () => {
+    await perform("kill n1");
     play(true);
     const gaps = [];
-    for (let before = performance.now(); gaps.length < 120; before = performance.now()) {
-      await new Promise(requestAnimationFrame);
-      gaps.push(performance.now() - before);
+    let before = await new Promise(requestAnimationFrame);
+    while (!view.frame.coach.score[0]) {
+      const now = await new Promise(requestAnimationFrame);
+      gaps.push(now - before);
+      before = now;
     }
-    gaps.sort((a, b) => a - b);
-    return { speeds, gap: gaps[gaps.length >> 1] };
+    play(false);
+    const { end } = ask({ do: "open", name: "lessons/18-automatic-failover" });
+    const begin = performance.now();
+    while (!ask({ do: "work", events: 50_000 }).done);
+    return { speed: end / 1000 / (performance.now() - begin), gaps: gaps.sort((a, b) => a - b) };
   });
-  const speeds = times.speeds.map((s) => `${Math.round(s)}x`).join(", ");
-  console.log(
-    `  engine ${(packed / 1e6).toFixed(2)} MB packed; lesson 18 at ${speeds}; a picture each ${times.gap.toFixed(1)} ms`,
-  );
+  const mean = gaps.reduce((sum, gap) => sum + gap) / gaps.length;
+  const slow = gaps[Math.floor(gaps.length * 0.95)];
+  console.log(`  a picture each ${mean.toFixed(1)} ms, 95% within ${slow.toFixed(1)} ms`);
+  console.log(`  lesson 18 is simulated at ${Math.round(speed)}x`);
   await page.close();
 });
 
-step("a run in a page of its own", async () => {
+step("a paused page does nothing, until the reader does", async () => {
+  const page = await visit(`${home}#run=cluster/sandbox&do=1+kill+n1&t=20`);
+  await page.waitForFunction(() => tried.by.size === 7 && !wake.isDue && !rememberSoon.timer);
+  const calls = await page.evaluate(async () => {
+    let calls = 0;
+    const { requestAnimationFrame: request } = window;
+    window.requestAnimationFrame = (callback) => (calls++, request(callback));
+    const engine = ask;
+    ask = (question) => (calls++, engine(question));
+    await new Promise((done) => setTimeout(done, 1500));
+    return calls;
+  });
+  assert.equal(calls, 0);
+  await page.locator("#play").click();
+  await page.waitForFunction(() => view.t > 20.1e6);
+  await page.close();
+});
+
+servedStep("the options of the command reach the page, which saves the progress", async () => {
+  const { address } = await serve(program, state, ["1", "--seed", "7", "--lang", "zh"]);
+  const page = await open(address);
+  const { name, seed, lang, teaches } = await page.evaluate(() => view.info);
+  assert.deepEqual([name, seed, lang, teaches], [`lessons/${lessons[0]}`, 7, "zh", true]);
+  assert.deepEqual(await walk(page), []);
+  assert.match(readFileSync(progressFile, "utf8"), /^01-one-node passed \d \d$/m);
+  await page.close();
+});
+
+servedStep("each tab has its own run, and says when the program has ended", async () => {
+  const { child, address } = await serve(program, state);
+  const page = await visit(`${address}#run=cluster/sandbox&do=1+kill+n1&t=3`);
+  const other = await visit(`${address}#run=cluster/sandbox&t=2`);
+  await goToSecond(page, 4);
+  await goToSecond(other, 4);
+  assert.match(await labelOf(page, "n1"), /down/);
+  assert.match(await labelOf(other, "n1"), /master/);
+  await other.close();
+  await goToSecond(page, 20);
+  assert.match(await labelOf(page, "n4"), /master/);
+  await page.waitForFunction(() => tried.by.size === 7 && !wake.isDue);
+  child.kill("SIGINT");
+  await page.locator("#note", { hasText: "The program behind this page has ended" }).waitFor();
+  await page.close();
+});
+
+wasmStep("a run in a page of its own", async () => {
   const file = `${scratch}/run.html`;
   execFileSync(program, ["export", "cluster/chapter-cluster", "--html", file]);
   const page = await visit(`file://${file}#t=50`);
@@ -548,16 +613,16 @@ step("a recording plays the failover, and offers no actions", async () => {
   await page.close();
 });
 
-step("a web site in a folder", async () => {
+step("the page of a scenario file has the lessons too", async () => {
   const scenario = `${scratch}/mine.toml`;
   writeFileSync(
     scenario,
     'title = "</script><b>mine"\nend = "30s"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n',
   );
-  execFileSync(program, ["export", scenario, "--site", `${scratch}/site`]);
-  const page = await visit(`file://${scratch}/site/index.html`);
+  const address = await pageOf(scenario);
+  const page = await visit(address);
   assert.equal(await text(page, "#title"), "</script><b>mine");
-  const other = await visit(`file://${scratch}/site/index.html#run=lessons/01-one-node`);
+  const other = await visit(`${address}#run=lessons/01-one-node`);
   assert.equal(await other.evaluate(() => view.info.name), "lessons/01-one-node");
   await other.close();
   await page.close();
@@ -615,7 +680,19 @@ if (book) {
 
 for (const [what, does] of steps) {
   if (!only.test(what)) continue;
+  rmSync(state, { recursive: true, force: true });
+  mkdirSync(`${state}/slotscope`, { recursive: true });
+  const begin = performance.now();
   console.log(what);
-  await does();
+  try {
+    await does();
+    console.log(`  ok after ${Math.round((performance.now() - begin) / 1000)} s`);
+  } catch (error) {
+    console.log("  FAILED:", error);
+    process.exitCode = 1;
+    for (const context of browser.contexts()) await context.close();
+  }
 }
 await browser.close();
+// The programs would keep this process alive.
+process.exit();

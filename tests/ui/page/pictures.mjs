@@ -1,9 +1,9 @@
 // Saves a picture of each lesson's key moment, as a phone shows it.
-import { browser, follow, home, lessons, only, open, PHONE } from "./browser.mjs";
+import { browser, follow, lessons, only, open, pageOnDisk, PHONE } from "./browser.mjs";
 
 const [folder, language, colorScheme] = process.argv.slice(4);
 const phone = { viewport: PHONE, deviceScaleFactor: 2, isMobile: true, hasTouch: true };
-const page = await open(`${home}#run=lessons/${lessons[0]}&lang=${language}`, {
+const page = await open(`${pageOnDisk}#run=lessons/${lessons[0]}&lang=${language}`, {
   ...phone,
   colorScheme,
 });

@@ -1,4 +1,6 @@
-//! `slotscope play`: runs the terminal player, or saves one of its screens as a picture.
+//! `slotscope play`: runs the player in a terminal or a browser, or saves a screen as a picture.
+
+mod browser;
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::io::IsTerminal;
@@ -20,7 +22,7 @@ use crate::scenario::{self, Directives, Scenario, lesson::Lang};
 use crate::serve::send_command;
 use crate::tui::cast::settle;
 use crate::tui::lesson::progress;
-use crate::tui::library::Library;
+use crate::tui::library::{HOME_SCENARIO, Library};
 use crate::tui::live::Live;
 use crate::tui::session::{AnyScreen, Session};
 use crate::tui::theme::{Depth, Palette, Theme};
@@ -28,15 +30,20 @@ use crate::tui::{self, layout, picture};
 
 #[derive(Args, Debug)]
 #[command(about = tr!(
-    "Play a run in the terminal: pause, rewind and break things",
-    "在终端中播放一次运行：可以暂停、回退和制造故障"
+    "Play a run in a terminal or browser: pause, rewind, break things",
+    "在终端或浏览器中播放一次运行：可以暂停、回退和制造故障"
 ))]
 pub struct PlayArgs {
-    #[arg(required_unless_present = "live", help = tr!(
-        "Scenario file, name of a built-in scenario, or number of a lesson",
-        "场景文件、内置场景的名字，或课程编号"
+    #[arg(help = tr!(
+        "Scenario file, name of a built-in scenario, or number of a lesson [default: sandbox]",
+        "场景文件、内置场景的名字，或课程编号 [默认：sandbox]"
     ))]
     file: Option<PathBuf>,
+    #[arg(long, conflicts_with_all = ["live", "picture"], help = tr!(
+        "Open it in a browser instead of the terminal",
+        "在浏览器里打开，而不是在终端里"
+    ))]
+    browser: bool,
     #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "7999",
         conflicts_with_all = ["file", "picture", "seed", "set", "version"])]
     #[arg(help = tr!(
@@ -93,9 +100,9 @@ pub struct PlayArgs {
 }
 
 pub fn run(args: &PlayArgs) -> ExitCode {
-    let played = match (&args.file, args.live) {
-        (Some(file), _) => play(args, file),
-        (None, port) => watch(args, port.unwrap_or_default()),
+    let played = match args.live {
+        Some(port) => watch(args, port),
+        None => play(args, args.file.as_deref().unwrap_or(Path::new(HOME_SCENARIO))),
     };
     finish(played.map(|()| ExitCode::SUCCESS))
 }
@@ -160,6 +167,7 @@ fn introduction() -> Report {
         ("scenarios", tr!("list the built-in scenarios", "列出内置场景")),
         ("new", tr!("write a scenario of your own", "生成你自己的场景")),
         ("lessons", tr!("list the lessons", "列出课程")),
+        ("play --browser", tr!("open the player in a browser", "在浏览器里打开播放器")),
         ("--help", tr!("list all commands", "列出全部命令")),
     ] {
         commands.row([Cell::new(Tone::Accent, format!("slotscope {command}")), purpose.into()]);
@@ -177,10 +185,15 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
     }
     // The player saves runs and turns the dials of lessons by changing this text.
     loaded.source = args.overrides.apply(loaded.source, Directives::Known)?;
+    if args.browser {
+        // Many people keep their terminals in English, and their browsers in their own language.
+        let lang = args.lang.or(Some(resolve_lang(None)).filter(|lang| *lang != Lang::En));
+        return browser::serve(loaded.source, args.seed, lang);
+    }
     if !is_terminal() {
         return Err(error!("`play` needs a terminal", "`play` 需要终端").with_help(text!(
-            "`slotscope run` prints what happens, and `export --svg` draws it",
-            "`slotscope run` 可以输出运行经过，`export --svg` 可以把它画成图片"
+            "add `--browser`, or let `slotscope run` print what happens",
+            "可以加上 `--browser`，或者用 `slotscope run` 输出运行经过"
         )));
     }
     let library = library(resolve_lang(args.lang), theme(args.palette)?);
