@@ -142,7 +142,11 @@ fn missing_engine_error() -> Error {
         "this program was built without the engine of the page",
         "这个程序在构建时没有包含网页引擎"
     )
-    .with_help(text!("run src/web/engine.sh and reinstall", "运行 src/web/engine.sh，然后重新安装"))
+    .with_help(text!(
+        "`slotscope play --browser` shows the page on this computer. For a site, run \
+         src/web/engine.sh and reinstall",
+        "`slotscope play --browser` 可以在本机打开这个网页。要生成网站，请运行 src/web/engine.sh，然后重新安装"
+    ))
 }
 
 fn earlier_end_hint() -> String {
@@ -189,8 +193,10 @@ fn explain_missing_engine(source: &Source) {
         ));
     } else if page::ENGINE.is_none() {
         output::note(tr!(
-            "To let readers change the run, run src/web/engine.sh and reinstall.",
-            "要让读者能修改这次运行，请运行 src/web/engine.sh 并重新安装。"
+            "The page is only a recording. To change the run, use `slotscope play --browser`. To \
+             let your readers change it, run src/web/engine.sh and reinstall.",
+            "这个网页只是录像。想修改这次运行，请用 `slotscope play --browser`。要让读者也能修改，请运行 \
+             src/web/engine.sh 并重新安装。"
         ));
     }
 }
