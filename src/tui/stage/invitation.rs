@@ -28,13 +28,18 @@ pub(super) fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
         return None;
     }
     let kill = how_to_kill(m)?;
-    Some(match lesson {
-        Some(number) => tr!(
-            "{kill}, or press Enter for lesson {number}.",
-            "{kill}，或按 Enter 学习第 {number} 课。"
-        ),
-        None => tr!("{kill}.", "{kill}。"),
-    })
+    let Some(number) = lesson else { return Some(tr!("{kill}.", "{kill}。")) };
+    let invitation = tr!(
+        "{kill}, or press Enter for lesson {number}.",
+        "{kill}，或按 Enter 学习第 {number} 课。"
+    );
+    if !m.is_sandbox() || !m.timeline().actions().is_empty() {
+        return Some(invitation);
+    }
+    Some(tr!(
+        "{invitation} For a browser, run “slotscope play --browser”.",
+        "{invitation}浏览器版：slotscope play --browser"
+    ))
 }
 
 fn how_to_kill(m: &Model) -> Option<String> {
