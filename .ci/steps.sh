@@ -250,13 +250,23 @@ step_book() {
     [ -s "$scratch/book/index.html" ]
 }
 
+# The program as the engine of the page. `page` has the tests that watch or walk for minutes.
+step_browser() {
+    from_debian chromium chromium
+    install_node
+    cargo build --locked
+    SLOTSCOPE_ONLY='lesson 1|rehearsed|exam|dial|as in the terminal|paused|options|each tab|scenario file' \
+        tests/ui/page/run "$target/debug/slotscope"
+}
+
 step_page() {
     from_debian chromium chromium
     install_node
     build_engine
     build_release
     [ -e "$scratch/book" ] || step_book
-    tests/ui/page/run "$slotscope" "$scratch/book"
+    tests/ui/page/run "$slotscope"
+    tests/ui/page/run --wasm "$slotscope" "$scratch/book"
 }
 
 # The tables on the page about versions match the output of the program.
