@@ -120,6 +120,8 @@ function fitCards(stage, hasCards) {
   // During playback the layout only gets tighter, so that it does not flicker.
   if (isNew) Object.assign(fit, { key, level: 0, dropped: 0 });
   for (const part of box.querySelectorAll(".figure, .exchange")) part.removeAttribute("hidden");
+  const lastReply = /** @type {HTMLElement | null} */ ($("transcript").lastElementChild);
+  lastReply?.style.removeProperty("--spare");
   const optional = optionalParts();
   // At the last level, cards give up their lines. Only a highlighted part below them is worth that.
   const tightest = CARD_LINES.length - (box.querySelector(".figure.lit, .exchange.lit") ? 1 : 2);
@@ -129,6 +131,7 @@ function fitCards(stage, hasCards) {
     for (const [i, part] of optional.entries()) part.hidden = i < fit.dropped;
     const places = hasCards ? drawCards(stage, CARD_LINES[fit.level]) : [];
     if (box.scrollHeight <= box.clientHeight || fit.level === tightest) {
+      lastReply?.style.setProperty("--spare", `${roomBelow(lastReply, box)}px`);
       if (isNew) revealLit(box);
       return places;
     }
@@ -141,11 +144,27 @@ function fitCards(stage, hasCards) {
   }
 }
 
+/**
+ * Returns the free pixels of a box below its last part.
+ * @param {HTMLElement} part @param {HTMLElement} box
+ */
+function roomBelow(part, box) {
+  const outer = box.getBoundingClientRect();
+  const zoom = outer.height / box.offsetHeight || 1;
+  const padding = parseFloat(getComputedStyle(box).paddingBottom);
+  const room = (outer.bottom - part.getBoundingClientRect().bottom) / zoom - padding;
+  return box.scrollHeight > box.clientHeight ? 0 : Math.max(0, Math.floor(room));
+}
+
 /** Scrolls to what the text points at, or else to the top. @param {HTMLElement} box */
 function revealLit(box) {
   box.scrollTop = 0;
   // The result of a long output is at its end.
-  for (const exchange of $("transcript").children) exchange.scrollTop = exchange.scrollHeight;
+  for (const exchange of $("transcript").children) {
+    exchange.scrollTop = exchange.scrollHeight;
+    const more = exchange.scrollTop > 0 ? say("moreAbove") : "";
+    exchange.querySelector(".command")?.setAttribute("data-more", more);
+  }
   const all = [
     ...box.querySelectorAll(".actor.lit, .figure.lit, .exchange.lit, .reply.lit"),
   ].reverse();

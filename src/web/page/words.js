@@ -36,6 +36,7 @@ const WORDS = {
   replication: ["replication", "复制"],
   cut: ["link", "连接"],
   message: ["command", "命令"],
+  moreAbove: ["↑ scroll for more", "↑ 上面还有"],
   broken: ["(nothing gets through)", "（不通）"],
 
   // The guide, lessons and the list.
