@@ -45,6 +45,7 @@ async function toLink(place) {
   place.set.forEach((s) => parts.append("set", s));
   if (place.lesson) parts.set("lesson", "1");
   if (place.stop) parts.set("stop", String(place.stop));
+  if (place.dial != null) parts.set("dial", String(place.dial));
   if (place.exercise) parts.set("exercise", "1");
   place.actions.forEach(([t, line]) => parts.append("do", `${(t / 1e6).toFixed(6)} ${line}`));
   parts.set("t", (place.t / 1e6).toFixed(6).replace(/\.?0+$/, ""));
@@ -91,6 +92,7 @@ async function fromLink(hash) {
     node: parts.get("node") ?? "",
     lesson: parts.has("lesson"),
     stop: number("stop"),
+    dial: number("dial"),
     picture: parts.has("picture"),
     exercise: parts.has("exercise"),
     broken,

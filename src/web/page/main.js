@@ -70,8 +70,9 @@ function currentLink() {
   const { text, set, t } = view;
   const lesson = teaches && !exercise;
   const stop = lesson ? view.frame.card?.progress[0] : undefined;
+  const dial = blockOf("dial")?.chosen;
   const selection = { as: hostNames()[view.as] ?? "", node: nodes[view.node] ?? "" };
-  return { name, text, seed, model, set, actions, t, ...selection, lesson, stop, exercise };
+  return { name, text, seed, model, set, actions, t, ...selection, lesson, stop, dial, exercise };
 }
 
 /**
@@ -118,11 +119,13 @@ async function goTo(place) {
   if (place.name == null) place.text ??= home.text ?? undefined;
   const { name = place.text == null ? home.info.name : "scenario", text, seed, model, set } = place;
   if (!openRun({ name, text, seed, model, set })) return false;
-  const { t, stop, picture, exercise, actions } = place;
+  const { t, stop, dial, picture, exercise, actions } = place;
   const isLesson = view.live && view.info.lesson !== null;
   if (isLesson && exercise) teach({ exercise });
   else if (isLesson && !actions.length && (place.lesson || !t)) {
     teach({ t, stop, picture });
+    const shown = blockOf("dial");
+    if (dial != null && shown?.values[dial] && dial !== shown.chosen) press({ turn: dial });
     return true;
   }
   for (const [t, what] of place.actions) {

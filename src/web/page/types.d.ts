@@ -365,6 +365,8 @@ interface Link {
   node: string;
   lesson: boolean;
   stop?: number;
+  /** The index of the value that the dial of a lesson is turned to. */
+  dial?: number;
   picture?: boolean;
   exercise: boolean;
   /** Whether the scenario in the address cannot be read. */

@@ -381,6 +381,23 @@ step("a link leads into the middle of a lesson", async () => {
   await other.close();
 });
 
+step("the dial changes the outage, and a link keeps it", async () => {
+  const page = await open(`${home}#run=lessons/18-automatic-failover&lesson=1&stop=13`);
+  const outage = async (page) => {
+    await page.waitForFunction(() => !view.goal);
+    await drawn(page);
+    return page.locator("#lanes .name").last().getAttribute("title");
+  };
+  const before = await outage(page);
+  await buttonNamed(page, "10 s").click();
+  const after = await outage(page);
+  assert.notEqual(after, before);
+  const other = await open(await page.evaluate(() => remember()));
+  assert.equal(await outage(other), after);
+  await page.close();
+  await other.close();
+});
+
 step("a link repeats branches, the time and the selection", async () => {
   const page = await visit(
     `${home}#run=cluster/sandbox&seed=7&set=cluster-node-timeout%3D2000&t=1`,
