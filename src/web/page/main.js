@@ -260,7 +260,7 @@ $("nearer").onclick = () => zoom(0.4);
 $("wider").onclick = () => zoom(2.5);
 $("open").onclick = showList;
 $("share").onclick = share;
-$("save").onclick = save;
+$("save").onclick = () => save();
 $("lang").onclick = switchLanguage;
 $("theme").onclick = switchTheme;
 $("help").onclick = showHelp;

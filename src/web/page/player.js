@@ -323,7 +323,7 @@ async function perform(line) {
   if (answer.info) continueFrom(answer.info);
   if (answer.done != null && !view.playing) waitFor(answer.done);
   if (answer.go != null) goToTime(answer.go);
-  if (answer.save != null) save();
+  if (answer.save != null) save(answer.save);
   followCoach(answer);
 }
 
@@ -399,12 +399,12 @@ function undo() {
   goToTime(last[0] - 1);
 }
 
-/** Downloads the run as a scenario file. */
-async function save() {
+/** Downloads the run as a scenario file. The browser chooses the folder. */
+async function save(path = "") {
   if (!(await startEngine())) return;
   const answer = ask({ do: "save" });
   if (answer.error) return note(answer.error, true);
-  download(answer.file, answer.text);
+  download(path.split(/[/\\]/).at(-1) || answer.file, answer.text);
 }
 
 /** @param {string} file @param {string} text */
