@@ -42,7 +42,7 @@ fn reduction_text(before: &Harm, help: &Help) -> String {
     let new = amount_text(kind, help.harm.amount(kind));
     match help.gain {
         HarmKind::NoRecovery => {
-            tr!("Writes return, with an outage of {new}", "写入得以恢复，不可用 {new}")
+            tr!("Writes return. Outage: {new}", "写入得以恢复，不可用 {new}")
         }
         HarmKind::LostData => tr!("Lost keys: {new}, not {old}", "丢失的键从 {old} 降到 {new}"),
         HarmKind::LostWrites => tr!("Lost writes: {new}, not {old}", "丢失写入从 {old} 降到 {new}"),
