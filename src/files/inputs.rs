@@ -10,7 +10,8 @@ use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use same_file::Handle;
 
-/// Each path as it was given, and in its canonical form. Unset in programs that use the library, which may write what they have read.
+/// Each path as it was given, and in its canonical form. Unset in programs that use the library,
+/// which may write what they have read.
 static INPUTS: OnceLock<Mutex<BTreeSet<PathBuf>>> = OnceLock::new();
 static IS_COMPLETE: AtomicBool = AtomicBool::new(false);
 

@@ -290,7 +290,7 @@ mod tests {
         let folder = dir.path().join(&conf.appenddirname);
         std::os::unix::fs::symlink("nowhere", &folder).expect("a link");
         let opened = NodeFolder::open(None, Arc::new(conf), &mut Registry::default());
-        let error = opened.err().expect("the link is in the way").to_string();
+        let error = opened.expect_err("the link is in the way").to_string();
         assert!(error.contains(&format!("{}: ", folder.display())), "{error}");
     }
 }

@@ -2,8 +2,9 @@
 //!
 //! The page itself is in `src/web/page`. It only draws, and knows nothing about Redis. It gets all
 //! its data as JSON by sending requests to [`Session::ask`]; `src/web/page/types.d.ts` declares the
-//! requests and replies. They reach the session through a `Tab`, which lives in WebAssembly (`wasm`)
-//! or in the program (`crate::browser`). [`page`] exports a run as a page that needs no engine.
+//! requests and replies. They reach the session through a `Tab`, which lives in WebAssembly
+//! (`wasm`) or in the program (`crate::browser`). [`page`] exports a run as a page that needs no
+//! engine.
 //!
 //! This module reads timelines and their probes, never the internal state of the world.
 

@@ -1,5 +1,6 @@
 //! Creates a web page that shows a run: a single HTML file that works offline, a website that
-//! includes the engine (the simulator compiled to WebAssembly), or the page that the program serves.
+//! includes the engine (the simulator compiled to WebAssembly), or the page that the program
+//! serves.
 //!
 //! The single file contains pre-recorded engine replies. If this program was built with the engine,
 //! the file can embed the engine too, so that the reader can change the run.
