@@ -138,6 +138,7 @@ step_exhaustive() {
     cargo test --locked --profile thorough --lib --test main
     tests_of long --profile thorough
     tests_of servers --profile thorough
+    tests_of commands --profile thorough
 }
 
 step_slow() {

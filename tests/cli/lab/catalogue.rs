@@ -59,7 +59,7 @@ impl Catalogue {
 }
 
 #[test]
-#[ignore = "slow: .ci/run long"]
+#[ignore = "slow: .ci/run slow"]
 fn reviews_agree_with_common_knowledge() {
     let catalogue = Catalogue::load();
     let mut mistakes = Vec::new();

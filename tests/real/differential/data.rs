@@ -298,7 +298,7 @@ fn seed() -> [u8; 32] {
 }
 
 #[test]
-#[ignore = "needs Redis: .ci/run servers"]
+#[ignore = "needs Redis, and is slow: .ci/run slow"]
 fn runs_data_commands_like_a_real_cluster() {
     require_redis();
     let both = Both::start();

@@ -191,7 +191,7 @@ fn wipe(side: &mut Side, n: usize) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs Redis: .ci/run servers"]
+#[ignore = "needs Redis, and is slow: .ci/run slow"]
 fn persistence_matches_real_servers() {
     require_redis();
     let ports = real::free_ports(KINDS.len());

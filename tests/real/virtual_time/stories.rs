@@ -167,7 +167,7 @@ fn a_new_epoch_is_broadcast_since_redis_8_6() {
 }
 
 #[test]
-#[ignore = "needs real servers: .ci/run servers"]
+#[ignore = "needs real servers, and is slow: .ci/run slow"]
 fn a_replica_answers_nobody_while_it_waits_for_a_diskless_transfer() {
     let steps = "\
         1s n4 CLUSTER REPLICATE {n2.id}

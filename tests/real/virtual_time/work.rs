@@ -109,7 +109,7 @@ fn a_dump_for_a_replica_ends_with_that_replica_and_one_by_command_goes_on() {
 }
 
 #[test]
-#[ignore = "needs real servers: .ci/run servers"]
+#[ignore = "needs real servers, and is slow: .ci/run slow"]
 fn a_master_that_waits_to_shut_down_holds_back_the_messages_of_sentinels_and_is_replaced() {
     let steps = "\
         1s do.pause = 'n3'

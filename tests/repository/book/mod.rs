@@ -11,9 +11,18 @@ use rayon::prelude::*;
 
 use crate::repository::tidy::book_pages;
 use crate::support::files::{read, root};
-use crate::support::no_mistakes;
 use crate::support::program::optimised;
 use crate::support::transcript::{is_blessing, located, page::Page, run};
+use crate::support::{no_mistakes, sweep};
+
+/// The pages whose experiments take more than 20 s without optimisation.
+const SLOW_PAGES: [&str; 5] = [
+    "src/questions.md",
+    "src/replica-count.md",
+    "src/review.md",
+    "src/timeout.md",
+    "src/versions.md",
+];
 
 fn is_generated(markdown: &str) -> bool {
     markdown.starts_with("<!-- Generated")
@@ -60,6 +69,10 @@ fn commands_print_what_the_pages_quote() {
         }
         outcome.mistakes(path)
     };
-    let mistakes: Vec<String> = selected_pages().par_iter().flat_map(check).collect();
+    let mut pages = selected_pages();
+    if var_os("SLOTSCOPE_PAGES").is_none() && !sweep::choose(false, true) {
+        pages.retain(|path| !SLOW_PAGES.iter().any(|slow| path.ends_with(slow)));
+    }
+    let mistakes: Vec<String> = pages.par_iter().flat_map(check).collect();
     no_mistakes("Commands of the book (SLOTSCOPE_BLESS=1 updates quoted output):", &mistakes);
 }

@@ -55,7 +55,7 @@ fn every_stop_has_one_subject_and_nodes_in_fixed_places() {
     };
     let all =
         Vec::from_iter((1..=library::count()).flat_map(|number| [(number, "en"), (number, "zh")]));
-    let flawed: String = all.into_par_iter().map(walk).collect();
+    let flawed: String = sweep::every(7, all).into_par_iter().map(walk).collect();
     assert!(flawed.is_empty(), "{flawed}");
 }
 

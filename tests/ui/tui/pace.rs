@@ -6,6 +6,7 @@ use ratatui::crossterm::event::KeyCode;
 use slotscope::scenario::lesson::Lang;
 
 use super::session::Visitor;
+use crate::support::sweep;
 
 const FRAME_SECONDS: f64 = 0.1;
 
@@ -48,7 +49,7 @@ fn words(text: &str) -> f64 {
 #[ignore = "slow: .ci/run long"]
 fn each_caption_of_a_failover_can_be_read() {
     for (sandbox, terms) in [("cluster", ["PFAIL", "FAIL"]), ("sentinel", ["SDOWN", "ODOWN"])] {
-        for (lang, delay) in [(Lang::En, 1.0), (Lang::En, 4.3), (Lang::Zh, 2.5)] {
+        for (lang, delay) in sweep::every(2, [(Lang::En, 1.0), (Lang::En, 4.3), (Lang::Zh, 2.5)]) {
             let mut user = Visitor::new(lang, (80, 24));
             let shown = captions_of_failover(user.enter(sandbox).wait(delay).enter("kill n1"));
             let total: f64 = shown.iter().map(|(_, seconds)| seconds).sum();
