@@ -54,15 +54,15 @@ impl Tab {
         }
     }
 
-    /// The page knows only the text of the named scenario, and not where its files are.
+    /// The page knows only the text of the named scenario, and not where its files are. Nodes that
+    /// the reader adds make that text longer.
     fn source(&self, request: &Value) -> Result<Source, String> {
         let source = source(request)?;
-        let (Some(named), Some(text)) = (&self.named, request["text"].as_str()) else {
-            return Ok(source);
-        };
-        if text == named.text {
-            return Ok(Source { text: source.text, ..named.clone() });
+        match (&self.named, request["text"].as_str()) {
+            (Some(named), Some(text)) if text.starts_with(named.text.trim_end()) => {
+                Ok(Source { text: source.text, ..named.clone() })
+            }
+            _ => Ok(source),
         }
-        Ok(Source { dir: named.dir.clone(), ..source })
     }
 }

@@ -230,6 +230,8 @@ fn requests_read_only_the_files_of_the_named_scenario() {
         json!({"text": scenario(&other)}),
         json!({"text": scenario(".")}),
         json!({"text": session}),
+        // Another scenario means its own file of that name.
+        json!({"text": format!("seed = 2\n{}", scenario("mine.conf"))}),
         json!({"name": "failover", "set": [format!("cluster.conf-files=[\"{other}\"]")]}),
     ] {
         let error = open(request.clone())["error"].to_string();
