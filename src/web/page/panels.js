@@ -142,7 +142,9 @@ async function repeat(source, run, key, values, actions) {
   };
   // The longest outage comes first, because it sets the scale.
   for (const value of [...values].reverse()) {
-    let { end } = ask({ do: "open", ...run, set: [...run.set, `${key}=${value}`] });
+    const info = ask({ do: "open", ...run, set: [...run.set, `${key}=${value}`] });
+    if (info.error) continue;
+    let { end } = info;
     for (const [t, line] of actions) {
       reach(t);
       end = ask({ do: "line", t: t - 1, line }).info?.end ?? end;
