@@ -26,6 +26,7 @@ pub(crate) use self::runs::MAX_RUNS;
 use self::http::{Head, Response};
 use self::runs::Runs;
 use crate::base::{Lang, tr};
+use crate::lab::parallel::STACK_BYTES;
 use crate::scenario::Source;
 
 pub(crate) const MAX_CONNECTIONS: usize = 128;
@@ -33,8 +34,6 @@ pub(crate) const MAX_CONNECTIONS: usize = 128;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The wait after a failure to accept, such as a lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
-/// The limits on nesting assume the stack of a main thread.
-const STACK_BYTES: usize = 8 << 20;
 
 pub(crate) struct PageServer {
     listener: TcpListener,

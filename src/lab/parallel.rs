@@ -17,7 +17,7 @@ use crate::base::halt::unless_interrupted;
 /// Rayon's global pool is left to the programs that use this library.
 static POOL: OnceLock<ThreadPool> = OnceLock::new();
 /// The usual stack of a main thread, so that whatever runs there also runs in the pool.
-const STACK_BYTES: usize = 8 << 20;
+pub(crate) const STACK_BYTES: usize = 8 << 20;
 /// A pool starts all of its threads at once, so it has no more than this, or one per core.
 const MAX_THREADS: usize = 256;
 
