@@ -79,9 +79,9 @@ impl Head {
 }
 
 pub(super) struct Response {
-    pub status: &'static str,
-    pub content_type: &'static str,
-    pub body: String,
+    status: &'static str,
+    content_type: &'static str,
+    body: String,
 }
 
 impl Response {
