@@ -14,6 +14,8 @@ pub(super) enum LoggedNodeFault<'a> {
     Exited(&'a Quote),
     CutOff(&'a Quote),
     MarkedFail(&'a Quote),
+    /// A master is marked FAIL, but its replicas still follow it.
+    DisputedFail(&'a Quote),
     /// A replaced master has stopped serving.
     NotRejoined(&'a Quote),
     /// A replaced master still seems to serve.
@@ -38,6 +40,13 @@ impl LoggedNodeFault<'_> {
             Self::MarkedFail(line) => {
                 let text = tr!("{name} is still marked FAIL.", "{name} 仍被标记为 FAIL。");
                 LogProblem::new(Harm::Replica, text, line)
+            }
+            Self::DisputedFail(line) => {
+                let text = tr!(
+                    "{name} is marked FAIL, but the logs of its replicas show no failure.",
+                    "{name} 被标记为 FAIL，但其从节点的日志没有显示任何故障。"
+                );
+                LogProblem::new(Harm::Doubt, text, line)
             }
             Self::NotRejoined(line) => {
                 let text = tr!(

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::ingest::process::{HealthMark, LoggedProcess};
-use crate::ingest::{causes::node_of, servers::LoggedServers, verdict::Quote};
+use crate::ingest::{causes::node_of, link::MasterLink, servers::LoggedServers, verdict::Quote};
 use crate::trace::HostId;
 
 /// The nodes that are marked FAIL, each with the first line that says so.
@@ -31,6 +31,22 @@ pub(super) fn failed_nodes(servers: LoggedServers<'_>) -> FailedNodes<'_> {
         }
     }
     failed
+}
+
+/// Returns whether the FAIL of a master has had no effect that the logs show. A node can be alone
+/// with its opinion, such as a master of Valkey that has loaded its data for long.
+pub(super) fn is_disputed(master: HostId, servers: LoggedServers<'_>) -> bool {
+    let running = || servers.all().filter(|node| node.run.exit.is_none());
+    let has_exited = servers.get(master).is_some_and(|node| node.run.exit.is_some());
+    if has_exited || running().any(|node| node.says_fail().is_some()) {
+        return false;
+    }
+    let id = node_of(master, servers.names);
+    let follows_it = |replica: &&LoggedProcess| {
+        matches!(replica.run.link, MasterLink::Up) && !replica.has_marked(id)
+    };
+    let replicas = Vec::from_iter(running().filter(|it| servers.master_of(it) == Some(master)));
+    !replicas.is_empty() && replicas.iter().all(follows_it)
 }
 
 /// Returns what the other nodes last logged about each node.

@@ -38,6 +38,9 @@ pub(super) fn judge(
     for shard in history.shards(servers, &nodes.failed).values() {
         judge.judge_shard(shard);
     }
+    for (&host, line) in &nodes.disputed {
+        judge.report(host, LoggedNodeFault::DisputedFail(line));
+    }
     judge.judge_elections();
     judge.judge_states();
     judge.judge_replicas();

@@ -2,7 +2,7 @@
 
 use super::findings::LoggedNodeFault;
 use super::history::FailoverHistory;
-use super::marks::{FailedNodes, failed_nodes};
+use super::marks::{FailedNodes, failed_nodes, is_disputed};
 use crate::ingest::{causes::node_of, link::MasterLink, lost_master::LoggedLoss};
 use crate::ingest::{process::LoggedProcess, servers::LoggedServers, verdict::Quote};
 use crate::trace::HostId;
@@ -11,16 +11,19 @@ pub(super) struct FinalNodes<'a> {
     servers: LoggedServers<'a>,
     history: &'a FailoverHistory,
     pub failed: FailedNodes<'a>,
+    /// The masters that are marked FAIL, but whose replicas still follow them.
+    pub disputed: FailedNodes<'a>,
     /// The nodes that neither have exited nor are marked FAIL.
     pub witnesses: Vec<&'a LoggedProcess>,
 }
 
 impl<'a> FinalNodes<'a> {
     pub fn new(servers: LoggedServers<'a>, history: &'a FailoverHistory) -> FinalNodes<'a> {
-        let failed = failed_nodes(servers);
+        let (disputed, failed): (FailedNodes<'a>, FailedNodes<'a>) =
+            failed_nodes(servers).into_iter().partition(|&(host, _)| is_disputed(host, servers));
         let running = servers.all().filter(|node| node.run.exit.is_none());
         let witnesses = running.filter(|node| !failed.contains_key(&node.host)).collect();
-        FinalNodes { servers, history, failed, witnesses }
+        FinalNodes { servers, history, failed, disputed, witnesses }
     }
 
     /// Returns the line that shows that a master does not serve.
