@@ -24,7 +24,7 @@ pub use deprecated::*;
 pub(crate) use inputs::{allow_no_new_inputs, note_input, open_input, protect_inputs};
 pub use lock::lock_within;
 pub use read::Text;
-#[cfg(all(feature = "lab", feature = "terminal"))]
+#[cfg(all(unix, feature = "lab", feature = "terminal"))]
 pub(crate) use read::read_limited;
 pub(crate) use read::{decode_lossy, decode_text, is_dash, load_text, read_bytes, read_stdin};
 pub use utf16::Utf16;

@@ -25,6 +25,7 @@ use crate::scenario::Source;
 use crate::trace::{Fact, HostId, log::Logger};
 use crate::world::plan::{Action, NodeSpec, Plan};
 
+#[cfg(unix)]
 pub(crate) use conf::loopback_address;
 pub use conf::read_conf;
 
