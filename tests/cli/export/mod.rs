@@ -21,7 +21,7 @@ fn web_sites_and_pages_need_the_engine_to_run() {
         assert!(site.join("index.html").exists() && page.err.is_empty(), "{}", page.err);
     } else {
         assert!(whole.code == Some(2) && whole.err.contains("src/web/engine.sh"), "{}", whole.err);
-        assert!(page.err.contains("To let readers change the run"), "{}", page.err);
+        assert!(page.err.contains("To let your readers change it"), "{}", page.err);
     }
 }
 
