@@ -115,12 +115,17 @@ fn has_corrected_runs(version: &Path) -> bool {
 #[test]
 fn reports_a_killed_experiment_whose_runs_were_corrected_and_adds_nothing_to_it() {
     let version = versions().into_iter().find(|it| has_corrected_runs(it)).expect("release 5");
-    let dir = copy_to_temp_dir(&version);
+    assert_is_only_reported(&version, "--trials 8 --sweep data.size=10mb,1gb");
+}
+
+/// Checks that the experiment `half` of a release does not resume, and that its trials still open.
+fn assert_is_only_reported(version: &Path, options: &str) {
+    let dir = copy_to_temp_dir(version);
     let file = dir.path().join("half/trials-0-of-1.jsonl");
     let stored = whole_lines(&file);
     let with_torn_line = fs::read(&file).expect("trials");
 
-    let command = "lab lab.toml --trials 8 --sweep data.size=10mb,1gb --out half --resume";
+    let command = format!("lab lab.toml {options} --out half --resume");
     let refusal = slotscope(dir.path(), command.split(' '));
     assert_eq!(refusal.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&refusal.stderr).contains("`slotscope lab merge half`"));
@@ -146,7 +151,13 @@ fn resumes_a_killed_experiment() {
 #[ignore = "slow: .ci/run slow"]
 fn resumes_a_killed_experiment_in_full() {
     for version in versions_with("half").into_iter().filter(|it| !has_corrected_runs(it)) {
-        assert_resumes(copy_to_temp_dir(&version).path());
+        // Like the real Valkey 9.1, model 21 marks a node FAIL without a majority in some of the
+        // later trials of release 4.
+        if version.ends_with("4") {
+            assert_is_only_reported(&version, "--trials 60 --sweep version=redis-7.0,valkey-9.1");
+        } else {
+            assert_resumes(copy_to_temp_dir(&version).path());
+        }
     }
 }
 
