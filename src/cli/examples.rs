@@ -46,7 +46,7 @@ const EXAMPLES: &[(&str, &str, Localized)] = &[
     ("hunt", "hunt hunt/cluster --seeds 1..5", localized("Inject random faults into a cluster", "向集群注入随机故障")),
     ("hunt", "hunt --checks", localized("List the invariants and the kinds of faults", "列出不变量和故障种类")),
     ("verify", "verify cluster-kill --virtual", localized("Compare one scenario with the redis-server in PATH", "用 PATH 中的 redis-server 对比一个场景")),
-    ("verify", "verify --all --only cluster/meet", localized("Compare one run, as --all does with each scenario", "像 --all 对每个场景所做的那样，对比一次运行")),
+    ("verify", "verify --all --only cluster/long-pause", localized("Run one of the many comparisons of --all", "只运行 --all 众多对比中的一项")),
 ];
 
 /// Returns the section of a command's help that has its examples.

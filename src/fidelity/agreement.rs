@@ -217,6 +217,18 @@ impl Agreement {
         !self.differences().is_empty()
     }
 
+    /// Returns the first scenario and why it cannot run, if that left nothing to compare.
+    pub fn obstacle_to_all(&self) -> Option<(&str, &str)> {
+        let mut first = None;
+        for Judged { name, results } in &self.scenarios {
+            for result in results {
+                let Judgement::CannotRun(why) = result else { return None };
+                first.get_or_insert((name.as_str(), why[0].as_str()));
+            }
+        }
+        first
+    }
+
     /// Returns the counts of each program.
     fn counts(&self) -> Vec<Counts> {
         let mut all = vec![Counts::default(); self.titles.len()];

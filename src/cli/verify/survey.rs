@@ -73,15 +73,26 @@ pub(super) fn run(args: &VerifyArgs, programs: &[Arc<Executable>]) -> Result<Exi
         let done = format_progress(agreement.scenarios.len() as u64, subjects.len() as u64);
         output::warn(tr!("stopped after {done} scenarios", "已中止，完成了 {done} 个场景"));
     }
+    let obstacle = agreement.obstacle_to_all();
     if args.format == Format::Json {
         output::json(&agreement)?;
-    } else if !agreement.scenarios.is_empty() {
+    } else if !agreement.scenarios.is_empty() && obstacle.is_none() {
         let mut report = output::report();
         agreement.describe(&mut report);
         output::show(&report)?;
     }
     if job.is_stopped() {
         return Ok(Exit::Interrupted.into());
+    }
+    if let Some((name, why)) = obstacle {
+        let error = error!(
+            "nothing was compared, because {name} cannot run on real servers: {why}",
+            "没有做任何比较，因为 {name} 无法在真实服务器上运行：{why}"
+        );
+        return Err(error.with_help(text!(
+            "give --only another scenario or a folder, such as `cluster`",
+            "请给 --only 指定别的场景或一个目录，例如 `cluster`"
+        )));
     }
     if let Some(path) = &args.table {
         replace_file(path, lang.scope(|| agreement.markdown()).as_bytes())?;
@@ -146,8 +157,8 @@ fn subjects(args: &VerifyArgs) -> Result<Vec<Subject>, Error> {
         let error =
             error!("there is no scenario or folder `{part}`", "没有名为 `{part}` 的场景或目录");
         return Err(error.with_help(text!(
-            "name a folder too, as in `cluster/meet`, `aimed` or `random/7`",
-            "请带上目录名，例如 `cluster/meet`、`aimed` 或 `random/7`"
+            "name a folder too, as in `cluster/long-pause`, `aimed` or `random/7`",
+            "请带上目录名，例如 `cluster/long-pause`、`aimed` 或 `random/7`"
         )));
     }
     if !args.only.is_empty() {

@@ -255,5 +255,10 @@ fn a_sample_of_scenarios_agrees_and_a_changed_rule_does_not() {
         verify("--only aimed/killed-save-keeps-old-dump --only random/13").has(&["in 2 of 2"]);
         let changed = verify("--only aimed/handover-on-slow-link --set manual.timeout=100");
         assert_eq!(changed.code, Some(3), "{}", changed.text());
+        let nothing = verify("--only cluster/meet");
+        assert_eq!(nothing.code, Some(2), "{}", nothing.text());
+        nothing.has(&["nothing was compared", "`discovered`"]);
+        nothing.lacks(&["agrees"]);
+        verify("--only cluster/meet --only aimed/killed-save-keeps-old-dump").has(&["in 1 of 1"]);
     }
 }
