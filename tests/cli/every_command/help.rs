@@ -6,7 +6,7 @@ use rayon::prelude::*;
 
 use crate::support::no_mistakes;
 use crate::support::program::{PROGRAM, output, program};
-use crate::support::transcript;
+use crate::support::transcript::{self, can_run, page::Page};
 
 /// The files that the examples name, each with the command that makes it.
 const INPUTS: [(&str, &str); 5] = [
@@ -63,7 +63,7 @@ fn section(example: &str) -> String {
             ("", format!("timeout --preserve-status 3 {example} --port 0 --control 0"))
         }
         ["verify", ..] => {
-            ("<!-- needs: redis-server -->\n", format!("{example} --trials 3 --simulated 20"))
+            ("<!-- needs: redis-server -->\n", format!("{example} --trials 3 --simulated 40"))
         }
         ["lab", "merge", ..] => ("", example.into()),
         ["lab", "no-return", ..] => ("", format!("{example} --branches 2 --points 3")),
@@ -78,6 +78,7 @@ fn section(example: &str) -> String {
 fn the_examples_of_the_help_work() {
     let run = |page: &Vec<String>| {
         let markdown = String::from_iter(page.iter().map(|example| section(example)));
+        assert!(Page::parse(&markdown).blocks.iter().all(can_run), "would skip: {markdown}");
         let needed = INPUTS.iter().filter(|(file, _)| markdown.contains(file));
         let inputs = String::from_iter(needed.map(|(_, line)| format!("```sh\n{line}\n```\n")));
         transcript::run(&(inputs + &markdown), Path::new(PROGRAM)).mistakes(&page[0])

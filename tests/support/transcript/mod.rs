@@ -15,7 +15,8 @@ use crate::support::files::{read, root};
 use crate::support::no_mistakes;
 use crate::support::program::PROGRAM;
 use page::Page;
-use session::{Session, can_run};
+use session::Session;
+pub use session::can_run;
 
 /// Declares a test for each name, which runs the page `NAME.md` beside the calling file.
 macro_rules! transcripts {

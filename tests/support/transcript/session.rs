@@ -17,7 +17,7 @@ const SHELL_TOOLS: &str = "awk basename bash cat chmod cmp column cp cut diff di
                            grep gzip head ln ls mkdir mktemp mv paste rm script sed seq sh sleep \
                            sort stty tail tar tee timeout touch tr uniq wc xargs";
 /// Programs that a block gets if it needs them.
-const PROGRAMS: [&str; 2] = ["python3", "redis-cli"];
+const PROGRAMS: [&str; 3] = ["python3", "redis-cli", "redis-server"];
 /// What a block finds in its folder if it needs a clone.
 const CLONE: [&str; 4] = ["benches", "book", "scenarios", "tests"];
 const TIME_LIMIT: &str = "500s";
