@@ -220,15 +220,15 @@ const MEANINGS: &[(&str, Localized)] = &[
     (
         "FAIL message received",
         localized(
-            "A majority of the masters could not reach a node for `cluster-node-timeout`. The log of that node says whether it stopped or stalled.",
-            "多数主节点在 `cluster-node-timeout` 内连不上某个节点。它是停止了还是卡住了，见它自己的日志。",
+            "The sender believes that most masters could not reach a node for `cluster-node-timeout`. The log of that node shows whether it stopped or stalled.",
+            "发送方认为，多数主节点在 `cluster-node-timeout` 内连不上某个节点。后者是否停止或卡住，见它自己的日志。",
         ),
     ),
     (
         "Marking node ~ as failing",
         localized(
-            "Most masters could not reach a node for `cluster-node-timeout`. The log of that node says whether it stopped or stalled.",
-            "多数主节点在 `cluster-node-timeout` 内联系不上某个节点。它是停止了还是卡住了，见它自己的日志。",
+            "This node believes that most masters could not reach a node for `cluster-node-timeout`. The log of that node shows whether it stopped or stalled.",
+            "本节点认为，多数主节点在 `cluster-node-timeout` 内连不上某个节点。后者是否停止或卡住，见它自己的日志。",
         ),
     ),
     (
