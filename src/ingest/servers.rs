@@ -22,6 +22,11 @@ impl<'a> LoggedServers<'a> {
         self.processes.iter().filter(|process| process.is_server())
     }
 
+    /// Returns the servers whose logs do not end with an exit.
+    pub fn running(self) -> impl Iterator<Item = &'a LoggedProcess> {
+        self.all().filter(|server| server.run.exit.is_none())
+    }
+
     /// Returns the server, if it has logged anything.
     pub fn get(self, host: HostId) -> Option<&'a LoggedProcess> {
         self.processes.get(host.index()).filter(|process| process.is_server())

@@ -36,16 +36,16 @@ pub(super) fn failed_nodes(servers: LoggedServers<'_>) -> FailedNodes<'_> {
 /// Returns whether the FAIL of a master has had no effect that the logs show. A node can be alone
 /// with its opinion, such as a master of Valkey that has loaded its data for long.
 pub(super) fn is_disputed(master: HostId, servers: LoggedServers<'_>) -> bool {
-    let running = || servers.all().filter(|node| node.run.exit.is_none());
     let has_exited = servers.get(master).is_some_and(|node| node.run.exit.is_some());
-    if has_exited || running().any(|node| node.says_fail().is_some()) {
+    if has_exited || servers.running().any(|node| node.says_fail().is_some()) {
         return false;
     }
     let id = node_of(master, servers.names);
     let follows_it = |replica: &&LoggedProcess| {
         matches!(replica.run.link, MasterLink::Up) && !replica.has_marked(id)
     };
-    let replicas = Vec::from_iter(running().filter(|it| servers.master_of(it) == Some(master)));
+    let is_replica = |node: &&LoggedProcess| servers.master_of(node) == Some(master);
+    let replicas = Vec::from_iter(servers.running().filter(is_replica));
     !replicas.is_empty() && replicas.iter().all(follows_it)
 }
 

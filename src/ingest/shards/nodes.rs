@@ -21,8 +21,7 @@ impl<'a> FinalNodes<'a> {
     pub fn new(servers: LoggedServers<'a>, history: &'a FailoverHistory) -> FinalNodes<'a> {
         let (disputed, failed): (FailedNodes<'a>, FailedNodes<'a>) =
             failed_nodes(servers).into_iter().partition(|&(host, _)| is_disputed(host, servers));
-        let running = servers.all().filter(|node| node.run.exit.is_none());
-        let witnesses = running.filter(|node| !failed.contains_key(&node.host)).collect();
+        let witnesses = servers.running().filter(|node| !failed.contains_key(&node.host)).collect();
         FinalNodes { servers, history, failed, disputed, witnesses }
     }
 

@@ -29,7 +29,7 @@ impl<'a> ReplicationCircle<'a> {
     ) -> Option<ReplicationCircle<'a>> {
         let last_order = &group.orders.values().max_by_key(|order| order.line.clock)?.line;
         // An order may not have arrived, and the logs of the servers say so.
-        if servers.all().any(|server| !server.run.is_replica && server.run.exit.is_none()) {
+        if servers.running().any(|server| !server.run.is_replica) {
             return None;
         }
         let mut links = Vec::new();
