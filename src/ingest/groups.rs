@@ -7,7 +7,7 @@ use super::group_views::GroupViews;
 use super::link::MasterLink;
 use super::process::LoggedProcess;
 use super::servers::{LoggedServers, stopped};
-use super::verdict::{Harm, LogProblem, LogVerdict, Quote};
+use super::verdict::{Harm, LogProblem, LogVerdict, Quote, latest};
 use super::views::{LoggedView, ViewedPeer, down_addresses};
 use crate::explain::gate::Gate;
 use crate::explain::obstacle::{LostMaster, Obstacle};
@@ -34,6 +34,7 @@ impl<'a> GroupJudge<'a> {
         let running = self.views.running();
         let mut verdict =
             LogVerdict { running: self.running_address(&running), ..LogVerdict::default() };
+        verdict.health.has_agreement = running.len() > 1;
         let mut named = supporters_by_master(&running);
         let mut unfit = Vec::new();
         named.retain(|address, _| {
@@ -63,6 +64,7 @@ impl<'a> GroupJudge<'a> {
         running: &[HostAndView<'a>],
         verdict: &mut LogVerdict,
     ) {
+        verdict.health.master = self.last_answer(master, supporters);
         self.add_dissenters(master, supporters, running, verdict);
         self.add_tilts(supporters, verdict);
         self.add_other_masters(master, supporters, verdict);
@@ -72,6 +74,16 @@ impl<'a> GroupJudge<'a> {
         if let Some(server) = self.server_at(master) {
             verdict.problems.extend(server.disk_problem(self.servers.name(server.host)));
         }
+    }
+
+    /// Returns the latest line that shows `master` answering a sentinel or a replica.
+    fn last_answer(&self, master: &str, supporters: &[HostAndView<'a>]) -> Option<Quote> {
+        let doubted_at = supporters.iter().map(|(_, view)| view.doubted_at).min()?;
+        let follows =
+            |server: &&LoggedProcess| server.ties.upstream.address.as_deref() == Some(master);
+        let syncs = self.members().filter(follows).filter_map(|server| server.run.link.synced());
+        let answers = supporters.iter().filter_map(|(_, view)| view.last_answer.as_ref());
+        latest(answers.chain(syncs.filter(|line| line.clock > doubted_at)))
     }
 
     pub(super) fn server_at(&self, address: &str) -> Option<&'a LoggedProcess> {
@@ -272,6 +284,7 @@ impl<'a> GroupJudge<'a> {
                 let fault = GroupFault::FollowsOldMaster { replica: name, other, master };
                 verdict.problems.push(fault.problem(Harm::Replica, line));
             }
+            verdict.health.has_synced_replica |= server.run.link.synced().is_some();
         }
     }
 

@@ -12,9 +12,17 @@ use crate::trace::read::{Line, captures};
 pub(super) enum MasterLink {
     #[default]
     Unknown,
-    Up,
+    /// With the line that ends the sync.
+    Up(Quote),
     /// With the latest error, or else the line that shows the loss.
     Down(Quote),
+}
+
+impl MasterLink {
+    /// Returns the line that ends the sync, if the link is still up.
+    pub fn synced(&self) -> Option<&Quote> {
+        if let MasterLink::Up(line) = self { Some(line) } else { None }
+    }
 }
 
 /// A period in which the master answered each attempt to sync.

@@ -3,13 +3,18 @@
 
 use super::activity::LogActivity;
 use super::incident::{Incident, unresolved};
+use super::link::MasterLink;
+use super::process::LoggedProcess;
 use super::servers::LoggedServers;
 use super::startup::StartFailure;
 use super::verdict::{Harm, LogProblem, LogVerdict};
 use super::wipes::{self, Wipe};
-use super::{cluster, handovers, standalone, sync_loops, watched, wipe_signs};
+use super::{cluster, elapsed, handovers, standalone, sync_loops, watched, wipe_signs};
 use crate::base::{Dur, tr};
 use crate::trace::Trace;
+
+/// A little more than the default `down-after-milliseconds`.
+const USUAL_DETECTION: Dur = Dur::secs(35);
 
 /// Returns all outages in chronological order, and the verdict.
 pub(super) fn find(
@@ -29,13 +34,33 @@ pub(super) fn find(
     incidents.sort_by_key(Incident::first_time);
 
     let parts = cluster_verdict.into_iter().chain(group_verdicts);
-    let verdict = verdict(servers, parts, &wipes, end);
+    let mut verdict = verdict(servers, parts, &wipes, end);
+    let detection = (node_timeout * 2).max(USUAL_DETECTION);
+    verdict
+        .health
+        .master
+        .take_if(|line| may_have_failed_since(line.clock, servers, end, detection));
     let is_undecided = ends_too_early(&verdict, end);
     for i in unresolved(&incidents) {
         incidents[i].advice = verdict.advice();
         incidents[i].is_undecided |= is_undecided;
     }
     (incidents, verdict)
+}
+
+/// Returns whether a replica has lost its master since `clock`, and the logs `end` before others
+/// could notice. That takes up to `detection`.
+fn may_have_failed_since(clock: u64, servers: LoggedServers<'_>, end: u64, detection: Dur) -> bool {
+    let misses_its_master = |replica: &LoggedProcess| {
+        let Some(since) = replica.contact.silent_since else { return false };
+        let master = servers.master_of(replica).and_then(|host| servers.get(host));
+        matches!(replica.run.link, MasterLink::Down(_))
+            && !replica.run.is_isolated
+            && since >= clock
+            && elapsed(since, end) <= detection
+            && master.is_none_or(|master| master.last < since)
+    };
+    servers.all().any(misses_its_master)
 }
 
 /// Returns whether masters are down, and all their failovers had only just begun at the `end`.

@@ -2,18 +2,28 @@
 
 use super::process::LoggedProcess;
 use super::servers::{LoggedServers, stopped};
-use super::verdict::{Harm, LogProblem, LogVerdict};
+use super::verdict::{Harm, LogProblem, LogVerdict, Quote, SignsOfHealth, latest};
 
 pub(super) fn verdict(servers: LoggedServers<'_>) -> LogVerdict {
     let running = servers.all().filter(|server| servers.exit_evidence(server).is_none());
-    let address = match Vec::from_iter(running.filter(|server| !server.run.is_replica))[..] {
-        [master] => servers.directory.address_of(master.host),
-        _ => None,
-    };
+    let (replicas, masters): (Vec<_>, Vec<_>) = running.partition(|server| server.run.is_replica);
+    let only_master = if let [master] = masters[..] { Some(master) } else { None };
+    let last_sync = only_master.and_then(|master| last_sync_with(servers, master));
+    let address = only_master.and_then(|master| servers.directory.address_of(master.host));
     LogVerdict {
         problems: servers.all().filter_map(|server| problem(servers, server)).collect(),
+        health: SignsOfHealth {
+            has_synced_replica: replicas.iter().any(|replica| replica.run.link.synced().is_some()),
+            has_agreement: last_sync.is_some(),
+            master: last_sync,
+        },
         running: address.map(str::to_string),
     }
+}
+
+fn last_sync_with(servers: LoggedServers<'_>, master: &LoggedProcess) -> Option<Quote> {
+    let replicas = servers.all().filter(|server| servers.master_of(server) == Some(master.host));
+    latest(replicas.filter_map(|replica| replica.run.link.synced()))
 }
 
 fn problem(servers: LoggedServers<'_>, server: &LoggedProcess) -> Option<LogProblem> {

@@ -23,6 +23,10 @@ impl Quote {
     }
 }
 
+pub(super) fn latest<'a>(lines: impl IntoIterator<Item = &'a Quote>) -> Option<Quote> {
+    lines.into_iter().max_by_key(|line| line.clock).cloned()
+}
+
 /// What a problem means for the deployment. The worst comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Harm {
@@ -114,11 +118,36 @@ impl LogProblem {
     }
 }
 
-/// What is wrong when the logs end. Logs can show that something fails, but not that it works.
+/// The lines that show a deployment at work. Silence shows nothing.
+#[derive(Clone, Debug, Default)]
+pub(super) struct SignsOfHealth {
+    /// The latest line that shows a working master.
+    pub master: Option<Quote>,
+    /// Whether a replica has finished a sync.
+    pub has_synced_replica: bool,
+    /// Whether several processes have logged the same opinion.
+    pub has_agreement: bool,
+}
+
+impl SignsOfHealth {
+    /// Each part of a deployment needs its own signs, and the whole is as recent as the older one.
+    fn and(self, other: SignsOfHealth) -> SignsOfHealth {
+        let both = self.master.zip(other.master);
+        SignsOfHealth {
+            master: both.map(|(a, b)| std::cmp::min_by_key(a, b, |line| line.clock)),
+            has_synced_replica: self.has_synced_replica && other.has_synced_replica,
+            has_agreement: self.has_agreement && other.has_agreement,
+        }
+    }
+}
+
+/// The state when the logs end. A "no" needs a problem, and a "yes" needs a sign of health that no
+/// problem contradicts. Otherwise the answer is `None`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogVerdict {
     /// The worst problem comes first.
     pub problems: Vec<LogProblem>,
+    pub(super) health: SignsOfHealth,
     /// `HOST:PORT` of a node or sentinel that was running when the logs end.
     pub(super) running: Option<String>,
 }
@@ -128,21 +157,47 @@ impl LogVerdict {
         self.problems.iter().any(|problem| problem.harm == harm)
     }
 
+    /// Returns what the report for people says about writes, which is only that they fail.
     pub fn writes(&self) -> Writes {
         Writes {
             refused: if self.has(Harm::Outage) { None } else { Some(0) },
             unknown: SLOTS,
-            // No line shows that a master accepts writes.
             has_two_masters: false,
         }
     }
 
-    pub fn has_lagging_replica(&self) -> bool {
-        self.has(Harm::Replica) || self.has(Harm::SyncLoop)
+    /// Returns whether clients can write to exactly one master for each slot or group.
+    pub fn writable(&self) -> Option<bool> {
+        if self.has(Harm::Outage) || self.has(Harm::TwoMasters) {
+            return Some(false);
+        }
+        self.writable_line().map(|_| true)
     }
 
-    pub fn has_disagreement(&self) -> bool {
-        self.has(Harm::Disagreement) || self.has(Harm::TwoMasters)
+    /// Returns the line that shows a working master, unless a problem casts doubt on it.
+    pub fn writable_line(&self) -> Option<&Quote> {
+        if self.has(Harm::Outage) || self.may_have_other_masters() {
+            return None;
+        }
+        self.health.master.as_ref()
+    }
+
+    pub fn replicas_follow(&self) -> Option<bool> {
+        if self.has(Harm::Replica) || self.has(Harm::SyncLoop) {
+            return Some(false);
+        }
+        (self.health.has_synced_replica && self.writable_line().is_some()).then_some(true)
+    }
+
+    pub fn all_agree(&self) -> Option<bool> {
+        if self.has(Harm::Disagreement) || self.has(Harm::TwoMasters) {
+            return Some(false);
+        }
+        (self.health.has_agreement && !self.may_have_other_masters()).then_some(true)
+    }
+
+    fn may_have_other_masters(&self) -> bool {
+        self.has(Harm::TwoMasters) || self.has(Harm::Doubt) || self.has(Harm::OldMaster)
     }
 
     /// Returns the step at which the worst problem is stuck.
@@ -159,6 +214,7 @@ impl LogVerdict {
     /// Combines the verdicts for two parts of a deployment.
     pub(super) fn and(mut self, other: LogVerdict) -> LogVerdict {
         self.problems.extend(other.problems);
+        self.health = self.health.and(other.health);
         self.running = self.running.or(other.running);
         self
     }

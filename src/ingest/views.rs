@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::elapsed;
 use super::verdict::Quote;
+use crate::base::Dur;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, Subject, Watched};
 
 /// A replica or another sentinel.
@@ -54,14 +56,17 @@ pub(super) struct LoggedView {
     /// The replica that it has promoted, until it switches to it.
     promoted: Option<String>,
     pub failure: ViewedFailure,
-    /// Whether it has seen the master answer again, or has switched to another one.
-    pub has_seen_master_up: bool,
+    /// The last line that it could only log because the master answered, unless it has had a doubt
+    /// since.
+    pub last_answer: Option<Quote>,
+    /// When it last lost a master, or voted to replace one. A restart or a reset keeps this.
+    pub doubted_at: u64,
     /// The number of sentinels that considered the master down at its last `+odown`.
     pub agreeing: Option<u32>,
     /// The last event, of any kind.
     pub last: Option<Quote>,
     pub rebooted: Option<u64>,
-
+    switched_at: Option<u64>,
     reset: Option<Quote>,
     /// The other sentinels, by id.
     pub sentinels: BTreeMap<Arc<str>, ViewedPeer>,
@@ -136,7 +141,20 @@ impl LoggedView {
         if !self.has_quorum() {
             self.failure.quorum = QuorumState::Implied;
         }
-        self.failure.down.get_or_insert(line);
+        if self.failure.down.is_none() {
+            self.lose_master(line);
+        }
+    }
+
+    fn lose_master(&mut self, line: Quote) {
+        self.record_doubt(line.clock);
+        self.failure.down = Some(line);
+    }
+
+    /// Records that the master's earlier answers are outdated.
+    pub fn record_doubt(&mut self, now: u64) {
+        self.last_answer = None;
+        self.doubted_at = now;
     }
 
     /// Returns when it logged `+sdown` for its master, if that is the one at `address`.
@@ -173,7 +191,7 @@ impl LoggedView {
         if event.event == Kind::Switch
             && let Some(to) = switched_to(&event.detail)
         {
-            return Some(self.switch_master(to));
+            return Some(self.switch_master(to, line));
         }
         if about.kind == Watched::Master {
             self.apply_master_event(event.event, line);
@@ -184,10 +202,11 @@ impl LoggedView {
     }
 
     /// Returns the address of the old master.
-    fn switch_master(&mut self, to: String) -> String {
+    fn switch_master(&mut self, to: String, line: Quote) -> String {
         self.forget_master();
         self.replicas.clear();
-        self.has_seen_master_up = true;
+        self.switched_at = Some(line.clock);
+        self.last_answer = Some(line);
         std::mem::replace(&mut self.master, to)
     }
 
@@ -195,11 +214,11 @@ impl LoggedView {
         match kind {
             Kind::Sdown => {
                 self.failure.suspected_at = Some(line.clock);
-                self.failure.down = Some(line);
+                self.lose_master(line);
             }
             Kind::SdownCleared => {
                 self.failure = ViewedFailure::default();
-                self.has_seen_master_up = true;
+                self.last_answer = Some(line);
             }
             Kind::Odown => {
                 self.failure.quorum = QuorumState::LoggedAt(line.clock);
@@ -230,7 +249,23 @@ impl LoggedView {
         self.failure.progress.as_ref().is_some_and(|step| step.kind != Kind::TryFailover)
     }
 
+    /// Returns whether an event about a replica shows that the master answers. A sentinel learns of
+    /// replicas from the master, and corrects them only while it answers.
+    fn implies_answer(&self, kind: Kind, now: u64) -> bool {
+        // Right after a switch, it lists the replicas from memory.
+        let has_just_switched = self.switched_at.is_some_and(|at| elapsed(at, now) < Dur::secs(1));
+        match kind {
+            Kind::Promoted => true,
+            Kind::Slave => self.failure.down.is_none() && !has_just_switched,
+            Kind::ConvertToSlave | Kind::FixSlaveConfig => self.failure.down.is_none(),
+            _ => false,
+        }
+    }
+
     fn apply_peer_event(&mut self, kind: Kind, about: &Subject, line: Quote) {
+        if self.implies_answer(kind, line.clock) {
+            self.last_answer = Some(line.clone());
+        }
         let at = address(&about.at);
         let peer = if about.kind == Watched::Sentinel {
             self.sentinels.entry(about.name.clone()).or_default()

@@ -6,7 +6,6 @@ use serde::Serialize;
 use super::layout::format_timestamp;
 use super::verdict::problem_text;
 use super::warnings::log_names;
-use crate::advice::standing::Standing;
 use crate::cli::json::ms;
 use crate::ingest::incident::{FailoverOption, Incident};
 use crate::ingest::verdict::{LogProblem, Quote};
@@ -54,8 +53,7 @@ struct LogVerdictJson<'a> {
     problems: Vec<ProblemJson<'a>>,
     replicas_follow: Option<bool>,
     writable: Option<bool>,
-    /// Always null, because no line shows that writes still succeed.
-    writable_line: (),
+    writable_line: Option<QuoteJson<'a>>,
 }
 
 #[derive(Serialize)]
@@ -130,13 +128,13 @@ fn phase_json(time: PhaseTime) -> PhaseTimeJson {
 fn verdict_json(analysis: &Analysis) -> LogVerdictJson<'_> {
     let verdict = &analysis.verdict;
     LogVerdictJson {
-        all_agree: verdict.has_disagreement().then_some(false),
+        all_agree: verdict.all_agree(),
         command: verdict.command(),
         gate: verdict.gate().map(|gate| gate.name()),
         problems: verdict.problems.iter().map(|problem| problem_json(problem, analysis)).collect(),
-        replicas_follow: verdict.has_lagging_replica().then_some(false),
-        writable: verdict.writes().standing().map(Standing::is_writable),
-        writable_line: (),
+        replicas_follow: verdict.replicas_follow(),
+        writable: verdict.writable(),
+        writable_line: verdict.writable_line().map(|line| quote_json(line, analysis)),
     }
 }
 

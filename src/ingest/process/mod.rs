@@ -201,7 +201,7 @@ impl LoggedProcess {
                 self.run.sync_failure = None
             }
             Fact::SyncDone | Fact::PartialResync { .. } => {
-                self.run.link = MasterLink::Up;
+                self.run.link = MasterLink::Up(self.quote(line));
                 self.run.has_synced = true;
                 self.run.sync_failure = None;
                 self.run.election = None;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::ingest::process::{HealthMark, LoggedProcess};
-use crate::ingest::{causes::node_of, link::MasterLink, servers::LoggedServers, verdict::Quote};
+use crate::ingest::{causes::node_of, servers::LoggedServers, verdict::Quote};
 use crate::trace::HostId;
 
 /// The nodes that are marked FAIL, each with the first line that says so.
@@ -41,9 +41,8 @@ pub(super) fn is_disputed(master: HostId, servers: LoggedServers<'_>) -> bool {
         return false;
     }
     let id = node_of(master, servers.names);
-    let follows_it = |replica: &&LoggedProcess| {
-        matches!(replica.run.link, MasterLink::Up) && !replica.has_marked(id)
-    };
+    let follows_it =
+        |replica: &&LoggedProcess| replica.run.link.synced().is_some() && !replica.has_marked(id);
     let is_replica = |node: &&LoggedProcess| servers.master_of(node) == Some(master);
     let replicas = Vec::from_iter(servers.running().filter(is_replica));
     !replicas.is_empty() && replicas.iter().all(follows_it)

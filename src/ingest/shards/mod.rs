@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 use super::process::LoggedProcess;
 use super::servers::LoggedServers;
-use super::verdict::{Harm, LogVerdict, Quote};
+use super::verdict::{Harm, LogVerdict, Quote, SignsOfHealth, latest};
 use crate::explain::gate::Gate;
 use crate::trace::HostId;
 use findings::{FailStates, LoggedNodeFault};
@@ -44,6 +44,7 @@ pub(super) fn judge(
     judge.judge_elections();
     judge.judge_states();
     judge.judge_replicas();
+    judge.verdict.health = judge.signs_of_health();
     judge.verdict.running = judge.running_address();
     (judge.verdict, judge.lost)
 }
@@ -175,6 +176,25 @@ impl<'a> ClusterJudge<'a> {
         }
         let loss = master.and_then(|master| self.nodes.loss_evidence(master));
         Some(LoggedNodeFault::NoWorkingMaster(loss.unwrap_or(line)))
+    }
+
+    fn signs_of_health(&self) -> SignsOfHealth {
+        let running = &self.nodes.witnesses;
+        // A master starts in the state `fail`, and does not log that.
+        let is_starting = |&host: &HostId| {
+            self.servers
+                .get(host)
+                .is_some_and(|it| it.run.started.is_some() && it.run.state.is_none())
+        };
+        let last_ok = latest(running.iter().filter_map(|node| node.ok_line()));
+        let is_one_isolated = self.servers.all().any(|node| node.run.is_isolated);
+        let all_say_ok = running.iter().all(|node| node.says_ok()) && !is_one_isolated;
+        let all_say_fail = running.iter().all(|node| node.says_fail().is_some());
+        SignsOfHealth {
+            master: if self.serving.iter().any(is_starting) { None } else { last_ok },
+            has_synced_replica: self.servers.all().any(|node| node.run.link.synced().is_some()),
+            has_agreement: running.len() > 1 && (all_say_ok || all_say_fail),
+        }
     }
 
     fn running_address(&self) -> Option<String> {

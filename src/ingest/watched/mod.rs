@@ -156,7 +156,7 @@ impl SentinelReader<'_> {
 
     fn process_event(&mut self, host: HostId, now: u64, event: &SentinelEvent) {
         if let Detail::Vote { leader, epoch } = &event.detail {
-            self.record_vote(host, leader, *epoch);
+            self.record_vote(host, now, leader, *epoch);
             return;
         }
         let line = Quote::new(host, now, &format!("{} {event}", event.event.name()));
@@ -192,7 +192,7 @@ impl SentinelReader<'_> {
             | Kind::AbortSlaveTimeout
             | Kind::AbortMasterTimeout => {
                 let has_begun = group.attempts.iter().any(|attempt| attempt.by == host);
-                if !has_begun && !view.has_seen_master_up {
+                if !has_begun && view.last_answer.is_none() {
                     // The log begins in the middle of the attempt.
                     view.record_quorum(line);
                 }
@@ -203,11 +203,14 @@ impl SentinelReader<'_> {
         }
     }
 
-    fn record_vote(&mut self, host: HostId, leader: &Arc<str>, epoch: u64) {
+    fn record_vote(&mut self, host: HostId, now: u64, leader: &Arc<str>, epoch: u64) {
         let id = sentinel_id(host, self.servers.names).unwrap_or_else(|| leader.clone());
         let mut attempts = self.groups.values_mut().flat_map(|group| &mut group.attempts);
         if let Some(attempt) = attempts.find(|a| a.by == host && a.vote.is_none()) {
             attempt.vote = Some(LoggedCandidacy { id, epoch });
+        }
+        if let Some(view) = self.only_view(host) {
+            view.record_doubt(now);
         }
     }
 

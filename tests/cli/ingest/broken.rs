@@ -233,6 +233,8 @@ fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict()
     let mut failovers = 0;
     let mut outages = 0;
     let mut noticed = 0;
+    let mut working = 0;
+    let mut confirmed = 0;
     for seed in first..first + states {
         // The runs in which advice is followed may end before any process could log an outage.
         for (scenario, is_settled) in [(settled(seed), true), (broken::scenario(seed), false)] {
@@ -256,6 +258,8 @@ fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict()
             let said = if is_settled { answer["verdict"]["writable"].as_bool() } else { None };
             let truth = is_writable(&mut world);
             outages += u64::from(is_settled && truth == Some(false));
+            working += u64::from(is_settled && truth == Some(true));
+            confirmed += u64::from(said == Some(true));
             noticed += u64::from(said == Some(false));
             if found != real || said.zip(truth).is_some_and(|(said, truth)| said != truth) {
                 let logs = folder.keep();
@@ -268,6 +272,8 @@ fn optimised_logs_of_broken_deployments_give_their_failovers_and_their_verdict()
         }
     }
     println!("{states} states, {failovers} failovers, {noticed} of {outages} lasting outages");
+    println!("{confirmed} of {working} working deployments");
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     assert!(failovers > 0 && noticed * 4 >= outages * 3, "{noticed} of {outages} outages");
+    assert!(confirmed * 2 >= working, "{confirmed} of {working} working deployments");
 }
