@@ -3,17 +3,37 @@
 use serde::Serialize;
 
 use super::json::{ms, names, since_formed};
+use super::progress::Job;
+use crate::base::halt;
 use crate::base::tr;
 use crate::check::ledger::LostData;
-use crate::explain::causes::{Causes, describe_fault};
+use crate::check::recovery::RunLength;
+use crate::check::{Outcome, Script};
+use crate::explain::causes::describe_fault;
+use crate::explain::episodes::{Blame, Episode};
 use crate::explain::losses::{LostWrites, Removal};
 use crate::explain::summary::Summary;
+use crate::hindsight;
 use crate::report::{Report, counted};
+use crate::rerun::{Budget, OneByOne};
 use crate::world::World;
 use crate::world::journal::{Entry, FaultKind, Miss};
 
 /// The number of causes that `-v` lists.
 const MAX_VERBOSE_LOSSES: usize = 20;
+/// The events that reruns may take, unless `--budget` says otherwise. They take a few seconds.
+pub(super) const DEFAULT_BUDGET: u64 = 10_000_000;
+
+/// Finds the faults of each outage and loss. After Ctrl-C, and for real servers, it reruns nothing.
+pub(super) fn blame(outcome: &Outcome, script: &Script, length: RunLength, events: u64) -> Blame {
+    let within = |mut budget| hindsight::blame(outcome, script, length, &mut budget);
+    let job = Job::new(0, &tr!("reruns", "次重跑"));
+    let can_rerun = !job.is_stopped() && !outcome.world.is_real();
+    let events = if can_rerun { events } else { 0 };
+    let found = halt::catch(|| within(Budget::new(events, &job)));
+    job.bar.finish_and_clear();
+    found.unwrap_or_else(|_| within(Budget::new(0, &OneByOne)))
+}
 
 /// Adds why writes were lost. Without `-v`, only for the largest loss.
 pub(super) fn add_losses(report: &mut Report, w: &World, summary: &Summary) {
@@ -102,7 +122,7 @@ pub(super) struct LossJson<'a> {
     at_ms: f64,
     /// The event that removed the last copy; null if a node still has one, or if it is not known.
     removal: Option<RemovalJson<'a>>,
-    /// The [causes](run.md#causes) of lost writes that came before it.
+    /// The faults and commands that this loss [needs](run.md#causes).
     faults: Vec<FaultJson<'a>>,
     /// All of this in a few sentences.
     text: String,
@@ -120,7 +140,7 @@ struct RemovalJson<'a> {
 
 impl LossJson<'_> {
     /// Must be called in English.
-    pub fn all<'a>(w: &'a World, summary: &Summary, causes: &Causes) -> Vec<LossJson<'a>> {
+    pub fn all<'a>(w: &'a World, summary: &Summary, blame: &Blame) -> Vec<LossJson<'a>> {
         let removal = |Removal { node, at, is_by_sync }| RemovalJson {
             node: w.names.host_name(node),
             event: if is_by_sync { "full-sync" } else { "stop" },
@@ -133,7 +153,7 @@ impl LossJson<'_> {
             last_ack_ms: since_formed(w, lost.loss.last_ack),
             at_ms: since_formed(w, lost.loss.at.max(lost.loss.last_ack)),
             removal: lost.removal.map(removal),
-            faults: FaultJson::all(w, lost.faults(causes)),
+            faults: FaultJson::all(w, blame.of(Episode::loss(w, lost))),
             text: lost.describe(w),
         };
         summary.losses.iter().flatten().map(json).collect()

@@ -35,6 +35,10 @@ pub(super) fn stop_flag() -> Arc<AtomicBool> {
     STOP.clone()
 }
 
+pub(super) fn is_stopped() -> bool {
+    stop_flag().load(Ordering::Relaxed)
+}
+
 /// Like [`stop_flag`], and halts all runs soon after it is set.
 pub(super) fn stop_on_ctrl_c() -> Arc<AtomicBool> {
     static WATCHER: Once = Once::new();

@@ -6,12 +6,11 @@ use serde::Serialize;
 
 use super::causes::FaultJson;
 use super::json::{ms, names, since_formed};
-use crate::base::{SimTime, tr};
-use crate::explain::causes::Causes;
+use crate::base::tr;
+use crate::explain::episodes::{Blame, Episode};
 use crate::explain::outage::{self, spared_sentence, stalls_sentence, story, why_stuck};
 use crate::explain::summary::Summary;
 use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
-use crate::rerun::HarmKind;
 use crate::service::{Account, Outage, Reason, Span};
 use crate::slot::SLOTS;
 use crate::world::World;
@@ -163,8 +162,7 @@ struct CauseJson<'a> {
     from_ms: f64,
     /// When it ended; null if it had not when the run ended.
     to_ms: Option<f64>,
-    /// The [causes](run.md#causes) of downtime that came since the previous outage, or still
-    /// lasted.
+    /// The faults and commands that it [needs](run.md#causes).
     faults: Vec<FaultJson<'a>>,
 }
 
@@ -206,7 +204,7 @@ struct StuckJson<'a> {
 
 impl ServiceJson<'_> {
     /// Must be called in English.
-    pub fn of<'a>(w: &'a World, causes: &Causes) -> ServiceJson<'a> {
+    pub fn of<'a>(w: &'a World, blame: &Blame) -> ServiceJson<'a> {
         let account = Account::of(w);
         let mut two_masters = Vec::new();
         for time in &account.two_masters {
@@ -230,16 +228,10 @@ impl ServiceJson<'_> {
                 why: why_stuck(w, &stuck),
             });
         }
-        let mut outages = Vec::new();
-        let mut calm_since = SimTime::ZERO;
-        for outage in &account.outages {
-            outages.push(outage_json(w, outage, causes, calm_since));
-            calm_since = outage.span.to;
-        }
         ServiceJson {
             outage_ms: account.longest_outage().map_or(0.0, |outage| ms(outage.span.length())),
             downtime_ms: ms(account.downtime()),
-            outages,
+            outages: account.outages.iter().map(|outage| outage_json(w, outage, blame)).collect(),
             stalls: account.stalls.iter().map(|stall| stall_json(w, stall)).collect(),
             two_masters,
             stuck_clients,
@@ -253,12 +245,7 @@ fn stall_json<'a>(w: &'a World, stall: &Outage) -> StallJson<'a> {
     StallJson { from_ms, to_ms, masters }
 }
 
-fn outage_json<'a>(
-    w: &'a World,
-    outage: &Outage,
-    blamed: &Causes,
-    calm_since: SimTime,
-) -> OutageJson<'a> {
+fn outage_json<'a>(w: &'a World, outage: &Outage, blame: &Blame) -> OutageJson<'a> {
     let mut causes = Vec::new();
     for &(cause, span) in &outage.causes {
         let (from_ms, to_ms) = ends(w, span);
@@ -274,7 +261,7 @@ fn outage_json<'a>(
             Reason::Unannounced => ("unannounced", None),
         };
         let master = w.names.host_name(cause.master);
-        let faults = FaultJson::all(w, blamed.during(HarmKind::Downtime, calm_since, span.to));
+        let faults = FaultJson::all(w, blame.of(Episode::outage(w, cause, span)));
         causes.push(CauseJson { master, reason, error, from_ms, to_ms, faults });
     }
     let (from_ms, to_ms) = ends(w, outage.span);

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::summary::abbreviated_names;
-use crate::base::{SimTime, tr};
+use crate::base::tr;
 use crate::rerun::HarmKind;
 use crate::world::World;
 use crate::world::journal::{Entry, FaultKind};
@@ -19,24 +19,13 @@ const COMMAND_WORDS: usize = 3;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Causes(pub BTreeMap<HarmKind, Vec<Entry>>);
 
-impl Causes {
-    /// Blames the only fault of a run, and nothing if it has several.
-    pub fn without_reruns(w: &World) -> Causes {
-        if !has_one_fault(w) {
-            return Causes::default();
-        }
-        Causes(HarmKind::ALL.into_iter().map(|kind| (kind, w.journal.entries.clone())).collect())
-    }
-
-    /// Returns the causes of a kind of harm that were in force at some time from `from` to `to`.
-    pub fn during(&self, kind: HarmKind, from: SimTime, to: SimTime) -> Vec<&Entry> {
-        self.0.get(&kind).into_iter().flatten().filter(|fault| fault.overlaps(from, to)).collect()
-    }
-}
-
 /// Returns whether all faults and commands of a run come from one step.
 pub(crate) fn has_one_fault(w: &World) -> bool {
-    w.journal.entries.chunk_by(is_same_step).count() == 1
+    are_one_step(&Vec::from_iter(&w.journal.entries))
+}
+
+pub(crate) fn are_one_step(faults: &[&Entry]) -> bool {
+    faults.chunk_by(|a, b| is_same_step(a, b)).count() == 1
 }
 
 fn is_same_step(a: &Entry, b: &Entry) -> bool {

@@ -4,17 +4,16 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::causes::{Causes, describe_faults};
+use super::causes::{describe_faults, has_one_fault};
 use super::outage::names;
 use crate::base::{Id as _, SimTime, tr};
 use crate::check::ledger::{Loss, LossCourse, LostData};
 use crate::check::{Book, Cause};
 use crate::report::{bytes, counted};
-use crate::rerun::HarmKind;
 use crate::service::syncs::Syncs;
 use crate::trace::{Fact, HostId};
 use crate::world::World;
-use crate::world::journal::{Entry, FaultKind};
+use crate::world::journal::FaultKind;
 use crate::world::probe::stances::Role;
 
 /// Writes that were lost in the same way.
@@ -144,18 +143,13 @@ pub(super) fn lost_data_sentence(w: &World, losses: &[LostData]) -> Option<Strin
 }
 
 impl LostWrites {
-    /// Returns those causes of lost writes that came before this loss.
-    pub fn faults<'a>(&self, causes: &'a Causes) -> Vec<&'a Entry> {
-        causes.during(HarmKind::LostWrites, SimTime::ZERO, self.loss.at.max(self.loss.last_ack))
-    }
-
     /// Says how the writes were lost. If the run has only one fault, names it too.
     pub fn describe(&self, w: &World) -> String {
-        let causes = Causes::without_reruns(w);
-        let faults = self.faults(&causes);
+        let lost_at = self.loss.at.max(self.loss.last_ack);
+        let faults = Vec::from_iter(w.journal.during(SimTime::ZERO, lost_at));
         let writes = counted(self.count, "lost write", "次写入丢失");
         let mut course = self.course_clause(w);
-        let mut text = if faults.is_empty() {
+        let mut text = if faults.is_empty() || !has_one_fault(w) {
             tr!("{writes}: {course}.", "{writes}：{course}。")
         } else {
             // The other courses begin with the name of a node, and so can begin a sentence.

@@ -31,6 +31,7 @@ mod anatomy;
 mod by_command;
 pub(crate) mod causes;
 pub(crate) mod copies;
+pub(crate) mod episodes;
 pub(crate) mod experience;
 mod fates;
 mod formation;

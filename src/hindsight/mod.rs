@@ -3,9 +3,11 @@
 //! Each change is first tried with the seed of the run. If it clearly reduces a harm there, it is
 //! compared with the unchanged plan over other seeds, until its gain either exceeds their spread or
 //! turns out to be chance. `changes` lists what is tried, `search` tries it, `vetting` finds its
-//! price in the drills, and `words` describes the result. `causes` leaves faults out instead.
+//! price in the drills, and `words` describes the result. `causes` and `blame` leave faults out
+//! instead.
 
 mod baseline;
+mod blame;
 mod causes;
 mod changes;
 mod price;
@@ -17,6 +19,7 @@ use crate::check::Outcome;
 use crate::check::recovery::RunLength;
 use crate::rerun::{BlindSpot, Budget, Evidence, Harm, HarmKind, gain::is_reduced, run_all};
 use crate::scenario::{Scenario, Source};
+pub(crate) use blame::blame;
 pub(crate) use causes::causes;
 pub(crate) use changes::{Change, changes};
 pub(crate) use price::{Occasion, Price};

@@ -19,22 +19,25 @@ mod sentinel;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use super::causes::{DEFAULT_BUDGET, blame};
 use super::destinations::Destinations;
 use super::ending::Ending;
 use super::exit::{Exit, finish};
+use super::interrupt::is_stopped;
 use super::options::Format;
 use super::output;
 use super::overrides::Overrides;
 use super::progress::{Threads, run_to_end};
 use super::servers::{self, ServerOptions, log_name};
 use crate::base::{Error, Lang, tr};
+use crate::explain::episodes::Blame;
 use crate::scenario::{Loaded, Scenario};
 use crate::servers::defect_folder;
 use crate::world::World;
 use investigation::{Investigation, investigate};
 use json::ExplanationJson;
 use plan::Rehearsed;
-use reruns::{DEFAULT_BUDGET, Reruns};
+use reruns::Reruns;
 
 #[derive(clap::Args, Debug)]
 #[command(about = tr!(
@@ -143,8 +146,10 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, Error> {
     let save_to = if is_complete { args.save.as_deref() } else { None };
     let explained =
         ExplainedRun { scenario: &scenario, world: &outcome.world, ending, reruns, rehearsed };
-    explained.save_and_print(args, save_to)?;
-    Ok(Exit::Interrupted.when(!is_complete))
+    // With a budget to itself, this gives the same answer as in `run`.
+    let blame = || blame(&outcome, &scenario.script, length, args.budget);
+    explained.save_and_print(args, save_to, blame)?;
+    Ok(Exit::Interrupted.when(!is_complete || is_stopped()))
 }
 
 /// A run, and what further runs have found out about it.
@@ -158,7 +163,12 @@ struct ExplainedRun<'a> {
 
 impl ExplainedRun<'_> {
     /// The result is printed even if the rehearsal cannot be saved.
-    fn save_and_print(&self, args: &ExplainArgs, save_to: Option<&Path>) -> Result<(), Error> {
+    fn save_and_print(
+        &self,
+        args: &ExplainArgs,
+        save_to: Option<&Path>,
+        blame: impl FnOnce() -> Blame,
+    ) -> Result<(), Error> {
         let saved = match save_to {
             Some(path) => plan::save(path, self.scenario, self.rehearsed.as_ref()),
             None => Ok(()),
@@ -171,7 +181,10 @@ impl ExplainedRun<'_> {
                 }
                 output::show(&report)?;
             }
-            Format::Json => output::sorted_json(&Lang::En.scope(|| ExplanationJson::of(self)))?,
+            Format::Json => {
+                let blame = blame();
+                output::sorted_json(&Lang::En.scope(|| ExplanationJson::of(self, &blame)))?;
+            }
         }
         saved
     }

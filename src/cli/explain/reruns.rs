@@ -16,8 +16,6 @@ use crate::rerun::{Budget, HarmKind};
 use crate::scenario::vary::Setting;
 use crate::world::World;
 
-/// The default for `--budget`. It takes a few seconds.
-pub(super) const DEFAULT_BUDGET: u64 = 10_000_000;
 /// The number of changes that are shown without `-v`, if the screen has room.
 pub(super) const MAX_HELPS: usize = 3;
 

@@ -10,7 +10,7 @@ use crate::check::{self, CheckedRun, Finding, Outcome, Verdict, ledger::Ledger};
 use crate::cli::causes::{LossJson, LostDataJson, MissJson};
 use crate::cli::json::ms;
 use crate::cli::{ending::Ending, outages::ServiceJson};
-use crate::explain::causes::Causes;
+use crate::explain::episodes::Blame;
 use crate::explain::{self, Failover, experience::Experience};
 use crate::redis::tools::clients::App;
 use crate::scenario::Scenario;
@@ -139,14 +139,13 @@ struct CheckJson {
 }
 
 impl<'a> RunJson<'a> {
-    pub fn of(scenario: &'a Scenario, run: &'a CheckedRun) -> Self {
+    pub fn of(scenario: &'a Scenario, run: &'a CheckedRun, blame: &Blame) -> Self {
         let outcome = &run.outcome;
         let w = &outcome.world;
         let failovers = explain::failovers(&w.trace, &w.names, &w.plan);
         let experience = Experience::of(w);
         let ending = Ending::of_run(outcome);
         let summary = ending.summary();
-        let causes = Causes::without_reruns(w);
         RunJson {
             header: HeaderJson {
                 scenario: &scenario.name,
@@ -159,9 +158,9 @@ impl<'a> RunJson<'a> {
                 ok: outcome.ok() && !run.is_stopped,
                 stopped: run.is_stopped,
             },
-            service: ServiceJson::of(w, &causes),
+            service: ServiceJson::of(w, blame),
             verdict: ending.json(),
-            losses: LossJson::all(w, &summary, &causes),
+            losses: LossJson::all(w, &summary, blame),
             lost_data: LostDataJson::all(w, &summary),
             missed_steps: MissJson::all(w),
             failovers: failovers.iter().map(|failover| MomentsJson::of(failover, w)).collect(),

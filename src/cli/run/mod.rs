@@ -12,8 +12,10 @@ mod writes;
 
 use std::{fs, path::PathBuf, process::ExitCode};
 
+use super::causes::{DEFAULT_BUDGET, blame};
 use super::destinations::Destinations;
 use super::exit::{Exit, finish};
+use super::interrupt::is_stopped;
 use super::notes::title;
 use super::options::Format;
 use super::output;
@@ -53,6 +55,11 @@ pub struct RunArgs {
         "输出格式"
     ))]
     format: Format,
+    #[arg(long, value_name = "EVENTS", default_value_t = DEFAULT_BUDGET, help = tr!(
+        "For JSON, limit for the reruns that find which of several faults a harm needs. 0 skips them",
+        "输出 JSON 时，为确定每项损害由哪些故障造成而重跑，事件数的上限。0 表示不重跑"
+    ))]
+    budget: u64,
     #[arg(long, value_name = "FILE", help = tr!(
         "Write every event to FILE, one JSON object per line",
         "把每个事件写入 FILE，每行一个 JSON 对象"
@@ -101,7 +108,9 @@ fn try_run(args: &RunArgs) -> Result<ExitCode, Error> {
             output::show(&report::describe(&scenario, &checked, &command_words(args)))?;
         }
         Format::Json => {
-            output::sorted_json(&Lang::En.scope(|| json::RunJson::of(&scenario, &checked)))?
+            let blame = blame(outcome, &scenario.script, length, args.budget);
+            checked.is_stopped |= is_stopped();
+            output::sorted_json(&Lang::En.scope(|| json::RunJson::of(&scenario, &checked, &blame)))?
         }
     }
     written?;

@@ -138,10 +138,21 @@ impl RunRequest {
 
 /// Makes the reruns. `None` for those for which the budget has run out.
 pub fn run_all(requests: &[RunRequest], budget: &mut Budget<'_>) -> Vec<Option<Rerun>> {
+    measure_all(requests, budget, Rerun::of)
+}
+
+/// Like [`run_all`], with another measure of each outcome.
+pub fn measure_all<T: Send + Sync>(
+    requests: &[RunRequest],
+    budget: &mut Budget<'_>,
+    measure: fn(&Outcome, RunLength) -> T,
+) -> Vec<Option<T>> {
     let expected = requests.iter().map(|request| request.repeat.events).max().unwrap_or(0);
     budget.spend(requests, expected, |request, limit| {
         let mut run = request.begin(limit);
         run.advance_to_end();
-        Spent { events: run.dispatched(), answer: request.conclude(run) }
+        let events = run.dispatched();
+        let answer = run.finish().map(|outcome| measure(&outcome, request.repeat.length));
+        Spent { events, answer }
     })
 }

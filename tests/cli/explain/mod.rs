@@ -1,5 +1,6 @@
 //! `slotscope explain`.
 
+mod blame;
 mod helps;
 mod incidents;
 mod judge;

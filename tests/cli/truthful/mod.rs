@@ -90,7 +90,7 @@ impl Subject {
         }
         // That run goes on until the deployment has recovered.
         let file = self.file(folder.path());
-        let figures = slotscope(&format!("run {file} --format json"), folder.path());
+        let figures = slotscope(&format!("run {file} --budget 0 --format json"), folder.path());
         let figures: Value = serde_json::from_str(&figures).expect("JSON");
         let end = Dur::ms(figures["end_ms"].as_f64().expect("a time") as u64);
         let run = Run::advance(&mut truth, end.saturating_sub(length));

@@ -118,7 +118,7 @@ fn another_process_gives_the_same_run() {
         let file = format!("scenarios/cluster/{name}.toml");
         let scenario = load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(&file));
         let here = scenario.run(scenario.seed, Level::Headline).world.trace.digest.to_string();
-        let there = output(&mut program(["run", &file, "--format", "json"])).out;
+        let there = output(&mut program(["run", &file, "--budget", "0", "--format", "json"])).out;
         assert!(there.contains(&here), "{file}: {here} here, elsewhere {there}");
     }
 }

@@ -8,7 +8,7 @@ use crate::base::SimTime;
 use crate::cli::causes::LossJson;
 use crate::cli::outages::ServiceJson;
 use crate::explain::Phase;
-use crate::explain::causes::Causes;
+use crate::explain::episodes::Blame;
 use cluster::ClusterJson;
 use reruns::RerunsJson;
 use sentinel::SentinelJson;
@@ -50,7 +50,7 @@ struct PhaseJson {
 }
 
 impl<'a> ExplanationJson<'a> {
-    pub fn of(run: &'a ExplainedRun<'_>) -> Self {
+    pub fn of(run: &'a ExplainedRun<'_>, blame: &Blame) -> Self {
         let ExplainedRun { scenario, world: w, ending, .. } = run;
         let rehearsed = run.rehearsed.as_ref();
         let directory = &ending.directory;
@@ -60,14 +60,12 @@ impl<'a> ExplanationJson<'a> {
             let outlook = rehearsed.map(|rehearsed| rehearsed.sentences(directory));
             DeploymentJson::Cluster(ClusterJson::of(w, &outlook.unwrap_or_default()))
         };
-        let found = run.reruns.as_ref().and_then(|reruns| reruns.causes.clone());
-        let causes = found.unwrap_or_else(|| Causes::without_reruns(w));
         ExplanationJson {
             scenario: &scenario.title,
             seed: scenario.seed,
-            service: ServiceJson::of(w, &causes),
+            service: ServiceJson::of(w, blame),
             verdict: ending.json(),
-            losses: LossJson::all(w, &ending.summary(), &causes),
+            losses: LossJson::all(w, &ending.summary(), blame),
             reruns: run.reruns.as_ref().map(|reruns| RerunsJson::of(w, reruns)),
             advice: rehearsed.map(|rehearsed| rehearsed.advice.json(directory)),
             deployment,

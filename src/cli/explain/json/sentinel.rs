@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::{PhaseJson, ms};
 use crate::base::Dur;
-use crate::cli::explain::reruns::DEFAULT_BUDGET;
+use crate::cli::causes::DEFAULT_BUDGET;
 use crate::explain::recap::Recap;
 use crate::explain::sentinel::{self, Attempt, Clock, Placement, Row, Vote, placements_now};
 use crate::rerun::{Budget, OneByOne};

@@ -47,7 +47,7 @@ fn json(command: &str, case: &Case, options: &[String]) -> Value {
 }
 
 fn run(case: &Case, seed: u64, settings: &[String]) -> Value {
-    let mut options = vec![format!("--seed={seed}")];
+    let mut options = vec![format!("--seed={seed}"), "--budget=0".into()];
     options.extend(settings.iter().map(|setting| format!("--set={setting}")));
     json("run", case, &options)
 }
