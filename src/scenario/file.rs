@@ -19,8 +19,8 @@ pub struct Source {
     pub dir: PathBuf,
 }
 
-/// Reads a scenario file, falling back to the built-in scenario of that name if the file does not
-/// exist. `-` is standard input.
+/// Reads a scenario file, falling back to the built-in scenario of that name if there is no such
+/// file. `-` is standard input.
 ///
 /// # Errors
 /// Fails if the file cannot be read, is too large, or is not text.
@@ -32,7 +32,7 @@ pub fn source(path: &Path) -> Result<Source, Box<Diagnostics>> {
 /// Like [`source`], but also returns notes about the file, such as its encoding.
 pub(super) fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
     let missing = if path.exists() || files::is_dash(path) { None } else { path.to_str() };
-    let built_in = missing.and_then(library::find).map(PathBuf::from);
+    let built_in = built_in_named(path);
     let path = built_in.as_deref().unwrap_or(path);
     let shown = path.display().to_string();
     if let Some(name) = missing
@@ -52,6 +52,15 @@ pub(super) fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diag
     };
     let text = text.map_err(|message| Diagnostics::whole_file(&shown, message, None))?;
     source_of_text(path, text)
+}
+
+/// Returns the built-in scenario that a path means. A file of that name hides it, but a folder does
+/// not.
+pub(crate) fn built_in_named(path: &Path) -> Option<PathBuf> {
+    if path.exists() && !path.is_dir() {
+        return None;
+    }
+    library::find(path.to_str()?).map(PathBuf::from)
 }
 
 fn unknown_name_help(name: &str) -> String {

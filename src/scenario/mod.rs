@@ -77,7 +77,7 @@ pub use amend::{Remarks, amended};
 pub use diagnostics::{Diagnostics, Problem};
 pub use file::{Source, source};
 #[cfg(all(feature = "lab", feature = "terminal"))]
-pub(crate) use file::{path_in_command, source_of_text};
+pub(crate) use file::{built_in_named, path_in_command, source_of_text};
 pub(crate) use json_schema::json_schema;
 pub use lesson::Lesson;
 pub(crate) use loaded::Loaded;

@@ -17,7 +17,7 @@ use crate::what_if::evidence::{
 /// The default `failover-timeout` in ms.
 const FAILOVER_TIMEOUT: i64 = 180_000;
 /// A sentinel counts as running if its last hello message is at most this old, in ms.
-const MAX_HELLO_AGE_MS: i64 = 10_000;
+pub(crate) const MAX_HELLO_AGE_MS: i64 = 10_000;
 /// A short `down-after-milliseconds` lowers that limit, but not below this.
 const MIN_HELLO_AGE_MS: i64 = 2500;
 /// The time between two hello messages of a sentinel.

@@ -12,7 +12,7 @@
 //! Sentinel deployments. `procedure` turns the changes into a script, and rehearses it. Start with
 //! [`loss::judge`].
 
-mod answers;
+pub(crate) mod answers;
 mod compare;
 pub(crate) mod evidence;
 pub(crate) mod extract;

@@ -42,7 +42,7 @@ pub(super) fn run(args: &MergeArgs) -> Result<ExitCode, Error> {
         return Err(error!("the experiment has no variant `{}`", "实验中没有 `{}`", row.variant));
     }
     if rows.is_empty() {
-        return Err(error!("no trial has finished yet", "还没有已完成的试验"));
+        return Err(super::no_trials_error());
     }
     let progress = Progress::of(&grid, &rows, Shard::WHOLE);
     let metrics = stored_metrics(&args.outputs.metric, &rows)?;

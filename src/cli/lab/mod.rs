@@ -10,7 +10,7 @@ use super::exit::finish;
 use super::progress::Threads;
 use super::recording::Replay;
 use super::servers::describe_server_as;
-use crate::base::{Error, error, tr};
+use crate::base::{Error, error, text, tr};
 use crate::files;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::report::chart::Chart;
@@ -92,9 +92,26 @@ pub fn run(args: &LabArgs) -> ExitCode {
     }
 }
 
+impl LabArgs {
+    /// Returns the folder of the experiment to repeat. A name that is also that of a built-in
+    /// scenario means the scenario as soon as an option designs a new experiment.
+    fn stored_experiment(&self) -> Option<&Path> {
+        let may_be_stored =
+            |file: &&PathBuf| self.only_repeats() || scenario::built_in_named(file).is_none();
+        self.files.iter().filter(may_be_stored).find_map(|file| store::folder_at(file))
+    }
+
+    /// Returns whether there is one argument, and no option that changes or stores the trials.
+    fn only_repeats(&self) -> bool {
+        let has_same_trials = self.trials == DEFAULT_TRIALS && self.seed == DEFAULT_SEED;
+        let is_alone = self.files.len() == 1 && self.compare.is_none();
+        is_alone && has_same_trials && !self.experiment.designs_experiment()
+    }
+}
+
 fn try_run(args: &LabArgs) -> Result<ExitCode, Error> {
     args.threads.apply();
-    if let Some(dir) = args.files.iter().find_map(|file| store::folder_at(file)) {
+    if let Some(dir) = args.stored_experiment() {
         return experiment::repeat::run(args, dir);
     }
     let mut sources = Vec::new();
@@ -163,6 +180,13 @@ fn note_versions(scenario: &Scenario) {
     for note in releases::in_plan(&scenario.plan).into_iter().filter_map(|it| it.caveat()) {
         super::output::note(note);
     }
+}
+
+fn no_trials_error() -> Error {
+    error!("no trial has finished yet", "还没有已完成的试验").with_help(text!(
+        "to go on, repeat the command that began the experiment, with --resume",
+        "要继续，请加上 --resume，重新运行开始这个实验的命令"
+    ))
 }
 
 fn wrote_message(path: &Path) -> String {

@@ -4,14 +4,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::{NamedText, WhatIfArgs};
-use crate::base::{Error, Id as _, error, text};
+use crate::base::{Dur, Error, Id as _, error, text};
 use crate::check;
 use crate::cli::progress;
 use crate::files::Text;
 use crate::redis::rules::Version;
+use crate::rerun::readiness::quiet_copy;
 use crate::scenario::{self, Scenario};
 use crate::trace::HostId;
-use crate::what_if::sentinels::ASKED;
+use crate::what_if::{answers::MAX_HELLO_AGE_MS, sentinels::ASKED};
 use crate::world::{World, plan::NodeSpec};
 
 /// A scenario's deployment, once it is formed.
@@ -36,7 +37,7 @@ impl Input {
         let [path] = &args.nodes[..] else {
             return Ok(Input::Replies(NamedText::read_or_collect(args)?));
         };
-        if !path.exists() && scenario::library::find(&path.to_string_lossy()).is_some() {
+        if scenario::built_in_named(path).is_some() {
             return Ok(Input::Scenario(Box::new(scenario::load(path)?)));
         }
         let paste = NamedText::read_or_collect(args)?;
@@ -93,6 +94,11 @@ impl ScenarioDeployment {
                 "可以用 `slotscope run` 查看它的情况"
             )));
         };
+        if knows_nobody(&w, asked) {
+            // Its replies would look like those of a sentinel that has only just started.
+            w = quiet_copy(&w);
+            w.run_for(Dur::ms(MAX_HELLO_AGE_MS.unsigned_abs()));
+        }
         let node = &scenario.plan.nodes[asked.index()];
         Ok(ScenarioDeployment {
             hosts: NamedText { name: name.clone(), text: places(&w, asked) },
@@ -107,6 +113,13 @@ impl ScenarioDeployment {
 /// Returns the first cluster node or sentinel.
 fn host_to_ask(w: &World) -> Option<HostId> {
     w.node_hosts().find(|&host| w.bus(host).is_some() || w.sentinel(host).is_some())
+}
+
+/// Returns whether the host is a sentinel that knows no replica and no other sentinel.
+fn knows_nobody(w: &World, host: HostId) -> bool {
+    let Some(sentinel) = w.sentinel(host) else { return false };
+    let mut groups = sentinel.group_order.iter().map(|&id| &sentinel.groups[id]);
+    groups.next().is_some_and(|group| group.replicas.is_empty() && group.sentinels.is_empty())
 }
 
 fn replies(w: &mut World, asked: HostId) -> String {

@@ -81,6 +81,14 @@ impl ExperimentArgs {
         self.overrides.settings().is_empty() && self.sweep.is_empty()
     }
 
+    /// Returns whether an option changes the trials, or stores them.
+    pub(super) fn designs_experiment(&self) -> bool {
+        !self.changes_nothing()
+            || self.precision.is_some()
+            || self.out.is_some()
+            || self.log.is_some()
+    }
+
     /// Returns the first given option, if any, that cannot be used with a scenario that reproduces
     /// a recording.
     pub(super) fn first_incompatible_option(&self) -> Option<&'static str> {

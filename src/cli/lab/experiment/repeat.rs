@@ -8,7 +8,7 @@ use super::trials::run_trials;
 use crate::base::{Error, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::lab::outputs::Finished;
-use crate::cli::lab::{DEFAULT_SEED, DEFAULT_TRIALS, LabArgs};
+use crate::cli::lab::{LabArgs, no_trials_error};
 use crate::cli::output;
 use crate::files::path_error;
 use crate::lab::experiment::{Experiment, Grid, Shard};
@@ -22,6 +22,9 @@ pub(in crate::cli::lab) fn run(args: &LabArgs, dir: &Path) -> Result<ExitCode, E
     check_options(args)?;
     let outputs = &args.experiment.outputs;
     let stored = store::try_merge_with_notes(&[dir.into()])?;
+    if stored.rows.is_empty() {
+        return Err(no_trials_error());
+    }
     let mut experiment = rebuild(args, &stored.provenance)?;
     if let Some(note) = experiment.adopt_rules_of(dir) {
         output::note(note);
@@ -77,12 +80,7 @@ pub(in crate::cli::lab) fn run(args: &LabArgs, dir: &Path) -> Result<ExitCode, E
 }
 
 fn check_options(args: &LabArgs) -> Result<(), Error> {
-    let options = &args.experiment;
-    let has_same_trials =
-        args.trials == DEFAULT_TRIALS && args.seed == DEFAULT_SEED && options.precision.is_none();
-    let stores_nothing = options.out.is_none() && options.log.is_none();
-    let is_alone = args.files.len() == 1 && args.compare.is_none();
-    if is_alone && options.changes_nothing() && has_same_trials && stores_nothing {
+    if args.only_repeats() {
         return Ok(());
     }
     Err(error!("a stored experiment is repeated as it is", "已保存的实验只能原样重做").with_help(
