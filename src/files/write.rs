@@ -4,10 +4,12 @@
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use tempfile::NamedTempFile;
 
 use super::inputs::is_input;
+use super::lock_within;
 use crate::base::{Error, error};
 use crate::platform::files::temporary;
 
@@ -179,7 +181,8 @@ pub(crate) fn create_if_absent(path: &Path, bytes: &[u8]) -> Result<bool, Error>
     }
 }
 
-/// Checks that a file is writable, so that a long job can fail early. Leaves nothing behind.
+/// Checks that a file is writable, so that a long job can fail early. Leaves nothing behind, and
+/// removes what killed processes have left.
 ///
 /// # Errors
 /// Returns a message with the path and the cause.
@@ -189,20 +192,20 @@ pub(crate) fn ensure_writable(path: &Path) -> Result<(), Error> {
     if fs::metadata(path).is_ok_and(|m| !m.is_file() && !m.is_dir()) {
         return Ok(());
     }
+    remove_leftovers(path);
     Output::begin(path).map(drop)
 }
 
-/// Removes temporary files left behind by processes that were killed while writing this file. The
-/// caller must ensure that no other process is writing it.
+/// Removes temporary files left behind by processes that were killed while writing this file.
 pub(crate) fn remove_leftovers(path: &Path) {
     let start = temp_prefix(path);
+    let is_abandoned = |file: &Path| {
+        file.is_file() && File::open(file).is_ok_and(|file| lock_within(&file, Duration::ZERO))
+    };
     for entry in fs::read_dir(folder(path)).into_iter().flatten().flatten() {
         let name = entry.file_name();
-        if name
-            .to_string_lossy()
-            .strip_prefix(&start)
-            .is_some_and(|rest| rest.ends_with(TEMP_SUFFIX))
-        {
+        let name = name.to_string_lossy();
+        if name.starts_with(&start) && name.ends_with(TEMP_SUFFIX) && is_abandoned(&entry.path()) {
             let _ = fs::remove_file(entry.path());
         }
     }
@@ -229,6 +232,8 @@ fn create_temp_file(
 ) -> io::Result<NamedTempFile> {
     let prefix = temp_prefix(place);
     let file = temporary(0o666).prefix(&prefix).suffix(TEMP_SUFFIX).tempfile_in(dir)?;
+    // The lock tells `remove_leftovers` that the file is in use.
+    lock_within(file.as_file(), Duration::ZERO);
     if let Some(old) = old {
         file.as_file().set_permissions(old.permissions())?;
     }
@@ -300,11 +305,12 @@ mod tests {
     fn removes_what_a_killed_process_left_behind() {
         let dir = tempfile::tempdir().expect("a folder");
         let path = dir.path().join("report.txt");
-        std::mem::forget(Output::begin(&path).expect("begun"));
+        fs::write(dir.path().join(".report.txt.Ab12Cd.part"), "half").expect("written");
         replace_file(&dir.path().join(".report.txt"), b"").expect("written");
-        assert_eq!(names(dir.path()).len(), 2);
-        remove_leftovers(&path);
-        assert_eq!(names(dir.path()), [".report.txt"]);
+        let in_use = Output::begin(&path).expect("begun");
+        ensure_writable(&path).expect("writable");
+        in_use.complete().expect("its file is still there");
+        assert_eq!(names(dir.path()), [".report.txt", "report.txt"]);
     }
 
     #[cfg(unix)]

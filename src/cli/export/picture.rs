@@ -289,6 +289,8 @@ impl PictureArgs {
         if out == Path::new("-") {
             return output::print(|out| lang.scope(|| cast::record(model, recording, out)));
         }
+        // Otherwise Ctrl-C would end the process, and leave the unfinished file behind.
+        crate::cli::interrupt::stop_on_ctrl_c();
         files::replace_with(out, |out| lang.scope(|| cast::record(model, recording, out)))
     }
 

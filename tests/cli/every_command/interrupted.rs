@@ -42,3 +42,15 @@ fn ctrl_c_does_not_wait_for_a_trial() {
         assert!(warning.contains("stopped"), "{words:?}: {warning}");
     }
 }
+
+#[test]
+fn ctrl_c_leaves_no_part_of_a_recording() {
+    let dir = TempDir::new().expect("a folder");
+    let words = ["export", "failover", "--set", "end=1h", "--frames", "5", "--cast", "run.cast"];
+    let mut command = program(words);
+    let mut child =
+        command.current_dir(dir.path()).stderr(Stdio::null()).spawn().expect("it starts");
+    interrupt(&mut child);
+    assert_eq!(child.wait().expect("it ends").code(), Some(130));
+    assert_eq!(std::fs::read_dir(dir.path()).expect("a folder").count(), 0);
+}
