@@ -1,9 +1,6 @@
-//! The part of HTTP/1.1 that the page uses: requests of a known length, and the handshake of a
-//! WebSocket.
+//! The part of HTTP/1.1 that the page uses: requests of a known length.
 
 use std::io::{self, BufRead, Read as _, Write};
-
-use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 use crate::base::tr;
 use crate::files::too_large;
@@ -13,8 +10,6 @@ pub(crate) const MAX_HEAD_BYTES: u64 = 64 << 10;
 /// Has room for the largest scenario as a string of JSON.
 pub(crate) const MAX_BODY_BYTES: u64 = 4 * crate::scenario::MAX_BYTES;
 const MAX_HEADERS: usize = 100;
-/// From RFC 6455, section 1.3.
-const WEBSOCKET_GUID: &str = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
 /// A request without its body.
 pub(super) struct Head {
@@ -110,20 +105,6 @@ impl Response {
         );
         output.write_all(whole.as_bytes())
     }
-}
-
-/// Accepts a WebSocket whose request had this `Sec-WebSocket-Key`.
-pub(super) fn accept_websocket(key: &str, mut output: impl Write) -> io::Result<()> {
-    let digest = sha1_smol::Sha1::from(format!("{key}{WEBSOCKET_GUID}")).digest();
-    let whole = format!(
-        "HTTP/1.1 101 Switching Protocols\r\n\
-         Upgrade: websocket\r\n\
-         Connection: Upgrade\r\n\
-         Sec-WebSocket-Accept: {}\r\n\
-         \r\n",
-        BASE64_STANDARD.encode(digest.bytes())
-    );
-    output.write_all(whole.as_bytes())
 }
 
 pub(super) fn malformed() -> Response {

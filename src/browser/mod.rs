@@ -2,7 +2,7 @@
 //!
 //! | request | what it does |
 //! | --- | --- |
-//! | `GET /TOKEN/` | returns the page |
+//! | `GET /TOKEN/` | returns the page, with the scenario as it now is |
 //! | a WebSocket to `/TOKEN/runs/ID` | keeps a run, until either side closes it |
 //! | `POST /TOKEN/runs/ID` | passes a request to the [`Tab`](crate::web::Tab) of that run |
 //!
@@ -11,10 +11,12 @@
 
 mod http;
 mod runs;
+mod websocket;
 
 use std::io::{self, BufRead as _, BufReader};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
 use std::path::PathBuf;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::{thread, time::Duration};
 
@@ -24,8 +26,8 @@ pub(crate) use self::http::{MAX_BODY_BYTES, MAX_HEAD_BYTES};
 pub(crate) use self::runs::MAX_RUNS;
 
 use self::http::{Head, Response};
-use self::runs::Runs;
-use crate::base::{Lang, tr};
+use self::runs::{Runs, lock};
+use crate::base::{Error, Lang, tr};
 use crate::lab::parallel::STACK_BYTES;
 use crate::scenario::Source;
 
@@ -35,18 +37,31 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The wait after a failure to accept, such as a lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
+/// The names under which a browser on this machine reaches loopback.
+const OWN_NAMES: [&str; 3] = ["127.0.0.1", "localhost", "[::1]"];
+
+/// The scenario that the user has named, and the page that opens with it.
+pub(crate) struct Home {
+    pub source: Source,
+    pub page: String,
+}
+
+/// Returns a new [`Home`] if the scenario has been edited.
+type Refresh = Box<dyn Fn(&Source) -> Result<Option<Home>, Error> + Sync>;
+
 pub(crate) struct PageServer {
     listener: TcpListener,
     port: u16,
     token: String,
-    page: String,
+    home: Mutex<Home>,
+    refresh: Refresh,
     runs: Runs,
     connections: AtomicUsize,
 }
 
 impl PageServer {
-    /// Listens on a free port. `named` is the scenario that the page opens first.
-    pub fn bind(page: String, named: Source, progress: Option<PathBuf>) -> io::Result<PageServer> {
+    /// Listens on a free port.
+    pub fn bind(home: Home, refresh: Refresh, progress: Option<PathBuf>) -> io::Result<PageServer> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let mut random = [0; 16];
         getrandom::fill(&mut random)?;
@@ -54,8 +69,9 @@ impl PageServer {
             port: listener.local_addr()?.port(),
             listener,
             token: format!("{:032x}", u128::from_le_bytes(random)),
-            page,
-            runs: Runs::new(named, progress),
+            home: Mutex::new(home),
+            refresh,
+            runs: Runs::new(progress),
             connections: AtomicUsize::new(0),
         })
     }
@@ -118,11 +134,10 @@ impl PageServer {
         let body = head.read_body(input)?;
         let websocket_key = head.header("sec-websocket-key");
         match (head.method.as_str(), place.strip_prefix("runs/"), websocket_key) {
-            ("GET", None, None) if place.is_empty() => {
-                Ok(Some(Response::ok("text/html", self.page.clone())))
-            }
+            ("GET", None, None) if place.is_empty() => self.page().map(Some),
             ("GET", Some(id), Some(key)) => {
-                self.runs.add(id)?;
+                let named = lock(&self.home).source.clone();
+                self.runs.add(id, named)?;
                 let _ = wait_for_close(&key, input);
                 self.runs.remove(id);
                 Ok(None)
@@ -135,6 +150,15 @@ impl PageServer {
         }
     }
 
+    fn page(&self) -> Result<Response, Response> {
+        let mut home = lock(&self.home);
+        let refusal = |why: Error| Response::text("422 Unprocessable Content", why.to_string());
+        if let Some(edited) = (self.refresh)(&home.source).map_err(refusal)? {
+            *home = edited;
+        }
+        Ok(Response::ok("text/html", home.page.clone()))
+    }
+
     /// Refuses whatever does not come from our own page. Returns the path after the token.
     fn admit<'a>(&self, head: &'a Head) -> Result<&'a str, Response> {
         let path = head.path.strip_prefix('/').unwrap_or_default();
@@ -144,14 +168,13 @@ impl PageServer {
 
         // Any web site can point a name of its own at loopback.
         let host = head.header("host").unwrap_or_default();
-        let own_hosts = ["127.0.0.1", "localhost"].map(|name| format!("{name}:{}", self.port));
 
         // Browsers name the origin in every request, except that for the page itself.
         let has_own_origin = match head.header("origin") {
             Some(origin) => origin == format!("http://{host}"),
             None => place.is_empty(),
         };
-        if has_token && own_hosts.contains(&host) && has_own_origin {
+        if has_token && is_own_host(&host) && has_own_origin {
             return Ok(place);
         }
         let why = tr!(
@@ -162,10 +185,17 @@ impl PageServer {
     }
 }
 
-/// Accepts a WebSocket, and waits for its end. The only frame that the page sends is the last one.
+/// Any port will do, because the user may have forwarded ours to another one.
+fn is_own_host(host: &str) -> bool {
+    let is_port = |text: &str| text.strip_prefix(':').is_some_and(|it| it.parse::<u16>().is_ok());
+    let mut ports = OWN_NAMES.iter().filter_map(|name| host.strip_prefix(name));
+    ports.any(|port| port.is_empty() || is_port(port))
+}
+
+/// Accepts a WebSocket, and waits for its end.
 fn wait_for_close(key: &str, input: &mut BufReader<&TcpStream>) -> io::Result<()> {
     let stream = *input.get_ref();
-    http::accept_websocket(key, stream)?;
+    websocket::accept(key, stream)?;
     stream.set_read_timeout(None)?;
-    input.fill_buf().map(drop)
+    websocket::keep_open(input, stream)
 }

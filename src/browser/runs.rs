@@ -19,19 +19,18 @@ use crate::web::Tab;
 pub(crate) const MAX_RUNS: usize = 32;
 
 pub(super) struct Runs {
-    /// The scenario that the user has named on the command line.
-    named: Source,
     progress: Option<PathBuf>,
     /// The page chooses the ids.
     by_id: Mutex<BTreeMap<String, Arc<Mutex<Tab>>>>,
 }
 
 impl Runs {
-    pub fn new(named: Source, progress: Option<PathBuf>) -> Runs {
-        Runs { named, progress, by_id: Mutex::default() }
+    pub fn new(progress: Option<PathBuf>) -> Runs {
+        Runs { progress, by_id: Mutex::default() }
     }
 
-    pub fn add(&self, id: &str) -> Result<(), Response> {
+    /// `named` is the scenario that the user has named on the command line.
+    pub fn add(&self, id: &str, named: Source) -> Result<(), Response> {
         let mut by_id = lock(&self.by_id);
         if by_id.len() >= MAX_RUNS {
             return Err(too_many());
@@ -40,7 +39,7 @@ impl Runs {
             let why = tr!("This run exists already.", "这次运行已经存在。");
             return Err(Response::text("409 Conflict", why));
         }
-        by_id.insert(id.into(), Arc::new(Mutex::new(Tab::of(self.named.clone()))));
+        by_id.insert(id.into(), Arc::new(Mutex::new(Tab::of(named))));
         Ok(())
     }
 
@@ -115,6 +114,6 @@ fn too_many() -> Response {
 }
 
 /// A panic ends only the request that has caused it.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

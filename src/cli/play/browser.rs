@@ -1,30 +1,45 @@
 //! `slotscope play --browser`: serves the page, and opens it.
 
 use std::io::{self, Write as _};
+use std::path::Path;
+use std::process::{Command, Stdio};
 
 use crate::base::{Error, Lang, error, text, tr};
-use crate::browser::PageServer;
+use crate::browser::{Home, PageServer};
 use crate::cli::output;
+use crate::cli::overrides::Overrides;
 use crate::files::{allow_no_new_inputs, os_error};
+use crate::platform::process::use_new_group;
 use crate::report::Tone;
-use crate::scenario::{Directives, Loaded, Source};
+use crate::scenario::{self, Directives, Loaded, Source};
 use crate::tui::lesson::progress;
 use crate::web::{Session, page};
 
 /// JavaScript would round a larger number.
 const MAX_SEED: u64 = (1 << 53) - 1;
 
-/// Serves until the process is stopped. Without `lang`, the browser's language counts.
-pub(super) fn serve(source: Source, seed: Option<u64>, lang: Option<Lang>) -> Result<(), Error> {
-    let loaded = Loaded::read(source.clone(), Directives::Known)?;
-    if seed.unwrap_or(loaded.scenario.seed) > MAX_SEED {
-        return Err(error!("this seed is too large for a browser", "这个种子对浏览器来说太大了")
-            .with_help(text!("choose a --seed up to {MAX_SEED}", "--seed 最大可以是 {MAX_SEED}")));
-    }
-    let page = page::served(&mut Session::new(loaded, seed, Lang::En))?;
-    let server = PageServer::bind(page, source, progress::users_path()).map_err(|e| {
-        error!("cannot listen on 127.0.0.1: {}", "无法监听 127.0.0.1：{}", os_error(&e))
-    })?;
+/// Serves the `source` of a `file` until the process is stopped. Without `lang`, the browser's
+/// language counts.
+pub(super) fn serve(
+    file: &Path,
+    source: Source,
+    overrides: Overrides,
+    seed: Option<u64>,
+    lang: Option<Lang>,
+) -> Result<(), Error> {
+    let file = file.to_path_buf();
+    let refresh = Box::new(move |shown: &Source| {
+        // A pipe cannot be read again.
+        if !file.is_file() {
+            return Ok(None);
+        }
+        let source = overrides.apply(scenario::source(&file)?, Directives::Known)?;
+        if source.text == shown.text { Ok(None) } else { home(source, seed).map(Some) }
+    });
+    let server =
+        PageServer::bind(home(source, seed)?, refresh, progress::users_path()).map_err(|e| {
+            error!("cannot listen on 127.0.0.1: {}", "无法监听 127.0.0.1：{}", os_error(&e))
+        })?;
     allow_no_new_inputs();
     // A panic ends only the run that has caused it.
     std::panic::set_hook(Box::new(|panic| output::error(panic.to_string())));
@@ -50,6 +65,15 @@ pub(super) fn serve(source: Source, seed: Option<u64>, lang: Option<Lang>) -> Re
     server.serve()
 }
 
+fn home(source: Source, seed: Option<u64>) -> Result<Home, Error> {
+    let loaded = Loaded::read(source.clone(), Directives::Known)?;
+    if seed.unwrap_or(loaded.scenario.seed) > MAX_SEED {
+        return Err(error!("this seed is too large for a browser", "这个种子对浏览器来说太大了")
+            .with_help(text!("choose a --seed up to {MAX_SEED}", "--seed 最大可以是 {MAX_SEED}")));
+    }
+    Ok(Home { source, page: page::served(&mut Session::new(loaded, seed, Lang::En))? })
+}
+
 /// Returns the end of an address that passes these options to the page.
 fn fragment(seed: Option<u64>, lang: Option<Lang>) -> String {
     let mut parts = Vec::new();
@@ -58,9 +82,34 @@ fn fragment(seed: Option<u64>, lang: Option<Lang>) -> String {
     if parts.is_empty() { String::new() } else { format!("#{}", parts.join("&")) }
 }
 
+/// Starts the first browser of the list in `BROWSER` that exists, or else the system's.
 fn open_in_browser(address: &str) -> io::Result<()> {
-    match std::env::var("BROWSER") {
-        Ok(browser) if !browser.is_empty() => open::with_detached(address, browser),
-        _ => open::that_detached(address),
+    let list = std::env::var_os("BROWSER").unwrap_or_default();
+    for browser in std::env::split_paths(&list) {
+        let browser = browser.to_string_lossy();
+        if browser.is_empty() {
+            continue;
+        }
+        // The name of a program may contain spaces too.
+        let is_command = browser.contains(" -") || browser.contains("%s");
+        if !is_command && open::with_detached(address, &*browser).is_ok()
+            || start(&browser, address).is_ok()
+        {
+            return Ok(());
+        }
     }
+    open::that_detached(address)
+}
+
+/// Starts a command line, with the address in the place of `%s`, or else at its end.
+fn start(line: &str, address: &str) -> io::Result<()> {
+    let words = shlex::split(line).unwrap_or_default();
+    let (program, arguments) = words.split_first().ok_or(io::ErrorKind::InvalidInput)?;
+    let mut command = Command::new(program);
+    command.args(arguments.iter().map(|word| word.replace("%s", address)));
+    if !line.contains("%s") {
+        command.arg(address);
+    }
+    use_new_group(&mut command);
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().map(drop)
 }

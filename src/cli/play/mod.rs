@@ -188,7 +188,7 @@ fn play(args: &PlayArgs, file: &Path) -> Result<(), Error> {
     if args.browser {
         // Many people keep their terminals in English, and their browsers in their own language.
         let lang = args.lang.or(Some(resolve_lang(None)).filter(|lang| *lang != Lang::En));
-        return browser::serve(loaded.source, args.seed, lang);
+        return browser::serve(file, loaded.source, args.overrides.clone(), args.seed, lang);
     }
     if !is_terminal() {
         return Err(error!("`play` needs a terminal", "`play` 需要终端").with_help(text!(

@@ -130,8 +130,15 @@ function fitting(phrase, room, size, weight = 400) {
   return phrase.forms.find((form) => textWidth(form, size, weight) <= room);
 }
 
+// `play --browser` has another port at each start. Cookies outlast that, and localStorage does not.
+const COOKIE_SECONDS = 365 * 24 * 3600;
+
 /** @param {string} key */
 function stored(key) {
+  if (window.SLOTSCOPE_IS_SERVED) {
+    const cookie = document.cookie.split("; ").find((it) => it.startsWith(`${key}=`));
+    return cookie?.slice(key.length + 1) ?? null;
+  }
   try {
     return localStorage.getItem(key);
   } catch {
@@ -141,6 +148,10 @@ function stored(key) {
 
 /** @param {string} key @param {string} value */
 function store(key, value) {
+  if (window.SLOTSCOPE_IS_SERVED) {
+    document.cookie = `${key}=${value}; path=/; max-age=${COOKIE_SECONDS}; samesite=strict`;
+    return;
+  }
   try {
     localStorage.setItem(key, value);
   } catch {

@@ -152,9 +152,17 @@ async function visit(hash) {
   return (isEnough || (await startEngine())) && goTo(place);
 }
 
+/** Leaves out what comes from the program's scenario file, so that a reload shows its edits. */
+function linkToRemember() {
+  const link = currentLink();
+  if (!program || link.text == null || link.text !== home.text) return link;
+  const hasOwnSeed = link.seed !== home.info.seed || location.hash.includes("seed=");
+  return { ...link, name: undefined, text: undefined, seed: hasOwnSeed ? link.seed : undefined };
+}
+
 /** Updates the address, so that reloading the page shows the same moment, and returns it. */
 async function remember() {
-  const { href } = new URL(await toLink(currentLink()), location.href);
+  const { href } = new URL(await toLink(linkToRemember()), location.href);
   try {
     if (href !== location.href) history.replaceState(null, "", href);
   } catch {

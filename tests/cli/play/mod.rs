@@ -113,14 +113,16 @@ fn only_its_own_page_gets_in() {
     let socket = server.request("GET", "runs/b", WEBSOCKET, "");
     let (host_line, origin_line) =
         (format!("Host: {host}\r\n"), format!("Origin: http://{host}\r\n"));
-    let other_port = host.replace(':', ":1");
+    let other_port = "127.0.0.1:1";
     let other_name = host.replace("127.0.0.1", "example.test");
     let changes = [
         (format!("/{token}/"), "/".to_string()),
         (token.clone(), token[1..].into()),
         (token.clone(), "0".repeat(32)),
         (host.clone(), other_name),
-        (host.clone(), other_port.clone()),
+        (host.clone(), format!("{host}.example.test")),
+        (host.clone(), host.replace(':', ".example.test:")),
+        (host_line.clone(), "Host: localhost:8080\r\n".into()),
         (host_line.clone(), String::new()),
         (host_line.clone(), format!("{host_line}Host: example.test\r\n")),
         (origin_line.clone(), "Origin: http://example.test\r\n".into()),
@@ -138,6 +140,50 @@ fn only_its_own_page_gets_in() {
         assert_eq!(without_origin, if *request == page { 200 } else { 403 });
         assert_eq!(server.send(request).status, status);
     }
+}
+
+#[test]
+fn the_page_works_behind_a_forwarded_port() {
+    let (_dir, server) = sandbox();
+    for host in ["localhost:8080", "127.0.0.1", "[::1]:8080"] {
+        let page = server.request("GET", "", "", "").replace(&server.host, host);
+        assert_eq!(server.send(&page).status, 200, "{host}");
+    }
+}
+
+#[test]
+fn a_ping_gets_its_pong_and_keeps_the_run() {
+    let (_dir, server) = sandbox();
+    let mut socket = server.open_run("a").connection;
+    // The frames with "Hello" are the examples of RFC 6455, section 5.7.
+    let masked_hello = [0x85, 0x37, 0xfa, 0x21, 0x3d, 0x7f, 0x9f, 0x4d, 0x51, 0x58];
+    for kind in [0x8a, 0x89] {
+        socket.write_all(&[&[kind], &masked_hello[..]].concat()).unwrap();
+    }
+    let mut pong = [0; 7];
+    socket.read_exact(&mut pong).unwrap();
+    assert_eq!(&pong, b"\x8a\x05Hello");
+    assert_eq!(server.post("a", r#"{"do": "finished"}"#).status, 200);
+
+    socket.write_all(&[0x88, 0x80, 1, 2, 3, 4]).unwrap();
+    let mut rest = Vec::new();
+    socket.read_to_end(&mut rest).unwrap();
+    assert_eq!(rest, [0x88, 0]);
+    assert_eq!(server.post("a", r#"{"do": "finished"}"#).status, 404);
+}
+
+#[test]
+fn the_page_shows_the_edits_of_its_scenario_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let write = |text: &str| fs::write(dir.path().join("mine.toml"), text).unwrap();
+    write("title = 'Draft'\ncluster.form = 'settled'");
+    let server = Server::start(dir.path(), &["mine.toml"]);
+    let page = || server.send(&server.request("GET", "", "", ""));
+    assert!(page().body.contains("Draft"));
+    write("title = 'Draft'\ncluster.froms = 'settled'");
+    assert!(page().status == 422 && page().body.contains("froms"), "{}", page().body);
+    write("title = 'Second draft'\ncluster.form = 'settled'");
+    assert!(page().body.contains("Second draft"));
 }
 
 #[test]
@@ -256,21 +302,28 @@ fn requests_read_only_the_files_of_the_named_scenario() {
 fn the_browser_gets_the_address_that_is_printed() {
     use std::os::unix::fs::PermissionsExt as _;
 
-    let dir = tempfile::tempdir().unwrap();
-    let browser = dir.path().join("browser");
-    fs::write(&browser, "#!/bin/sh\necho \"$1\" >new && mv new address\n").unwrap();
-    fs::set_permissions(&browser, fs::Permissions::from_mode(0o755)).unwrap();
-    let mut command = program(["play", "6", "--browser", "--seed", "7", "--lang", "zh"]);
-    command.current_dir(&dir).env("BROWSER", &browser).env("COLUMNS", "40").stdout(Stdio::piped());
-    let mut child = command.spawn().unwrap();
-    let opened = (0..6000).find_map(|_| {
-        std::thread::sleep(Duration::from_millis(10));
-        fs::read_to_string(dir.path().join("address")).ok()
-    });
-    child.kill().unwrap();
-    let printed = String::from_utf8(child.wait_with_output().unwrap().stdout).unwrap();
-    let opened = opened.expect("the browser has started");
-    assert!(opened.ends_with("/#seed=7&lang=zh\n") && printed.ends_with(&opened), "{printed}");
+    for (variable, arguments) in [
+        ("./my browser", ""),
+        ("'./my browser' --new-tab", "--new-tab "),
+        ("no-such-browser:'./my browser' --url=%s", "--url="),
+    ] {
+        let dir = tempfile::tempdir().unwrap();
+        let browser = dir.path().join("my browser");
+        fs::write(&browser, "#!/bin/sh\necho \"$@\" >new && mv new address\n").unwrap();
+        fs::set_permissions(&browser, fs::Permissions::from_mode(0o755)).unwrap();
+        let mut command = program(["play", "6", "--browser", "--seed", "7", "--lang", "zh"]);
+        command.current_dir(&dir).env("BROWSER", variable).env("COLUMNS", "40");
+        let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+        let opened = (0..6000).find_map(|_| {
+            std::thread::sleep(Duration::from_millis(10));
+            fs::read_to_string(dir.path().join("address")).ok()
+        });
+        child.kill().unwrap();
+        let printed = String::from_utf8(child.wait_with_output().unwrap().stdout).unwrap();
+        let opened = opened.expect(variable);
+        let address = opened.strip_prefix(arguments).expect(variable);
+        assert!(address.ends_with("/#seed=7&lang=zh\n") && printed.ends_with(address), "{printed}");
+    }
 }
 
 #[test]

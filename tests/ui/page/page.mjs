@@ -645,6 +645,26 @@ step("the page of a scenario file has the lessons too", async () => {
   await page.close();
 });
 
+step("a reload shows the edits of a scenario file, and a restart keeps the theme", async () => {
+  if (!isServed) return;
+  const scenario = `${scratch}/edited.toml`;
+  const write = (title) => writeFileSync(scenario, `title = "${title}"\nend = "9s"\n[cluster]\n`);
+  write("Draft");
+  const page = await visit(await pageOf(scenario));
+  await page.locator("#theme").click();
+  const theme = () => page.evaluate(() => document.documentElement.dataset.theme);
+  const chosen = await theme();
+  await page.evaluate(() => remember());
+  write("Second draft");
+  await page.reload();
+  await settled(page);
+  assert.equal(await text(page, "#title"), "Second draft");
+  await page.goto(await pageOf(scenario));
+  await settled(page);
+  assert.equal(await theme(), chosen);
+  await page.close();
+});
+
 step("on a telephone, in the dark, in Chinese", async () => {
   const page = await browser.newPage({
     viewport: { width: 390, height: 844 },
