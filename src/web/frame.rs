@@ -32,6 +32,8 @@ pub(super) struct ViewOptions {
     pub packet: Option<PacketChoice>,
     /// See [`Cue::stopped_for`].
     pub stopped_for: Dur,
+    /// Whether to do without the reruns that mark protected masters.
+    pub skips_protection: bool,
 }
 
 impl ViewOptions {
@@ -84,7 +86,8 @@ impl Session {
         let coach = self.coach_frame();
         let card = self.card(t);
         // In a lesson, the marks would give away the answers to its questions.
-        let is_unfinished = card.is_none() && self.branch_mut().judge_protection(EVENTS_PER_FRAME);
+        let wants_marks = card.is_none() && !options.skips_protection;
+        let is_unfinished = wants_marks && self.branch_mut().judge_protection(EVENTS_PER_FRAME);
         let cue = options.cue(card.as_ref());
         let branch = self.branch();
         let (scene, speed) = self.paced_scene(options.speed, &cue);

@@ -21,7 +21,7 @@ mod lesson;
 pub mod page;
 mod prompt;
 #[cfg(not(target_family = "wasm"))]
-mod recording;
+pub(crate) mod recording;
 mod request;
 mod scenarios;
 mod tab;

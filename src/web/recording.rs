@@ -17,6 +17,9 @@ const PERIOD: Dur = Dur::ms(500);
 const HEADLINES_APART: Dur = Dur::ms(50);
 /// The maximum number of periodic frames. In long runs, they are further apart than [`PERIOD`].
 const MAX_PERIODS: u64 = 240;
+/// With more nodes, only the last frame marks the protected masters. The reruns behind the marks
+/// cost about the third power of the size.
+pub(crate) const MAX_NODES_WITH_MARKS: usize = 9;
 
 /// Returns the frames of the whole run as a JSON list, or `None` if it would exceed `most` bytes.
 /// A frame has only the parts of the stage that differ from the frame before.
@@ -26,8 +29,11 @@ pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
     let mut schedule = FrameSchedule::new(session.branch(), end);
     let mut text = String::from("[");
     let mut shown = Map::new();
+    let is_large = session.plan.nodes.len() > MAX_NODES_WITH_MARKS;
     loop {
-        let mut frame = session.finished_frame(t, ViewOptions::default());
+        let options =
+            ViewOptions { skips_protection: is_large && t < end, ..ViewOptions::default() };
+        let mut frame = session.finished_frame(t, options);
         remove_traffic(&mut frame.stage.parts);
         let mut encoded = json!(frame);
         encoded["stage"] = changed_parts(&mut shown, &encoded["stage"]);

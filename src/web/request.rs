@@ -67,6 +67,7 @@ impl Session {
             speed: speed(&request["speed"]),
             stopped_for: Dur::ms(request["stoppedFor"].as_u64().unwrap_or(0)),
             packet: serde_json::from_value(request["packet"].clone()).ok(),
+            skips_protection: false,
         })
     }
 
