@@ -10,7 +10,7 @@ use crate::fidelity::recording;
 use crate::files::{size, table};
 use crate::import::compose;
 use crate::keys::groups::MAX_GROUP_BYTES;
-use crate::keys::read::{MAX_KEPT_BYTES, MAX_KEY_BYTES};
+use crate::keys::read::{MAX_KEY_BYTES, slot_stats};
 use crate::lab::experiment;
 use crate::report::grouped;
 use crate::resp::RequestLimits;
@@ -115,7 +115,8 @@ fn input_limits() -> Vec<Limit> {
         ),
         Limit::new("a key in a list of keys", size(MAX_KEY_BYTES as u64))
             .with_effect("rejected, as in Redis"),
-        Limit::new("keys for `slot --bench` or `slot --format csv`", size(MAX_KEPT_BYTES as u64)),
+        Limit::new("keys for `slot --bench`", size(super::slot::MAX_TIMED_BYTES as u64)),
+        Limit::new("file with replies to CLUSTER SLOT-STATS", size(slot_stats::MAX_REPLY_BYTES)),
         Limit::new("a group of keys for `slot --groups`", size(MAX_GROUP_BYTES as u64)),
         Limit::new("a row of a table of keys or hosts", size(table::MAX_ROW_BYTES as u64)),
         Limit::new("cells of such a row", grouped(table::MAX_CELLS)),
@@ -156,6 +157,11 @@ fn output_limits() -> Vec<Limit> {
             format!("{} nodes", player::MAX_RERUN_NODES),
         )
         .with_effect("no marks, and no review"),
+        Limit::new(
+            "deployment in which `export --html` marks protected masters throughout",
+            format!("{} nodes", crate::web::recording::MAX_NODES_WITH_MARKS),
+        )
+        .with_effect("marks only at the end of the recording"),
         Limit::new("connections to a served deployment", grouped(serve::MAX_CONNECTIONS)),
         Limit::new(
             "replies that a client of `serve` has not read, unless `client-output-buffer-limit` \

@@ -1,24 +1,54 @@
 //! How a list of keys is distributed over slots and masters.
 
+use std::cmp::Reverse;
+
 use serde::Serialize;
 
 use super::coverage::missing_slots;
+use super::evenness::Spread;
 use super::layout::{Master, SlotOwners};
 use super::resize::resize;
 use super::statistics::{chi_square, expected_max};
 use super::tags::CountedTag;
+use super::unit::Unit;
 use super::{display_key, read::KeyCounts};
 use crate::base::tr;
 use crate::slot::{Choice, Measure, Move, MovePlan, SLOTS, SlotSet, Tally, plan_moves};
 
+/// The least number of large slots whose moves are tried one by one.
+const LARGEST_SLOTS: usize = 10;
+/// Such a move has to relieve its master by this fraction of the average.
+const MIN_RELIEF: u64 = 10;
+
 pub struct DistributionOptions {
-    pub measure: Measure,
+    pub unit: Unit,
     /// Allowed deviation of a master's load from the mean, in per mille.
     pub permille: u64,
-    /// Number of hash tags to list.
+    /// Number of hash tags or slots to list.
     pub top: usize,
     /// Node address to use in the suggested commands.
     pub address: String,
+}
+
+impl DistributionOptions {
+    fn threshold_percent(&self) -> f64 {
+        self.permille as f64 / 10.0
+    }
+
+    /// Keys and bytes have to be copied. CPU time and traffic only follow their slots.
+    fn cost(&self, plan: &MovePlan) -> u64 {
+        if self.unit.is_work() { plan.moves.len() as u64 } else { plan.moved() }
+    }
+
+    /// Returns `None` if slots are `missing`, or there is nothing to compare.
+    pub fn judge(&self, tally: &Tally, layout: &SlotOwners, missing: &SlotSet) -> Option<Spread> {
+        if !missing.is_empty() {
+            return None;
+        }
+        let amounts = layout.amounts(tally, self.unit.measure());
+        let keys = layout.amounts(tally, Measure::Keys).iter().map(|(_, keys)| keys).sum();
+        Spread::judge(&amounts, self.unit, keys, self.threshold_percent())
+    }
 }
 
 #[derive(Serialize)]
@@ -40,6 +70,8 @@ pub struct Distribution {
     /// Ranges of slots that have no key although they should, because the list seems to lack the
     /// keys of some nodes. Then there is no plan. Empty if there are none.
     pub missing_slots: String,
+    /// How evenly the masters share the load. Null if keys are missing, or there are none.
+    pub spread: Option<Spread>,
     /// How many keys have a hash tag, and the most frequent tags.
     pub tags: TagsReport,
     /// How the load would spread over fewer or more masters.
@@ -144,6 +176,8 @@ pub struct Balance {
     /// The commands that carry out the `redis_cli` plan. They balance the masters only if
     /// `redis_cli.reached` is true.
     pub commands: Vec<String>,
+    /// If `plan.reached` is false: moves of single large slots that still relieve their masters.
+    pub relief: Vec<MovesRow>,
 }
 
 #[derive(Serialize)]
@@ -182,7 +216,7 @@ impl Distribution {
     ) -> Distribution {
         let tally = &counted.tally;
         let total = tally.total();
-        let measure = options.measure;
+        let measure = options.unit.measure();
         let keys: Vec<u64> = tally.slots().iter().map(|l| l.keys).collect();
         let masters = layout
             .masters
@@ -200,11 +234,12 @@ impl Distribution {
             keys: total.keys,
             bytes: total.bytes,
             empty_lines_skipped: counted.empty_lines,
-            measure: unit_name(measure),
+            measure: options.unit.name(),
             slots: SlotsReport::of(&keys, total.keys),
             masters,
             unowned: Totals { keys: unowned.keys, bytes: unowned.bytes },
             missing_slots: missing.to_string(),
+            spread: options.judge(tally, layout, &missing),
             tags: TagsReport::of(counted, options.top),
             masters_more_or_less: resize_estimates(counted, &layout.slot_sets(), measure),
             balance: Balance::of(tally, layout, options, missing.is_empty()),
@@ -215,22 +250,31 @@ impl Distribution {
 }
 
 impl Balance {
-    fn of(
+    pub(super) fn of(
         tally: &Tally,
         layout: &SlotOwners,
         options: &DistributionOptions,
         has_all_nodes: bool,
     ) -> Balance {
         let sets = layout.slot_sets();
-        let [plan, reshard] = [Choice::Any, Choice::Lowest].map(|choice| {
+        let measure = options.unit.measure();
+        let [mut plan, reshard] = [Choice::Any, Choice::Lowest].map(|choice| {
             if has_all_nodes {
-                plan_moves(tally, &sets, options.measure, options.permille, choice)
+                plan_moves(tally, &sets, measure, options.permille, choice)
             } else {
                 MovePlan { moves: Vec::new(), after: Vec::new(), reached: false, at_least: 0 }
             }
         });
+        let large = if has_all_nodes { large_moves(tally, &sets, measure) } else { Vec::new() };
+        if let Some(other) = plan_after(&large, tally, sets, options)
+            && (!plan.reached || options.cost(&other) < options.cost(&plan))
+        {
+            plan = MovePlan { at_least: plan.at_least, ..other };
+        }
+        let relief = if plan.reached { &[] } else { &large[..] };
         Balance {
-            threshold_percent: options.permille as f64 / 10.0,
+            relief: relief.iter().map(|step| SlotBatch::of(step).row(layout)).collect(),
+            threshold_percent: options.threshold_percent(),
             commands: reshard_commands(&reshard, layout, &options.address),
             plan: moves_report(&plan, layout),
             redis_cli: moves_report(&reshard, layout),
@@ -242,7 +286,7 @@ impl SlotsReport {
     fn of(keys_per_slot: &[u64], total_keys: u64) -> SlotsReport {
         let (max_slot, max_keys) = (0u16..)
             .zip(keys_per_slot.iter().copied())
-            .max_by_key(|&(slot, keys)| (keys, std::cmp::Reverse(slot)))
+            .max_by_key(|&(slot, keys)| (keys, Reverse(slot)))
             .unwrap_or((0, 0));
         let test = chi_square(keys_per_slot);
         let mean_keys = total_keys as f64 / keys_per_slot.len() as f64;
@@ -292,11 +336,7 @@ impl TagsReport {
     }
 }
 
-fn unit_name(measure: Measure) -> &'static str {
-    if matches!(measure, Measure::Keys) { "keys" } else { "bytes" }
-}
-
-fn share(part: u64, all: u64) -> f64 {
+pub(super) fn share(part: u64, all: u64) -> f64 {
     if all == 0 { 0.0 } else { part as f64 / all as f64 }
 }
 
@@ -356,6 +396,49 @@ impl SlotBatch {
             "redis-cli --cluster reshard {address} {nodes} --cluster-slots {count} --cluster-yes"
         )
     }
+}
+
+/// Moves each of the largest slots to the master with the least, if that clearly helps.
+/// `plan_moves` avoids a slot that takes its new master past the mean, however slightly.
+fn large_moves(tally: &Tally, sets: &[SlotSet], measure: Measure) -> Vec<Move> {
+    let mut loads = Vec::from_iter(sets.iter().map(|slots| tally.of(slots).by(measure)));
+    let least_gain = (loads.iter().sum::<u64>() / loads.len() as u64 / MIN_RELIEF).max(1);
+    let mut slots = Vec::new();
+    for (from, set) in sets.iter().enumerate() {
+        slots.extend(set.iter().map(|slot| (tally.slot(slot).by(measure), slot, from)));
+    }
+    slots.sort_by_key(|&(load, ..)| Reverse(load));
+    let mut moves = Vec::new();
+    for (load, slot, from) in slots.into_iter().take(LARGEST_SLOTS.max(sets.len())) {
+        let to = (0..loads.len()).min_by_key(|&master| loads[master]).unwrap_or(from);
+        let fuller_after = (loads[from] - load).max(loads[to] + load);
+        if fuller_after + least_gain <= loads[from] {
+            loads[from] -= load;
+            loads[to] += load;
+            moves.push(Move { slot, from, to, load });
+        }
+    }
+    moves
+}
+
+/// Returns a plan that begins with these moves, if it reaches its goal and moves no slot twice.
+fn plan_after(
+    first: &[Move],
+    tally: &Tally,
+    mut sets: Vec<SlotSet>,
+    options: &DistributionOptions,
+) -> Option<MovePlan> {
+    if first.is_empty() {
+        return None;
+    }
+    for step in first {
+        sets[step.from].remove(step.slot);
+        sets[step.to].insert(step.slot);
+    }
+    let rest = plan_moves(tally, &sets, options.unit.measure(), options.permille, Choice::Any);
+    let moves_twice = rest.moves.iter().any(|step| first.iter().any(|it| it.slot == step.slot));
+    (rest.reached && !moves_twice)
+        .then(|| MovePlan { moves: [first, &rest.moves].concat(), ..rest })
 }
 
 fn moves_report(plan: &MovePlan, layout: &SlotOwners) -> MovesReport {

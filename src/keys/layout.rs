@@ -3,7 +3,7 @@
 
 use crate::base::{Error, error, tr};
 use crate::redis_output::{NodeFlags, NodeLine, paste::try_nodes};
-use crate::slot::{SLOTS, SlotSet, even_split};
+use crate::slot::{Measure, SLOTS, SlotSet, Tally, even_split};
 
 /// The masters that own slots, and the owner of each slot.
 pub struct SlotOwners {
@@ -83,6 +83,11 @@ impl SlotOwners {
 
     pub fn owner(&self, slot: u16) -> Option<&Master> {
         self.masters.get((*self.owners.get(usize::from(slot))?)?)
+    }
+
+    /// Returns the name of each master, and the sum of its slots.
+    pub fn amounts(&self, tally: &Tally, measure: Measure) -> Vec<(&str, u64)> {
+        self.masters.iter().map(|it| (it.name.as_str(), tally.of(&it.slots).by(measure))).collect()
     }
 
     pub fn slot_sets(&self) -> Vec<SlotSet> {

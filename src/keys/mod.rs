@@ -2,7 +2,8 @@
 //!
 //! `read` counts the keys of a list in any format, with the most frequent hash tags from `tags`.
 //! `distribution` compares the counts with the masters of a `layout`, using `statistics` and
-//! `resize`. `groups` finds commands whose keys cross slots, `braces` proposes hash tags for them,
+//! `resize`, and `hot_slots` does so for CLUSTER SLOT-STATS. `evenness` gives the verdict for both.
+//! `groups` finds commands whose keys cross slots, `braces` proposes hash tags for them,
 //! and `odd` notices keys that may have been garbled, and `coverage` those that are missing.
 //! `bench` measures the slot functions, and `placement` compares slots with other ways to shard.
 
@@ -10,7 +11,10 @@ pub mod bench;
 pub(crate) mod braces;
 pub(crate) mod coverage;
 pub(crate) mod distribution;
+pub(crate) mod escape;
+pub(crate) mod evenness;
 pub(crate) mod groups;
+pub(crate) mod hot_slots;
 pub(crate) mod layout;
 pub(crate) mod odd;
 pub(crate) mod placement;
@@ -18,6 +22,7 @@ pub(crate) mod read;
 mod resize;
 mod statistics;
 mod tags;
+pub(crate) mod unit;
 
 /// Formats a key for the terminal. Keys with control characters or invalid UTF-8 are escaped.
 pub(crate) fn display_key(bytes: &[u8]) -> String {

@@ -4,12 +4,16 @@
 
 use serde::Serialize;
 
+use super::coverage::missing_slots;
+use super::distribution::DistributionOptions;
+use super::evenness::Spread;
+use super::layout::SlotOwners;
 use super::resize::resize;
 use super::statistics::expected_max;
 use crate::base::rng::mix;
 use crate::base::{Localized, localized};
 use crate::redis::data::keyspace::rdb::checksum;
-use crate::slot::{Keys, SLOTS, SlotSet, hash_tag, key_slot};
+use crate::slot::{Keys, Load, SLOTS, SlotSet, Tally, hash_tag, key_slot};
 
 /// As in libketama.
 const POINTS_PER_MASTER: u64 = 160;
@@ -20,6 +24,11 @@ pub struct Placements {
     pub masters: u16,
     /// The expected `fullest` if each key, or each hash tag, went to a random master.
     pub fullest_by_chance: f64,
+    /// As in the report on a list. If there are any, the other figures say little about the
+    /// cluster.
+    pub missing_slots: String,
+    /// How evenly hash slots spread the keys. Null if keys are missing.
+    pub spread: Option<Spread>,
     /// The ways to place keys.
     pub methods: Vec<Placement>,
 }
@@ -39,8 +48,9 @@ pub struct Placement {
 }
 
 impl Placements {
-    /// `owners` has the slots of each master. There must be at least one key.
-    pub fn of(keys: Keys<'_>, owners: &[SlotSet]) -> Placements {
+    /// There must be at least one key.
+    pub fn of(keys: Keys<'_>, layout: &SlotOwners, options: &DistributionOptions) -> Placements {
+        let owners = &layout.slot_sets();
         let masters = owners.len() as u16;
         let slots = Vec::from_iter(keys.iter().map(key_slot));
         let hashes = Vec::from_iter(keys.iter().map(|key| mix(checksum(hash_tag(key)))));
@@ -61,7 +71,18 @@ impl Placements {
             Placement::of("ring", localized("ring (ketama)", "哈希环（ketama）"), masters, by_ring),
             Placement::of("jump", localized("jump hash", "跳跃哈希"), masters, by_jumps),
         ];
-        Placements { masters, fullest_by_chance: fullest_by_chance(hashes, masters), methods }
+        let mut tally = Tally::default();
+        for &slot in &slots {
+            tally.add(slot, Load { keys: 1, bytes: 0 });
+        }
+        let missing = missing_slots(&tally, layout);
+        Placements {
+            masters,
+            fullest_by_chance: fullest_by_chance(hashes, masters),
+            missing_slots: missing.to_string(),
+            spread: options.judge(&tally, layout, &missing),
+            methods,
+        }
     }
 }
 
@@ -150,14 +171,20 @@ fn fullest_by_chance(mut hashes: Vec<u64>, masters: u16) -> f64 {
 mod tests {
     use super::*;
     use crate::keys::bench::{Workload, mixed};
-    use crate::slot::even_split;
+    use crate::keys::unit::Unit;
+
+    fn placements(keys: &Workload, masters: u16) -> Placements {
+        let options =
+            DistributionOptions { unit: Unit::Keys, permille: 20, top: 0, address: String::new() };
+        Placements::of(keys.keys(), &SlotOwners::even(masters), &options)
+    }
 
     #[test]
     fn the_shares_of_moved_keys_agree_with_theory() {
         let keys = mixed(20_000);
         for masters in [3, 10] {
             let n = f64::from(masters);
-            for method in Placements::of(keys.keys(), &even_split(masters)).methods {
+            for method in placements(&keys, masters).methods {
                 let (on_join, on_leave) = match method.name {
                     "modulo" => (n / (n + 1.0), (n - 1.0) / n),
                     _ => (1.0 / (n + 1.0), 1.0 / n),
@@ -179,7 +206,7 @@ mod tests {
             for list in 0..30 {
                 let key = |i: usize| format!("{{{list}:{}}}{i}", i / keys_per_tag).into_bytes();
                 let keys = Workload::new("", (0..1000).map(key));
-                let placements = Placements::of(keys.keys(), &even_split(4)[..]);
+                let placements = placements(&keys, 4);
                 by_chance += placements.fullest_by_chance - 1.0;
                 found += placements.methods[1].fullest - 1.0;
             }

@@ -3,8 +3,9 @@
 use std::fmt::Write as _;
 
 use crate::base::tr;
+use crate::keys::unit::Unit;
 use crate::lab::report::chart::{Chart, HeatMap, Plot};
-use crate::slot::{Measure, Tally};
+use crate::slot::Tally;
 
 /// Shading characters, from lowest to highest load.
 const SHADES: [char; 10] = [' ', '.', ':', '-', '=', '+', '*', '#', '%', '@'];
@@ -31,9 +32,9 @@ pub fn text(loads: &[u64]) -> String {
 pub fn legend() -> String {
     let shades: String = SHADES[1..].iter().collect();
     tr!(
-        "Each cell is 16 slots. `{shades}` run from 0.2 to 1.8 times the average load and above, \
-         and a blank is no load.",
-        "每格代表 16 个槽。`{shades}` 依次表示平均负载的 0.2 倍到 1.8 倍及以上，空白表示没有负载。"
+        "Each cell is 16 slots. `{shades}` run from 0.2 to 1.8 times the average and above, and a \
+         blank is nothing.",
+        "每格代表 16 个槽。`{shades}` 依次表示平均值的 0.2 倍到 1.8 倍及以上，空白表示没有。"
     )
 }
 
@@ -47,11 +48,15 @@ fn shade(cell_mean: f64, mean: f64) -> usize {
 }
 
 /// Returns an SVG with all 16,384 slots, 128 per line.
-pub fn svg(tally: &Tally, measure: Measure) -> String {
-    let loads: Vec<u64> = tally.slots().iter().map(|load| load.by(measure)).collect();
+pub fn svg(tally: &Tally, unit: Unit) -> String {
+    let loads: Vec<u64> = tally.slots().iter().map(|load| load.by(unit.measure())).collect();
     let max = loads.iter().copied().max().unwrap_or(0);
-    let what =
-        if measure == Measure::Keys { tr!("keys", "键数") } else { tr!("bytes", "字节数") };
+    let what = match unit {
+        Unit::Keys => tr!("keys", "键数"),
+        Unit::Bytes => tr!("bytes", "字节数"),
+        Unit::Cpu => tr!("µs of CPU time", " CPU 时间（微秒）"),
+        Unit::Network => tr!("bytes of traffic", "流量（字节）"),
+    };
     let title = tr!(
         "{what} per slot, 0 (dark) to {max} (light)",
         "每个槽的{what}，0（深色）到 {max}（浅色）"

@@ -3,91 +3,141 @@
 use std::io::{self, IsTerminal as _, Read};
 use std::num::NonZeroUsize;
 use std::path::Path;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc::{Receiver, TryRecvError};
 use std::time::Duration;
 
-use super::{LoadUnit, SlotArgs, SlotFormat, heat, lookup, print_notes, summary};
+use super::{SlotArgs, SlotFormat, heat, hot, lookup, print_notes, summary};
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::destinations::Destinations;
 use crate::cli::output;
 use crate::files;
+use crate::keys::bench::Workload;
 use crate::keys::coverage::{is_same_node, used_slots};
 use crate::keys::distribution::{Distribution, DistributionOptions};
+use crate::keys::hot_slots::SlotLoads;
 use crate::keys::layout::SlotOwners;
 use crate::keys::read::delimited::{Delimiter, count_delimited};
 use crate::keys::read::format::ExpectedList;
 use crate::keys::read::source::{self, Input, KeyList};
-use crate::keys::read::{InputError, KeyCounts, MAX_KEPT_BYTES, Reading, format, rdb, resp};
-use crate::report::bytes;
-use crate::slot::{Measure, SlotSet};
+use crate::keys::read::{InputError, KeyCounts, KeyFeed, Reading, format, rdb, resp};
+use crate::keys::unit::Unit;
+use crate::slot::{SlotSet, Tally};
 
-/// The number of hash tags in the short report, and in any other.
-const FEW_TAGS: usize = 3;
-const MORE_TAGS: usize = 10;
+/// The number of hash tags or slots in the short report, and in any other.
+const FEW_ROWS: usize = 3;
+const MORE_ROWS: usize = 10;
 
 pub(super) fn run(args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
+    if args.format == SlotFormat::Csv {
+        return print_csv(args, layout);
+    }
     Destinations::default().file("--svg", args.svg.as_deref()).check()?;
-    let mut counted = if args.format == SlotFormat::Csv {
-        read_and_keep(args)?
-    } else {
-        let cores = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
-        read_all(args, Reading::Counts(args.threads.unwrap_or(cores)))?
-    };
-    let measure = match args.by {
-        LoadUnit::Keys => Measure::Keys,
-        LoadUnit::Bytes => Measure::Bytes,
-    };
-    if let Some(svg) = &args.svg {
-        files::replace_file(svg, heat::svg(&counted.tally, measure).as_bytes())?;
-    }
-    if let Some(kept) = counted.kept.take() {
-        return lookup::print_csv(kept.keys.keys().iter(), layout);
-    }
-    let mut report = output::report();
-    let is_short = args.format == SlotFormat::Text && !report.is_verbose();
-    let options = DistributionOptions {
-        measure,
-        permille: (args.threshold * 10.0).round() as u64,
-        top: args.top.unwrap_or(if is_short { FEW_TAGS } else { MORE_TAGS }),
-        address: address_for_commands(layout),
-    };
+    let cores = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
+    let reading = Reading::Counts(args.threads.unwrap_or(cores));
+    let counted = read_all(args, reading, &AtomicBool::new(false))?;
+    let unit = choose_unit(args, &counted)?;
+    let options = options(args, layout, unit);
     let lang = args.format.of_report().lang();
-    let distribution = lang.scope(|| Distribution::of(&counted, layout, &options));
-    if args.format == SlotFormat::Json {
-        return output::json(&distribution);
+    let mut report = output::report();
+    if counted.slot_stats.is_empty() {
+        write_heat_map(args, &counted.tally, unit)?;
+        let distribution = lang.scope(|| Distribution::of(&counted, layout, &options));
+        if args.format == SlotFormat::Json {
+            return output::json(&distribution);
+        }
+        summary::describe(&distribution, unit, &mut report);
+    } else {
+        let loads = lang.scope(|| SlotLoads::of(&counted.slot_stats, layout, &options));
+        write_heat_map(args, &loads.tally, unit)?;
+        if args.format == SlotFormat::Json {
+            return output::json(&loads);
+        }
+        hot::describe(args, &loads, unit, &mut report);
     }
-    summary::describe(&distribution, measure, &mut report);
     if let Some(svg) = &args.svg {
         report.aside(tr!("Wrote {}.", "已写入 {}。", svg.display()));
     }
     output::show(&report)
 }
 
-/// Reads the files of `--keys`, and keeps their keys in memory.
-pub(super) fn read_and_keep(args: &SlotArgs) -> Result<KeyCounts, Error> {
-    let counted = read_all(args, Reading::Keys)?;
-    if counted.kept.as_ref().is_some_and(|kept| kept.is_overfull) {
-        let limit = bytes(MAX_KEPT_BYTES as u64);
-        return Err(error!(
-            "--bench and --format csv take up to {limit} of keys",
-            "--bench 和 --format csv 最多处理 {limit} 的键"
-        )
-        .with_help(text!("give a part of the list", "请只给出列表的一部分")));
+fn choose_unit(args: &SlotArgs, counted: &KeyCounts) -> Result<Unit, Error> {
+    let stats = &counted.slot_stats;
+    let has = |unit: Unit| if stats.is_empty() { !unit.is_work() } else { stats.has(unit) };
+    let unit = args.by.unwrap_or(if has(Unit::Cpu) { Unit::Cpu } else { Unit::Keys });
+    if has(unit) {
+        return Ok(unit);
     }
-    Ok(counted)
+    let help = if unit == Unit::Bytes {
+        text!("give a dump of every master", "请给出每个主节点的 RDB 文件")
+    } else {
+        text!(
+            "give the output of CLUSTER SLOT-STATS, from masters with `cluster-slot-stats-enabled yes`",
+            "请在主节点上设置 `cluster-slot-stats-enabled yes`，再给出 CLUSTER SLOT-STATS 的输出"
+        )
+    };
+    let name = unit.name();
+    Err(error!("--by {name}: the input lacks this figure", "--by {name}：输入中没有这项数据")
+        .with_help(help))
 }
 
-fn read_all(args: &SlotArgs, reading: Reading) -> Result<KeyCounts, Error> {
+pub(super) fn options(args: &SlotArgs, layout: &SlotOwners, unit: Unit) -> DistributionOptions {
+    let is_short = args.format == SlotFormat::Text && !output::report().is_verbose();
+    DistributionOptions {
+        unit,
+        permille: (args.threshold * 10.0).round() as u64,
+        top: args.top.unwrap_or(if is_short { FEW_ROWS } else { MORE_ROWS }),
+        address: address_for_commands(layout),
+    }
+}
+
+fn write_heat_map(args: &SlotArgs, tally: &Tally, unit: Unit) -> Result<(), Error> {
+    let Some(path) = &args.svg else { return Ok(()) };
+    files::replace_file(path, heat::svg(tally, unit).as_bytes())
+}
+
+fn print_csv(args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
+    // The header waits for the first keys, so that a file that is refused prints nothing.
+    let has_header = with_keys(args, |batches| {
+        let Ok(first) = batches.recv() else { return Ok(false) };
+        lookup::print_csv([first].into_iter().chain(batches), layout)?;
+        Ok(true)
+    })?;
+    if has_header { Ok(()) } else { lookup::print_csv([], layout) }
+}
+
+/// Passes the keys of `--keys` to `take` while they are read. The reading ends when `take` returns.
+pub(super) fn with_keys<T>(
+    args: &SlotArgs,
+    take: impl FnOnce(&Receiver<Workload>) -> Result<T, Error>,
+) -> Result<T, Error> {
+    let (feed, batches) = KeyFeed::new();
+    let has_enough = &AtomicBool::new(false);
+    let lang = Lang::current();
+    std::thread::scope(|scope| {
+        let read = move || read_all(args, Reading::Keys(&feed), has_enough).map(drop);
+        let reader = scope.spawn(move || lang.scope(read));
+        let taken = take(&batches);
+        let is_cut_short = batches.try_recv().err() != Some(TryRecvError::Disconnected);
+        has_enough.store(true, Ordering::Relaxed);
+        drop(batches);
+        let read = reader.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        if is_cut_short { taken } else { read.and(taken) }
+    })
+}
+
+fn read_all(args: &SlotArgs, reading: Reading<'_>, stop: &AtomicBool) -> Result<KeyCounts, Error> {
     let mut all = KeyCounts::default();
     let mut earlier: Vec<(&Path, SlotSet)> = Vec::new();
     for path in &args.keys {
-        let mut counted = read_file(path, args, reading)?;
+        let mut counted = read_file(path, args, reading, stop)?;
         let slots = used_slots(&counted.tally);
         if let Some((twin, _)) = earlier.iter().find(|(_, others)| is_same_node(others, &slots)) {
             return Err(same_node_error(twin, path));
         }
+        all.slot_stats.check_apart(&counted.slot_stats).map_err(|error| at(path, &error))?;
         let can_compare = all.tally.total().keys > 0 && !slots.is_empty();
-        if args.by == LoadUnit::Bytes
+        if args.by == Some(Unit::Bytes)
             && can_compare
             && counted.has_value_sizes != all.has_value_sizes
         {
@@ -100,7 +150,18 @@ fn read_all(args: &SlotArgs, reading: Reading) -> Result<KeyCounts, Error> {
         print_notes(path, counted.odd_keys.lookalike_note().as_slice());
         all.merge(counted);
     }
+    if !all.slot_stats.is_empty() && all.tally.total().keys > 0 {
+        return Err(error!(
+            "some files have keys, and others the output of CLUSTER SLOT-STATS",
+            "有的文件是键的列表，有的是 CLUSTER SLOT-STATS 的输出"
+        )
+        .with_help(text!("give one kind at a time", "请一次只给出一种")));
+    }
     Ok(all)
+}
+
+fn at(path: &Path, error: &InputError) -> Error {
+    Error::new(error.to_string()).at(path.display())
 }
 
 fn same_node_error(first: &Path, second: &Path) -> Error {
@@ -123,12 +184,19 @@ fn mixed_sizes_error() -> Error {
     .with_help(text!("give a dump of every master", "请给出每个主节点的 RDB 文件"))
 }
 
-fn read_file(path: &Path, args: &SlotArgs, reading: Reading) -> Result<KeyCounts, Error> {
+fn read_file(
+    path: &Path,
+    args: &SlotArgs,
+    reading: Reading<'_>,
+    stop: &AtomicBool,
+) -> Result<KeyCounts, Error> {
     let (input, len) = source::open(path)?;
     let read = AtomicU64::new(0);
-    let input = CountingReader { input, bytes_read: &read };
-    with_progress(&read, len, || count(input, path, args, reading))
-        .map_err(|error| Error::new(error.to_string()).at(path.display()))
+    let input = CountingReader { input, bytes_read: &read, stop };
+    let work = || count(input, path, args, reading);
+    let has_rows_on_screen = args.format == SlotFormat::Csv && io::stdout().is_terminal();
+    let counted = if has_rows_on_screen { work() } else { with_progress(&read, len, work) };
+    counted.map_err(|error| at(path, &error))
 }
 
 /// Returns the first master's address, or a placeholder if the masters are not real nodes.
@@ -143,7 +211,7 @@ fn count(
     input: CountingReader<'_>,
     path: &Path,
     args: &SlotArgs,
-    reading: Reading,
+    reading: Reading<'_>,
 ) -> Result<KeyCounts, InputError> {
     if args.resp {
         resp::count(input, reading)
@@ -160,14 +228,18 @@ fn count(
     }
 }
 
-/// A reader that counts the bytes read, for a progress bar.
+/// A reader that counts the bytes read, for a progress bar, and that can be stopped.
 struct CountingReader<'a> {
     input: Input,
     bytes_read: &'a AtomicU64,
+    stop: &'a AtomicBool,
 }
 
 impl Read for CountingReader<'_> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        if self.stop.load(Ordering::Relaxed) {
+            return Err(io::ErrorKind::BrokenPipe.into());
+        }
         let n = self.input.read(out)?;
         self.bytes_read.fetch_add(n as u64, Ordering::Relaxed);
         Ok(n)

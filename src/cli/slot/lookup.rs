@@ -8,7 +8,10 @@ use serde::Serialize;
 use crate::base::{Error, Localized, localized, tr};
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::keys::{braces::TagProposal, display_key, layout::SlotOwners, odd::OddKeys};
+use crate::keys::bench::Workload;
+use crate::keys::{
+    braces::TagProposal, display_key, escape::escape, layout::SlotOwners, odd::OddKeys,
+};
 use crate::lab::report::rows::csv_field;
 use crate::report::{Column, Report, Table, Tone};
 use crate::slot::{TagRule, hash_tag, key_slot};
@@ -117,16 +120,18 @@ pub fn show(keys: &[&[u8]], layout: &SlotOwners, format: Format) -> Result<(), E
     output::show(&report)
 }
 
-pub fn print_csv<'a>(
-    keys: impl IntoIterator<Item = &'a [u8]>,
+pub fn print_csv(
+    batches: impl IntoIterator<Item = Workload>,
     layout: &SlotOwners,
 ) -> Result<(), Error> {
     output::print(|out| {
         writeln!(out, "key,slot,owner")?;
-        for key in keys {
-            let slot = key_slot(key);
-            let owner = layout.owner(slot).map_or("", |master| &master.name);
-            writeln!(out, "{},{slot},{}", csv_field(&display_key(key)), csv_field(owner))?;
+        for batch in batches {
+            for key in batch.keys().iter() {
+                let slot = key_slot(key);
+                let owner = layout.owner(slot).map_or("", |master| &master.name);
+                writeln!(out, "{},{slot},{}", csv_field(&escape(key)), csv_field(owner))?;
+            }
         }
         Ok(())
     })

@@ -1,8 +1,9 @@
 //! `slotscope slot`: the hash slots of keys, and reports on lists of keys.
 //!
 //! `lookup` reports on keys that are given as arguments, `groups` on commands that cross slots,
-//! `list` on a list, with `summary` and `heat`, and `speed` on the benchmark, with `speed_chart`.
-//! The work is done in `crate::keys`.
+//! `list` on a list, with `summary` and `heat`, `hot` on CLUSTER SLOT-STATS, and `speed` on the
+//! benchmark, with `speed_chart`. `moves` says which slots to move. The work is done in
+//! `crate::keys`.
 
 use std::ffi::OsString;
 use std::num::NonZeroUsize;
@@ -15,15 +16,19 @@ use super::options::Format;
 use super::output;
 use crate::base::{Error, error, text, tr};
 use crate::files::shell_quote;
+use crate::keys::evenness::DEFAULT_THRESHOLD;
 use crate::keys::groups::Groups;
 use crate::keys::layout::SlotOwners;
 use crate::keys::read::decorated;
 use crate::keys::read::source::{self, KeyList};
+use crate::keys::unit::Unit;
 
 mod groups;
 mod heat;
+mod hot;
 mod list;
 mod lookup;
+mod moves;
 mod speed;
 mod speed_chart;
 mod summary;
@@ -31,6 +36,7 @@ mod summary;
 mod tests;
 
 pub use crate::keys::bench;
+pub(super) use speed::MAX_TIMED_BYTES;
 
 /// The options of `slotscope slot`.
 #[derive(clap::Args, Debug)]
@@ -56,9 +62,10 @@ pub struct SlotArgs {
     #[arg(help = tr!(
         "Report on the keys in FILE (`-` for standard input): one per line, as `redis-cli --scan` \
          prints them, any other output of redis-cli that lists keys, or an RDB file. For a \
-         cluster, give a file for each master",
+         cluster, give a file for each master. The output of CLUSTER SLOT-STATS shows hot slots",
         "分析 FILE（`-` 表示标准输入）中的键：可以每行一个（如 `redis-cli --scan` 的输出），\
-         也可以是 redis-cli 列出键的其他输出，或 RDB 文件。对于集群，每个主节点各给一个文件"
+         也可以是 redis-cli 列出键的其他输出，或 RDB 文件。对于集群，每个主节点各给一个文件。\
+         给出 CLUSTER SLOT-STATS 的输出，可以找出热点槽"
     ))]
     keys: Vec<PathBuf>,
     #[arg(long, requires = "keys", conflicts_with_all = ["resp", "csv", "raw"])]
@@ -107,19 +114,24 @@ pub struct SlotArgs {
          的输出，或 nodes.conf"
     ))]
     nodes: Option<PathBuf>,
-    #[arg(long, value_enum, default_value_t = LoadUnit::Keys)]
-    #[arg(help = tr!("What to balance between the masters", "按什么在主节点之间均衡"))]
-    by: LoadUnit,
-    #[arg(long, value_name = "PERCENT", default_value_t = 2.0, value_parser = parse_percent)]
+    #[arg(long, value_enum)]
     #[arg(help = tr!(
-        "Allowed deviation of a master's load from the average, in per cent",
-        "主节点负载允许偏离平均值的百分比"
+        "What to balance between the masters. cpu and network need CLUSTER SLOT-STATS [default: \
+         cpu if the input has it, or else keys]",
+        "按什么在主节点之间均衡。cpu 和 network 需要 CLUSTER SLOT-STATS [默认：输入中有 cpu 时按 \
+         cpu，否则按 keys]"
+    ))]
+    by: Option<Unit>,
+    #[arg(long, value_name = "PERCENT", default_value_t = DEFAULT_THRESHOLD)]
+    #[arg(value_parser = parse_percent, help = tr!(
+        "Allowed deviation of a master from the average, in per cent",
+        "主节点允许偏离平均值的百分比"
     ))]
     threshold: f64,
     #[arg(long, value_name = "N")]
     #[arg(help = tr!(
-        "Number of hash tags to list [default: 3, or 10 with -v and in JSON]",
-        "列出的哈希标签个数 [默认：3；-v 和 JSON 中为 10]"
+        "Number of hash tags or hot slots to list [default: 3, or 10 with -v and in JSON]",
+        "列出的哈希标签或热点槽的个数 [默认：3；-v 和 JSON 中为 10]"
     ))]
     top: Option<usize>,
     #[arg(long, value_name = "FILE")]
@@ -150,12 +162,6 @@ pub struct SlotArgs {
         "只测试这些内核和 crc16 库"
     ))]
     kernel: Vec<String>,
-}
-
-#[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq)]
-enum LoadUnit {
-    Keys,
-    Bytes,
 }
 
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq)]
@@ -208,7 +214,10 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
         note_file_among_keys(&args.key);
         let keys: Vec<&[u8]> = args.key.iter().map(|k| k.as_encoded_bytes()).collect();
         match args.format {
-            SlotFormat::Csv => lookup::print_csv(keys, &layout)?,
+            SlotFormat::Csv => lookup::print_csv(
+                [bench::Workload::new("", keys.into_iter().map(Vec::from))],
+                &layout,
+            )?,
             format => lookup::show(&keys, &layout, format.of_report())?,
         }
     }

@@ -1,10 +1,11 @@
 //! `slotscope slot --bench`: times the slot functions, and shows why Redis has slots.
 
+use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
 use serde::Serialize;
 
-use super::{SlotArgs, SlotFormat, list, speed_chart};
+use super::{SlotArgs, SlotFormat, list, speed_chart, summary};
 use crate::base::{Error, error, text, tr};
 use crate::cli::destinations::Destinations;
 use crate::cli::output;
@@ -15,13 +16,16 @@ use crate::keys::bench::{self, BASELINE, BATCH, BITWISE, Contender, Effort, SING
 use crate::keys::display_key;
 use crate::keys::layout::SlotOwners;
 use crate::keys::placement::Placements;
-use crate::report::{Column, Report, Table, Tone, counted};
+use crate::keys::unit::Unit;
+use crate::report::{Column, Report, Table, Tone, bytes, counted};
 
 /// The functions that are timed unless `-v` or `--kernel` asks for others, the slowest first.
 const USUAL: [&str; 4] = [BITWISE, BASELINE, SINGLE, BATCH];
 /// The most keys and bytes that are timed. A processor cannot learn the branches of so many.
 const SAMPLE_KEYS: usize = 100_000;
 const SAMPLE_BYTES: usize = 4 << 20;
+/// The memory that the keys of a list may take, with their offsets.
+pub(in crate::cli) const MAX_TIMED_BYTES: usize = 1 << 30;
 /// For the keys of the answer. Many rounds outlast a short burst of other work.
 const THOROUGH: Effort =
     Effort { slice: Duration::from_micros(100), rounds: 41, patience: Duration::from_secs(3) };
@@ -54,7 +58,7 @@ pub(super) fn run(args: &SlotArgs, layout: &SlotOwners) -> Result<(), Error> {
     if rows.iter().any(|row| row.disturbed) {
         output::warn(disturbance_warning());
     }
-    let placements = Placements::of(keys.keys(), &layout.slot_sets());
+    let placements = Placements::of(keys.keys(), layout, &list::options(args, layout, Unit::Keys));
     let headline = headline(main, args.kernel.first());
     if let Some(path) = &args.svg {
         let svg = speed_chart::svg(args, &headline, by_kind);
@@ -99,11 +103,30 @@ fn keys_to_time(args: &SlotArgs) -> Result<Workload, Error> {
     if args.keys.is_empty() {
         return Ok(Workload { name: "mixed 100k".into(), ..bench::mixed(SAMPLE_KEYS) });
     }
-    let keys = list::read_and_keep(args)?.kept.take().unwrap_or_default().keys;
+    let keys = list::with_keys(args, keep_all)?;
     if keys.is_empty() {
         return Err(error!("the list has no keys to time", "列表中没有可以测试的键"));
     }
     Ok(keys)
+}
+
+fn keep_all(batches: &Receiver<Workload>) -> Result<Workload, Error> {
+    let size = |keys: &Workload| keys.bytes.len() + size_of::<u32>() * keys.len();
+    let mut kept = Workload::new("your keys", []);
+    for batch in batches {
+        if size(&kept) + size(&batch) > MAX_TIMED_BYTES {
+            let limit = bytes(MAX_TIMED_BYTES as u64);
+            return Err(error!(
+                "--bench takes up to {limit} of keys",
+                "--bench 最多处理 {limit} 的键"
+            )
+            .with_help(text!("give a part of the list", "请只给出列表的一部分")));
+        }
+        for key in batch.keys().iter() {
+            kept.push(key);
+        }
+    }
+    Ok(kept)
 }
 
 /// Takes keys from all parts of a long list.
@@ -242,6 +265,11 @@ fn describe_keys(keys: &Workload, are_own: bool) -> String {
 }
 
 fn add_placements(report: &mut Report, placements: &Placements) {
+    report.blank();
+    let Some(spread) = &placements.spread else {
+        return report.text(summary::only_some_nodes());
+    };
+    report.text(spread.describe());
     let masters = counted(placements.masters, "master", "个主节点");
     let mut table = Table::new([
         Column::left(masters),
@@ -257,7 +285,6 @@ fn add_placements(report: &mut Report, placements: &Placements) {
         table.row([label, excess(method.fullest), share(method.moved_on_join), on_leave]);
     }
     table.row([tr!("chance alone", "纯随机"), excess(placements.fullest_by_chance)]);
-    report.blank();
     report.table(table);
     report.aside(tr!(
         "Only with slots can you choose which keys move, and to which master.",

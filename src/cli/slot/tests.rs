@@ -1,29 +1,27 @@
 //! Tests for the report on a list of keys.
 
+use std::num::NonZeroUsize;
+
 use super::{heat, summary};
 use crate::keys::distribution::{Distribution, DistributionOptions};
 use crate::keys::layout::SlotOwners;
 use crate::keys::read::delimited::{Delimiter, count_delimited};
 use crate::keys::read::{KeyCounts, Reading};
+use crate::keys::unit::Unit;
 use crate::report::{Report, Screen};
-use crate::slot::Measure;
 
 fn lines(bytes: &[u8]) -> KeyCounts {
-    count_delimited(bytes, Delimiter::Line, Reading::Keys).unwrap()
+    count_delimited(bytes, Delimiter::Line, Reading::Counts(NonZeroUsize::MIN)).unwrap()
 }
 
 #[test]
 fn reports_on_empty_and_uneven_lists() {
-    let options = || DistributionOptions {
-        measure: Measure::Keys,
-        permille: 20,
-        top: 3,
-        address: "a:1".into(),
-    };
+    let options =
+        || DistributionOptions { unit: Unit::Keys, permille: 20, top: 3, address: "a:1".into() };
     let layout = SlotOwners::even(3);
     let text_of = |distribution: &Distribution| {
         let mut text = Report::default();
-        summary::describe(distribution, Measure::Keys, &mut text);
+        summary::describe(distribution, Unit::Keys, &mut text);
         text.render(Screen::PLAIN)
     };
     assert_eq!(
@@ -40,8 +38,6 @@ fn reports_on_empty_and_uneven_lists() {
     let uneven = Distribution::of(&lines(text.as_bytes()), &layout, &options());
     assert_eq!(uneven.tags.top[0].tag, "hot");
     assert!(uneven.slots.p_value.unwrap() < 1e-9);
-    assert!(
-        !uneven.balance.plan.reached && text_of(&uneven).contains("alone holds 40% of the load")
-    );
-    assert!(heat::svg(&lines(text.as_bytes()).tally, Measure::Keys).contains("<svg"));
+    assert!(!uneven.balance.plan.reached && text_of(&uneven).contains("alone has 40% of the keys"));
+    assert!(heat::svg(&lines(text.as_bytes()).tally, Unit::Keys).contains("<svg"));
 }

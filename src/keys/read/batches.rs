@@ -20,7 +20,7 @@ pub(super) struct BatchCounter {
 }
 
 impl BatchCounter {
-    pub fn new(delimiter: Delimiter, reading: Reading) -> BatchCounter {
+    pub fn new(delimiter: Delimiter, reading: Reading<'_>) -> BatchCounter {
         BatchCounter { counted: reading.empty_counts(), delimiter, ..BatchCounter::default() }
     }
 
@@ -68,9 +68,9 @@ impl BatchCounter {
         for ((&slot, &start), &end) in self.slots.iter().zip(&self.starts).zip(&self.ends) {
             self.counted.tally.add(slot, Load { keys: 1, bytes: u64::from(end - start) });
         }
-        if let Some(kept) = &mut self.counted.kept {
+        if let Some(feed) = &self.counted.feed {
             for key in keys.iter() {
-                kept.add(key);
+                feed.add(key);
             }
         }
         self.count_tags(block, first as usize, last as usize);

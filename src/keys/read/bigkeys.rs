@@ -20,7 +20,7 @@ pub fn is_bigkeys_output(sample: &[u8]) -> bool {
 
 /// Counts the keys in the output of `--bigkeys`, `--memkeys` or `--hotkeys`. A key that is listed
 /// several times counts once. Sizes are only used if the output gives them in bytes for all keys.
-pub fn count_bigkeys(input: impl Read, reading: Reading) -> Result<KeyCounts, InputError> {
+pub fn count_bigkeys(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::new(input);
     let mut all = BTreeMap::new();
     let mut line = Vec::new();

@@ -14,7 +14,8 @@ const BLOCK_BYTES: usize = 512 << 10;
 pub(super) struct BlockReader<R> {
     input: R,
     delimiter: Delimiter,
-    reading: Reading,
+    /// Whether even a key that is longer than a block is needed whole.
+    wants_keys: bool,
     /// Bytes that have been read, but belong to the next block.
     leftover: Vec<u8>,
     offset: u64,
@@ -24,11 +25,11 @@ pub(super) struct BlockReader<R> {
 }
 
 impl<R: Read> BlockReader<R> {
-    pub fn new(input: R, delimiter: Delimiter, reading: Reading) -> BlockReader<R> {
+    pub fn new(input: R, delimiter: Delimiter, reading: Reading<'_>) -> BlockReader<R> {
         BlockReader {
             input,
             delimiter,
-            reading,
+            wants_keys: reading.wants_keys(),
             leftover: Vec::new(),
             offset: 0,
             is_at_eof: false,
@@ -47,7 +48,7 @@ impl<R: Read> BlockReader<R> {
             } else if let Some(end) = memrchr(self.delimiter.byte(), block) {
                 self.leftover.extend_from_slice(&block[end + 1..]);
                 return Ok(end + 1);
-            } else if self.reading.keeps_keys() {
+            } else if self.wants_keys {
                 check_length(used, self.offset - used as u64)?;
                 block.resize(2 * used, 0);
             } else {

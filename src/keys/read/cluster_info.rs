@@ -2,6 +2,8 @@
 //! `redis-cli --cluster info`.
 
 use crate::base::tr;
+use crate::keys::evenness::{DEFAULT_THRESHOLD, Evenness, Spread};
+use crate::keys::unit::Unit;
 
 /// A line such as `10.0.0.1:7000 (a1a1a1a1...) -> 5000 keys | 5461 slots | 1 slaves.`
 struct MasterLine<'a> {
@@ -24,59 +26,24 @@ impl<'a> MasterLine<'a> {
     }
 }
 
-/// How the fullest master compares with the mean.
-pub struct KeySpread {
-    fullest: String,
-    /// How far it is above the mean, and how far random keys would deviate, as shares of the mean.
-    above: f64,
-    chance: f64,
-}
-
-impl KeySpread {
-    /// Returns `None` if the output lists fewer than two masters or no keys, or if the masters'
-    /// slot counts differ by more than 1%.
-    pub fn of(text: &str) -> Option<KeySpread> {
-        let masters: Vec<MasterLine<'_>> = text.lines().filter_map(MasterLine::parse).collect();
-        let fullest = masters.iter().max_by_key(|m| m.keys)?;
-        let least = masters.iter().map(|m| m.slots).min()?;
-        let most = masters.iter().map(|m| m.slots).max()?;
-        let total = masters.iter().map(|m| m.keys).sum::<u64>() as f64;
-        let count = masters.len() as f64;
-        if masters.len() < 2 || total == 0.0 || (most - least) * 100 > most {
-            return None;
-        }
-        let above = fullest.keys as f64 * count / total - 1.0;
-        // The standard deviation of a binomial distribution, relative to its mean.
-        let chance = ((count - 1.0) / total).sqrt();
-        Some(KeySpread { fullest: fullest.address.into(), above, chance })
+/// Says how evenly the masters share the keys, without the final full stop. `None` if there are no
+/// keys, or if the masters' numbers of slots differ by more than 1%.
+pub fn spread(text: &str) -> Option<String> {
+    let masters: Vec<MasterLine<'_>> = text.lines().filter_map(MasterLine::parse).collect();
+    let least = masters.iter().map(|master| master.slots).min()?;
+    let most = masters.iter().map(|master| master.slots).max()?;
+    if masters.len() < 2 || (most - least) * 100 > most {
+        return None;
     }
-
-    /// Returns whether the fullest master has more keys than chance explains.
-    fn is_skewed(&self) -> bool {
-        const MAX_DEVIATIONS: f64 = 3.0;
-        self.above > MAX_DEVIATIONS * self.chance
-    }
-
-    /// Returns sentences without the final full stop.
-    pub fn describe(&self) -> String {
-        let found = tr!(
-            "{} has {:.1}% more keys than the average",
-            "{} 的键比平均值多 {:.1}%",
-            self.fullest,
-            self.above * 100.0
+    let amounts = Vec::from_iter(masters.iter().map(|master| (master.address, master.keys)));
+    let keys = masters.iter().map(|master| master.keys).fold(0, u64::saturating_add);
+    let spread = Spread::judge(&amounts, Unit::Keys, keys, DEFAULT_THRESHOLD)?;
+    let mut text = spread.describe();
+    if spread.verdict == Evenness::Uneven {
+        text += &tr!(
+            " A few hash tags with many keys can cause this, and a list of keys shows them.",
+            "少数带有大量键的哈希标签会造成这种情况，可以通过键的列表找出它们。"
         );
-        let comparison = tr!(
-            "{found}, and with random keys, about {:.2}% are expected",
-            "{found}，而键随机分布时约为 {:.2}%",
-            self.chance * 100.0
-        );
-        if !self.is_skewed() {
-            return comparison;
-        }
-        tr!(
-            "{comparison}. A few hash tags with many keys can cause this, and a list of keys shows \
-             them",
-            "{comparison}。少数带有大量键的哈希标签会造成这种情况，可以通过键的列表找出它们"
-        )
     }
+    Some(text.trim_end_matches(['.', '。']).into())
 }

@@ -1,41 +1,10 @@
 //! The result of reading a list of keys.
 
+use super::feed::KeyFeed;
 use super::long_key::LongKey;
-use crate::keys::{bench::Workload, odd::OddKeys, tags::TopTags};
+use super::slot_stats::SlotStats;
+use crate::keys::{odd::OddKeys, tags::TopTags};
 use crate::slot::{Load, TagRule, Tally, key_slot};
-
-/// The memory that kept keys may take, with four bytes more for each.
-pub const MAX_KEPT_BYTES: usize = 1 << 30;
-
-/// The keys themselves, in the order of the list.
-pub struct KeptKeys {
-    pub keys: Workload,
-    /// Whether some are missing because of [`MAX_KEPT_BYTES`].
-    pub is_overfull: bool,
-}
-
-impl Default for KeptKeys {
-    fn default() -> KeptKeys {
-        KeptKeys { keys: Workload::new("your keys", []), is_overfull: false }
-    }
-}
-
-impl KeptKeys {
-    pub(super) fn add(&mut self, key: &[u8]) {
-        self.is_overfull |=
-            self.keys.bytes.len() + 4 * self.keys.len() + key.len() > MAX_KEPT_BYTES;
-        if !self.is_overfull {
-            self.keys.push(key);
-        }
-    }
-
-    fn merge(&mut self, other: KeptKeys) {
-        for key in other.keys.keys().iter() {
-            self.add(key);
-        }
-        self.is_overfull |= other.is_overfull;
-    }
-}
 
 /// The load of each slot and tag, and statistics about unusual lines in the list.
 #[derive(Default)]
@@ -57,8 +26,10 @@ pub struct KeyCounts {
     pub odd_keys: OddKeys,
     /// Notes on how the list was interpreted.
     pub notes: Vec<String>,
-    /// `None` unless the keys are needed, because only these take memory for each key.
-    pub kept: Option<KeptKeys>,
+    /// What a reply to CLUSTER SLOT-STATS has in the place of keys.
+    pub slot_stats: SlotStats,
+    /// Gets each key that is counted.
+    pub(super) feed: Option<KeyFeed>,
 }
 
 impl KeyCounts {
@@ -72,11 +43,7 @@ impl KeyCounts {
         self.has_value_sizes |= other.has_value_sizes;
         self.odd_keys.merge(other.odd_keys);
         self.notes.extend(other.notes);
-        match (&mut self.kept, other.kept) {
-            (Some(kept), Some(more)) => kept.merge(more),
-            (kept @ None, more) => *kept = more,
-            (Some(_), None) => {}
-        }
+        self.slot_stats.merge(other.slot_stats);
     }
 
     /// Counts a key, using its length in bytes as its size.
@@ -98,8 +65,8 @@ impl KeyCounts {
         self.tally.add(slot, load);
         self.has_value_sizes |= load.bytes > load.keys.saturating_mul(key.len() as u64);
         self.odd_keys.add(key);
-        if let Some(kept) = &mut self.kept {
-            kept.add(key);
+        if let Some(feed) = &self.feed {
+            feed.add(key);
         }
         if let TagRule::Tag { start, end } = TagRule::of(key) {
             self.tags.add(&key[start..end], slot, load);

@@ -41,7 +41,7 @@ impl Delimiter {
 pub fn count_delimited(
     input: impl Read + Send,
     delimiter: Delimiter,
-    reading: Reading,
+    reading: Reading<'_>,
 ) -> Result<KeyCounts, InputError> {
     let reader = Mutex::new(BlockReader::new(input, delimiter, reading));
     let results = on_threads(reading.threads(), || count_blocks(&reader, delimiter, reading));
@@ -50,6 +50,8 @@ pub fn count_delimited(
         total.merge(counts?);
     }
     Ok(match delimiter {
+        // The keys have been passed on without their CR, so the end of the list cannot change that.
+        Delimiter::CrLf if reading.wants_keys() => KeyCounts { is_crlf: true, ..total.trimmed },
         Delimiter::CrLf => total.resolve(),
         Delimiter::Null | Delimiter::Line => total.trimmed,
     })
@@ -75,7 +77,7 @@ fn on_threads<T: Send>(threads: NonZeroUsize, work: impl Fn() -> T + Sync) -> Ve
 fn count_blocks(
     reader: &Mutex<BlockReader<impl Read>>,
     delimiter: Delimiter,
-    reading: Reading,
+    reading: Reading<'_>,
 ) -> Result<CrLfCounts, InputError> {
     let mut trimmed = BatchCounter::new(delimiter, reading);
     let mut with_cr = BatchCounter::new(Delimiter::Line, reading);
@@ -86,7 +88,7 @@ fn count_blocks(
             return Ok(CrLfCounts { trimmed: trimmed.counted, with_cr: with_cr.counted });
         }
         trimmed.count(&block[..used]);
-        if delimiter == Delimiter::CrLf {
+        if delimiter == Delimiter::CrLf && !reading.wants_keys() {
             with_cr.count(&block[..used]);
         }
     }

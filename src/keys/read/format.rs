@@ -1,12 +1,15 @@
 //! Detects the format of a key list from its first 64 KiB, and counts the keys. If the sample is
 //! ambiguous, the whole list is counted under both interpretations.
 
-use super::csv::{count_csv, detect_shape};
+use super::csv::{count_csv, detect_shape, is_table_of_slots};
 use super::delimited::count_delimited;
+use super::reply::is_resp;
 use super::source::KeyList;
 use super::terminal::TerminalStyle;
-use super::wrong_file::WrongFile;
-use super::{InputError, KeyCounts, Reading, bigkeys, decorated, quoted, rdb, resp, terminal};
+use super::{
+    InputError, KeyCounts, Reading, bigkeys, decorated, quoted, rdb, resp, slot_stats, terminal,
+    wrong_file,
+};
 use crate::base::{listed, tr};
 
 /// What the user says that a list is.
@@ -75,7 +78,7 @@ impl ListFormat {
 pub fn count(
     mut list: KeyList<'_>,
     expected: ExpectedList,
-    reading: Reading,
+    reading: Reading<'_>,
 ) -> Result<KeyCounts, InputError> {
     if rdb::is_rdb_file(&list.start) {
         return rdb::count(list.into_reader(), reading);
@@ -83,19 +86,31 @@ pub fn count(
     if expected == ExpectedList::Any {
         list.normalize_line_endings();
     }
+    if is_table_of_slots(&list.start) {
+        return count_csv(list.into_reader(), reading);
+    }
+    if slot_stats::is_reply(&list.start) {
+        return slot_stats::read(list.into_reader(), reading);
+    }
     let has_array = |line: &[u8]| line.starts_with(b"[\"") || line.trim_ascii_end() == b"[";
     let array_line = list.start.split(|&b| b == b'\n').position(has_array);
     if array_line.is_some() && list.is_pasted() {
         list.strip_paste_noise();
     }
-    if let Some(wrong) = WrongFile::detect(&list.start) {
-        let what = wrong.describe();
+    let format = ListFormat::detect(&list, expected);
+    let has_rows = list.start.trim_ascii().contains(&b'\n');
+    let is_table = has_rows && (format == ListFormat::Table || has_header(&list.start));
+    let mut mistake = wrong_file::known(&list.start);
+    // Tables and --bigkeys have numbers and repeated words by their nature.
+    if mistake.is_none() && !is_table && format != ListFormat::Bigkeys {
+        mistake = wrong_file::other_reply(&list.start);
+    }
+    if let Some(what) = mistake {
         return Err(InputError::Other(tr!(
             "{what}; --raw treats each line as a key",
             "{what}；--raw 会把每一行当作一个键"
         )));
     }
-    let format = ListFormat::detect(&list, expected);
     if format == ListFormat::Lines || (format == ListFormat::Table && list.is_pasted()) {
         list.strip_paste_noise();
     }
@@ -117,7 +132,7 @@ pub fn count(
 fn count_lines(
     list: KeyList<'_>,
     notes: &mut Vec<String>,
-    reading: Reading,
+    reading: Reading<'_>,
 ) -> Result<KeyCounts, InputError> {
     if has_header(&list.start) {
         notes.push(tr!(
@@ -127,6 +142,7 @@ fn count_lines(
     }
     let sample = &list.start;
     notes.extend(decorated::decoration_note(sample).or_else(|| decorated::indent_note(sample)));
+    notes.extend(wrong_file::repetition_note(sample));
     let end = list.delimiter();
     let has_bom = list.has_bom;
     let counted = count_delimited(list.into_reader(), end, reading)?;
@@ -180,49 +196,4 @@ fn has_header(sample: &[u8]) -> bool {
 /// has all keys in one line.
 fn is_quoted_table(sample: &[u8]) -> bool {
     sample.trim_ascii_end().contains(&b'\n') && has_header(sample)
-}
-
-/// Returns whether the sample begins with a RESP array, set, map or string.
-fn is_resp(sample: &[u8]) -> bool {
-    const MAX_HEADER_BYTES: usize = 16;
-    let header_end = sample.windows(2).take(MAX_HEADER_BYTES).position(|two| two == b"\r\n");
-    let Some(end) = header_end else { return false };
-    let Some((kind, digits)) = sample[..end].split_first() else { return false };
-    if digits.is_empty() || !digits.iter().all(u8::is_ascii_digit) {
-        return false;
-    }
-    let body = &sample[end + 2..];
-    match kind {
-        b'*' | b'~' | b'%' => body.first().is_none_or(|next| b"*~%$:+_".contains(next)),
-        b'$' => {
-            // The string must end where its length prefix says it does.
-            let len = String::from_utf8_lossy(digits).parse::<usize>().ok();
-            len.and_then(|len| body.get(len..)).is_some_and(|after| after.starts_with(b"\r\n"))
-        }
-        _ => false,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn distinguishes_replies_from_keys() {
-        for text in
-            [&b"*1\r\n$1\r\na\r\n"[..], b"%7\r\n$6\r\nserver\r\n", b"$3\r\nfoo\r\n", b"~0\r\n"]
-        {
-            assert!(is_resp(text), "{}", text.escape_ascii());
-        }
-        for text in [
-            &b"*\r\na\r\n"[..],
-            b"$5\r\na\r\n",
-            b"*1\nfoo\n",
-            b"%a\r\n$1\r\n",
-            b"*12\r\nfoo\r\n",
-            b"",
-        ] {
-            assert!(!is_resp(text), "{}", text.escape_ascii());
-        }
-    }
 }

@@ -2,13 +2,15 @@
 //!
 //! `source` opens a list, and `format` detects what it is. `delimited`, `csv`, `resp`, `terminal`,
 //! `bigkeys`, `quoted` and `rdb` each count the keys of one format into [`KeyCounts`].
+//! `slot_stats` reads the figures of slots instead, and `wrong_file` refuses all other replies.
 
 use std::io;
 use std::num::NonZeroUsize;
 
 use crate::base::tr;
 use crate::files::table::TableError;
-pub(crate) use counts::{KeptKeys, KeyCounts, MAX_KEPT_BYTES};
+pub(crate) use counts::KeyCounts;
+pub(crate) use feed::KeyFeed;
 
 mod batches;
 mod bigkeys;
@@ -18,11 +20,14 @@ mod counts;
 mod csv;
 pub(crate) mod decorated;
 pub(crate) mod delimited;
+mod feed;
 pub(crate) mod format;
 mod long_key;
 mod quoted;
 pub mod rdb;
+mod reply;
 pub(crate) mod resp;
+pub(crate) mod slot_stats;
 pub(crate) mod source;
 mod terminal;
 #[cfg(test)]
@@ -37,16 +42,16 @@ const BUFFER_BYTES: usize = 256 << 10;
 
 /// What is wanted of a list.
 #[derive(Clone, Copy)]
-pub enum Reading {
+pub enum Reading<'a> {
     /// Only the counts, for which this many threads may share the work.
     Counts(NonZeroUsize),
-    /// Also the keys themselves, in their order.
-    Keys,
+    /// Also the keys themselves, in their order and as soon as they are read.
+    Keys(&'a KeyFeed),
 }
 
-impl Reading {
-    fn keeps_keys(self) -> bool {
-        matches!(self, Reading::Keys)
+impl Reading<'_> {
+    fn wants_keys(self) -> bool {
+        matches!(self, Reading::Keys(_))
     }
 
     fn threads(self) -> NonZeroUsize {
@@ -54,7 +59,8 @@ impl Reading {
     }
 
     fn empty_counts(self) -> KeyCounts {
-        KeyCounts { kept: self.keeps_keys().then(KeptKeys::default), ..KeyCounts::default() }
+        let feed = if let Reading::Keys(feed) = self { Some(feed.clone()) } else { None };
+        KeyCounts { feed, ..KeyCounts::default() }
     }
 }
 

@@ -120,7 +120,7 @@ impl StringLayout {
 
 /// Returns the length of a string up to and including its closing quote. `text` starts after the
 /// opening quote.
-fn end_of_string(text: &[u8]) -> Option<usize> {
+pub(super) fn end_of_string(text: &[u8]) -> Option<usize> {
     let mut from = 0;
     loop {
         let end = from + memchr(b'"', &text[from..])?;
@@ -138,7 +138,7 @@ fn is_closed(inner: &[u8]) -> bool {
 
 /// Counts the keys in arrays of quoted strings, as redis-cli prints them. The cursor at the start
 /// of a SCAN reply is not a key.
-pub fn count_array(input: impl Read, reading: Reading) -> Result<KeyCounts, InputError> {
+pub fn count_array(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
     let mut counter = ArrayCounter { counted: reading.empty_counts(), ..ArrayCounter::default() };
     let mut at = 0_u64;
@@ -270,14 +270,22 @@ mod tests {
 
     #[test]
     fn does_not_count_cursors() {
-        let keys =
-            |text: &str| count_array(text.as_bytes(), Reading::Keys).unwrap().tally.total().keys;
+        let keys = |text: &str| {
+            count_array(text.as_bytes(), Reading::Counts(std::num::NonZeroUsize::MIN))
+                .unwrap()
+                .tally
+                .total()
+                .keys
+        };
         assert_eq!(keys("[\"12\",[\"a\",\"b\"]]"), 2);
         assert_eq!(keys("[\"12\",\"13\"]"), 2);
         assert_eq!(keys("[\"0\",[]]"), 0);
         assert_eq!(keys("\"12\",\"a\\\"\",\"b\""), 3);
         for bad in [r#""a","b"#, r#""a",b"#] {
-            assert!(count_array(bad.as_bytes(), Reading::Keys).is_err(), "{bad}");
+            assert!(
+                count_array(bad.as_bytes(), Reading::Counts(std::num::NonZeroUsize::MIN)).is_err(),
+                "{bad}"
+            );
         }
     }
 }

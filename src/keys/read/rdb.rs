@@ -25,7 +25,7 @@ pub fn is_rdb_file(start: &[u8]) -> bool {
 
 /// Counts the keys in an RDB file and the bytes that keys and values take up. Streams the file, so
 /// only the largest value has to fit in memory.
-pub fn count(input: impl Read, reading: Reading) -> Result<KeyCounts, InputError> {
+pub fn count(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputError> {
     let mut counted = reading.empty_counts();
     let mut databases = BTreeSet::new();
     let mut written_at_ms = 0;

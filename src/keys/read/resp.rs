@@ -10,7 +10,7 @@ const MAX_DEPTH: usize = 64;
 
 /// Counts the keys in a series of RESP replies: KEYS and SCAN replies, sets, and single bulk
 /// strings. Skips SCAN cursors and maps, such as the reply to HELLO 3.
-pub fn count(input: impl Read, reading: Reading) -> Result<KeyCounts, InputError> {
+pub fn count(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputError> {
     let mut reader = RespReader { input: BufReader::with_capacity(BUFFER_BYTES, input), offset: 0 };
     let mut counted = reading.empty_counts();
     let mut open: Vec<OpenList> = Vec::new();
@@ -27,6 +27,15 @@ pub fn count(input: impl Read, reading: Reading) -> Result<KeyCounts, InputError
                     Some(list) => list.add_string(&mut key, &mut counted),
                     None => counted.add_key(&key),
                 }
+            }
+            RespHeader::Number
+                if open.last().is_some_and(|it| it.content != ListContent::NoKeys) =>
+            {
+                let what = tr!(
+                    "the reply has a number, so it is not a list of keys",
+                    "响应中有数字，所以它不是键的列表"
+                );
+                return Err(InputError::Syntax { at: reader.offset, what });
             }
             RespHeader::List(kind, len @ 1..) => {
                 if open.len() == MAX_DEPTH {
@@ -54,7 +63,8 @@ enum RespHeader {
     Bulk(i64),
     Verbatim(i64),
     List(ListKind, i64),
-    /// A value that fits in its line.
+    Number,
+    /// Any other value that fits in its line.
     Simple,
 }
 
@@ -83,7 +93,8 @@ impl RespHeader {
             Some(b'>') => Ok(RespHeader::List(ListKind::Push, length_in(text)?)),
             Some(b'%') => Ok(RespHeader::List(ListKind::Map, length_in(text)?)),
             Some(b'|') => Ok(RespHeader::List(ListKind::Attributes, length_in(text)?)),
-            Some(b'+' | b':' | b'_' | b',' | b'#' | b'(') => Ok(RespHeader::Simple),
+            Some(b':' | b',' | b'(') => Ok(RespHeader::Number),
+            Some(b'+' | b'_' | b'#') => Ok(RespHeader::Simple),
             Some(b'-' | b'!') => Err(tr!(
                 "the reply is an error: {}",
                 "响应是一条错误：{}",

@@ -65,14 +65,14 @@ pub fn detect_terminal_output(sample: &[u8], extent: SampleExtent) -> Option<Ter
 
 /// Counts the keys in terminal output. If a line turns out not to be terminal output, treats the
 /// whole input as a plain list with one key per line instead. Until then, each line is counted both
-/// ways.
+/// ways. Keys that have been passed on cannot be taken back, so then only the rest is a plain list.
 pub fn count_terminal_output(
     input: impl Read + Send,
-    reading: Reading,
+    reading: Reading<'_>,
 ) -> Result<KeyCounts, InputError> {
     let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
     let mut parsed = TerminalCounter { counted: reading.empty_counts(), held_number: None };
-    let mut as_is = reading.empty_counts();
+    let mut as_is = KeyCounts::default();
     let mut line = Vec::new();
     for number in 1_u64.. {
         line.clear();
@@ -84,9 +84,10 @@ pub fn count_terminal_output(
         let item = if is_too_long { TerminalLine::Other } else { parse_line(text) };
         if matches!(item, TerminalLine::Other) {
             let rest = line.as_slice().chain(input);
-            as_is.merge(count_delimited(rest, Delimiter::Line, reading)?);
-            as_is.notes.push(plain_list_note(number));
-            return Ok(as_is);
+            let mut counted = if reading.wants_keys() { parsed.finish() } else { as_is };
+            counted.merge(count_delimited(rest, Delimiter::Line, reading)?);
+            counted.notes.push(plain_list_note(number, reading));
+            return Ok(counted);
         }
         parsed.add(item);
         if text.is_empty() {
@@ -99,7 +100,13 @@ pub fn count_terminal_output(
 }
 
 /// `number` is that of the first line that is not terminal output.
-fn plain_list_note(number: u64) -> String {
+fn plain_list_note(number: u64, reading: Reading<'_>) -> String {
+    if reading.wants_keys() {
+        return tr!(
+            "from line {number} on, each line is a key as it stands",
+            "从第 {number} 行起，每一行原样算作一个键"
+        );
+    }
     tr!(
         "treated as one key per line: lines 1 to {} look like terminal output of redis-cli, but \
          line {number} does not",
@@ -173,7 +180,7 @@ fn parse_line(line: &[u8]) -> TerminalLine<'_> {
 
 /// Strips a list item's number prefix, such as `12) ` or `12~ `, and returns the number and the
 /// remaining text.
-fn strip_item_number(text: &[u8]) -> Option<(u32, &[u8])> {
+pub(super) fn strip_item_number(text: &[u8]) -> Option<(u32, &[u8])> {
     let digits = text.iter().take(10).take_while(|b| b.is_ascii_digit()).count();
     let after =
         text[digits..].strip_prefix(b") ").or_else(|| text[digits..].strip_prefix(b"~ "))?;

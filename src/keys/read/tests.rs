@@ -82,16 +82,17 @@ fn counts_keys_across_blocks_once() {
         }
     }
     let on_threads = [1, 2, 5].map(|count| Reading::Counts(NonZeroUsize::new(count).unwrap()));
-    for reading in on_threads.into_iter().chain([Reading::Keys]) {
+    let (feed, batches) = super::KeyFeed::new();
+    let batches = std::thread::spawn(|| Vec::from_iter(batches));
+    for reading in on_threads.into_iter().chain([Reading::Keys(&feed)]) {
         let counts = count_delimited(SlowReader(&text, 70_001), Delimiter::Line, reading).unwrap();
-        if let Some(kept) = &counts.kept {
-            let lines = text.split(|&byte| byte == b'\n').filter(|line| !line.is_empty());
-            assert!(kept.keys.keys().iter().eq(lines));
-        }
         assert!(counts.tally == want);
         assert_eq!(counts.tags.total().keys, 25_001);
         assert_eq!(counts.tags.top(1)[0].load.keys, 1000);
     }
+    let lines = text.split(|&byte| byte == b'\n').filter(|line| !line.is_empty());
+    drop(feed);
+    assert!(batches.join().unwrap().iter().flat_map(|batch| batch.keys().iter()).eq(lines));
 }
 
 #[test]

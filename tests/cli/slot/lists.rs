@@ -142,15 +142,17 @@ fn all_other_bytes_belong_to_the_keys() {
 
 #[test]
 fn the_whole_list_decides_on_its_format() {
-    let mostly_crlf = count(&[], "foo\r\n".repeat(20_000) + "bar\n");
-    assert_eq!(mostly_crlf.report["bytes"], 80_003);
+    let keys = || (10_000..30_000).map(|number| format!("k{number}"));
+    let mostly_crlf = count(&[], String::from_iter(keys().map(|key| key + "\r\n")) + "bar\n");
+    assert_eq!(mostly_crlf.report["bytes"], 140_003);
     mostly_crlf.assert_note(
         "20000 of 20001 keys end with a CR, which counts as part of the key; \
          remove it with `tr -d '\\r'`",
     );
 
-    let mostly_quoted = count(&[], "\"foo\"\n".repeat(20_000) + "bar\n");
-    assert_eq!(mostly_quoted.report["bytes"], 100_003);
+    let mostly_quoted =
+        count(&[], String::from_iter(keys().map(|key| format!("\"{key}\"\n"))) + "bar\n");
+    assert_eq!(mostly_quoted.report["bytes"], 160_003);
     mostly_quoted.assert_note(
         "treated as one key per line: lines 1 to 20000 look like terminal output of redis-cli, \
          but line 20001 does not",

@@ -4,6 +4,8 @@
 mod formats;
 mod large;
 mod lists;
+mod replies;
+mod round_trip;
 mod speed;
 
 use std::io::{Read, Write};
@@ -15,6 +17,8 @@ use crate::support::transcript::transcripts;
 transcripts![
     #[ignore = "slow: .ci/run long"]
     balance,
+    #[ignore = "slow: .ci/run long"]
+    hot,
     lookup,
     mistakes,
     nodes

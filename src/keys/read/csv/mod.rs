@@ -2,20 +2,23 @@
 
 mod notes;
 
+use std::borrow::Cow;
 use std::io::{BufReader, Read};
 
+use super::quoted::unquote;
 use super::source::is_fence;
 use super::{BUFFER_BYTES, InputError, KeyCounts, Reading};
 use crate::base::tr;
 use crate::files::decode_lossy;
 use crate::files::lookalike::{Lookalike, is_wide_separator};
 use crate::files::table::{Header, Row, Shape, TableError, whole_number};
-use crate::slot::Load;
+use crate::keys::escape::unescape;
+use crate::slot::{Load, key_slot};
 use notes::{OddRows, header_notes};
 
 /// Known column names: key, count and bytes, followed by the columns that identify the output of
-/// RDB tools.
-const COLUMNS: [&[&str]; 8] = [
+/// RDB tools, and that of `slot --format csv`.
+const COLUMNS: [&[&str]; 10] = [
     &["key", "name", "key name", "keyname", "键", "键名"],
     &["count", "keys", "数量", "个数"],
     &["bytes", "size", "memory", "size in bytes", "memory usage", "字节", "字节数", "大小", "内存"],
@@ -24,6 +27,8 @@ const COLUMNS: [&[&str]; 8] = [
     &["encoding"],
     &["num elements"],
     &["expiry", "ttl", "expires"],
+    &["slot"],
+    &["owner"],
 ];
 
 /// Where a table has the [`COLUMNS`].
@@ -37,6 +42,8 @@ struct KeyColumns {
     encoding: Option<usize>,
     elements: Option<usize>,
     expiry: Option<usize>,
+    slot: Option<usize>,
+    owner: Option<usize>,
     /// The number of all columns, known or not.
     width: usize,
 }
@@ -51,6 +58,8 @@ const RDB_TOOLS: KeyColumns = KeyColumns {
     elements: Some(5),
     expiry: Some(7),
     count: None,
+    slot: None,
+    owner: None,
     width: 8,
 };
 
@@ -60,19 +69,49 @@ impl KeyColumns {
     }
 
     fn of(header: &Header) -> KeyColumns {
-        let [key, count, bytes, database, value_type, encoding, elements, expiry] =
+        let [key, count, bytes, database, value_type, encoding, elements, expiry, slot, owner] =
             header.columns[..]
         else {
             unreachable!("a header has a position for each of the wanted columns");
         };
         let width = header.width;
-        KeyColumns { key, count, bytes, database, value_type, encoding, elements, expiry, width }
+        KeyColumns {
+            key,
+            count,
+            bytes,
+            database,
+            value_type,
+            encoding,
+            elements,
+            expiry,
+            slot,
+            owner,
+            width,
+        }
+    }
+
+    /// Returns the column with the slots, if Slotscope has written the table.
+    fn own_slots(&self) -> Option<usize> {
+        self.owner.and(self.slot)
     }
 
     fn positions(&self) -> impl Iterator<Item = usize> {
-        let Self { key, count, bytes, database, value_type, encoding, elements, expiry, .. } =
-            *self;
-        [key, count, bytes, database, value_type, encoding, elements, expiry].into_iter().flatten()
+        let Self {
+            key,
+            count,
+            bytes,
+            database,
+            value_type,
+            encoding,
+            elements,
+            expiry,
+            slot,
+            owner,
+            ..
+        } = *self;
+        [key, count, bytes, database, value_type, encoding, elements, expiry, slot, owner]
+            .into_iter()
+            .flatten()
     }
 }
 
@@ -84,9 +123,14 @@ pub fn detect_shape(start: &[u8]) -> Shape {
     })
 }
 
+/// Returns whether a table comes from `slot --format csv`.
+pub fn is_table_of_slots(start: &[u8]) -> bool {
+    detect_shape(start).header.is_some_and(|header| KeyColumns::of(&header).own_slots().is_some())
+}
+
 /// Counts the keys in a CSV table with the columns key, count and bytes. The count defaults to 1,
 /// and bytes to the key's length times the count.
-pub fn count_csv(input: impl Read, reading: Reading) -> Result<KeyCounts, InputError> {
+pub fn count_csv(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, InputError> {
     let (start, input) = super::source::read_sample(input)?;
     let shape = detect_shape(&start);
     let mut rows =
@@ -140,15 +184,41 @@ impl RowCounter {
             self.odd_rows.totals.push(row.line);
             return Ok(());
         }
-        if key.is_empty() && row.width() > 1 {
+        let mut key = Cow::Borrowed(key);
+        if let Some(column) = self.columns.own_slots() {
+            // Several tables may have been joined.
+            if row.get(column) == Some(b"slot") {
+                return Ok(());
+            }
+            key = self.restore_key(&key, parse_number_cell(row, Some(column))?, row.line).into();
+        } else if key.is_empty() && row.width() > 1 {
             self.odd_rows.unnamed.add(row.line);
         } else if key.trim_ascii().len() < key.len() {
             self.odd_rows.padded.add(row.line);
         }
         let keys = keys.unwrap_or(1);
         let bytes = bytes.unwrap_or((key.len() as u64).saturating_mul(keys));
-        self.counted.add(key, Load { keys, bytes });
+        self.counted.add(&key, Load { keys, bytes });
         Ok(())
+    }
+
+    /// Returns the key that a cell stands for. Its slot tells the escapes of this release from
+    /// those up to 0.1.7: a `'` before a formula, and `\n` and the like.
+    fn restore_key(&mut self, cell: &[u8], slot: Option<u64>, line: u64) -> Vec<u8> {
+        let fits = |key: &Vec<u8>| slot.is_none_or(|slot| slot == u64::from(key_slot(key)));
+        let key = unescape(cell);
+        if fits(&key) {
+            return key;
+        }
+        let mut older = Vec::new();
+        for cell in [cell, cell.strip_prefix(b"'").unwrap_or(cell)] {
+            older.push(cell.to_vec());
+            older.extend(unquote(&[b"\"", cell, b"\""].concat()).map(Cow::into_owned));
+        }
+        older.into_iter().find(fits).unwrap_or_else(|| {
+            self.odd_rows.changed.add(line);
+            key
+        })
     }
 
     /// Notes or rejects a row whose cells do not fit the table. Its key takes `extra_cells`.

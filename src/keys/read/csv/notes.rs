@@ -19,11 +19,13 @@ pub(super) struct OddRows {
     pub unnamed: NotedLines,
     /// Rows whose key begins or ends with a blank.
     pub padded: NotedLines,
+    /// Rows whose key is not in the slot that stands beside it.
+    pub changed: NotedLines,
 }
 
 impl OddRows {
     pub fn notes(&self) -> Vec<String> {
-        let OddRows { totals, short, unsplit, uneven, unnamed, padded } = self;
+        let OddRows { totals, short, unsplit, uneven, unnamed, padded, changed } = self;
         let mut notes = Vec::new();
         for line in totals {
             notes.push(tr!(
@@ -47,6 +49,10 @@ impl OddRows {
         notes.extend(padded.note(&tr!(
             "a blank at the start or end counts as part of the key",
             "首尾的空白算作键的一部分"
+        )));
+        notes.extend(changed.note(&tr!(
+            "the key is not in the slot beside it; a spreadsheet may have changed it, as from 007 to 7",
+            "键与旁边的槽对不上；可能被电子表格改动过，例如 007 变成了 7"
         )));
         notes
     }

@@ -1,46 +1,49 @@
 //! The report on a list of keys, for people.
 
-mod moves;
-
 use super::heat;
+use super::moves::Moves;
 use crate::base::tr;
 use crate::keys::distribution::{Distribution, MasterRow};
+use crate::keys::evenness::{Evenness, Spread};
+use crate::keys::unit::Unit;
 use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
-use crate::slot::Measure;
 
 /// The number of masters that the default report lists.
-const MAX_MASTERS: usize = 8;
+pub(super) const MAX_MASTERS: usize = 8;
 /// Lists the keys of each master that has slots.
 const SCAN_ALL_MASTERS: [&str; 3] = [
     "redis-cli -h HOST -p PORT cluster nodes >nodes.txt",
     "awk -F'[ @]' 'NF > 9 {print $2}' nodes.txt | xargs -I% redis-cli -u redis://% --scan >keys.txt",
     "slotscope slot --keys keys.txt --nodes nodes.txt",
 ];
-/// A deviation within this many percentage points of the threshold is rounded to it.
-const ROUNDING_MARGIN: f64 = 0.05;
-const BAR_WIDTH: usize = 16;
+pub(super) const BAR_WIDTH: usize = 16;
 /// Below this p-value, the slots count as less even than with random keys.
 const SIGNIFICANCE: f64 = 0.001;
 /// With fewer keys per slot, the chi-square test is weak.
 const MIN_MEAN_KEYS: f64 = 5.0;
 
-/// Describes a list whose load was calculated by `measure`.
-pub fn describe(list: &Distribution, measure: Measure, report: &mut Report) {
-    KeyListSummary { list, measure }.describe(report);
+pub fn describe(list: &Distribution, unit: Unit, report: &mut Report) {
+    KeyListSummary { list, unit }.describe(report);
 }
 
-/// How even the load is now.
-enum LoadVerdict<'a> {
-    TooFewKeys,
-    Even,
-    /// The master that is furthest from the average, and by how many per cent.
-    Above(&'a str, f64),
-    Below(&'a str, f64),
+pub(super) fn only_some_nodes() -> String {
+    tr!(
+        "This list seems to have only some nodes' keys, so it cannot show how evenly they are spread.",
+        "这个列表似乎只包含部分节点的键，无法判断分布是否均匀。"
+    )
+}
+
+pub(super) fn tone_of(spread: &Spread) -> Tone {
+    match spread.verdict {
+        Evenness::Even => Tone::Good,
+        Evenness::Chance => Tone::Strong,
+        Evenness::Uneven => Tone::Warning,
+    }
 }
 
 struct KeyListSummary<'a> {
     list: &'a Distribution,
-    measure: Measure,
+    unit: Unit,
 }
 
 impl KeyListSummary<'_> {
@@ -84,13 +87,7 @@ impl KeyListSummary<'_> {
 
     fn ask_for_other_nodes(&self, report: &mut Report) {
         let keys = counted(self.list.keys, "key", "个键");
-        report.answer(
-            Tone::Warning,
-            tr!(
-                "This list seems to have only some nodes' keys, so it cannot show the load.",
-                "这个列表似乎只包含部分节点的键，无法判断负载是否均衡。"
-            ),
-        );
+        report.answer(Tone::Warning, only_some_nodes());
         report.text(tr!(
             "Of its {keys}, none is in the slots {}.",
             "在这 {keys}中，没有一个属于槽 {}。",
@@ -108,17 +105,11 @@ impl KeyListSummary<'_> {
     }
 
     fn load(&self, master: &MasterRow) -> u64 {
-        match self.measure {
-            Measure::Keys => master.keys,
-            Measure::Bytes => master.bytes,
-        }
+        if self.unit == Unit::Keys { master.keys } else { master.bytes }
     }
 
     fn load_per_slot(&self) -> &[u64] {
-        match self.measure {
-            Measure::Keys => &self.list.keys_per_slot,
-            Measure::Bytes => &self.list.bytes_per_slot,
-        }
+        if self.unit == Unit::Keys { &self.list.keys_per_slot } else { &self.list.bytes_per_slot }
     }
 
     /// Returns how far a master's load is above the average, in per cent.
@@ -130,10 +121,6 @@ impl KeyListSummary<'_> {
         100.0 * (self.load(master) as f64 * self.list.masters.len() as f64 / total as f64 - 1.0)
     }
 
-    fn is_balanced(&self) -> bool {
-        self.list.balance.plan.reached && self.list.balance.plan.moves.is_empty()
-    }
-
     /// Returns the masters, the one furthest from the average first.
     fn by_deviation(&self) -> Vec<&MasterRow> {
         let mut masters: Vec<&MasterRow> = self.list.masters.iter().collect();
@@ -143,59 +130,51 @@ impl KeyListSummary<'_> {
         masters
     }
 
-    fn verdict(&self) -> LoadVerdict<'_> {
-        let furthest = self.by_deviation()[0];
-        let excess = self.percent_above_average(furthest);
-        if self.is_balanced() {
-            // The plan rounds its bounds to whole keys, which matters in a short list.
-            let limit = self.list.balance.threshold_percent + ROUNDING_MARGIN;
-            if excess.abs() >= limit { LoadVerdict::TooFewKeys } else { LoadVerdict::Even }
-        } else if excess > 0.0 {
-            LoadVerdict::Above(&furthest.name, excess)
-        } else {
-            LoadVerdict::Below(&furthest.name, excess.abs())
-        }
-    }
-
     fn answer(&self, report: &mut Report) {
         if self.list.keys == 0 {
-            report.answer(Tone::Strong, tr!("The list has no keys.", "列表中没有键。"));
-            return;
+            return report.answer(Tone::Strong, tr!("The list has no keys.", "列表中没有键。"));
         }
-        let threshold = self.list.balance.threshold_percent;
-        let verdict = self.verdict();
-        let tone = match verdict {
-            LoadVerdict::TooFewKeys => Tone::Strong,
-            LoadVerdict::Even => Tone::Good,
-            LoadVerdict::Above(..) | LoadVerdict::Below(..) => Tone::Warning,
-        };
-        let text = match verdict {
-            LoadVerdict::TooFewKeys => tr!(
-                "There are too few keys to judge the load to within {threshold}%.",
-                "键太少，无法按 {threshold}% 的精度判断负载是否均衡。"
+        match &self.list.spread {
+            Some(spread) => report.answer(tone_of(spread), spread.describe()),
+            None => report.answer(
+                Tone::Warning,
+                tr!("No master has any {}.", "所有主节点都没有{}。", self.unit.noun()),
             ),
-            LoadVerdict::Even => tr!(
-                "The load is even: all masters are within {threshold}% of the average.",
-                "负载均衡：所有主节点与平均值相差不超过 {threshold}%。"
-            ),
-            LoadVerdict::Above(name, percent) => tr!(
-                "The load is uneven: {name} has {} more than the average.",
-                "负载不均：{name} 比平均值多 {}。",
-                format_deviation(percent)
-            ),
-            LoadVerdict::Below(name, percent) => tr!(
-                "The load is uneven: {name} has {} less than the average.",
-                "负载不均：{name} 比平均值少 {}。",
-                format_deviation(percent)
-            ),
-        };
-        report.answer(tone, text);
+        }
         let keys = counted(self.list.keys, "key", "个键");
         let bytes = counted(self.list.bytes, "byte", "字节");
         report.aside(tr!("{keys}, {bytes}", "{keys}，共 {bytes}"));
     }
 
+    fn is_uneven(&self) -> bool {
+        self.list.spread.as_ref().is_some_and(|spread| spread.verdict == Evenness::Uneven)
+    }
+
+    /// Differences by chance are not worth a reshard, so their moves need `-v`.
+    fn list_moves(&self, report: &mut Report) {
+        if !self.is_uneven() && !report.is_verbose() {
+            return;
+        }
+        let masters = self.list.masters.iter();
+        let moves = Moves {
+            balance: &self.list.balance,
+            masters: masters.map(|master| (master.name.as_str(), self.load(master))).collect(),
+            load_per_slot: self.load_per_slot(),
+            unit: self.unit,
+            tags: &self.list.tags.top,
+        };
+        moves.describe(report);
+    }
+
     fn list_masters(&self, report: &mut Report) {
+        let empty = self.list.masters.iter().filter(|master| master.keys == 0).count();
+        if self.is_uneven() && empty > 1 {
+            let all = self.list.masters.len();
+            report.text(tr!(
+                "{empty} of the {all} masters have no keys at all.",
+                "{all} 个主节点中，有 {empty} 个一个键也没有。"
+            ));
+        }
         report.blank();
         if report.is_verbose() {
             report.table(self.full_master_table());
@@ -321,11 +300,12 @@ impl KeyListSummary<'_> {
 
     fn list_cluster_sizes(&self, report: &mut Report) {
         report.heading(tr!("Other numbers of masters", "其他主节点数量"));
+        let noun = self.unit.noun();
         let titles = [
             tr!("masters", "主节点数"),
-            tr!("average load", "平均负载"),
-            tr!("highest load", "最高负载"),
-            tr!("load to move", "需迁移的负载"),
+            tr!("average {noun}", "平均{noun}数"),
+            tr!("most {noun}", "最多{noun}数"),
+            tr!("{noun} to move", "需迁移的{noun}"),
             tr!("slots to move", "需迁移的槽"),
         ];
         let mut table = Table::new(titles.map(Column::right));
@@ -348,10 +328,6 @@ fn describe_evenness(p: f64, mean_keys: f64) -> String {
     } else {
         tr!("The slots are as even as with random keys", "各槽的键数与随机分布一样均匀")
     }
-}
-
-fn format_deviation(percent: f64) -> String {
-    if percent < 10.0 { format!("{percent:.1}%") } else { format!("{percent:.0}%") }
 }
 
 fn format_p_value(p: f64) -> String {

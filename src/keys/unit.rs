@@ -1,0 +1,53 @@
+//! What a report compares between masters.
+
+use crate::base::{Dur, tr};
+use crate::report::counted;
+use crate::slot::Measure;
+
+#[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unit {
+    Keys,
+    Bytes,
+    Cpu,
+    Network,
+}
+
+impl Unit {
+    /// Returns the name in options and in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Unit::Keys => "keys",
+            Unit::Bytes => "bytes",
+            Unit::Cpu => "cpu",
+            Unit::Network => "network",
+        }
+    }
+
+    /// Returns the number of a [`Load`](crate::slot::Load) that holds it.
+    pub fn measure(self) -> Measure {
+        if self == Unit::Keys { Measure::Keys } else { Measure::Bytes }
+    }
+
+    /// Returns whether it comes from requests, which a list of keys does not show.
+    pub fn is_work(self) -> bool {
+        matches!(self, Unit::Cpu | Unit::Network)
+    }
+
+    pub fn noun(self) -> String {
+        match self {
+            Unit::Keys => tr!("keys", "键"),
+            Unit::Bytes => tr!("bytes", "字节"),
+            Unit::Cpu => tr!("CPU time", "CPU 时间"),
+            Unit::Network => tr!("traffic", "流量"),
+        }
+    }
+
+    /// Formats an amount. CPU time is in µs.
+    pub fn amount(self, amount: u64) -> String {
+        match self {
+            Unit::Keys => counted(amount, "key", "个键"),
+            Unit::Bytes | Unit::Network => counted(amount, "byte", "字节"),
+            Unit::Cpu => Dur::us(amount).readable().to_string(),
+        }
+    }
+}
