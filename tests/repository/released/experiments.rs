@@ -175,7 +175,7 @@ fn resumes_an_experiment_with_a_built_in_scenario_that_has_changed() {
 
 #[test]
 fn a_killed_review_with_earlier_faults_is_reported_but_not_mixed_with_new_trials() {
-    for version in versions_with("half-review") {
+    for version in versions_with("half-review").into_iter().filter(|it| it.ends_with("6")) {
         let dir = copy_to_temp_dir(&version);
         let resume = "lab before.toml after.toml --trials 2 --out half-review --resume";
         let refusal = output(program(resume.split(' ')).current_dir(&dir));
@@ -186,6 +186,33 @@ fn a_killed_review_with_earlier_faults_is_reported_but_not_mixed_with_new_trials
         let file = "half-review/trials-0-of-1.jsonl";
         assert_eq!(whole_lines(&dir.path().join(file)), whole_lines(&version.join(file)));
         assert_eq!(report["trials"].as_array().expect("trials").len(), 24);
+    }
+}
+
+#[test]
+fn resumes_a_killed_review() {
+    for version in versions_with("half-review").into_iter().filter(|it| !it.ends_with("6")) {
+        let dir = copy_to_temp_dir(&version);
+        let resume = "lab before.toml after.toml --trials 2 --sweep fault=kill,hiccup,restart \
+                      --out half-review --resume --format json";
+        let report = json(dir.path(), &Vec::from_iter(resume.split(' ')), &[0]);
+        let stored = rows(&whole_lines(&version.join("half-review/trials-0-of-1.jsonl")));
+        let asked = Asked::read(&version.join("half-review"));
+        assert_complete(report["trials"].as_array().expect("trials"), &asked, &stored);
+    }
+}
+
+#[test]
+fn repeats_a_finished_experiment_from_its_folder_alone() {
+    for version in versions_with("finished") {
+        let dir = copy_to_temp_dir(&version.join("finished"));
+        let report = json(dir.path(), &["lab", ".", "--format", "json"], &[0]);
+        let stored = rows(&whole_lines(&dir.path().join("trials-0-of-1.jsonl")));
+        assert_complete(
+            report["trials"].as_array().expect("trials"),
+            &Asked::read(dir.path()),
+            &stored,
+        );
     }
 }
 

@@ -26,10 +26,10 @@ pub fn of_output(name: &str, text: &str) -> Result<Fields, String> {
     let mut found = Fields::new();
     let read = |text: &str| serde_json::from_str::<Value>(text).map_err(|e| format!("{name}: {e}"));
     match name.rsplit_once('.') {
-        Some((_, "json")) => collect_fields(&read(text)?, "", &mut found),
+        Some((_, "json")) => collect_fields(&read(text)?, &mut found),
         Some((_, "jsonl")) => {
             for line in text.lines() {
-                collect_fields(&read(line)?, "", &mut found);
+                collect_fields(&read(line)?, &mut found);
             }
         }
         Some((_, "csv")) => {
@@ -44,20 +44,27 @@ pub fn of_output(name: &str, text: &str) -> Result<Fields, String> {
     if found.is_empty() { Err(format!("{name}: is empty")) } else { Ok(found) }
 }
 
-fn collect_fields(value: &Value, at: &str, found: &mut Fields) {
+fn collect_fields(value: &Value, found: &mut Fields) {
+    visit(value, "", &mut |path, value| {
+        found.entry(path.into()).or_default().insert(kind(value));
+    });
+}
+
+/// Shows each value inside the one `at` a path to `see`, with its own path.
+pub fn visit(value: &Value, at: &str, see: &mut impl FnMut(&str, &Value)) {
     if !at.is_empty() {
-        found.entry(at.to_string()).or_default().insert(kind(value));
+        see(at, value);
     }
     match value {
         Value::Object(map) => {
             let dot = if at.is_empty() { "" } else { "." };
             for (key, value) in map {
-                collect_fields(value, &format!("{at}{dot}{key}"), found);
+                visit(value, &format!("{at}{dot}{key}"), see);
             }
         }
         Value::Array(list) => {
             for value in list {
-                collect_fields(value, &format!("{at}[]"), found);
+                visit(value, &format!("{at}[]"), see);
             }
         }
         _ => {}

@@ -124,3 +124,19 @@ fn reads_the_progress_of_a_learner() {
         }
     }
 }
+
+#[test]
+fn stored_tables_of_keys_give_the_same_slots() {
+    let slots =
+        |csv: &str| Vec::from_iter(csv.lines().map(|row| row.split(',').nth(1).map(String::from)));
+    for version in versions_with("keys") {
+        for (inputs, table) in [
+            ("keys/redis-8.8.rdb keys/valkey-9.1.rdb", "keys/slots.csv"),
+            ("keys/signs.csv --csv", "keys/signs.csv"),
+        ] {
+            let now = lists::run(&version, &format!("slot --keys {inputs} --format csv"));
+            let stored = fs::read_to_string(version.join(table)).expect("a table");
+            assert_eq!(slots(&now.stdout), slots(&stored), "{}", now.stderr);
+        }
+    }
+}

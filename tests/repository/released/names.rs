@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::answers::is_corrected;
 use super::fields::{self, Fields};
 use super::lists::{fields_of, files, missing, read};
 use super::{latest_version, versions};
@@ -30,21 +31,6 @@ fn is_there(name: &str, now: &Fields) -> bool {
     now.get(at).is_some_and(|now| kinds.split('|').all(|kind| has(now, kind)))
 }
 
-/// Returns whether a field belongs to the entries of a list that may be empty in this output.
-fn is_optional(file: &str, field: &str) -> bool {
-    // One node's view gets no plan, so its lists of plans and warnings are empty, as they always
-    // could be. The other outages show what their entries have.
-    if file.contains("one-view") {
-        return field.contains(".advice.") && field.contains("[]");
-    }
-    // With several faults, `run` blames none. `run.json` has one, and shows what the entries have.
-    if file == "run-sentinel.json" {
-        return field.contains(" losses[].faults[]");
-    }
-    // This run warned only in favour of a plan that went around the sentinels.
-    file == "explain-sentinel.json" && field.ends_with(" advice.warnings[]")
-}
-
 #[test]
 fn released_fields_and_columns_still_exist() {
     let mut mistakes = Vec::new();
@@ -59,7 +45,11 @@ fn released_fields_and_columns_still_exist() {
                 Err(e) => mistakes.push(e),
                 Ok(now) => {
                     let names = now.iter().map(|(at, kinds)| line(at, kinds)).collect();
-                    let is_kept = |name: &str| is_there(name, &now) || is_optional(&file, name);
+                    // A list that was corrected may have no entries.
+                    let is_kept = |name: &str| {
+                        is_there(name, &now)
+                            || name.contains("[]") && is_corrected(&version, command, name)
+                    };
                     mistakes.extend(missing(&list, &names, is_kept));
                 }
             }

@@ -18,7 +18,7 @@ struct Search {
     known_seed: Option<u32>,
 }
 
-const SEARCHES: [Search; 4] = [
+const SEARCHES: [Search; 5] = [
     Search {
         release: "3",
         finding: "half-hunt/no-ghost-keys-11",
@@ -42,6 +42,13 @@ const SEARCHES: [Search; 4] = [
     },
     Search {
         release: "6",
+        finding: "half-hunt/one-owner-per-epoch-2",
+        stored_seeds: 6,
+        asked_seeds: 10,
+        known_seed: None,
+    },
+    Search {
+        release: "7",
         finding: "half-hunt/one-owner-per-epoch-2",
         stored_seeds: 6,
         asked_seeds: 10,
