@@ -5,16 +5,17 @@ use std::collections::BTreeMap;
 use super::losses::{LostWrites, lost_writes};
 use crate::base::{Dur, SimTime};
 use crate::check::{self, Outcome};
-use crate::rerun::Amount;
-use crate::service::{self, Account, Span};
+use crate::rerun::{Amount, first_master};
+use crate::service::{self, Account, Reason, Span};
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::journal::Entry;
 
-/// What went wrong, and on which master.
+/// What went wrong, and in which shard. In a rerun, another node may be its master, so a shard goes
+/// by its first one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Symptom {
-    Outage(service::Cause),
+    Outage(Reason, HostId),
     Loss(check::Cause, Option<HostId>),
 }
 
@@ -25,6 +26,7 @@ pub(crate) struct Episode {
     pub from: Dur,
     pub to: Dur,
     pub symptom: Symptom,
+    pub master: Option<HostId>,
     /// The µs of an outage, or the number of lost writes.
     size: u64,
     is_open: bool,
@@ -56,7 +58,8 @@ impl Episode {
         Episode {
             from: since_formed(w, span.from),
             to: since_formed(w, span.to),
-            symptom: Symptom::Outage(cause),
+            symptom: Symptom::Outage(cause.reason, shard_of(w, cause.master)),
+            master: Some(cause.master),
             size: span.length().0,
             is_open: !span.is_over,
         }
@@ -64,19 +67,14 @@ impl Episode {
 
     pub fn loss(w: &World, lost: &LostWrites) -> Episode {
         let loss = lost.loss;
+        let master = loss.course.master();
         Episode {
             from: since_formed(w, loss.at.min(loss.last_ack)),
             to: since_formed(w, loss.at.max(loss.last_ack)),
-            symptom: Symptom::Loss(loss.cause, loss.course.master()),
+            symptom: Symptom::Loss(loss.cause, master.map(|node| shard_of(w, node))),
+            master,
             size: lost.count,
             is_open: false,
-        }
-    }
-
-    pub fn master(self) -> Option<HostId> {
-        match self.symptom {
-            Symptom::Outage(cause) => Some(cause.master),
-            Symptom::Loss(_, master) => master,
         }
     }
 
@@ -90,6 +88,10 @@ impl Episode {
         }
         sum
     }
+}
+
+fn shard_of(w: &World, node: HostId) -> HostId {
+    first_master(w, node).unwrap_or(node)
 }
 
 pub(crate) fn since_formed(w: &World, at: SimTime) -> Dur {

@@ -96,14 +96,20 @@ impl<'a> Suspects<'a> {
     /// since the previous one, or still lasted.
     fn recent(&self, episode: Episode) -> Vec<&'a Entry> {
         let previous = match episode.symptom {
-            Symptom::Outage(_) => self.outage_ends.iter().rfind(|&&end| end <= episode.from),
+            Symptom::Outage(..) => self.outage_ends.iter().rfind(|&&end| end <= episode.from),
             Symptom::Loss(..) => None,
         };
-        self.during(previous.copied().unwrap_or_default(), episode.to)
+        let since = previous.copied().unwrap_or_default();
+        let mut faults = self.during(since, episode.to);
+        faults.retain(|fault| {
+            since_formed(self.w, fault.from) >= since
+                || since_formed(self.w, fault.until) >= episode.from
+        });
+        faults
     }
 
-    /// Returns the time in which a symptom of a rerun counts as this episode. Other seeds shift it,
-    /// but not past the faults that separate it from the `earlier` and later ones of its kind.
+    /// Returns the time in which a symptom of a rerun must begin to count as this episode. Other
+    /// seeds shift it, but not past the faults that separate it from the `earlier` and later ones.
     fn period_of(&self, episode: Episode, earlier: &[Episode]) -> Range<Dur> {
         let next_fault = |after: Dur| {
             let mut times = self.faults.iter().map(|fault| since_formed(self.w, fault.from));
@@ -112,7 +118,8 @@ impl<'a> Suspects<'a> {
         let mut separators =
             earlier.iter().filter(|it| it.symptom == episode.symptom).map(|it| next_fault(it.to));
         let start = separators.rfind(|&at| at <= episode.from).unwrap_or_default();
-        start..next_fault(episode.to)
+        let latest_start = episode.to.min(episode.from + self.w.plan.detection_time());
+        start..next_fault(latest_start)
     }
 
     /// Returns `None` if the budget is too small.
@@ -126,6 +133,8 @@ impl<'a> Suspects<'a> {
         let harm = |all: &Vec<Episode>| Episode::sum(all.iter().filter(is_same));
         let steps = steps_of(&self.during(Dur::ZERO, episode.to));
         let mut needed = search.needed_alone(&steps, &harm)?;
+        // Without the budget for this, the steps that are known are still right.
+        let _ = search.add_redundant(&mut needed, &steps, &harm);
         if needed.is_empty() {
             // Other seeds may lack the episode, because it needs luck or has another victim there.
             for step in steps_of(&self.in_sight(episode)) {
@@ -135,7 +144,7 @@ impl<'a> Suspects<'a> {
             }
         }
         if needed.is_empty() {
-            // If several faults each suffice, this finds the first.
+            // Several faults may each suffice, and each change the episode. This finds the first.
             for first in (0..steps.len()).rev() {
                 if !search.amount(&steps[first..], &harm)?.is_notable {
                     return Some(vec![steps[first]]);
@@ -166,14 +175,14 @@ impl<'a> Suspects<'a> {
     /// the only one in force.
     fn in_sight(&self, episode: Episode) -> Vec<&'a Entry> {
         let until = match episode.symptom {
-            Symptom::Outage(_) => episode.from,
+            Symptom::Outage(..) => episode.from,
             Symptom::Loss(..) => episode.to,
         };
         let in_force = self.during(episode.from, until);
         let mut on_master = in_force.clone();
         on_master.retain(|fault| {
             let is_disabling = fault.kind.stops_process() || fault.kind.freezes_process();
-            is_disabling && fault.node == episode.master()
+            is_disabling && fault.node == episode.master
         });
         if on_master.is_empty() && are_one_step(&in_force) { in_force } else { on_master }
     }

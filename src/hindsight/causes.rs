@@ -95,7 +95,7 @@ impl<'a, 'b, T: Send + Sync> CauseSearch<'a, 'b, T> {
 
     /// If two faults each suffice, neither is needed alone. This finds the first of them, by taking
     /// the other steps away one by one, the last first.
-    fn add_redundant(
+    pub fn add_redundant(
         &mut self,
         needed: &mut Steps,
         suspects: &[usize],

@@ -27,6 +27,6 @@ pub use branch::{Branch, continue_run};
 pub use budget::Budget;
 pub use evidence::{BlindSpot, Evidence};
 pub use harm::{Amount, Harm, HarmKind};
-pub use repeat::{Repeat, Rerun, RunRequest, measure_all, run_all};
+pub use repeat::{Repeat, Rerun, RunRequest, first_master, measure_all, run_all};
 pub use sliced::SlicedRun;
 pub use workers::{OneByOne, Workers, map_with};

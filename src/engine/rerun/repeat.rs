@@ -92,7 +92,8 @@ impl Rerun {
     }
 }
 
-fn first_master(w: &World, node: HostId) -> Option<HostId> {
+/// Returns the master that a node followed when it first had a role after time zero.
+pub fn first_master(w: &World, node: HostId) -> Option<HostId> {
     let (_, stance) = w.stances.since(node, w.formed_at?).next()?;
     if let Role::Replica { master } = stance.role { master } else { None }
 }

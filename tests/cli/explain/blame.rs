@@ -72,3 +72,27 @@ fn a_loss_names_both_faults_that_it_needs() {
     let loss = "loss: the partition at 3 s, the kill of n1 at 6 s".to_string();
     assert!(lines.contains(&loss), "{lines:?}");
 }
+
+#[test]
+fn an_earlier_failover_is_not_blamed_for_choosing_the_next_victim() {
+    let steps = r#"step = [
+        { at = "2s", do.kill = "master of n1", for = "5s" },
+        { at = "20s", do.kill = "master of n1" },
+    ]"#;
+    let expected = ["n1 down: the kill of n1 at 2 s", "n4 down: the kill of n4 at 20 s"];
+    assert_eq!(blame(&report(&["run"], steps)), expected);
+    let repeated =
+        r#"step = [{ at = "2s", do.kill = "master of n1", for = "9s", times = 2, every = "18s" }]"#;
+    assert_eq!(blame(&report(&["run"], repeated)), expected);
+}
+
+#[test]
+fn of_two_faults_that_each_prevent_the_failover_the_first_is_named() {
+    let steps = r#"step = [
+        { at = "1s", do.cut.from = "n4" },
+        { at = "2s", do.kill = "n4" },
+        { at = "3s", do.kill = "n1" },
+    ]"#;
+    let expected = ["n1 down: the partition at 1 s, the kill of n1 at 3 s"];
+    assert_eq!(blame(&report(&["run"], steps)), expected);
+}
