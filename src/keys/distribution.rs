@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use serde::Serialize;
 
 use super::coverage::missing_slots;
-use super::evenness::Spread;
+use super::evenness::{Spread, draws};
 use super::layout::{Master, SlotOwners};
 use super::resize::resize;
 use super::statistics::{chi_square, expected_max};
@@ -45,9 +45,11 @@ impl DistributionOptions {
         if !missing.is_empty() {
             return None;
         }
-        let amounts = layout.amounts(tally, self.unit.measure());
-        let keys = layout.amounts(tally, Measure::Keys).iter().map(|(_, keys)| keys).sum();
-        Spread::judge(&amounts, self.unit, keys, self.threshold_percent())
+        let measure = self.unit.measure();
+        let threshold = self.threshold_percent();
+        let average = tally.total().by(measure) as f64 / layout.masters.len() as f64;
+        let draws = draws(tally, measure, average * threshold / 100.0);
+        Spread::judge(&layout.amounts(tally, measure), self.unit, draws, threshold)
     }
 }
 
@@ -192,6 +194,9 @@ pub struct MovesReport {
     pub at_least: u64,
     /// The slots to move, with their old and new masters.
     pub moves: Vec<MovesRow>,
+    /// The move of the slot with the highest load.
+    #[serde(skip)]
+    pub largest: Option<MovesRow>,
 }
 
 #[derive(Serialize)]
@@ -454,6 +459,7 @@ fn moves_report(plan: &MovePlan, layout: &SlotOwners) -> MovesReport {
         slots: plan.moves.len(),
         moved: plan.moved(),
         at_least: plan.at_least,
+        largest: plan.moves.iter().max_by_key(|it| it.load).map(|it| SlotBatch::of(it).row(layout)),
         moves: batches.iter().map(|batch| batch.row(layout)).collect(),
     }
 }

@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::statistics::upper_gamma;
 use super::unit::Unit;
 use crate::base::tr;
+use crate::slot::{Measure, Tally};
 
 /// The share of random lists that may be called uneven.
 const FALSE_ALARMS: f64 = 0.01;
@@ -44,16 +45,21 @@ pub struct Spread {
 }
 
 impl Spread {
-    /// Judges the `amounts` of named masters, which have this many `keys` together. `None` if all
-    /// amounts are zero.
-    pub fn judge(amounts: &[(&str, u64)], unit: Unit, keys: u64, threshold: f64) -> Option<Spread> {
+    /// Judges the `amounts` of named masters, which chance would have dealt in this many
+    /// `draws`. `None` if all amounts are zero.
+    pub fn judge(
+        amounts: &[(&str, u64)],
+        unit: Unit,
+        draws: f64,
+        threshold: f64,
+    ) -> Option<Spread> {
         let total: f64 = amounts.iter().map(|&(_, amount)| amount as f64).sum();
         if total == 0.0 {
             return None;
         }
         let masters = amounts.len() as f64;
         let chance_limit = |most: f64| {
-            if unit.is_work() { 0.0 } else { 100.0 * limit_of_chance(most, keys as f64, masters) }
+            if unit.is_work() { 0.0 } else { 100.0 * limit_of_chance(most, draws, masters) }
         };
         let above = chance_limit(masters - 1.0);
         let below = chance_limit(-1.0);
@@ -104,8 +110,8 @@ impl Spread {
                 "{noun}分布均匀：所有主节点与平均值相差不超过 {threshold}%。"
             ),
             Evenness::Chance => tr!(
-                "No master stands out: {finding}, but with so few keys, chance explains up to {}.",
-                "没有哪个主节点明显异常：{finding}，但键这么少时，随机波动最多可达 {}。",
+                "No master stands out: {finding}, and chance explains up to {}.",
+                "没有哪个主节点明显异常：{finding}，而随机波动最多可达 {}。",
                 format_percent(self.chance_percent)
             ),
             Evenness::Uneven => {
@@ -115,15 +121,27 @@ impl Spread {
     }
 }
 
+/// Returns the number of independent draws that would vary as much as the slots do. Keys that share
+/// a tag, or that differ in size, vary more than their number suggests. A slot above `large` is a
+/// finding of its own, and excuses nothing.
+pub fn draws(tally: &Tally, measure: Measure, large: f64) -> f64 {
+    let mut small = Vec::from_iter(tally.slots().iter().map(|load| load.by(measure) as f64));
+    small.retain(|&amount| amount <= large);
+    let mean = small.iter().sum::<f64>() / small.len().max(1) as f64;
+    let squares: f64 = small.iter().map(|amount| (amount - mean).powi(2)).sum();
+    let total = tally.total();
+    ((total.by(measure) as f64).powi(2) / squares).min(total.keys as f64)
+}
+
 /// Returns the largest deviation towards `most` that chance explains, as a share of the average.
-fn limit_of_chance(most: f64, keys: f64, masters: f64) -> f64 {
+fn limit_of_chance(most: f64, draws: f64, masters: f64) -> f64 {
     const HALVINGS: usize = 50;
     let mut usual = 0.0;
     let mut rare = most;
     for _ in 0..HALVINGS {
         let middle = f64::midpoint(usual, rare);
         // Any of the masters could be the one.
-        if masters * p_value((1.0 + middle) / masters, 1.0 / masters, keys) < FALSE_ALARMS {
+        if masters * p_value((1.0 + middle) / masters, 1.0 / masters, draws) < FALSE_ALARMS {
             rare = middle;
         } else {
             usual = middle;
@@ -134,9 +152,9 @@ fn limit_of_chance(most: f64, keys: f64, masters: f64) -> f64 {
 
 /// Returns how often random keys give one master a `share` that is this far from its `due`. This is
 /// the G-test, which also suits masters with few keys.
-fn p_value(share: f64, due: f64, keys: f64) -> f64 {
+fn p_value(share: f64, due: f64, draws: f64) -> f64 {
     let term = |found: f64, due: f64| if found > 0.0 { found * log(found / due) } else { 0.0 };
-    upper_gamma(0.5, keys * (term(share, due) + term(1.0 - share, 1.0 - due)))
+    upper_gamma(0.5, draws * (term(share, due) + term(1.0 - share, 1.0 - due)))
 }
 
 fn format_percent(percent: f64) -> String {
@@ -147,25 +165,30 @@ fn format_percent(percent: f64) -> String {
 mod tests {
     use super::*;
     use crate::base::Rng;
-    use crate::slot::{SLOTS, even_split, key_slot};
+    use crate::keys::distribution::DistributionOptions;
+    use crate::keys::layout::SlotOwners;
+    use crate::slot::{Load, SLOTS, SlotSet, key_slot};
 
-    /// Judges random keys, of which the first master gets `excess` per cent more.
-    fn judge_random(rng: &mut Rng, keys: u64, masters: u16, excess: u64) -> Spread {
-        let mut owners = vec![0; SLOTS.into()];
-        for (master, slots) in even_split(masters).iter().enumerate() {
-            for slot in slots.iter() {
-                owners[usize::from(slot)] = master;
-            }
+    /// Returns a list with this many random names, each of which gets the `load`.
+    fn random_list(rng: &mut Rng, names: u64, load: impl Fn(&mut Rng) -> Load) -> Tally {
+        let mut tally = Tally::default();
+        for _ in 0..names {
+            tally.add(key_slot(&rng.below64(u64::MAX).to_le_bytes()), load(rng));
         }
-        let mut amounts = vec![("another", 0); masters.into()];
-        amounts[0].0 = "the first";
-        for _ in 0..keys {
-            let slot = key_slot(&rng.below64(u64::MAX).to_le_bytes());
-            amounts[owners[usize::from(slot)]].1 += 1;
-        }
-        let extra = amounts[0].1 * excess / 100;
-        amounts[0].1 += extra;
-        Spread::judge(&amounts, Unit::Keys, keys + extra, DEFAULT_THRESHOLD).expect("keys")
+        tally
+    }
+
+    fn one_key(_: &mut Rng) -> Load {
+        Load { keys: 1, bytes: 8 }
+    }
+
+    fn judge(tally: &Tally, masters: u16, unit: Unit) -> Option<Spread> {
+        let options = DistributionOptions { unit, permille: 20, top: 0, address: String::new() };
+        options.judge(tally, &SlotOwners::even(masters), &SlotSet::EMPTY)
+    }
+
+    fn is_uneven(tally: &Tally, masters: u16, unit: Unit) -> bool {
+        judge(tally, masters, unit).expect("keys").verdict == Evenness::Uneven
     }
 
     #[test]
@@ -175,26 +198,43 @@ mod tests {
         for list in 0..200 {
             let keys = [1_000, 3_000, 10_000, 30_000, 100_000][list % 5];
             let masters = 3 + rng.below64(28) as u16;
-            uneven +=
-                u32::from(judge_random(&mut rng, keys, masters, 0).verdict == Evenness::Uneven);
+            let tally = random_list(&mut rng, keys, one_key);
+            uneven += u32::from(is_uneven(&tally, masters, Unit::Keys));
         }
         assert!(uneven <= 10, "{uneven} of 200");
+    }
+
+    #[test]
+    fn nor_are_small_tags_and_values_of_many_sizes() {
+        let mut rng = Rng::named(1, "clumps");
+        let mut uneven = 0;
+        for _ in 0..20 {
+            let tagged = random_list(&mut rng, 300, |_| Load { keys: 10, bytes: 80 });
+            uneven += u32::from(is_uneven(&tagged, 3, Unit::Keys));
+            let sized =
+                random_list(&mut rng, 3000, |rng| Load { keys: 1, bytes: 1 << rng.below64(14) });
+            uneven += u32::from(is_uneven(&sized, 3, Unit::Bytes));
+        }
+        assert!(uneven <= 2, "{uneven} of 40");
     }
 
     #[test]
     fn an_excess_of_a_tenth_is_found_in_a_long_list() {
         let mut rng = Rng::named(1, "skewed lists");
         for masters in [3, 5, 10, 20, 30] {
-            let spread = judge_random(&mut rng, 5000 * u64::from(masters), masters, 10);
-            assert_eq!((spread.verdict, spread.master.as_str()), (Evenness::Uneven, "the first"));
+            let mut tally = random_list(&mut rng, 5000 * u64::from(masters), one_key);
+            for _ in 0..500 {
+                tally.add(rng.below64((SLOTS / masters).into()) as u16, one_key(&mut rng));
+            }
+            let spread = judge(&tally, masters, Unit::Keys).expect("keys");
+            assert_eq!((spread.verdict, spread.master.as_str()), (Evenness::Uneven, "master 1"));
         }
     }
 
     #[test]
     fn a_single_master_is_even_and_no_keys_get_no_verdict() {
-        let verdict =
-            |keys| Spread::judge(&[("a", keys)], Unit::Keys, keys, 2.0).map(|it| it.verdict);
-        assert_eq!(verdict(7), Some(Evenness::Even));
-        assert_eq!(verdict(0), None);
+        let tally = random_list(&mut Rng::named(1, "few"), 7, one_key);
+        assert!(!is_uneven(&tally, 1, Unit::Keys));
+        assert!(judge(&Tally::default(), 3, Unit::Keys).is_none());
     }
 }

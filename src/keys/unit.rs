@@ -37,9 +37,15 @@ impl Unit {
         match self {
             Unit::Keys => tr!("keys", "键"),
             Unit::Bytes => tr!("bytes", "字节"),
-            Unit::Cpu => tr!("CPU time", "CPU 时间"),
+            Unit::Cpu => tr!("CPU time", "处理器时间"),
             Unit::Network => tr!("traffic", "流量"),
         }
+    }
+
+    /// Like [`Unit::amount`], where nothing else says what is measured.
+    pub fn named_amount(self, amount: u64) -> String {
+        let amount = self.amount(amount);
+        if self.is_work() { tr!("{amount} of {}", "{} {amount}", self.noun()) } else { amount }
     }
 
     /// Formats an amount. CPU time is in µs.

@@ -54,7 +54,7 @@ pub fn svg(tally: &Tally, unit: Unit) -> String {
     let what = match unit {
         Unit::Keys => tr!("keys", "键数"),
         Unit::Bytes => tr!("bytes", "字节数"),
-        Unit::Cpu => tr!("µs of CPU time", " CPU 时间（微秒）"),
+        Unit::Cpu => tr!("µs of CPU time", "处理器时间（微秒）"),
         Unit::Network => tr!("bytes of traffic", "流量（字节）"),
     };
     let title = tr!(

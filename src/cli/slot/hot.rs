@@ -47,9 +47,12 @@ pub(super) fn describe(args: &SlotArgs, loads: &SlotLoads, unit: Unit, report: &
     }
     if let Some(top) = loads.top_slots.first().filter(|top| top.hot) {
         report.blank();
-        report
-            .text(tr!("Its master lists the keys of a slot:", "槽里有哪些键，可以问它的主节点："));
-        report.command(format!("CLUSTER GETKEYSINSLOT {} 10", top.slot));
+        let slot = top.slot;
+        report.text(tr!(
+            "To see the keys in slot {slot}, ask its master:",
+            "要查看槽 {slot} 里有哪些键，请问它的主节点："
+        ));
+        report.command(format!("CLUSTER GETKEYSINSLOT {slot} 10"));
     }
     if !is_whole {
         report.blank();

@@ -32,9 +32,17 @@ impl Moves<'_> {
         report.text(self.describe_plan(plan));
         if report.is_verbose() || plan.slots <= MAX_SLOTS {
             report.table(self.table(&plan.moves));
+        } else if let Some(largest) = plan.largest.as_ref()
+            && (self.unit.is_work() || !self.balance.redis_cli.reached)
+        {
+            let MovesRow { from, to, slots: slot, .. } = largest;
+            report.text(tr!(
+                "The largest of them is slot {slot}, from {from} to {to}. -v lists all.",
+                "其中最大的是槽 {slot}，从 {from} 迁到 {to}。-v 会列出全部。"
+            ));
         }
         if report.is_verbose() {
-            let least = self.unit.amount(plan.at_least);
+            let least = self.unit.named_amount(plan.at_least);
             report.aside(tr!("Any plan moves at least {least}.", "任何方案都至少要迁移 {least}。"));
             report.blank();
         }
@@ -45,15 +53,17 @@ impl Moves<'_> {
         let Balance { redis_cli, commands, .. } = self.balance;
         if !redis_cli.reached {
             return report.text(tr!(
-                "redis-cli cannot do that, because it only moves a master's lowest slots.",
-                "redis-cli 做不到这一点，因为它只会迁移主节点编号最小的槽。"
+                "redis-cli cannot do that, because it only moves a master's lowest slots. Move them \
+                 one by one with CLUSTER SETSLOT and MIGRATE.",
+                "redis-cli 做不到这一点，因为它只会迁移主节点编号最小的槽。请用 CLUSTER SETSLOT 和 \
+                 MIGRATE 逐个迁移。"
             ));
         }
         let needs = tr!(
             "redis-cli only moves a master's lowest slots, so it needs {} ({})",
             "redis-cli 只会迁移主节点编号最小的槽，因此要迁移 {}（{}）",
             counted(redis_cli.slots, "slot", "个槽"),
-            self.unit.amount(redis_cli.moved)
+            self.unit.named_amount(redis_cli.moved)
         );
         if !report.is_verbose() && commands.len() > MAX_COMMANDS {
             let count = commands.len();
@@ -104,7 +114,7 @@ impl Moves<'_> {
     /// Describes a plan that has reached its goal.
     fn describe_plan(&self, plan: &MovesReport) -> String {
         let slots = counted(plan.slots, "slot", "个槽");
-        let load = self.unit.amount(plan.moved);
+        let load = self.unit.named_amount(plan.moved);
         let loads = self.loads_after(plan);
         let least = loads.iter().copied().min().unwrap_or(0);
         let most = loads.iter().copied().max().unwrap_or(0);

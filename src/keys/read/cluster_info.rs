@@ -36,7 +36,7 @@ pub fn spread(text: &str) -> Option<String> {
         return None;
     }
     let amounts = Vec::from_iter(masters.iter().map(|master| (master.address, master.keys)));
-    let keys = masters.iter().map(|master| master.keys).fold(0, u64::saturating_add);
+    let keys = masters.iter().map(|master| master.keys as f64).sum();
     let spread = Spread::judge(&amounts, Unit::Keys, keys, DEFAULT_THRESHOLD)?;
     let mut text = spread.describe();
     if spread.verdict == Evenness::Uneven {

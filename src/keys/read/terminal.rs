@@ -45,7 +45,7 @@ pub enum TerminalStyle {
     OnlyQuoted,
 }
 
-/// Returns `None` if the sample is not terminal output or has no keys.
+/// Returns `None` if the sample is not terminal output or has no list.
 pub fn detect_terminal_output(sample: &[u8], extent: SampleExtent) -> Option<TerminalStyle> {
     let end = match extent {
         SampleExtent::Whole => sample.len(),
@@ -56,6 +56,9 @@ pub fn detect_terminal_output(sample: &[u8], extent: SampleExtent) -> Option<Ter
         match parse_line(line) {
             TerminalLine::Key { depth: 0, .. } => style = style.or(Some(TerminalStyle::OnlyQuoted)),
             TerminalLine::Key { .. } => style = Some(TerminalStyle::Numbered),
+            TerminalLine::Nothing { .. } if is_empty_list(line.trim_ascii()) => {
+                style = Some(TerminalStyle::Numbered);
+            }
             TerminalLine::Nothing { .. } => {}
             TerminalLine::Other => return None,
         }
@@ -166,16 +169,17 @@ fn parse_line(line: &[u8]) -> TerminalLine<'_> {
     if let Some(key) = unquote(rest) {
         return TerminalLine::Key { key, number, depth };
     }
-    let empty = matches!(
-        rest,
-        b"(empty array)" | b"(empty list or set)" | b"(empty set)" | b"(nil)" | b"```"
-    );
+    let empty = is_empty_list(rest) || rest == b"```";
     let is_noise = || depth == 0 && std::str::from_utf8(rest).is_ok_and(is_shell_noise);
     if rest.is_empty() || empty || is_noise() {
         TerminalLine::Nothing { number }
     } else {
         TerminalLine::Other
     }
+}
+
+fn is_empty_list(text: &[u8]) -> bool {
+    matches!(text, b"(empty array)" | b"(empty list or set)" | b"(empty set)" | b"(nil)")
 }
 
 /// Strips a list item's number prefix, such as `12) ` or `12~ `, and returns the number and the

@@ -43,7 +43,8 @@ pub(super) fn known(sample: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(sample);
     let is_error = |line: &&str| {
         let line = line.strip_prefix('-').unwrap_or(line);
-        ERROR_STARTS.iter().any(|start| line.starts_with(start))
+        // An error is a sentence, whereas `ERR 404` may be a key.
+        ERROR_STARTS.iter().any(|start| line.starts_with(start)) && line.matches(' ').count() > 1
     };
     if let Some(line) = text.lines().find(is_error) {
         let line = display_key(line.as_bytes());
@@ -51,6 +52,12 @@ pub(super) fn known(sample: &[u8]) -> Option<String> {
             "this has an error of redis-cli in the place of keys: `{line}`",
             "这里不是键，而是 redis-cli 的报错：`{line}`"
         ));
+    }
+    if text.lines().take(SAMPLE_LINES).any(|line| line.contains(">>> Calling")) {
+        return Some(not_keys(&tr!(
+            "the output of `redis-cli --cluster call`, with addresses before the replies",
+            " `redis-cli --cluster call` 的输出，每份响应前面带有地址"
+        )));
     }
     let message = not_keys(&output_kind(&text)?.to_string());
     Some(match cluster_info::spread(&text) {
@@ -66,6 +73,13 @@ pub(super) fn other_reply(sample: &[u8]) -> Option<String> {
     // With --csv and --json, a text of many lines is one string.
     if let [only] = items[..]
         && let Some(kind) = output_kind(&only.text.replace(r"\r\n", "\n").replace(r"\n", "\n"))
+    {
+        return Some(not_keys(&kind.to_string()));
+    }
+    // These kinds are recognised by their words, which a key could contain too.
+    if items.iter().filter(|item| is_number(item.text)).count() > 1
+        && let Some(kind @ (Kind::ClusterSlots | Kind::ClusterShards | Kind::ClusterLinks)) =
+            kind(&text)
     {
         return Some(not_keys(&kind.to_string()));
     }
@@ -115,7 +129,12 @@ fn output_kind(text: &str) -> Option<Kind> {
 /// Returns whether every other item is a word, and many of those between are numbers or switches.
 fn has_names_and_values(items: &[Item<'_>]) -> bool {
     const MIN_PAIRS: usize = 4;
-    let (pairs, _) = items.as_chunks::<2>();
+    const MAX_PAIRS_OF_SHORT_REPLY: usize = 32;
+    let (mut pairs, _) = items.as_chunks::<2>();
+    // A nested list further down may shift the pairs.
+    if pairs.len() <= MAX_PAIRS_OF_SHORT_REPLY {
+        pairs = &pairs[..pairs.len().min(2 * MIN_PAIRS)];
+    }
     let is_value = |text: &str| is_number(text) || matches!(text, "yes" | "no");
     let values = pairs.iter().filter(|[_, value]| is_value(value.text)).count();
     let are_settings = pairs.iter().all(|[name, _]| directive(name.text).is_some());

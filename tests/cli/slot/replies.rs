@@ -42,6 +42,9 @@ fn other_replies_are_not_counted_as_keys() {
     let slots = "0\n5460\n127.0.0.1\n7000\nid1\n\n5461\n10922\n127.0.0.1\n7001\nid2\n\n10923\n16383\n127.0.0.1\n7002\nid3\n";
     for reply in [
         slots,
+        &format!("0\n16383\n\n7000\n{}\n", "a".repeat(40)),
+        ">>> Calling keys *\n127.0.0.1:7000: user:1\nuser:2\n",
+        "server\nredis\nversion\n8.8.0\nproto\n2\nid\n9\nmode\ncluster\nrole\nmaster\nmodules\nname\nvectorset\nver\n1\npath\n",
         "maxmemory\n0\n",
         "peak.allocated\n9\ntotal.allocated\n8\nkeys.count\n7\ndataset.bytes\n6\n",
         "cluster_state:ok\r\ncluster_slots_assigned:16384\r\n",
@@ -64,6 +67,8 @@ fn keys_that_resemble_replies_are_counted() {
     for (list, keys) in [
         ("1001\n1002\n1003\n1004\n", 4),
         ("counter\n1001\nqueue\nlock\n", 4),
+        ("(empty array)\n", 0),
+        ("ERR 404\nMOVED items\n", 2),
         ("key-count\ncpu-usec\n", 2),
         ("[1]:a\n{user}:1\n{\"id\":1}\n{\"id\":2}\n", 4),
         ("a => b\nERROR:count\n", 2),

@@ -90,11 +90,6 @@ impl KeyColumns {
         }
     }
 
-    /// Returns the column with the slots, if Slotscope has written the table.
-    fn own_slots(&self) -> Option<usize> {
-        self.owner.and(self.slot)
-    }
-
     fn positions(&self) -> impl Iterator<Item = usize> {
         let Self {
             key,
@@ -125,7 +120,7 @@ pub fn detect_shape(start: &[u8]) -> Shape {
 
 /// Returns whether a table comes from `slot --format csv`.
 pub fn is_table_of_slots(start: &[u8]) -> bool {
-    detect_shape(start).header.is_some_and(|header| KeyColumns::of(&header).own_slots().is_some())
+    detect_shape(start).header.is_some_and(|header| KeyColumns::of(&header).slot.is_some())
 }
 
 /// Counts the keys in a CSV table with the columns key, count and bytes. The count defaults to 1,
@@ -151,10 +146,13 @@ pub fn count_csv(input: impl Read, reading: Reading<'_>) -> Result<KeyCounts, In
     while let Some(row) = rows.next()? {
         counter.add(&row)?;
     }
-    let RowCounter { mut counted, odd_rows, .. } = counter;
+    let RowCounter { mut counted, odd_rows, columns, .. } = counter;
     counted.notes.extend(odd_rows.notes());
-    counted.notes.extend(counted.odd_keys.encoding_note());
-    counted.notes.extend(counted.odd_keys.nul_note());
+    // The slots beside the keys have confirmed even their odd bytes.
+    if columns.slot.is_none() {
+        counted.notes.extend(counted.odd_keys.encoding_note());
+        counted.notes.extend(counted.odd_keys.nul_note());
+    }
     Ok(counted)
 }
 
@@ -185,12 +183,13 @@ impl RowCounter {
             return Ok(());
         }
         let mut key = Cow::Borrowed(key);
-        if let Some(column) = self.columns.own_slots() {
+        if let Some(column) = self.columns.slot {
             // Several tables may have been joined.
             if row.get(column) == Some(b"slot") {
                 return Ok(());
             }
-            key = self.restore_key(&key, parse_number_cell(row, Some(column))?, row.line).into();
+            let slot = row.get(column).and_then(|cell| whole_number(cell).ok());
+            key = self.restore_key(&key, slot, row.line).into();
         } else if key.is_empty() && row.width() > 1 {
             self.odd_rows.unnamed.add(row.line);
         } else if key.trim_ascii().len() < key.len() {
