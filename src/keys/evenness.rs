@@ -109,6 +109,10 @@ impl Spread {
                 "The {noun} {are} spread evenly: all masters are within {threshold}% of the average.",
                 "{noun}分布均匀：所有主节点与平均值相差不超过 {threshold}%。"
             ),
+            Evenness::Chance if self.chance_percent > 100.0 - ROUNDING_MARGIN => tr!(
+                "There are too few keys to judge how evenly they are spread.",
+                "键太少，无法判断分布是否均匀。"
+            ),
             Evenness::Chance => tr!(
                 "No master stands out: {finding}, and chance explains up to {}.",
                 "没有哪个主节点明显异常：{finding}，而随机波动最多可达 {}。",

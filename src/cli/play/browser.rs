@@ -90,11 +90,10 @@ fn open_in_browser(address: &str) -> io::Result<()> {
         if browser.is_empty() {
             continue;
         }
-        // The name of a program may contain spaces too.
         let is_command = browser.contains(" -") || browser.contains("%s");
-        if !is_command && open::with_detached(address, &*browser).is_ok()
-            || start(&browser, address).is_ok()
-        {
+        // The name of a program may contain spaces too.
+        let is_open = !is_command && open::with_detached(address, &*browser).is_ok();
+        if is_open || start(&browser, address).is_ok() {
             return Ok(());
         }
     }

@@ -25,15 +25,10 @@ pub(super) fn items(text: &str) -> Vec<Item<'_>> {
     if is_resp(text.as_bytes()) {
         return text.lines().filter_map(resp_item).collect();
     }
-    let mut items = Vec::new();
-    for line in text.lines() {
-        if is_json_or_csv(line) {
-            items.extend(cells(line));
-        } else {
-            items.extend(line.split(" => ").map(terminal_item));
-        }
+    if text.lines().all(|line| line.is_empty() || is_json_or_csv(line)) {
+        return text.lines().flat_map(cells).collect();
     }
-    items
+    text.lines().flat_map(|line| line.split(" => ")).map(terminal_item).collect()
 }
 
 /// Returns whether the sample begins with a RESP array, set, map or string.

@@ -69,12 +69,13 @@ fn keys_that_resemble_replies_are_counted() {
         ("counter\n1001\nqueue\nlock\n", 4),
         ("(empty array)\n", 0),
         ("ERR 404\nMOVED items\n", 2),
+        ("user:1\n[12]\nuser:2\n", 3),
         ("key-count\ncpu-usec\n", 2),
         ("[1]:a\n{user}:1\n{\"id\":1}\n{\"id\":2}\n", 4),
         ("a => b\nERROR:count\n", 2),
     ] {
         let out = with_input(&["--keys", "-", "--json"], list.as_bytes());
-        let report: Value = serde_json::from_str(&text(&out)).expect(&errors(&out));
+        let report: Value = serde_json::from_str(&text(&out)).expect(list);
         assert_eq!(report["keys"], keys, "{list}");
     }
     let requests = with_input(&["--keys", "-"], "user:1\nuser:2\n".repeat(9).as_bytes());
