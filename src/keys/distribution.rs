@@ -178,7 +178,7 @@ pub struct Balance {
     /// The commands that carry out the `redis_cli` plan. They balance the masters only if
     /// `redis_cli.reached` is true.
     pub commands: Vec<String>,
-    /// If `plan.reached` is false: moves of single large slots that still relieve their masters.
+    /// Moves of single large slots that each relieve their master, even if there is no plan.
     pub relief: Vec<MovesRow>,
 }
 
@@ -194,9 +194,6 @@ pub struct MovesReport {
     pub at_least: u64,
     /// The slots to move, with their old and new masters.
     pub moves: Vec<MovesRow>,
-    /// The move of the slot with the highest load.
-    #[serde(skip)]
-    pub largest: Option<MovesRow>,
 }
 
 #[derive(Serialize)]
@@ -276,9 +273,8 @@ impl Balance {
         {
             plan = MovePlan { at_least: plan.at_least, ..other };
         }
-        let relief = if plan.reached { &[] } else { &large[..] };
         Balance {
-            relief: relief.iter().map(|step| SlotBatch::of(step).row(layout)).collect(),
+            relief: large.iter().map(|step| SlotBatch::of(step).row(layout)).collect(),
             threshold_percent: options.threshold_percent(),
             commands: reshard_commands(&reshard, layout, &options.address),
             plan: moves_report(&plan, layout),
@@ -459,7 +455,6 @@ fn moves_report(plan: &MovePlan, layout: &SlotOwners) -> MovesReport {
         slots: plan.moves.len(),
         moved: plan.moved(),
         at_least: plan.at_least,
-        largest: plan.moves.iter().max_by_key(|it| it.load).map(|it| SlotBatch::of(it).row(layout)),
         moves: batches.iter().map(|batch| batch.row(layout)).collect(),
     }
 }

@@ -29,17 +29,16 @@ impl Moves<'_> {
         if !plan.reached {
             return self.describe_failure(report);
         }
-        report.text(self.describe_plan(plan));
-        if report.is_verbose() || plan.slots <= MAX_SLOTS {
+        let lists_slots = report.is_verbose() || plan.slots <= MAX_SLOTS;
+        if !lists_slots && 2 * self.balance.relief.len() < plan.slots {
+            self.describe_relief(report);
+        }
+        let text = self.describe_plan(plan);
+        if lists_slots {
+            report.text(text);
             report.table(self.table(&plan.moves));
-        } else if let Some(largest) = plan.largest.as_ref()
-            && (self.unit.is_work() || !self.balance.redis_cli.reached)
-        {
-            let MovesRow { from, to, slots: slot, .. } = largest;
-            report.text(tr!(
-                "The largest of them is slot {slot}, from {from} to {to}. -v lists all.",
-                "其中最大的是槽 {slot}，从 {from} 迁到 {to}。-v 会列出全部。"
-            ));
+        } else {
+            report.text(tr!("{text} -v lists them.", "{text}-v 会列出这些槽。"));
         }
         if report.is_verbose() {
             let least = self.unit.named_amount(plan.at_least);
@@ -91,19 +90,37 @@ impl Moves<'_> {
             )
         }));
         if !relief.is_empty() {
-            report.text(tr!("These moves would still help:", "下面的迁移仍然有帮助："));
-            report.table(self.table(relief));
+            self.describe_relief(report);
         } else if may_try && !plan.moves.is_empty() {
             report.text(tr!("These moves come closest:", "下面的迁移最接近目标："));
             report.table(self.table(&plan.moves));
         }
     }
 
-    fn loads_after(&self, plan: &MovesReport) -> Vec<u64> {
+    /// Lists the moves of single large slots, if any helps.
+    fn describe_relief(&self, report: &mut Report) {
+        let relief = &self.balance.relief;
+        if relief.is_empty() {
+            return;
+        }
+        let slots = counted(relief.len(), "slot", "个槽");
+        let noun = self.unit.noun();
+        let [before, after] = [&[], &relief[..]].map(|moves| {
+            let loads = self.loads_after(moves);
+            percent(loads.iter().copied().max().unwrap_or(0), loads.iter().sum::<u64>())
+        });
+        report.text(tr!(
+            "Moving just {slots} takes the fullest master from {before} of the {noun} to {after}:",
+            "只迁移 {slots}，最满的主节点所占的{noun}就从 {before} 变为 {after}："
+        ));
+        report.table(self.table(relief));
+    }
+
+    fn loads_after(&self, moves: &[MovesRow]) -> Vec<u64> {
         let mut loads = Vec::new();
         for &(name, load) in &self.masters {
-            let gains = plan.moves.iter().filter(|row| row.to == name);
-            let losses = plan.moves.iter().filter(|row| row.from == name);
+            let gains = moves.iter().filter(|row| row.to == name);
+            let losses = moves.iter().filter(|row| row.from == name);
             let gained: u64 = gains.map(|row| row.load).sum();
             let lost: u64 = losses.map(|row| row.load).sum();
             loads.push((load + gained).saturating_sub(lost));
@@ -115,7 +132,7 @@ impl Moves<'_> {
     fn describe_plan(&self, plan: &MovesReport) -> String {
         let slots = counted(plan.slots, "slot", "个槽");
         let load = self.unit.named_amount(plan.moved);
-        let loads = self.loads_after(plan);
+        let loads = self.loads_after(&plan.moves);
         let least = loads.iter().copied().min().unwrap_or(0);
         let most = loads.iter().copied().max().unwrap_or(0);
         let average = loads.iter().sum::<u64>() as f64 / loads.len() as f64;
