@@ -82,3 +82,11 @@ fn keys_that_resemble_replies_are_counted() {
     assert_eq!(requests.status.code(), Some(0));
     assert!(errors(&requests).contains("most lines repeat"), "{}", errors(&requests));
 }
+
+#[test]
+fn a_few_slots_lead_to_the_recipe_of_the_book() {
+    let mut blocks = include_str!("../../../book/src/questions.md").split("```sh\n");
+    let block = blocks.find(|block| block.contains("slot-stats slotsrange")).expect("a recipe");
+    let recipe = Vec::from_iter(block.lines().take_while(|line| *line != "```"));
+    in_inputs("slot-stats", &["slot", "--keys", "valkey-9.1.txt"]).has(&recipe);
+}

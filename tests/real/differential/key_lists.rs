@@ -40,8 +40,8 @@ fn the_recipe_of_the_book_calls_an_even_cluster_even() {
     one_node.has(&["only some nodes' keys", "none is in the slots 5461-16383"]);
     one_node.lacks(&["uneven", "reshard"]);
 
-    let block = QUESTIONS.split("```").find(|block| block.contains("slot --keys"));
+    let block = QUESTIONS.split("```").find(|block| block.contains("slot --keys keys.txt"));
     let recipe = block.and_then(|block| block.strip_prefix("sh\n")).expect("a recipe");
     one_node.has(&Vec::from_iter(recipe.lines()));
-    run(recipe, ports[0]).has(&["The load is even", "30,000 keys"]);
+    run(recipe, ports[0]).has(&["The keys are spread evenly", "30,000 keys"]);
 }
