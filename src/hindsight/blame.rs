@@ -92,8 +92,8 @@ impl<'a> Suspects<'a> {
         faults.filter(|fault| !is_query(fault)).collect()
     }
 
-    /// Returns the faults before the end of an episode. For an outage, only those that have come
-    /// since the previous one, or still lasted.
+    /// Returns the faults before the end of an episode. For an outage, only those since the
+    /// previous one.
     fn recent(&self, episode: Episode) -> Vec<&'a Entry> {
         let previous = match episode.symptom {
             Symptom::Outage(..) => self.outage_ends.iter().rfind(|&&end| end <= episode.from),
@@ -101,10 +101,14 @@ impl<'a> Suspects<'a> {
         };
         let since = previous.copied().unwrap_or_default();
         let mut faults = self.during(since, episode.to);
-        faults.retain(|fault| {
+        let is_current = |fault: &&Entry| {
             since_formed(self.w, fault.from) >= since
                 || since_formed(self.w, fault.until) >= episode.from
-        });
+        };
+        // The end of a fault can cause a second outage, as when a master returns.
+        if faults.iter().any(is_current) {
+            faults.retain(is_current);
+        }
         faults
     }
 
