@@ -42,6 +42,8 @@ fn a_key_that_a_spreadsheet_has_changed_gets_a_note() {
     let saved = csv.replace("007", "7").replace(',', ";");
     let out = with_input(&["--keys", "-"], saved.as_bytes());
     assert!(errors(&out).contains("line 3: the key is not in the slot"), "{}", errors(&out));
+    let units = with_input(&["--keys", "-"], b"key,slot,owner\ntext,number,text\n");
+    assert!(errors(&units).contains("line 2: the key is not in the slot"), "{}", errors(&units));
 }
 
 #[test]

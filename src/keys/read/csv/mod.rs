@@ -188,7 +188,10 @@ impl RowCounter {
             if row.get(column) == Some(b"slot") {
                 return Ok(());
             }
-            let slot = row.get(column).and_then(|cell| whole_number(cell).ok());
+            let slot = parse_number_cell(row, Some(column)).unwrap_or_else(|_| {
+                self.odd_rows.changed.add(row.line);
+                None
+            });
             key = self.restore_key(&key, slot, row.line).into();
         } else if key.is_empty() && row.width() > 1 {
             self.odd_rows.unnamed.add(row.line);
