@@ -16,7 +16,7 @@ use crate::report::grouped;
 use crate::resp::RequestLimits;
 use crate::servers::loopback;
 use crate::tui::{cast, html};
-use crate::world::timeline;
+use crate::world::time_travel;
 use crate::{browser, params, player, redis_output, scenario, serve};
 use crate::{ingest, what_if, what_if::trouble};
 
@@ -149,7 +149,7 @@ fn output_limits() -> Vec<Limit> {
         Limit::new("recording of `export --cast`", format!("{} frames", grouped(cast::MAX_FRAMES))),
         Limit::new(
             "events of a run that the player lists one by one",
-            grouped(timeline::MAX_DEBUG_FACTS),
+            grouped(time_travel::MAX_DEBUG_FACTS),
         )
         .with_effect("later events of level debug, such as each write, are left out"),
         Limit::new(

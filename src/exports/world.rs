@@ -28,7 +28,7 @@
 pub use slotscope_engine::world::packed;
 pub(crate) use slotscope_engine::world::*;
 pub use slotscope_engine::world::{
-    DUMP, Ev, FORMATION_LIMIT, NODES_CONF, World, host, net, plan, queue, timeline,
+    DUMP, Ev, FORMATION_LIMIT, NODES_CONF, World, host, net, plan, queue, time_travel as timeline,
 };
 
 #[doc(hidden)]

@@ -6,7 +6,7 @@
 //! [`crate::check::invariant`] lists the invariants. `search` runs many seeds, `results` adds them
 //! up, and `store` keeps them in a folder. `upstream` knows the defects that have been reported.
 //! `duel` compares two versions or programs, and `planted` has the mistakes that measure it.
-//! `defect` and `replay` examine a finding, and `report` and `timeline` write its bug report. Read
+//! `defect` and `replay` examine a finding, and `report` writes its bug report. Read
 //! first: [`Hunt`], then [`swarm::FAULTS`].
 
 mod defect;
@@ -18,6 +18,7 @@ mod orders;
 pub(crate) mod planted;
 pub(crate) mod replay;
 pub(crate) mod report;
+mod report_events;
 pub(crate) mod results;
 pub(crate) mod search;
 mod seed;
@@ -26,7 +27,6 @@ mod signature;
 mod store;
 mod stories;
 pub mod swarm;
-mod timeline;
 pub(crate) mod upstream;
 pub(crate) mod with_data;
 

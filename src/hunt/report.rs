@@ -7,7 +7,7 @@ use std::{path::Path, sync::Arc};
 use super::defect::{
     Defect, FRESH_HITS, Frequency, Reproduction, RuleChange, RuleSearch, same_rules,
 };
-use super::{replay::RealReplay, run, run_checked, timeline::timeline};
+use super::{replay::RealReplay, report_events::timeline, run, run_checked};
 use crate::base::{Dur, Lang};
 use crate::check::{
     CheckedRun, Invariant, InvariantResult, Outcome, Role, Violation, ledger, role_of,

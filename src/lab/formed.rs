@@ -79,7 +79,7 @@ impl ClusterCache {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::world::timeline::Timeline;
+    use crate::world::time_travel::Timeline;
 
     #[test]
     fn trials_are_the_same_as_single_runs() {

@@ -16,7 +16,7 @@ use crate::explain::obstacle::LostMaster;
 use crate::explain::{RunningPromotions, recap::Recap};
 use crate::service::{Account, RunningAccount, Service, Span};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
-use crate::world::{World, plan::Plan, timeline::Timeline};
+use crate::world::{World, plan::Plan, time_travel::Timeline};
 
 /// The replacement of a master by one of its replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]

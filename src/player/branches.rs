@@ -3,7 +3,7 @@
 
 use super::steps;
 use crate::base::SimTime;
-use crate::world::{plan::Action, timeline::Timeline};
+use crate::world::{plan::Action, time_travel::Timeline};
 
 /// Maximum number of branches, including the original run.
 const MAX_BRANCHES: usize = 9;

@@ -10,7 +10,7 @@ use crate::redis::tools::cli::{CommandLine, Operation};
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::plan::{Action, Plan};
-use crate::world::timeline::Timeline;
+use crate::world::time_travel::Timeline;
 
 /// The redis-cli that the prompt stands for.
 #[derive(Clone, Copy, Debug, Default)]

@@ -11,7 +11,7 @@ use crate::service::{Account, Outage, Span};
 use crate::trace::phase::{Milestones, Phase, PhaseTime};
 use crate::trace::{Event, Fact, HostId, sentinel::Kind};
 use crate::world::probe::lanes::Lanes;
-use crate::world::timeline::Timeline;
+use crate::world::time_travel::Timeline;
 
 /// With more nodes, explaining a mass failure would stall the screen.
 const MAX_NODES: usize = 200;

@@ -4,7 +4,7 @@ use crate::base::{Dur, Id, SimTime};
 use crate::check;
 use crate::redis::{Addr, tools::cli::Admin, tools::cli::has_subcommand};
 use crate::trace::{Event, Fact, FactId, HostId, sentinel::Kind};
-use crate::world::{World, plan::Action, probe::view::Process, timeline::Timeline};
+use crate::world::{World, plan::Action, probe::view::Process, time_travel::Timeline};
 
 /// Maximum simulated time to wait for a command.
 pub(crate) const MAX_WAIT: Dur = Dur::secs(120);

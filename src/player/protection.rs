@@ -13,7 +13,7 @@ use crate::rerun::readiness::{Drill, Readiness, Victim, masters};
 use crate::service::{Cause, RunningAccount, Service};
 use crate::trace::{HostId, Level};
 use crate::world::World;
-use crate::world::timeline::{Replay, Timeline};
+use crate::world::time_travel::{Replay, Timeline};
 
 /// A drill that needs more events than this has no answer.
 const MAX_EVENTS: u64 = 2_000_000;

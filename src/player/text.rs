@@ -4,7 +4,7 @@ use crate::base::{Dur, Lang, Localized, localized, tr};
 pub(crate) use crate::report::wrap::padded;
 use crate::trace::client_error::write_error;
 use crate::trace::{Event, Fact, HostId, Level, Names, text::headline_in};
-use crate::world::{NO_HOST, timeline::Timeline};
+use crate::world::{NO_HOST, time_travel::Timeline};
 
 /// Formats microseconds as seconds with a sign: `+12.346`.
 pub fn seconds(us: i64, decimals: usize) -> String {

@@ -11,7 +11,7 @@ use crate::redis::Addr;
 use crate::redis::tools::cli::{Admin, Redirect, connect_error};
 use crate::resp::Value;
 use crate::trace::{Event, Fact, FactId, HostId};
-use crate::world::{World, files, plan::Action, timeline::Timeline};
+use crate::world::{World, files, plan::Action, time_travel::Timeline};
 
 /// redis-cli prints how long a reply took if it was at least this long.
 const SLOW_REPLY: Dur = Dur::ms(500);

@@ -13,7 +13,7 @@ use crate::player::{accounts::Accounts, failovers, narration, steps};
 use crate::trace::Level;
 use crate::world::plan::{Action, Plan};
 use crate::world::probe::view::Role;
-use crate::world::{probe::lanes::Lanes, timeline::Timeline};
+use crate::world::{probe::lanes::Lanes, time_travel::Timeline};
 
 /// Writes are counted ahead of the present in steps of this length.
 const COUNT_AHEAD: Dur = Dur::secs(2);

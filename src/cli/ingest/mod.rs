@@ -17,8 +17,8 @@ use crate::trace::read::clock;
 mod incidents;
 mod json;
 mod layout;
+mod merged_events;
 mod report;
-mod timeline;
 mod verdict;
 mod warnings;
 

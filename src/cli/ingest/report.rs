@@ -2,7 +2,7 @@
 
 use super::incidents::{add_incident, add_list, add_several, summary};
 use super::layout::{Room, format_span};
-use super::{IngestArgs, timeline, verdict, warnings};
+use super::{IngestArgs, merged_events, verdict, warnings};
 use crate::base::{Error, tr};
 use crate::cli::output;
 use crate::ingest::incident::{Incident, unresolved};
@@ -23,7 +23,7 @@ pub(super) fn show(args: &IngestArgs, analysis: &Analysis) -> Result<(), Error> 
         return output::show(&report);
     }
     let zero = args.fault.iter().map(|fault| fault.clock).min().unwrap_or(analysis.all.zero);
-    timeline::show_after(report, &analysis.all, zero)
+    merged_events::show_after(report, &analysis.all, zero)
 }
 
 /// Returns all of the report but the timeline.

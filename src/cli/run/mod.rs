@@ -1,13 +1,13 @@
 //! `slotscope run`: runs a scenario to the end, and reports what happened and whether it passed.
 
 mod checks;
+mod event_list;
 mod experience;
 mod json;
 mod logs;
 mod report;
 mod series;
 mod story;
-mod timeline;
 mod writes;
 
 use std::{fs, path::PathBuf, process::ExitCode};

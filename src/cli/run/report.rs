@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{checks, story::RunStory, timeline, writes::Writes};
+use super::{checks, event_list, story::RunStory, writes::Writes};
 use crate::base::{Lang, tr};
 use crate::check::{CheckedRun, Outcome};
 use crate::cli::notes::{add_misses, add_notes, title};
@@ -149,7 +149,7 @@ impl RunReport<'_> {
     fn full_report(&self) -> Report {
         let w = self.world;
         let mut report = self.start_report();
-        timeline::add(&mut report, w);
+        event_list::add(&mut report, w);
         outages::add_table(&mut report, w, &self.summary);
         self.add_failovers(&mut report);
         self.summary.add_remarks(&mut report);

@@ -13,7 +13,7 @@ use crate::world::net::{Conn, Flight, InFlight, Network};
 use crate::world::plan::{Action, NodeSpec, Plan};
 use crate::world::probe::inspect::{Entry, entry};
 use crate::world::queue::Queue;
-use crate::world::timeline::{Replay, Timeline};
+use crate::world::time_travel::{Replay, Timeline};
 use crate::world::{Ev, World};
 
 pub mod packed {

@@ -53,7 +53,7 @@ mod retransmit;
 pub mod routine;
 mod settled;
 pub mod steps;
-pub mod timeline;
+pub mod time_travel;
 mod timers;
 pub mod trigger;
 mod turn;

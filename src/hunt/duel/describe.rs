@@ -9,7 +9,7 @@ use crate::base::{Dur, Error, Lang, tr};
 use crate::check::{invariant::violable, run_for_people};
 use crate::files::{path_error, replace_file};
 use crate::hunt::report::{escape_markdown, node_table, numbered_steps};
-use crate::hunt::{search::prepare_for_saving, timeline::timeline};
+use crate::hunt::{report_events::timeline, search::prepare_for_saving};
 use crate::report::{counted, grouped};
 use crate::scenario::{self, Scenario};
 use crate::trace::Level;

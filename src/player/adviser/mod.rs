@@ -22,7 +22,7 @@ use crate::base::{Dur, Localized, SimTime, localized};
 use crate::check::Book;
 use crate::rerun::Workers;
 use crate::world::plan::{Action, Plan};
-use crate::world::{World, timeline::Timeline};
+use crate::world::{World, time_travel::Timeline};
 
 /// The console's command that asks for advice.
 pub(crate) const VERB: &str = "advise";

@@ -18,7 +18,7 @@ use super::accounts::Accounts;
 use super::stage::{Span, StageFrame};
 use crate::base::{Bilingual, Dur, Error, Lang, SimTime, error};
 use crate::scenario::Source;
-use crate::world::timeline::Timeline;
+use crate::world::time_travel::Timeline;
 
 /// The console's commands.
 pub(crate) const CHALLENGES: &str = "challenges";

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use super::MAX_RERUN_NODES;
 use crate::base::{Dur, SimTime};
 use crate::trace::HostId;
-use crate::world::{World, plan::Action, timeline::Timeline};
+use crate::world::{World, plan::Action, time_travel::Timeline};
 
 /// Faults within this time count as one action, as those of `kill n1 n2` do.
 const SAME_LINE: Dur = Dur::ms(1);

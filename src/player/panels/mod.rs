@@ -18,7 +18,7 @@ use crate::world::probe::health::Health;
 use crate::world::probe::inspect::{Entry, LinkView};
 use crate::world::probe::view::{ClusterView, HealthLevel};
 use crate::world::probe::{messages::Flight, sentinels::SentinelView};
-use crate::world::{World, timeline::Timeline};
+use crate::world::{World, time_travel::Timeline};
 
 /// The role of a piece of text. The screen's theme maps it to a colour and style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use crate::player::{text::about, words};
 use crate::service::{Account, Span};
 use crate::trace::phase::Phase;
 use crate::trace::{FailoverKind, Level, Trace, text::denied_in};
-use crate::world::timeline::Timeline;
+use crate::world::time_travel::Timeline;
 
 /// Analyses the failovers of a run up to the current time.
 pub(crate) fn failovers(timeline: &Timeline, lang: Lang) -> Vec<Failover> {

@@ -78,7 +78,7 @@ use crate::service::{Account, Service};
 use crate::trace::{Event, HostId};
 use crate::world::probe::lanes::Lanes;
 use crate::world::probe::view::{ClusterView, Observer};
-use crate::world::{World, timeline::Timeline};
+use crate::world::{World, time_travel::Timeline};
 
 /// The largest deployment that the stage shows, in nodes.
 pub(crate) const MAX_NODES: usize = 200;

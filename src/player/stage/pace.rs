@@ -11,7 +11,7 @@ use crate::trace::Fact;
 use crate::trace::phase::Phase;
 use crate::trace::sentinel::Kind;
 use crate::world::probe::lanes::MarkKind;
-use crate::world::timeline::Timeline;
+use crate::world::time_travel::Timeline;
 
 /// The wall-clock time for which a message stays visible. Most arrive within a millisecond.
 const MESSAGE_SHOWN: Dur = Dur::ms(800);

@@ -5,7 +5,7 @@ use crate::base::{SimTime, text};
 use crate::player::branches;
 use crate::trace::{Event, Fact};
 use crate::tui::words::{self, localized};
-use crate::world::timeline::Timeline;
+use crate::world::time_travel::Timeline;
 
 /// A branch of the run.
 #[derive(Default)]

@@ -11,7 +11,7 @@ use crate::player::{self, panels::votes::failovers};
 use crate::tui::{layout::areas, panel::Panel};
 use crate::world::probe::lanes::Lanes;
 use crate::world::probe::view::{Observer, Role};
-use crate::world::timeline::Timeline;
+use crate::world::time_travel::Timeline;
 
 /// How far the count of lost writes may lag behind during playback.
 const MAX_COUNT_LAG: Dur = Dur::ms(200);

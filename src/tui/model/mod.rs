@@ -45,7 +45,7 @@ use crate::scenario::{Lesson, lesson::Lang};
 use crate::trace::Level;
 use crate::world::probe::lanes::{LaneState, Lanes};
 use crate::world::probe::view::{ClusterView, Observer};
-use crate::world::{plan::Plan, timeline::Timeline};
+use crate::world::{plan::Plan, time_travel::Timeline};
 
 pub use crate::player::accounts::{Accounts, Takeover};
 pub use crate::player::landmarks::is_landmark;

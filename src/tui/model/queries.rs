@@ -6,7 +6,7 @@ use super::Model;
 use crate::base::{Dur, SimTime};
 use crate::player::text;
 use crate::trace::{Event, HostId};
-use crate::world::timeline::Timeline;
+use crate::world::time_travel::Timeline;
 
 impl Model {
     pub fn timeline(&self) -> &Timeline {

@@ -5,7 +5,7 @@ use crate::base::{Dur, SimTime};
 use crate::check::Ledger;
 use crate::player::accounts::{Accounts, Takeover};
 use crate::tui::{panel::Panel, steps};
-use crate::world::{plan::Action, timeline::Timeline};
+use crate::world::{plan::Action, time_travel::Timeline};
 
 /// The totals of a branch up to now.
 #[derive(Clone, Copy, Debug)]

@@ -5,7 +5,7 @@ use crate::base::{Bilingual, SimTime, tr};
 use crate::player::{steps, text, words::in_original_run};
 use crate::trace::{Event, Fact};
 use crate::tui::words::{self, Localized, localized};
-use crate::world::{probe::view::Observer, timeline::Timeline};
+use crate::world::{probe::view::Observer, time_travel::Timeline};
 
 impl Model {
     /// Returns the text in the user's language.

@@ -10,7 +10,7 @@ use crate::tui::model::{Model, Row, merged};
 use crate::tui::words::{EPOCH, health, localized};
 use crate::tui::{steps, text::seconds, theme::Ink};
 use crate::world::probe::view::{ClusterView, Observer, Role};
-use crate::world::timeline::Timeline;
+use crate::world::time_travel::Timeline;
 
 /// The columns that the name of a branch leaves for its health and epoch.
 const HEALTH_WIDTH: usize = 24;

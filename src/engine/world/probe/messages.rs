@@ -9,7 +9,7 @@ use crate::base::{Id, SimTime};
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, HostId, Level};
 use crate::world::World;
-use crate::world::timeline::{Replay, Timeline};
+use crate::world::time_travel::{Replay, Timeline};
 
 /// A single cluster bus packet, with its send and receive times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,7 +12,7 @@ mod heat_map;
 mod histogram;
 mod lines;
 mod strips;
-mod timeline;
+mod time_series;
 
 use super::Scale;
 use super::charts::{INK, SOFT};
@@ -27,7 +27,7 @@ pub(crate) use heat_map::HeatMap;
 pub(crate) use histogram::Histogram;
 pub(crate) use lines::{Guide, Line, Lines, MAX_LINES};
 pub(crate) use strips::{MAX_STRIPS, Strip, StripNote, StripPanel, Strips};
-pub(crate) use timeline::{Mark, Panel, Timeline};
+pub(crate) use time_series::{Mark, Panel, Timeline};
 
 /// The width of a line of text.
 const TEXT_WIDTH: f64 = WIDTH - 2.0 * MARGIN;

@@ -159,7 +159,7 @@ mod tests {
     use crate::player::console::{self, Request};
     use crate::scenario::Loaded;
     use crate::trace::Level;
-    use crate::world::timeline::Timeline;
+    use crate::world::time_travel::Timeline;
 
     const SANDBOXES: [(&str, &[Challenge]); 2] =
         [("cluster/sandbox", table::CLUSTER), ("sentinel/sandbox", table::SENTINEL)];

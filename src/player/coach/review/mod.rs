@@ -15,7 +15,7 @@ use crate::rerun::{self, Harm, HarmKind};
 use crate::scenario::vary::try_varied_text;
 use crate::scenario::{Directives, Loaded, Source};
 use crate::service::Account;
-use crate::world::{World, plan::Plan, timeline::Timeline};
+use crate::world::{World, plan::Plan, time_travel::Timeline};
 
 /// The most changes that are listed.
 const MAX_HELPS: usize = 4;

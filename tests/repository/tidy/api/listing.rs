@@ -221,7 +221,7 @@ impl<'a> Listing<'a> {
     fn add_re_export(&mut self, module: &str, path: &[String], shown: &str, name: &str) {
         match self.library.find(module, path) {
             // A function may have the name of its module, and either of them may be private.
-            Some(Meaning::Module(_)) if path[0] == ENGINE => {
+            Some(Meaning::Module(_)) if path[0] == ENGINE && path[path.len() - 1] == name => {
                 let parent = path[..path.len() - 1].join("::");
                 self.add_names(&parent, shown, &|other| other == name);
             }

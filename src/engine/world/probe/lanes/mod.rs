@@ -15,7 +15,7 @@ use crate::redis::{Addr, registry::Registry};
 use crate::trace::phase::{Milestones, Phase};
 use crate::trace::{Event, FactId, HostId, sentinel::Place};
 use crate::world::plan::{NodeSpec, Plan};
-use crate::world::timeline::Timeline;
+use crate::world::time_travel::Timeline;
 
 /// How sure an observer is that a node has failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
