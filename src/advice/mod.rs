@@ -1,4 +1,4 @@
-//! L5: advice that has been rehearsed.
+//! Advice that has been rehearsed.
 //!
 //! A [`Case`] is a world that fits what is known. A run has one, and pasted replies have several.
 //! [`advise`] works in three steps:

@@ -1,4 +1,4 @@
-//! L6: serves the browser page on loopback, with this program as its engine.
+//! Serves the browser page on loopback, with this program as its engine.
 //!
 //! | request | what it does |
 //! | --- | --- |

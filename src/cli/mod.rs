@@ -1,4 +1,4 @@
-//! L6: the command line. Each subcommand has a module here and a row in `subcommands`.
+//! The command line. Each subcommand has a module here and a row in `subcommands`.
 //!
 //! Subcommands do not import from each other. What they share is in the other modules.
 

@@ -1,4 +1,4 @@
-//! L4: explanations of failovers. [`failovers`] finds the failovers in a trace, with their trigger,
+//! Explanations of failovers. [`failovers`] finds the failovers in a trace, with their trigger,
 //! phases, chain of causes, votes, losing replicas, and special mechanisms.
 //!
 //! Most functions need only the trace, the names and the plan. Functions that explain the current

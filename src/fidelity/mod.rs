@@ -1,4 +1,4 @@
-//! L5: measures how closely the simulator matches real Redis, by comparing simulated runs with
+//! Measures how closely the simulator matches real Redis, by comparing simulated runs with
 //! recordings or with live servers on the same machine.
 //!
 //! Start with [`mod@compare`] (the pass criteria and their rationale), then [`recording`] and

@@ -1,4 +1,4 @@
-//! L4: safe handling of users' files and text. Decodes the encodings that editors write, reads
+//! Safe handling of users' files and text. Decodes the encodings that editors write, reads
 //! invisible and full-width characters, replaces files atomically, and escapes text for terminals
 //! and shells.
 

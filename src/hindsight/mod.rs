@@ -1,4 +1,4 @@
-//! L5: what would have helped? Repeats a run with the same faults and one change at a time.
+//! What would have helped? Repeats a run with the same faults and one change at a time.
 //!
 //! Each change is first tried with the seed of the run. If it clearly reduces a harm there, it is
 //! compared with the unchanged plan over other seeds, until its gain either exceeds their spread or

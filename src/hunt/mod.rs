@@ -1,4 +1,4 @@
-//! L5: `hunt`, the search for bugs by fault injection. Each seed adds random faults to a scenario,
+//! `hunt`, the search for bugs by fault injection. Each seed adds random faults to a scenario,
 //! then heals them all, and the deployment must recover. A run that violates an invariant is
 //! reduced to a minimal scenario that still does.
 //!

@@ -1,4 +1,4 @@
-//! L5: `ingest`, which converts real server logs to a trace, so that they get the same timeline and
+//! `ingest`, which converts real server logs to a trace, so that they get the same timeline and
 //! explanations as a simulated run.
 //!
 //! [`ingest`] merges the logs of servers and sentinels by their timestamps, which are only as

@@ -1,4 +1,4 @@
-//! L5: lists of real keys, and how they spread over slots and masters.
+//! Lists of real keys, and how they spread over slots and masters.
 //!
 //! `read` counts the keys of a list in any format, with the most frequent hash tags from `tags`.
 //! `distribution` compares the counts with the masters of a `layout`, using `statistics` and

@@ -1,4 +1,4 @@
-//! L5: experiments, their statistics and their reports. An experiment runs a scenario many times,
+//! Experiments, their statistics and their reports. An experiment runs a scenario many times,
 //! with different seeds and settings.
 //!
 //! Floats are allowed here, because no result flows back into a run. Randomness (the bootstrap)

@@ -1,4 +1,4 @@
-//! L4: the differences between operating systems. Other modules call these functions, and never ask
+//! The differences between operating systems. Other modules call these functions, and never ask
 //! which system they run on, except to leave out a module that only exists on one.
 
 pub mod files;

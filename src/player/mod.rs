@@ -1,4 +1,4 @@
-//! L5: the parts of the player that the terminal and browser front ends share.
+//! The parts of the player that the terminal and browser front ends share.
 //!
 //! - [`console`] parses a line that the user types, and [`transcript`] lists the replies.
 //! - `verb_line` parses the console's own commands, and `completion` completes a line on Tab.

@@ -1,4 +1,4 @@
-//! L5: runs real servers under a preloaded library, so that a world decides their time, their
+//! Runs real servers under a preloaded library, so that a world decides their time, their
 //! randomness and their network.
 //!
 //! [`find`] checks a program. `process` is the [`Machine`](crate::real_server::Machine) that starts

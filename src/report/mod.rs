@@ -1,4 +1,4 @@
-//! L4: reports and errors for people.
+//! Reports and errors for people.
 //!
 //! A command computes a value and describes it in a [`Report`]: the answer, a few rows, and the
 //! next command. This layer does the rest. It fits the text to the terminal, colours it, escapes

@@ -1,4 +1,4 @@
-//! L5: scenario files. Converts TOML to a valid plan, or reports all errors with positions and
+//! Scenario files. Converts TOML to a valid plan, or reports all errors with positions and
 //! suggestions.
 //!
 //! [`load`] reads a scenario and its redis.conf files, and [`parse`] reads a text. `read` parses

@@ -1,4 +1,4 @@
-//! L6: real clients. The nodes of a simulated deployment listen on real sockets, and a control port
+//! Real clients. The nodes of a simulated deployment listen on real sockets, and a control port
 //! accepts commands that inject faults and set the clock.
 //!
 //! Socket input is injected at a simulation time when no other event is scheduled, and is recorded

@@ -1,4 +1,4 @@
-//! L5: real servers on loopback: their ports, files and processes.
+//! Real servers on loopback: their ports, files and processes.
 //!
 //! [`loopback`] moves a deployment to 127.0.0.1, [`files`] writes its configuration, and
 //! [`processes`] starts and stops it. [`script`] does the same as a shell script, for the report of

@@ -1,4 +1,4 @@
-//! L6: the terminal interface, built on the Elm architecture. [`update`] changes a
+//! The terminal interface, built on the Elm architecture. [`update`] changes a
 //! [`Model`], [`view`](view()) draws it, and `keys::KEYMAP` defines all key bindings.
 //!
 //! It reads the simulation through `world::probe` and the trace, never through protocol state. Only

@@ -1,4 +1,4 @@
-//! L6: the engine behind the browser UI.
+//! The engine behind the browser UI.
 //!
 //! The page itself is in `src/web/page`. It only draws, and knows nothing about Redis. It gets all
 //! its data as JSON by sending requests to [`Session::ask`]; `src/web/page/types.d.ts` declares the

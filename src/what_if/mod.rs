@@ -1,4 +1,4 @@
-//! L5: `what-if`: what is wrong with a real deployment now, and what happens when any node, host,
+//! `what-if`: what is wrong with a real deployment now, and what happens when any node, host,
 //! rack or zone fails, or any two of them.
 //!
 //! `evidence` reads or collects the replies of its processes. `trouble` rebuilds its present state

@@ -1,4 +1,4 @@
-//! L0: shared types. Simulated time, random streams, distributions, typed ids, addresses, errors,
+//! Shared types. Simulated time, random streams, distributions, typed ids, addresses, errors,
 //! and strings in English and Chinese.
 //!
 //! Nothing here uses wall clocks, floats or hash maps, so runs are deterministic. Start with

@@ -1,4 +1,4 @@
-//! L4: checks a run against the expectations of its scenario, and against invariants that hold in
+//! Checks a run against the expectations of its scenario, and against invariants that hold in
 //! every run.
 //!
 //! [`run`] executes a plan, checks each [`Expectation`] at its time, and watches

@@ -1,4 +1,4 @@
-//! L1: the directives of redis.conf, with their names, ranges, defaults and error messages. Other
+//! The directives of redis.conf, with their names, ranges, defaults and error messages. Other
 //! modules implement their effects.
 //!
 //! Start with [`Config`], then [`DIRECTIVES`] in `table.rs`, then [`parse_conf`].

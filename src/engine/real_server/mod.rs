@@ -1,4 +1,4 @@
-//! L1: the interface between a world and a real server that runs on its clock.
+//! The interface between a world and a real server that runs on its clock.
 //!
 //! A node whose rules name an [`Executable`] runs that program instead of the model. The world
 //! (`world::real`) gives it turns through a [`Machine`], in the words of [`wire`]. `preload`

@@ -1,4 +1,4 @@
-//! L2: the simulated programs as pure state machines: Redis, Sentinel, redis-cli and clients.
+//! The simulated programs as pure state machines: Redis, Sentinel, redis-cli and clients.
 //!
 //! - [`bus`]: the cluster bus: failure detection, elections, slots
 //! - [`repl`]: replication between masters and replicas

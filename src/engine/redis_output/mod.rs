@@ -1,4 +1,4 @@
-//! L1: parsers for nodes.conf, INFO, the output of redis-cli, and the replies to CLUSTER NODES,
+//! Parsers for nodes.conf, INFO, the output of redis-cli, and the replies to CLUSTER NODES,
 //! INFO, SLOTS, SHARDS and LINKS.
 //!
 //! They check only the syntax, and read texts of real and simulated servers alike. Pasted text goes

@@ -1,4 +1,4 @@
-//! L4: what would happen if? Repeats a plan with a change, or continues a copy of a world, and
+//! What would happen if? Repeats a plan with a change, or continues a copy of a world, and
 //! measures the [`Harm`]. This module has no sentences.
 //!
 //! | question | start with |

@@ -1,4 +1,4 @@
-//! L1: RESP, the protocol between clients and servers.
+//! RESP, the protocol between clients and servers.
 //!
 //! Values and their encoding in RESP2 and RESP3, requests, the quoting rules of command lines, and
 //! the output format of `redis-cli`. Start with [`Value`], then [`command_len`] and [`split_args`].

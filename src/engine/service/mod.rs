@@ -1,4 +1,4 @@
-//! L4: the account of the service. When could nobody write, and why?
+//! The account of the service. When could nobody write, and why?
 //!
 //! [`Service`] is the state at one moment, and [`Account`] the history of a run. All commands and
 //! screens take their outages from here. This module has facts only; `explain` has the words.

@@ -1,4 +1,4 @@
-//! L1: the record of a run. A [`Fact`] is something that can happen, an [`Event`] is a fact with
+//! The record of a run. A [`Fact`] is something that can happen, an [`Event`] is a fact with
 //! its time, host and cause, and a [`Trace`] is the list of events of a run plus its digest.
 //!
 //! Logs, screens, checks, statistics and the book all read the trace and nothing else. Facts carry

@@ -1,4 +1,4 @@
-//! L3: the simulation engine. Hosts with event loops, a network, and a plan of what happens to
+//! The simulation engine. Hosts with event loops, a network, and a plan of what happens to
 //! them.
 //!
 //! [`World::new`] takes a plan and a seed. [`World::run_until`] dispatches events. A world is plain
