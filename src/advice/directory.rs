@@ -5,9 +5,9 @@ use super::hazards::OtherGroups;
 use super::rehearsal::recovery_limit;
 use super::remedy::password;
 use crate::base::{Dur, Id as _};
-use crate::explain::summary::abbreviated_names;
 use crate::files::shell_quote;
 use crate::redis_output::Address;
+use crate::report::abbreviated_names;
 use crate::trace::HostId;
 use crate::world::World;
 

@@ -11,7 +11,7 @@ use super::directory::{Contact, Directory};
 use super::remedy::{Remedy, RemedyStep};
 use super::{Advice, Recommendation, Until};
 use crate::base::tr;
-use crate::explain::summary::abbreviated_names;
+use crate::report::abbreviated_names;
 use crate::trace::HostId;
 
 /// What the replies show of the groups that the sentinels monitor besides the one in question.

@@ -2,9 +2,8 @@
 
 use super::output;
 use crate::base::{Lang, tr};
-use crate::explain::summary::abbreviated_names;
 use crate::redis::rules::Version;
-use crate::report::{Report, counted};
+use crate::report::{Report, abbreviated_names, counted};
 use crate::scenario::Scenario;
 use crate::world::journal::Miss;
 use crate::world::{World, plan::Plan};

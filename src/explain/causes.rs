@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use super::summary::abbreviated_names;
 use crate::base::tr;
+use crate::report::abbreviated_names;
 use crate::rerun::HarmKind;
 use crate::world::World;
 use crate::world::journal::{Entry, FaultKind};

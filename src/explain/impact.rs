@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use super::losses::LostWrites;
 use super::outage::names;
-use super::summary::abbreviated_names;
 use crate::base::{Dur, tr};
 use crate::check::ledger::LossCourse;
 use crate::redis::tools::clients::history::Setback;
+use crate::report::abbreviated_names;
 use crate::service::{Account, MIN_OUTAGE, Outage, StuckClient};
 use crate::trace::HostId;
 use crate::world::World;

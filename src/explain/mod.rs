@@ -42,7 +42,6 @@ pub(crate) mod losses;
 mod lost;
 mod mechanism;
 mod membership;
-pub(crate) mod mixes;
 pub(crate) mod obstacle;
 mod obstacle_text;
 pub(crate) mod outage;

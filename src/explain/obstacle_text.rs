@@ -1,10 +1,9 @@
 //! The words for why nobody replaces a master. Each is a clause without a full stop.
 
 use super::obstacle::{Drawback, LostMaster, Obstacle, Votes};
-use super::summary::abbreviated_names;
 use crate::base::{Dur, listed, tr};
 use crate::redis::rules::{Rules, Version};
-use crate::report::sentence;
+use crate::report::{abbreviated_names, sentence};
 
 impl LostMaster {
     /// Describes each obstacle.

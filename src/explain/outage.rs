@@ -9,9 +9,8 @@ pub(crate) use super::impact::{
     stalls_sentence, stuck_sentence, why_stuck,
 };
 use super::recap::{KeyMoment, Recap};
-use super::summary::abbreviated_names;
 use crate::base::tr;
-use crate::report::counted;
+use crate::report::{abbreviated_names, counted};
 use crate::service::{MIN_OUTAGE, Outage, Reason, Refusal};
 use crate::trace::HostId;
 use crate::world::World;

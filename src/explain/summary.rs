@@ -21,16 +21,13 @@ use super::outage::{outages_sentence, second_master_sentence, split_sentence, st
 use super::recap::{KeyMoment, Recap};
 use super::story::stops_process;
 use super::{lost_masters, waits_for};
-use crate::base::{SimTime, listed, tr};
+use crate::base::{SimTime, tr};
 use crate::check::Book;
 use crate::check::ledger::LostData;
-use crate::report::{Report, counted};
+use crate::report::{Report, abbreviated_names, counted};
 use crate::service::{Account, Reason, Refusal, Service, Span, StuckClient};
 use crate::trace::HostId;
 use crate::world::World;
-
-/// The number of names from which on a list ends with "and N more".
-const MAX_NAMES: usize = 4;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Summary {
@@ -331,14 +328,4 @@ fn stopped_at(w: &World, host: HostId) -> Option<SimTime> {
         return None;
     }
     w.trace.events.iter().rfind(|e| e.host == host && stops_process(&e.fact)).map(|e| e.at)
-}
-
-/// Lists the first few names, and counts the rest.
-pub(crate) fn abbreviated_names(names: &[impl AsRef<str>]) -> String {
-    if names.len() <= MAX_NAMES {
-        return listed(names);
-    }
-    let first: Vec<&str> = names.iter().take(MAX_NAMES - 1).map(AsRef::as_ref).collect();
-    let first = first.join(&tr!(", ", "、"));
-    tr!("{first} and {} more", "{first}（另有 {} 个）", names.len() - (MAX_NAMES - 1))
 }

@@ -1,8 +1,9 @@
 //! Sentences that explain facts and mechanisms.
 
-use super::{Loser, LoserWhy, Mechanism, summary::abbreviated_names};
+use super::{Loser, LoserWhy, Mechanism};
 use crate::base::{Dur, Lang, localized, tr};
 use crate::redis::rules::{Cluster, DelayMs, RankTie, Rules};
+use crate::report::abbreviated_names;
 use crate::trace::{Fact, HostId, Names, text::cannot_said};
 
 /// Explains the Redis rule behind an event. Returns `None` if the event needs no explanation.

@@ -13,7 +13,7 @@ use anstyle::{AnsiColor, Style};
 
 pub(crate) use crate::base::excerpt::{DEFAULT_WIDTH, excerpt};
 pub(crate) use crate::base::wording::{counted, first_few, grouped, reported_by};
-use crate::base::{Error, tr};
+use crate::base::{Error, listed, tr};
 use crate::files::printable;
 pub(crate) use notice::{Severity, notice};
 pub(crate) use number::{ProgressTrack, ascii, bar, bytes, fine_percent, percent};
@@ -22,6 +22,8 @@ pub(crate) use table::{Cell, Column, Table};
 /// The number of lines that a report should not exceed without `-v`.
 const SCREEN_LINES: usize = 24;
 const INDENT: &str = "  ";
+/// The number of names from which on a list ends with "and N more".
+const MAX_NAMES: usize = 4;
 
 /// How much a report says.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -282,6 +284,16 @@ pub(crate) fn sentence(clause: &str) -> String {
         letters.next().map(|letter| if is_word { letter.to_ascii_uppercase() } else { letter });
     let text: String = first.into_iter().chain(letters).collect();
     tr!("{text}.", "{text}。")
+}
+
+/// Lists the first few names, and counts the rest.
+pub(crate) fn abbreviated_names(names: &[impl AsRef<str>]) -> String {
+    if names.len() <= MAX_NAMES {
+        return listed(names);
+    }
+    let first: Vec<&str> = names.iter().take(MAX_NAMES - 1).map(AsRef::as_ref).collect();
+    let first = first.join(&tr!(", ", "、"));
+    tr!("{first} and {} more", "{first}（另有 {} 个）", names.len() - (MAX_NAMES - 1))
 }
 
 #[cfg(test)]

@@ -5,9 +5,9 @@ use std::net::IpAddr;
 
 use super::host_map::{self, HostMapLine, known_columns};
 use crate::base::{Bilingual, Error, error, text};
-use crate::explain::summary::abbreviated_names;
 use crate::files::lookalike;
 use crate::redis_output::paste::without_colours;
+use crate::report::abbreviated_names;
 
 /// The location of a process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

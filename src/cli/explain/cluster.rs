@@ -2,9 +2,8 @@
 
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
 use crate::base::{Id as _, Lang, SimTime, tr};
-use crate::explain::summary::abbreviated_names;
 use crate::explain::{self, Ballot, Failover};
-use crate::report::{Cell, Column, Report, Table, Tone};
+use crate::report::{Cell, Column, Report, Table, Tone, abbreviated_names};
 use crate::scenario::Scenario;
 use crate::trace::text::{denied_in, headline_in};
 use crate::trace::{Event, Fact, FailoverKind, HostId, Level};

@@ -19,12 +19,13 @@ mod votes;
 use crate::base::{Dur, SimTime, tr};
 use crate::trace::{FactId, HostId, phase, thought::Eligible};
 
+pub use crate::scenario::lower::monitors::watched_replicas;
 pub(crate) use attempt::analyse;
 pub use attempt::attempts;
 pub(super) use attempt::attempts_from;
 pub(super) use lost::lost_masters;
 pub(crate) use placement::placements_now;
-pub use placement::{Placement, Row, placements, watched_replicas};
+pub use placement::{Placement, Row, placements};
 
 /// One sentinel's attempt at a failover.
 #[derive(Clone, Debug)]

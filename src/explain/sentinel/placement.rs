@@ -6,15 +6,14 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use super::known::{Horizon, monitored_masters};
-use crate::base::{Address, Lang, localized};
+use crate::base::{Lang, localized};
 use crate::explain::reach::{NodeReach, machine_of};
 use crate::explain::watch::{KnownPeer, MonitoredMaster, Prospect, SentinelKnowledge};
-use crate::redis::Addr;
 use crate::rerun::Budget;
 use crate::rerun::readiness::{Aftermath, Readiness, readiness_without};
 use crate::trace::Level;
 use crate::world::World;
-use crate::world::plan::{Formation, NodeSpec, Plan};
+use crate::world::plan::{Formation, Plan};
 
 /// Maximum number of hosts for which the table covers every combination of failures. With more
 /// hosts, it shows only single and double failures.
@@ -117,27 +116,6 @@ pub fn placements(plan: &Plan) -> Vec<Placement> {
 /// that are down, paused or cut off stay so in every row.
 pub(crate) fn placements_now(w: &World) -> Vec<Placement> {
     monitored_masters(w, Horizon::Later).iter().map(|watch| placement(w, watch)).collect()
-}
-
-/// Returns a `[sentinel, replica, replica's master]` triple for each sentinel that mistakenly
-/// monitors a replica.
-pub fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
-    let data = || nodes.iter().filter(|n| n.sentinel.is_none());
-    let mut out = Vec::new();
-    for sentinel in nodes {
-        for monitor in sentinel.sentinel.iter().flat_map(|s| &s.masters) {
-            let watched = data().find(|n| is_at(n, &monitor.host, monitor.port));
-            let follows = watched.and_then(|n| n.conf.replicaof.as_ref());
-            let master = follows.and_then(|of| data().find(|n| is_at(n, &of.host, of.port)));
-            out.extend(watched.zip(master).map(|(watched, master)| [sentinel, watched, master]));
-        }
-    }
-    out
-}
-
-/// Returns whether a configured address refers to the node.
-fn is_at(node: &NodeSpec, host: &str, port: u16) -> bool {
-    node.listens_at(Addr { ip: Address::parse(host), port })
 }
 
 fn placement(w: &World, watch: &MonitoredMaster) -> Placement {

@@ -9,7 +9,7 @@ use super::process::{ServerCopy, processes};
 use super::reasons::nothing_found;
 use super::server::is_loopback;
 use crate::base::{Error, tr};
-use crate::explain::summary::abbreviated_names;
+use crate::report::abbreviated_names;
 use crate::scenario::draft::Remarks;
 
 #[derive(Clone, Default)]

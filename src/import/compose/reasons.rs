@@ -7,8 +7,8 @@ use super::container::Container;
 use super::process::ServerCopy;
 use super::server::ComposeAddress;
 use crate::base::{Bilingual, Error, error, text};
-use crate::explain::summary::abbreviated_names;
 use crate::params::{did_you_mean, nearest};
+use crate::report::abbreviated_names;
 
 enum NoDeployment<'a> {
     NoSuchService {

@@ -7,11 +7,10 @@ use super::images::ImageVersion;
 use super::placeholders::is_unknown;
 use super::server::{ConfigLine, ServerConfig};
 use crate::base::tr;
-use crate::explain::summary::abbreviated_names;
 use crate::params::sentinel::is_subdirective;
 use crate::params::{ConfError, any_directive, parse_conf, parse_sentinel_conf, strange_to};
 use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
-use crate::report::reported_by;
+use crate::report::{abbreviated_names, reported_by};
 use crate::resp::quote_if_needed;
 use crate::scenario::draft::Remarks;
 

@@ -9,9 +9,9 @@ use super::process::ServerCopy;
 use super::reasons::missing_files;
 use super::server::ServerConfig;
 use crate::base::{Address, tr};
-use crate::explain::summary::abbreviated_names;
 use crate::params::sentinel::atoi;
 use crate::redis::{access::RENAME_COMMAND, renamed::Renamed, rules::Version};
+use crate::report::abbreviated_names;
 use crate::scenario::draft::{Directives, Draft, DraftNode, Remarks, Sentinels, Settings};
 
 /// The names of a setting of sentinels for which `[sentinel]` has no key.

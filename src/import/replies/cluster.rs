@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{ListedSetting, NO_FAILOVER, Translator};
 use crate::base::tr;
-use crate::explain::summary::abbreviated_names;
+use crate::report::abbreviated_names;
 use crate::scenario::draft::{Draft, DraftNode, Remarks};
 use crate::slot::{SLOTS, SlotSet};
 use crate::what_if::Layout;

@@ -2,7 +2,7 @@
 
 use super::{ListedSetting, PRIORITY, Translator};
 use crate::base::tr;
-use crate::explain::summary::abbreviated_names;
+use crate::report::abbreviated_names;
 use crate::scenario::draft::{Draft, Sentinels};
 use crate::what_if::evidence::{Address, Witness};
 use crate::what_if::sentinels::{ASKED, Part, Watch};

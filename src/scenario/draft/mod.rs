@@ -14,10 +14,10 @@ use std::path::Path;
 use self::obstacle::FailoverObstacle;
 use super::MAX_NODES;
 use crate::base::{Dur, Error, error, tr};
-use crate::explain::mixes::{ShardMember, mixes};
 use crate::params::{Config, Source};
 use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
+use crate::scenario::mixes::{ShardMember, mixes};
 use crate::slot::SlotSet;
 
 pub(crate) use remarks::Remarks;

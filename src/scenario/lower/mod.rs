@@ -22,7 +22,7 @@ mod late;
 mod layout;
 mod leftovers;
 mod lesson;
-mod monitors;
+pub(crate) mod monitors;
 mod names;
 mod network;
 mod node_groups;

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use serde_spanned::Spanned;
 
 use super::Lower;
-use crate::base::{Error, error, text, tr};
-use crate::explain::sentinel::watched_replicas;
+use crate::base::{Address, Error, error, text, tr};
 use crate::params::MonitorConf;
 use crate::redis::Addr;
 use crate::scenario::schema;
+use crate::world::plan::NodeSpec;
 
 enum AddressProblem {
     Shared { other: String, sentinel: String, addr: Addr },
@@ -103,4 +103,25 @@ impl AddressProblem {
             )),
         }
     }
+}
+
+/// Returns a `[sentinel, replica, replica's master]` triple for each sentinel that mistakenly
+/// monitors a replica.
+pub fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
+    let data = || nodes.iter().filter(|n| n.sentinel.is_none());
+    let mut out = Vec::new();
+    for sentinel in nodes {
+        for monitor in sentinel.sentinel.iter().flat_map(|s| &s.masters) {
+            let watched = data().find(|n| is_at(n, &monitor.host, monitor.port));
+            let follows = watched.and_then(|n| n.conf.replicaof.as_ref());
+            let master = follows.and_then(|of| data().find(|n| is_at(n, &of.host, of.port)));
+            out.extend(watched.zip(master).map(|(watched, master)| [sentinel, watched, master]));
+        }
+    }
+    out
+}
+
+/// Returns whether a configured address refers to the node.
+fn is_at(node: &NodeSpec, host: &str, port: u16) -> bool {
+    node.listens_at(Addr { ip: Address::parse(host), port })
 }

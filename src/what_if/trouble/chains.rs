@@ -2,8 +2,8 @@
 
 use super::deployment::Deployment;
 use super::node::ObservedNode;
-use crate::explain::mixes::{Mix, ShardMember, mixes};
 use crate::params::Config;
+use crate::scenario::mixes::{Mix, ShardMember, mixes};
 use crate::what_if::evidence::Address;
 
 impl Deployment {

@@ -6,7 +6,7 @@ use super::node::ObservedNode;
 use super::symptom::Symptom;
 use super::table::roughly;
 use crate::base::{Dur, tr};
-use crate::explain::mixes::Mix;
+use crate::scenario::mixes::Mix;
 
 pub(super) enum KnownTrouble {
     /// Groups of nodes that own slots, and have never heard of each other.

@@ -7,8 +7,7 @@ use super::deployment::Deployment;
 use super::node::Presence;
 use super::takeover::declines;
 use crate::base::tr;
-use crate::explain::summary::abbreviated_names;
-use crate::report::counted;
+use crate::report::{abbreviated_names, counted};
 
 /// Returns whole sentences.
 pub(super) fn all(deployment: &Deployment) -> Vec<String> {

@@ -2,10 +2,10 @@
 
 use super::measure::{KilledCase, VersionRow};
 use crate::base::tr;
-use crate::explain::summary::abbreviated_names;
 use crate::lab::bounds;
 use crate::lab::report::Scale;
 use crate::redis::rules::Version;
+use crate::report::abbreviated_names;
 
 /// A version and its median outage.
 #[derive(Clone, Copy)]

@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use super::{has_value, numbered};
 use crate::base::tr;
 use crate::explain::obstacle::{LostMaster, Obstacle, Votes};
-use crate::explain::summary::abbreviated_names;
 use crate::explain::watch::votes_needed;
-use crate::report::sentence;
+use crate::report::{abbreviated_names, sentence};
 use crate::what_if::evidence::{Address, Fields, Witness};
 use crate::what_if::trouble::sentinel::record::{has_flag, number, shows_life};
 

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use super::summary::abbreviated_names;
 use crate::base::{Release, tr};
 use crate::params::Config;
 use crate::redis::formats::DumpFormat;
 use crate::redis::rules::{Rules, Version};
+use crate::report::abbreviated_names;
 
 /// A master or a replica.
 pub(crate) struct ShardMember {
