@@ -1,8 +1,8 @@
 //! The branches of a run. When the user changes a run, it continues as a new branch, and the
 //! unmodified run is kept.
 
-use super::steps;
 use crate::base::SimTime;
+use crate::scenario::console::steps;
 use crate::world::{plan::Action, time_travel::Timeline};
 
 /// Maximum number of branches, including the original run.

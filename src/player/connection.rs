@@ -1,12 +1,12 @@
 //! `redis-cli -c -p 7000` without a command: the console's prompt stands in for an interactive
 //! redis-cli.
 
-use super::console::{self, Request, named};
 use super::text::seconds;
 use super::transcript::{CommandStatus, exchanges};
-use super::verb_line::parse_duration;
 use crate::base::{Address, Error, Id, Lang, SimTime, tr};
 use crate::redis::tools::cli::{CommandLine, Operation};
+use crate::scenario::console::verb_line::parse_duration;
+use crate::scenario::console::{self, Request, named};
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::plan::{Action, Plan};

@@ -8,6 +8,9 @@ pub mod answers {
 
 pub mod console {
     use crate::base::{Localized, localized};
+    pub use crate::scenario::console::{
+        ACTS, Request, VERBS, Verb, complete, completions, named, read, slot,
+    };
 
     /// The error for a time that cannot be parsed.
     pub const NO_TIME: Localized = localized(
@@ -15,14 +18,17 @@ pub mod console {
         "`{0}` 不是时间：请写成 12.5、250ms、2m 或 -3",
     );
 
-    pub type Asked = crate::player::console::Request;
+    pub type Asked = crate::scenario::console::Request;
 }
 
 pub use crate::player::answers as measured;
 
 pub mod save {
-    pub use crate::player::save::{Run as Branch, text_of as written};
+    pub use crate::scenario::console::save::*;
+    pub use crate::scenario::console::save::{Run as Branch, text_of as written};
 }
+
+pub use crate::scenario::console::steps;
 
 pub mod words {
     use crate::base::{Localized, localized};

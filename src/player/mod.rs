@@ -1,12 +1,7 @@
 //! The parts of the player that the terminal and browser front ends share.
 //!
-//! - [`console`] parses a line that the user types, and [`transcript`] lists the replies.
-//! - `verb_line` parses the console's own commands, and `completion` completes a line on Tab.
-//! - `pending` decides whether time must run for a command, and `files` has the file commands.
-//! - `launch` adds the nodes that a line starts, and `shell` answers the other lines of tutorials.
-//! - `checks` finds typos in a line, and faults that would do nothing.
-//! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario
-//!   file.
+//! - [`transcript`] lists the replies to the lines of `scenario::console`, and `pending` decides
+//!   whether time must run for a command.
 //! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
 //! - `service_cache` keeps the account of the service between frames.
 //! - `protection` finds out whether each shard would survive its master.
@@ -28,32 +23,22 @@ pub mod accounts;
 pub(crate) mod adviser;
 pub mod answers;
 pub(crate) mod branches;
-pub(crate) mod checks;
 pub(crate) mod coach;
-mod completion;
 pub(crate) mod connection;
-pub mod console;
 mod deprecated;
 pub(crate) mod failovers;
-pub(crate) mod files;
 pub(crate) mod landmarks;
 mod last_action;
-pub(crate) mod launch;
 pub(crate) mod narration;
 pub(crate) mod panels;
 pub(crate) mod path;
 pub(crate) mod pending;
 pub(crate) mod protection;
-pub mod save;
-mod scenario_text;
 mod service_cache;
-pub(crate) mod shell;
 pub(crate) mod speed;
 pub(crate) mod stage;
-pub mod steps;
 pub mod text;
 pub mod transcript;
-mod verb_line;
 pub mod words;
 mod write_history;
 

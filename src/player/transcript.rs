@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::pending::{CommandBlocker, blocker};
-use super::{shell, steps};
 use crate::base::{Dur, Id, Lang, Localized, SimTime, localized, tr};
 use crate::params::{ignored_in_command, without_effect};
 use crate::redis::Addr;
 use crate::redis::tools::cli::{Admin, Redirect, connect_error};
 use crate::resp::Value;
+use crate::scenario::console::{shell, steps};
 use crate::trace::{Event, Fact, FactId, HostId};
 use crate::world::{World, files, plan::Action, time_travel::Timeline};
 

@@ -4,15 +4,10 @@
 #[doc(hidden)]
 pub use crate::player::deprecated::words::*;
 
-use crate::base::{Lang, Localized, localized, tr};
+use crate::base::{Localized, localized};
 use crate::check::ledger::Cause;
 use crate::trace::{phase::Phase, text::Topic};
 use crate::world::probe::view::{HealthLevel, Process};
-
-/// Marks text from the scenario as possibly outdated, because the user has changed the run.
-pub(crate) fn in_original_run(text: &str, lang: Lang) -> String {
-    tr!(lang, "In the original run: {text}", "在原来的运行中：{text}")
-}
 
 pub const fn health(level: HealthLevel) -> Localized {
     match level {

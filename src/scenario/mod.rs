@@ -36,6 +36,7 @@
 //! ```
 
 mod amend;
+pub(crate) mod console;
 mod deprecated;
 mod diagnostics;
 pub(crate) mod draft;

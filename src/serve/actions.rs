@@ -2,11 +2,10 @@
 
 use super::{Server, control::ControlRequest, failover, help::command_names};
 use crate::base::{Dur, Error, Id as _, Lang};
-use crate::player::checks;
 use crate::resp::{Value, quote_if_odd};
+use crate::scenario::console::{self, Request, VERBS, checks};
 use crate::scenario::real;
 use crate::trace::HostId;
-use crate::tui::console::{self, Request, VERBS};
 use crate::world::plan::{Action, Plan};
 use crate::world::{World, probe::view::Process};
 

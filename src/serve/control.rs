@@ -8,8 +8,8 @@ use super::{Pace, Server, Speed, failover, help, text};
 use crate::base::{Dur, Error, Id as _};
 use crate::resp::{Protocol, Value};
 use crate::scenario::Directives;
+use crate::scenario::console::time::parse_time;
 use crate::slot::key_slot;
-use crate::tui::text::parse_time;
 use crate::world::plan::Action;
 
 /// The number of events that `events` lists by default.

@@ -3,7 +3,7 @@
 use super::text;
 use crate::base::Lang;
 use crate::resp::Value;
-use crate::tui::console::VERBS;
+use crate::scenario::console::VERBS;
 
 /// A command that only `slotscope serve` has. All others are shared with the player's console.
 struct ServeCommand {

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use crate::base::{Dur, Error, Lang};
 use crate::files::ensure_writable;
-use crate::player::save::{RecordedClient, Run, try_save};
 use crate::redis::tools::clients::session::{ClientAction, Session, TimedAction};
+use crate::scenario::console::save::{RecordedClient, Run, try_save};
 use crate::scenario::{Directives, Source, named};
 use crate::world::plan::Action;
 

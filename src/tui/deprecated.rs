@@ -1,6 +1,7 @@
 //! Deprecated items of `tui`.
 
 use crate::base::{Localized, SimTime};
+pub use crate::player::{console, steps};
 use crate::scenario::Scenario;
 use crate::tui::Model;
 pub use crate::tui::library as shelf;

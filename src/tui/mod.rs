@@ -35,7 +35,7 @@ pub mod theme;
 pub mod view;
 pub mod words;
 
-pub use crate::player::{console, steps, text};
+pub use crate::player::text;
 #[doc(hidden)]
 pub use deprecated::*;
 pub use model::{Model, Msg, press, update};

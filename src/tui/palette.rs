@@ -3,11 +3,11 @@
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use super::console::{VERBS, Verb, menu_actions};
 use super::keys::{Action, Binding, Group, KEYMAP, Key};
 use super::ranking::{best_first, rank};
 use super::words::{Localized, localized};
 use super::{model::Model, panel::Panel, picker::Entry};
+use crate::scenario::console::{VERBS, Verb, menu_actions};
 use crate::scenario::lesson::Lang;
 
 /// The rows by which PgUp and PgDn move the selection.

@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 use super::branch::Branch;
 use super::{Session, lesson};
-use crate::player::{panels, path, steps};
+use crate::player::{panels, path};
+use crate::scenario::console::steps;
 use crate::scenario::{self, lesson::panel::Panel};
 use crate::trace::MODEL;
 use crate::world::plan::Plan;

@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 use super::{Session, info::FailureTimeouts};
 use crate::base::{Dur, Error, SimTime, error};
 use crate::player::adviser::{self, AdviceQuestion};
+use crate::player::branches;
 use crate::player::coach::Coach;
 use crate::player::connection::{PromptConnection, running_node};
-use crate::player::console::{self, Request};
 use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
-use crate::player::{branches, checks, files, launch, steps};
 use crate::rerun::OneByOne;
 use crate::scenario::Loaded;
+use crate::scenario::console::{self, Request, checks, files, launch, steps};
 use crate::world::plan::Action;
 
 /// The run continues for at least this long after an action, plus twice the failure detection

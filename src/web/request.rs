@@ -5,9 +5,9 @@ use serde_json::{Value, json};
 use super::frame::ViewOptions;
 use super::{Session, branch::Branch, chart, details, misuse};
 use crate::base::{Dur, Error, SimTime};
-use crate::player::save::{Run, try_text_of};
-use crate::player::{coach::Coach, console, speed::Speed};
-use crate::scenario::{self, lesson::panel::Panel};
+use crate::player::{coach::Coach, speed::Speed};
+use crate::scenario::console::save::{Run, try_text_of};
+use crate::scenario::{self, console, lesson::panel::Panel};
 use crate::trace::Level;
 use crate::world::plan::Action;
 

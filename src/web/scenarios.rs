@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 
 use crate::base::{Lang, tr};
-use crate::player::{steps, words};
+use crate::player::words;
+use crate::scenario::console::steps;
 use crate::scenario::lesson::course;
 use crate::scenario::vary::{Setting, varied_text};
 use crate::scenario::{self, Scenario, Source};

@@ -10,17 +10,19 @@ mod task;
 use std::sync::Arc;
 
 use crate::advice::standing::Standing;
+use crate::scenario::console::checks;
 
 pub(crate) use sheet::{SheetEntry, SheetPart};
 
 use self::task::PlanTask;
-use super::{accounts::counting_world, steps};
+use super::accounts::counting_world;
 use crate::advice::diagnosis::{Diagnosis, Stall};
 use crate::advice::directory::Directory;
 use crate::advice::{Advice, Case, advise};
 use crate::base::{Dur, Localized, SimTime, localized};
 use crate::check::Book;
 use crate::rerun::Workers;
+use crate::scenario::console::steps;
 use crate::world::plan::{Action, Plan};
 use crate::world::{World, time_travel::Timeline};
 
@@ -78,7 +80,7 @@ impl AdviceQuestion {
             return Err(NOT_IN_LESSON);
         }
         if world.formed_at.is_none() {
-            return Err(super::checks::NOT_FORMED);
+            return Err(checks::NOT_FORMED);
         }
         Ok(AdviceQuestion {
             plan: Arc::clone(&world.plan),

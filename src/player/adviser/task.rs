@@ -5,8 +5,8 @@ use crate::advice::directory::Directory;
 use crate::advice::rehearsal::RETRY;
 use crate::advice::remedy::{Condition, Remedy, RemedyStep, StepArgument};
 use crate::base::{Dur, SimTime, tr};
-use crate::player::steps;
 use crate::resp::Value;
+use crate::scenario::console::steps;
 use crate::trace::HostId;
 use crate::world::{World, plan::Action};
 

@@ -4,7 +4,7 @@
 use super::card::LessonInput;
 use super::{LessonClock, LessonPath, LessonRun};
 use crate::base::{Dur, Lang, SimTime};
-use crate::player::steps;
+use crate::scenario::console::steps;
 use crate::scenario::lesson::assignment::Assignment;
 use crate::scenario::lesson::exam::Change;
 use crate::scenario::lesson::goal::{GoalResult, all_met, repaired_faults};

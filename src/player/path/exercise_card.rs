@@ -6,7 +6,8 @@ use super::{LessonPath, words};
 use crate::base::{Dur, Lang, tr};
 use crate::player::answers::{labelled, with_unit};
 use crate::player::panels::Ink;
-use crate::player::{steps, text::seconds};
+use crate::player::text::seconds;
+use crate::scenario::console::steps;
 use crate::scenario::lesson::goal::{GoalResult, all_met};
 use crate::world::plan::{Action, Step};
 

@@ -7,8 +7,9 @@ use super::{LessonPath, words};
 use crate::base::{Dur, Lang, tr};
 use crate::files::shell_quote;
 use crate::player::panels::Ink;
-use crate::player::{steps, text::seconds};
+use crate::player::text::seconds;
 use crate::report::counted;
+use crate::scenario::console::steps;
 use crate::trace::MODEL;
 use crate::world::plan::Step;
 

@@ -7,8 +7,8 @@ use rayon::prelude::*;
 
 use super::{ExerciseAttempt, LessonInput, LessonPath, Stop, solution_lines};
 use crate::base::{Dur, Lang, sweep};
-use crate::player::checks::check_faults;
-use crate::player::console::{self, Request};
+use crate::scenario::console::checks::check_faults;
+use crate::scenario::console::{self, Request};
 use crate::scenario::lesson::assignment::Assignment;
 use crate::scenario::lesson::exam::{replay, replay_steps};
 use crate::scenario::lesson::goal::all_met;

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use super::sides::zone_of;
 use super::{Span, TimeMark};
 use crate::base::{Dur, Id as _};
-use crate::player::{panels::Ink, steps};
+use crate::player::panels::Ink;
+use crate::scenario::console::steps;
 use crate::world::{World, plan::Action};
 
 /// Actions of one kind that are this close together share a mark.

@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use super::{Cue, ReplyLine, Scene, ShownExchange};
 use crate::base::Dur;
+use crate::player::panels::Ink;
 use crate::player::pending::changes_cluster;
 use crate::player::text::padded;
 use crate::player::transcript::{CommandExchange, CommandStatus, exchanges};
-use crate::player::{panels::Ink, steps};
 use crate::report::wrap::width;
+use crate::scenario::console::steps;
 use crate::scenario::lesson::pointer::Pointer;
 
 /// The largest number of commands on the stage, and of lines from each reply.

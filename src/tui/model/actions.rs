@@ -4,10 +4,10 @@ use super::{Accounts, Ask, Model, Overlay, time::SeekGoal};
 use crate::base::{Dur, Error, Id, SimTime, error, text};
 use crate::player::coach::Coach;
 use crate::player::connection::PromptConnection;
-use crate::player::{adviser, branches, checks, files, shell, transcript::transcript};
+use crate::player::{adviser, branches, transcript::transcript};
+use crate::scenario::console::{self, Request, checks, files, shell, steps};
 use crate::trace::HostId;
-use crate::tui::console::{self, Request};
-use crate::tui::{layout::areas, panel::Panel, stage, steps, view, words::localized};
+use crate::tui::{layout::areas, panel::Panel, stage, view, words::localized};
 use crate::world::{plan::Action, probe::view::Process};
 
 /// The run continues for at least this long after an action.

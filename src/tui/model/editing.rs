@@ -8,7 +8,7 @@ use tui_input::backend::crossterm::to_input_request;
 use super::{Ask, Model, Overlay};
 use crate::base::{Error, text};
 use crate::player::adviser::Consultation;
-use crate::tui::console;
+use crate::scenario::console;
 
 const MAX_PASTED_BYTES: usize = 1_000_000;
 const MAX_PASTED_LINES: usize = 2000;

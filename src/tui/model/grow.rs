@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Accounts, Model};
 use crate::base::Error;
-use crate::player::launch;
+use crate::scenario::console::launch;
 
 impl Model {
     /// Adds the nodes that a line starts, if the run lacks them. Returns a note about them.

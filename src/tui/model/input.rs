@@ -3,8 +3,9 @@
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{Ask, Model, Overlay};
+use crate::scenario::console;
 use crate::tui::keys::{self, Action};
-use crate::tui::{console, panel::Panel};
+use crate::tui::panel::Panel;
 
 impl Model {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {

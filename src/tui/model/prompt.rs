@@ -12,8 +12,8 @@ use crate::base::Dur;
 use crate::base::lang::Lang;
 use crate::player::connection::running_node;
 use crate::player::pending::{changes_cluster, is_changing_cluster, is_reply_imminent};
-use crate::player::shell;
 use crate::player::transcript::{CommandStatus, exchanges};
+use crate::scenario::console::shell;
 use crate::tui::keys::{self, Binding, KEYMAP, Key};
 use crate::tui::{panel::Panel, session::ScreenRequest};
 

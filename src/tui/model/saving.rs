@@ -4,8 +4,8 @@ use std::path::Path;
 
 use super::Model;
 use crate::base::{Dur, Error, error, tr};
-use crate::player::save::{Run, try_save};
-use crate::player::steps;
+use crate::scenario::console::save::{Run, try_save};
+use crate::scenario::console::steps;
 use crate::scenario::{self, Source};
 use crate::world::plan::Action;
 

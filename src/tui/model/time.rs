@@ -4,7 +4,7 @@ use super::{Model, narration::MIN_READING_TIME, search::EventSearch};
 use crate::base::{Dur, Error, Id, SimTime, text};
 use crate::player::stage::{look_ahead, rewind_to_short_phase};
 use crate::player::text::parse_time;
-use crate::tui::console;
+use crate::scenario::console;
 use crate::tui::words::localized;
 use crate::world::probe::view::Process;
 use crate::world::{World, plan::Action};

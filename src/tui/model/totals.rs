@@ -4,7 +4,8 @@ use super::{Future, Model};
 use crate::base::{Dur, SimTime};
 use crate::check::Ledger;
 use crate::player::accounts::{Accounts, Takeover};
-use crate::tui::{panel::Panel, steps};
+use crate::scenario::console::steps;
+use crate::tui::panel::Panel;
 use crate::world::{plan::Action, time_travel::Timeline};
 
 /// The totals of a branch up to now.

@@ -2,7 +2,9 @@
 
 use super::Model;
 use crate::base::{Bilingual, SimTime, tr};
-use crate::player::{steps, text, words::in_original_run};
+use crate::player::text;
+use crate::scenario::console::save::in_original_run;
+use crate::scenario::console::steps;
 use crate::trace::{Event, Fact};
 use crate::tui::words::{self, Localized, localized};
 use crate::world::{probe::view::Observer, time_travel::Timeline};

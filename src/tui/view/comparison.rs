@@ -5,10 +5,11 @@ use ratatui::{Frame, layout::Rect};
 
 use super::{events, health_ink, put, put_line, shorten};
 use crate::base::tr;
+use crate::scenario::console::steps;
 use crate::trace::Event;
 use crate::tui::model::{Model, Row, merged};
 use crate::tui::words::{EPOCH, health, localized};
-use crate::tui::{steps, text::seconds, theme::Ink};
+use crate::tui::{text::seconds, theme::Ink};
 use crate::world::probe::view::{ClusterView, Observer, Role};
 use crate::world::time_travel::Timeline;
 

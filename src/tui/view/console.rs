@@ -4,10 +4,11 @@ use ratatui::text::{Line, Text};
 use ratatui::{Frame, layout::Rect};
 
 use super::{advice, put_line};
+use crate::scenario::console;
 use crate::tui::lesson::wrap::{fold, wrap};
 use crate::tui::model::{Ask, Model, Overlay};
 use crate::tui::words::{Localized, localized};
-use crate::tui::{console, text::seconds, theme::Ink};
+use crate::tui::{text::seconds, theme::Ink};
 
 const ABOUT: Localized = localized(
     "Press : to type a command. It runs at the moment that the screen shows, even in the past, \

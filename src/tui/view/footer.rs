@@ -5,11 +5,12 @@ use ratatui::{Frame, layout::Rect};
 
 use super::{clear, prompt, put, put_line};
 use crate::base::tr;
+use crate::scenario::console;
 use crate::tui::keys::{Action, Binding, KEYMAP, PICTURE_KEYS};
 use crate::tui::lesson::wrap::{width, wrap};
 use crate::tui::model::{Ask, Model, Overlay};
+use crate::tui::theme::Ink;
 use crate::tui::words::{self, Localized, localized};
-use crate::tui::{console, theme::Ink};
 
 pub(super) const GO_ON: Localized = localized("go on", "继续");
 

@@ -6,12 +6,13 @@ use ratatui::{Frame, layout::Rect};
 use super::events::{causes, origin};
 use super::{padded, popup, put_line};
 use crate::base::tr;
+use crate::scenario::console;
 use crate::scenario::lesson::glossary::{GLOSSARY, Term};
 use crate::trace::Event;
 use crate::tui::lesson::wrap::wrap;
 use crate::tui::text::{about, seconds};
 use crate::tui::words::{self, localized};
-use crate::tui::{console, layout::Areas, model::Model, panel::Panel, theme::Ink};
+use crate::tui::{layout::Areas, model::Model, panel::Panel, theme::Ink};
 
 const MAX_GLOSSARY_WIDTH: u16 = 90;
 const MAX_STEPS_WIDTH: u16 = 100;

@@ -7,8 +7,9 @@ use ratatui::{Frame, layout::Rect};
 use super::footer::{FooterKey, GO_ON, fitting_keys, review_key};
 use super::{put_line, shorten, width};
 use crate::base::{Lang, tr};
+use crate::scenario::console;
 use crate::tui::words::{self, Localized, localized};
-use crate::tui::{console, model::Model, theme::Ink};
+use crate::tui::{model::Model, theme::Ink};
 
 /// With less room beside the line, there is no help.
 const MIN_HELP_WIDTH: usize = 12;

@@ -156,8 +156,8 @@ mod tests {
     use crate::base::Dur;
     use crate::player::accounts::Accounts;
     use crate::player::coach::{Coach, WatchedRun};
-    use crate::player::console::{self, Request};
     use crate::scenario::Loaded;
+    use crate::scenario::console::{self, Request};
     use crate::trace::Level;
     use crate::world::time_travel::Timeline;
 

@@ -6,8 +6,8 @@ use crate::base::{SimTime, tr};
 use crate::player::last_action::changes;
 use crate::player::last_action::{LastAction, is_command};
 use crate::player::stage::{Scene, Situation};
-use crate::player::steps;
 use crate::player::transcript::{CommandExchange, exchanges};
+use crate::scenario::console::steps;
 use crate::world::plan::Action;
 
 #[derive(Default)]

@@ -145,7 +145,7 @@ pub(super) fn check_reshard(words: &[String], plan: &Plan) -> Result<(), Error> 
 }
 
 /// Says how to get a new node, after a run of redis-cli has failed for the lack of one.
-pub(super) fn hint_after_failure(words: &[String], plan: &Plan, lang: Lang) -> Option<String> {
+pub(crate) fn hint_after_failure(words: &[String], plan: &Plan, lang: Lang) -> Option<String> {
     let is_deployed = |at| plan.nodes.iter().any(|it| it.listens_at(at) && it.start.is_by_itself());
     let is_formed = plan.formation != Formation::None;
     let line = new_server_line(plan);

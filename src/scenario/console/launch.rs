@@ -3,12 +3,13 @@
 //! A node that the deployment lacks is added to the scenario as a late node, which leaves the run
 //! so far as it is. The line then starts it like any other node.
 
+use super::shell;
 use super::steps::with_tables;
-use super::{console, shell};
 use crate::base::{Error, Lang, error, tr};
 use crate::files::lookalike;
 use crate::params::{Config, Source as DirectiveSource};
 use crate::resp::split_args;
+use crate::scenario::console;
 use crate::scenario::{Directives, Loaded, Source};
 use crate::world::plan::{NodeSpec, Plan};
 

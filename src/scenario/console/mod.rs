@@ -1,4 +1,4 @@
-//! Parses console input.
+//! The console's language, which the player and `serve` share.
 //!
 //! A line can be:
 //! - a command for a node: `7003> CLUSTER FAILOVER FORCE`, or `PING` for the selected node
@@ -8,14 +8,25 @@
 //! - a fault, written as in scenario files: `kill n1`, `cut n1 from n2`, `slow n1 50ms`
 //! - a command for the player: `go 12.5`, `when n3 n1 pfail`, `save my.toml`
 //!
-//! Menus and keys produce the same lines.
+//! Menus and keys produce the same lines. [`parse`] reads a line, and [`checks`] finds faults that
+//! would do nothing. [`steps`] writes actions as lines again, and [`save`] a whole run as a file.
 
-pub use super::completion::{complete, completions};
-use super::{checks, shell, verb_line::VerbLine};
+pub(crate) mod checks;
+mod completion;
+pub(crate) mod files;
+pub(crate) mod launch;
+pub mod save;
+mod scenario_text;
+pub(crate) mod shell;
+pub mod steps;
+pub(crate) mod time;
+pub(crate) mod verb_line;
+
+pub use completion::{complete, completions};
+
+use self::verb_line::VerbLine;
 use crate::base::{Bilingual, Error, Localized, error, localized, text};
 use crate::files::lookalike;
-#[doc(hidden)]
-pub use crate::player::deprecated::console::*;
 use crate::resp::split_args;
 use crate::scenario::{lesson::Lang, typed};
 use crate::slot::{SLOTS, key_slot};
@@ -285,7 +296,7 @@ fn normalize(line: &str) -> Result<String, Error> {
 }
 
 /// Finds a node by its name, its port or its address.
-pub(super) fn find_node(plan: &Plan, word: &str) -> Result<usize, Error> {
+fn find_node(plan: &Plan, word: &str) -> Result<usize, Error> {
     let is_meant = |node: &NodeSpec| node.is_called_by(word) || node.addr().to_string() == word;
     plan.nodes.iter().position(is_meant).ok_or_else(|| {
         let names = Vec::from_iter(node_names(plan).take(MAX_LISTED_NODES)).join(", ");
@@ -293,17 +304,17 @@ pub(super) fn find_node(plan: &Plan, word: &str) -> Result<usize, Error> {
     })
 }
 
-pub(super) fn node_names(plan: &Plan) -> impl Iterator<Item = &str> {
+fn node_names(plan: &Plan) -> impl Iterator<Item = &str> {
     plan.nodes.iter().map(|node| node.name.as_str()).filter(|name| !name.is_empty())
 }
 
 /// Parses a time or a duration. Returns microseconds.
 pub(crate) fn parse_time(text: &str) -> Result<i64, Error> {
-    super::text::parse_time(text).map_err(|_| Error::new(not_a_time(text)))
+    time::parse_time(text).map_err(|_| Error::new(not_a_time(text)))
 }
 
 /// Expands placeholders such as `{n3.ip}` and `{n3.port}`, as in scenario files.
-pub(super) fn with_ip_and_port(word: &str, plan: &Plan) -> String {
+fn with_ip_and_port(word: &str, plan: &Plan) -> String {
     let mut out = word.to_string();
     for node in plan.nodes.iter().filter(|node| word.contains(&node.name)) {
         let addr = node.addr();
@@ -361,7 +372,7 @@ mod tests {
         let Action::Cut { from, to, both } = &does("cut n1")[0] else { panic!("a cut") };
         assert_eq!((from.len(), to.len(), *both), (1, 6, true), "the client is cut off too");
         let one_way = Action::Cut { from: vec!["n1".into()], to: vec!["n2".into()], both: false };
-        assert_eq!(does(&crate::player::steps::line(&one_way)), [one_way]);
+        assert_eq!(does(&crate::scenario::console::steps::line(&one_way)), [one_way]);
         let Action::RedisCli { words, .. } = &does("redis-cli --cluster check {n1}")[0] else {
             panic!("redis-cli")
         };

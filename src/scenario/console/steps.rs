@@ -2,7 +2,7 @@
 
 pub(crate) use super::scenario_text::with_tables;
 pub use super::scenario_text::{toml, with_key, with_steps};
-use super::text::seconds;
+use super::time::seconds;
 use crate::base::{Address, Dur, Lang, tr};
 use crate::redis::request::request;
 use crate::redis::server::command::{self, CommandFlags};
@@ -155,7 +155,7 @@ pub fn changes(action: &Action) -> bool {
 }
 
 /// Returns the times of the plan's steps that can change the run.
-pub(super) fn change_times(plan: &Plan) -> impl Iterator<Item = Dur> {
+pub(crate) fn change_times(plan: &Plan) -> impl Iterator<Item = Dur> {
     let is_change = |action| changes(action) && !matches!(action, &Action::Say { .. });
     plan.steps.iter().filter(move |step| is_change(&step.action)).map(|step| step.at)
 }

@@ -1,6 +1,6 @@
 //! Parses the arguments of the console's own commands.
 
-use super::console::{Request, VERBS, find_node, node_names, parse_time, with_ip_and_port};
+use super::{Request, VERBS, find_node, node_names, parse_time, with_ip_and_port};
 use super::{files, launch::Launch, shell};
 use crate::base::{Dur, Error, error};
 use crate::redis::server::command;
@@ -157,7 +157,7 @@ impl VerbLine<'_> {
     }
 }
 
-pub(super) fn parse_duration(text: &str) -> Result<Dur, Error> {
+pub(crate) fn parse_duration(text: &str) -> Result<Dur, Error> {
     match u64::try_from(parse_time(text)?) {
         Ok(us) => Ok(Dur(us)),
         Err(_) => Err(error!("The duration must not be negative.", "时长不能是负数")),

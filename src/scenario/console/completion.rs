@@ -1,6 +1,6 @@
 //! Tab completion of console input.
 
-use super::console::{VERBS, named};
+use super::{VERBS, named};
 use crate::world::plan::Plan;
 
 /// Redis commands offered by tab completion. Others must be typed in full.

@@ -3,15 +3,11 @@
 //! Files that the scenario refers to are copied next to it, as they were when the run began.
 //! Existing files are never overwritten.
 
-#[doc(hidden)]
-pub use crate::player::deprecated::save::*;
-
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
 use super::steps::{self, with_key, with_steps};
-use super::words::in_original_run;
-use crate::base::{Dur, Error, Localized, error, localized};
+use crate::base::{Dur, Error, Localized, error, localized, tr};
 use crate::files::create_if_absent;
 use crate::scenario::{
     self, CaptionMark, Diagnostics, Directives, Named, Remarks, Source, lesson::Lang,
@@ -24,6 +20,11 @@ const BROKEN: Localized = localized(
     "an invariant that this run violates:",
     "在任何运行中都应成立，在这次运行中却不成立：",
 );
+
+/// Marks text from the scenario as possibly outdated, because the user has changed the run.
+pub(crate) fn in_original_run(text: &str, lang: Lang) -> String {
+    tr!(lang, "In the original run: {text}", "在原来的运行中：{text}")
+}
 
 /// Everything needed to reproduce a run.
 pub struct Run<'a> {
@@ -123,7 +124,7 @@ pub(crate) fn try_text_of(
 
 /// Adds the user's actions, the seed, the end time and the model version to the text of the
 /// scenario. Its expectations stay, whether they hold or not.
-pub(super) fn with_run(
+pub(crate) fn with_run(
     run: &Run<'_>,
     text: &str,
     dir: &Path,

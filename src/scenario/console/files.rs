@@ -1,6 +1,6 @@
 //! The console's file commands: checks the arguments of `cp` and `rm`, and runs `ls`.
 
-use super::console::find_node;
+use super::find_node;
 use crate::base::{Bilingual, Error, Id, Lang, error, localized, tr};
 use crate::redis::File;
 use crate::trace::HostId;
