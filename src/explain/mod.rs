@@ -40,6 +40,7 @@ mod grounds;
 mod impact;
 pub(crate) mod losses;
 mod lost;
+pub(crate) mod marks;
 mod mechanism;
 mod membership;
 pub(crate) mod obstacle;

@@ -3,11 +3,12 @@
 use std::ops::Range;
 
 use super::lanes::fold_lanes;
-use super::marks::past_marks;
 use super::subject::{MAX_FIGURES, Subject};
 use super::writes::GradedWrite;
-use super::{AtRisk, Cue, OutageLane, Scene, Texture, TimeAxis, TimeMark};
+use super::{AtRisk, Cue, OutageLane, Scene, Span, Texture, TimeAxis, TimeMark};
 use crate::base::Dur;
+use crate::explain::marks::{Mark, past_marks};
+use crate::player::panels::Ink;
 use crate::scenario::lesson::pointer::Pointer;
 
 const SECOND_US: i64 = 1_000_000;
@@ -23,10 +24,15 @@ const MARGIN_US: i64 = SECOND_US;
 const CALM_US: i64 = 60 * SECOND_US;
 const MAX_OTHER_LANES: usize = 4;
 
+fn time_mark(mark: Mark) -> TimeMark {
+    let ink = if mark.is_fault { Ink::Bad } else { Ink::Good };
+    TimeMark { at: mark.at.0 as i64, label: Span::new(mark.text, ink) }
+}
+
 impl Scene<'_> {
     pub(super) fn axis(&self, cue: &Cue, subject: &Subject, at_risk: &AtRisk) -> TimeAxis {
         let mut lanes = self.lanes(cue);
-        let mut marks = past_marks(self.world);
+        let mut marks = Vec::from_iter(past_marks(self.world).into_iter().map(time_mark));
         let oldest = self.ago(Dur((MAX_LENGTH_US + LARGEST_STEP_US) as u64));
         let writes = self.graded_writes(oldest, at_risk);
         let scale = self.empty_axis(self.times_of_trouble(&lanes, &marks, &writes), cue);

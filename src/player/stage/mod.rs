@@ -31,7 +31,6 @@ mod key_figures;
 mod labels;
 mod lanes;
 mod map;
-mod marks;
 mod meters;
 mod pace;
 mod packet;
@@ -57,7 +56,6 @@ mod writes;
 
 pub(crate) use caption::Guide;
 pub(crate) use lanes::fold_lanes;
-pub(crate) use marks::past_marks;
 pub(crate) use pace::{PhaseCaption, look_ahead, rewind_to_short_phase, visible_time};
 pub(crate) use parts::*;
 pub(crate) use shards::successor;

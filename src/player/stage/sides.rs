@@ -1,11 +1,8 @@
 //! Groups all hosts into the sides of a partition.
 
-use std::collections::BTreeSet;
-
 use super::{Scene, commands::COMMAND_SHOWN};
 use crate::base::Id;
 use crate::trace::HostId;
-use crate::world::World;
 
 /// The groups of hosts that can reach each other.
 #[derive(Clone)]
@@ -21,15 +18,6 @@ impl PartitionSides {
     pub fn iter(&self) -> impl Iterator<Item = &Vec<usize>> {
         [&self.main].into_iter().chain(&self.cut_off)
     }
-}
-
-/// Returns the zone that consists of just these nodes, if there are several.
-pub(super) fn zone_of<'a>(w: &'a World, nodes: &BTreeSet<HostId>) -> Option<&'a str> {
-    let zone_of = |node: HostId| w.plan.nodes.get(node.index())?.place.zone.as_deref();
-    let zone = zone_of(*nodes.first()?)?;
-    let is_inside = |node: &HostId| w.hosts[*node].boots > 0 && zone_of(*node) == Some(zone);
-    let whole = BTreeSet::from_iter(w.node_hosts().filter(is_inside));
-    (nodes.len() > 1 && whole == *nodes).then_some(zone)
 }
 
 impl Scene<'_> {

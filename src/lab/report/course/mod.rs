@@ -7,8 +7,8 @@ use super::Scale;
 use super::chart::{Axis, Mark, Panel, Plot, Timeline};
 use crate::base::{Dur, tr};
 use crate::check::Onlooker;
+use crate::explain::marks::past_marks;
 use crate::lab::{experiment::Experiment, parallel::par_filter_map};
-use crate::player::{panels::Ink, stage::past_marks};
 use crate::world::{World, readings::Period};
 use band::{Band, common_step, millis};
 pub(crate) use terminal::add_to;
@@ -37,8 +37,8 @@ impl Course {
         periods.truncate((w.now().since(w.formed_at?).0 / readings.period.0) as usize);
         let mut marks = Vec::new();
         for mark in past_marks(w) {
-            let is_fault = mark.label.ink == Ink::Bad;
-            marks.push(Mark { at: mark.at as f64 / 1000.0, label: mark.label.text, is_fault });
+            let at = mark.at.0 as f64 / 1000.0;
+            marks.push(Mark { at, label: mark.text, is_fault: mark.is_fault });
         }
         (!periods.is_empty()).then_some(Course { period: readings.period, periods, marks })
     }

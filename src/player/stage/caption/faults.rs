@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::{Dur, Id, tr};
-use crate::player::stage::{Scene, sides::zone_of};
+use crate::explain::marks::zone_of;
+use crate::player::stage::Scene;
 use crate::player::text::about;
 use crate::service::Reason;
 use crate::trace::HostId;

@@ -1,12 +1,10 @@
-//! The marks for faults and repairs on the timeline.
+//! The marks for faults and repairs on a time axis.
 
 use std::collections::BTreeSet;
 
-use super::sides::zone_of;
-use super::{Span, TimeMark};
 use crate::base::{Dur, Id as _};
-use crate::player::panels::Ink;
 use crate::scenario::console::steps;
+use crate::trace::HostId;
 use crate::world::{World, plan::Action};
 
 /// Actions of one kind that are this close together share a mark.
@@ -14,8 +12,14 @@ const SAME_MARK_WITHIN: Dur = Dur::ms(1);
 /// A mark names at most this many hosts.
 const MAX_NAMES: usize = 3;
 
+pub(crate) struct Mark {
+    pub at: Dur,
+    pub text: String,
+    pub is_fault: bool,
+}
+
 /// Returns a mark for each fault or repair that the scenario or the user has caused so far.
-pub(crate) fn past_marks(w: &World) -> Vec<TimeMark> {
+pub(crate) fn past_marks(w: &World) -> Vec<Mark> {
     let mut steps = Vec::from_iter(w.step_times().filter(|(at, _)| *at <= w.now()));
     steps.sort_by_key(|(at, _)| *at);
     let formed = w.formed_at.unwrap_or_default();
@@ -59,6 +63,15 @@ fn side_names(w: &World, names: &[String]) -> Vec<String> {
     }
 }
 
+/// Returns the zone that consists of just these nodes, if there are several.
+pub(crate) fn zone_of<'a>(w: &'a World, nodes: &BTreeSet<HostId>) -> Option<&'a str> {
+    let zone_of = |node: HostId| w.plan.nodes.get(node.index())?.place.zone.as_deref();
+    let zone = zone_of(*nodes.first()?)?;
+    let is_inside = |node: &HostId| w.hosts[*node].boots > 0 && zone_of(*node) == Some(zone);
+    let whole = BTreeSet::from_iter(w.node_hosts().filter(is_inside));
+    (nodes.len() > 1 && whole == *nodes).then_some(zone)
+}
+
 /// A fault or a repair, labelled like its command in the console.
 struct ActionMark {
     at: Dur,
@@ -66,19 +79,19 @@ struct ActionMark {
     arguments: Option<String>,
     /// Whether it affects links instead of a node.
     is_network: bool,
-    ink: Ink,
+    is_fault: bool,
 }
 
 impl ActionMark {
     /// Returns `None` unless the action is a fault or a repair.
     fn of(at: Dur, action: &Action) -> Option<ActionMark> {
-        let ink = match action {
+        let is_fault = match action {
             Action::Say { .. }
             | Action::Command { .. }
             | Action::RedisCli { .. }
             | Action::Copy { .. } => return None,
-            Action::Start { .. } | Action::Resume { .. } | Action::Heal { .. } => Ink::Good,
-            _ => Ink::Bad,
+            Action::Start { .. } | Action::Resume { .. } | Action::Heal { .. } => false,
+            _ => true,
         };
         let line = match action {
             Action::Cut { from, to, both } => return Some(ActionMark::of_cut(at, from, to, *both)),
@@ -92,7 +105,7 @@ impl ActionMark {
             Some((command, arguments)) => (command.into(), Some(arguments.into())),
             None => (line, None),
         };
-        Some(ActionMark { at, command, arguments, is_network: action.node().is_none(), ink })
+        Some(ActionMark { at, command, arguments, is_network: action.node().is_none(), is_fault })
     }
 
     fn of_cut(at: Dur, from: &[String], to: &[String], both: bool) -> ActionMark {
@@ -106,7 +119,7 @@ impl ActionMark {
             format!("{}→", from.join(" "))
         };
         let arguments = Some(sides);
-        ActionMark { at, command: "cut".into(), arguments, is_network: true, ink: Ink::Bad }
+        ActionMark { at, command: "cut".into(), arguments, is_network: true, is_fault: true }
     }
 
     fn can_join(&self, first: &ActionMark) -> bool {
@@ -117,7 +130,7 @@ impl ActionMark {
 }
 
 /// Gives the same action on several hosts one mark, such as `kill n1 n2`.
-fn merged(actions: Vec<ActionMark>) -> Vec<TimeMark> {
+fn merged(actions: Vec<ActionMark>) -> Vec<Mark> {
     let mut marks = Vec::new();
     let mut actions = actions.into_iter().peekable();
     while let Some(first) = actions.next() {
@@ -130,7 +143,7 @@ fn merged(actions: Vec<ActionMark>) -> Vec<TimeMark> {
         }
         // Two cuts are not one cut around all their hosts.
         let text = parts.join(if first.is_network { ", " } else { " " });
-        marks.push(TimeMark { at: first.at.0 as i64, label: Span::new(text, first.ink) });
+        marks.push(Mark { at: first.at, text, is_fault: first.is_fault });
     }
     marks
 }
