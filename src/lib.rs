@@ -131,8 +131,9 @@
 //! | L4 | `platform` | the differences between Linux, macOS and Windows |
 //! | L4 | `files` | reading and writing users' files, and escaping text for terminals |
 //! | L4 | `report` | reports and errors for people: width, colour, tables and plurals |
-//! | L4 | [`explain`] | the phases, causes and votes of each failover |
+//! | L5 | `support` | threads, quantiles and metrics |
 //! | L5 | [`scenario`] | scenario files |
+//! | L5 | [`explain`] | the phases, causes and votes of each failover |
 //! | L5 | `hindsight` | the changes that would have reduced the harm of a run |
 //! | L5 | `advice` | the verdict on a deployment, and remedies that have been simulated |
 //! | L5 | `player` | everything that the terminal and the browser page share |
@@ -223,6 +224,9 @@ pub mod serve;
 #[cfg(feature = "lab")]
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 mod servers;
+#[cfg(feature = "lab")]
+#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
+mod support;
 #[cfg(feature = "terminal")]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the wall clock of the player
 pub mod tui;

@@ -28,8 +28,8 @@ pub(crate) use self::runs::MAX_RUNS;
 use self::http::{Head, Response};
 use self::runs::{Runs, lock};
 use crate::base::{Error, Lang, tr};
-use crate::lab::parallel::STACK_BYTES;
 use crate::scenario::Source;
+use crate::support::parallel::STACK_BYTES;
 
 pub(crate) const MAX_CONNECTIONS: usize = 128;
 /// A connection that is silent for this long is closed, unless it keeps a run.

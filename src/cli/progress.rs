@@ -15,9 +15,9 @@ use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Lang, SimTime, tr};
 use crate::check::recovery::RunLength;
 use crate::check::{Onlooker, Run};
-use crate::lab::parallel::set_threads;
 use crate::report::grouped;
 use crate::scenario::Scenario;
+use crate::support::parallel::set_threads;
 use crate::trace::Level;
 use crate::world::World;
 
@@ -113,7 +113,7 @@ impl Job {
 impl crate::rerun::Workers for Job {
     fn run(&self, count: usize, job: &(dyn Fn(usize) + Sync)) {
         self.bar.inc_length(count as u64);
-        crate::lab::parallel::par_map_while(count, |number| {
+        crate::support::parallel::par_map_while(count, |number| {
             job(number);
             self.advance(1).then_some(())
         });

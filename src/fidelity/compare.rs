@@ -43,8 +43,9 @@ use serde::Serialize;
 use super::recording::Recording;
 use crate::base::tr;
 use crate::lab::samples::{Samples, Unit, VariantSamples};
+use crate::lab::stats;
 use crate::lab::stats::{Bootstrap, Interval};
-use crate::lab::{parallel::par_map, stats};
+use crate::support::parallel::par_map;
 
 /// Metrics that the recorder itself controls. They are trial parameters, not results.
 pub const PARAMETER_METRICS: [&str; 6] =

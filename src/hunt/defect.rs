@@ -6,9 +6,9 @@ use super::signature::{Signature, signatures_of};
 use super::{catch_panic, run};
 use crate::base::Dur;
 use crate::check::{Expect, Invariant, Outcome, ledger, ledger::longest_gaps};
-use crate::lab::parallel::{par_filter_map, par_map};
 use crate::redis::rules::{Rule, Rules, Version, all};
 use crate::scenario::Scenario;
+use crate::support::parallel::{par_filter_map, par_map};
 
 /// The largest number of runs per version.
 pub(crate) const RUNS: u64 = 20;

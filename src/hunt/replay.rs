@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::defect::Defect;
 use super::run;
 use crate::base::Error;
-use crate::lab::parallel::par_filter_map;
 use crate::real_server::Executable;
 use crate::scenario::Scenario;
+use crate::support::parallel::par_filter_map;
 
 /// The number of seeds that are tried at once.
 const ROUND: u64 = 10;

@@ -16,8 +16,8 @@ use super::{Hunt, Known, catch_panic, report, run_checked, shrink::keep_repeatab
 use crate::base::halt::unless_interrupted;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::check::Invariant;
-use crate::lab::parallel::{par_map, par_map_until};
 use crate::scenario::{self, Scenario, Source};
+use crate::support::parallel::{par_map, par_map_until};
 use crate::trace::MODEL;
 
 /// Maximum number of seeds that run before their results are added up. This limits memory and the

@@ -4,7 +4,7 @@
 use super::sentinel_metrics::{self, Extract, Line, Marks};
 use super::{Log, incident::library_words};
 use crate::base::SimTime;
-use crate::lab::measure::Metrics;
+use crate::support::metrics::Metrics;
 use crate::trace::phase::{Milestones, PhaseTime};
 use crate::trace::{LogLevel, read};
 

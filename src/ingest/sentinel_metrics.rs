@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::lab::measure::{Metrics, round1};
+use crate::support::metrics::{Metrics, round1};
 use crate::trace::LogLevel;
 
 /// A log line.

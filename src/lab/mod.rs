@@ -54,7 +54,6 @@ pub mod measure;
 pub(crate) mod metric;
 #[doc(hidden)]
 pub mod no_return;
-pub(crate) mod parallel;
 pub mod provenance;
 pub(crate) mod releases;
 #[doc(hidden)]

@@ -14,11 +14,12 @@ use super::bounds::{NOTICEABLE, PairedDifferences, Sample, Value};
 use super::measure::measure;
 use super::metric::{self, Metric};
 use super::report::rows::TrialRow;
-use super::{budget::Trials, formed::ClusterCache, parallel::par_map_while};
+use super::{budget::Trials, formed::ClusterCache};
 use crate::base::Lang;
 use crate::check::recovery::RunLength;
 use crate::redis::rules::{Rule, Rules, Version, all};
 use crate::scenario::Scenario;
+use crate::support::parallel::par_map_while;
 use crate::trace::{Fact, Level, phase::Phase};
 use crate::world::plan::Action;
 

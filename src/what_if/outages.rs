@@ -1,6 +1,6 @@
 //! The outages that several simulations of one failure have had.
 
-use crate::lab::stats::{Position, position, sorted};
+use crate::support::quantiles::{Position, position, sorted};
 
 /// For how long clients could not write in one simulation.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]

@@ -15,8 +15,8 @@ use super::shards::{Aftermath, LossSummary, Shards};
 use super::trial::{SMALL, Strike, fault_of, outages, outages_in};
 use super::trouble::{Examiner, Objection};
 use crate::base::{Error, listed};
-use crate::lab::parallel::{par_filter_map, par_map};
 use crate::rerun::Workers;
+use crate::support::parallel::{par_filter_map, par_map};
 
 /// The loss of one or two units (nodes, hosts, racks or zones) and its effect. Holds no strings,
 /// because a survey can have a million cases.

@@ -4,7 +4,7 @@ use super::layout::Layout;
 use super::loss::{Class, Unit};
 use super::shards::Shards;
 use super::survey::Observer;
-use crate::lab::parallel::par_map;
+use crate::support::parallel::par_map;
 
 /// A temporary failure whose failovers make the loss of other units fatal.
 pub(crate) struct Weakening {

@@ -30,10 +30,10 @@ use crate::files::{load_text, lookalike};
 use crate::hunt::Known;
 use crate::hunt::duel::{Both, Side};
 use crate::hunt::search::SearchOptions;
-use crate::lab::parallel::set_threads;
 use crate::redis::rules::Version;
 use crate::report::{counted, grouped};
 use crate::scenario::{self, Loaded, Scenario};
+use crate::support::parallel::set_threads;
 use target::HuntTarget;
 
 /// The deployments of a comparison that names none.

@@ -6,9 +6,9 @@ use crate::cli::progress::Job;
 use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
 use crate::fidelity::recording::Recording;
 use crate::fidelity::{replication, sentinel};
-use crate::lab::parallel::{par_filter_map, par_map};
 use crate::lab::report::rows::TrialRow;
 use crate::scenario::Scenario;
+use crate::support::parallel::{par_filter_map, par_map};
 
 /// Number of trials per cluster. Each node's cron phase is fixed when its cluster forms, so using
 /// only a few clusters would cover only a few phases. Recordings have more trials per cluster,

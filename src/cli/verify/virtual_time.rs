@@ -15,11 +15,11 @@ use crate::cli::recording::Replay;
 use crate::fidelity::agreement::{self, Judgement};
 use crate::fidelity::compare::Comparison;
 use crate::fidelity::report::text;
-use crate::lab::parallel::par_filter_map;
 use crate::lab::report::rows::TrialRow;
 use crate::real_server::Executable;
 use crate::redis::rules::{Rules, rule};
 use crate::scenario::{self, Scenario, library, vary::OFF};
+use crate::support::parallel::par_filter_map;
 
 const MIN_REAL: u64 = 3;
 const MIN_SIMULATED: u64 = 40;

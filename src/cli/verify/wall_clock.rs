@@ -19,11 +19,11 @@ use crate::fidelity::compare::{Comparison, Options, compare};
 use crate::fidelity::report::text;
 use crate::fidelity::wall_clock::{Subject, trial};
 use crate::lab::experiment::samples;
-use crate::lab::parallel::try_par_map;
 use crate::lab::report::rows::TrialRow;
 use crate::lab::store::Store;
 use crate::scenario::{Scenario, Source};
 use crate::servers::processes::{Ports, Program};
+use crate::support::parallel::try_par_map;
 
 /// With fewer failed trials than this, the others are always tried.
 const MIN_FAILURES: usize = 3;

@@ -6,9 +6,9 @@ use std::path::Path;
 use super::runs::{Case, Origin};
 use crate::base::Error;
 use crate::hunt::{Hunt, catch_panic, run_for_search};
-use crate::lab::parallel::par_map;
 use crate::scenario::vary::Setting;
 use crate::scenario::{Directives, Loaded, Scenario, library};
+use crate::support::parallel::par_map;
 use crate::trace::happening::HAPPENINGS;
 
 /// The scenarios that have shown a defect. Their expectations describe it, and are left out.

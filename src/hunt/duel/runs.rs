@@ -15,8 +15,8 @@ use crate::base::{Error, text};
 use crate::files::path_error;
 use crate::hunt::{catch_panic, run_for_search};
 use crate::lab::journal::Journal;
-use crate::lab::parallel::par_map_while;
 use crate::scenario::{self, Scenario};
+use crate::support::parallel::par_map_while;
 use crate::trace::MODEL;
 
 const JOURNAL: &str = "runs.jsonl";

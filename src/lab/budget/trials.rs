@@ -12,8 +12,8 @@ use crate::lab::bounds::Sample;
 use crate::lab::formed::ClusterCache;
 use crate::lab::measure::{Metrics, measure};
 use crate::lab::metric::{self, Metric};
-use crate::lab::parallel::par_map_while;
 use crate::scenario::Scenario;
+use crate::support::parallel::par_map_while;
 use crate::trace::{Fact, Level, sentinel::Kind};
 use crate::world::plan::{Action, Step};
 

@@ -12,14 +12,12 @@ use crate::explain::experience::Experience;
 use crate::explain::summary::Summary;
 use crate::service::Account;
 use crate::service::syncs::SyncCause;
+pub use crate::support::metrics::{Metrics, round1};
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::plan::Plan;
 pub use failovers::moments;
 use failovers::{FailoverCounts, add_cluster_failovers, add_sentinel_failovers};
-
-/// A trial's metrics, keyed by name. A value is `None` if the event that it measures did not occur.
-pub type Metrics = BTreeMap<String, Option<f64>>;
 
 /// Computes the metrics of a finished run.
 pub fn measure(outcome: &check::Outcome) -> Metrics {
@@ -236,9 +234,4 @@ fn add_client_metrics(metrics: &mut Metrics, outcome: &check::Outcome) {
 
 fn ms(time: Dur) -> f64 {
     time.0 as f64 / 1000.0
-}
-
-/// Rounds to one decimal place.
-pub fn round1(v: f64) -> f64 {
-    (v * 10.0).round() / 10.0
 }

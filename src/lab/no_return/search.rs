@@ -5,9 +5,9 @@ use super::{CERTAIN, Leap, Moment, Named, Question, Unfinished, UnfinishedAt};
 use crate::base::Dur;
 use crate::check::Run;
 use crate::check::recovery::{Recovery, RunLength, recovery};
-use crate::lab::parallel::par_map_while;
 use crate::lab::stats::fisher_exact;
 use crate::rerun::continue_run;
+use crate::support::parallel::par_map_while;
 
 /// Minimum change in the outcome's probability, in percentage points, that counts as a jump.
 const MIN_LEAP_PERCENT: u32 = 20;

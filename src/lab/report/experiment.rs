@@ -11,10 +11,11 @@ use crate::lab::bounds::{PairedDifferences, Sample};
 use crate::lab::experiment::{Grid, Point, Shard, samples};
 use crate::lab::metric::{self, EndDependence, Metric};
 use crate::lab::provenance::Provenance;
+use crate::lab::remaining::Progress;
 use crate::lab::samples::Samples;
 use crate::lab::stats::Bootstrap;
-use crate::lab::{parallel::par_filter_map, remaining::Progress};
 use crate::report::{Detail, Report, Screen, ascii};
+use crate::support::parallel::par_filter_map;
 
 /// The results of an experiment.
 #[derive(Debug)]

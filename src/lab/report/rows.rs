@@ -14,10 +14,11 @@ use super::{Scale, spark::Glyphs, verdict::trials};
 use crate::base::tr;
 use crate::lab::bounds::Value;
 use crate::lab::metric::{self, Metric};
+use crate::lab::remaining::Progress;
 use crate::lab::samples::{Samples, Unit, VariantSamples};
 use crate::lab::stats::{Bootstrap, Summary};
-use crate::lab::{parallel::par_filter_map, remaining::Progress};
 use crate::report::{Report, Screen, Tone};
+use crate::support::parallel::par_filter_map;
 
 /// The result of one trial.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

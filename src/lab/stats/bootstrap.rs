@@ -2,9 +2,10 @@
 
 use serde::Serialize;
 
-use super::{Interval, Position, position, quantile, sorted};
+use super::{Interval, quantile, sorted};
 use crate::base::Rng;
 use crate::base::rng::{Counter, scale};
+use crate::support::quantiles::{Position, position};
 
 /// A deterministic bootstrap. The same seed, name and values give the same interval on every
 /// machine.

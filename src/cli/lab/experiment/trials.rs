@@ -10,10 +10,10 @@ use crate::cli::progress::Job;
 use crate::cli::servers::write_logs;
 use crate::cli::{notes, output};
 use crate::lab::experiment::{Experiment, Grid, Shard};
-use crate::lab::parallel::par_filter_map;
 use crate::lab::remaining::{Remaining, missing};
 use crate::lab::report::{course, rows::TrialRow};
 use crate::lab::store::Store;
+use crate::support::parallel::par_filter_map;
 use crate::world::World;
 
 /// A large cluster takes long to form, so each copy serves this many trials of a variant in a row.
