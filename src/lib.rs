@@ -138,11 +138,11 @@
 //! | L5 | `advice` | the verdict on a deployment, and remedies that have been simulated |
 //! | L5 | `player` | everything that the terminal and the browser page share |
 //! | L5 | [`lab`] | experiments with many runs, their statistics and reports |
-//! | L5 | `hunt` | the search for defects, its bug reports, and the comparison of two builds |
 //! | L5 | `ingest` | the failovers in the logs of a real deployment |
 //! | L5 | `what_if` | what is wrong with a real deployment, and which failures it survives |
 //! | L5 | `import` | scenarios from compose files, and from the replies of servers |
 //! | L5 | `servers` | real servers on loopback: their ports, files and processes |
+//! | L5 | `hunt` | the search for defects, its bug reports, and the comparison of two builds |
 //! | L5 | `fidelity` | comparison with recordings and with real servers |
 //! | L5 | `preload` | real servers as processes under a preloaded library |
 //! | L5 | `keys` | lists of real keys, and how they spread over slots and masters |

@@ -6,11 +6,12 @@ use std::{fs, sync::Arc};
 use super::notes::{note_ignored_directives, note_overrides};
 use crate::base::{Error, error, text, tr};
 use crate::files::{path_error, printable, replace_file, shell_quote};
+use crate::hunt::defect_folder::Witnesses;
 use crate::preload;
 use crate::real_server::Executable;
 use crate::report::Report;
 use crate::scenario::{Directives, Scenario};
-use crate::servers::{defect_folder::Witnesses, processes::Program};
+use crate::servers::processes::Program;
 use crate::world::World;
 
 #[derive(clap::Args, Clone, Debug, Default)]

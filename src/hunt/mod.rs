@@ -10,6 +10,7 @@
 //! first: [`Hunt`], then [`swarm::FAULTS`].
 
 mod defect;
+pub(crate) mod defect_folder;
 pub(crate) mod duel;
 mod generator;
 mod healing;
@@ -20,6 +21,7 @@ pub(crate) mod replay;
 pub(crate) mod report;
 mod report_events;
 pub(crate) mod results;
+mod script;
 pub(crate) mod search;
 mod seed;
 pub mod shrink;

@@ -1,13 +1,10 @@
 //! Real servers on loopback: their ports, files and processes.
 //!
 //! [`loopback`] moves a deployment to 127.0.0.1, [`files`] writes its configuration, and
-//! [`processes`] starts and stops it. [`script`] does the same as a shell script, for the report of
-//! a defect.
+//! [`processes`] starts and stops it.
 
-pub(crate) mod defect_folder;
 pub mod files;
 pub mod loopback;
 pub mod processes;
 pub(crate) mod proxy;
 pub(crate) mod scratch;
-mod script;

@@ -10,10 +10,10 @@ use crate::cli::exit::Exit;
 use crate::cli::interrupt::stop_on_ctrl_c;
 use crate::cli::{output, servers};
 use crate::hunt;
+use crate::hunt::defect_folder;
 use crate::hunt::report::ClientImpact;
 use crate::report::Tone;
 use crate::scenario::Scenario;
-use crate::servers::defect_folder;
 
 /// Writes a bug report folder for the defect that the scenario exposes.
 pub(super) fn write(

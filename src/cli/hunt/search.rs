@@ -20,13 +20,13 @@ use crate::cli::output;
 use crate::cli::progress::progress_bar;
 use crate::cli::servers::witnesses;
 use crate::files::replace_file;
+use crate::hunt::defect_folder::{self, Witnesses};
 use crate::hunt::results::Written;
 use crate::hunt::run_checked;
 use crate::hunt::search::{Driver, Search, SearchOptions, prepare_for_saving};
 use crate::hunt::shrink::shrink;
 use crate::report::counted;
 use crate::scenario::{self, Loaded, Scenario, Source};
-use crate::servers::defect_folder::{self, Witnesses};
 
 pub(super) fn run(
     args: &HuntArgs,

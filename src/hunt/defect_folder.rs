@@ -4,7 +4,6 @@
 use std::sync::{Arc, atomic::AtomicBool};
 use std::{fs, path::Path};
 
-use super::processes::Program;
 use super::script::{self, ShellScript};
 use crate::base::Error;
 use crate::check::Invariant;
@@ -13,6 +12,7 @@ use crate::hunt::report::{self, BugReport};
 use crate::hunt::results::Written;
 use crate::real_server::Executable;
 use crate::scenario::{self, Scenario};
+use crate::servers::processes::Program;
 
 const SCENARIO: &str = "scenario.toml";
 const SCRIPT: &str = "reproduce.sh";
