@@ -20,7 +20,7 @@ build_release() {
 # Builds the WebAssembly engine of exported pages. Later builds of the program include it.
 build_engine() {
     standard_library wasm32-unknown-unknown
-    src/web/engine.sh
+    src/learn/web/engine.sh
 }
 
 build_optimised_tests() {

@@ -1,3 +1,3 @@
 #!/bin/sh
 # The path that earlier releases documented.
-exec "$(dirname "$0")/../src/web/engine.sh"
+exec "$(dirname "$0")/../src/learn/web/engine.sh"

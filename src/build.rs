@@ -1,5 +1,5 @@
 //! The crate's build script. It collects the web page's scripts, checks whether
-//! `src/web/engine.sh` has built the page's engine, and compiles the preloaded library.
+//! `src/learn/web/engine.sh` has built the page's engine, and compiles the preloaded library.
 
 #![allow(clippy::disallowed_methods)] // cargo passes its settings in the environment
 
@@ -52,11 +52,11 @@ fn compile_preloaded_library(out: &Path) {
 }
 
 fn embed_page(out: &Path) {
-    println!("cargo::rerun-if-changed=src/web/page/index.html");
-    let page = fs::read_to_string("src/web/page/index.html").expect("the page exists");
+    println!("cargo::rerun-if-changed=src/learn/web/page/index.html");
+    let page = fs::read_to_string("src/learn/web/page/index.html").expect("the page exists");
     let script = |line: &str| {
         let name = line.trim().strip_prefix("<script src=\"")?.strip_suffix("\"></script>")?;
-        let path = format!("/src/web/page/{name}");
+        let path = format!("/src/learn/web/page/{name}");
         Some(format!(
             "({line:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),\n"
         ))
@@ -68,8 +68,8 @@ fn embed_page(out: &Path) {
     // whenever it changes.
     let is_engine = env::var("TARGET").is_ok_and(|target| target.starts_with("wasm"));
     if !is_engine && env::var("PROFILE").is_ok_and(|profile| profile == "release") {
-        println!("cargo::rerun-if-changed=src/web/page");
-        if Path::new("src/web/page/engine.js").exists() {
+        println!("cargo::rerun-if-changed=src/learn/web/page");
+        if Path::new("src/learn/web/page/engine.js").exists() {
             println!("cargo::rustc-cfg=has_engine");
         }
     }

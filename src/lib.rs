@@ -109,48 +109,7 @@
 //! - the methods, fields and constants of a type that are `#[doc(hidden)]`
 //! - whatever the crate `slotscope-engine` has, and this one does not export
 //!
-//! # Layers
-//!
-//! The modules are layers. A module only imports from modules above it in this table, which a test
-//! checks. `slot` and the engine are crates of their own.
-//!
-//! | layer | module | contents |
-//! | --- | --- | --- |
-//! | L0 | [`slot`] | hash slots of keys, and sets of slots |
-//! | L0 | [`base`] | time, random streams, distributions, typed ids, addresses |
-//! | L1 | [`resp`] | RESP values, quoting, and the output format of redis-cli |
-//! | L1 | [`params`] | the directives of redis.conf |
-//! | L1 | [`redis_output`] | parsers for CLUSTER NODES, nodes.conf, INFO, SLOTS, SHARDS and LINKS |
-//! | L1 | [`trace`] | the events of a run, each with its time, host and cause |
-//! | L1 | `real_server` | the interface between the world and a real server that runs in it |
-//! | L2 | `redis` | Redis, Sentinel, redis-cli and clients as pure state machines |
-//! | L3 | [`world`] | a deterministic world: hosts, network, plan, time travel |
-//! | L4 | `service` | when slots accepted writes, and otherwise why not |
-//! | L4 | [`check`] | expectations of a scenario, and invariants of every run |
-//! | L4 | `rerun` | what would happen if: a plan with a change, or a copy of a world |
-//! | L4 | `platform` | the differences between Linux, macOS and Windows |
-//! | L4 | `files` | reading and writing users' files, and escaping text for terminals |
-//! | L4 | `report` | reports and errors for people: width, colour, tables and plurals |
-//! | L5 | `support` | threads, quantiles and metrics |
-//! | L5 | [`scenario`] | scenario files |
-//! | L5 | [`explain`] | the phases, causes and votes of each failover |
-//! | L5 | `hindsight` | the changes that would have reduced the harm of a run |
-//! | L5 | `advice` | the verdict on a deployment, and remedies that have been simulated |
-//! | L5 | `player` | everything that the terminal and the browser page share |
-//! | L5 | [`lab`] | experiments with many runs, their statistics and reports |
-//! | L5 | `ingest` | the failovers in the logs of a real deployment |
-//! | L5 | `what_if` | what is wrong with a real deployment, and which failures it survives |
-//! | L5 | `import` | scenarios from compose files, and from the replies of servers |
-//! | L5 | `servers` | real servers on loopback: their ports, files and processes |
-//! | L5 | `hunt` | the search for defects, its bug reports, and the comparison of two builds |
-//! | L5 | `fidelity` | comparison with recordings and with real servers |
-//! | L5 | `preload` | real servers as processes under a preloaded library |
-//! | L5 | `keys` | lists of real keys, and how they spread over slots and masters |
-//! | L6 | `web` | the engine of the browser page |
-//! | L6 | [`tui`] | the terminal interface |
-//! | L6 | `browser` | the browser page, served on loopback |
-//! | L6 | `serve` | real clients connected to a simulated deployment |
-//! | L6 | `cli` | the command line, one file per subcommand |
+//! To read the source, begin with the map in `book/src/internals/map.md`.
 
 #![deny(unsafe_code)]
 // Without all features, some parts of the engine are unused.
@@ -159,45 +118,17 @@
     allow(dead_code, unused_imports)
 )]
 
+// What the purposes share.
 #[cfg(feature = "engine")]
 #[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-mod advice;
+mod analysis;
+#[cfg(feature = "engine")]
+pub mod scenario;
+#[cfg(feature = "engine")]
+#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
+mod support;
 
-#[cfg(all(feature = "lab", feature = "terminal"))]
-mod browser;
-#[cfg(all(feature = "lab", feature = "terminal"))]
-#[doc(hidden)]
-#[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the world outside: clocks, files
-pub mod cli;
-#[cfg(feature = "engine")]
-mod deprecated;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod explain;
-#[cfg(feature = "engine")]
-mod exports;
-#[cfg(feature = "lab")]
-#[doc(hidden)]
-#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
-pub mod fidelity;
-#[cfg(feature = "engine")]
-#[doc(hidden)]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-pub mod files;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-mod hindsight;
-#[cfg(feature = "lab")]
-#[doc(hidden)]
-#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
-pub mod hunt;
-#[cfg(feature = "lab")]
-#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
-mod import;
-#[cfg(feature = "lab")]
-#[doc(hidden)]
-#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
-pub mod ingest;
+// The purposes, which never import each other.
 #[cfg(all(feature = "lab", feature = "terminal"))]
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)] // floats, threads and the wall clock
 mod keys;
@@ -205,44 +136,26 @@ mod keys;
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
 pub mod lab;
 #[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-mod platform;
+mod learn;
 #[cfg(feature = "engine")]
-#[doc(hidden)]
-pub mod player;
+#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
+mod operate;
+
+// What builds on them.
 #[cfg(all(feature = "lab", feature = "terminal"))]
-mod preload;
-#[cfg(feature = "engine")]
-#[deny(clippy::disallowed_types, clippy::disallowed_methods)]
-mod report;
-#[cfg(feature = "engine")]
-pub mod scenario;
-#[cfg(feature = "terminal")]
 #[doc(hidden)]
-#[allow(clippy::disallowed_types, clippy::disallowed_methods)] // sockets and the wall clock
-pub mod serve;
+#[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the world outside: clocks, files
+pub mod cli;
+#[cfg(feature = "engine")]
+mod released;
 #[cfg(feature = "lab")]
 #[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
-mod servers;
-#[cfg(feature = "lab")]
-#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
-mod support;
-#[cfg(feature = "terminal")]
-#[allow(clippy::disallowed_types, clippy::disallowed_methods)] // the wall clock of the player
-pub mod tui;
-#[cfg(feature = "engine")]
-#[doc(hidden)]
-pub mod web;
-#[cfg(feature = "lab")]
-#[doc(hidden)]
-#[allow(clippy::disallowed_types)] // floats: nothing here flows back into a run
-pub mod what_if;
+mod verify;
 
 #[cfg(feature = "engine")]
-#[doc(hidden)]
-pub use deprecated::*;
+pub use released::engine::{base, check, params, redis_output, resp, trace, world};
 #[cfg(feature = "engine")]
-pub use exports::{base, check, params, redis_output, resp, trace, world};
+pub use released::*;
 #[cfg(feature = "engine")]
 pub use slotscope_engine::id_type;
 #[cfg(feature = "engine")]

@@ -4,7 +4,7 @@ import js from "@eslint/js";
 import { Linter } from "eslint";
 import globals from "globals";
 
-const PAGE = "src/web/page";
+const PAGE = "src/learn/web/page";
 const PAGE_TESTS = "tests/ui/page";
 
 /** Returns the global names that a script declares, and those that it expects from elsewhere. */

@@ -4,18 +4,17 @@ use serde::Serialize;
 
 use super::json::{ms, names, since_formed};
 use super::progress::Job;
-use crate::base::halt;
-use crate::base::tr;
+use crate::analysis::explain::causes::describe_fault;
+use crate::analysis::explain::episodes::{Blame, Episode};
+use crate::analysis::explain::losses::{LostWrites, Removal};
+use crate::analysis::explain::summary::Summary;
+use crate::analysis::hindsight;
+use crate::base::{halt, tr};
 use crate::check::ledger::LostData;
 use crate::check::recovery::RunLength;
 use crate::check::{Outcome, Script};
-use crate::explain::causes::describe_fault;
-use crate::explain::episodes::{Blame, Episode};
-use crate::explain::losses::{LostWrites, Removal};
-use crate::explain::summary::Summary;
-use crate::hindsight;
-use crate::report::{Report, counted};
 use crate::rerun::{Budget, OneByOne};
+use crate::support::report::{Report, counted};
 use crate::world::World;
 use crate::world::journal::{Entry, FaultKind, Miss};
 

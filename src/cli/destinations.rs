@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use std::path::{Component, Path, PathBuf};
 
 use crate::base::{Error, error, text};
-use crate::files::{ensure_writable, write_error};
+use crate::support::files::{ensure_writable, write_error};
 
 /// The number of symbolic links that are followed in one path, as on Linux.
 const MAX_LINKS: usize = 40;

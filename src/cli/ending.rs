@@ -1,16 +1,16 @@
 //! The verdict on the end of a run, which `run`, `explain` and `serve` all print.
 
-use crate::advice::diagnosis::{Diagnosis, Problem, ProblemKind};
-use crate::advice::directory::Directory;
-use crate::advice::json::DiagnosisJson;
+use crate::analysis::advice::diagnosis::{Diagnosis, Problem, ProblemKind};
+use crate::analysis::advice::directory::Directory;
+use crate::analysis::advice::json::DiagnosisJson;
+use crate::analysis::explain::causes::describe_fault;
+use crate::analysis::explain::outage::names;
+use crate::analysis::explain::summary::{Lost, Summary};
 use crate::base::tr;
 use crate::check::recovery::{are_writes_unconfirmed, is_client_struggling};
 use crate::check::{Book, Outcome};
-use crate::explain::causes::describe_fault;
-use crate::explain::outage::names;
-use crate::explain::summary::{Lost, Summary};
-use crate::report::{Report, Tone, abbreviated_names, counted};
 use crate::service::Account;
+use crate::support::report::{Report, Tone, abbreviated_names, counted};
 use crate::world::World;
 use crate::world::journal::{Entry, FaultKind};
 

@@ -5,7 +5,7 @@ use clap::builder::PossibleValue;
 use clap::{Arg, ArgAction, Command};
 
 use crate::base::tr;
-use crate::report::{Cell, Column, Report, Table, Tone};
+use crate::support::report::{Cell, Column, Report, Table, Tone};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum HelpLength {

@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use crate::base::{Error, error};
-use crate::files::{is_dash, load_text, read_stdin};
 use crate::redis_output::{MAX_TEXT_BYTES, check_limits};
+use crate::support::files::{is_dash, load_text, read_stdin};
 
 /// Reads pasted text from a file or, for `-`, standard input. The error includes the path.
 pub(super) fn read_paste(path: &Path) -> Result<String, Error> {

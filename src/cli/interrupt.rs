@@ -15,7 +15,7 @@ use super::exit::{Exit, finish};
 use super::output;
 use crate::base::halt::{self, Halt, MAX_DATA_BYTES};
 use crate::base::{error, text, tr};
-use crate::files::size;
+use crate::support::files::size;
 
 const POLL: Duration = Duration::from_millis(50);
 /// The time that a run gets to finish.

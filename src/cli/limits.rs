@@ -6,19 +6,21 @@ use super::export::length;
 use crate::base::Dur;
 use crate::base::halt::MAX_DATA_BYTES;
 use crate::check::recovery;
-use crate::fidelity::recording;
-use crate::files::{size, table};
-use crate::import::compose;
 use crate::keys::groups::MAX_GROUP_BYTES;
 use crate::keys::read::{MAX_KEY_BYTES, slot_stats};
 use crate::lab::experiment;
-use crate::report::grouped;
+use crate::learn::tui::{cast, html};
+use crate::learn::{browser, player};
+use crate::operate::import::compose;
+use crate::operate::what_if::trouble;
+use crate::operate::{ingest, serve, what_if};
 use crate::resp::RequestLimits;
-use crate::servers::loopback;
-use crate::tui::{cast, html};
+use crate::support::files::{size, table};
+use crate::support::report::grouped;
+use crate::verify::fidelity::recording;
+use crate::verify::servers::loopback;
 use crate::world::time_travel;
-use crate::{browser, params, player, redis_output, scenario, serve};
-use crate::{ingest, what_if, what_if::trouble};
+use crate::{params, redis_output, scenario};
 
 const DAY: Dur = Dur::secs(86_400);
 
@@ -159,7 +161,7 @@ fn output_limits() -> Vec<Limit> {
         .with_effect("no marks, and no review"),
         Limit::new(
             "deployment in which `export --html` marks protected masters throughout",
-            format!("{} nodes", crate::web::recording::MAX_NODES_WITH_MARKS),
+            format!("{} nodes", crate::learn::web::recording::MAX_NODES_WITH_MARKS),
         )
         .with_effect("marks only at the end of the recording"),
         Limit::new("connections to a served deployment", grouped(serve::MAX_CONNECTIONS)),

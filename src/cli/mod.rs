@@ -10,20 +10,19 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser};
 
 use crate::base::{Error, Localized, localized, tr};
-use crate::report::Detail;
+use crate::learn::tui::theme::Palette;
 use crate::scenario::lesson::Lang;
+use crate::support::report::Detail;
 use crate::trace::MODEL;
-use crate::tui::theme::Palette;
 use exit::Exit;
 use help::{CommandGroup, HelpLength};
 use options::{parse_lang, parse_palette, resolve_lang};
 
 #[doc(hidden)]
-pub use deprecated::*;
+pub use crate::released::deprecated::cli::*;
 
 mod causes;
 mod completions;
-mod deprecated;
 mod destinations;
 mod ending;
 mod examples;
@@ -188,7 +187,7 @@ fn run_command() -> ExitCode {
     if let Some(name) = serve::shim::invoked_as() {
         return serve::shim::run(name);
     }
-    crate::files::protect_inputs();
+    crate::support::files::protect_inputs();
     let found = parse_arguments();
     let global = GlobalOptions::from_arg_matches(&found).unwrap_or_else(|e| exit_for_clap(&e, &[]));
     output::set_preferences(output::Preferences {

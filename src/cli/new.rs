@@ -13,13 +13,13 @@ use super::input::{join_errors, read_paste};
 use super::options::parse_version;
 use super::output;
 use crate::base::{Bilingual, Dur, Error, error, text, tr};
-use crate::files::{create_if_absent, replace_file, shell_quote};
-use crate::import::{compose, replies};
+use crate::operate::import::{compose, replies};
 use crate::redis::rules::Version;
 use crate::redis_output::paste::{Kind, KubernetesFile, kind};
-use crate::report::{Column, Report, Table, Tone, abbreviated_names, counted};
 use crate::scenario::MAX_NODES;
 use crate::scenario::draft::{Draft, NodeGroup, Remarks, Sentinels};
+use crate::support::files::{create_if_absent, replace_file, shell_quote};
+use crate::support::report::{Column, Report, Table, Tone, abbreviated_names, counted};
 
 /// The lines of a screen, without those of the next commands.
 const LINES_BEFORE_COMMANDS: usize = 20;

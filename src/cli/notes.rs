@@ -3,8 +3,8 @@
 use super::output;
 use crate::base::{Lang, tr};
 use crate::redis::rules::Version;
-use crate::report::{Report, abbreviated_names, counted};
 use crate::scenario::Scenario;
+use crate::support::report::{Report, abbreviated_names, counted};
 use crate::world::journal::Miss;
 use crate::world::{World, plan::Plan};
 

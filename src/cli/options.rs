@@ -1,8 +1,8 @@
 //! The values of options that several commands have.
 
 use crate::base::{Dur, Error, Lang, error};
+use crate::learn::tui::theme::Palette;
 use crate::redis::rules::Version;
-use crate::tui::theme::Palette;
 
 /// Output format of a result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -42,7 +42,7 @@ pub(super) fn parse_lang(text: &str) -> Result<Lang, Error> {
 
 /// Returns the language given by `--lang`, falling back to the user's locale.
 pub(super) fn resolve_lang(lang: Option<Lang>) -> Lang {
-    lang.unwrap_or_else(|| Lang::detect(crate::platform::locales()))
+    lang.unwrap_or_else(|| Lang::detect(crate::support::platform::locales()))
 }
 
 /// Parses the value of `--palette`.

@@ -6,13 +6,13 @@ use serde::Serialize;
 
 use super::causes::FaultJson;
 use super::json::{ms, names, since_formed};
+use crate::analysis::explain::episodes::{Blame, Episode};
+use crate::analysis::explain::outage::{self, spared_sentence, stalls_sentence, story, why_stuck};
+use crate::analysis::explain::summary::Summary;
 use crate::base::tr;
-use crate::explain::episodes::{Blame, Episode};
-use crate::explain::outage::{self, spared_sentence, stalls_sentence, story, why_stuck};
-use crate::explain::summary::Summary;
-use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::service::{Account, Outage, Reason, Span};
 use crate::slot::SLOTS;
+use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::world::World;
 
 /// The number of outages, and of times with two masters, that get a row without `-v`.

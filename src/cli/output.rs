@@ -9,12 +9,12 @@ use std::sync::OnceLock;
 use serde::Serialize;
 
 use crate::base::{Error, error, tr};
-use crate::files::{acts, printable};
-use crate::platform::terminal::enable_escapes;
-use crate::report::{
+use crate::learn::tui::theme::Palette;
+use crate::support::files::{acts, printable};
+use crate::support::platform::terminal::enable_escapes;
+use crate::support::report::{
     Cell, DEFAULT_WIDTH, Detail, Report, Screen, Severity, Styles, Tone, ascii, notice,
 };
-use crate::tui::theme::Palette;
 
 /// Reports are not fitted to fewer columns than this.
 const MIN_WIDTH: usize = 40;

@@ -5,12 +5,12 @@ use std::{path::Path, sync::Arc};
 use super::options::parse_version;
 use crate::base::{Error, tr};
 use crate::check::recovery::RunLength;
-use crate::files::shell_quote;
 use crate::lab::experiment::run_length;
 use crate::redis::rules::Version;
 use crate::scenario::{
     self, Directives, Loaded, Source, vary::Setting, vary::try_varied_text, vary::vary_staged,
 };
+use crate::support::files::shell_quote;
 
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct Overrides {

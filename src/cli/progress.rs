@@ -15,9 +15,9 @@ use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, Lang, SimTime, tr};
 use crate::check::recovery::RunLength;
 use crate::check::{Onlooker, Run};
-use crate::report::grouped;
 use crate::scenario::Scenario;
 use crate::support::parallel::set_threads;
+use crate::support::report::grouped;
 use crate::trace::Level;
 use crate::world::World;
 

@@ -6,8 +6,8 @@ use std::path::Path;
 
 use super::output;
 use crate::base::{Error, tr};
-use crate::files::replace_file;
-use crate::report::{Report, Tone, grouped};
+use crate::support::files::replace_file;
+use crate::support::report::{Report, Tone, grouped};
 
 /// Writes text to a file, or to standard output if the path is `-`.
 pub(super) fn write_output(out: &Path, text: &str) -> Result<(), Error> {

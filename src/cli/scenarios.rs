@@ -7,11 +7,11 @@ use std::process::ExitCode;
 use super::exit::finish;
 use super::output;
 use crate::base::{Error, Lang, error, text, tr};
-use crate::files::{create_if_absent, path_error, shell_quote};
 use crate::params::{did_you_mean, nearest};
-use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::scenario::library::{self, FOLDERS};
 use crate::scenario::{self, Named, Source};
+use crate::support::files::{create_if_absent, path_error, shell_quote};
+use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::trace::MODEL;
 
 /// The scenarios that the overview recommends.

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use crate::base::{Error, SimTime, error};
+use crate::learn::tui::cast::settle;
+use crate::learn::tui::theme::Theme;
+use crate::learn::tui::{self, Model, layout, text};
 use crate::scenario::Scenario;
-use crate::tui::cast::settle;
-use crate::tui::theme::Theme;
-use crate::tui::{self, Model, layout, text};
 
 const MAX_WIDTH: u16 = 400;
 const MAX_HEIGHT: u16 = 200;

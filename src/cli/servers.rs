@@ -5,13 +5,13 @@ use std::{fs, sync::Arc};
 
 use super::notes::{note_ignored_directives, note_overrides};
 use crate::base::{Error, error, text, tr};
-use crate::files::{path_error, printable, replace_file, shell_quote};
-use crate::hunt::defect_folder::Witnesses;
-use crate::preload;
 use crate::real_server::Executable;
-use crate::report::Report;
 use crate::scenario::{Directives, Scenario};
-use crate::servers::processes::Program;
+use crate::support::files::{path_error, printable, replace_file, shell_quote};
+use crate::support::report::Report;
+use crate::verify::hunt::defect_folder::Witnesses;
+use crate::verify::preload;
+use crate::verify::servers::processes::Program;
 use crate::world::World;
 
 #[derive(clap::Args, Clone, Debug, Default)]

@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 
-use crate::files::shell_quote;
 use crate::lab::report::origin::Origin;
+use crate::support::files::shell_quote;
 use crate::trace::MODEL;
 
 /// These change no trial, and so must not change a result's bytes.

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use clap::{Arg, Command};
 
 use crate::base::{Lang, tr};
-use crate::files::lookalike::{self, plain};
 use crate::scenario::is_verbatim;
+use crate::support::files::lookalike::{self, plain};
 
 /// Options whose values are passwords, key presses, or commands that may contain Redis keys.
 const VERBATIM_OPTIONS: [&str; 3] = ["password", "keys", "do"];

@@ -9,7 +9,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use super::{guess, help::full_name, typed};
 use crate::base::{Error, error, listed, text, tr};
-use crate::files::shell_quote;
+use crate::support::files::shell_quote;
 
 /// Words an error of clap about these arguments, which begin with the program's name.
 pub(super) fn describe(error: &clap::Error, program: &Command, words: &[OsString]) -> Error {

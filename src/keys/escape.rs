@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use crate::files::acts;
+use crate::support::files::acts;
 
 /// Spreadsheets for East Asia also read the full-width ones.
 const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];

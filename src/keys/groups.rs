@@ -5,9 +5,9 @@ use std::io::{BufRead, BufReader, Read};
 
 use super::{odd::OddKeys, read::source::is_fence};
 use crate::base::{Error, error, tr};
-use crate::files::decode_lossy;
-use crate::files::lookalike::{Lookalike, ascii};
 use crate::slot::key_slot;
+use crate::support::files::decode_lossy;
+use crate::support::files::lookalike::{Lookalike, ascii};
 
 /// Maximum length of a group of keys, in bytes.
 pub const MAX_GROUP_BYTES: usize = 4 << 20;

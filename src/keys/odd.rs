@@ -2,7 +2,7 @@
 //! get a note.
 
 use crate::base::tr;
-use crate::files::lookalike::{self, Lookalike};
+use crate::support::files::lookalike::{self, Lookalike};
 
 /// The number of keys with each oddity.
 #[derive(Clone, Copy, Default)]

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fmt::Display, path::Path};
 
 use super::provenance::Files;
 use crate::base::{Error, Lang, localized, text, tr};
-use crate::files;
+use crate::support::files;
 
 /// The differences between two provenances.
 pub(crate) struct Differences<'a> {

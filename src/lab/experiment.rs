@@ -33,7 +33,7 @@ pub(crate) use super::grid::SCENARIO;
 pub use super::grid::{Grid, MAX_POINTS, Point, Sweep};
 pub use super::shard::Shard;
 #[doc(hidden)]
-pub use crate::lab::deprecated::experiment::*;
+pub use crate::released::deprecated::lab::experiment::*;
 
 /// The current version of the results folder format. Older versions can still be read.
 pub const FORMAT: u32 = 2;

@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{experiment::Identity, report::rows::TrialRow};
 use crate::base::{Error, error, text, tr};
-use crate::report::grouped;
 use crate::rerun::drills::{NO_FAULT, StandardFault};
 use crate::scenario::faults::FAULT;
 use crate::scenario::vary::Setting;
+use crate::support::report::grouped;
 
 /// The key of the first sweep if an experiment compares scenarios. Its values are their names.
 pub(crate) const SCENARIO: &str = "scenario";

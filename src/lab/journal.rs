@@ -13,9 +13,9 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::lock::Lock;
 use crate::base::{Bilingual, Error, tr};
-use crate::files::{note_input, path_error};
-use crate::platform::files::truncate;
-use crate::report::counted;
+use crate::support::files::{note_input, path_error};
+use crate::support::platform::files::truncate;
+use crate::support::report::counted;
 
 /// A journal that this process has locked.
 #[derive(Debug)]

@@ -41,7 +41,6 @@ pub(crate) mod binomial;
 pub(crate) mod bounds;
 #[doc(hidden)]
 pub mod budget;
-mod deprecated;
 pub(crate) mod differences;
 mod earlier_rules;
 pub mod experiment;
@@ -71,4 +70,4 @@ pub mod versions;
 pub use samples::{Samples, Unit, VariantSamples};
 
 #[doc(hidden)]
-pub use deprecated::*;
+pub use crate::released::deprecated::lab::*;

@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use super::differences::{Differences, or_none};
 use super::experiment::{FORMAT, Identity, Sweep};
 use crate::base::{Error, error, rng::hash_name, text, tr};
-use crate::files::{self, path_error};
 use crate::params::{Directive, Setting, parse_conf, parse_sentinel_conf};
 use crate::scenario::{Named, Source, library};
+use crate::support::files::{self, path_error};
 pub use crate::trace::MODEL;
 
 /// Stands between the name of a password and its hash.

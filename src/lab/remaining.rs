@@ -10,7 +10,7 @@ use super::metric::Metric;
 use super::report::rows::TrialRow;
 use super::stats::Bootstrap;
 use crate::base::{Error, error, text, tr};
-use crate::report::grouped;
+use crate::support::report::grouped;
 
 /// Number of trials after which a point's precision is first checked. The count doubles for each
 /// further check. Fixed checkpoints make the result independent of the number of threads.

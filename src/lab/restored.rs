@@ -7,8 +7,8 @@ use toml::{Table, Value};
 use super::experiment::Grid;
 use super::provenance::{HIDDEN, Provenance};
 use crate::base::{Error, error, text};
-use crate::files::path_error;
 use crate::scenario::Source;
+use crate::support::files::path_error;
 
 /// Returns the scenarios. Their configuration files are written into `scratch`, under new names,
 /// because a stored name may lead anywhere.

@@ -3,8 +3,8 @@
 use std::{fmt, ops::Range, sync::Arc};
 
 use crate::base::Error;
-use crate::files::printable;
-use crate::report::{Screen, Severity, Styles, excerpt, first_few, notice};
+use crate::support::files::printable;
+use crate::support::report::{Screen, Severity, Styles, excerpt, first_few, notice};
 
 /// Maximum number of errors to collect.
 pub const MAX_PROBLEMS: usize = 50;

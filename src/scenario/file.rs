@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use super::{Diagnostics, MAX_BYTES, library, read};
 use crate::base::{Error, tr};
-use crate::files;
 use crate::params::{did_you_mean, nearest};
+use crate::support::files;
 
 /// The text of a scenario file before parsing.
 #[derive(Clone, Debug)]
@@ -110,7 +110,7 @@ fn folder_of(path: &Path) -> &Path {
 /// Returns a scenario's path as a word of a suggested command. A pipe cannot be read again.
 pub(crate) fn path_in_command(path: impl AsRef<Path>) -> String {
     let path = if is_descriptor(path.as_ref()) { Path::new("FILE") } else { path.as_ref() };
-    crate::files::shell_quote(&path.to_string_lossy()).into_owned()
+    crate::support::files::shell_quote(&path.to_string_lossy()).into_owned()
 }
 
 fn is_descriptor(path: &Path) -> bool {

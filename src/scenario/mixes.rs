@@ -7,7 +7,7 @@ use crate::base::{Release, tr};
 use crate::params::Config;
 use crate::redis::formats::DumpFormat;
 use crate::redis::rules::{Rules, Version};
-use crate::report::abbreviated_names;
+use crate::support::report::abbreviated_names;
 
 /// A master or a replica.
 pub(crate) struct ShardMember {

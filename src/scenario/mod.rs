@@ -37,7 +37,6 @@
 
 mod amend;
 pub(crate) mod console;
-mod deprecated;
 mod diagnostics;
 pub(crate) mod draft;
 pub(crate) mod faults;
@@ -70,7 +69,7 @@ use self::file::{encoding_note, read_source, read_text};
 use self::lesson::staging::Staging;
 use crate::base::{Dur, Lang, localized, tr};
 use crate::check::{self, Outcome, Script};
-use crate::files;
+use crate::support::files;
 use crate::trace::{Level, MODEL};
 use crate::world::plan::Plan;
 
@@ -100,7 +99,7 @@ pub use write::{action_text, command_line, write};
 pub(crate) use write::{signed, step_text};
 
 #[doc(hidden)]
-pub use deprecated::*;
+pub use crate::released::deprecated::scenario::*;
 
 /// Maximum size of a scenario file in bytes.
 pub const MAX_BYTES: u64 = 4 << 20;

@@ -2,9 +2,9 @@
 
 use super::diagnostics::{MAX_PROBLEMS, Problem, line_of};
 use crate::base::tr;
-use crate::files::shell_quote;
 use crate::redis_output::paste::{Kind, kind};
-use crate::report::reported_by;
+use crate::support::files::shell_quote;
+use crate::support::report::reported_by;
 
 /// A kind of file that people mistake for a scenario.
 enum ForeignFile {

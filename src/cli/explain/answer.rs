@@ -3,19 +3,18 @@
 use std::collections::BTreeSet;
 
 use super::phases::{phase_spread_table, share_sentence};
+use crate::analysis::explain::experience::Experience;
+use crate::analysis::explain::just_before;
+use crate::analysis::explain::recap::Recap;
+use crate::analysis::explain::summary::{Restart, Summary};
 use crate::base::halt::unless_interrupted;
 use crate::base::{Dur, SimTime, tr};
 use crate::cli::{causes, ending::Ending, notes, outages};
-use crate::explain::experience::Experience;
-use crate::explain::just_before;
-use crate::explain::recap::Recap;
-use crate::explain::summary::{Restart, Summary};
-use crate::report::{Column, Report, Table, Tone, abbreviated_names};
 use crate::service::MIN_OUTAGE;
+use crate::support::report::{Column, Report, Table, Tone, abbreviated_names};
 use crate::trace::Fact;
 use crate::trace::phase::Phase;
-use crate::world::World;
-use crate::world::unsimulated;
+use crate::world::{World, unsimulated};
 
 /// The number of failovers up to which each has a row. More are summarised by phase.
 const MAX_ROWS: usize = 5;

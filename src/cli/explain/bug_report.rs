@@ -9,11 +9,11 @@ use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::interrupt::stop_on_ctrl_c;
 use crate::cli::{output, servers};
-use crate::hunt;
-use crate::hunt::defect_folder;
-use crate::hunt::report::ClientImpact;
-use crate::report::Tone;
 use crate::scenario::Scenario;
+use crate::support::report::Tone;
+use crate::verify::hunt;
+use crate::verify::hunt::defect_folder;
+use crate::verify::hunt::report::ClientImpact;
 
 /// Writes a bug report folder for the defect that the scenario exposes.
 pub(super) fn write(

@@ -1,10 +1,10 @@
 //! The details of failovers in a cluster: phases, chain of causes, votes and mechanisms.
 
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
+use crate::analysis::explain::{self, Ballot, Failover};
 use crate::base::{Id as _, Lang, SimTime, tr};
-use crate::explain::{self, Ballot, Failover};
-use crate::report::{Cell, Column, Report, Table, Tone, abbreviated_names};
 use crate::scenario::Scenario;
+use crate::support::report::{Cell, Column, Report, Table, Tone, abbreviated_names};
 use crate::trace::text::{denied_in, headline_in};
 use crate::trace::{Event, Fact, FailoverKind, HostId, Level};
 use crate::world::World;

@@ -3,13 +3,13 @@
 use super::ExplainArgs;
 use super::plan::Rehearsed;
 use super::reruns::Reruns;
+use crate::analysis::hindsight::{self, Original};
 use crate::base::Error;
 use crate::base::halt::unless_interrupted;
 use crate::check::Outcome;
 use crate::cli::ending::Ending;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::hindsight::{self, Original};
 use crate::rerun::readiness::Victim;
 use crate::scenario::{Directives, Scenario, Source};
 use crate::world::World;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::analysis::explain::recap::Recap;
 use crate::base::{Dur, tr};
-use crate::explain::recap::Recap;
-use crate::report::{Column, Table, percent};
+use crate::support::report::{Column, Table, percent};
 use crate::trace::phase::Phase;
 
 /// A part of an outage that has one cause.

@@ -2,15 +2,15 @@
 
 use std::path::Path;
 
-use crate::advice::directory::Directory;
-use crate::advice::{Advice, Case, advise, saved};
+use crate::analysis::advice::directory::Directory;
+use crate::analysis::advice::{Advice, Case, advise, saved};
 use crate::base::{Error, error, tr};
 use crate::check::Outcome;
 use crate::cli::ending::Ending;
 use crate::cli::progress::Job;
-use crate::files::{replace_file, shell_quote};
-use crate::report::Report;
 use crate::scenario::{self, Scenario};
+use crate::support::files::{replace_file, shell_quote};
+use crate::support::report::Report;
 
 pub(super) struct Rehearsed {
     case: Case,

@@ -4,13 +4,13 @@ use super::answer::{self, PhaseTable};
 use super::plan::Rehearsed;
 use super::reruns::MAX_HELPS;
 use super::{ExplainArgs, ExplainedRun, cluster, sentinel};
+use crate::analysis::explain::summary::Summary;
 use crate::base::tr;
 use crate::check::first_rejection;
 use crate::cli::servers::add_mishaps;
 use crate::cli::{notes, output};
-use crate::explain::summary::Summary;
-use crate::report::{Report, Tone};
 use crate::scenario::Scenario;
+use crate::support::report::{Report, Tone};
 use crate::world::World;
 
 pub(super) fn describe(args: &ExplainArgs, run: &ExplainedRun<'_>) -> Report {

@@ -3,16 +3,16 @@
 
 use std::mem::discriminant;
 
+use crate::analysis::explain::causes::{Causes, describe_faults, has_one_fault};
+use crate::analysis::hindsight::words::{gain_text, no_help_text, price_text};
+use crate::analysis::hindsight::{Change, Hindsight, Original, causes, hindsight};
 use crate::base::{Dur, listed, tr};
 use crate::cli::progress::Job;
-use crate::explain::causes::{Causes, describe_faults, has_one_fault};
-use crate::files::shell_quote;
-use crate::hindsight::words::{gain_text, no_help_text, price_text};
-use crate::hindsight::{Change, Hindsight, Original, causes, hindsight};
-use crate::report::{Column, Report, Table, Tone, abbreviated_names, counted};
 use crate::rerun::readiness::{Readiness, Victim, readiness};
 use crate::rerun::{Budget, HarmKind};
 use crate::scenario::vary::Setting;
+use crate::support::files::shell_quote;
+use crate::support::report::{Column, Report, Table, Tone, abbreviated_names, counted};
 use crate::world::World;
 
 /// The number of changes that are shown without `-v`, if the screen has room.

@@ -1,11 +1,11 @@
 //! The details of failovers by sentinels: phases, votes, the choice of a replica and timers.
 
 use super::details::{MAX_IN_DETAIL, add_mechanisms, add_reasons};
+use crate::analysis::explain::recap::Recap;
+use crate::analysis::explain::sentinel::{Attempt, Clock, Outcome, analyse};
 use crate::base::{Dur, SimTime, tr};
-use crate::explain::recap::Recap;
-use crate::explain::sentinel::{Attempt, Clock, Outcome, analyse};
 use crate::redis::Addr;
-use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::world::World;
 
 /// The width of a timer's bar, in columns.

@@ -3,7 +3,7 @@
 
 use crate::base::{Dur, Error, text};
 use crate::redis::tools::clients::{ClientSpec, workload::Load};
-use crate::report::grouped;
+use crate::support::report::grouped;
 use crate::world::plan::Plan;
 
 /// Maximum length of a run in a page, a picture or a recording.

@@ -13,15 +13,15 @@ use super::output;
 use super::overrides::Overrides;
 use super::receipt::{Receipt, write_output};
 use crate::base::{Error, error, text, tr};
-use crate::files::{path_error, replace_file, shell_quote};
-use crate::platform::files::set_mode;
-use crate::report::{Report, Tone, counted};
+use crate::learn::tui::html;
+use crate::learn::web::{Session, page};
 use crate::scenario::{self, Directives, Loaded, Scenario, Source, lesson::Lang};
-use crate::servers::files::{SCRIPT, are_secret, homes, script, starts_once};
-use crate::servers::loopback::{left_out, own_ports, placed};
-use crate::servers::processes::write_home;
-use crate::tui::html;
-use crate::web::{Session, page};
+use crate::support::files::{path_error, replace_file, shell_quote};
+use crate::support::platform::files::set_mode;
+use crate::support::report::{Report, Tone, counted};
+use crate::verify::servers::files::{SCRIPT, are_secret, homes, script, starts_once};
+use crate::verify::servers::loopback::{left_out, own_ports, placed};
+use crate::verify::servers::processes::write_home;
 
 pub mod length;
 pub mod picture;
@@ -144,8 +144,8 @@ fn missing_engine_error() -> Error {
     )
     .with_help(text!(
         "`slotscope play --browser` shows the page on this computer. For a site, run \
-         src/web/engine.sh and reinstall",
-        "`slotscope play --browser` 可以在本机打开这个网页。要生成网站，请运行 src/web/engine.sh，然后重新安装"
+         src/learn/web/engine.sh and reinstall",
+        "`slotscope play --browser` 可以在本机打开这个网页。要生成网站，请运行 src/learn/web/engine.sh，然后重新安装"
     ))
 }
 
@@ -194,9 +194,9 @@ fn explain_missing_engine(source: &Source) {
     } else if page::ENGINE.is_none() {
         output::note(tr!(
             "The page is only a recording. To change the run, use `slotscope play --browser`. To \
-             let your readers change it, run src/web/engine.sh and reinstall.",
+             let your readers change it, run src/learn/web/engine.sh and reinstall.",
             "这个网页只是录像。想修改这次运行，请用 `slotscope play --browser`。要让读者也能修改，请运行 \
-             src/web/engine.sh 并重新安装。"
+             src/learn/web/engine.sh 并重新安装。"
         ));
     }
 }

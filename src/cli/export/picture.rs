@@ -15,16 +15,16 @@ use crate::cli::output;
 use crate::cli::overrides::Overrides;
 use crate::cli::receipt::{Receipt, write_output};
 use crate::cli::screenshot::{new_model, parse_moment, parse_size, press_keys};
-use crate::files;
-use crate::report::grouped;
+use crate::learn::tui::cast::{self, Recording, settle};
+use crate::learn::tui::home::Offers;
+use crate::learn::tui::library::Library;
+use crate::learn::tui::picture::Animation;
+use crate::learn::tui::session::Catalog;
+use crate::learn::tui::theme::{Depth, Palette, Theme};
+use crate::learn::tui::{Model, panel::Panel, picture, text};
 use crate::scenario::{Directives, Loaded, Scenario, Source, lesson::Lang};
-use crate::tui::cast::{self, Recording, settle};
-use crate::tui::home::Offers;
-use crate::tui::library::Library;
-use crate::tui::picture::Animation;
-use crate::tui::session::Catalog;
-use crate::tui::theme::{Depth, Palette, Theme};
-use crate::tui::{Model, panel::Panel, picture, text};
+use crate::support::files;
+use crate::support::report::grouped;
 
 /// The number of names that the error about an unknown node lists.
 const MAX_LISTED_NODES: usize = 12;

@@ -2,8 +2,8 @@
 
 use crate::base::{Lang, tr};
 use crate::check::invariant::{INVARIANTS, Kind};
-use crate::hunt::swarm::FAULTS;
-use crate::report::{Column, Report, Table, Tone};
+use crate::support::report::{Column, Report, Table, Tone};
+use crate::verify::hunt::swarm::FAULTS;
 
 /// Lists the invariants, the rare events and the kinds of faults.
 pub(super) fn describe(report: &mut Report) {

@@ -9,11 +9,11 @@ use crate::base::halt::unless_interrupted;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::output;
 use crate::cli::progress::Job;
-use crate::hunt::duel::{
+use crate::scenario::Scenario;
+use crate::verify::hunt::duel::{
     Both, Case, Description, Difference, Duel, ROUNDS, Referee, SeedPlan, Side, Which, aimed_cases,
     count_ways,
 };
-use crate::scenario::Scenario;
 
 /// A comparison of real programs ends once the new one is worse in this many ways.
 const ENOUGH_REGRESSIONS: usize = 2;

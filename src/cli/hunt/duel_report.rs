@@ -10,10 +10,10 @@ use crate::base::{Error, Lang, tr};
 use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::cli::progress::format_progress;
-use crate::files::shell_quote;
-use crate::hunt::duel::{Both, Description, Difference, Duel, Origin, Which};
-use crate::report::{Report, Tone, counted};
 use crate::scenario::Scenario;
+use crate::support::files::shell_quote;
+use crate::support::report::{Report, Tone, counted};
+use crate::verify::hunt::duel::{Both, Description, Difference, Duel, Origin, Which};
 
 /// The numbers are those of the ways in which a side is worse.
 enum DuelVerdict {

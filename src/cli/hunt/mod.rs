@@ -26,14 +26,14 @@ use super::progress::format_progress;
 use super::servers::{ServerOptions, describe_server_as};
 use crate::base::{Dur, Error, error, text, tr};
 use crate::check::invariant::violable;
-use crate::files::{load_text, lookalike};
-use crate::hunt::Known;
-use crate::hunt::duel::{Both, Side};
-use crate::hunt::search::SearchOptions;
 use crate::redis::rules::Version;
-use crate::report::{counted, grouped};
 use crate::scenario::{self, Loaded, Scenario};
+use crate::support::files::{load_text, lookalike};
 use crate::support::parallel::set_threads;
+use crate::support::report::{counted, grouped};
+use crate::verify::hunt::Known;
+use crate::verify::hunt::duel::{Both, Side};
+use crate::verify::hunt::search::SearchOptions;
 use target::HuntTarget;
 
 /// The deployments of a comparison that names none.

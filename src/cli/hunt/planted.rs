@@ -10,16 +10,16 @@ use crate::base::{Error, Lang, error, tr};
 use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::cli::progress::{Job, format_progress};
-use crate::hunt::duel::{
-    Both, Case, Difference, Duel, Effort, Judge, Origin, Referee, Ruling, Side, Which,
-};
-use crate::hunt::planted::Mistake;
 use crate::params::{did_you_mean, nearest};
-use crate::preload;
 use crate::real_server::Executable;
 use crate::redis::rules::{Rule, all, rule};
-use crate::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::scenario::Scenario;
+use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::verify::hunt::duel::{
+    Both, Case, Difference, Duel, Effort, Judge, Origin, Referee, Ruling, Side, Which,
+};
+use crate::verify::hunt::planted::Mistake;
+use crate::verify::preload;
 
 /// The effort of `verify --all --trials 3` in aimed scenarios.
 const EFFORT: Effort = Effort { seeds: 3, simulated: None };

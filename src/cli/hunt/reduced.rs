@@ -3,10 +3,10 @@
 use super::summary::{CauseRow, add_omitted_count, invariant_names, listed_entries};
 use crate::base::tr;
 use crate::check::{Invariant, InvariantResult};
-use crate::hunt::results::Way;
 use crate::lab::steps::{step_in_words, with_routine};
-use crate::report::{Column, Report, Table, counted};
 use crate::scenario::Scenario;
+use crate::support::report::{Column, Report, Table, counted};
+use crate::verify::hunt::results::Way;
 use crate::world::plan::Plan;
 
 /// A run that violates invariants, before and after it was reduced.

@@ -19,14 +19,14 @@ use crate::cli::interrupt::stop_on_ctrl_c;
 use crate::cli::output;
 use crate::cli::progress::progress_bar;
 use crate::cli::servers::witnesses;
-use crate::files::replace_file;
-use crate::hunt::defect_folder::{self, Witnesses};
-use crate::hunt::results::Written;
-use crate::hunt::run_checked;
-use crate::hunt::search::{Driver, Search, SearchOptions, prepare_for_saving};
-use crate::hunt::shrink::shrink;
-use crate::report::counted;
 use crate::scenario::{self, Loaded, Scenario, Source};
+use crate::support::files::replace_file;
+use crate::support::report::counted;
+use crate::verify::hunt::defect_folder::{self, Witnesses};
+use crate::verify::hunt::results::Written;
+use crate::verify::hunt::run_checked;
+use crate::verify::hunt::search::{Driver, Search, SearchOptions, prepare_for_saving};
+use crate::verify::hunt::shrink::shrink;
 
 pub(super) fn run(
     args: &HuntArgs,

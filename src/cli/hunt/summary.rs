@@ -10,13 +10,13 @@ use crate::base::halt::unless_interrupted;
 use crate::base::{Lang, listed, tr};
 use crate::check::Invariant;
 use crate::check::invariant::Kind;
-use crate::files::shell_quote;
-use crate::hunt::WINDOW;
-use crate::hunt::results::{RootCause, SearchResults, Way};
-use crate::hunt::search::{Hit, Search};
-use crate::hunt::upstream::Precedent;
-use crate::report::{Cell, Column, Report, Table, Tone, counted, grouped};
 use crate::scenario::Scenario;
+use crate::support::files::shell_quote;
+use crate::support::report::{Cell, Column, Report, Table, Tone, counted, grouped};
+use crate::verify::hunt::WINDOW;
+use crate::verify::hunt::results::{RootCause, SearchResults, Way};
+use crate::verify::hunt::search::{Hit, Search};
+use crate::verify::hunt::upstream::Precedent;
 use crate::world::plan::Plan;
 
 /// The number of invariants, steps or reports that are listed without `-v`.

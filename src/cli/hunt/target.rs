@@ -1,9 +1,9 @@
 //! What `slotscope hunt` gives its faults to: the model, a real program, or two sides to compare.
 
 use crate::base::{Error, error, text};
-use crate::hunt::duel::{Both, Side};
 use crate::scenario::Scenario;
 use crate::trace::Level;
+use crate::verify::hunt::duel::{Both, Side};
 use crate::world::World;
 
 pub(super) enum HuntTarget {

@@ -2,10 +2,10 @@
 
 use super::layout::{Room, format_span, format_timestamp};
 use crate::base::{Dur, tr};
-use crate::files::shell_quote;
-use crate::ingest::incident::{FailoverOption, Incident};
-use crate::ingest::outage::{Sign, time_of_day};
-use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::operate::ingest::incident::{FailoverOption, Incident};
+use crate::operate::ingest::outage::{Sign, time_of_day};
+use crate::support::files::shell_quote;
+use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 
 /// Without `-v`, the maximum number of incidents to list.
 const MAX_INCIDENTS: usize = 4;

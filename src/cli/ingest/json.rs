@@ -7,9 +7,9 @@ use super::layout::format_timestamp;
 use super::verdict::problem_text;
 use super::warnings::log_names;
 use crate::cli::json::ms;
-use crate::ingest::incident::{FailoverOption, Incident};
-use crate::ingest::verdict::{LogProblem, Quote};
-use crate::ingest::{Analysis, outage::Sign, warnings::LogWarning};
+use crate::operate::ingest::incident::{FailoverOption, Incident};
+use crate::operate::ingest::verdict::{LogProblem, Quote};
+use crate::operate::ingest::{Analysis, outage::Sign, warnings::LogWarning};
 use crate::trace::phase::PhaseTime;
 
 #[derive(Serialize)]

@@ -1,8 +1,8 @@
 //! The spacing and the formats of times that all parts of the report share.
 
 use crate::base::tr;
-use crate::ingest::outage::time_of_day;
-use crate::report::Report;
+use crate::operate::ingest::outage::time_of_day;
+use crate::support::report::Report;
 use crate::trace::log::Date;
 use crate::trace::read::is_without_year;
 

@@ -3,9 +3,9 @@
 use super::layout::format_date;
 use crate::base::{Dur, Error, Lang, tr};
 use crate::cli::output;
-use crate::ingest::Ingested;
-use crate::ingest::outage::time_of_day;
-use crate::report::{Cell, Column, Report, Table, Tone};
+use crate::operate::ingest::Ingested;
+use crate::operate::ingest::outage::time_of_day;
+use crate::support::report::{Cell, Column, Report, Table, Tone};
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, Level};
 

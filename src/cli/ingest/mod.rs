@@ -10,8 +10,8 @@ use super::input::join_errors;
 use super::options::{Format, parse_milliseconds};
 use super::output;
 use crate::base::{Error, Lang, error, tr};
-use crate::files::{Output, path_error, replace_with};
-use crate::ingest::{self, ALWAYS, Blow, Fault, Known, LogFile};
+use crate::operate::ingest::{self, ALWAYS, Blow, Fault, Known, LogFile};
+use crate::support::files::{Output, path_error, replace_with};
 use crate::trace::read::clock;
 
 mod incidents;

@@ -5,12 +5,12 @@ use super::layout::{Room, format_span};
 use super::{IngestArgs, merged_events, verdict, warnings};
 use crate::base::{Error, tr};
 use crate::cli::output;
-use crate::ingest::incident::{Incident, unresolved};
-use crate::ingest::outage::Sign;
-use crate::ingest::verdict::Harm;
-use crate::ingest::warnings::LogWarning;
-use crate::ingest::{Analysis, Fault};
-use crate::report::{Report, Tone, counted};
+use crate::operate::ingest::incident::{Incident, unresolved};
+use crate::operate::ingest::outage::Sign;
+use crate::operate::ingest::verdict::Harm;
+use crate::operate::ingest::warnings::LogWarning;
+use crate::operate::ingest::{Analysis, Fault};
+use crate::support::report::{Report, Tone, counted};
 use crate::trace::log::Date;
 use crate::trace::read::is_without_year;
 

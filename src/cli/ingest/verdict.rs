@@ -2,11 +2,11 @@
 
 use super::layout::{Room, format_timestamp};
 use crate::base::tr;
-use crate::ingest::Analysis;
-use crate::ingest::incident::unresolved;
-use crate::ingest::outage::time_of_day;
-use crate::ingest::verdict::{Harm, LogProblem, LogVerdict, Quote};
-use crate::report::{Report, Tone, counted};
+use crate::operate::ingest::Analysis;
+use crate::operate::ingest::incident::unresolved;
+use crate::operate::ingest::outage::time_of_day;
+use crate::operate::ingest::verdict::{Harm, LogProblem, LogVerdict, Quote};
+use crate::support::report::{Report, Tone, counted};
 use crate::trace::read::is_id;
 
 /// Without `-v`, the maximum number of problems.

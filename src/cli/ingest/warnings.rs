@@ -3,9 +3,9 @@
 use super::layout::Room;
 use super::verdict::{format_quote, max_shown};
 use crate::base::{listed, tr};
-use crate::ingest::Analysis;
-use crate::ingest::warnings::LogWarning;
-use crate::report::{Report, counted};
+use crate::operate::ingest::Analysis;
+use crate::operate::ingest::warnings::LogWarning;
+use crate::support::report::{Report, counted};
 
 /// Without `-v`, the maximum number of kinds of warnings.
 const MAX_WARNINGS: usize = 4;

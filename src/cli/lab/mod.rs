@@ -11,13 +11,13 @@ use super::progress::Threads;
 use super::recording::Replay;
 use super::servers::describe_server_as;
 use crate::base::{Error, error, text, tr};
-use crate::files;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::report::chart::Chart;
 use crate::lab::report::origin::Origin;
 use crate::lab::{releases, store};
-use crate::report::Report;
 use crate::scenario::{self, Loaded, Scenario};
+use crate::support::files;
+use crate::support::report::Report;
 
 pub mod budget;
 mod experiment;

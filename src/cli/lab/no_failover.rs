@@ -1,8 +1,8 @@
 //! The error for an experiment that has no failover to measure.
 
+use crate::analysis::explain::outage::story;
+use crate::analysis::explain::summary::Summary;
 use crate::base::{Error, error, text, tr};
-use crate::explain::outage::story;
-use crate::explain::summary::Summary;
 use crate::scenario::Scenario;
 
 /// Explains why no replica took over in any run: the deployment did not form, no master was lost,

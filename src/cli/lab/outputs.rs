@@ -9,7 +9,6 @@ use crate::cli::destinations::Destinations;
 use crate::cli::exit::Exit;
 use crate::cli::options::LabFormat;
 use crate::cli::output;
-use crate::files;
 use crate::lab::experiment::Grid;
 use crate::lab::metric::Metric;
 use crate::lab::provenance::{Provenance, shared_clusters};
@@ -18,6 +17,7 @@ use crate::lab::report::experiment::{Results, full_text, mark_older_trials, olde
 use crate::lab::report::rows::{self, TrialRow};
 use crate::lab::report::verdict::{self, Failures};
 use crate::lab::report::{course::Course, csv, html, json, plots, study::Study, terminal};
+use crate::support::files;
 
 const JSON_REPORT: &str = "report.json";
 const CSV_REPORT: &str = "trials.csv";

@@ -6,8 +6,8 @@ use super::{LessonsArgs, LoadedLesson, MIN_SIZE};
 use crate::base::{Error, Lang, tr};
 use crate::cli::exit::Exit;
 use crate::cli::output::{self, result_cell};
-use crate::report::{Column, Report, Table, Tone, counted};
 use crate::scenario::lesson::check::{CheckLine, Checks, verify, verify_completeness};
+use crate::support::report::{Column, Report, Table, Tone, counted};
 
 /// The sizes in which `--check` looks at every screen.
 const CHECKED_SIZES: [(u16, u16); 2] = [MIN_SIZE, (120, 36)];

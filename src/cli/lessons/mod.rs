@@ -16,15 +16,15 @@ use super::output;
 use super::receipt::{Receipt, write_output};
 use super::screenshot::parse_size;
 use crate::base::{Error, error, text, tr};
-use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::learn::tui::lesson::walk::{self, Tour};
+use crate::learn::tui::picture::svg;
+use crate::learn::tui::theme::{Depth, Palette, Theme};
 use crate::scenario::lesson::course::{self, CORE_SIGN};
 use crate::scenario::lesson::{
     Answer, Lang, Lesson, Prediction, page::NOTES, scripts, with_section,
 };
 use crate::scenario::{Loaded, library};
-use crate::tui::lesson::walk::{self, Tour};
-use crate::tui::picture::svg;
-use crate::tui::theme::{Depth, Palette, Theme};
+use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 
 const MIN_SIZE: (u16, u16) = (80, 24);
 

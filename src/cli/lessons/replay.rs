@@ -8,13 +8,13 @@ use crate::base::{Dur, Error, Lang, error, text, tr};
 use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::cli::output::result_cell;
-use crate::files::load_text;
-use crate::player::path::{ExamReport, goal_line};
-use crate::report::{Cell, Column, Report, Table, Tone};
+use crate::learn::player::path::{ExamReport, goal_line};
 use crate::scenario::console::{self, Request, steps};
 use crate::scenario::lesson::assignment::Assignment;
 use crate::scenario::lesson::goal::{GoalResult, all_met, repaired_faults};
 use crate::scenario::library;
+use crate::support::files::load_text;
+use crate::support::report::{Cell, Column, Report, Table, Tone};
 use crate::trace::MODEL;
 use crate::world::plan::{Plan, Step};
 

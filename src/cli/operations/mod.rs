@@ -5,8 +5,8 @@ mod targets;
 
 use std::mem::{Discriminant, discriminant};
 
+use crate::analysis::explain::recap::{KeyMoment, Recap};
 use crate::base::{Dur, Id as _, Lang, SimTime, tr};
-use crate::explain::recap::{KeyMoment, Recap};
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, HostId, Names as _};
 use crate::world::World;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::base::{SimTime, tr};
-use crate::report::abbreviated_names;
+use crate::support::report::abbreviated_names;
 use crate::trace::HostId;
 use crate::world::World;
 use crate::world::routine::{Group, Selector};

@@ -5,15 +5,15 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use crate::base::{Error, Lang, error, text, tr};
-use crate::browser::{Home, PageServer};
 use crate::cli::output;
 use crate::cli::overrides::Overrides;
-use crate::files::{allow_no_new_inputs, os_error};
-use crate::platform::process::use_new_group;
-use crate::report::Tone;
+use crate::learn::browser::{Home, PageServer};
+use crate::learn::tui::lesson::progress;
+use crate::learn::web::{Session, page};
 use crate::scenario::{self, Directives, Loaded, Source};
-use crate::tui::lesson::progress;
-use crate::web::{Session, page};
+use crate::support::files::{allow_no_new_inputs, os_error};
+use crate::support::platform::process::use_new_group;
+use crate::support::report::Tone;
 
 /// JavaScript would round a larger number.
 const MAX_SEED: u64 = (1 << 53) - 1;

@@ -17,16 +17,16 @@ use super::overrides::Overrides;
 use super::receipt::write_output;
 use super::screenshot::{new_model, parse_moment, parse_size, press_keys};
 use crate::base::{Error, error, text, tr};
-use crate::report::{Cell, Column, Report, Table, Tone};
+use crate::learn::tui::cast::settle;
+use crate::learn::tui::lesson::progress;
+use crate::learn::tui::library::{HOME_SCENARIO, Library};
+use crate::learn::tui::live::Live;
+use crate::learn::tui::session::{AnyScreen, Session};
+use crate::learn::tui::theme::{Depth, Palette, Theme};
+use crate::learn::tui::{self, layout, picture};
+use crate::operate::serve::send_command;
 use crate::scenario::{self, Directives, Scenario, lesson::Lang};
-use crate::serve::send_command;
-use crate::tui::cast::settle;
-use crate::tui::lesson::progress;
-use crate::tui::library::{HOME_SCENARIO, Library};
-use crate::tui::live::Live;
-use crate::tui::session::{AnyScreen, Session};
-use crate::tui::theme::{Depth, Palette, Theme};
-use crate::tui::{self, layout, picture};
+use crate::support::report::{Cell, Column, Report, Table, Tone};
 
 #[derive(Args, Debug)]
 #[command(about = tr!(
@@ -255,7 +255,7 @@ fn is_terminal() -> bool {
 fn theme(chosen: Option<Palette>) -> Result<Theme, Error> {
     let var = |name: &str| std::env::var(name).ok().filter(|v| !v.is_empty());
     let no_color = var("NO_COLOR");
-    let colorterm = crate::platform::terminal::colorterm();
+    let colorterm = crate::support::platform::terminal::colorterm();
     let term = var("TERM");
     let depth = Depth::detect(no_color.as_deref(), colorterm.as_deref(), term.as_deref());
     let palette = match (chosen, var("SLOTSCOPE_PALETTE")) {

@@ -14,10 +14,6 @@ use super::options::LabFormat;
 use super::output;
 use super::progress::{Job, format_progress};
 use crate::base::{Error, Lang, error, tr};
-use crate::fidelity::agreement::short_times;
-use crate::fidelity::compare::{Comparison, Exceptions, Options, compare_recording_except};
-use crate::fidelity::recording::Recording;
-use crate::fidelity::report::{text, write_comparison};
 use crate::lab::experiment::samples;
 use crate::lab::report::rows::{self, TrialRow};
 use crate::lab::samples::Samples;
@@ -25,6 +21,10 @@ use crate::lab::stats::Bootstrap;
 use crate::real_server::Executable;
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
+use crate::verify::fidelity::agreement::short_times;
+use crate::verify::fidelity::compare::{Comparison, Exceptions, Options, compare_recording_except};
+use crate::verify::fidelity::recording::Recording;
+use crate::verify::fidelity::report::{text, write_comparison};
 
 /// Options for repeating the trials of a recording in the simulator.
 pub(super) struct Replay<'a> {

@@ -3,12 +3,12 @@
 use super::Replay;
 use crate::base::{Error, error};
 use crate::cli::progress::Job;
-use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
-use crate::fidelity::recording::Recording;
-use crate::fidelity::{replication, sentinel};
 use crate::lab::report::rows::TrialRow;
 use crate::scenario::Scenario;
 use crate::support::parallel::{par_filter_map, par_map};
+use crate::verify::fidelity::cluster::{SCENARIOS, Setup, Trial};
+use crate::verify::fidelity::recording::Recording;
+use crate::verify::fidelity::{replication, sentinel};
 
 /// Number of trials per cluster. Each node's cron phase is fixed when its cluster forms, so using
 /// only a few clusters would cover only a few phases. Recordings have more trials per cluster,

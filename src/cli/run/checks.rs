@@ -7,7 +7,7 @@ use crate::check::{
     CheckedRun, InvariantResult, InvariantStatus, Outcome, SkipReason, Verdict, Violation,
 };
 use crate::cli::output::{self, result_cell};
-use crate::report::{Column, Report, Table, Tone, counted};
+use crate::support::report::{Column, Report, Table, Tone, counted};
 use crate::world::World;
 
 /// The number of failures that are described without `-v`.

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
 use crate::base::{Dur, Lang, SimTime, tr};
-use crate::player::words;
-use crate::report::{Cell, Column, Report, Table, Tone, counted};
+use crate::learn::player::words;
+use crate::support::report::{Cell, Column, Report, Table, Tone, counted};
 use crate::trace::text::{Topic, headline_in};
 use crate::trace::{Event, Fact, HostId, Level, NodeId};
 use crate::world::World;

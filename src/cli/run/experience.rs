@@ -2,10 +2,10 @@
 
 use serde::Serialize;
 
+use crate::analysis::explain::experience::Experience;
 use crate::base::{Error, Histogram, error, text};
 use crate::cli::json::{ms, since_formed};
 use crate::cli::signature::origin;
-use crate::explain::experience::Experience;
 use crate::lab::report::chart::Chart;
 use crate::lab::report::course::{self, Course};
 use crate::redis::tools::clients::ClientSpec;

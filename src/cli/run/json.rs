@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::experience::{self, ChoiceJson, ReplicationJson, RequestsJson};
-use crate::advice::json::DiagnosisJson;
+use crate::analysis::advice::json::DiagnosisJson;
+use crate::analysis::explain::episodes::Blame;
+use crate::analysis::explain::{self, Failover, experience::Experience};
 use crate::check::{self, CheckedRun, Finding, Outcome, Verdict, ledger::Ledger};
 use crate::cli::causes::{LossJson, LostDataJson, MissJson};
 use crate::cli::json::ms;
 use crate::cli::{ending::Ending, outages::ServiceJson};
-use crate::explain::episodes::Blame;
-use crate::explain::{self, Failover, experience::Experience};
 use crate::redis::tools::clients::App;
 use crate::scenario::Scenario;
 use crate::trace::MODEL;

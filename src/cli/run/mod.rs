@@ -24,8 +24,8 @@ use super::progress::run_to_end;
 use super::servers::{self, ServerOptions, log_name};
 use crate::base::{Error, Lang, tr};
 use crate::check::Outcome;
-use crate::files::{path_error, replace_file, replace_with};
 use crate::scenario::{Loaded, Scenario};
+use crate::support::files::{path_error, replace_file, replace_with};
 use crate::trace::Level;
 use crate::world::World;
 

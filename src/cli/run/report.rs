@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 
 use super::{checks, event_list, story::RunStory, writes::Writes};
+use crate::analysis::explain::experience::Experience;
+use crate::analysis::explain::summary::Summary;
 use crate::base::{Lang, tr};
 use crate::check::{CheckedRun, Outcome};
 use crate::cli::notes::{add_misses, add_notes, title};
 use crate::cli::servers::add_mishaps;
 use crate::cli::{causes, ending::Ending, outages, output};
-use crate::explain::experience::Experience;
-use crate::explain::summary::Summary;
 use crate::lab::report::course::{self, Course};
-use crate::report::{DEFAULT_WIDTH, Report, Table, Tone, abbreviated_names, counted, wrap};
 use crate::scenario::Scenario;
+use crate::support::report::abbreviated_names;
+use crate::support::report::{DEFAULT_WIDTH, Report, Table, Tone, counted, wrap};
 use crate::trace::MODEL;
 use crate::world::probe::health::Overall;
 use crate::world::{World, unsimulated};

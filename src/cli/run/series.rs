@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::{Dur, SimTime, listed, tr};
 use crate::cli::operations::{Operation, OperationKind, ProcessOperation, host_names, with_places};
-use crate::report::grouped;
+use crate::support::report::grouped;
 use crate::world::World;
 use crate::world::journal::Entry;
 use crate::world::routine::Routine;

@@ -1,12 +1,12 @@
 //! The short story of a run: its faults, its commands and the key moments of its failovers.
 
 use super::series::condense;
+use crate::analysis::explain::recap::{KeyMoment, Recap};
+use crate::analysis::explain::summary::Summary;
 use crate::base::{Lang, SimTime, tr};
 use crate::cli::operations::{Operation, operations, takeover_moment};
-use crate::explain::recap::{KeyMoment, Recap};
-use crate::explain::summary::Summary;
-use crate::report::{Cell, Column, Table, Tone, counted};
 use crate::scenario::Scenario;
+use crate::support::report::{Cell, Column, Table, Tone, counted};
 use crate::trace::{Event, Fact};
 use crate::world::World;
 

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use crate::base::{Dur, Localized, localized, tr};
 use crate::check::recovery::{Recovery, recovery};
 use crate::check::{self, Ledger, Outcome};
-use crate::report::{Column, Report, Table, counted, grouped};
+use crate::support::report::{Column, Report, Table, counted, grouped};
 use crate::world::World;
 
 /// The number of clients that get a row without `-v`.

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use crate::analysis::explain::{self, recap::KeyMoment, recap::Recap};
 use crate::base::{Dur, SimTime, tr};
 use crate::cli::{operations, output};
-use crate::explain::{self, recap::KeyMoment, recap::Recap};
-use crate::report::{Cell, Column, Report, Table, Tone};
 use crate::service::{Account, Watch};
+use crate::support::report::{Cell, Column, Report, Table, Tone};
 use crate::trace::{Event, Fact, sentinel::Kind};
 use crate::world::World;
 

@@ -2,9 +2,9 @@
 
 use crate::base::tr;
 use crate::cli::notes::version_names;
-use crate::files::shell_quote;
-use crate::report::counted;
-use crate::serve::Server;
+use crate::operate::serve::Server;
+use crate::support::files::shell_quote;
+use crate::support::report::counted;
 use crate::world::{World, plan::NodeSpec};
 
 /// Describes the deployment and how to connect to it.

@@ -7,9 +7,9 @@ use std::{fs, process::ExitCode};
 use crate::base::{Error, error, listed, text, tr};
 use crate::cli::exit::finish;
 use crate::cli::output;
-use crate::files::{path_error, shell_quote};
-use crate::platform::{UnixOnly, files::symlink};
-use crate::report::Tone;
+use crate::support::files::{path_error, shell_quote};
+use crate::support::platform::{UnixOnly, files::symlink};
+use crate::support::report::Tone;
 
 /// The names under which this program acts as a node of a simulated deployment.
 pub const NAMES: [&str; 2] = ["redis-server", "redis-sentinel"];

@@ -9,8 +9,8 @@ use super::feed::EventFeed;
 use super::greeting::greeting;
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::{ending::Ending, output};
-use crate::report::{Report, Tone, counted, grouped};
-use crate::serve::{Server, Summary};
+use crate::operate::serve::{Server, Summary};
+use crate::support::report::{Report, Tone, counted, grouped};
 
 /// The number of reports that may wait for a slow reader. Further ones are dropped.
 const BACKLOG: usize = 1000;

@@ -11,11 +11,11 @@ use super::output;
 use super::overrides::Overrides;
 use super::servers::ServerOptions;
 use crate::base::{Error, error, text, tr};
-use crate::platform::{UnixOnly, process};
+use crate::learn::tui::lesson::progress;
+use crate::operate::serve::{Options, Server, Speed, universe};
 use crate::scenario::{self, Loaded, Scenario, Source};
-use crate::serve::{Options, Server, Speed, universe};
+use crate::support::platform::{UnixOnly, process};
 use crate::trace::Level;
-use crate::tui::lesson::progress;
 use crate::world::World;
 
 mod feed;

@@ -9,9 +9,9 @@ use toml::{Table, Value};
 
 use crate::base::{Error, error, text, tr};
 use crate::cli::output;
-use crate::platform::check_address;
 use crate::scenario::{self, Loaded, Source};
-use crate::servers::processes::Ports;
+use crate::support::platform::check_address;
+use crate::verify::servers::processes::Ports;
 use crate::world::plan::NodeSpec;
 
 /// The keys that name files with addresses in them.

@@ -7,8 +7,8 @@ use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::thread;
 
+use crate::operate::serve::programs::loopback_address;
 use crate::params::Config;
-use crate::serve::programs::loopback_address;
 
 /// Listens on the configured socket, if there is one, and returns its path.
 ///

@@ -12,8 +12,8 @@ use crate::base::{Error, tr};
 use crate::cli::output;
 use crate::keys::groups::{Groups, KeyGroup};
 use crate::keys::{braces::TagProposal, layout::SlotOwners};
-use crate::report::{Report, Tone, counted, grouped};
 use crate::slot::key_slot;
+use crate::support::report::{Report, Tone, counted, grouped};
 
 /// The number of groups that the default report shows.
 const MAX_SHOWN: usize = 3;

@@ -9,7 +9,7 @@ use crate::base::tr;
 use crate::keys::evenness::Evenness;
 use crate::keys::hot_slots::SlotLoads;
 use crate::keys::unit::Unit;
-use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
+use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
 
 /// Asks each master that has slots about all of them.
 const ASK_ALL_MASTERS: [&str; 3] = [

@@ -11,7 +11,6 @@ use super::{SlotArgs, SlotFormat, heat, hot, lookup, print_notes, summary};
 use crate::base::{Error, Lang, error, text, tr};
 use crate::cli::destinations::Destinations;
 use crate::cli::output;
-use crate::files;
 use crate::keys::bench::Workload;
 use crate::keys::coverage::{is_same_node, used_slots};
 use crate::keys::distribution::{Distribution, DistributionOptions};
@@ -23,6 +22,7 @@ use crate::keys::read::source::{self, Input, KeyList};
 use crate::keys::read::{InputError, KeyCounts, KeyFeed, Reading, format, rdb, resp};
 use crate::keys::unit::Unit;
 use crate::slot::{SlotSet, Tally};
+use crate::support::files;
 
 /// The number of hash tags or slots in the short report, and in any other.
 const FEW_ROWS: usize = 3;

@@ -13,8 +13,8 @@ use crate::keys::{
     braces::TagProposal, display_key, escape::escape, layout::SlotOwners, odd::OddKeys,
 };
 use crate::lab::report::rows::csv_field;
-use crate::report::{Column, Report, Table, Tone};
 use crate::slot::{TagRule, hash_tag, key_slot};
+use crate::support::report::{Column, Report, Table, Tone};
 
 /// The output of `--format json`.
 #[derive(Serialize)]

@@ -15,13 +15,14 @@ use super::input::read_paste;
 use super::options::Format;
 use super::output;
 use crate::base::{Error, error, text, tr};
-use crate::files::shell_quote;
+use crate::keys::bench::Workload;
 use crate::keys::evenness::DEFAULT_THRESHOLD;
 use crate::keys::groups::Groups;
 use crate::keys::layout::SlotOwners;
 use crate::keys::read::decorated;
 use crate::keys::read::source::{self, KeyList};
 use crate::keys::unit::Unit;
+use crate::support::files::shell_quote;
 
 mod groups;
 mod heat;
@@ -35,7 +36,8 @@ mod summary;
 #[cfg(test)]
 mod tests;
 
-pub use crate::keys::bench;
+#[doc(hidden)]
+pub use crate::released::deprecated::cli::slot::*;
 pub(super) use speed::MAX_TIMED_BYTES;
 
 /// The options of `slotscope slot`.
@@ -214,10 +216,9 @@ fn try_run(args: &SlotArgs) -> Result<ExitCode, Error> {
         note_file_among_keys(&args.key);
         let keys: Vec<&[u8]> = args.key.iter().map(|k| k.as_encoded_bytes()).collect();
         match args.format {
-            SlotFormat::Csv => lookup::print_csv(
-                [bench::Workload::new("", keys.into_iter().map(Vec::from))],
-                &layout,
-            )?,
+            SlotFormat::Csv => {
+                lookup::print_csv([Workload::new("", keys.into_iter().map(Vec::from))], &layout)?
+            }
             format => lookup::show(&keys, &layout, format.of_report())?,
         }
     }

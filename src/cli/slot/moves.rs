@@ -4,7 +4,7 @@ use crate::base::tr;
 use crate::keys::distribution::{Balance, MovesReport, MovesRow, TagRow};
 use crate::keys::evenness::ROUNDING_MARGIN;
 use crate::keys::unit::Unit;
-use crate::report::{Column, Report, Table, counted, percent};
+use crate::support::report::{Column, Report, Table, counted, percent};
 
 /// The numbers of commands and of slots that are listed without `-v`.
 const MAX_COMMANDS: usize = 3;

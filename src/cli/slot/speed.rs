@@ -10,14 +10,14 @@ use crate::base::{Error, error, text, tr};
 use crate::cli::destinations::Destinations;
 use crate::cli::output;
 use crate::cli::progress::progress_bar;
-use crate::files;
 use crate::keys::bench::timing::{Timing, first_disagreement, time};
 use crate::keys::bench::{self, BASELINE, BATCH, BITWISE, Contender, Effort, SINGLE, Workload};
 use crate::keys::display_key;
 use crate::keys::layout::SlotOwners;
 use crate::keys::placement::Placements;
 use crate::keys::unit::Unit;
-use crate::report::{Column, Report, Table, Tone, bytes, counted};
+use crate::support::files;
+use crate::support::report::{Column, Report, Table, Tone, bytes, counted};
 
 /// The functions that are timed unless `-v` or `--kernel` asks for others, the slowest first.
 const USUAL: [&str; 4] = [BITWISE, BASELINE, SINGLE, BATCH];

@@ -6,7 +6,7 @@ use crate::base::tr;
 use crate::keys::distribution::{Distribution, MasterRow};
 use crate::keys::evenness::{Evenness, Spread};
 use crate::keys::unit::Unit;
-use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
+use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped, percent};
 
 /// The number of masters that the default report lists.
 pub(super) const MAX_MASTERS: usize = 8;

@@ -8,7 +8,7 @@ use crate::keys::layout::SlotOwners;
 use crate::keys::read::delimited::{Delimiter, count_delimited};
 use crate::keys::read::{KeyCounts, Reading};
 use crate::keys::unit::Unit;
-use crate::report::{Report, Screen};
+use crate::support::report::{Report, Screen};
 
 fn lines(bytes: &[u8]) -> KeyCounts {
     count_delimited(bytes, Delimiter::Line, Reading::Counts(NonZeroUsize::MIN)).unwrap()

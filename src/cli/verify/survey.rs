@@ -14,13 +14,13 @@ use crate::cli::exit::Exit;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::progress::{Job, format_progress};
-use crate::fidelity::agreement::{Agreement, Judged, Judgement};
-use crate::files::{path_error, replace_file};
-use crate::hunt::duel::{Both, Case, Difference, Effort, Judge, Origin, Ruling, Side};
-use crate::hunt::{planted::Mistake, with_data};
 use crate::real_server::Executable;
 use crate::redis::rules::{Version, rule};
 use crate::scenario::{self, Directives, Loaded, Scenario, library, real::obstacles, vary::OFF};
+use crate::support::files::{path_error, replace_file};
+use crate::verify::fidelity::agreement::{Agreement, Judged, Judgement};
+use crate::verify::hunt::duel::{Both, Case, Difference, Effort, Judge, Origin, Ruling, Side};
+use crate::verify::hunt::{planted::Mistake, with_data};
 
 /// Larger deployments are left out.
 const MAX_NODES: usize = 50;

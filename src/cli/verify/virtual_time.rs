@@ -12,14 +12,14 @@ use crate::cli::options::{Format, LabFormat};
 use crate::cli::output;
 use crate::cli::progress::Job;
 use crate::cli::recording::Replay;
-use crate::fidelity::agreement::{self, Judgement};
-use crate::fidelity::compare::Comparison;
-use crate::fidelity::report::text;
 use crate::lab::report::rows::TrialRow;
 use crate::real_server::Executable;
 use crate::redis::rules::{Rules, rule};
 use crate::scenario::{self, Scenario, library, vary::OFF};
 use crate::support::parallel::par_filter_map;
+use crate::verify::fidelity::agreement::{self, Judgement};
+use crate::verify::fidelity::compare::Comparison;
+use crate::verify::fidelity::report::text;
 
 const MIN_REAL: u64 = 3;
 const MIN_SIMULATED: u64 = 40;

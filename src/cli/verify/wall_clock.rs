@@ -15,15 +15,15 @@ use crate::cli::interrupt::stop_on_ctrl_c;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::progress::{format_progress, progress_bar};
-use crate::fidelity::compare::{Comparison, Options, compare};
-use crate::fidelity::report::text;
-use crate::fidelity::wall_clock::{Subject, trial};
 use crate::lab::experiment::samples;
 use crate::lab::report::rows::TrialRow;
 use crate::lab::store::Store;
 use crate::scenario::{Scenario, Source};
-use crate::servers::processes::{Ports, Program};
 use crate::support::parallel::try_par_map;
+use crate::verify::fidelity::compare::{Comparison, Options, compare};
+use crate::verify::fidelity::report::text;
+use crate::verify::fidelity::wall_clock::{Subject, trial};
+use crate::verify::servers::processes::{Ports, Program};
 
 /// With fewer failed trials than this, the others are always tried.
 const MIN_FAILURES: usize = 3;

@@ -10,10 +10,10 @@ use crate::base::{Error, tr};
 use crate::cli::exit::Exit;
 use crate::cli::output;
 use crate::cli::progress::Job;
-use crate::files::{replace_file, shell_quote};
+use crate::operate::what_if::procedure::RehearsedProcedure;
+use crate::operate::what_if::trouble::Trouble;
 use crate::scenario;
-use crate::what_if::procedure::RehearsedProcedure;
-use crate::what_if::trouble::Trouble;
+use crate::support::files::{replace_file, shell_quote};
 
 /// What the survey contributes to the files and to the exit code.
 #[derive(Default)]

@@ -2,9 +2,9 @@
 
 use super::rows::{FailureRow, format_outage};
 use crate::base::{Dur, Error, error, tr};
-use crate::report::counted;
-use crate::what_if::Class;
-use crate::what_if::outages::Downtime;
+use crate::operate::what_if::Class;
+use crate::operate::what_if::outages::Downtime;
+use crate::support::report::counted;
 
 #[derive(Clone, Debug)]
 pub(super) struct GateOption {

@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
+use crate::operate::what_if::loss::{Kind, Unit};
+use crate::operate::what_if::outages::Outages;
 use crate::redis::rules::Version;
-use crate::what_if::loss::{Kind, Unit};
-use crate::what_if::outages::Outages;
 
 /// Returns the name of the simulated version.
 pub(super) fn version_name(version: Version) -> String {

@@ -11,11 +11,11 @@ use super::present::{CurrentState, PresentJson, names_several_masters};
 use crate::base::{Error, error, text, tr};
 use crate::cli::options::Format;
 use crate::cli::output;
+use crate::operate::what_if::evidence::Reading;
+use crate::operate::what_if::sentinels::is_sentinel;
+use crate::operate::what_if::trouble::clues;
 use crate::redis_output::paste::{Kind, kind};
-use crate::report::Tone;
-use crate::what_if::evidence::Reading;
-use crate::what_if::sentinels::is_sentinel;
-use crate::what_if::trouble::clues;
+use crate::support::report::Tone;
 
 /// The number of clues that follow the first.
 const MAX_CLUES: usize = 6;

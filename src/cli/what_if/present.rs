@@ -10,15 +10,15 @@ use crate::check::{Role, role_of};
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::progress::Job;
-use crate::params::Config;
-use crate::redis::rules::Version;
-use crate::report::abbreviated_names;
-use crate::scenario::mixes::{Mix, ShardMember, mixes};
-use crate::what_if::evidence::{Evidence, Witness};
-use crate::what_if::trouble::{
+use crate::operate::what_if::evidence::{Evidence, Witness};
+use crate::operate::what_if::trouble::{
     Assumptions, Calm, Examiner, FollowUp, Present, Restart, RestartLoss, Surveyed, Trouble,
     TroubleJson,
 };
+use crate::params::Config;
+use crate::redis::rules::Version;
+use crate::scenario::mixes::{Mix, ShardMember, mixes};
+use crate::support::report::abbreviated_names;
 use crate::world::World;
 use crate::world::plan::NodeSpec;
 

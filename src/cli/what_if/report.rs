@@ -9,9 +9,9 @@ use super::rows::{ClassCounts, FailureRow, UnitNoun, detailed_table, grouped_sin
 use crate::base::tr;
 use crate::cli::output;
 use crate::cli::progress::format_progress;
-use crate::report::{Report, Tone, counted, grouped};
-use crate::what_if::Class;
-use crate::what_if::trouble::RestartLoss;
+use crate::operate::what_if::Class;
+use crate::operate::what_if::trouble::RestartLoss;
+use crate::support::report::{Report, Tone, counted, grouped};
 
 /// The default of `--show`, without and with `-v`.
 const DEFAULT_ROWS: usize = 4;

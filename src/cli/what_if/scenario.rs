@@ -7,12 +7,12 @@ use super::{NamedText, WhatIfArgs};
 use crate::base::{Dur, Error, Id as _, error, text};
 use crate::check;
 use crate::cli::progress;
-use crate::files::Text;
+use crate::operate::what_if::{answers::MAX_HELLO_AGE_MS, sentinels::ASKED};
 use crate::redis::rules::Version;
 use crate::rerun::readiness::quiet_copy;
 use crate::scenario::{self, Scenario};
+use crate::support::files::Text;
 use crate::trace::HostId;
-use crate::what_if::{answers::MAX_HELLO_AGE_MS, sentinels::ASKED};
 use crate::world::{World, plan::NodeSpec};
 
 /// A scenario's deployment, once it is formed.

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::base::tr;
 use crate::cli::output;
-use crate::what_if::evidence::Evidence;
-use crate::what_if::trouble::NODE_TIMEOUTS_MS;
+use crate::operate::what_if::evidence::Evidence;
+use crate::operate::what_if::trouble::NODE_TIMEOUTS_MS;
 
 const NODE_TIMEOUT: &str = "cluster-node-timeout";
 pub(super) const DOWN_AFTER: &str = "down-after-milliseconds";

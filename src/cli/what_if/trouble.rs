@@ -8,7 +8,7 @@ use super::repair::add_script_hint;
 use crate::base::Error;
 use crate::cli::options::Format;
 use crate::cli::output;
-use crate::report::Report;
+use crate::support::report::Report;
 
 /// Prints the facts about any trouble.
 pub(super) fn show_facts(present: &CurrentState, args: &WhatIfArgs) -> Result<(), Error> {

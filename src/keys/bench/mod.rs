@@ -6,8 +6,8 @@ pub(crate) mod timing;
 mod workload;
 
 use crate::base::tr;
-use crate::report::{Column, Report, Screen, Table};
 use crate::slot::{self, SLOTS};
+use crate::support::report::{Column, Report, Screen, Table};
 
 pub use timing::{Contender, Effort, Measured, measure};
 pub use workload::{Workload, mixed, of_length, tagged, workloads};

@@ -8,7 +8,7 @@ use std::io;
 use std::num::NonZeroUsize;
 
 use crate::base::tr;
-use crate::files::table::TableError;
+use crate::support::files::table::TableError;
 pub(crate) use counts::KeyCounts;
 pub(crate) use feed::KeyFeed;
 

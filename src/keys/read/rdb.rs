@@ -7,8 +7,8 @@ use super::{InputError, KeyCounts, Reading};
 use crate::base::tr;
 use crate::redis::data::files::rdb::{Item, RdbReader};
 use crate::redis::data::files::{FileError, Position};
-use crate::report::counted;
 use crate::slot::Load;
+use crate::support::report::counted;
 
 /// Minimum number of bytes per read. The buffer doubles if a value does not fit.
 const BLOCK_BYTES: usize = 1 << 20;

@@ -32,7 +32,7 @@ pub use pauses::Pauses;
 use trials::TimeoutTrials;
 
 #[doc(hidden)]
-pub use crate::lab::deprecated::budget::*;
+pub use crate::released::deprecated::lab::budget::*;
 
 /// The outages and unnecessary failovers measured for one timeout value.
 #[derive(Clone, Debug)]

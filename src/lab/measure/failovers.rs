@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::{Metrics, ms};
+use crate::analysis::explain::sentinel::{Outcome, analyse};
+use crate::analysis::explain::{self, Failover, Phase};
 use crate::base::SimTime;
 use crate::check::recovery::Recovery;
-use crate::explain::sentinel::{Outcome, analyse};
-use crate::explain::{self, Failover, Phase};
 use crate::lab::metric::Metric;
 use crate::service::{Account, Reason, Span};
 use crate::trace::phase::{self, Milestones};

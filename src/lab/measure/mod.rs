@@ -5,11 +5,11 @@ mod failovers;
 use std::collections::BTreeMap;
 
 use super::metric::{self, Metric, Unsettled};
+use crate::analysis::explain::experience::Experience;
+use crate::analysis::explain::summary::Summary;
 use crate::base::Dur;
 use crate::check::recovery::{Recovery, are_writes_unconfirmed, recovery};
 use crate::check::{self, ledger};
-use crate::explain::experience::Experience;
-use crate::explain::summary::Summary;
 use crate::service::Account;
 use crate::service::syncs::SyncCause;
 pub use crate::support::metrics::{Metrics, round1};

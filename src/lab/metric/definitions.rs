@@ -4,9 +4,9 @@ use std::mem::{Discriminant, discriminant};
 use std::sync::LazyLock;
 
 use super::{EndDependence, Metric, Unsettled};
+use crate::analysis::explain::Mechanism;
 use crate::base::{Localized, localized, tr};
 use crate::check::Cause;
-use crate::explain::Mechanism;
 use crate::service::syncs::SyncCause;
 
 pub(super) struct Definition {

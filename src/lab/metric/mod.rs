@@ -7,9 +7,9 @@ mod values;
 
 use super::report::Scale;
 use super::samples::Unit;
+use crate::analysis::explain::Times;
 use crate::base::{Localized, localized};
 use crate::check::recovery::Recovery;
-use crate::explain::Times;
 use crate::service::syncs::SyncCause;
 use crate::trace::phase::Phase;
 use definitions::METRICS;

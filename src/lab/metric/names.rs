@@ -2,10 +2,10 @@
 
 use super::definitions::{METRICS, Needs};
 use super::{Metric, Unsettled, phase_keys};
+use crate::analysis::explain::Mechanism;
 use crate::base::{Error, error, text, tr};
 use crate::check::invariant::{INVARIANTS, Kind as InvariantKind};
 use crate::check::{self, Cause, Wording};
-use crate::explain::Mechanism;
 use crate::lab::measure::client_groups;
 use crate::params::{did_you_mean, nearest};
 use crate::redis::tools::clients::ClientSpec;

@@ -8,7 +8,7 @@ use super::sheets::Sheet;
 use super::{Scale, study::Study, verdict::trials};
 use crate::base::tr;
 use crate::lab::metric::Metric;
-use crate::report::grouped;
+use crate::support::report::grouped;
 
 /// Returns the number of incidents like those of a side that fit into `allowed` ms. It is infinite
 /// without downtime, and `None` if an incident can last for ever.

@@ -1,11 +1,11 @@
 //! The command lines with which a reader repeats an experiment, or one of its trials.
 
 use super::study::Study;
-use crate::files::shell_quote;
 use crate::lab::experiment::{Grid, SCENARIO, SERVER, VERSION_OPTION};
 use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
 use crate::scenario::{path_in_command, vary::Setting};
+use crate::support::files::shell_quote;
 
 impl Provenance {
     /// Returns the command that repeats the experiment.

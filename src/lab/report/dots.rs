@@ -10,8 +10,8 @@ use super::{Scale, blind_spots, plots, study::Study};
 use crate::base::tr;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::Metric;
-use crate::report::grouped;
 use crate::rerun::Evidence;
+use crate::support::report::grouped;
 
 pub(super) fn chart(study: &Study<'_>, sentence: &Sentence<'_>) -> Chart {
     let sides = &sentence.exhibits[0].row.sides;

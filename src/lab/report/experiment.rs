@@ -14,8 +14,8 @@ use crate::lab::provenance::Provenance;
 use crate::lab::remaining::Progress;
 use crate::lab::samples::Samples;
 use crate::lab::stats::Bootstrap;
-use crate::report::{Detail, Report, Screen, ascii};
 use crate::support::parallel::par_filter_map;
+use crate::support::report::{Detail, Report, Screen, ascii};
 
 /// The results of an experiment.
 #[derive(Debug)]

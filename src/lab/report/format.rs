@@ -2,7 +2,7 @@
 
 use crate::base::Dur;
 use crate::lab::bounds::Value;
-use crate::report::{bytes, fine_percent, grouped, percent, wrap::width};
+use crate::support::report::{bytes, fine_percent, grouped, percent, wrap::width};
 
 /// What a number measures. This decides how it is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,11 +12,11 @@ use super::terminal::{ReplayHint, VARIANTS, all_metrics_heading, worst_trial};
 use super::verdict::{self, Failures};
 use super::{availability, format::capitalised, plots, scorecard};
 use crate::base::{Lang, tr};
-use crate::files::printable;
 use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
 use crate::lab::stats::Bootstrap;
-use crate::report::Tone;
+use crate::support::files::printable;
+use crate::support::report::Tone;
 
 const STYLE: &str = include_str!("report.css");
 /// The length of the scorecard at the top of the page. If that is not all, the rest follows later.

@@ -7,10 +7,10 @@ use crate::base::{Lang, tr};
 use crate::lab::experiment::{Grid, SCENARIO, Sweep, load};
 use crate::lab::metric::Metric;
 use crate::lab::provenance::Provenance;
-use crate::report::{counted, wrap::width};
 use crate::rerun::drills::NO_FAULT;
 use crate::scenario::vary::Setting;
 use crate::scenario::{faults::FAULT, has_key};
+use crate::support::report::{counted, wrap::width};
 use crate::world::plan::Action;
 
 /// The number of columns that a value of a sweep may take in a label.

@@ -43,7 +43,7 @@ use serde::Serialize;
 pub(crate) use format::{Scale, name, number};
 
 #[doc(hidden)]
-pub use crate::lab::deprecated::report::*;
+pub use crate::released::deprecated::lab::report::*;
 
 /// Formats a value as indented JSON.
 ///

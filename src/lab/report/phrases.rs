@@ -8,8 +8,8 @@ use super::{blind_spots, study::Study, verdict::trials};
 use crate::base::tr;
 use crate::check::recovery::RunLength;
 use crate::lab::metric::Metric;
-use crate::report::grouped;
 use crate::rerun::{BlindSpot, Evidence};
+use crate::support::report::grouped;
 
 /// Says where something was seen: `with after.toml, when a master is killed`.
 pub(super) fn situation(row: &Row, variant: &str) -> String {

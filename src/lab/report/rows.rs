@@ -17,8 +17,8 @@ use crate::lab::metric::{self, Metric};
 use crate::lab::remaining::Progress;
 use crate::lab::samples::{Samples, Unit, VariantSamples};
 use crate::lab::stats::{Bootstrap, Summary};
-use crate::report::{Report, Screen, Tone};
 use crate::support::parallel::par_filter_map;
+use crate::support::report::{Report, Screen, Tone};
 
 /// The result of one trial.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

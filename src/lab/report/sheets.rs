@@ -7,7 +7,7 @@ use crate::lab::binomial::{CONFIDENCE, quantile_ranks};
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::metric::{self, EndDependence, Metric};
 use crate::lab::stats::{Interval, Summary};
-use crate::report::{Cell, Column, DEFAULT_WIDTH, Table, Tone, grouped, wrap::width};
+use crate::support::report::{Cell, Column, DEFAULT_WIDTH, Table, Tone, grouped, wrap::width};
 use crate::trace::phase::Phase;
 
 /// The width to which words are wrapped, so that a remark stays beside its numbers.

@@ -11,7 +11,7 @@ use super::verdict::{self, Failures, trials};
 use super::{availability, course, format::capitalised};
 use crate::base::tr;
 use crate::lab::metric::{EndDependence, Metric};
-use crate::report::{DEFAULT_WIDTH, Report, Tone, counted, wrap::wrap};
+use crate::support::report::{DEFAULT_WIDTH, Report, Tone, counted, wrap::wrap};
 
 /// The number of lines with which a report begins.
 const ANSWER_LINES: usize = 3;

@@ -19,15 +19,15 @@ use super::metric::Metric;
 use super::provenance::Provenance;
 use super::report::{pretty, rows::TrialRow};
 use crate::base::{Error, Lang, error, listed, text, tr};
-use crate::files::{self, path_error};
 use crate::scenario::{Source, library};
+use crate::support::files::{self, path_error};
 pub(crate) use merging::try_merge_with_notes;
 pub use merging::{Merged, merge, merge_with_notes};
 use older::OlderFolder;
 
 pub use super::remaining::missing;
 #[doc(hidden)]
-pub use crate::lab::deprecated::store::*;
+pub use crate::released::deprecated::lab::store::*;
 
 const PROVENANCE: &str = "experiment.json";
 

@@ -6,11 +6,10 @@
 use super::shell;
 use super::steps::with_tables;
 use crate::base::{Error, Lang, error, tr};
-use crate::files::lookalike;
 use crate::params::{Config, Source as DirectiveSource};
 use crate::resp::split_args;
-use crate::scenario::console;
-use crate::scenario::{Directives, Loaded, Source};
+use crate::scenario::{Directives, Loaded, Source, console};
+use crate::support::files::lookalike;
 use crate::world::plan::{NodeSpec, Plan};
 
 const SERVER_PORT: u16 = 6379;

@@ -26,10 +26,10 @@ pub use completion::{complete, completions};
 
 use self::verb_line::VerbLine;
 use crate::base::{Bilingual, Error, Localized, error, localized, text};
-use crate::files::lookalike;
 use crate::resp::split_args;
 use crate::scenario::{lesson::Lang, typed};
 use crate::slot::{SLOTS, key_slot};
+use crate::support::files::lookalike;
 use crate::world::plan::{Action, NodeSpec, Plan};
 use crate::world::probe::view::Opinion;
 

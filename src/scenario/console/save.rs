@@ -8,10 +8,10 @@ use std::{fs, io};
 
 use super::steps::{self, with_key, with_steps};
 use crate::base::{Dur, Error, Localized, error, localized, tr};
-use crate::files::create_if_absent;
 use crate::scenario::{
     self, CaptionMark, Diagnostics, Directives, Named, Remarks, Source, lesson::Lang,
 };
+use crate::support::files::create_if_absent;
 use crate::trace::MODEL;
 use crate::world::plan::Action;
 

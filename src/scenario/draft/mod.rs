@@ -16,9 +16,9 @@ use super::MAX_NODES;
 use crate::base::{Dur, Error, error, tr};
 use crate::params::{Config, Source};
 use crate::redis::rules::Version;
-use crate::report::{counted, grouped};
 use crate::scenario::mixes::{ShardMember, mixes};
 use crate::slot::SlotSet;
+use crate::support::report::{counted, grouped};
 
 pub(crate) use remarks::Remarks;
 pub(crate) use sentinels::Sentinels;

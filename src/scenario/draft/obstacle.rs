@@ -2,7 +2,7 @@
 
 use super::Draft;
 use crate::base::tr;
-use crate::report::counted;
+use crate::support::report::counted;
 
 pub(super) enum FailoverObstacle {
     NoReplica,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::base::tr;
-use crate::report::abbreviated_names;
+use crate::support::report::abbreviated_names;
 
 /// Sentences in the current language, the most important ones first.
 #[derive(Clone, Debug, Default)]

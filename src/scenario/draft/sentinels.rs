@@ -2,10 +2,10 @@
 
 use super::{Places, Remarks};
 use crate::base::tr;
-use crate::files::lookalike;
 use crate::params::MonitorConf;
 use crate::redis::rules::{Version, majority};
 use crate::scenario::DEFAULT_MASTER_NAME;
+use crate::support::files::lookalike;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Sentinels {

@@ -2,10 +2,10 @@
 
 use std::fmt::Display;
 
-use crate::files::printable;
-use crate::report::DEFAULT_WIDTH;
-use crate::report::wrap::{padded, width, wrap};
 use crate::scenario::write::{list, quoted};
+use crate::support::files::printable;
+use crate::support::report::DEFAULT_WIDTH;
+use crate::support::report::wrap::{padded, width, wrap};
 
 /// The column of comments that follow a key.
 const COMMENT_COLUMN: usize = 34;

@@ -10,8 +10,8 @@ use super::staging::{Bug, Dial, Reading, Staging};
 use super::{Lang, Lesson};
 use crate::base::{Dur, tr};
 use crate::check::{CheckedRun, run_for_people};
-use crate::report::counted;
 use crate::scenario::{Loaded, Scenario};
+use crate::support::report::counted;
 use crate::trace::Level;
 
 /// The number of seeds among which an incident with each fault is looked for.

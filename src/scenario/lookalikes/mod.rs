@@ -12,8 +12,8 @@ use toml::de::DeValue;
 use super::diagnostics::{Problem, line_of};
 use super::read::Value;
 use crate::base::tr;
-use crate::files::lookalike::{self, Lookalike};
 use crate::params::takes_free_text;
+use crate::support::files::lookalike::{self, Lookalike};
 
 pub(super) use syntax::{blame_syntax, without_pasted_blanks};
 

@@ -5,8 +5,8 @@ use std::ops::Range;
 use toml_parser::{Source, lexer::TokenKind};
 
 use super::unexpected;
-use crate::files::lookalike::{self, Lookalike};
 use crate::scenario::diagnostics::Problem;
+use crate::support::files::lookalike::{self, Lookalike};
 
 /// Returns the byte ranges of bare keys, numbers and any other text outside strings and comments.
 fn bare_words(text: &str) -> impl Iterator<Item = Range<usize>> {

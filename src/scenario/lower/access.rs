@@ -7,8 +7,8 @@ use crate::base::tr;
 use crate::params::{ConfFile, Config, Unmodelled, parse_conf, without_effect};
 use crate::redis::access::{Access, RENAME_COMMAND, USER};
 use crate::redis::users::DEFAULT;
-use crate::report::reported_by;
 use crate::scenario::schema::Setting;
+use crate::support::report::reported_by;
 
 impl Lower {
     /// Returns the access control of a configuration file, and notes its directives that have no

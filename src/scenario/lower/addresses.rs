@@ -5,8 +5,8 @@ use serde_spanned::Spanned;
 use super::{Lower, deploy::DEFAULT_PORT};
 use crate::base::{Address, tr};
 use crate::redis::Addr;
-use crate::report::counted;
 use crate::scenario::schema::{self, Words};
+use crate::support::report::counted;
 use crate::world::plan::NodeSpec;
 
 impl Lower {

@@ -6,8 +6,6 @@ use serde_spanned::Spanned;
 
 use super::{Lower, MAX_NODES, Problem};
 use crate::base::{Error, ErrorKind, tr};
-use crate::files;
-use crate::files::lookalike::strays;
 use crate::params::{
     ConfError, ConfFile, Config, MAX_CONF_BYTES, Whole, ascii_comments, did_you_mean,
     follow_includes, parse_conf, parse_for_real_server, parse_sentinel_conf,
@@ -17,6 +15,8 @@ use crate::scenario::lookalikes::kept_note;
 use crate::scenario::real::{Directives, unknown_directive_help};
 use crate::scenario::schema;
 use crate::scenario::{encoding_note, read_text};
+use crate::support::files;
+use crate::support::files::lookalike::strays;
 
 /// What a configuration file and `config` tables set for one node.
 #[derive(Clone, Default)]

@@ -10,8 +10,8 @@ use crate::base::{Dur, tr};
 use crate::params::Declared;
 use crate::redis::machine::Machine;
 use crate::redis::tools::clients::{AppSpec, workload::Load};
-use crate::report::bytes;
 use crate::scenario::schema::{self, Size, Time};
+use crate::support::report::bytes;
 
 /// Maximum declared size of one server's data, in bytes.
 pub(crate) const MAX_DECLARED_BYTES: u64 = 1 << 40;

@@ -9,8 +9,8 @@ use super::errors::too_many;
 use super::layout::role_key;
 use super::{Lower, MAX_NODES, first_given, span};
 use crate::base::{Address, Dur, Localized, localized, tr};
-use crate::report::counted;
 use crate::scenario::schema::{self, Form, StartWord};
+use crate::support::report::counted;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 use crate::world::probe::even_layout;
 

@@ -2,7 +2,7 @@
 
 use super::Lower;
 use crate::base::tr;
-use crate::files::lookalike::{twins, variants};
+use crate::support::files::lookalike::{twins, variants};
 use crate::world::plan::Place;
 
 impl Lower {

@@ -12,10 +12,10 @@ use crate::base::{Address, tr};
 use crate::params::{MonitorConf, SENTINEL_PORT, SentinelConf, ignored_sentinel_option};
 use crate::redis::Addr;
 use crate::redis::rules::majority;
-use crate::report::reported_by;
 use crate::resp::split_args;
 use crate::scenario::DEFAULT_MASTER_NAME;
 use crate::scenario::schema::{self, Milliseconds};
+use crate::support::report::reported_by;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 
 /// The upper limit of a master's numeric settings: a day in milliseconds.

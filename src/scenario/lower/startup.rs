@@ -7,8 +7,8 @@ use super::{Lower, span};
 use crate::base::{Address, Localized, localized, tr};
 use crate::redis::Addr;
 use crate::redis::access::is_loopback_only;
-use crate::report::counted;
 use crate::scenario::schema;
+use crate::support::report::counted;
 use crate::world::plan::NodeSpec;
 
 impl Lower {

@@ -20,7 +20,11 @@ fn web_sites_and_pages_need_the_engine_to_run() {
     if site.join("engine.js").exists() {
         assert!(site.join("index.html").exists() && page.err.is_empty(), "{}", page.err);
     } else {
-        assert!(whole.code == Some(2) && whole.err.contains("src/web/engine.sh"), "{}", whole.err);
+        assert!(
+            whole.code == Some(2) && whole.err.contains("src/learn/web/engine.sh"),
+            "{}",
+            whole.err
+        );
         assert!(page.err.contains("To let your readers change it"), "{}", page.err);
     }
 }

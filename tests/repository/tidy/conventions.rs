@@ -43,7 +43,7 @@ const UNSAFE_ALLOWED: &[&str] = &[
     "src/slot/lookup.rs",
     "src/slot/tests/edges.rs",
     "src/slot/x86/",
-    "src/web/wasm.rs",
+    "src/learn/web/wasm.rs",
 ];
 
 #[test]

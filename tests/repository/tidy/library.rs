@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{read, root};
 
 /// Ends the search for a name among glob imports that form a cycle.
-const MAX_STEPS: u8 = 24;
+const MAX_STEPS: u8 = 32;
 
 /// The library's other crates: their names and folders.
 const CRATES: [(&str, &str); 2] = [(ENGINE, "src/engine"), ("slotscope_slot", "src/slot")];

@@ -1,4 +1,4 @@
-//! Rules for the repository: which layer may import which, that released names still exist, that
+//! Rules for the repository: which module may import which, that released names still exist, that
 //! generated pages are up to date, and that texts are translated.
 //!
 //! `SLOTSCOPE_BLESS=1 cargo test --test main tidy -- --include-ignored` updates generated pages.

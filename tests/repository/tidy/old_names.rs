@@ -1,4 +1,4 @@
-//! Old names, which each module keeps in its `deprecated.rs`, are only re-exported.
+//! Old names, which are in the modules called `deprecated`, are only re-exported.
 
 use std::collections::BTreeSet;
 
@@ -43,7 +43,8 @@ fn uses_of_old_names(mut library: Library) -> Vec<String> {
         let mut paths = Paths::default();
         for import in &module.imports {
             let names_old_module = import.path.iter().any(|name| name == DEPRECATED);
-            let is_re_export = import.public && (names_old_module || name.starts_with("exports::"));
+            let is_re_export =
+                import.public && (names_old_module || name.starts_with("released::engine::"));
             if !is_re_export {
                 paths.add(&import.path);
             }

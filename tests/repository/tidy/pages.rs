@@ -7,7 +7,6 @@ use slotscope::tui::steps;
 use slotscope::world::net::NetModel;
 use slotscope::world::plan::Step;
 
-use super::layers::table;
 use super::source::doc;
 use super::{page, read};
 use crate::support::program::{output, program};
@@ -43,7 +42,7 @@ fn the_page_of_scenario_files_is_up_to_date() {
 
 #[test]
 fn the_page_of_faults_and_checks_is_up_to_date() {
-    let text = generated_header("src/hunt/swarm.rs and src/engine/check/invariant")
+    let text = generated_header("src/verify/hunt/swarm.rs and src/engine/check/invariant")
         + &slotscope::hunt::reference_markdown();
     page("book/src/reference/checks.md", &text);
 }
@@ -77,7 +76,7 @@ fn the_page_of_limits_is_up_to_date() {
 fn the_page_of_keys_is_up_to_date() {
     page(
         "book/src/reference/keys.md",
-        &(generated_header("src/tui/keys.rs") + &slotscope::tui::keys::reference_markdown()),
+        &(generated_header("src/learn/tui/keys.rs") + &slotscope::tui::keys::reference_markdown()),
     );
 }
 
@@ -154,15 +153,6 @@ fn check_generated_part(path: &str, name: &str, made: &str) {
     let (_, tail) =
         rest.split_once(&format!("<!-- end of {name} -->")).expect("the mark after the part");
     page(path, &format!("{head}<!-- {name}: {from} -->\n{made}<!-- end of {name} -->{tail}"));
-}
-
-#[test]
-fn the_map_has_the_table_of_layers() {
-    let mut rows = String::from("| layer | module | contents |\n| --- | --- | --- |\n");
-    for row in table() {
-        rows.push_str(&format!("| {} | `{}` | {} |\n", row.layer, row.module, row.what));
-    }
-    check_generated_part("book/src/internals/map.md", "layers", &rows);
 }
 
 #[test]

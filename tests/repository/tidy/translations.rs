@@ -8,13 +8,13 @@ use super::source::items;
 use super::{files_ending, no_mistakes, read};
 
 /// The folders that draw the screens.
-const SCREENS: &[&str] = &["src/player", "src/tui", "src/web"];
+const SCREENS: &[&str] = &["src/learn/player", "src/learn/tui", "src/learn/web"];
 /// The files whose descriptions of a run appear on the screens.
 const DESCRIPTIONS: &[&str] = &[
     "src/engine/check/expect.rs",
     "src/engine/check/observation.rs",
-    "src/explain/sentinel/steps.rs",
-    "src/explain/steps.rs",
+    "src/analysis/explain/sentinel/steps.rs",
+    "src/analysis/explain/steps.rs",
     "src/engine/trace/phase.rs",
     "src/engine/world/probe/health.rs",
     "src/engine/world/probe/inspect/mod.rs",
@@ -24,7 +24,7 @@ const DESCRIPTIONS: &[&str] = &[
 
 /// Tests, and files whose texts only the command line prints.
 const EXEMPT_PATHS: &[&str] =
-    &["src/tui/lesson/walk.rs", "src/tui/picture/animation.rs", "src/web/tests"];
+    &["src/learn/tui/lesson/walk.rs", "src/learn/tui/picture/animation.rs", "src/learn/web/tests"];
 /// Tests, and items with texts for JSON or for the book.
 const EXEMPT_ITEMS: &[&str] =
     &["Phase::key", "WRITE_COUNTS", "WritesWanted::stored_text", "reference_markdown", "tests"];

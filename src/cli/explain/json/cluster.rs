@@ -3,10 +3,10 @@
 use serde::Serialize;
 
 use super::{PhaseJson, ms};
+use crate::analysis::explain::recap::Recap;
+use crate::analysis::explain::summary::Lost;
+use crate::analysis::explain::{self, Ballot, Failover};
 use crate::cli::explain::cluster::{explain_event, mechanisms};
-use crate::explain::recap::Recap;
-use crate::explain::summary::Lost;
-use crate::explain::{self, Ballot, Failover};
 use crate::service::{Account, Service};
 use crate::trace::Event;
 use crate::trace::text::{denied, headline};

@@ -3,12 +3,12 @@
 use serde::Serialize;
 
 use super::ExplainedRun;
-use crate::advice::json::{AdviceJson, DiagnosisJson};
+use crate::analysis::advice::json::{AdviceJson, DiagnosisJson};
+use crate::analysis::explain::Phase;
+use crate::analysis::explain::episodes::Blame;
 use crate::base::SimTime;
 use crate::cli::causes::LossJson;
 use crate::cli::outages::ServiceJson;
-use crate::explain::Phase;
-use crate::explain::episodes::Blame;
 use cluster::ClusterJson;
 use reruns::RerunsJson;
 use sentinel::SentinelJson;

@@ -2,13 +2,13 @@
 
 use serde::Serialize;
 
+use crate::analysis::explain::causes::Causes;
+use crate::analysis::hindsight::words::{gain_text, price_text};
+use crate::analysis::hindsight::{Change, Hindsight};
 use crate::base::Dur;
 use crate::cli::causes::FaultJson;
 use crate::cli::explain::reruns::{Reruns, victim_name};
 use crate::cli::json::ms;
-use crate::explain::causes::Causes;
-use crate::hindsight::words::{gain_text, price_text};
-use crate::hindsight::{Change, Hindsight};
 use crate::rerun::readiness::{Readiness, Victim};
 use crate::rerun::{Evidence, Harm, HarmKind};
 use crate::world::World;

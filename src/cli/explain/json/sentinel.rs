@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::{PhaseJson, ms};
+use crate::analysis::explain::recap::Recap;
+use crate::analysis::explain::sentinel::{
+    self, Attempt, Clock, Placement, Row, Vote, placements_now,
+};
 use crate::base::Dur;
 use crate::cli::causes::DEFAULT_BUDGET;
-use crate::explain::recap::Recap;
-use crate::explain::sentinel::{self, Attempt, Clock, Placement, Row, Vote, placements_now};
 use crate::rerun::{Budget, OneByOne};
 use crate::trace::text::headline;
 use crate::trace::thought::Eligible;

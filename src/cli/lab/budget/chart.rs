@@ -5,7 +5,7 @@ use super::verdict::{failover_rate_text, timeout_text};
 use crate::base::tr;
 use crate::lab::report::Scale;
 use crate::lab::report::chart::{Axis, Chart, Estimate, Guide, Line, Lines, Plot};
-use crate::report::counted;
+use crate::support::report::counted;
 
 impl BudgetReport<'_> {
     fn line(&self, name: String, quantile: f64) -> Line {

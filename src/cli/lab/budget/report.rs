@@ -6,7 +6,7 @@ use crate::base::{Dur, tr};
 use crate::lab::bounds::Sample;
 use crate::lab::budget::{Detector, Goal, MeasuredCost, Pauses};
 use crate::lab::report::Scale;
-use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped};
+use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, grouped};
 use crate::trace::phase::Phase;
 
 /// The number of timeouts that are listed without `-v`.

@@ -4,7 +4,7 @@ use super::BudgetReport;
 use crate::base::{Dur, Lang, tr};
 use crate::lab::budget::MeasuredCost;
 use crate::lab::report::Scale;
-use crate::report::counted;
+use crate::support::report::counted;
 
 /// The reason why no timeout is recommended.
 enum NoRecommendation<'a> {

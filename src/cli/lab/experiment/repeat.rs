@@ -10,13 +10,13 @@ use crate::cli::exit::Exit;
 use crate::cli::lab::outputs::Finished;
 use crate::cli::lab::{LabArgs, no_trials_error};
 use crate::cli::output;
-use crate::files::path_error;
 use crate::lab::experiment::{Experiment, Grid, Shard};
 use crate::lab::provenance::{MODEL, Provenance};
 use crate::lab::remaining::Progress;
 use crate::lab::report::{rows::TrialRow, verdict::trials};
 use crate::lab::{restored, store};
-use crate::report::grouped;
+use crate::support::files::path_error;
+use crate::support::report::grouped;
 
 pub(in crate::cli::lab) fn run(args: &LabArgs, dir: &Path) -> Result<ExitCode, Error> {
     check_options(args)?;

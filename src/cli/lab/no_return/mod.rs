@@ -23,8 +23,8 @@ use crate::lab::no_return::{
 };
 use crate::lab::report::odds;
 use crate::lab::report::verdict::recovery_warning;
-use crate::report::counted;
 use crate::scenario::{Directives, Loaded};
+use crate::support::report::counted;
 use report::Odds;
 
 #[derive(clap::Args, Debug)]

@@ -8,7 +8,7 @@ use crate::lab::no_return::{
 };
 use crate::lab::report::Scale;
 use crate::lab::steps::{is_fault, step_in_words};
-use crate::report::{Cell, Column, Report, Table, Tone, bar, counted, percent};
+use crate::support::report::{Cell, Column, Report, Table, Tone, bar, counted, percent};
 
 /// The width of a bar that represents 100%.
 const BAR_WIDTH: usize = 20;

@@ -6,7 +6,7 @@ use crate::lab::bounds;
 use crate::lab::report::Scale;
 use crate::lab::versions::{Cause, Figures, RuleEffect};
 use crate::redis::rules::rule;
-use crate::report::{Column, Report, Table, counted, grouped};
+use crate::support::report::{Column, Report, Table, counted, grouped};
 use crate::trace::phase::Phase;
 
 /// The number of rules that are listed without `-v`.

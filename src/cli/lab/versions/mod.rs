@@ -25,8 +25,8 @@ use crate::cli::progress::Threads;
 use crate::cli::signature::{Signed, origin};
 use crate::lab::report::verdict::recovery_warning;
 use crate::redis::rules::Version;
-use crate::report::counted;
 use crate::scenario::{Directives, Loaded};
+use crate::support::report::counted;
 use measure::{KilledCase, measure};
 
 #[derive(clap::Args, Debug)]

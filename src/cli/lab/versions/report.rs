@@ -5,7 +5,7 @@ use super::measure::{KilledCase, VersionRow};
 use crate::base::{listed, tr};
 use crate::lab::report::Scale;
 use crate::lab::report::chart::{Axis, Bar, Bars, Chart, Estimate, MAX_BARS, Plot};
-use crate::report::{Report, Tone, counted};
+use crate::support::report::{Report, Tone, counted};
 
 impl VersionComparison<'_> {
     /// Returns the case that the verdict and the chart are about.

@@ -5,7 +5,7 @@ use crate::base::tr;
 use crate::lab::bounds;
 use crate::lab::report::Scale;
 use crate::redis::rules::Version;
-use crate::report::abbreviated_names;
+use crate::support::report::abbreviated_names;
 
 /// A version and its median outage.
 #[derive(Clone, Copy)]

@@ -15,10 +15,10 @@ use super::install_shims::NAMES;
 use crate::base::Error;
 use crate::cli::options::parse_version;
 use crate::cli::output;
-use crate::files::{decode_text, printable, read_limited};
 use crate::params::MAX_CONF_BYTES;
 use crate::redis::rules::Version;
 use crate::resp::{quote, split_args};
+use crate::support::files::{decode_text, printable, read_limited};
 use node::run_node;
 use settings::{ProcessSettings, parse_command_line};
 

@@ -11,10 +11,10 @@ use super::join::join;
 use super::settings::ProcessSettings;
 use crate::base::Error;
 use crate::cli::serve::unix_socket;
+use crate::operate::serve::programs::KILLED;
 use crate::params::Config;
-use crate::platform::process::{self, Signal};
 use crate::resp::{ReplyReader, Value};
-use crate::serve::programs::KILLED;
+use crate::support::platform::process::{self, Signal};
 
 /// Default PID file with `daemonize`. redis: server.h CONFIG_DEFAULT_PID_FILE @7.0.15
 const PID_FILE: &str = "/var/run/redis.pid";

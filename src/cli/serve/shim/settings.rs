@@ -4,10 +4,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::base::Error;
-use crate::files::load_text;
+use crate::operate::serve::programs::read_conf;
 use crate::params::{Config, MAX_CONF_BYTES, follow_includes, without_effect};
 use crate::resp::quote;
-use crate::serve::programs::read_conf;
+use crate::support::files::load_text;
 
 /// Directives that have no effect in a scenario, but work in these programs.
 const PROCESS_DIRECTIVES: [&str; 9] = [

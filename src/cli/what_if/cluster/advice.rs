@@ -5,16 +5,16 @@ use crate::base::Error;
 use crate::cli::progress::Job;
 use crate::cli::what_if::repair::FatalCounts;
 use crate::cli::what_if::{MAX_MOVES, WhatIfArgs};
-use crate::what_if::evidence::Evidence;
-use crate::what_if::grow::{add_host, add_masters};
-use crate::what_if::moves::repair_while;
-use crate::what_if::procedure::cluster::{ClusterChange, rehearse};
-use crate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
-use crate::what_if::proof::Proof;
-use crate::what_if::shards::Shards;
-use crate::what_if::survey::{Observer as _, Survey};
-use crate::what_if::weakening::{Weakening, worst_weakening};
-use crate::what_if::{Class, Layout};
+use crate::operate::what_if::evidence::Evidence;
+use crate::operate::what_if::grow::{add_host, add_masters};
+use crate::operate::what_if::moves::repair_while;
+use crate::operate::what_if::procedure::cluster::{ClusterChange, rehearse};
+use crate::operate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
+use crate::operate::what_if::proof::Proof;
+use crate::operate::what_if::shards::Shards;
+use crate::operate::what_if::survey::{Observer as _, Survey};
+use crate::operate::what_if::weakening::{Weakening, worst_weakening};
+use crate::operate::what_if::{Class, Layout};
 
 /// Commands that remove single points of failure, and how well they work in simulations.
 #[derive(Default)]

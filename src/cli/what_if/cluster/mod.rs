@@ -16,11 +16,11 @@ use crate::cli::input::join_errors;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::progress::Job;
-use crate::what_if::evidence::Reading;
-use crate::what_if::loss::{Kind, Unit};
-use crate::what_if::survey::{Case, Survey};
-use crate::what_if::trouble::{Objection, Surveyed};
-use crate::what_if::{Class, Layout};
+use crate::operate::what_if::evidence::Reading;
+use crate::operate::what_if::loss::{Kind, Unit};
+use crate::operate::what_if::survey::{Case, Survey};
+use crate::operate::what_if::trouble::{Objection, Surveyed};
+use crate::operate::what_if::{Class, Layout};
 use advice::{ClusterAdvice, find_advice};
 
 struct ClusterFindings<'a> {

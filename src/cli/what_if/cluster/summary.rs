@@ -8,11 +8,11 @@ use crate::cli::what_if::repair::Repair;
 use crate::cli::what_if::report::{Doubles, SurveySummary};
 use crate::cli::what_if::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
 use crate::cli::what_if::{already_down_note, assumptions};
-use crate::report::{counted, grouped};
-use crate::what_if::loopback::GuessedHosts;
-use crate::what_if::loss::Unit;
-use crate::what_if::survey::{Case, MOST_NODES};
-use crate::what_if::weakening::Weakening;
+use crate::operate::what_if::loopback::GuessedHosts;
+use crate::operate::what_if::loss::Unit;
+use crate::operate::what_if::survey::{Case, MOST_NODES};
+use crate::operate::what_if::weakening::Weakening;
+use crate::support::report::{counted, grouped};
 
 /// What a cluster has too few of to keep a majority after a failure.
 enum Shortage {

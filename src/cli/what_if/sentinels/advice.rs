@@ -3,12 +3,12 @@
 
 use crate::cli::progress::Job;
 use crate::cli::what_if::MAX_MOVES;
-use crate::what_if::evidence::{Address, Evidence};
-use crate::what_if::procedure::sentinel::procedure;
-use crate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
-use crate::what_if::proof::Proof;
-use crate::what_if::rearrange::{after_failovers, fatal_count, prove, prove_next, repair};
-use crate::what_if::sentinels::Watch;
+use crate::operate::what_if::evidence::{Address, Evidence};
+use crate::operate::what_if::procedure::sentinel::procedure;
+use crate::operate::what_if::procedure::{RehearsedProcedure, Rejection, approve};
+use crate::operate::what_if::proof::Proof;
+use crate::operate::what_if::rearrange::{after_failovers, fatal_count, prove, prove_next, repair};
+use crate::operate::what_if::sentinels::Watch;
 
 /// The seed of the simulations that confirm the changes.
 const PROOF_SEED: u64 = 1;

@@ -7,9 +7,9 @@ use crate::cli::what_if::already_down_note;
 use crate::cli::what_if::json::{OutagesJson, UnitJson, version_name};
 use crate::cli::what_if::present::PresentJson;
 use crate::cli::what_if::report::Interruption;
-use crate::what_if::Class;
-use crate::what_if::procedure::{ProcedureJson, RehearsedProcedure, Rejection};
-use crate::what_if::proof::Proof;
+use crate::operate::what_if::Class;
+use crate::operate::what_if::procedure::{ProcedureJson, RehearsedProcedure, Rejection};
+use crate::operate::what_if::proof::Proof;
 
 #[derive(Serialize)]
 pub(super) struct SentinelReportJson<'a> {

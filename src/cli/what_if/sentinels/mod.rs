@@ -18,14 +18,14 @@ use crate::cli::input::join_errors;
 use crate::cli::options::Format;
 use crate::cli::output;
 use crate::cli::progress::Job;
-use crate::what_if::Class;
-use crate::what_if::evidence::{Address, Evidence, Reading};
-use crate::what_if::loss::{Unit, are_two};
-use crate::what_if::outages::{Downtime, Outages};
-use crate::what_if::sentinels::{Judged, Watch};
-use crate::what_if::survey::Observer as _;
-use crate::what_if::trial::{fault_of, outages_in};
-use crate::what_if::trouble::{Examiner, Objection, Surveyed};
+use crate::operate::what_if::Class;
+use crate::operate::what_if::evidence::{Address, Evidence, Reading};
+use crate::operate::what_if::loss::{Unit, are_two};
+use crate::operate::what_if::outages::{Downtime, Outages};
+use crate::operate::what_if::sentinels::{Judged, Watch};
+use crate::operate::what_if::survey::Observer as _;
+use crate::operate::what_if::trial::{fault_of, outages_in};
+use crate::operate::what_if::trouble::{Examiner, Objection, Surveyed};
 use advice::{SentinelAdvice, find_advice, no_advice};
 
 /// A failure to examine: that of one node, host, rack or zone, or of two at the same time.

@@ -9,11 +9,11 @@ use crate::cli::what_if::repair::{FatalCounts, Repair};
 use crate::cli::what_if::report::{Doubles, SurveySummary};
 use crate::cli::what_if::rows::{CLASSES, ClassCounts, FailedUnit, FailureRow, UnitNoun};
 use crate::cli::what_if::{already_down_note, assumptions};
+use crate::operate::what_if::Class;
+use crate::operate::what_if::loss::ClassReason;
+use crate::operate::what_if::sentinels::{ASKED, Part};
 use crate::redis::rules::Version;
-use crate::report::counted;
-use crate::what_if::Class;
-use crate::what_if::loss::ClassReason;
-use crate::what_if::sentinels::{ASKED, Part};
+use crate::support::report::counted;
 
 impl SentinelFindings<'_> {
     pub(super) fn summary(

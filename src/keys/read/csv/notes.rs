@@ -2,7 +2,7 @@
 
 use super::KeyColumns;
 use crate::base::{listed, tr};
-use crate::files::lookalike::normalized;
+use crate::support::files::lookalike::normalized;
 
 /// The rows that may not have been read as their author meant.
 #[derive(Default)]

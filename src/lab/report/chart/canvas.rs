@@ -8,10 +8,10 @@ use plotters::style::text_anchor::{HPos, Pos, VPos};
 
 use super::Axis;
 use crate::base::tr;
-use crate::files::printable;
 use crate::lab::report::charts::{COLOURS, GRID, INK, SOFT};
 use crate::lab::report::{Scale, format::cut};
-use crate::report::wrap::width;
+use crate::support::files::printable;
+use crate::support::report::wrap::width;
 
 pub(super) const WIDTH: f64 = 1280.0;
 pub(super) const HEIGHT: f64 = 720.0;

@@ -6,7 +6,7 @@ use super::Axis;
 use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, Xy};
 use crate::lab::report::charts::{COLOURS, GRID, INK, SOFT};
 use crate::lab::report::{Scale, number};
-use crate::report::wrap::wrap;
+use crate::support::report::wrap::wrap;
 
 const COLUMNS: usize = 3;
 const LEGEND_HEIGHT: f64 = 36.0;

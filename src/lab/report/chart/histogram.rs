@@ -8,7 +8,7 @@ use crate::base::tr;
 use crate::lab::bounds::{Sample, Value};
 use crate::lab::report::charts::INK;
 use crate::lab::report::{Scale, spark::histogram};
-use crate::report::grouped;
+use crate::support::report::grouped;
 
 /// The room for the bar of the trials that have only a lower bound.
 const OPEN_ROOM: f64 = 190.0;

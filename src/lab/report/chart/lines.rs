@@ -6,7 +6,7 @@ use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, Xy, colour,
 use super::{Axis, Estimate};
 use crate::lab::report::Scale;
 use crate::lab::report::charts::{COLOURS, INK, SOFT};
-use crate::report::wrap::wrap;
+use crate::support::report::wrap::wrap;
 
 /// Each line needs a colour of its own.
 pub(crate) const MAX_LINES: usize = COLOURS.len();

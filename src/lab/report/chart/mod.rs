@@ -18,7 +18,7 @@ use super::Scale;
 use super::charts::{INK, SOFT};
 use crate::base::tr;
 use crate::lab::bounds::{Sample, Value};
-use crate::report::{grouped, wrap::wrap};
+use crate::support::report::{grouped, wrap::wrap};
 pub(crate) use bars::{Bar, Bars, MAX_BARS};
 use canvas::{Area, Canvas, Font, HEIGHT, MARGIN, SMALL, TEXT, WIDTH, fit};
 pub(crate) use distributions::{DistributionPair, Distributions};

@@ -7,7 +7,7 @@ use super::canvas::{Area, Canvas, Font, Ruler, SMALL, TEXT, WARNING, X_AXIS_HEIG
 use crate::base::tr;
 use crate::lab::report::Scale;
 use crate::lab::report::charts::{INK, SOFT};
-use crate::report::grouped;
+use crate::support::report::grouped;
 
 /// More strips make a chart that is too tall to take in.
 pub(crate) const MAX_STRIPS: usize = 12;

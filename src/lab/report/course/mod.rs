@@ -5,9 +5,9 @@ mod terminal;
 
 use super::Scale;
 use super::chart::{Axis, Mark, Panel, Plot, Timeline};
+use crate::analysis::explain::marks::past_marks;
 use crate::base::{Dur, tr};
 use crate::check::Onlooker;
-use crate::explain::marks::past_marks;
 use crate::lab::experiment::Experiment;
 use crate::support::parallel::par_filter_map;
 use crate::world::{World, readings::Period};

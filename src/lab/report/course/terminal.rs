@@ -6,7 +6,7 @@ use crate::base::{Dur, tr};
 use crate::lab::report::Scale;
 use crate::lab::report::chart::{Estimate, Mark};
 use crate::lab::report::spark::{Glyphs, sparkline_up_to};
-use crate::report::{Report, fine_percent, wrap::padded, wrap::width};
+use crate::support::report::{Report, fine_percent, wrap::padded, wrap::width};
 use crate::world::readings::Period;
 
 const MAX_COLUMNS: u64 = 56;

@@ -5,9 +5,9 @@ use super::sheet::{label, verdict_cell};
 use super::{Role, Row, Side};
 use crate::base::tr;
 use crate::lab::report::{blind_spots, conclusion::Conclusion, sheets::Sheet, study::Study};
-use crate::report::grouped;
 use crate::rerun::Evidence;
 use crate::rerun::drills::StandardFault;
+use crate::support::report::grouped;
 
 /// Lists for each fault the worst harm that grows and the worst one that shrinks, or else all.
 pub(super) fn sheet(study: &Study<'_>, conclusion: &Conclusion<'_>, is_whole: bool) -> Sheet {

@@ -8,8 +8,8 @@ use crate::lab::report::sheets::{Sheet, usual_phases};
 use crate::lab::report::spark::{Glyphs, spark};
 use crate::lab::report::{Scale, blind_spots, study::Study, verdict::trials};
 use crate::lab::{bounds::Value, stats::quantile};
-use crate::report::{Tone, percent};
 use crate::rerun::Evidence;
+use crate::support::report::{Tone, percent};
 use crate::trace::phase::Phase;
 
 /// The width of the picture of a distribution.

@@ -7,7 +7,7 @@ use crate::base::{listed, tr};
 use crate::lab::bounds::Value;
 use crate::lab::metric::{self, Metric};
 use crate::lab::report::{Scale, study::Study};
-use crate::report::{counted, grouped};
+use crate::support::report::{counted, grouped};
 
 /// Returns what the gaps of the scorecard do not say about the clients.
 pub(crate) fn client_remark(study: &Study<'_>) -> Option<String> {

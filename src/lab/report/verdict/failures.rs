@@ -6,7 +6,7 @@ use super::{omitted_note, trials};
 use crate::base::tr;
 use crate::lab::metric::Metric;
 use crate::lab::report::{rows::TrialRow, sheets::Sheet, study::Study};
-use crate::report::grouped;
+use crate::support::report::grouped;
 
 /// Why trials failed.
 pub(crate) struct Failures {

@@ -13,9 +13,9 @@ use crate::base::tr;
 use crate::check::recovery::RunLength;
 use crate::lab::experiment::{SCENARIO, SERVER};
 use crate::lab::metric::{self, Metric, Unsettled};
-use crate::report::{counted, grouped};
 use crate::rerun::BlindSpot;
 use crate::scenario::faults::FAULT;
+use crate::support::report::{counted, grouped};
 pub(super) use clients::client_remark;
 pub(crate) use failures::Failures;
 

@@ -9,13 +9,13 @@ use serde_spanned::Spanned;
 use super::errors::too_many;
 use super::{Lower, NODE_EXAMPLE, span};
 use crate::base::{Dur, Error, Localized, localized, tr};
-use crate::files;
 use crate::params::unknown;
 use crate::redis::tools::clients::sentinel::{Preset, SentinelClientSpec};
 use crate::redis::tools::clients::{ClientSpec, session::Session};
 use crate::scenario::schema;
 use crate::scenario::table::Name;
 use crate::slot::key_slot;
+use crate::support::files;
 use crate::world::plan::{ClientPlan, NodeSpec, Place};
 
 pub const MAX_CLIENTS: usize = 1000;

@@ -72,7 +72,7 @@ fn programs_for_earlier_releases_still_compile() {
     );
     no_mistakes(
         "No release has these items of the engine. Mark a member #[doc(hidden)], and keep any \
-         other item out of the lists in src/exports:",
+         other item out of the lists in src/released/engine:",
         &Vec::from_iter(leaked),
     );
 }

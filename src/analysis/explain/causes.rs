@@ -1,0 +1,93 @@
+//! The faults behind the harms of a run, and their names.
+//!
+//! One run cannot tell which of several faults a harm needs. `hindsight::causes` finds that out by
+//! leaving them out.
+
+use std::collections::BTreeMap;
+
+use crate::base::tr;
+use crate::rerun::HarmKind;
+use crate::support::report::abbreviated_names;
+use crate::world::World;
+use crate::world::journal::{Entry, FaultKind};
+use crate::world::plan::Action;
+
+/// The number of words by which a command is named.
+const COMMAND_WORDS: usize = 3;
+
+/// For each kind of harm, the entries of the journal that are to blame.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Causes(pub BTreeMap<HarmKind, Vec<Entry>>);
+
+/// Returns whether all faults and commands of a run come from one step.
+pub(crate) fn has_one_fault(w: &World) -> bool {
+    are_one_step(&Vec::from_iter(&w.journal.entries))
+}
+
+pub(crate) fn are_one_step(faults: &[&Entry]) -> bool {
+    faults.chunk_by(|a, b| is_same_step(a, b)).count() == 1
+}
+
+fn is_same_step(a: &Entry, b: &Entry) -> bool {
+    a.step_index.is_some() && a.step_index == b.step_index
+}
+
+/// Lists faults, as in "the partition at 2 s and the kill of n1 at 3 s". A step with several
+/// victims is named as a whole.
+pub(crate) fn describe_faults(w: &World, faults: &[&Entry]) -> String {
+    let mut faults = faults.to_vec();
+    faults.sort_by_key(|fault| (fault.step, fault.step_index));
+    let mut names = Vec::new();
+    for step in faults.chunk_by(|a, b| is_same_step(a, b)) {
+        let (first, last) = (step[0], step[step.len() - 1]);
+        if step.iter().all(|fault| fault.node == first.node && fault.from == first.from) {
+            names.push(describe_fault(w, last));
+        } else {
+            let at = first.from.since(w.formed_at.unwrap_or_default()).readable();
+            names.push(tr!("the step at {at}", "{at} 时的步骤"));
+        }
+    }
+    abbreviated_names(&names)
+}
+
+/// Names a fault or a command, with its time.
+pub(crate) fn describe_fault(w: &World, fault: &Entry) -> String {
+    let node = fault.node.map_or("", |node| w.names.host_name(node));
+    let at = fault.from.since(w.formed_at.unwrap_or_default()).readable();
+    match fault.kind {
+        FaultKind::Kill if fault.until == fault.from => {
+            tr!("the restart of {node} at {at}", "{node} 在 {at} 时重启")
+        }
+        FaultKind::Kill => tr!("the kill of {node} at {at}", "{node} 在 {at} 时被杀死"),
+        FaultKind::PowerLoss => tr!("the power loss of {node} at {at}", "{node} 在 {at} 时断电"),
+        FaultKind::EmptyDisk => {
+            tr!("the start of {node} with an empty disk at {at}", "{node} 在 {at} 时以空磁盘启动")
+        }
+        FaultKind::Shutdown => tr!("the shutdown of {node} at {at}", "{node} 在 {at} 时关闭"),
+        FaultKind::Pause => tr!("the pause of {node} at {at}", "{node} 在 {at} 时被暂停"),
+        FaultKind::SlowCommand => {
+            tr!("the slow command on {node} at {at}", "{node} 在 {at} 时执行慢命令")
+        }
+        FaultKind::Cut => tr!("the partition at {at}", "{at} 时的网络分区"),
+        FaultKind::Delay => tr!("the network delay at {at}", "{at} 时的网络延迟"),
+        FaultKind::FullDisk => {
+            tr!("the full disk of {node} at {at}", "{node} 的磁盘在 {at} 时写满")
+        }
+        FaultKind::SlowDisk => {
+            tr!("the slow disk of {node} at {at}", "{node} 的磁盘在 {at} 时变慢")
+        }
+        FaultKind::Errors => tr!("the errors of {node} from {at}", "{node} 从 {at} 起返回错误"),
+        FaultKind::Command if node.is_empty() => {
+            tr!("redis-cli at {at}", "{at} 时运行的 redis-cli")
+        }
+        FaultKind::Command => {
+            let command = command_name(&fault.action);
+            tr!("`{command}` on {node} at {at}", "{at} 时在 {node} 上执行的 `{command}`")
+        }
+    }
+}
+
+fn command_name(action: &Action) -> String {
+    let words = action.request().unwrap_or_default();
+    words[..words.len().min(COMMAND_WORDS)].join(" ")
+}

@@ -1,0 +1,302 @@
+//! What a run was like apart from its failovers: requests, replication, stale reads and the work of
+//! redis-cli. Each figure is calculated here, for `run`, `explain` and `lab` alike.
+
+use crate::base::{Dur, Histogram, tr};
+use crate::service::Span;
+use crate::service::syncs::{SyncCause, Syncs};
+use crate::support::report::{bytes, counted, fine_percent, grouped};
+use crate::trace::{Fact, HostId};
+use crate::world::World;
+use crate::world::readings::{Period, Readings};
+
+/// In a smaller sample, the 99th percentile says no more than the maximum.
+pub(crate) const MIN_P99_SAMPLE: u64 = 100;
+/// A shorter lag is only that of the network.
+const NOTABLE_LAG: Dur = Dur::ms(200);
+const NOTABLE_BUFFER_BYTES: u64 = 1 << 20;
+/// Short outages, such as those of forks, are a side effect if a replica is out of sync for this
+/// many times as long.
+pub(crate) const SYNC_DOMINANCE: u64 = 10;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Experience {
+    /// `None` without an application.
+    pub readings: Option<Readings>,
+    /// Whether the readings include the replicas, which those of real servers do not.
+    pub has_lag_readings: bool,
+    /// All periods of the readings together.
+    pub total: Period,
+    /// How long the successful requests took.
+    pub latencies: Histogram,
+    pub reads: u64,
+    pub stale_reads: u64,
+    pub stale_ages: Histogram,
+    pub syncs: Syncs,
+    /// The subcommand and the time of the longest `redis-cli --cluster` that moves slots.
+    pub tool: Option<(String, Span)>,
+    /// The last line that it printed, if it has failed.
+    pub tool_failure: Option<String>,
+}
+
+/// A part of an [`Experience`] that has its own sentence.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Topic {
+    Tool,
+    StaleReads,
+    Sync,
+    SyncCause,
+    Lag,
+}
+
+/// What a run without failovers and outages was about.
+pub(crate) struct Headline {
+    pub topic: Topic,
+    pub sentence: String,
+}
+
+/// The worst time for which a replica was out of sync.
+struct WorstGap {
+    replica: HostId,
+    span: Span,
+    /// The full synchronisations that it began in that time.
+    full_syncs: usize,
+}
+
+impl Experience {
+    pub fn of(w: &World) -> Experience {
+        let readings = w.readings();
+        let total = readings.as_ref().map(|all| Period::joined(&all.periods)).unwrap_or_default();
+        let tool = longest_tool(w);
+        let mut experience = Experience {
+            has_lag_readings: readings.is_some() && !w.is_real(),
+            readings,
+            total,
+            syncs: Syncs::of(w),
+            tool: tool.as_ref().map(|tool| (tool.name.into(), tool.span)),
+            tool_failure: tool.and_then(|tool| tool_failure(w, tool.host)),
+            ..Experience::default()
+        };
+        for app in w.apps() {
+            experience.latencies.add_all(&app.history.latencies);
+            experience.stale_ages.add_all(&app.history.stale_ages);
+            experience.reads += app.history.counts.reads;
+            experience.stale_reads += app.history.counts.stale_reads;
+        }
+        experience
+    }
+
+    /// Returns the number of requests that have ended.
+    pub fn requests(&self) -> u64 {
+        self.total.succeeded + self.total.failed
+    }
+
+    pub fn peak_buffer(&self) -> u64 {
+        self.readings.as_ref().map_or(0, |readings| readings.peak_buffer)
+    }
+
+    pub fn has_notable_lag(&self) -> bool {
+        self.total.lag >= NOTABLE_LAG
+    }
+
+    /// Returns the most important topic on which there is something to say.
+    pub fn headline(&self, w: &World) -> Option<Headline> {
+        // A replica that fails to synchronise again and again matters more than anything else.
+        let is_loop =
+            self.syncs.worst_gap().is_some_and(|(_, gap)| !gap.is_over) && self.syncs.full() > 1;
+        let topics: &[Topic] = if is_loop {
+            &[Topic::Sync]
+        } else {
+            &[Topic::Tool, Topic::StaleReads, Topic::Sync, Topic::Lag]
+        };
+        topics
+            .iter()
+            .find_map(|&topic| Some(Headline { topic, sentence: self.sentence(w, topic)? }))
+    }
+
+    /// Returns the sentences about replication, except for a topic that the report already has.
+    pub fn sentences_except(&self, w: &World, covered: Option<Topic>) -> Vec<String> {
+        let mut topics = Vec::new();
+        if self.syncs.full() > 0 {
+            topics.push(Topic::Sync);
+        }
+        topics.extend([Topic::SyncCause, Topic::Lag, Topic::StaleReads]);
+        topics.retain(|&topic| Some(topic) != covered);
+        topics.into_iter().filter_map(|topic| self.sentence(w, topic)).collect()
+    }
+
+    fn sentence(&self, w: &World, topic: Topic) -> Option<String> {
+        match topic {
+            Topic::Tool => self.tool_sentence(),
+            Topic::StaleReads => self.stale_sentence(),
+            Topic::Sync => self.sync_sentence(w),
+            Topic::SyncCause => self.cause_sentence(),
+            Topic::Lag => self.lag_sentence(),
+        }
+    }
+
+    /// Says how many requests failed, and how long the others took. `None` without requests.
+    pub fn request_sentence(&self) -> Option<String> {
+        (self.requests() > 0).then(|| self.with_latencies(self.failure_sentence()))
+    }
+
+    fn failure_sentence(&self) -> String {
+        let all = counted(self.requests(), "request", "个请求");
+        if self.total.failed == 0 {
+            return tr!("None of {all} failed.", "{all}全部成功。");
+        }
+        let failed = fine_percent(self.total.failed, self.requests());
+        tr!("{failed} of {all} failed.", "{all}中有 {failed} 失败。")
+    }
+
+    fn with_latencies(&self, outcome: String) -> String {
+        let Some(max) = self.latencies.max().map(Dur::rounded) else { return outcome };
+        let percentile =
+            |percent| self.latencies.percentile(percent).unwrap_or_default().readable();
+        let median = percentile(50);
+        if self.latencies.count() < MIN_P99_SAMPLE {
+            return tr!(
+                "{outcome} Latency: median {median}, max {max}.",
+                "{outcome}延迟：中位数 {median}，最长 {max}。"
+            );
+        }
+        let p99 = percentile(99);
+        tr!(
+            "{outcome} Latency: median {median}, p99 {p99}, max {max}.",
+            "{outcome}延迟：中位数 {median}，p99 {p99}，最长 {max}。"
+        )
+    }
+
+    fn tool_sentence(&self) -> Option<String> {
+        let (name, span) = self.tool.as_ref()?;
+        let time = span.length().readable();
+        Some(if let Some(line) = &self.tool_failure {
+            tr!(
+                "`redis-cli --cluster {name}` failed after {time}: `{line}`.",
+                "`redis-cli --cluster {name}` 在 {time} 后失败：`{line}`。"
+            )
+        } else if span.is_over {
+            tr!(
+                "`redis-cli --cluster {name}` took {time}.",
+                "`redis-cli --cluster {name}` 用时 {time}。"
+            )
+        } else {
+            tr!(
+                "`redis-cli --cluster {name}` was not done after {time}.",
+                "`redis-cli --cluster {name}` 在 {time} 后仍未完成。"
+            )
+        })
+    }
+
+    fn stale_sentence(&self) -> Option<String> {
+        let oldest = self.stale_ages.max()?.readable();
+        let stale = grouped(self.stale_reads);
+        let reads = counted(self.reads, "read", "次读取");
+        Some(tr!(
+            "{stale} of {reads} got a value that was outdated, by up to {oldest}.",
+            "{reads}中有 {stale} 次读到了旧值，最多过时 {oldest}。"
+        ))
+    }
+
+    /// Returns `None` if no replica has tried to synchronise.
+    fn worst_gap(&self) -> Option<WorstGap> {
+        if self.syncs.attempts.is_empty() {
+            return None;
+        }
+        let (replica, span) = self.syncs.worst_gap()?;
+        let own = self.syncs.attempts_in(replica, span);
+        let full_syncs = own.filter(|attempt| attempt.cause.is_some()).count();
+        Some(WorstGap { replica, span, full_syncs })
+    }
+
+    fn sync_sentence(&self, w: &World) -> Option<String> {
+        let WorstGap { replica, span, full_syncs } = self.worst_gap()?;
+        let replica = w.names.host_name(replica);
+        let time = span.length().readable();
+        let syncs = counted(full_syncs, "full synchronisation", "次全量同步");
+        Some(match (span.is_over, full_syncs) {
+            (true, 0) => tr!(
+                "{replica} was back in sync after {time}, by a partial synchronisation.",
+                "{replica} 通过部分同步，在 {time} 后恢复同步。"
+            ),
+            (true, _) => tr!(
+                "{replica} was back in sync after {time} and {syncs}.",
+                "{replica} 经过 {syncs}，在 {time} 后恢复同步。"
+            ),
+            (false, 0) => tr!(
+                "{replica} has been out of sync for {time}.",
+                "{replica} 已经 {time} 没有同步。"
+            ),
+            (false, _) => tr!(
+                "{replica} is still out of sync after {time}, and has begun {syncs}.",
+                "{replica} 在 {time} 内发起了 {syncs}，仍未恢复同步。"
+            ),
+        })
+    }
+
+    /// Names the most frequent cause of full synchronisations.
+    fn cause_sentence(&self) -> Option<String> {
+        let cause =
+            SyncCause::ALL.into_iter().max_by_key(|&cause| self.syncs.count(Some(cause)))?;
+        let count = self.syncs.count(Some(cause));
+        let syncs = counted(count, "full synchronisation", "次全量同步");
+        let why = cause.clause();
+        (count > 0).then(|| tr!("Cause of {syncs}: {why}.", "{syncs}的原因：{why}。"))
+    }
+
+    fn lag_sentence(&self) -> Option<String> {
+        let mut parts = Vec::new();
+        if self.has_notable_lag() {
+            let time = self.total.lag.readable();
+            let size = bytes(self.total.lag_bytes);
+            parts.push(tr!(
+                "Replication lag reached {time} and {size}.",
+                "复制延迟最高达到 {time}、{size}。"
+            ));
+        }
+        if self.peak_buffer() >= NOTABLE_BUFFER_BYTES {
+            let size = bytes(self.peak_buffer());
+            parts.push(tr!("An output buffer reached {size}.", "输出缓冲区最高达到 {size}。"));
+        }
+        (!parts.is_empty()).then(|| parts.join(&tr!(" ", "")))
+    }
+}
+
+fn longest_tool(w: &World) -> Option<ClusterToolRun<'_>> {
+    let mut tools = cluster_tool_runs(w);
+    tools.retain(|tool| matches!(tool.name, "reshard" | "rebalance" | "fix"));
+    tools.into_iter().max_by_key(|tool| (!tool.span.is_over, tool.span.length()))
+}
+
+fn tool_failure(w: &World, host: HostId) -> Option<String> {
+    let tool = w.tool(host).filter(|tool| tool.exit_code().is_some_and(|code| code != 0))?;
+    let last = tool.output().iter().map(|line| line.trim()).rfind(|line| !line.is_empty());
+    Some(last.unwrap_or_default().into())
+}
+
+/// A run of `redis-cli --cluster` with the subcommand `name`.
+struct ClusterToolRun<'a> {
+    host: HostId,
+    name: &'a str,
+    span: Span,
+}
+
+fn cluster_tool_runs(w: &World) -> Vec<ClusterToolRun<'_>> {
+    let mut tools = Vec::new();
+    for event in &w.trace.events {
+        match &event.fact {
+            Fact::ToolStarted { line } => {
+                let name = line.split(' ').skip_while(|word| *word != "--cluster").nth(1);
+                let span = Span { from: event.at, to: w.now(), is_over: false };
+                tools.extend(name.map(|name| ClusterToolRun { host: event.host, name, span }));
+            }
+            Fact::ToolEnded { .. } => {
+                if let Some(tool) = tools.iter_mut().rfind(|tool| tool.host == event.host) {
+                    tool.span.to = event.at;
+                    tool.span.is_over = true;
+                }
+            }
+            _ => {}
+        }
+    }
+    tools
+}

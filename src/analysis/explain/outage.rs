@@ -1,0 +1,198 @@
+//! The story of an outage: what was wrong with which masters.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::grounds::{Backdrop, Ground, grounds};
+pub(crate) use super::impact::{
+    describe_setback, outages_sentence, second_master_sentence, spared_sentence, split_sentence,
+    stalls_sentence, stuck_sentence, why_stuck,
+};
+use super::recap::{KeyMoment, Recap};
+use crate::base::tr;
+use crate::service::{MIN_OUTAGE, Outage, Reason, Refusal};
+use crate::support::report::{abbreviated_names, counted};
+use crate::trace::HostId;
+use crate::world::World;
+
+/// The number of reasons that the story of an outage names.
+const MAX_REASONS: usize = 3;
+
+/// Says what caused an outage, and which of the `failovers` took place in it.
+pub(crate) fn story(w: &World, outage: &Outage, failovers: &[Recap]) -> String {
+    let mut grounds = grounds(w, outage);
+    let own = failovers_in(w, outage, &grounds, failovers);
+    let mut moments = Vec::from_iter(describe_failovers(&own));
+    let left_out = grounds.len().saturating_sub(MAX_REASONS);
+    keep_longest(&mut grounds);
+    for ground in &grounds {
+        moments.push(KeyMoment { at: ground.began, text: describe_ground(w, outage, ground) });
+    }
+    moments.sort_by_key(|moment| moment.at);
+    let mut clauses = Vec::from_iter(moments.into_iter().map(|moment| moment.text));
+    if left_out > 0 {
+        let others = counted(left_out, "briefer cause", "个较短的原因");
+        clauses.push(tr!("and {others}", "另有 {others}"));
+    }
+    clauses.join(&tr!("; ", "；"))
+}
+
+/// Keeps the [`MAX_REASONS`] longest grounds, in the order in which they began.
+fn keep_longest(grounds: &mut Vec<Ground>) {
+    grounds.sort_by_key(|ground| Reverse(ground.length));
+    grounds.truncate(MAX_REASONS);
+    grounds.sort_by_key(|ground| ground.began);
+}
+
+/// Names one failover, or counts several, at the time of the last promotion.
+fn describe_failovers(failovers: &[&Recap]) -> Option<KeyMoment> {
+    let at = failovers.last()?.milestones.promoted?;
+    let text = match failovers {
+        [only] => only.replacement()?,
+        _ => counted(failovers.len(), "failover", "次故障转移"),
+    };
+    Some(KeyMoment { at, text })
+}
+
+/// Returns the failovers whose promotion is part of an outage.
+fn failovers_in<'a>(
+    w: &World,
+    outage: &Outage,
+    grounds: &[Ground],
+    failovers: &'a [Recap],
+) -> Vec<&'a Recap> {
+    let masters = Vec::from_iter(grounds.iter().flat_map(|ground| &ground.masters));
+    let is_concerned = |name: &String| w.host(name).is_some_and(|host| masters.contains(&&host));
+    let mut own = Vec::new();
+    for recap in failovers.iter().filter(|recap| recap.outage == Some(outage.span)) {
+        // A handover in another shard only adds some milliseconds to its outage.
+        if !is_concerned(&recap.master) && !recap.successor.as_ref().is_some_and(is_concerned) {
+            continue;
+        }
+        // The old master may have come back and ended the outage before that.
+        if recap.milestones.promoted.is_some_and(|at| at <= outage.span.to + MIN_OUTAGE) {
+            own.push(recap);
+        }
+    }
+    own
+}
+
+fn describe_ground(w: &World, outage: &Outage, ground: &Ground) -> String {
+    match ground.backdrop {
+        Some(backdrop) => describe_backdrop(w, backdrop, &ground.masters),
+        None if ground.reason == Reason::CutOff && !outage.out_of_reach.is_empty() => {
+            describe_cuts(w, outage)
+        }
+        None => describe_reason(w, ground.reason, &ground.masters),
+    }
+}
+
+/// Says which clients could not reach which masters.
+fn describe_cuts(w: &World, outage: &Outage) -> String {
+    let mut groups: BTreeMap<&BTreeSet<HostId>, Vec<HostId>> = BTreeMap::new();
+    for (&client, masters) in &outage.out_of_reach {
+        groups.entry(masters).or_default().push(client);
+    }
+    let mut clauses = Vec::new();
+    for (masters, clients) in groups.into_iter().take(MAX_REASONS) {
+        let clients = names(w, &clients);
+        let masters = names(w, masters);
+        clauses.push(tr!("{clients} could not reach {masters}", "{clients} 连不上 {masters}"));
+    }
+    clauses.join(&tr!("; ", "；"))
+}
+
+/// Lists the first few of some hosts, and counts the rest.
+pub(crate) fn names<'a>(w: &World, hosts: impl IntoIterator<Item = &'a HostId>) -> String {
+    abbreviated_names(&Vec::from_iter(hosts.into_iter().map(|&host| w.names.host_name(host))))
+}
+
+fn describe_backdrop(w: &World, backdrop: Backdrop, masters: &[HostId]) -> String {
+    let was = if masters.len() == 1 { "was" } else { "were" };
+    let masters = names(w, masters);
+    match backdrop {
+        Backdrop::Fork => tr!("{masters} {was} blocked by a fork", "{masters} 被 fork 阻塞"),
+        Backdrop::FinalSave => {
+            tr!("{masters} {was} saving before a shutdown", "{masters} 在关闭前保存数据")
+        }
+        Backdrop::SlowCommand => {
+            tr!("{masters} {was} blocked by a slow command", "{masters} 被慢命令阻塞")
+        }
+        Backdrop::SlowDisk => tr!("{masters} waited for a slow disk", "{masters} 在等待缓慢的磁盘"),
+        Backdrop::Loading => {
+            tr!("{masters} {was} loading data after a restart", "{masters} 重启后在加载数据")
+        }
+        Backdrop::Starting => tr!(
+            "{masters} had just started, and did not serve yet",
+            "{masters} 刚刚启动，还没有开始服务"
+        ),
+        Backdrop::Failed(failed) => {
+            let failed = w.names.host_name(failed);
+            tr!(
+                "{masters} had marked {failed} FAIL (CLUSTERDOWN)",
+                "{masters} 把 {failed} 标记为 FAIL（CLUSTERDOWN）"
+            )
+        }
+        Backdrop::NoMajority => tr!(
+            "{masters} had no replies from a majority of the masters (CLUSTERDOWN)",
+            "{masters} 得不到多数主节点的回复（CLUSTERDOWN）"
+        ),
+    }
+}
+
+/// Describes what was wrong with some masters, in a clause.
+fn describe_reason(w: &World, reason: Reason, masters: &[HostId]) -> String {
+    let was = if masters.len() == 1 { "was" } else { "were" };
+    let masters = names(w, masters);
+    match reason {
+        Reason::Down => tr!("{masters} {was} down", "{masters} 下线"),
+        Reason::Frozen => tr!("{masters} {was} frozen", "{masters} 被暂停"),
+        Reason::Busy => tr!("{masters} {was} blocked", "{masters} 被阻塞"),
+        Reason::CutOff => tr!("{masters} {was} cut off", "{masters} 的网络不通"),
+        Reason::Resigned if w.is_cluster() => {
+            tr!("{masters} no longer claimed slots", "{masters} 不再持有这些槽")
+        }
+        Reason::Resigned => tr!("{masters} stopped being the master", "{masters} 不再是主节点"),
+        Reason::Paused => tr!("{masters} paused writes", "{masters} 暂停了写入"),
+        Reason::BrokenMigration => tr!(
+            "{masters} sent new keys to a node that did not take them",
+            "{masters} 把新的键转给了不接收它们的节点"
+        ),
+        Reason::Refuses(refusal) => describe_refusal(refusal, &masters, was),
+        Reason::Unannounced => {
+            tr!("no sentinel in reach named {masters}", "连得上的哨兵都没有指向 {masters}")
+        }
+    }
+}
+
+/// `was` is the form of the English verb that suits `masters`.
+fn describe_refusal(refusal: Refusal, masters: &str, was: &str) -> String {
+    let code = refusal.code().unwrap_or_default();
+    match refusal {
+        Refusal::Other => {
+            tr!("{masters} replied with errors", "{masters} 返回错误")
+        }
+        Refusal::OutOfMemory => {
+            tr!("{masters} {was} at maxmemory ({code})", "{masters} 的内存达到 maxmemory（{code}）")
+        }
+        Refusal::DiskError => {
+            tr!(
+                "{masters} could not save to disk ({code})",
+                "{masters} 的数据存不到磁盘上（{code}）"
+            )
+        }
+        Refusal::TooFewReplicas => tr!(
+            "{masters} had fewer replicas than min-replicas-to-write ({code})",
+            "{masters} 的从节点少于 min-replicas-to-write（{code}）"
+        ),
+        Refusal::Loading => {
+            tr!("{masters} {was} loading data ({code})", "{masters} 在加载数据（{code}）")
+        }
+        Refusal::ClusterDown => {
+            tr!(
+                "{masters} considered the cluster down ({code})",
+                "{masters} 认为集群不可用（{code}）"
+            )
+        }
+    }
+}

@@ -1,0 +1,222 @@
+//! One failover in a few words: its milestones, who took part, and a sentence for each step.
+
+use std::collections::BTreeMap;
+
+use crate::base::{Dur, SimTime, tr};
+use crate::service::{Account, MIN_OUTAGE, Reason, Span};
+use crate::support::report::counted;
+use crate::trace::phase::{Milestones, Phase, PhaseTime};
+use crate::world::World;
+
+/// A failover or a failed attempt, in a cluster or by sentinels. Whatever is unknown is left out
+/// of the sentences.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Recap {
+    pub milestones: Milestones,
+    /// The outage that this failover explains, from the account of a run.
+    pub outage: Option<Span>,
+    /// The master that was to be replaced.
+    pub master: String,
+    /// The replica that was promoted.
+    pub successor: Option<String>,
+    /// The fault or command at `milestones.began`, as a sentence without a full stop.
+    pub trigger: Option<String>,
+    /// The node or sentinel that suspected the master first.
+    pub first_to_suspect: Option<String>,
+    /// The node that marked the master FAIL first.
+    pub first_to_confirm: Option<String>,
+    /// The number of masters or sentinels that agreed on the failure.
+    pub agreeing: Option<u32>,
+    /// Whether the cluster refused writes from FAIL on.
+    pub is_cluster_down: bool,
+    /// How long the winner took to learn of FAIL, if that was notably long.
+    pub late_news: Option<Dur>,
+    /// Whether sentinels had tried to replace the master before.
+    pub is_retry: bool,
+    /// The sentinel that led the failover.
+    pub leader: Option<String>,
+    pub votes: Option<u32>,
+    pub votes_needed: Option<u32>,
+    /// Whether `milestones.writable` is the time of a write.
+    pub has_first_write: bool,
+    /// The client whose write reached the new master first.
+    pub client: Option<String>,
+    /// When the old master became a replica.
+    pub rejoined: Option<SimTime>,
+    /// How an attempt without a promotion ended.
+    pub ending: Option<KeyMoment>,
+    /// Sentences about what went wrong, such as a split vote.
+    pub remarks: Vec<String>,
+    /// What determined the length of each phase, in more words than the table of phases has.
+    pub reasons: BTreeMap<Phase, String>,
+}
+
+/// A turning point of a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct KeyMoment {
+    pub at: SimTime,
+    /// A sentence without a full stop.
+    pub text: String,
+}
+
+impl Recap {
+    /// Finds the outage that a failover of this world explains. Without a client's write, the new
+    /// master counts as ready when that outage ends.
+    pub fn link_to(&mut self, w: &World, account: &Account) {
+        let times = &mut self.milestones;
+        let (Some(master), Some(began), Some(promoted)) =
+            (w.host(&self.master), times.outage_start(), times.promoted)
+        else {
+            return;
+        };
+        let Some(outage) = account.outage_of(master, began, promoted) else { return };
+        self.outage = Some(outage.span);
+        if self.client.is_none() {
+            // The outage may have ended because the old master came back.
+            let successor = self.successor.as_ref().and_then(|name| w.host(name));
+            let was_out_of_reach = outage.causes.iter().any(|(cause, span)| {
+                let is_last = span.to == outage.span.to;
+                is_last && Some(cause.master) == successor && cause.reason == Reason::CutOff
+            });
+            let has_served = outage.span.is_over && !was_out_of_reach;
+            times.writable = has_served.then_some(outage.span.to.max(promoted));
+            self.has_first_write = false;
+        }
+    }
+
+    /// Says who replaced whom, in a clause. `None` if no replica was promoted.
+    pub fn replacement(&self) -> Option<String> {
+        let old = &self.master;
+        let new = self.successor.as_ref()?;
+        Some(if self.milestones.is_planned() {
+            tr!("{new} took over from {old} by command", "{new} 按命令接替了 {old}")
+        } else if self.milestones.is_manual {
+            tr!("{new} replaced {old} by command", "{new} 按命令接替了 {old}")
+        } else {
+            tr!("{new} replaced {old}", "{new} 接替了 {old}")
+        })
+    }
+
+    /// Says who replaced whom, and how long that took.
+    pub fn sentence(&self) -> String {
+        let Some((replacement, time)) = self.replacement().zip(self.duration()) else {
+            return tr!("{} was not replaced.", "{} 没有被接替。", self.master);
+        };
+        if time == Dur::ZERO {
+            return tr!("{replacement}.", "{replacement}。");
+        }
+        let time = time.readable();
+        if self.milestones.is_planned() {
+            tr!("{replacement} in {time}.", "{replacement}，用时 {time}。")
+        } else if self.milestones.suspected == self.milestones.outage_start() {
+            tr!(
+                "{replacement}, {time} after the first suspicion.",
+                "{replacement}，距第一次怀疑 {time}。"
+            )
+        } else {
+            tr!("{replacement} after {time}.", "{replacement}，用时 {time}。")
+        }
+    }
+
+    /// Returns the time from the fault or command to the promotion.
+    pub fn duration(&self) -> Option<Dur> {
+        Some(self.milestones.promoted?.since(self.milestones.outage_start()?))
+    }
+
+    /// Returns for how long the outage went on after the promotion, if that is more than latency.
+    pub fn aftermath(&self) -> Option<Dur> {
+        let time = self.outage?.to.since(self.milestones.promoted?);
+        (time >= MIN_OUTAGE).then_some(time)
+    }
+
+    /// Returns the few moments that tell the story, in chronological order.
+    pub fn key_moments(&self) -> Vec<KeyMoment> {
+        let times = &self.milestones;
+        let old = &self.master;
+        let all = [
+            (times.down_since, Some(tr!("{old} goes down", "{old} 下线"))),
+            (times.began, self.trigger.clone()),
+            (times.suspected, self.suspicion_text()),
+            (times.failed, self.confirmation_text()),
+            (
+                times.retried,
+                Some(tr!("an election has failed; another one is due", "选举失败，准备再次选举")),
+            ),
+            (times.elected, self.leadership_text()),
+            (times.promoted, self.promotion_text()),
+            (times.writable, self.first_write_text()),
+            (self.rejoined, Some(tr!("{old} becomes a replica", "{old} 成为从节点"))),
+        ];
+        let known = all.into_iter().filter_map(|(at, text)| at.zip(text));
+        let mut moments: Vec<KeyMoment> = known.map(|(at, text)| KeyMoment { at, text }).collect();
+        moments.extend(self.ending.clone());
+        moments.sort_by_key(|moment| moment.at);
+        moments
+    }
+
+    fn suspicion_text(&self) -> Option<String> {
+        let first = self.first_to_suspect.as_ref()?;
+        let flag = if self.milestones.by_sentinels { "SDOWN" } else { "PFAIL" };
+        Some(tr!("{first} suspects {} ({flag})", "{first} 怀疑 {} 已下线（{flag}）", self.master))
+    }
+
+    fn confirmation_text(&self) -> Option<String> {
+        let old = &self.master;
+        if self.milestones.by_sentinels {
+            return Some(tr!(
+                "a quorum of sentinels agrees that {old} is down (ODOWN)",
+                "认为 {old} 下线的哨兵数达到 quorum（ODOWN）"
+            ));
+        }
+        let by = self.first_to_confirm.as_ref()?;
+        Some(if self.is_cluster_down {
+            tr!(
+                "{by} marks {old} FAIL; the cluster refuses writes",
+                "{by} 把 {old} 标记为 FAIL，集群拒绝写入"
+            )
+        } else {
+            tr!("{by} marks {old} FAIL", "{by} 把 {old} 标记为 FAIL")
+        })
+    }
+
+    fn leadership_text(&self) -> Option<String> {
+        let leader = self.leader.as_ref()?;
+        let votes = counted(self.votes?, "vote", "票");
+        Some(tr!("{leader} is elected leader with {votes}", "{leader} 以 {votes}当选领头哨兵"))
+    }
+
+    fn promotion_text(&self) -> Option<String> {
+        let new = self.successor.as_ref()?;
+        Some(match (&self.leader, self.votes) {
+            (Some(leader), _) => {
+                tr!("{leader} has promoted {new}", "{leader} 已把 {new} 提升为主节点")
+            }
+            (None, Some(votes)) => {
+                let votes = counted(votes, "vote", "票");
+                tr!("{new} wins the election with {votes}", "{new} 以 {votes}赢得选举")
+            }
+            (None, None) => tr!("{new} becomes a master", "{new} 成为主节点"),
+        })
+    }
+
+    fn first_write_text(&self) -> Option<String> {
+        let new = self.successor.as_ref()?;
+        Some(match &self.client {
+            Some(client) => tr!("{client} writes to {new}", "{client} 成功写入 {new}"),
+            None if self.has_first_write => {
+                tr!("{new} gets its first write", "{new} 收到第一次写入")
+            }
+            None => tr!("{new} is ready for writes", "{new} 可以接受写入"),
+        })
+    }
+
+    /// Returns the phases in the form that the library and JSON have.
+    pub(super) fn described_phases(&self) -> Vec<super::Phase> {
+        let describe = |time: PhaseTime| {
+            let what = self.reasons.get(&time.phase)?.clone();
+            let name = time.phase.key(self.milestones.by_sentinels);
+            Some(super::Phase { name, from: time.from, to: time.to, what })
+        };
+        self.milestones.phases().into_iter().filter_map(describe).collect()
+    }
+}

@@ -1,0 +1,331 @@
+//! What became of the masters in a run, for Cluster, Sentinel and plain replication alike.
+//!
+//! `run`, `serve` and `explain` all report from a [`Summary`]. Its texts are in the current
+//! language. The world must have recorded its trace at `Scenario::explained_at` or in more detail,
+//! and need not have finished.
+//!
+//! - [`Summary::verdict`] is a few short sentences, such as "n4 replaced n1. Outage: 19.4 s."
+//! - [`Summary::key_moments`] tells the story in a few timed sentences.
+//! - [`Summary::lost`] says why masters were not replaced.
+//! - [`Summary::failovers`] has a [`Recap`] of each failover. [`Recap::add_phases`] adds its phases
+//!   to a report, as a table with bars. A reader of logs fills in a `Recap` itself, as far as it
+//!   can.
+//!
+//! Outages come from [`crate::service`]. The phases are defined in [`crate::trace::phase`].
+
+use super::experience::{Experience, Headline, SYNC_DOMINANCE};
+use super::fates::MasterFates;
+use super::losses::{LostWrites, lost_data_sentence, lost_sentence, lost_writes};
+use super::obstacle::Obstacle;
+use super::outage::{outages_sentence, second_master_sentence, split_sentence, stuck_sentence};
+use super::recap::{KeyMoment, Recap};
+use super::story::stops_process;
+use super::{lost_masters, waits_for};
+use crate::base::{SimTime, tr};
+use crate::check::Book;
+use crate::check::ledger::LostData;
+use crate::service::{Account, Reason, Refusal, Service, Span, StuckClient};
+use crate::support::report::{Report, abbreviated_names, counted};
+use crate::trace::HostId;
+use crate::world::World;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Summary {
+    /// What the deployment is waiting for, if it did not form.
+    pub unformed: Option<Vec<String>>,
+    pub account: Account,
+    /// The worst comes first.
+    pub stuck: Vec<StuckClient>,
+    /// The largest comes first. `None` if no writes were counted.
+    pub losses: Option<Vec<LostWrites>>,
+    pub lost_data: Vec<LostData>,
+    /// The failovers that promoted a replica, in the order of their promotions.
+    pub failovers: Vec<Recap>,
+    /// The last attempt to replace each master that was not replaced.
+    pub attempts: Vec<Recap>,
+    /// The masters that are lost when the run ends.
+    pub lost: Vec<Lost>,
+    /// Those of `lost` that run, but are out of the reach of clients or of the other masters.
+    isolated: Vec<String>,
+    /// The masters that went down and came back without being replaced.
+    pub restarts: Vec<Restart>,
+    /// Sentences about other trouble, such as a command that timed out.
+    pub remarks: Vec<String>,
+}
+
+/// Masters that nobody has replaced, for the same reasons.
+#[derive(Clone, Debug)]
+pub(crate) struct Lost {
+    pub masters: Vec<String>,
+    /// When the first of them stopped or froze, if it did.
+    pub since: Option<SimTime>,
+    /// Why no replica takes over. Empty if no obstacle was found.
+    pub causes: Vec<String>,
+    /// Whether TILT is among the causes.
+    pub has_tilt: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Restart {
+    pub master: String,
+    pub from: SimTime,
+    pub to: SimTime,
+    /// When it had loaded its data.
+    pub ready: SimTime,
+}
+
+impl Summary {
+    pub fn of(w: &World) -> Summary {
+        let unformed = w.formed_at.is_none().then(|| waits_for(w));
+        let MasterFates { mut failovers, attempts, mut restarts, remarks } = MasterFates::of(w);
+        let account = Account::of(w);
+        failovers.sort_by_key(|recap| recap.milestones.promoted);
+        for recap in &mut failovers {
+            recap.link_to(w, &account);
+        }
+        let service = Service::of(w);
+        let lost = if unformed.is_none() { Lost::all(w, &service) } else { Vec::new() };
+        restarts.retain(|restart| !lost.iter().any(|lost| lost.masters.contains(&restart.master)));
+        Summary {
+            unformed,
+            stuck: account.stuck_clients(w),
+            account,
+            losses: None,
+            lost_data: Vec::new(),
+            failovers,
+            attempts,
+            isolated: isolated_masters(w, &service, &lost),
+            lost,
+            restarts,
+            remarks,
+        }
+    }
+
+    /// Adds the lost writes and data. The book must be closed.
+    pub fn add_losses(&mut self, w: &World, book: &Book) {
+        self.lost_data = book.lost_data(w);
+        if crate::check::ledger(w, book, None).sent > 0 {
+            self.losses = Some(lost_writes(w, book));
+        }
+    }
+
+    /// Returns the failover with the longest outage, and among those the one that took longest.
+    pub fn slowest(&self) -> Option<&Recap> {
+        self.failovers.iter().max_by_key(|recap| (recap.outage.map(Span::length), recap.duration()))
+    }
+
+    /// Returns the failover that is the whole story: the only one, and from the beginning to the
+    /// end of the only outage.
+    pub fn clean_failover(&self) -> Option<&Recap> {
+        let ([recap], [outage]) = (&self.failovers[..], &self.account.outages[..]) else {
+            return None;
+        };
+        let is_whole = outage.span.is_over
+            && recap.milestones.outage_start() == Some(outage.span.from)
+            && recap.aftermath().is_none();
+        (is_whole && recap.outage.is_some()).then_some(recap)
+    }
+
+    /// Says in a few short sentences who replaced whom, and what users suffered.
+    pub fn verdict(&self, w: &World) -> String {
+        if self.unformed.is_some() {
+            return tr!("The deployment did not form.", "部署没有组建完成。");
+        }
+        let mut sentences = Vec::from_iter(self.replaced_text());
+        sentences.extend(self.unreplaced_text());
+        if sentences.is_empty() {
+            sentences.push(match self.headline(w) {
+                Some(headline) => headline.sentence,
+                None => self.no_failover_text(),
+            });
+        }
+        // The worst harm comes first.
+        let mut outages = outages_sentence(&self.account);
+        if self.account.open_outage().is_some() {
+            sentences.extend(outages.take());
+        }
+        sentences.extend(lost_data_sentence(w, &self.lost_data));
+        sentences.extend(self.losses.as_deref().and_then(lost_sentence));
+        sentences.extend(match &self.losses {
+            Some(losses) => second_master_sentence(w, &self.account, losses),
+            None => split_sentence(&self.account),
+        });
+        sentences.extend(outages);
+        if self.account.outages.is_empty() && !self.failovers.is_empty() {
+            sentences.push(tr!("There was no outage.", "服务没有中断。"));
+        }
+        sentences.extend(self.stuck.first().map(|stuck| stuck_sentence(w, stuck)));
+        sentences.join(&tr!(" ", ""))
+    }
+
+    /// Says what a run was about in which no master had any trouble.
+    pub fn headline(&self, w: &World) -> Option<Headline> {
+        let has_same_masters = self.failovers.is_empty()
+            && self.attempts.is_empty()
+            && self.restarts.is_empty()
+            && self.lost.is_empty();
+        if !has_same_masters {
+            return None;
+        }
+        let experience = Experience::of(w);
+        let is_main = self.account.longest_outage().is_none_or(|outage| {
+            experience.syncs.full() > 0
+                && experience.syncs.longest_gap() > outage.span.length() * SYNC_DOMINANCE
+        });
+        if is_main { experience.headline(w) } else { None }
+    }
+
+    fn replaced_text(&self) -> Option<String> {
+        let failovers = counted(self.failovers.len(), "failover", "次故障转移");
+        Some(match &self.failovers[..] {
+            [] => return None,
+            [only] if only.milestones.is_planned() => only.sentence(),
+            [only] => tr!("{}.", "{}。", only.replacement()?),
+            all if all.iter().all(|recap| recap.milestones.is_planned()) => {
+                tr!("{failovers} by command.", "按命令进行了 {failovers}。")
+            }
+            _ => tr!("{failovers}.", "发生了 {failovers}。"),
+        })
+    }
+
+    /// Names the masters that are lost when the run ends.
+    pub fn unreplaced_text(&self) -> Option<String> {
+        let masters = self.lost.iter().flat_map(|lost| &lost.masters);
+        let (isolated, failed): (Vec<_>, Vec<_>) =
+            masters.partition(|it| self.isolated.contains(it));
+        let was = |masters: &[&String]| if masters.len() == 1 { "was" } else { "were" };
+        let mut sentences = Vec::new();
+        if !failed.is_empty() {
+            let names = abbreviated_names(&failed);
+            let was = was(&failed);
+            sentences.push(tr!(
+                "{names} failed and {was} not replaced.",
+                "{names} 发生故障，没有被接替。"
+            ));
+        }
+        if !isolated.is_empty() {
+            let names = abbreviated_names(&isolated);
+            let was = was(&isolated);
+            sentences.push(tr!(
+                "{names} {was} cut off and not replaced.",
+                "{names} 被隔离，没有被接替。"
+            ));
+        }
+        (!sentences.is_empty()).then(|| sentences.join(&tr!(" ", "")))
+    }
+
+    /// Returns whether enough nodes had agreed on the failure of a master before it was back.
+    pub fn was_found_down(&self, restart: &Restart) -> bool {
+        let own = self.attempts.iter().filter(|attempt| attempt.master == restart.master);
+        let mut agreements = own.filter_map(|attempt| attempt.milestones.failed);
+        agreements.any(|at| (restart.from..restart.to).contains(&at))
+    }
+
+    fn no_failover_text(&self) -> String {
+        match (&self.restarts[..], self.attempts.first()) {
+            ([], None) => tr!("No failover took place.", "没有发生故障转移。"),
+            ([], Some(attempt)) if attempt.milestones.is_manual => tr!(
+                "The failover of {} by command was not completed.",
+                "按命令对 {} 进行的故障转移没有完成。",
+                attempt.master
+            ),
+            ([], Some(attempt)) => tr!(
+                "{} was considered down, but was not replaced.",
+                "{} 曾被判定下线，但没有被接替。",
+                attempt.master
+            ),
+            ([restart], _) if self.was_found_down(restart) => tr!(
+                "{} was considered down, but nobody replaced it. It was back after {}.",
+                "{} 被判定下线，但没有被接替，在 {} 后恢复运行。",
+                restart.master,
+                restart.ready.since(restart.from).readable()
+            ),
+            ([restart], _) if restart.from == restart.ready => tr!(
+                "No failover took place: {} restarted at once.",
+                "没有发生故障转移：{} 立即重启了。",
+                restart.master
+            ),
+            ([restart], _) => tr!(
+                "No failover took place: {} was back after {}.",
+                "没有发生故障转移：{} 在 {} 后恢复运行。",
+                restart.master,
+                restart.ready.since(restart.from).readable()
+            ),
+            (restarts, _) => tr!(
+                "No failover took place, although masters were restarted {} times.",
+                "没有发生故障转移，但主节点重启了 {} 次。",
+                restarts.len()
+            ),
+        }
+    }
+
+    /// Returns the key moments of all failovers and failures, in chronological order.
+    pub fn key_moments(&self) -> Vec<KeyMoment> {
+        let recaps = self.failovers.iter().chain(&self.attempts);
+        let mut moments: Vec<KeyMoment> = recaps.flat_map(Recap::key_moments).collect();
+        let restarted = self.restarts.iter().map(|restart| (&restart.master, Some(restart.from)));
+        let lost = self.lost.iter().map(|lost| (&lost.masters[0], lost.since));
+        for (master, since) in restarted.chain(lost) {
+            // The moments of a failover include its fault.
+            if let Some(at) = since.filter(|at| moments.iter().all(|moment| moment.at != *at)) {
+                moments.push(KeyMoment { at, text: tr!("{master} goes down", "{master} 下线") });
+            }
+        }
+        for Restart { master, to, .. } in &self.restarts {
+            moments.push(KeyMoment { at: *to, text: tr!("{master} restarts", "{master} 重启") });
+        }
+        moments.sort_by_key(|moment| moment.at);
+        moments.dedup();
+        moments
+    }
+
+    /// Adds what the deployment waits for, and the remarks.
+    pub fn add_remarks(&self, report: &mut Report) {
+        if let Some(conditions) = &self.unformed {
+            report.heading(tr!("It is waiting for:", "它还在等待："));
+            for condition in conditions {
+                report.item(condition);
+            }
+        }
+        for remark in &self.remarks {
+            report.blank();
+            report.text(remark);
+        }
+        report.blank();
+    }
+}
+
+impl Lost {
+    /// Returns the lost masters of a world, grouped by their causes.
+    pub fn all(w: &World, service: &Service) -> Vec<Lost> {
+        let mut all: Vec<Lost> = Vec::new();
+        for master in lost_masters(w, service) {
+            let causes = master.reasons();
+            let since = w.host(&master.name).and_then(|host| stopped_at(w, host));
+            if let Some(known) = all.iter_mut().find(|known| known.causes == causes) {
+                known.masters.push(master.name);
+                known.since = known.since.into_iter().chain(since).min();
+            } else {
+                let has_tilt = master.obstacles().iter().any(|it| matches!(it, Obstacle::Tilt(_)));
+                all.push(Lost { masters: vec![master.name], since, causes, has_tilt });
+            }
+        }
+        all
+    }
+}
+
+fn isolated_masters(w: &World, service: &Service, lost: &[Lost]) -> Vec<String> {
+    let is_isolated = |name: &&String| {
+        let reason = w.host(name).and_then(|master| service.reason_of(master));
+        matches!(reason, Some(Reason::CutOff | Reason::Refuses(Refusal::ClusterDown)))
+    };
+    lost.iter().flat_map(|lost| &lost.masters).filter(is_isolated).cloned().collect()
+}
+
+/// Returns when a host stopped or froze, unless it is running.
+fn stopped_at(w: &World, host: HostId) -> Option<SimTime> {
+    if w.hosts[host].is_active() {
+        return None;
+    }
+    w.trace.events.iter().rfind(|e| e.host == host && stops_process(&e.fact)).map(|e| e.at)
+}

@@ -1,0 +1,119 @@
+//! The runs of the open tabs, and the progress that they share with the terminal.
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use serde_json::{Value, json};
+
+use super::http::{Response, malformed};
+use crate::base::halt::{self, MAX_DATA_BYTES};
+use crate::base::tr;
+use crate::learn::tui::lesson::progress::{self, Mark, Progress};
+use crate::learn::web::Tab;
+use crate::scenario::Source;
+use crate::support::files::size;
+
+/// A tab has one run, and a second one while it compares timeouts.
+pub(crate) const MAX_RUNS: usize = 32;
+
+pub(super) struct Runs {
+    progress: Option<PathBuf>,
+    /// The page chooses the ids.
+    by_id: Mutex<BTreeMap<String, Arc<Mutex<Tab>>>>,
+}
+
+impl Runs {
+    pub fn new(progress: Option<PathBuf>) -> Runs {
+        Runs { progress, by_id: Mutex::default() }
+    }
+
+    /// `named` is the scenario that the user has named on the command line.
+    pub fn add(&self, id: &str, named: Source) -> Result<(), Response> {
+        let mut by_id = lock(&self.by_id);
+        if by_id.len() >= MAX_RUNS {
+            return Err(too_many());
+        }
+        if by_id.contains_key(id) {
+            let why = tr!("This run exists already.", "这次运行已经存在。");
+            return Err(Response::text("409 Conflict", why));
+        }
+        by_id.insert(id.into(), Arc::new(Mutex::new(Tab::of(named))));
+        Ok(())
+    }
+
+    pub fn remove(&self, id: &str) {
+        lock(&self.by_id).remove(id);
+    }
+
+    /// Answers a request of the page, which is JSON.
+    pub fn ask(&self, id: &str, request: &[u8]) -> Result<Response, Response> {
+        let tab = self.find(id)?;
+        let request: Value = serde_json::from_slice(request).map_err(|_| malformed())?;
+        let reply = || halt::catch(|| self.reply(&mut lock(&tab), &request));
+        let why = match catch_unwind(AssertUnwindSafe(reply)) {
+            Ok(Ok(reply)) => return Ok(Response::ok("application/json", reply.to_string())),
+            Ok(Err(_)) => tr!(
+                "The run was stopped, because its masters hold more than {} of data.",
+                "主节点的数据超过了 {}，运行已中止。",
+                size(MAX_DATA_BYTES)
+            ),
+            Err(_) => tr!(
+                "The run stopped because of a bug in Slotscope, which the terminal shows. Reload \
+                 the page to continue.",
+                "运行因 Slotscope 的缺陷而停止，详情见终端。请重新加载页面。"
+            ),
+        };
+        Err(Response::text("500 Internal Server Error", why))
+    }
+
+    /// A page cannot learn why its WebSocket was refused, so its first request gets the reason.
+    fn find(&self, id: &str) -> Result<Arc<Mutex<Tab>>, Response> {
+        let by_id = lock(&self.by_id);
+        match by_id.get(id) {
+            Some(tab) => Ok(Arc::clone(tab)),
+            None if by_id.len() >= MAX_RUNS => Err(too_many()),
+            None => {
+                let why = tr!(
+                    "This tab has lost its run. Reload the page to continue.",
+                    "这个标签页的运行已经丢失，请重新加载页面。"
+                );
+                Err(Response::text("404 Not Found", why))
+            }
+        }
+    }
+
+    fn reply(&self, tab: &mut Tab, request: &Value) -> Value {
+        if request["do"] == "finished" {
+            return json!(self.finished_lessons());
+        }
+        let mut reply = tab.ask(request);
+        if request["do"] == "press"
+            && let Some((lesson, path)) = tab.lesson()
+            && let Err(why) = progress::keep_at(self.progress.as_deref(), lesson, Mark::of(path))
+        {
+            reply["unsaved"] = why.into();
+        }
+        reply
+    }
+
+    fn finished_lessons(&self) -> Vec<String> {
+        let Progress(marks) = self.progress.as_deref().map(Progress::load).unwrap_or_default();
+        let passed = marks.iter().filter(|(_, mark)| mark.passed);
+        passed.map(|(lesson, _)| format!("lessons/{lesson}")).collect()
+    }
+}
+
+fn too_many() -> Response {
+    let why = tr!(
+        "{MAX_RUNS} runs are open, which is the limit. Close another tab, and reload this one.",
+        "已经打开了 {MAX_RUNS} 次运行，达到上限。请关闭别的标签页，再重新加载这一页。"
+    );
+    Response::text("429 Too Many Requests", why)
+}
+
+/// A panic ends only the request that has caused it.
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,45 @@
+//! The parts of the player that the terminal and browser front ends share.
+//!
+//! - [`transcript`] lists the replies to the lines of `scenario::console`, and `pending` decides
+//!   whether time must run for a command.
+//! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
+//! - `service_cache` keeps the account of the service between frames.
+//! - `protection` finds out whether each shard would survive its master.
+//! - `last_action` finds the latest command or fault, and what has changed since.
+//! - `adviser` rehearses remedies for a moment of the run, and follows the user through the plan.
+//! - `coach` has the challenges of the sandboxes, and finds out what would have helped in a run.
+//! - `failovers` has the phases that pictures draw, and `speed` the type of playback speeds.
+//! - `landmarks` are the events that matter most, and `narration` ends a scenario's lines by them.
+//! - `path` leads through a lesson, stop by stop.
+//! - `panels` builds the contents of the text-only panels.
+//! - [`answers`], [`text`] and [`words`] contain user-facing text in every language.
+//!
+//! This module may use worlds and scenarios, but never a screen, a keyboard or a browser.
+
+#[doc(hidden)]
+pub use crate::released::deprecated::player::*;
+
+pub mod accounts;
+pub(crate) mod adviser;
+pub mod answers;
+pub(crate) mod branches;
+pub(crate) mod coach;
+pub(crate) mod connection;
+pub(crate) mod failovers;
+pub(crate) mod landmarks;
+mod last_action;
+pub(crate) mod narration;
+pub(crate) mod panels;
+pub(crate) mod path;
+pub(crate) mod pending;
+pub(crate) mod protection;
+mod service_cache;
+pub(crate) mod speed;
+pub(crate) mod stage;
+pub mod text;
+pub mod transcript;
+pub mod words;
+mod write_history;
+
+/// The largest deployment, in nodes, for which the player runs copies between frames.
+pub(crate) const MAX_RERUN_NODES: usize = 30;

@@ -1,0 +1,144 @@
+//! The contents of text-only panels, which the terminal and the web page share.
+//!
+//! For all other panels, [`content`] returns `None`, and the terminal and the page draw them
+//! themselves.
+
+mod health;
+mod inspector;
+pub(crate) mod votes;
+mod writes;
+
+use crate::analysis::explain::Failover;
+use crate::base::{Id, Lang, Localized, SimTime};
+use crate::learn::player::accounts::Accounts;
+use crate::scenario::lesson::panel::Panel;
+use crate::trace::HostId;
+use crate::world::probe::beliefs::{Beliefs, SlotBelief};
+use crate::world::probe::health::Health;
+use crate::world::probe::inspect::{Entry, LinkView};
+use crate::world::probe::view::{ClusterView, HealthLevel};
+use crate::world::probe::{messages::Flight, sentinels::SentinelView};
+use crate::world::{World, time_travel::Timeline};
+
+/// The role of a piece of text. The screen's theme maps it to a colour and style.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ink {
+    Text,
+    Strong,
+    /// Less important text, such as separators, units and future events.
+    Faint,
+    /// Titles and keys.
+    Accent,
+    Good,
+    Warn,
+    Bad,
+    Paused,
+    /// The narrator's text.
+    Voice,
+    /// The colour of a node, by its index.
+    Node(usize),
+}
+
+impl From<HealthLevel> for Ink {
+    fn from(level: HealthLevel) -> Ink {
+        match level {
+            HealthLevel::Healthy => Ink::Good,
+            HealthLevel::Degraded => Ink::Warn,
+            HealthLevel::Unhealthy => Ink::Bad,
+        }
+    }
+}
+
+/// A line of a panel, as a list of styled spans. Lines with a single span are wrapped, and all
+/// others are truncated.
+pub(crate) type PanelLine = Vec<(String, Ink)>;
+
+/// Returns the function that builds a panel's lines, or `None` if the panel is graphical.
+pub(crate) fn content(panel: Panel) -> Option<fn(&PanelContext<'_>) -> Vec<PanelLine>> {
+    match panel {
+        Panel::Inspector => Some(inspector::lines),
+        Panel::Writes => Some(writes::lines),
+        Panel::Votes => Some(votes::lines),
+        Panel::Health => Some(health::lines),
+        Panel::Events
+        | Panel::Topology
+        | Panel::Beliefs
+        | Panel::Slot
+        | Panel::Sentinels
+        | Panel::Packets
+        | Panel::Futures
+        | Panel::Console => None,
+    }
+}
+
+/// The context for rendering a panel: a run at its current time, the selected node and the
+/// language.
+pub(crate) struct PanelContext<'a> {
+    pub timeline: &'a Timeline,
+    pub accounts: &'a Accounts,
+    pub view: &'a ClusterView,
+    pub details: &'a Details,
+    /// The selected node.
+    pub node: usize,
+    pub lang: Lang,
+}
+
+impl<'a> PanelContext<'a> {
+    fn now(&self) -> SimTime {
+        self.timeline.now()
+    }
+
+    /// Formats the time since the deployment was formed, in seconds.
+    fn time(&self, t: SimTime) -> String {
+        let formed = self.timeline.formed_at().unwrap_or_default();
+        super::text::seconds(t.0 as i64 - formed.0 as i64, 3)
+    }
+
+    fn name(&self, host: HostId) -> &'a str {
+        self.timeline.names().host_name(host)
+    }
+
+    fn localize(&self, text: Localized) -> String {
+        text.get(self.lang).to_string()
+    }
+
+    /// Returns a heading with an explanation.
+    fn heading(&self, name: &str, more: &str) -> PanelLine {
+        let more = if more.is_empty() { String::new() } else { format!("  {more}") };
+        vec![(format!(" {name}"), Ink::Accent), (more, Ink::Faint)]
+    }
+}
+
+/// Extra data that the visible panel needs beyond [`ClusterView`].
+#[derive(Clone, Debug, Default)]
+pub struct Details {
+    pub beliefs: Beliefs,
+    /// The first slot of each range, with its owner in each node's view.
+    pub owners: Vec<(u16, Vec<SlotBelief>)>,
+    /// The owner of the selected slot in each node's view.
+    pub slot: Vec<SlotBelief>,
+    /// The keys that the selected slot's owner holds in that slot.
+    pub slot_keys: Vec<String>,
+    pub links: Vec<LinkView>,
+    pub node: Vec<Entry>,
+    pub sentinels: Vec<SentinelView>,
+    pub flights: Vec<Flight>,
+    pub failovers: Vec<Failover>,
+    /// Each node's health, as a monitoring system would report it. `None` if the node does not
+    /// respond.
+    pub health: Vec<Option<Health>>,
+}
+
+impl Details {
+    /// Loads the data for a text-only panel, except [`Details::failovers`], which is expensive to
+    /// compute.
+    pub(crate) fn load(&mut self, panel: Panel, world: &World, node: usize, lang: Lang) {
+        match panel {
+            Panel::Inspector => self.node = world.inspect_node_in(HostId::new(node), lang),
+            Panel::Health => {
+                self.health = world.node_hosts().map(|h| world.health_in(h, lang)).collect()
+            }
+            _ => {}
+        }
+    }
+}

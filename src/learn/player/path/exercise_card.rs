@@ -1,0 +1,172 @@
+//! The cards of the exercise: its task with a hint or the solution, and the result of a check.
+
+use super::card::{Card, LessonInput};
+use super::exercise::{CheckResult, ExerciseAttempt, ExerciseRequest};
+use super::{LessonPath, words};
+use crate::base::{Dur, Lang, tr};
+use crate::learn::player::answers::{labelled, with_unit};
+use crate::learn::player::panels::Ink;
+use crate::learn::player::text::seconds;
+use crate::scenario::console::steps;
+use crate::scenario::lesson::goal::{GoalResult, all_met};
+use crate::world::plan::{Action, Step};
+
+impl LessonPath {
+    pub(super) fn exercise_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
+        let task = &self.assignment.task;
+        card.heading = words::EXERCISE.get(lang).into();
+        if self.is_exam() {
+            card.heading += &tr!(lang, " · seed {}", " · 种子 {}", self.seed);
+        }
+        card.cue.is_blind = task.blind;
+        card.cue.pointers.clone_from(&task.pointers);
+        match self.shown_check() {
+            None => self.task_card(card, attempt, lang),
+            Some(_) if self.clock.is_playing() => card.aside(words::CHECKING.get(lang)),
+            Some(outcome) => self.checked_card(card, outcome, attempt, lang),
+        }
+    }
+
+    fn task_card(&self, card: &mut Card, attempt: ExerciseAttempt<'_>, lang: Lang) {
+        let exercise = &self.assignment.exercise;
+        card.has_console = true;
+        if self.shows_solution() {
+            card.heading = words::SOLUTION.get(lang).into();
+            card.cue.pointers.clear();
+            card.aside(exercise.task.get(lang));
+            card.code(solution_lines(&exercise.solution, self.assignment.task.pause), Ink::Text);
+        } else if let Some(hint) = self.current_hint() {
+            card.text(exercise.task.get(lang), Ink::Voice);
+            card.text(&self.numbered_hint(hint, lang), Ink::Text);
+        } else {
+            card.text(exercise.task.get(lang), Ink::Voice);
+            let node = self.example_node();
+            card.aside(&tr!(
+                lang,
+                "To send a command to {node}, put its name first: `{node}> PING`. See also `help`.",
+                "要把命令发给 {node}，在前面写上它的名字：`{node}> PING`。另见 `help`。"
+            ));
+        }
+        let enter = match self.request_of_enter(attempt) {
+            ExerciseRequest::Check => words::CHECK,
+            ExerciseRequest::Hint => words::GET_HINT,
+            ExerciseRequest::Solution => words::GET_SOLUTION,
+            ExerciseRequest::GiveUp => words::GIVE_UP,
+        };
+        card.button(LessonInput::Enter, enter.get(lang));
+        card.button(LessonInput::Exercise, words::START_OVER.get(lang));
+    }
+
+    /// Numbers a hint among those on the same topic.
+    fn numbered_hint(&self, index: usize, lang: Lang) -> String {
+        let hint = self.assignment.exercise.hints[index].get(lang);
+        let topics = self.assignment.hint_topics();
+        let number = topics[..=index].iter().filter(|topic| **topic == topics[index]).count();
+        let count = topics.iter().filter(|topic| **topic == topics[index]).count();
+        tr!(lang, "Hint {number} of {count}: {hint}", "提示 {number}/{count}：{hint}")
+    }
+
+    /// Returns a node to which the card suggests a command: a sentinel or the second node, unless
+    /// the exercise has killed it. With drawn faults, skipping a node would give it away.
+    fn example_node(&self) -> &str {
+        let is_killed = |name: &str| {
+            let mut steps = self.assignment.exercise.steps.iter();
+            !self.is_exam()
+                && steps.any(|step| matches!(&step.action, Action::Kill { node } if node == name))
+        };
+        let nodes = &self.assignment.plan.nodes;
+        let sentinels = nodes.iter().filter(|node| node.sentinel.is_some());
+        let mut candidates = sentinels.chain(&nodes[1..]);
+        &candidates.find(|node| !is_killed(&node.name)).unwrap_or(&nodes[0]).name
+    }
+
+    fn checked_card(
+        &self,
+        card: &mut Card,
+        outcome: &CheckResult,
+        attempt: ExerciseAttempt<'_>,
+        lang: Lang,
+    ) {
+        for (i, goal) in outcome.results.iter().enumerate() {
+            card.verdict(goal.ok, &goal_line(goal, outcome.baseline.get(i), lang));
+        }
+        if all_met(&outcome.results) {
+            card.heading = words::SOLVED.get(lang).into();
+            card.cue.is_blind = false;
+            return;
+        }
+        card.heading = words::NOT_YET.get(lang).into();
+        card.cue.only_typed = !attempt.actions.is_empty();
+        if let Some(comment) = self.comment_on_failure(outcome, attempt, lang) {
+            card.text(comment, Ink::Voice);
+        }
+        let enter = if attempt.actions.is_empty() { words::CONTINUE } else { words::TRY_AGAIN };
+        card.button(LessonInput::Enter, enter.get(lang));
+        if outcome.is_repeated {
+            card.aside(words::STILL_COUNT.get(lang));
+        }
+        card.button(LessonInput::Exercise, words::START_OVER.get(lang));
+    }
+
+    /// Returns what the card says about a failed check, if anything.
+    fn comment_on_failure(
+        &self,
+        outcome: &CheckResult,
+        attempt: ExerciseAttempt<'_>,
+        lang: Lang,
+    ) -> Option<&str> {
+        Some(if let Some(mistake) = outcome.mistake {
+            self.assignment.task.mistakes[mistake].why.get(lang)
+        } else if outcome.is_harmful() {
+            words::UNDO_HARM.get(lang)
+        } else if attempt.actions.is_empty() {
+            words::NOTHING_DONE.get(lang)
+        } else {
+            self.assignment.exercise.hints[self.current_hint()?].get(lang)
+        })
+    }
+}
+
+/// Returns the console lines that carry out `steps` in a run that has paused at `now`.
+pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
+    let mut lines = Vec::new();
+    for step in steps {
+        if step.at > now {
+            now = step.at;
+            let exact = seconds(now.0 as i64, 6);
+            let time = exact.trim_start_matches('+').trim_end_matches('0').trim_end_matches('.');
+            lines.push(format!("go {time}"));
+        }
+        lines.push(steps::with_names(&steps::line(&step.action)));
+    }
+    lines
+}
+
+/// Returns a goal's line with its number. `without` is the goal without the learner's actions.
+pub(crate) fn goal_line(goal: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
+    let line = goal_text(goal, without, lang);
+    if goal.ok || goal.is_about_harm {
+        line
+    } else {
+        tr!(lang, "Goal not met: {line}", "目标未达成：{line}")
+    }
+}
+
+fn goal_text(goal: &GoalResult, without: Option<&GoalResult>, lang: Lang) -> String {
+    let text = goal.text.get(lang);
+    let Some((measure, n)) = &goal.number else {
+        let seen = goal.seen.get(lang).lines().next().unwrap_or_default();
+        if goal.ok || seen.is_empty() {
+            return text.into();
+        }
+        return tr!(lang, "{text} (actual: {seen})", "{text}（实际：{seen}）");
+    };
+    let line = labelled(text.trim_end_matches(['.', '。']), &with_unit(measure, n, lang), lang);
+    match without.and_then(|goal| goal.number.as_ref()) {
+        Some((_, before)) if before != n => {
+            let before = with_unit(measure, before, lang);
+            tr!(lang, "{line} ({before} without your changes)", "{line}（不做改动时是 {before}）")
+        }
+        _ => line,
+    }
+}

@@ -1,0 +1,120 @@
+//! The result of an exercise that was drawn from the seed: its card, and the file to hand in.
+
+use serde::{Deserialize, Serialize};
+
+use super::card::{Card, LessonInput, ReportFile};
+use super::{LessonPath, words};
+use crate::base::{Dur, Lang, tr};
+use crate::learn::player::panels::Ink;
+use crate::learn::player::text::seconds;
+use crate::scenario::console::steps;
+use crate::support::files::shell_quote;
+use crate::support::report::counted;
+use crate::trace::MODEL;
+use crate::world::plan::Step;
+
+/// What a learner hands in. `slotscope lessons --replay` checks the commands again.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct ExamReport {
+    pub format: u32,
+    pub lesson: String,
+    pub seed: u64,
+    pub model: u32,
+    pub solved: bool,
+    pub correct_predictions: usize,
+    pub predictions: usize,
+    pub hints: usize,
+    pub saw_solution: bool,
+    /// In seconds since the deployment was formed.
+    pub checked_at: String,
+    /// Console lines, each after its time in seconds.
+    pub commands: Vec<String>,
+}
+
+impl ExamReport {
+    pub const FORMAT: u32 = 1;
+
+    /// Returns the sentences on what a replay cannot confirm.
+    pub fn circumstances(&self, lang: Lang) -> String {
+        let right = self.correct_predictions;
+        let count = self.predictions;
+        let help = if self.saw_solution {
+            tr!(lang, "The solution was shown.", "看过参考答案。")
+        } else {
+            tr!(lang, "Hints: {}.", "用了 {} 条提示。", self.hints)
+        };
+        tr!(
+            lang,
+            "Correct predictions: {right} of {count}. {help}",
+            "{count} 道预测题，答对 {right} 道。{help}"
+        )
+    }
+
+    /// Returns the line that says whether the incident was solved.
+    pub fn headline(&self, is_solved: bool, lang: Lang) -> String {
+        let seed = self.seed;
+        let commands = lang.scope(|| counted(self.commands.len(), "command", "条命令"));
+        if is_solved {
+            tr!(
+                lang,
+                "Seed {seed}: solved with {commands}.",
+                "种子 {seed}：已解决，用了 {commands}。"
+            )
+        } else {
+            tr!(lang, "Seed {seed}: not solved.", "种子 {seed}：未解决。")
+        }
+    }
+}
+
+impl LessonPath {
+    fn report(&self) -> ExamReport {
+        let answer = self.best_answer();
+        let line = |step: &Step| format!("{} {}", timestamp(step.at), steps::line(&step.action));
+        let checked_at = answer.map_or(self.assignment.exercise.end, |answer| answer.checked_at);
+        ExamReport {
+            format: ExamReport::FORMAT,
+            lesson: self.name.clone(),
+            seed: self.seed,
+            model: MODEL,
+            solved: self.has_passed(),
+            correct_predictions: self.replies.iter().filter(|reply| reply.right).count(),
+            predictions: self.replies.len(),
+            hints: self.hints(),
+            saw_solution: self.shows_solution(),
+            checked_at: timestamp(checked_at),
+            commands: answer.iter().flat_map(|answer| &answer.steps).map(line).collect(),
+        }
+    }
+
+    pub(super) fn report_card(&self, card: &mut Card, lang: Lang) {
+        let report = self.report();
+        card.heading = words::YOUR_RESULT.get(lang).into();
+        let headline = report.headline(report.solved, lang);
+        let circumstances = report.circumstances(lang);
+        card.text(
+            &tr!(lang, "{headline} {circumstances}", "{headline}{circumstances}"),
+            Ink::Voice,
+        );
+        for (i, fault) in self.assignment.faults.iter().enumerate() {
+            let is_repaired = self.best_answer().is_some_and(|it| it.repaired.contains(&i));
+            card.verdict(is_repaired, fault.cause.get(lang));
+        }
+        let lesson = match &self.source {
+            Some(source) if !source.is_built_in() => shell_quote(&source.shown).to_string(),
+            _ => self.lesson.order.to_string(),
+        };
+        let command = ["slotscope", "play", &lesson, "--seed", &self.seed.to_string()].join(" ");
+        let again = tr!(lang, "The same incident again: `{command}`", "重做这次事故：`{command}`");
+        card.text(&again, Ink::Text);
+        card.button(LessonInput::Enter, words::CONTINUE.get(lang));
+        card.button(LessonInput::Save, words::SAVE_RESULT.get(lang));
+        card.report = Some(ReportFile {
+            stem: format!("{}-seed-{}", self.name, self.seed),
+            text: serde_json::to_string_pretty(&report).unwrap_or_default() + "\n",
+        });
+    }
+}
+
+fn timestamp(at: Dur) -> String {
+    seconds(at.0 as i64, 6).trim_start_matches('+').into()
+}

@@ -1,0 +1,154 @@
+//! Chooses the card for the current stop, and fills those of the stops that only show a text.
+
+use super::card::{Card, CardBlock, LessonInput};
+use super::{ExerciseAttempt, LessonPath, Stop, words};
+use crate::base::{Lang, tr};
+use crate::learn::player::answers::command;
+use crate::learn::player::panels::Ink;
+use crate::learn::player::stage::Phrase;
+use crate::scenario::lesson::course::CORE_SIGN;
+use crate::scenario::lesson::pointer::Pointer;
+use crate::scenario::lesson::with_section;
+use crate::scenario::{Lesson, library};
+
+/// Returns the title of a lesson, with its number and its section of the textbook.
+pub(crate) fn title(lesson: &Lesson, lang: Lang) -> Phrase {
+    let name = with_section(lesson.title.get(lang), &lesson.chapter, lang);
+    let number = lesson.order;
+    let count = library::count();
+    let short = tr!(lang, "Lesson {number} · {name}", "第 {number} 课 · {name}");
+    let phrase = if number as usize <= count {
+        let long = tr!(
+            lang,
+            "Lesson {number} of {count} · {name}",
+            "第 {number} 课（共 {count} 课）· {name}"
+        );
+        Phrase::new(long, Ink::Strong).or(short)
+    } else {
+        Phrase::new(short, Ink::Strong)
+    };
+    let bare = lesson.title.get(lang);
+    phrase.or(format!("{number} · {name}")).or(format!("{number} · {bare}"))
+}
+
+impl LessonPath {
+    /// Returns what to show now.
+    pub fn card(&self, attempt: ExerciseAttempt<'_>, lang: Lang) -> Card {
+        let mut card = Card { progress: (self.index + 1, self.stops.len()), ..Card::default() };
+        card.cue.has_second_map =
+            self.staging.says.iter().flatten().any(|it| matches!(it, Pointer::BelievedMap(_)));
+        if self.clock.is_playing() {
+            card.button(LessonInput::Enter, words::SKIP_AHEAD.get(lang));
+        }
+        match self.stop() {
+            Stop::Bug(i) => self.bug_card(&mut card, i, lang),
+            Stop::Exercise => self.exercise_card(&mut card, attempt, lang),
+            _ if self.clock.is_playing() => self.transition_card(&mut card, lang),
+            Stop::Goal => {
+                card.heading = words::GOAL.get(lang).into();
+                card.text(self.lesson.goal.get(lang), Ink::Voice);
+                card.button(LessonInput::Enter, words::START.get(lang));
+            }
+            Stop::Say(i) => {
+                card.text(self.lesson.says[i].text.get(lang), Ink::Voice);
+                card.cue.pointers.clone_from(&self.staging.says[i]);
+            }
+            Stop::Ask(i) => self.question_card(&mut card, i, lang),
+            Stop::Answer(i) => self.answer_card(&mut card, i, lang),
+            Stop::Keys => self.keys_card(&mut card, lang),
+            Stop::Dial => self.dial_card(&mut card, lang),
+            Stop::Report => self.report_card(&mut card, lang),
+            Stop::Summary => self.summary_card(&mut card, lang),
+            Stop::Notes => self.notes_card(&mut card, lang),
+            Stop::Commands => self.commands_card(&mut card, lang),
+        }
+        self.add_navigation(&mut card, lang);
+        card
+    }
+
+    fn add_navigation(&self, card: &mut Card, lang: Lang) {
+        if card.buttons.is_empty() {
+            let label = if self.index + 1 < self.stops.len() {
+                words::CONTINUE
+            } else if self.has_next {
+                words::NEXT_LESSON
+            } else {
+                words::ALL_LESSONS
+            };
+            card.button(LessonInput::Enter, label.get(lang));
+        }
+        if let Some(next) = self.core_shortcut() {
+            let label = tr!(
+                lang,
+                "{CORE_SIGN} core path: lesson {next}",
+                "{CORE_SIGN} 核心路线：第 {next} 课"
+            );
+            card.button(LessonInput::Core, &label);
+        }
+        if self.index > 0 && self.stop() != Stop::Exercise {
+            card.button(LessonInput::Back, words::BACK.get(lang));
+        }
+    }
+
+    /// Fills the card for the way between two stops. The stage keeps the figures of the stop
+    /// before, because those of the next one might give it away.
+    fn transition_card(&self, card: &mut Card, lang: Lang) {
+        match self.stops[self.index - 1].stop {
+            Stop::Say(i) => {
+                card.aside(self.lesson.says[i].text.get(lang));
+                card.cue.pointers.clone_from(&self.staging.says[i]);
+            }
+            Stop::Ask(i) => self.waiting_card(card, i, lang),
+            Stop::Answer(i) => card.cue.pointers.clone_from(&self.staging.questions[i].answered),
+            _ => {}
+        }
+    }
+
+    fn keys_card(&self, card: &mut Card, lang: Lang) {
+        let Some(keys) = &self.staging.keys else { return };
+        card.heading = words::KEYS.get(lang).into();
+        card.text(keys.text.get(lang), Ink::Voice);
+        let text = self.typed.clone();
+        if !text.is_empty() {
+            card.cue.pointers.push(Pointer::Key(text.clone()));
+        }
+        card.blocks.push(CardBlock::Field { text, is_number: false, after: String::new() });
+    }
+
+    fn notes_card(&self, card: &mut Card, lang: Lang) {
+        card.heading = words::NOTES.get(lang).into();
+        for note in &self.lesson.notes {
+            card.text(&format!("§{} {}", note.section, note.text.get(lang)), Ink::Voice);
+        }
+    }
+
+    fn commands_card(&self, card: &mut Card, lang: Lang) {
+        card.heading = words::COMMANDS.get(lang).into();
+        let lines = self.staging.commands.iter().map(|line| command(line.get(lang), lang));
+        card.code(lines, Ink::Text);
+    }
+
+    fn summary_card(&self, card: &mut Card, lang: Lang) {
+        card.heading = words::SUMMARY.get(lang).into();
+        card.text(self.lesson.summary.get(lang), Ink::Voice);
+        if let Some(versions) = &self.lesson.versions {
+            card.text(versions.get(lang), Ink::Text);
+        }
+        let right = self.replies.iter().filter(|reply| reply.right).count();
+        let count = self.replies.len();
+        let score = if self.has_passed() {
+            tr!(
+                lang,
+                "Correct predictions: {right} of {count}. The exercise is solved.",
+                "{count} 道预测题，答对 {right} 道。练习已完成。"
+            )
+        } else {
+            tr!(
+                lang,
+                "Correct predictions: {right} of {count}. The exercise is not solved.",
+                "{count} 道预测题，答对 {right} 道。练习未完成。"
+            )
+        };
+        card.text(&score, Ink::Faint);
+    }
+}

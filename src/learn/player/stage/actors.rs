@@ -1,0 +1,152 @@
+//! What each server is doing, in a few words, and what all actors have in common.
+
+use super::hosts::StageHost;
+use super::{Actor, ActorKind, AtRisk, Cue, Phrase, Scene};
+use crate::base::{localized, tr};
+use crate::learn::player::{panels::Ink, words};
+use crate::scenario::lesson::pointer::Pointer;
+use crate::world::probe::view::Process;
+
+impl Scene<'_> {
+    /// Returns an actor that has a name and an address, but nothing else to say.
+    pub(super) fn bare_actor(&self, host: usize, kind: ActorKind, cue: &Cue) -> Actor {
+        let zone = match self.kind_of(host) {
+            StageHost::Node(index) => self.world.plan.nodes[index].place.zone.as_ref(),
+            StageHost::Client(index) => self.world.plan.clients[index].place.zone.as_ref(),
+            StageHost::Operator => None,
+        };
+        let zone = zone.map(|zone| tr!(self.lang, "zone {zone}", "可用区 {zone}"));
+        let name = self.name(host);
+        Actor {
+            host,
+            name: name.into(),
+            kind,
+            role: String::new(),
+            address: self.short_address(host).unwrap_or_default(),
+            zone: zone.unwrap_or_default(),
+            ink: Ink::Text,
+            lines: Vec::new(),
+            timer: None,
+            foot: None,
+            mark: None,
+            state: None,
+            target: None,
+            slots: Vec::new(),
+            is_served: None,
+            lit: cue.has_host(name),
+        }
+    }
+
+    /// Returns the port of a node or, if other nodes have the same, its IP address.
+    fn short_address(&self, host: usize) -> Option<String> {
+        let nodes = &self.world.plan.nodes;
+        let address = nodes.get(host)?.addr();
+        let is_shared = nodes.iter().filter(|node| node.addr().port == address.port).count() > 1;
+        Some(if is_shared { address.ip.to_string() } else { format!(":{}", address.port) })
+    }
+
+    /// Returns the actor of a node that does not reply.
+    pub(super) fn silent_actor(&self, node: usize, cue: &Cue) -> Actor {
+        let process = self.node(node).process;
+        if !self.was_started(node) {
+            let line = Phrase::new(tr!(self.lang, "not started", "未启动"), Ink::Faint);
+            return Actor {
+                ink: Ink::Faint,
+                lines: vec![line],
+                ..self.bare_actor(node, ActorKind::NotStarted, cue)
+            };
+        }
+        let role =
+            if process.is_down() { localized("down", "宕机") } else { words::process(process) };
+        Actor {
+            role: role.get(self.lang).to_string(),
+            ink: if process == Process::Paused { Ink::Paused } else { Ink::Bad },
+            lines: self.opinion_line(node).into_iter().collect(),
+            ..self.bare_actor(node, ActorKind::Silent, cue)
+        }
+    }
+
+    pub(super) fn server_actor(&self, node: usize, at_risk: &AtRisk, cue: &Cue) -> Actor {
+        let mut actor = self.actor_in_role(node, cue);
+        self.add_warnings(&mut actor, at_risk.on(node));
+        if cue.has(&Pointer::Epoch(actor.name.clone())) {
+            actor.lit = true;
+            self.insert_epoch(&mut actor, 0);
+        } else {
+            self.add_mechanism(&mut actor);
+        }
+        let owned = Vec::from_iter(self.view.slots.iter().filter(|run| run.owner == Some(node)));
+        actor.slots = owned.iter().map(|run| (run.first, run.last)).collect();
+        if !owned.is_empty() {
+            actor.is_served = Some(owned.iter().all(|run| !self.is_unserved(run)));
+        }
+        actor.state = self.server_state(node, at_risk);
+        actor
+    }
+
+    fn actor_in_role(&self, node: usize, cue: &Cue) -> Actor {
+        if !self.is_responsive(node) {
+            self.silent_actor(node, cue)
+        } else if self.is_master(node) {
+            Actor {
+                role: tr!(self.lang, "master", "主节点"),
+                ink: self.colour(node),
+                lines: self.master_lines(node),
+                ..self.bare_actor(node, ActorKind::Master, cue)
+            }
+        } else {
+            Actor {
+                role: tr!(self.lang, "replica", "从节点"),
+                ink: Ink::Faint,
+                lines: self.replica_lines(node),
+                ..self.bare_actor(node, ActorKind::Replica, cue)
+            }
+        }
+    }
+
+    /// Adds that a node is busy, or has writes at risk. Of a silent node, the verdict matters more.
+    fn add_warnings(&self, actor: &mut Actor, writes_at_risk: u64) {
+        let node = actor.host;
+        if writes_at_risk > 0 {
+            let position = if self.is_responsive(node) { 0 } else { actor.lines.len() };
+            actor.lines.insert(position, self.risk_line(writes_at_risk));
+        }
+        if self.node(node).process == Process::Busy {
+            let text = tr!(self.lang, "busy: a slow command", "被慢命令占用");
+            actor.lines.insert(0, Phrase::new(text, Ink::Warn).or(tr!(self.lang, "busy", "繁忙")));
+        }
+    }
+
+    fn risk_line(&self, writes: u64) -> Phrase {
+        let short = tr!(self.lang, "{writes} at risk", "{writes} 可能丢失");
+        if writes == 1 {
+            return Phrase::new(short, Ink::Warn);
+        }
+        Phrase::new(tr!(self.lang, "{writes} writes at risk", "{writes} 条写入可能丢失"), Ink::Warn)
+            .or(short)
+    }
+
+    /// Adds the election that a node holds, its epoch where that matters, or a master's timer.
+    fn add_mechanism(&self, actor: &mut Actor) {
+        let node = actor.host;
+        // Only an election displaces a highlighted first line.
+        let has_highlight = actor.lines.first().is_some_and(Phrase::is_highlighted);
+        if let Some(candidacy) = self.candidacy(node) {
+            actor.lines.insert(0, self.candidacy_line(candidacy));
+        } else if self.is_decided_by_epoch(node) {
+            self.insert_epoch(actor, if has_highlight { 1 } else { 0 });
+        } else if !has_highlight
+            && self.is_master(node)
+            && let Some((line, timer)) = self.ping_timer(node)
+        {
+            actor.lines.insert(0, line);
+            actor.timer = Some(timer);
+        }
+    }
+
+    fn insert_epoch(&self, actor: &mut Actor, position: usize) {
+        if let Some(line) = self.epoch_line(actor.host) {
+            actor.lines.insert(position, line);
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! The part that a cluster node has in an election: as a candidate, or as a voter.
+
+use super::{Phrase, Scene};
+use crate::base::{Dur, SimTime, tr};
+use crate::learn::player::{panels::Ink, text::about};
+use crate::trace::Fact;
+
+/// How long a master says for whom it has voted.
+const VOTE_SHOWN: Dur = Dur::secs(1);
+/// An election that has shown no progress for this long is over.
+pub(super) const ELECTION_SHOWN: Dur = Dur::secs(5);
+
+/// How far a replica's election has come.
+#[derive(Clone, Copy)]
+pub(super) enum Candidacy {
+    Scheduled { due: SimTime, rank: u32 },
+    Asking,
+    Counting { votes: u32, needed: u32 },
+}
+
+impl Scene<'_> {
+    /// Returns `None` unless the node is a replica whose election is scheduled or open.
+    pub(super) fn candidacy(&self, node: usize) -> Option<Candidacy> {
+        if self.failover().is_none() || !self.is_responsive(node) || self.is_master(node) {
+            return None;
+        }
+        // The latest event about an election decides.
+        for event in self.recent_events_of(node) {
+            match event.fact {
+                Fact::VoteReceived { votes, needed, .. } => {
+                    return Some(Candidacy::Counting { votes, needed });
+                }
+                Fact::ElectionStarted { .. } => return Some(Candidacy::Asking),
+                Fact::ElectionScheduled { delay_ms, rank, .. } => {
+                    let due = SimTime(event.at.0.saturating_add_signed(delay_ms * 1000));
+                    return Some(Candidacy::Scheduled { due, rank });
+                }
+                Fact::ElectionWon { .. } | Fact::Reconfigured { .. } | Fact::Killed => break,
+                _ => {}
+            }
+        }
+        None
+    }
+
+    pub(super) fn candidacy_line(&self, candidacy: Candidacy) -> Phrase {
+        let forms = match candidacy {
+            Candidacy::Scheduled { due, rank } => {
+                let wait = about(Dur::ms(due.since(self.now().min(due)).as_ms()));
+                vec![
+                    tr!(self.lang, "rank {rank}: asks in {wait}", "排名 {rank}：{wait} 后拉票"),
+                    tr!(self.lang, "asks in {wait}", "{wait} 后拉票"),
+                    tr!(self.lang, "in {wait}", "{wait} 后"),
+                ]
+            }
+            Candidacy::Asking => vec![
+                tr!(self.lang, "asks for votes", "请求投票"),
+                tr!(self.lang, "candidate", "候选"),
+            ],
+            Candidacy::Counting { votes, needed } => vec![
+                tr!(self.lang, "has {votes} of {needed} votes", "已得 {votes} 票，需 {needed} 票"),
+                tr!(self.lang, "{votes}/{needed} votes", "{votes}/{needed} 票"),
+            ],
+        };
+        Phrase::of(forms, Ink::Accent)
+    }
+
+    /// Returns the candidate that a master has just voted for.
+    pub(super) fn voted_for(&self, node: usize) -> Option<usize> {
+        self.failover()?;
+        self.recent_events_of(node).iter().find_map(|event| match event.fact {
+            Fact::VoteGranted { to, .. } if event.at >= self.ago(VOTE_SHOWN) => self.owner(to),
+            _ => None,
+        })
+    }
+}

@@ -1,0 +1,284 @@
+//! The faults that are in force, whether or not a write suffers from them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::analysis::explain::marks::zone_of;
+use crate::base::{Dur, Id, tr};
+use crate::learn::player::stage::Scene;
+use crate::learn::player::text::about;
+use crate::service::Reason;
+use crate::trace::HostId;
+use crate::world::plan::Action;
+use crate::world::probe::view::{Opinion, Process};
+
+type Hosts = BTreeSet<HostId>;
+
+enum ActiveFault<'a> {
+    Silent(Reason, Hosts),
+    CutOffSide(&'a [usize]),
+    /// These cuts do not split the network.
+    CutLinks {
+        ones: Hosts,
+        others: Hosts,
+        suspicion: Option<LoneSuspicion>,
+    },
+    Hindered(Hosts, Hindrance<'a>),
+    Tilt(Hosts),
+}
+
+/// A fault that leaves a node running and in reach.
+enum Hindrance<'a> {
+    SlowLinks {
+        to: &'a Hosts,
+        extra: Dur,
+    },
+    FullDisk,
+    /// The disk is full, and the node has noticed.
+    FailedSave,
+    SlowDisk,
+    Errors {
+        command: &'a str,
+    },
+}
+
+/// Too few nodes suspect a running master for anything to follow.
+enum LoneSuspicion {
+    Sdown { master: usize, sentinels: Hosts, quorum: i64 },
+    Pfail { master: usize, doubters: Hosts },
+}
+
+/// The hosts on one side of a partition.
+struct SideMembers {
+    nodes: Hosts,
+    clients: Hosts,
+}
+
+impl Scene<'_> {
+    /// Returns a clause for one fault. Dead nodes come last, because their boxes tell that.
+    pub(in crate::learn::player::stage) fn first_fault(&self) -> Option<String> {
+        let sides =
+            self.cut_off_sides().iter().filter(|side| side.iter().any(|&it| self.is_in_use(it)));
+        let mut faults = Vec::from_iter(sides.map(|side| ActiveFault::CutOffSide(side)));
+        faults.extend(self.cut_links());
+        faults.extend(self.hindrances());
+        faults.extend(self.tilted_sentinels());
+        let silent = self.silent_by_reason().into_iter().rev();
+        faults.extend(silent.map(|(reason, nodes)| ActiveFault::Silent(reason, nodes)));
+        faults.into_iter().next().map(|fault| self.describe_fault(fault))
+    }
+
+    /// Whether [`Scene::first_fault`] has anything to say. Unlike its wording, this does not depend
+    /// on the situation.
+    pub(in crate::learn::player::stage) fn has_faults(&self) -> bool {
+        !self.silent_by_reason().is_empty()
+            || self.cut_off_sides().iter().flatten().any(|&host| self.is_in_use(host))
+            || !self.cuts_within_sides().is_empty()
+            || !self.hindrances().is_empty()
+            || self.tilted_sentinels().is_some()
+    }
+
+    /// Returns the cuts of the host that has the most within its side.
+    fn cut_links(&self) -> Option<ActiveFault<'_>> {
+        let apart = self.cuts_within_sides();
+        let (host, others) = apart.iter().rev().max_by_key(|(_, others)| others.len())?;
+        let alike = apart.iter().filter(|(_, theirs)| *theirs == others).map(|(host, _)| *host);
+        let suspicion = others.iter().chain([host]).find_map(|it| self.lone_suspicion(it.index()));
+        Some(ActiveFault::CutLinks { ones: alike.collect(), others: others.clone(), suspicion })
+    }
+
+    fn lone_suspicion(&self, master: usize) -> Option<LoneSuspicion> {
+        if !self.is_node(master) || !self.is_responsive(master) || !self.situation().is_calm() {
+            return None;
+        }
+        let mut watchers = self.watchers_of(master);
+        watchers.retain(|(_, group)| group.master.s_down && !group.master.o_down);
+        if let Some((_, group)) = watchers.first() {
+            let sentinels = watchers.iter().map(|(sentinel, _)| HostId::new(*sentinel)).collect();
+            return Some(LoneSuspicion::Sdown { master, sentinels, quorum: group.quorum });
+        }
+        let suspects = |node: &HostId| self.opinion(node.index(), master) == Opinion::Suspected;
+        let doubters = Hosts::from_iter(self.world.node_hosts().filter(suspects));
+        let is_suspected = self.is_cluster() && self.is_master(master) && !doubters.is_empty();
+        is_suspected.then_some(LoneSuspicion::Pfail { master, doubters })
+    }
+
+    fn hindrances(&self) -> Vec<ActiveFault<'_>> {
+        let has_failed_to_save =
+            |node| self.world.server(node).is_some_and(|it| !it.persist.bgsave_ok);
+        let mut faults = Vec::new();
+        for entry in self.world.journal.in_force(self.now()).filter(|it| it.until > self.now()) {
+            let [senders, receivers] = &*entry.sides;
+            let hindrance = match &*entry.action {
+                Action::Slow { extra, .. } => Hindrance::SlowLinks { to: receivers, extra: *extra },
+                Action::DiskFull { .. } if entry.node.is_some_and(has_failed_to_save) => {
+                    Hindrance::FailedSave
+                }
+                Action::DiskFull { .. } => Hindrance::FullDisk,
+                Action::SlowDisk { .. } => Hindrance::SlowDisk,
+                Action::Error { command, .. } => Hindrance::Errors { command },
+                _ => continue,
+            };
+            let hosts = entry.node.map_or_else(|| senders.clone(), |node| Hosts::from([node]));
+            faults.push(ActiveFault::Hindered(hosts, hindrance));
+        }
+        faults
+    }
+
+    fn tilted_sentinels(&self) -> Option<ActiveFault<'_>> {
+        let is_tilted =
+            |node: &HostId| self.world.sentinel(*node).is_some_and(|it| it.is_in_tilt());
+        let hosts = Hosts::from_iter(self.world.node_hosts().filter(is_tilted));
+        (!hosts.is_empty()).then_some(ActiveFault::Tilt(hosts))
+    }
+
+    fn silent_by_reason(&self) -> BTreeMap<Reason, Hosts> {
+        let mut silent: BTreeMap<Reason, Hosts> = BTreeMap::new();
+        for node in self.node_hosts().filter(|&node| self.was_started(node)) {
+            let reason = match self.node(node).process {
+                Process::Stopped | Process::Off => Reason::Down,
+                Process::Paused => Reason::Frozen,
+                Process::Busy => Reason::Busy,
+                Process::Up | Process::Starting => continue,
+            };
+            silent.entry(reason).or_default().insert(HostId::new(node));
+        }
+        silent
+    }
+
+    fn members_of(&self, side: &[usize]) -> SideMembers {
+        let hosts = side.iter().copied().filter(|&host| self.is_in_use(host));
+        let (nodes, clients) = hosts.map(HostId::new).partition(|host| self.is_node(host.index()));
+        SideMembers { nodes, clients }
+    }
+
+    /// Whether a host is a client, or a node that has run.
+    fn is_in_use(&self, host: usize) -> bool {
+        self.client_hosts().contains(&host) || self.is_node(host) && self.was_started(host)
+    }
+
+    /// Returns for each host the others on its own side that it cannot reach.
+    fn cuts_within_sides(&self) -> BTreeMap<HostId, Hosts> {
+        let side_of = |host: usize| self.sides().iter().position(|side| side.contains(&host));
+        let mut apart: BTreeMap<HostId, Hosts> = BTreeMap::new();
+        for &(from, to) in self.world.net.cuts.keys() {
+            let a = from.index();
+            let b = to.index();
+            if side_of(a) == side_of(b) && self.is_in_use(a) && self.is_in_use(b) {
+                apart.entry(from).or_default().insert(to);
+                apart.entry(to).or_default().insert(from);
+            }
+        }
+        apart
+    }
+
+    fn describe_fault(&self, fault: ActiveFault<'_>) -> String {
+        match fault {
+            ActiveFault::Silent(reason, nodes) => {
+                self.describe_state(reason, &self.nodes_or_zone(&nodes))
+            }
+            ActiveFault::CutOffSide(side) => self.describe_side(side),
+            ActiveFault::CutLinks { ones, others, suspicion } => {
+                let ones = self.listed(&ones);
+                let others = self.listed(&others);
+                let clause =
+                    tr!(self.lang, "{ones} cannot reach {others}", "{ones} 与 {others} 之间不通");
+                match suspicion.map(|it| self.describe_lone_suspicion(it)) {
+                    Some(doubt) => tr!(self.lang, "{clause}, so {doubt}", "{clause}，于是 {doubt}"),
+                    None => clause,
+                }
+            }
+            ActiveFault::Hindered(hosts, hindrance) => self.describe_hindrance(&hosts, hindrance),
+            ActiveFault::Tilt(hosts) => tr!(
+                self.lang,
+                "{} in TILT mode after a jump in time, and will find no master down for 30 s",
+                "{} 因时间跳变进入 TILT 模式，30 秒内不会认定主节点下线",
+                self.with_verb(&hosts, "is", "are")
+            ),
+        }
+    }
+
+    fn describe_lone_suspicion(&self, suspicion: LoneSuspicion) -> String {
+        match suspicion {
+            LoneSuspicion::Sdown { master, sentinels, quorum } => {
+                let name = self.name(master);
+                tr!(
+                    self.lang,
+                    "{} {name} down (SDOWN), short of the quorum of {quorum}",
+                    "{} 认为 {name} 主观下线（SDOWN），还不到法定人数 {quorum}",
+                    self.with_verb(&sentinels, "finds", "find")
+                )
+            }
+            LoneSuspicion::Pfail { master, doubters } => {
+                let name = self.name(master);
+                tr!(
+                    self.lang,
+                    "{} {name} (PFAIL) without a majority",
+                    "{} 怀疑 {name}（PFAIL），还不到多数",
+                    self.with_verb(&doubters, "suspects", "suspect")
+                )
+            }
+        }
+    }
+
+    fn describe_hindrance(&self, hosts: &Hosts, hindrance: Hindrance<'_>) -> String {
+        let names = self.listed(hosts);
+        match hindrance {
+            Hindrance::SlowLinks { to, extra } if to.len() > 1 => tr!(
+                self.lang,
+                "Packets to and from {names} take {} longer",
+                "进出 {names} 的报文要多花 {}",
+                about(extra)
+            ),
+            Hindrance::SlowLinks { to, extra } => tr!(
+                self.lang,
+                "Packets between {names} and {} take {} longer",
+                "{names} 与 {} 之间的报文要多花 {}",
+                self.listed(to),
+                about(extra)
+            ),
+            Hindrance::FullDisk => {
+                tr!(self.lang, "The disk of {names} is full", "{names} 的磁盘满了")
+            }
+            Hindrance::FailedSave => tr!(
+                self.lang,
+                "The disk of {names} is full, and its last save has failed",
+                "{names} 的磁盘满了，上一次存盘已经失败"
+            ),
+            Hindrance::SlowDisk => {
+                tr!(self.lang, "The disk of {names} is slow", "{names} 的磁盘很慢")
+            }
+            Hindrance::Errors { command } => tr!(
+                self.lang,
+                "{names} answers {} with an error",
+                "{names} 对 {} 返回错误",
+                command.to_uppercase()
+            ),
+        }
+    }
+
+    /// Describes a side of a partition other than the main one.
+    pub(super) fn describe_side(&self, side: &[usize]) -> String {
+        let SideMembers { nodes, clients } = self.members_of(side);
+        let subject = self.nodes_or_zone(&nodes);
+        let with = self.with_verb(&clients, "is", "are");
+        if nodes.is_empty() {
+            tr!(self.lang, "{with} cut off from all nodes", "{with} 与所有节点都断开了")
+        } else if clients.is_empty() {
+            tr!(self.lang, "{subject} cut off from the other nodes", "{subject} 与其余节点断开了")
+        } else {
+            tr!(
+                self.lang,
+                "{subject} cut off from the other nodes, and {with} on that side",
+                "{subject} 与其余节点断开了，{with} 也在这一侧"
+            )
+        }
+    }
+
+    /// Returns "Zone a is" if the nodes are a zone, and otherwise "n1 and n2 are".
+    fn nodes_or_zone(&self, nodes: &Hosts) -> String {
+        match zone_of(self.world, nodes) {
+            Some(zone) => tr!(self.lang, "Zone {zone} is", "可用区 {zone}"),
+            None => self.with_verb(nodes, "is", "are"),
+        }
+    }
+}

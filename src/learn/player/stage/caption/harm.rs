@@ -1,0 +1,253 @@
+//! The captions about the clients: writes that are lost, at risk or stuck, and stale reads.
+
+use std::collections::BTreeSet;
+
+use crate::analysis::explain::outage::{describe_setback, why_stuck};
+use crate::base::{Dur, Id, SimTime, localized, tr};
+use crate::check::Cause;
+use crate::learn::player::stage::{Cue, Scene, Situation, Span};
+use crate::learn::player::{panels::Ink, text::about};
+use crate::redis::tools::clients::ClientSpec;
+use crate::service::StuckClient;
+use crate::trace::HostId;
+
+/// For this long, harm that is over is still news.
+const HARM_SHOWN: Dur = Dur::secs(10);
+/// A client is failing if a write of its own has failed within this time.
+const FAILURE_WINDOW: Dur = Dur::secs(1);
+
+enum ClientHarm {
+    Lost {
+        writes: u64,
+        latest: CauseCount,
+    },
+    AtRisk {
+        writes: u64,
+        masters: BTreeSet<HostId>,
+    },
+    StaleReads {
+        stale: u64,
+        reads: u64,
+    },
+    Stuck(StuckClient),
+    /// The client fails because the scenario ties it to one node.
+    Tied {
+        client: usize,
+        node: usize,
+    },
+    Failing {
+        client: usize,
+        failed: usize,
+        all: usize,
+    },
+}
+
+/// The number of writes that were lost through one cause.
+#[derive(Clone, Copy)]
+pub(in crate::learn::player::stage) struct CauseCount {
+    cause: Cause,
+    count: u64,
+}
+
+impl Scene<'_> {
+    /// Describes the worst harm that the sentence about the situation leaves out.
+    pub(super) fn harm(&self) -> Option<Span> {
+        if let Some(loss) = self.lost_writes() {
+            return Some(Span::new(self.describe_harm(loss), Ink::Bad));
+        }
+        if self.service.has_two_masters() && self.situation() != Situation::TwoMasters {
+            return Some(Span::new(self.explain_two_masters(), Ink::Warn));
+        }
+        let harm = self.stale_reads().or_else(|| self.risk()).or_else(|| self.client_trouble())?;
+        Some(Span::new(self.describe_harm(harm), Ink::Warn))
+    }
+
+    /// Returns the cause of the latest loss, and how many writes it has cost. `None` if that loss
+    /// is old news.
+    pub(in crate::learn::player::stage) fn loss(&self) -> Option<CauseCount> {
+        let (at, cause) = self.accounts.latest_cause_of_loss(self.now())?;
+        let count = *self.accounts.at(self.now())?.lost_by_cause.get(&cause)?;
+        let has_later_outage = self.account.outages.last().is_some_and(|it| it.span.from > at);
+        let is_outdated = has_later_outage || !self.is_news(at);
+        let is_shown = at >= self.ago(HARM_SHOWN) || !is_outdated;
+        (count > 0 && is_shown).then_some(CauseCount { cause, count })
+    }
+
+    pub(super) fn lesson_on_loss(&self) -> Option<&'static str> {
+        match self.loss()?.cause {
+            Cause::DiedFirst | Cause::Frozen | Cause::Partitioned | Cause::Superseded => {
+                Some("lessons/20-lost-writes")
+            }
+            Cause::Forced => Some("lessons/12-manual-failover"),
+            Cause::LeftBehind => Some("lessons/11-reshard"),
+            Cause::EmptyRestart | Cause::OldFile | Cause::Deleted => Some("lessons/22-backup"),
+            Cause::Resynced | Cause::Overtaken | Cause::Unexplained => None,
+        }
+    }
+
+    /// Whether the servers accept writes, and no client fails all the same.
+    pub(super) fn are_writes_fine(&self) -> bool {
+        let mut stuck = self.account.stuck_clients(self.world).into_iter();
+        !self.is_down() && stuck.all(|it| it.span.is_over) && !self.has_failing_client()
+    }
+
+    pub(in crate::learn::player::stage) fn has_failing_client(&self) -> bool {
+        self.failing_client().is_some()
+    }
+
+    /// Returns a client that cannot write although the servers would let it, or could not around
+    /// the latest outage.
+    pub(super) fn stuck_client(&self) -> Option<StuckClient> {
+        let began = self.account.outages.last().map(|outage| outage.span.from);
+        let is_news =
+            |to: SimTime| began.is_some_and(|began| to >= began) && to >= self.ago(HARM_SHOWN);
+        let all = self.account.stuck_clients(self.world);
+        all.into_iter().find(|stuck| !stuck.span.is_over || is_news(stuck.span.to))
+    }
+
+    fn lost_writes(&self) -> Option<ClientHarm> {
+        let latest = self.loss()?;
+        let ledger = self.accounts.at(self.now())?;
+        Some(ClientHarm::Lost { writes: ledger.lost, latest })
+    }
+
+    fn risk(&self) -> Option<ClientHarm> {
+        let at_risk = self.writes_at_risk(&Cue::default());
+        let masters = at_risk.masters();
+        (!masters.is_empty()).then(|| ClientHarm::AtRisk { writes: at_risk.total(), masters })
+    }
+
+    /// Counts the recent reads that have returned an outdated value.
+    fn stale_reads(&self) -> Option<ClientHarm> {
+        let now = self.accounts.at(self.now())?;
+        let before = self.accounts.at(self.ago(HARM_SHOWN));
+        let stale = now.stale_reads.saturating_sub(before.map_or(0, |ledger| ledger.stale_reads));
+        let reads = now.reads.saturating_sub(before.map_or(0, |ledger| ledger.reads));
+        (stale > 0).then_some(ClientHarm::StaleReads { stale, reads })
+    }
+
+    /// Finds a client whose writes fail while all slots are served.
+    fn client_trouble(&self) -> Option<ClientHarm> {
+        if self.is_down() {
+            return None;
+        }
+        let stuck = self.stuck_client().map(ClientHarm::Stuck);
+        stuck.or_else(|| self.tied_client()).or_else(|| self.failing_client())
+    }
+
+    fn tied_client(&self) -> Option<ClientHarm> {
+        let is_tied =
+            |client: &usize| matches!(self.client_spec(*client), ClientSpec::Writer { .. });
+        let tied = Vec::from_iter(self.client_hosts().filter(is_tied));
+        if tied.is_empty() {
+            return None;
+        }
+        let writes = self.writes_since(self.ago(FAILURE_WINDOW));
+        let client = tied.into_iter().find(|&client| {
+            let latest = writes.iter().filter(|write| write.client == client).max_by_key(|w| w.at);
+            latest.is_some_and(|write| !write.succeeded())
+        })?;
+        Some(ClientHarm::Tied { client, node: *self.write_targets(client).first()? })
+    }
+
+    /// Counts the failures of a client in the last second, unless an outage accounts for them.
+    fn failing_client(&self) -> Option<ClientHarm> {
+        let since = self.ago(FAILURE_WINDOW);
+        let outage = self.account.outages.last();
+        if outage.is_some_and(|it| !it.span.is_over || it.span.to > self.ago(HARM_SHOWN)) {
+            return None;
+        }
+        let mut writes = self.writes_since(since);
+        let client = writes.iter().find(|write| !write.succeeded())?.client;
+        writes.retain(|write| write.client == client);
+        let failed = writes.iter().filter(|write| !write.succeeded()).count();
+        Some(ClientHarm::Failing { client, failed, all: writes.len() })
+    }
+
+    fn describe_harm(&self, harm: ClientHarm) -> String {
+        match harm {
+            ClientHarm::Lost { writes, latest } => self.describe_loss(writes, latest),
+            ClientHarm::AtRisk { writes, masters } => self.describe_risk(writes, &masters),
+            ClientHarm::StaleReads { stale, reads } => tr!(
+                self.lang,
+                "{stale} of the last {reads} reads returned an outdated value.",
+                "最近 {reads} 次读取中，有 {stale} 次读到了旧值。"
+            ),
+            ClientHarm::Stuck(stuck) if stuck.span.is_over => {
+                self.lang.scope(|| why_stuck(self.world, &stuck))
+            }
+            ClientHarm::Stuck(stuck) => {
+                let client = self.name(stuck.client.index());
+                let time = about(stuck.own_part);
+                let why = self.lang.scope(|| describe_setback(&stuck));
+                tr!(
+                    self.lang,
+                    "The servers are ready, but writes of {client} have been failing for {time}: \
+                     {why}.",
+                    "服务器可以接受写入，但 {client} 的写入已经持续失败了 {time}：{why}。"
+                )
+            }
+            ClientHarm::Tied { client, node } => {
+                let client = self.name(client);
+                let node = self.name(node);
+                tr!(
+                    self.lang,
+                    "{client} writes only to {node}, and fails there.",
+                    "{client} 只往 {node} 写，所以一直失败。"
+                )
+            }
+            ClientHarm::Failing { client, failed, all } => {
+                let client = self.name(client);
+                tr!(
+                    self.lang,
+                    "{failed} of the last {all} writes of {client} have failed or timed out.",
+                    "{client} 最近的 {all} 次写入中，有 {failed} 次失败或超时。"
+                )
+            }
+        }
+    }
+
+    fn describe_loss(&self, writes: u64, CauseCount { cause, count }: CauseCount) -> String {
+        let total = self.acknowledged_writes(writes);
+        let cause = self.why_lost(cause);
+        if count == writes {
+            return tr!(
+                self.lang,
+                "Lost: {total}, because {cause}.",
+                "丢失了 {total}，因为{cause}。"
+            );
+        }
+        tr!(
+            self.lang,
+            "Lost: {total}, {count} of them because {cause}.",
+            "丢失了 {total}，其中 {count} 次是因为{cause}。"
+        )
+    }
+
+    fn describe_risk(&self, writes: u64, masters: &BTreeSet<HostId>) -> String {
+        let writes = self.acknowledged_writes(writes);
+        let names = self.with_verb(masters, "has", "have");
+        tr!(
+            self.lang,
+            "At risk: {writes} that only {names}.",
+            "有 {writes}只在 {names} 上，可能丢失。"
+        )
+    }
+
+    fn why_lost(&self, cause: Cause) -> &'static str {
+        let text = if cause == Cause::DiedFirst && self.is_stuck() {
+            localized("a master died, and took its data with it", "主节点宕机，数据也随之丢失")
+        } else {
+            cause.explanation()
+        };
+        text.get(self.lang)
+    }
+
+    fn acknowledged_writes(&self, count: u64) -> String {
+        if count == 1 {
+            tr!(self.lang, "{count} acknowledged write", "{count} 次已确认的写入")
+        } else {
+            tr!(self.lang, "{count} acknowledged writes", "{count} 次已确认的写入")
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! What to watch for in each step of a failover.
+
+use crate::base::localized;
+use crate::learn::player::stage::{Scene, Situation};
+
+impl Scene<'_> {
+    pub(super) fn what_to_watch(&self) -> Option<String> {
+        let hint = match self.situation() {
+            Situation::Silent(_) if self.is_cluster() => localized(
+                "Watch the others wait for a reply, until cluster-node-timeout runs out.",
+                "注意看：其他节点在等它响应，直到 cluster-node-timeout 用完。",
+            ),
+            Situation::Silent(_) => localized(
+                "Watch the sentinels wait for a reply, until down-after-milliseconds runs out.",
+                "注意看：哨兵在等它响应，直到 down-after-milliseconds 用完。",
+            ),
+            Situation::Suspected(_) if self.is_cluster() => localized(
+                "Watch the suspicion spread, until most masters share it.",
+                "注意看：要有多数主节点都怀疑它才行。",
+            ),
+            Situation::Suspected(_) => localized(
+                "Watch the sentinels compare notes, until a quorum agrees.",
+                "注意看：哨兵们互相询问，直到凑够法定人数。",
+            ),
+            Situation::Failed(master) if self.is_back(master) => localized(
+                "Watch whether that verdict is lifted before a replica takes over.",
+                "注意看：是这个判定先撤销，还是从节点先接管。",
+            ),
+            Situation::Failed(_) if self.is_cluster() => localized(
+                "Watch its replica wait a moment before it asks for votes.",
+                "注意看：从节点要等片刻才请求投票。",
+            ),
+            Situation::Voting { .. } if self.vote_in_progress().is_some() => localized(
+                "Watch in slow motion: this really takes milliseconds.",
+                "注意看：这是慢动作，实际只要几毫秒。",
+            ),
+            Situation::Voting { .. } => {
+                localized("Watch for a majority.", "注意看：票数必须过半。")
+            }
+            Situation::Promoting { .. } if self.unannounced_master().is_some() => localized(
+                "Watch the leader check, and announce it.",
+                "注意看：领头哨兵确认后才会通告。",
+            ),
+            Situation::Promoting { .. } => {
+                localized("Watch it pick a replica.", "注意看：它要挑一个从节点。")
+            }
+            Situation::Won { .. } if self.service.cut_pairs.is_empty() => {
+                localized("Watch the clients find the new master.", "注意看：客户端还得找到它。")
+            }
+            _ => return None,
+        };
+        Some(hint.get(self.lang).into())
+    }
+}

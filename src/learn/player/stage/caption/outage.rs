@@ -1,0 +1,121 @@
+//! The captions that quote the account of the service.
+
+use crate::analysis::explain::obstacle::{LostMaster, Obstacle};
+use crate::analysis::explain::outage::story;
+use crate::base::{Id, localized, tr};
+use crate::learn::player::stage::Scene;
+use crate::learn::player::text::about;
+use crate::service::Reason;
+
+/// What will end a time with two masters.
+enum Arbiter {
+    HealedNetwork,
+    NewerEpoch,
+    Sentinel,
+    Operator,
+}
+
+impl Scene<'_> {
+    /// Whether a slot that has had a master is not served.
+    pub(in crate::learn::player::stage) fn is_down(&self) -> bool {
+        !self.service.causes.is_empty()
+    }
+
+    /// Whether the only writes that would fail are those of new keys to a half-moved slot.
+    pub(in crate::learn::player::stage) fn is_only_migration_broken(&self) -> bool {
+        self.is_down() && self.service.causes.iter().all(|it| it.reason == Reason::BrokenMigration)
+    }
+
+    /// Returns the first reason why no replica replaces this master.
+    pub(in crate::learn::player::stage) fn obstacle(&self, master: usize) -> Option<Obstacle> {
+        self.lost_master(master)?.obstacles().into_iter().next()
+    }
+
+    fn lost_master(&self, master: usize) -> Option<LostMaster> {
+        self.accounts.lost_master(self.timeline, self.name(master))
+    }
+
+    /// `state` says what is wrong with the master.
+    pub(super) fn explain_lost_master(&self, master: usize, state: &str) -> String {
+        let _language = self.lang.enter();
+        match self.lost_master(master).and_then(|lost| lost.reasons().into_iter().next()) {
+            Some(obstacle) => tr!("{state}, and {obstacle}.", "{state}，而且 {obstacle}。"),
+            None => tr!("{state}.", "{state}。"),
+        }
+    }
+
+    pub(super) fn explain_restoration(&self) -> Option<String> {
+        let outage = self.account.outages.last()?;
+        let story = self.lang.scope(|| story(self.world, outage, &[]));
+        let time = about(outage.span.length());
+        Some(tr!(
+            self.lang,
+            "Writes succeeded again after {time}, in which {story}.",
+            "{time} 之后恢复写入：此前 {story}。"
+        ))
+    }
+
+    pub(super) fn explain_return(&self, victim: usize, winner: usize) -> String {
+        let victim = self.name(victim);
+        let winner = self.name(winner);
+        tr!(
+            self.lang,
+            "{victim} is back as a replica, and {winner} remains the master.",
+            "{victim} 回来了，成为从节点；{winner} 仍是主节点。"
+        )
+    }
+
+    pub(super) fn explain_recovery(&self, victim: usize, winner: usize) -> Option<String> {
+        let _language = self.lang.enter();
+        let failover = self.failover()?;
+        let [victim, winner] = [victim, winner].map(|node| self.name(node));
+        let change = tr!("{winner} took over from {victim}", "{winner} 接替了 {victim}");
+        Some(match failover.outage.map(|outage| about(outage.length())) {
+            // The outage would not tell how long a stuck client has suffered.
+            Some(_) if self.stuck_client().is_some() => self.sentence(&change),
+            Some(time) => {
+                tr!("{change}, after an outage of {time}.", "{change}，服务中断了 {time}。")
+            }
+            None => tr!("{change}, with no outage.", "{change}，服务没有中断。"),
+        })
+    }
+
+    fn arbiter(&self) -> Arbiter {
+        if self.service.rivals.iter().any(|rival| self.is_out_of_reach(rival.index())) {
+            Arbiter::HealedNetwork
+        } else if self.is_cluster() {
+            Arbiter::NewerEpoch
+        } else if self.world.plan.has_sentinels() {
+            Arbiter::Sentinel
+        } else {
+            Arbiter::Operator
+        }
+    }
+
+    pub(super) fn explain_two_masters(&self) -> String {
+        let end = match self.arbiter() {
+            Arbiter::HealedNetwork => localized("the network heals", "网络恢复"),
+            Arbiter::NewerEpoch => {
+                localized("the older one learns of the newer epoch", "旧的主节点得知更新的纪元")
+            }
+            Arbiter::Sentinel => {
+                localized("a sentinel makes the older one a replica", "哨兵把旧的主节点降为从节点")
+            }
+            Arbiter::Operator => {
+                localized("somebody makes one of them a replica", "有人把其中一个改为从节点")
+            }
+        };
+        let masters = self.listed(&self.service.rivals);
+        tr!(
+            self.lang,
+            "{masters} accept writes to the same keys, until {end}.",
+            "{masters} 同时接受对同一批键的写入，直到{end}。"
+        )
+    }
+
+    /// Whether a master cannot learn that it has been replaced.
+    fn is_out_of_reach(&self, master: usize) -> bool {
+        let mut others = self.voting_nodes().into_iter().filter(|&voter| voter != master);
+        self.is_cut_off(master) || others.all(|voter| self.is_cut(voter, master))
+    }
+}

@@ -1,0 +1,141 @@
+//! What the death of a master would do: a sentence, and a mark on each master.
+
+use crate::base::{Bilingual, Dur, Id, tr};
+use crate::learn::player::panels::Ink;
+use crate::learn::player::protection::Prospect;
+use crate::learn::player::stage::{Phrase, Scene, Span};
+use crate::rerun::readiness::Readiness;
+use crate::service::Cause;
+
+impl Scene<'_> {
+    pub(in crate::learn::player::stage) fn protection_mark(&self, node: usize) -> Option<Phrase> {
+        Some(match self.prospect_of(node)?.readiness {
+            Readiness::Ready { .. } => {
+                Phrase::new(tr!(self.lang, "✓ protected", "✓ 有保护"), Ink::Good).or("✓")
+            }
+            Readiness::LosesData { .. } => {
+                Phrase::new(tr!(self.lang, "! data at risk", "! 数据有风险"), Ink::Warn).or("!")
+            }
+            Readiness::NoRecovery => {
+                Phrase::new(tr!(self.lang, "! unprotected", "! 无保护"), Ink::Bad).or("!")
+            }
+        })
+    }
+
+    pub(in crate::learn::player::stage) fn lacks_protection(&self, node: usize) -> bool {
+        self.prospect_of(node).is_some_and(is_at_risk)
+    }
+
+    fn prospect_of(&self, master: usize) -> Option<&Prospect> {
+        self.prospects.iter().find(|prospect| prospect.master.index() == master)
+    }
+
+    /// Among equally bad prospects, returns the first.
+    fn worst_prospect(&self) -> Option<&Prospect> {
+        self.prospects.iter().rev().max_by_key(|prospect| prospect.readiness)
+    }
+
+    /// Whether the death of some master would cost more than a failover.
+    pub(in crate::learn::player::stage) fn is_unprotected(&self) -> bool {
+        self.worst_prospect().is_some_and(is_at_risk)
+    }
+
+    pub(super) fn lesson_on_protection(&self) -> Option<&'static str> {
+        match self.worst_prospect()?.readiness {
+            Readiness::Ready { .. } => None,
+            Readiness::LosesData { .. } => Some("lessons/20-lost-writes"),
+            Readiness::NoRecovery if self.is_cluster() => Some("lessons/19-failed-slots"),
+            Readiness::NoRecovery => Some("lessons/15-quorum"),
+        }
+    }
+
+    /// Names the worst harm that the death of a master would do, or else the time of a failover.
+    pub(super) fn explain_protection(&self) -> Option<Span> {
+        let worst = self.worst_prospect()?;
+        let warning = match worst.readiness {
+            Readiness::Ready { downtime } => return Some(self.explain_readiness(downtime)),
+            Readiness::LosesData { .. } => tr!(
+                self.lang,
+                "If {} died now, a replica would take over without the latest writes.",
+                "如果 {} 现在宕机，接替它的从节点会缺少最近的写入。",
+                self.name(worst.master.index())
+            ),
+            Readiness::NoRecovery => self.explain_lack_of_protection(worst),
+        };
+        Some(Span::new(warning, Ink::Warn))
+    }
+
+    fn explain_readiness(&self, downtime: Dur) -> Span {
+        let seconds = downtime.as_ms().div_ceil(1000);
+        let text = if let [only] = self.prospects {
+            let master = self.name(only.master.index());
+            tr!(
+                self.lang,
+                "If {master} died now, a replica would take over in about {seconds} s.",
+                "如果 {master} 现在宕机，大约 {seconds} 秒后会有从节点接替。"
+            )
+        } else {
+            tr!(
+                self.lang,
+                "If any master died now, a replica would take over within about {seconds} s.",
+                "任何一个主节点现在宕机，大约 {seconds} 秒内都会有从节点接替。"
+            )
+        };
+        Span::new(text, Ink::Text)
+    }
+
+    fn explain_lack_of_protection(&self, prospect: &Prospect) -> String {
+        let master = self.name(prospect.master.index());
+        match Deadlock::of(prospect) {
+            Deadlock::Obstacle(obstacle) => {
+                let obstacle = obstacle.get(self.lang);
+                tr!(
+                    self.lang,
+                    "If {master} died now, nothing would replace it, because {obstacle}.",
+                    "如果 {master} 现在宕机，没有节点会接替它，因为 {obstacle}。"
+                )
+            }
+            Deadlock::Successor(cause) => {
+                let successor = self.name(cause.master.index());
+                let subject = tr!(self.lang, "{successor} would be", "届时 {successor}");
+                let state = self.describe_state(cause.reason, &subject);
+                tr!(
+                    self.lang,
+                    "If {master} died now, writes would stay down: {state}.",
+                    "如果 {master} 现在宕机，写入不会恢复：{state}。"
+                )
+            }
+            Deadlock::Unexplained => tr!(
+                self.lang,
+                "If {master} died now, nothing would replace it.",
+                "如果 {master} 现在宕机，没有节点会接替它。"
+            ),
+        }
+    }
+}
+
+/// Why writes would stay down after the death of a master.
+enum Deadlock<'a> {
+    /// No replica would take over, for the reason in this clause.
+    Obstacle(&'a Bilingual),
+    /// A replica would take over, but would not serve.
+    Successor(Cause),
+    Unexplained,
+}
+
+impl Deadlock<'_> {
+    fn of(prospect: &Prospect) -> Deadlock<'_> {
+        if let Some(obstacle) = &prospect.obstacle {
+            return Deadlock::Obstacle(obstacle);
+        }
+        let is_replaced = prospect.causes.iter().all(|cause| cause.master != prospect.master);
+        match prospect.causes.first() {
+            Some(&cause) if is_replaced => Deadlock::Successor(cause),
+            _ => Deadlock::Unexplained,
+        }
+    }
+}
+
+fn is_at_risk(prospect: &Prospect) -> bool {
+    !matches!(prospect.readiness, Readiness::Ready { .. })
+}

@@ -1,0 +1,110 @@
+//! The reply to the latest command, and what it means in general. `finding` works out what has come
+//! of the command in this run, and `words` has the sentences for that.
+
+mod finding;
+mod words;
+
+use super::phrasebook::{self, Meaning};
+use crate::base::{Bytes, Id};
+use crate::learn::player::stage::followed::{error_code, words_of};
+use crate::learn::player::transcript::{CommandExchange, CommandStatus};
+use crate::redis::server::command::{self, CommandFlags};
+use crate::redis::tools::cli::{CommandLine, Operation};
+use crate::slot::hash_tag;
+use crate::trace::HostId;
+use crate::world::probe::last_write::keys_of;
+use crate::world::{World, plan::Action};
+
+/// A command whose reply the caption explains.
+pub(super) struct Reply<'a> {
+    pub exchange: &'a CommandExchange,
+    pub action: &'a Action,
+}
+
+impl Reply<'_> {
+    /// Returns the words of the Redis command, or those from `--cluster` on.
+    fn words(&self) -> &[String] {
+        if let Action::RedisCli { words, .. } = self.action
+            && let Some(first) = words.iter().position(|word| word == "--cluster")
+        {
+            return &words[first..];
+        }
+        self.action.request().unwrap_or_default()
+    }
+
+    /// Returns the node that the command was sent to first.
+    fn addressee(&self, w: &World) -> Option<usize> {
+        let Action::RedisCli { words, .. } = self.action else {
+            return self.exchange.host.map(HostId::index);
+        };
+        let Operation::Command(call) = CommandLine::parse(words).ok()?.operation else {
+            return None;
+        };
+        w.plan.nodes.iter().position(|node| node.listens_at(call.addr))
+    }
+
+    fn has_flag(&self, flag: CommandFlags) -> bool {
+        command::find(&words_of(self.words())).is_some_and(|it| it.spec.flags.contains(flag))
+    }
+
+    fn is_cluster_tool(&self) -> bool {
+        self.words().first().is_some_and(|word| word == "--cluster")
+    }
+
+    fn keys(&self) -> Vec<Bytes> {
+        keys_of(&words_of(self.words()))
+    }
+
+    fn error(&self) -> Option<&str> {
+        let last = self.exchange.reply.last().and_then(|line| line.strip_prefix("(error) "));
+        last.or_else(|| self.exchange.reply.first()?.strip_prefix("(error) "))
+    }
+
+    pub fn was_refused(&self) -> bool {
+        matches!(self.exchange.status, CommandStatus::Failed | CommandStatus::Refused)
+    }
+
+    /// Returns the meaning of the error or, unless it was refused, of the command.
+    pub fn meaning(&self) -> Option<&'static Meaning> {
+        if self.was_refused() { phrasebook::error(error_code(self.error()?)) } else { self.topic() }
+    }
+
+    /// Looks up the setting that the command names, or else the command.
+    fn topic(&self) -> Option<&'static Meaning> {
+        let setting = self.setting_name().and_then(phrasebook::setting);
+        setting.or_else(|| phrasebook::command(self.words(), self.exchange.status))
+    }
+
+    /// Returns the help for a command that the phrasebook lacks.
+    fn summary(&self) -> Option<&'static str> {
+        if self.meaning().is_some() {
+            return None;
+        }
+        Some(command::find(&words_of(self.words()))?.spec.summary.trim_end_matches('.'))
+    }
+
+    fn setting_name(&self) -> Option<&str> {
+        let (command, arguments) = self.words().split_first()?;
+        match (command.to_lowercase().as_str(), arguments) {
+            ("config", [_, name, ..]) | ("sentinel", [_, _, name, ..]) => Some(name),
+            _ => None,
+        }
+    }
+
+    pub fn lesson(&self, is_cluster: bool) -> Option<&'static str> {
+        match self.meaning().and_then(|meaning| meaning.lesson) {
+            None if is_cluster => self.lesson_on_key(),
+            lesson => lesson,
+        }
+    }
+
+    fn lesson_on_key(&self) -> Option<&'static str> {
+        let key = self.keys().into_iter().next()?;
+        let has_tag = hash_tag(&key).len() < key.len();
+        match self.exchange.redirects.first() {
+            Some(hop) => phrasebook::error(error_code(&hop.error))?.lesson,
+            None if has_tag => Some("lessons/08-hash-tags"),
+            None => Some("lessons/06-hash-slots"),
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! How each client's writes are going, in a few words.
+
+use super::writes::{EndedWrite, only_reads, waits_for_replicas};
+use super::{Actor, ActorKind, Cue, Phrase, Scene};
+use crate::base::{Dur, tr};
+use crate::learn::player::{last_action::is_command, panels::Ink};
+use crate::redis::tools::clients::ClientSpec;
+
+/// Clients are judged by their writes in this time, so that the counts are rates.
+const WINDOW: Dur = Dur::secs(1);
+
+enum ClientProgress {
+    OnlyReads,
+    /// The run is too young for a rate.
+    Beginning,
+    Stalled,
+    Unconfirmed,
+    AllFail,
+    AllSucceed {
+        succeeded: usize,
+    },
+    SomeFail {
+        succeeded: usize,
+        failed: usize,
+    },
+}
+
+impl Scene<'_> {
+    /// Returns the scenario's clients, and the operator's redis-cli if it is used.
+    pub(super) fn client_actors(&self, cue: &Cue) -> Vec<Actor> {
+        let recent = self.writes_since(self.ago(WINDOW));
+        let mut actors = Vec::new();
+        for client in self.client_hosts() {
+            let progress = self.client_progress(client, &recent);
+            let lines = Vec::from_iter(progress.map(|it| self.describe_progress(it)));
+            let targets = self.write_targets(client);
+            let target = if let [only] = targets[..] { Some(only) } else { None };
+            actors.push(Actor { lines, target, ..self.bare_actor(client, ActorKind::Client, cue) });
+        }
+        if self.world.plan.steps.iter().any(|step| is_command(&step.action)) {
+            actors.push(Actor {
+                ink: Ink::Accent,
+                ..self.bare_actor(self.operator(), ActorKind::Client, cue)
+            });
+        }
+        actors
+    }
+
+    /// Returns `None` if the writes of the client are not known.
+    fn client_progress(&self, client: usize, recent: &[EndedWrite]) -> Option<ClientProgress> {
+        let spec = self.client_spec(client);
+        let is_silent = matches!(spec, ClientSpec::Prober { .. } | ClientSpec::Outside(_));
+        if is_silent || self.world.formed_at.is_none() {
+            return None;
+        }
+        if only_reads(spec) {
+            return Some(ClientProgress::OnlyReads);
+        }
+        let own = recent.iter().filter(|write| write.client == client);
+        let succeeded = own.clone().filter(|write| write.succeeded()).count();
+        let failed = own.count() - succeeded;
+        Some(match (succeeded, failed) {
+            (_, 0) if self.now() < self.formed_at() + WINDOW => ClientProgress::Beginning,
+            (0, 0) => ClientProgress::Stalled,
+            (0, _) if waits_for_replicas(spec) => ClientProgress::Unconfirmed,
+            (0, _) => ClientProgress::AllFail,
+            (_, 0) => ClientProgress::AllSucceed { succeeded },
+            _ => ClientProgress::SomeFail { succeeded, failed },
+        })
+    }
+
+    fn describe_progress(&self, progress: ClientProgress) -> Phrase {
+        match progress {
+            ClientProgress::OnlyReads => {
+                Phrase::new(tr!(self.lang, "only reads", "只读"), Ink::Text)
+            }
+            ClientProgress::Beginning => {
+                Phrase::new(tr!(self.lang, "writing", "写入中"), Ink::Text)
+            }
+            ClientProgress::Stalled => {
+                let text = tr!(self.lang, "no write succeeds", "没有写入成功");
+                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "stalled", "停滞"))
+            }
+            ClientProgress::Unconfirmed => {
+                let text = tr!(self.lang, "no write is confirmed", "写入都未获确认");
+                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "unconfirmed", "未确认"))
+            }
+            ClientProgress::AllFail => {
+                let text = tr!(self.lang, "all writes fail", "写入全部失败");
+                Phrase::new(text, Ink::Bad).or(tr!(self.lang, "failing", "失败"))
+            }
+            ClientProgress::AllSucceed { succeeded } => {
+                let text = tr!(self.lang, "{succeeded} writes/s", "每秒写入 {succeeded} 次");
+                Phrase::new(text, Ink::Text).or(tr!(self.lang, "{succeeded}/s", "每秒 {succeeded}"))
+            }
+            ClientProgress::SomeFail { succeeded, failed } => {
+                let text = tr!(
+                    self.lang,
+                    "{succeeded}/s OK, {failed}/s fail",
+                    "每秒成功 {succeeded}，失败 {failed}"
+                );
+                Phrase::new(text, Ink::Warn).or(tr!(self.lang, "some fail", "部分失败"))
+            }
+        }
+    }
+}

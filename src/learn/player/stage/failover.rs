@@ -1,0 +1,297 @@
+//! The failovers so far, and when each of their phases ended.
+
+use super::Scene;
+use crate::base::{Dur, Id, SimTime};
+use crate::learn::player::failovers::{absent_since, drawn_phases, first_write, outage_of};
+use crate::service::Span;
+use crate::trace::phase::{Milestones, Phase, PhaseTime};
+use crate::trace::{Event, Fact, HostId};
+use crate::world::probe::lanes::{FailoverPhases, MarkKind};
+
+/// How long after a promotion the first write is looked for.
+const FIRST_WRITE_DEADLINE: Dur = Dur::secs(120);
+/// How long after its request for votes a manual failover counts as open.
+const HANDOVER_SHOWN: Dur = Dur::secs(2);
+
+/// The phases of an automatic failover whose first election succeeds.
+const USUAL_PHASES: [Phase; 4] =
+    [Phase::Silence, Phase::Agreement, Phase::ElectionDelay, Phase::Votes];
+
+/// A failover as far as it has come.
+#[derive(Clone, Debug)]
+pub(super) struct FailoverProgress {
+    pub victim: usize,
+    pub winner: Option<usize>,
+    /// The time of the fault or, in a manual failover, of the command.
+    pub began: SimTime,
+    pub is_manual: bool,
+    /// The outage that it explains, which may go on after the promotion.
+    pub outage: Option<Span>,
+    /// The phases up to the promotion that are over. A forced failover skips some.
+    pub done: Vec<PhaseTime>,
+    pub current: Option<Phase>,
+    /// The client's part, once it is over. It follows the outage.
+    pub first_write: Option<PhaseTime>,
+}
+
+impl FailoverProgress {
+    pub fn end_of(&self, phase: Phase) -> Option<SimTime> {
+        self.done.iter().find(|time| time.phase == phase).map(|time| time.to)
+    }
+
+    /// Returns when the last finished phase ended.
+    pub fn last_phase_end(&self) -> SimTime {
+        self.done.last().map_or(self.began, |time| time.to)
+    }
+
+    /// Returns the promotion or, if that is later, the end of the outage so far.
+    pub fn served_at(&self) -> SimTime {
+        self.last_phase_end().max(self.outage.map_or(SimTime::ZERO, |span| span.to))
+    }
+}
+
+/// The start of an election by a replica or a sentinel.
+#[derive(Clone, Copy)]
+pub(super) struct VoteRequest {
+    pub candidate: usize,
+    pub at: SimTime,
+}
+
+impl Scene<'_> {
+    /// Returns the failover that is under way or, if there is none, the last one, unless another
+    /// outage has begun since.
+    pub(super) fn failover(&self) -> Option<&FailoverProgress> {
+        self.derived.failover.get_or_init(|| self.find_failover()).as_ref()
+    }
+
+    fn find_failover(&self) -> Option<FailoverProgress> {
+        if self.world.formed_at.is_none() || !self.can_fail_over() {
+            return None;
+        }
+        let masters = self.shards().iter().map(|shard| shard.master);
+        let mut troubled = masters.filter(|&master| self.needs_replacing(master)).peekable();
+        if troubled.peek().is_some() {
+            return troubled.find_map(|master| self.open_failover(master));
+        }
+        let last = self.won_failovers().max_by_key(|failover| failover.won);
+        let handover = self.open_handover(last.and_then(|failover| failover.won));
+        handover.or_else(|| self.still_relevant(last?))
+    }
+
+    /// Returns the failovers in which a replica has been promoted by now.
+    fn won_failovers(&self) -> impl Iterator<Item = &FailoverPhases> {
+        self.lanes.failovers.iter().filter(|it| it.won.is_some_and(|won| won <= self.now()))
+    }
+
+    /// Returns the progress of the last failover, unless another outage has begun since.
+    fn still_relevant(&self, last: &FailoverPhases) -> Option<FailoverProgress> {
+        let mut finished = self.finished_failover(last)?;
+        if self.awaits_first_write(&finished, last) {
+            finished.current = Some(Phase::FirstWrite);
+        }
+        let last_outage = self.account.outages.last();
+        let is_outdated = last_outage.is_some_and(|outage| outage.span.from > finished.served_at());
+        (!is_outdated).then_some(finished)
+    }
+
+    /// Returns the finished and the open failovers, except the one that the stage is about.
+    pub(super) fn other_failovers(&self) -> Vec<FailoverProgress> {
+        let mut all = Vec::new();
+        if self.world.formed_at.is_none() || !self.can_fail_over() {
+            return all;
+        }
+        all.extend(self.won_failovers().filter_map(|known| self.finished_failover(known)));
+        for shard in self.shards().iter().filter(|shard| self.needs_replacing(shard.master)) {
+            all.extend(self.open_failover(shard.master));
+        }
+        if let Some(followed) = self.failover() {
+            all.retain(|other| (other.victim, other.began) != (followed.victim, followed.began));
+        }
+        all
+    }
+
+    fn can_fail_over(&self) -> bool {
+        self.is_cluster() || self.world.plan.has_sentinels()
+    }
+
+    /// Whether a master is cut off or has been declared failed, or is down and missed.
+    pub(super) fn needs_replacing(&self, master: usize) -> bool {
+        let is_failed = self.lanes.at(master, self.now()).failed_by > 0;
+        if self.is_responsive(master) {
+            return is_failed || self.is_cut_off(master);
+        }
+        // A promoted replica takes the blame before the sentinels name it.
+        let is_being_replaced = self.is_down() && (is_failed || self.world.plan.has_sentinels());
+        let is_missed = self.service.absent_masters().contains(&HostId::new(master));
+        self.was_started(master) && (is_missed || is_being_replaced)
+    }
+
+    /// Returns when a node last went down, was paused, or was cut off by a wall that still stands.
+    pub(super) fn fault_time(&self, node: usize) -> Option<SimTime> {
+        let marks = self.lanes.lanes[node].marks.iter().filter(|mark| mark.at <= self.now());
+        let mut faults = marks.filter(|m| matches!(m.kind, MarkKind::Down | MarkKind::Paused));
+        if !self.is_responsive(node) {
+            return faults.next_back().map(|mark| mark.at);
+        }
+        if !self.is_cut_off(node) {
+            return None;
+        }
+        let cuts = self.world.net.cuts.iter();
+        let own = cuts.filter(|((from, to), _)| from.index() == node || to.index() == node);
+        own.filter_map(|(_, fact)| Some(self.timeline.record().get(fact.index())?.at)).max()
+    }
+
+    fn open_failover(&self, victim: usize) -> Option<FailoverProgress> {
+        let shard = self.shard_of(victim)?;
+        if !shard.nodes.iter().any(|&node| node != victim && self.is_responsive(node)) {
+            return None;
+        }
+        let fault = self.fault_time(victim);
+        let is_open = |it: &&FailoverPhases| {
+            it.victim.index() == victim && it.won.is_none_or(|won| won > self.now())
+        };
+        let known = self.lanes.failovers.iter().find(is_open);
+        let suspected = known.and_then(|it| it.suspected).filter(|at| *at <= self.now());
+        let began = fault.or(known.and_then(|it| it.fault)).or(suspected)?.min(self.now());
+        let host = HostId::new(victim);
+        let outage = self.account.outage_of(host, began, self.now()).or(self.account.open_outage());
+        let began = outage.map_or(began, |outage| absent_since(outage, host, began));
+        let asked = self.first_vote_request(victim, began);
+        let done = drawn_phases(&Milestones {
+            began: Some(began),
+            suspected,
+            failed: known.and_then(|it| it.failed).filter(|at| *at <= self.now()),
+            asked,
+            ..Milestones::default()
+        });
+        let current = if asked.is_some() { Some(Phase::Votes) } else { usual_phase_after(&done) };
+        Some(FailoverProgress {
+            victim,
+            winner: None,
+            began,
+            is_manual: false,
+            outage: outage.map(|outage| outage.span),
+            done,
+            current,
+            first_write: None,
+        })
+    }
+
+    /// Returns a manual failover whose votes are being collected.
+    fn open_handover(&self, last_won: Option<SimTime>) -> Option<FailoverProgress> {
+        let VoteRequest { candidate, at: began } = self.latest_vote_request()?;
+        let is_recent = began > self.ago(HANDOVER_SHOWN) && last_won.is_none_or(|won| won < began);
+        if !is_recent || self.is_sentinel(candidate) {
+            return None;
+        }
+        let victim = self.master_of(candidate)?;
+        Some(FailoverProgress {
+            victim,
+            winner: None,
+            began,
+            is_manual: true,
+            outage: None,
+            done: Vec::new(),
+            current: Some(Phase::Votes),
+            first_write: None,
+        })
+    }
+
+    fn finished_failover(&self, known: &FailoverPhases) -> Option<FailoverProgress> {
+        let victim = known.victim.index();
+        let winner = known.winner?.index();
+        let won = known.won?;
+        if !self.is_node(victim) || !self.is_node(winner) {
+            return None;
+        }
+        let mut milestones = self.lanes.milestones(known);
+        milestones.writable = milestones.writable.filter(|at| *at <= self.now());
+        let outage = outage_of(&self.account, known.victim, &milestones).map(|outage| outage.span);
+        let done = drawn_phases(&milestones);
+        let began = done.first().map_or(won, |time| time.from);
+        Some(FailoverProgress {
+            victim,
+            winner: Some(winner),
+            began,
+            is_manual: milestones.is_planned(),
+            outage,
+            done,
+            current: None,
+            first_write: first_write(&milestones, outage),
+        })
+    }
+
+    /// Whether the outage is over, but no client has written to the new master yet.
+    fn awaits_first_write(&self, failover: &FailoverProgress, known: &FailoverPhases) -> bool {
+        let Some((winner, won)) = failover.winner.zip(known.won) else { return false };
+        self.lanes.milestones(known).writable.is_none_or(|at| at > self.now())
+            && failover.outage.is_none_or(|span| span.is_over)
+            && self.has_writers_for(winner, failover.began)
+            && !self.has_written(winner, won)
+    }
+
+    /// Returns each request for votes so far.
+    pub(super) fn vote_requests(&self) -> impl Iterator<Item = VoteRequest> {
+        self.lanes.lanes.iter().enumerate().flat_map(|(candidate, lane)| {
+            let marks = lane.marks.iter().filter(|mark| mark.kind == MarkKind::ElectionStarted);
+            marks
+                .filter(|mark| mark.at <= self.now())
+                .map(move |mark| VoteRequest { candidate, at: mark.at })
+        })
+    }
+
+    pub(super) fn latest_vote_request(&self) -> Option<VoteRequest> {
+        self.vote_requests().max_by_key(|request| request.at)
+    }
+
+    /// Returns the requests of sentinels and of the victim's shard. Other shards may be holding
+    /// elections of their own.
+    fn requests_about(&self, victim: usize) -> impl Iterator<Item = VoteRequest> {
+        let shard = self.shard_of(victim);
+        self.vote_requests().filter(move |VoteRequest { candidate, .. }| {
+            self.is_sentinel(*candidate) || shard.is_some_and(|it| it.nodes.contains(candidate))
+        })
+    }
+
+    pub(super) fn latest_request_about(&self, victim: usize) -> Option<VoteRequest> {
+        self.requests_about(victim).max_by_key(|request| request.at)
+    }
+
+    fn first_vote_request(&self, victim: usize, from: SimTime) -> Option<SimTime> {
+        self.requests_about(victim).map(|request| request.at).filter(|at| *at >= from).min()
+    }
+
+    fn is_slot_of(&self, slot: u16, node: usize) -> bool {
+        self.shard_for(slot).is_some_and(|shard| self.shards()[shard].nodes.contains(&node))
+    }
+
+    /// Whether a client's write to the winner's shard has succeeded since it won.
+    fn has_written(&self, winner: usize, won: SimTime) -> bool {
+        let succeeds = |event: &Event| match event.fact {
+            Fact::WriteAcked { by, slot, .. } | Fact::WriteAccepted { by, slot } => {
+                // A client behind the wall may still be writing to the old master.
+                by == event.host
+                    && self.is_slot_of(slot, winner)
+                    && !self.world.is_cut_between(by, HostId::new(winner))
+            }
+            _ => false,
+        };
+        let events = self.events_since(won).iter();
+        let mut soon = events.take_while(|event| event.at < won + FIRST_WRITE_DEADLINE);
+        soon.any(succeeds)
+    }
+
+    /// Whether a client that can find a new master has failed to write to its shard since `from`.
+    fn has_writers_for(&self, winner: usize, from: SimTime) -> bool {
+        let fails = |event: &Event| match event.fact {
+            Fact::WriteFailed { slot, .. } => self.is_slot_of(slot, winner),
+            Fact::WriteRefused { by, .. } => by == event.host && !self.is_cluster(),
+            _ => false,
+        };
+        self.now() < from + FIRST_WRITE_DEADLINE && self.events_since(from).iter().any(fails)
+    }
+}
+
+fn usual_phase_after(done: &[PhaseTime]) -> Option<Phase> {
+    USUAL_PHASES.into_iter().find(|&phase| done.last().is_none_or(|last| phase > last.phase))
+}

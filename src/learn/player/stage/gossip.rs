@@ -1,0 +1,132 @@
+//! What else gossip carries: the names of unknown nodes, and the claim of a new master.
+
+use std::collections::BTreeMap;
+
+use super::arrows::{NEWS_SHOWN, message};
+use super::{Arrow, Cue, FigureRow, Scene, Span};
+use crate::base::{Dur, Id, SimTime, tr};
+use crate::learn::player::panels::Ink;
+use crate::scenario::lesson::pointer::Pointer;
+use crate::trace::{Event, Fact};
+use crate::world::probe::view::Opinion;
+
+/// Discoveries come in bursts, which are followed from this far back.
+const MAX_BURST: Dur = Dur::secs(10);
+/// A new master tells every node, but more arrows would hide the picture.
+const MAX_CLAIMS: usize = 2;
+
+/// A node has heard of another one from a third.
+#[derive(Clone, Copy)]
+struct GossipDiscovery {
+    at: SimTime,
+    hearer: usize,
+    teller: usize,
+    newcomer: usize,
+}
+
+impl Scene<'_> {
+    fn discovery(&self, event: &Event) -> Option<GossipDiscovery> {
+        let Fact::NodeDiscovered { node, from } = event.fact else { return None };
+        let hearer = event.host.index();
+        Some(GossipDiscovery {
+            at: event.at,
+            hearer,
+            teller: self.owner(from)?,
+            newcomer: self.owner(node)?,
+        })
+    }
+
+    fn discoveries_since(&self, from: SimTime) -> impl Iterator<Item = GossipDiscovery> {
+        self.events_since(from).iter().filter_map(|event| self.discovery(event))
+    }
+
+    /// Returns one recent discovery. It stays until it is no longer news, whatever follows it.
+    fn recent_discovery(&self) -> Option<GossipDiscovery> {
+        let mut shown: Option<GossipDiscovery> = None;
+        for discovery in self.discoveries_since(self.ago(MAX_BURST).max(self.formed_at())) {
+            if shown.is_none_or(|shown| shown.at + NEWS_SHOWN < discovery.at) {
+                shown = Some(discovery);
+            }
+        }
+        shown.filter(|shown| shown.at >= self.ago(NEWS_SHOWN))
+    }
+
+    /// Shows the first discovery of the node that the cue points at, or else a recent one.
+    pub(super) fn discovery_arrows(&self, cue: &Cue) -> Vec<Arrow> {
+        let pointed = cue.pointers.iter().find_map(|pointer| match pointer {
+            Pointer::Gossip(name) => self.host_named(name),
+            _ => None,
+        });
+        let discovery = match pointed {
+            Some(node) => self.discoveries_since(SimTime::ZERO).find(|it| it.hearer == node),
+            None => self.recent_discovery(),
+        };
+        let Some(GossipDiscovery { at, hearer, teller, newcomer }) = discovery else {
+            return Vec::new();
+        };
+        let name = self.name(newcomer);
+        let told = tr!(self.lang, "I know {name}", "我认识 {name}");
+        let contact = tr!(self.lang, "so I PING", "主动 PING");
+        let way = self.way_after(self.now().since(at));
+        let lit = pointed.is_some();
+        vec![
+            Arrow { way, lit, ..message(teller, hearer, told, Ink::Accent) },
+            Arrow { lit, ..message(hearer, newcomer, contact, Ink::Good) },
+        ]
+    }
+
+    /// Lists the nodes that one node knows, by how it has learned of them.
+    pub(super) fn acquaintances(&self, node: usize) -> Option<Vec<FigureRow>> {
+        let heard =
+            Vec::from_iter(self.discoveries_since(SimTime::ZERO).filter(|it| it.hearer == node));
+        let mut by_teller: BTreeMap<Option<usize>, Vec<usize>> = BTreeMap::new();
+        for other in self.node_hosts().filter(|&other| other != node) {
+            if self.opinion(node, other) != Opinion::Unknown {
+                let discovery = heard.iter().rfind(|it| it.newcomer == other);
+                by_teller.entry(discovery.map(|it| it.teller)).or_default().push(other);
+            }
+        }
+        let name = self.name(node);
+        let mut rows = Vec::new();
+        for (teller, known) in by_teller {
+            let known = self.names(&known);
+            let label = tr!(self.lang, "{name} knows {known}", "{name} 认识 {known}");
+            let source = match teller.map(|teller| self.name(teller)) {
+                Some(teller) => {
+                    tr!(self.lang, "from the gossip of {teller}", "来自 {teller} 的 gossip")
+                }
+                None => tr!(self.lang, "through a MEET", "通过 MEET"),
+            };
+            rows.push(FigureRow { label, gauge: None, text: vec![Span::new(source, Ink::Text)] });
+        }
+        (!rows.is_empty()).then_some(rows)
+    }
+
+    /// Returns the messages with which a replica that has just won tells the masters of its slots.
+    pub(super) fn claim_arrows(&self) -> Vec<Arrow> {
+        let Some(failover) = self.failover() else { return Vec::new() };
+        let won = failover.last_phase_end();
+        let Some(winner) = failover.winner.filter(|&node| self.is_master(node)) else {
+            return Vec::new();
+        };
+        if !self.is_cluster() || failover.is_manual || won < self.ago(NEWS_SHOWN) {
+            return Vec::new();
+        }
+        let epoch = self.node(winner).epoch;
+        let label = tr!(self.lang, "my slots, epoch {epoch}", "槽已归我，纪元 {epoch}");
+        let mut arrows = Vec::new();
+        for event in self.events_since(won) {
+            let hearer = event.host.index();
+            if matches!(event.fact, Fact::SlotsMoved { to, .. } if self.owner(to) == Some(winner))
+                && hearer != winner
+                && self.is_master(hearer)
+                && !self.is_cut(winner, hearer)
+            {
+                let way = self.way_after(self.now().since(event.at));
+                arrows.push(Arrow { way, ..message(winner, hearer, &label, Ink::Good) });
+            }
+        }
+        arrows.truncate(MAX_CLAIMS);
+        arrows
+    }
+}

@@ -1,0 +1,441 @@
+//! The parts of a [`StageFrame`]. They hold every word and number, but no positions: the terminal
+//! and the page lay them out. The page receives them as JSON.
+//!
+//! `lit` means that the current text points at the part. Hosts are numbered as in the plan: nodes,
+//! then clients, then the operator's redis-cli.
+
+use serde::{Deserialize, Serialize, Serializer};
+
+use crate::learn::player::panels::Ink;
+
+/// Positions along a bar or an arrow are fractions of this number.
+pub(crate) const FULL_LENGTH: u32 = 1000;
+
+/// One moment of a run, ready to be drawn. The fields are in the order of the screen.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct StageFrame {
+    /// The state of the deployment in a word or two, then the number of lost writes, if any.
+    pub status: Vec<Span>,
+    /// The slot map, then those of clients. Empty if the deployment is not a cluster.
+    pub maps: Vec<SlotMap>,
+    pub clients: Vec<Actor>,
+    /// Columns of nodes. The first node of a column stands on top, and the others below it. A node
+    /// keeps its place during a failover.
+    pub shards: Vec<Vec<Actor>>,
+    pub sentinels: Vec<Actor>,
+    pub wall: Option<Wall>,
+    pub mesh: Vec<MeshLink>,
+    pub packets: Vec<ShownPacket>,
+    pub arrows: Vec<Arrow>,
+    pub figures: Vec<Figure>,
+    pub timeline: TimeAxis,
+    /// The latest commands with their replies, oldest first.
+    pub transcript: Vec<ShownExchange>,
+}
+
+/// A piece of text in one style.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Span {
+    pub text: String,
+    pub ink: Ink,
+}
+
+/// A statement in several lengths, longest first. Each form is true by itself, so that a narrow
+/// screen picks a shorter one instead of cutting it off.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Phrase {
+    pub forms: Vec<String>,
+    pub ink: Ink,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct SlotMap {
+    /// Whose belief the map shows. Empty if the actual state is the only map.
+    pub title: String,
+    /// All slots in order.
+    pub ranges: Vec<SlotRange>,
+    pub marks: Vec<SlotMark>,
+    pub lit: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct SlotRange {
+    pub first: u16,
+    pub last: u16,
+    pub fill: Fill,
+    /// The owner, in the colour of its shard.
+    pub label: Phrase,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Fill {
+    Served,
+    /// The slots have an owner, but it is down, out of reach or refuses commands.
+    Unserved,
+    /// Somebody believes in an owner that no longer serves the slots.
+    Stale,
+    Unassigned,
+    /// Nobody has asked a node yet.
+    Unknown,
+}
+
+/// A slot that is moving or under discussion.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct SlotMark {
+    pub slot: u16,
+    pub label: Phrase,
+    pub lit: bool,
+}
+
+/// A node, a sentinel or a client.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Actor {
+    pub host: usize,
+    pub name: String,
+    #[serde(rename = "sign")]
+    pub kind: ActorKind,
+    /// "master", "replica", "sentinel" or "down", translated. Empty for a client.
+    pub role: String,
+    /// The port, or the IP address if ports are not unique. Empty for a client.
+    pub address: String,
+    /// Such as "zone a", translated. Empty if the scenario names none.
+    pub zone: String,
+    pub ink: Ink,
+    /// What the host is doing, most important first. The first line is always shown, and for a
+    /// sentinel the first two: its opinion and its vote.
+    pub lines: Vec<Phrase>,
+    /// If the first line is about a timeout, how much of it has passed.
+    pub timer: Option<u32>,
+    /// A small mark at the lower edge: the named keys that the node holds, or the truth beside a
+    /// belief. It is always shown.
+    pub foot: Option<Phrase>,
+    /// On a master, whether its shard would survive its death.
+    pub mark: Option<Phrase>,
+    /// What is unusual about a node, in words that name no other node. Shards whose nodes are in
+    /// the same states share a row of the table.
+    #[serde(skip)]
+    pub state: Option<Phrase>,
+    /// The only node that a client writes to.
+    #[serde(skip)]
+    pub target: Option<usize>,
+    /// The first and the last slot of each range that it owns.
+    #[serde(skip)]
+    pub slots: Vec<(u16, u16)>,
+    /// For the owner of slots, whether the clients can write to them.
+    #[serde(skip)]
+    pub is_served: Option<bool>,
+    pub lit: bool,
+}
+
+/// What an actor appears as. The page receives its sign.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ActorKind {
+    Unknown,
+    NotStarted,
+    Client,
+    Sentinel,
+    Replica,
+    Master,
+    /// A node that does not reply, or is believed to have failed.
+    Silent,
+}
+
+/// A partition.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Wall {
+    /// The hosts of each side except the main one.
+    pub sides: Vec<Vec<usize>>,
+    pub lit: bool,
+}
+
+/// Two nodes that exchange heartbeats.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) struct MeshLink {
+    pub a: usize,
+    pub b: usize,
+    pub lit: bool,
+}
+
+/// A heartbeat on its way. It lies beneath all other parts.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct ShownPacket {
+    pub choice: PacketChoice,
+    /// `PING`, `PONG` or `MEET`.
+    pub label: String,
+    pub way: u32,
+}
+
+/// Names the latest packet that one host had sent to another by some time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct PacketChoice {
+    pub from: usize,
+    pub to: usize,
+    /// In microseconds since the run began.
+    pub sent: u64,
+}
+
+/// A link or a message between two hosts.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct Arrow {
+    pub from: usize,
+    pub to: usize,
+    pub kind: ArrowKind,
+    /// A word or two. Empty for most links.
+    pub label: String,
+    pub ink: Ink,
+    /// Whether nothing gets through.
+    pub broken: bool,
+    /// The position of a message that is on its way.
+    pub way: Option<u32>,
+    pub lit: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ArrowKind {
+    /// The writes of a client.
+    Traffic,
+    Replication,
+    /// A link that is cut, although both hosts are on the same side of any wall.
+    Cut,
+    /// A command, a redirection, a vote, or a slot on its way. Drawn on top of links.
+    Message,
+}
+
+/// A small picture of one idea, such as a meter or the slot of a key.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Figure {
+    pub rows: Vec<FigureRow>,
+    pub shape: FigureShape,
+    pub lit: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum FigureShape {
+    /// The labels, gauges and texts are aligned in three columns.
+    Rows,
+    /// Each row is a paragraph in a column of its own.
+    SideBySide,
+    /// Each span of a text is a column. The first row has their titles, and no gauge.
+    Table,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct FigureRow {
+    pub label: String,
+    pub gauge: Option<Gauge>,
+    /// May wrap.
+    pub text: Vec<Span>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Gauge {
+    /// Segments from left to right. What they leave of [`FULL_LENGTH`] is empty.
+    Bar(Vec<Segment>),
+    /// One dot for each voter, with a line after the number that is needed.
+    Meter { count: usize, needed: usize, voters: usize, ink: Ink },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Segment {
+    pub length: u32,
+    pub texture: Texture,
+    pub ink: Ink,
+}
+
+/// Tells segments apart without colour. Where they share a cell, the later one is shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Texture {
+    Empty,
+    Solid,
+    /// Writes that only one node has, or the gap between a replica and its master.
+    Hatched,
+    /// Attempts that failed.
+    Failed,
+    Lost,
+}
+
+/// The timeline: outages, faults and writes on one scale. Nothing on it lies after the present.
+/// Times are microseconds since the deployment was formed.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct TimeAxis {
+    pub from: i64,
+    pub to: i64,
+    /// Later than `to` if nothing has happened since then.
+    pub now: i64,
+    /// The distance between two ticks. Both ends are multiples of it.
+    pub step: i64,
+    /// The lane that the caption is about. Each of its phases needs a label, however short it was.
+    pub lane: Option<OutageLane>,
+    /// In the order in which they began.
+    pub other_lanes: Vec<OutageLane>,
+    /// Faults and repairs.
+    pub marks: Vec<TimeMark>,
+    /// A bar from `from` to `to` for each client or shard.
+    pub writes: Option<Figure>,
+    /// Whether it is left out, because this stop of a lesson is about something else.
+    pub is_hidden: bool,
+    pub lit: bool,
+}
+
+/// A failover, or an outage without one.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct OutageLane {
+    /// For example "n4 replaces n1: 8.81 s".
+    pub title: Phrase,
+    /// The phases that have begun. There is at least one.
+    pub phases: Vec<PhaseSpan>,
+    /// More than one if it stands for lanes that have no room.
+    #[serde(skip)]
+    pub count: usize,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct PhaseSpan {
+    pub name: String,
+    pub from: i64,
+    pub to: i64,
+    /// The duration as text.
+    pub took: String,
+    pub is_over: bool,
+    pub ink: Ink,
+    pub lit: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct TimeMark {
+    pub at: i64,
+    pub label: Span,
+}
+
+/// A command and its reply.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct ShownExchange {
+    /// For example `n1> GET cart`.
+    pub command: String,
+    pub reply: Vec<ReplyLine>,
+    /// Whether the user has asked for the reply, and the picture does not tell it.
+    #[serde(skip)]
+    pub is_asked_for: bool,
+    pub lit: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct ReplyLine {
+    pub text: String,
+    pub ink: Ink,
+    pub lit: bool,
+}
+
+impl Serialize for Ink {
+    /// Writes `warn`, `faint` and so on, and `node2` for the colour of a shard.
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Ink::Node(shard) => serializer.serialize_str(&format!("node{shard}")),
+            other => serializer.serialize_str(&format!("{other:?}").to_lowercase()),
+        }
+    }
+}
+
+impl Serialize for ActorKind {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_char(self.sign())
+    }
+}
+
+impl ActorKind {
+    pub fn sign(self) -> char {
+        match self {
+            ActorKind::Unknown => '?',
+            ActorKind::NotStarted => '·',
+            ActorKind::Client => '»',
+            ActorKind::Sentinel => '◇',
+            ActorKind::Replica => '○',
+            ActorKind::Master => '●',
+            ActorKind::Silent => '✗',
+        }
+    }
+}
+
+impl Texture {
+    /// Returns the character that stands for the texture in text.
+    pub fn sign(self) -> char {
+        match self {
+            Texture::Empty => '·',
+            Texture::Solid => '▆',
+            Texture::Failed => '×',
+            Texture::Hatched => '▒',
+            Texture::Lost => '▼',
+        }
+    }
+}
+
+impl Span {
+    pub fn new(text: impl Into<String>, ink: Ink) -> Span {
+        Span { text: text.into(), ink }
+    }
+}
+
+impl Phrase {
+    pub fn new(text: impl Into<String>, ink: Ink) -> Phrase {
+        Phrase { forms: vec![text.into()], ink }
+    }
+
+    /// Takes the forms from the longest to the shortest.
+    pub fn of(forms: impl Into<Vec<String>>, ink: Ink) -> Phrase {
+        Phrase { forms: forms.into(), ink }
+    }
+
+    pub fn is_highlighted(&self) -> bool {
+        !matches!(self.ink, Ink::Text | Ink::Faint)
+    }
+
+    /// Adds a shorter form.
+    pub fn or(mut self, shorter: impl Into<String>) -> Phrase {
+        self.forms.push(shorter.into());
+        self
+    }
+}
+
+impl Figure {
+    pub fn new(rows: Vec<FigureRow>) -> Figure {
+        Figure { rows, shape: FigureShape::Rows, lit: false }
+    }
+}
+
+impl TimeAxis {
+    pub fn is_pointed_at(&self) -> bool {
+        let mut phases = self.lane.iter().flat_map(|lane| &lane.phases);
+        self.lit || phases.any(|phase| phase.lit) || self.writes.as_ref().is_some_and(|it| it.lit)
+    }
+}
+
+impl FigureRow {
+    /// Returns a row without a gauge.
+    pub fn text(label: impl Into<String>, text: Vec<Span>) -> FigureRow {
+        FigureRow { label: label.into(), gauge: None, text }
+    }
+}
+
+impl StageFrame {
+    /// Removes everything that travels.
+    pub fn hold_still(&mut self) {
+        self.packets.clear();
+        for arrow in &mut self.arrows {
+            arrow.way = None;
+        }
+    }
+
+    /// Returns the side of the wall that a host is on, unless that is the main one.
+    pub fn side_of(&self, host: usize) -> Option<usize> {
+        self.wall.as_ref()?.sides.iter().position(|side| side.contains(&host))
+    }
+
+    pub fn actors(&self) -> impl Iterator<Item = &Actor> {
+        self.clients.iter().chain(self.shards.iter().flatten()).chain(&self.sentinels)
+    }
+}

@@ -1,0 +1,127 @@
+//! Groups the nodes into shards.
+
+use super::Scene;
+use crate::base::{Id, SimTime};
+use crate::learn::player::panels::Ink;
+use crate::trace::HostId;
+use crate::world::probe::lanes::{FailoverPhases, Lanes};
+use crate::world::probe::view::Role;
+
+/// A master with its replicas, and with the masters that it has replaced.
+#[derive(Clone, Debug)]
+pub(super) struct StageShard {
+    /// The current or last master.
+    pub master: usize,
+    /// All nodes in ascending order, so that a failover does not move them.
+    pub nodes: Vec<usize>,
+}
+
+/// Returns the node that has replaced this master by `now`, if any.
+pub(crate) fn successor(lanes: &Lanes, node: usize, now: SimTime) -> Option<usize> {
+    let host = HostId::new(node);
+    let is_done = |failover: &&FailoverPhases| failover.won.is_some_and(|won| won <= now);
+    let involves = |f: &&FailoverPhases| f.victim == host || f.winner == Some(host);
+    let last = lanes.failovers.iter().filter(is_done).filter(involves).max_by_key(|f| f.won)?;
+    if last.victim == host { last.winner.map(HostId::index) } else { None }
+}
+
+impl Scene<'_> {
+    /// Returns the node that has replaced this master, unless it has been given slots again.
+    pub(super) fn successor(&self, node: usize) -> Option<usize> {
+        let successor = successor(self.lanes, node, self.now())?;
+        if self.owns_slots(node) && self.is_responsive(node) { None } else { Some(successor) }
+    }
+
+    fn owns_slots(&self, node: usize) -> bool {
+        self.view.slots.iter().any(|run| run.owner == Some(node))
+    }
+
+    /// Returns the master of a replica. If the replica is down, it is the master that the other
+    /// nodes remember, or the one in its configuration.
+    pub(super) fn master_of(&self, node: usize) -> Option<usize> {
+        if self.node(node).role != Role::Unknown {
+            let master = self.node(node).master.as_ref()?;
+            return self.host_named(master).filter(|&host| self.is_node(host));
+        }
+        let host = HostId::new(node);
+        if !self.is_cluster() {
+            return self.world.configured_master(host).map(HostId::index);
+        }
+        let id = self.world.node_id(host)?;
+        let mut buses = self.world.servers().filter_map(|(_, server)| server.bus.as_ref());
+        let (bus, row) = buses.find_map(|bus| Some((bus, bus.find(id)?)))?;
+        let master = bus.master_of(bus.row(row))?;
+        self.world.names.owner(master).map(HostId::index)
+    }
+
+    /// Follows replicas to their master, and replaced masters to their successor.
+    fn root_master(&self, node: usize) -> usize {
+        let mut leader = node;
+        // Nodes may follow each other in a circle for a moment.
+        for _ in 0..self.node_count() {
+            let is_promoted = self.node(leader).role == Role::Unknown && self.has_won_last(leader);
+            let master = if is_promoted { None } else { self.master_of(leader) };
+            match master.or_else(|| self.successor(leader)) {
+                Some(next) => leader = next,
+                None => break,
+            }
+        }
+        leader
+    }
+
+    /// Whether the node was promoted, and has not been replaced since.
+    pub(super) fn has_won_last(&self, node: usize) -> bool {
+        let has_won = |failover: &FailoverPhases| {
+            failover.winner == Some(HostId::new(node))
+                && failover.won.is_some_and(|won| won <= self.now())
+        };
+        self.lanes.failovers.iter().any(has_won) && self.successor(node).is_none()
+    }
+
+    /// Returns the shards. Cluster nodes without slots, replicas or a master belong to none.
+    pub(super) fn shards(&self) -> &[StageShard] {
+        self.derived.shards.get_or_init(|| self.find_shards())
+    }
+
+    fn find_shards(&self) -> Vec<StageShard> {
+        let mut shards: Vec<StageShard> = Vec::new();
+        for node in self.node_hosts().filter(|&node| !self.is_sentinel(node)) {
+            let master = self.root_master(node);
+            match shards.iter_mut().find(|shard| shard.master == master) {
+                Some(shard) => shard.nodes.push(node),
+                None => shards.push(StageShard { master, nodes: vec![node] }),
+            }
+        }
+        if self.is_cluster() {
+            shards.retain(|shard| {
+                shard.nodes.len() > 1
+                    || self.owns_slots(shard.master)
+                    || self.node(shard.master).slots > 0
+            });
+        }
+        shards
+    }
+
+    pub(super) fn shard_of(&self, node: usize) -> Option<&StageShard> {
+        self.shards().iter().find(|shard| shard.nodes.contains(&node))
+    }
+
+    /// Returns the index of the shard that serves a slot. Without cluster mode, that is the first.
+    pub(super) fn shard_for(&self, slot: u16) -> Option<usize> {
+        if !self.is_cluster() {
+            return (!self.shards().is_empty()).then_some(0);
+        }
+        let runs = &self.view.slots;
+        let run = &runs[runs.partition_point(|run| run.last < slot)];
+        self.shard_index(run.owner?)
+    }
+
+    fn shard_index(&self, node: usize) -> Option<usize> {
+        self.shards().iter().position(|shard| shard.nodes.contains(&node))
+    }
+
+    /// Returns the colour of a node's shard.
+    pub(super) fn colour(&self, node: usize) -> Ink {
+        self.shard_index(node).map_or(Ink::Text, Ink::Node)
+    }
+}

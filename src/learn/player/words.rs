@@ -1,0 +1,83 @@
+//! Translations of terms defined in other modules, such as process states, event topics and
+//! failover phases.
+
+#[doc(hidden)]
+pub use crate::released::deprecated::player::words::*;
+
+use crate::base::{Localized, localized};
+use crate::check::ledger::Cause;
+use crate::trace::{phase::Phase, text::Topic};
+use crate::world::probe::view::{HealthLevel, Process};
+
+pub const fn health(level: HealthLevel) -> Localized {
+    match level {
+        HealthLevel::Healthy => localized("healthy", "健康"),
+        HealthLevel::Degraded => localized("degraded", "降级"),
+        HealthLevel::Unhealthy => localized("unhealthy", "不健康"),
+    }
+}
+
+/// Returns the heading for a folder of built-in scenarios.
+pub(crate) fn folder(name: &str) -> Option<Localized> {
+    Some(match name {
+        "lessons" => localized("Lessons", "课程"),
+        "cluster" => localized("Cluster: failures, partitions, members", "集群：故障、分区、成员"),
+        "operations" => {
+            localized("Operations: grow, move slots, back up", "运维：扩容、迁移槽、备份")
+        }
+        "replication" => localized("Replication and files on disk", "复制与磁盘文件"),
+        "incidents" => localized("Incidents: how writes are lost", "事故：写入是怎样丢失的"),
+        "sentinel" => localized("Sentinel", "哨兵"),
+        "hunt" => localized("Clusters for finding bugs automatically", "用于自动查找缺陷的集群"),
+        "debates" => localized("Questions that maintainers argue about", "维护者争论的问题"),
+        "regressions" => localized("Rare bugs, kept as tests", "罕见的缺陷，留作测试"),
+        _ => return None,
+    })
+}
+
+/// Whether the lists of the player show a folder. A search also finds those of the maintainers.
+pub(crate) fn is_listed(folder: &str) -> bool {
+    !matches!(folder, "hunt" | "debates" | "regressions")
+}
+
+/// Returns a one-word label for a process state.
+pub const fn process(process: Process) -> Localized {
+    process.text()
+}
+
+/// Names the topic of an event.
+pub fn topic(topic: Topic) -> Localized {
+    let zh = match topic {
+        Topic::Action => "故障或步骤",
+        Topic::Detection => "故障检测",
+        Topic::Election => "选举",
+        Topic::Role => "角色与槽",
+        Topic::State => "集群状态",
+        Topic::Process => "进程或链路",
+        Topic::Replication => "复制",
+        Topic::Client => "客户端",
+    };
+    localized(topic.name(), zh)
+}
+
+/// Translates the name of a failover phase.
+pub fn phase(name: &'static str) -> Localized {
+    let phase = match name {
+        "agree" => Some(Phase::Agreement),
+        "delay" => Some(Phase::ElectionDelay),
+        "vote" => Some(Phase::Votes),
+        "spread" => Some(Phase::Propagation),
+        key => Phase::with_key(key, false).or(Phase::with_key(key, true)),
+    };
+    localized(name, phase.map_or(name, |phase| phase.name().zh))
+}
+
+/// Returns why a write was lost.
+pub const fn loss(cause: Cause) -> Localized {
+    cause.text()
+}
+
+/// Returns advice on preventing writes from being lost for this reason.
+pub const fn remedy(cause: Cause) -> Localized {
+    cause.advice()
+}

@@ -1,0 +1,122 @@
+//! The row of keys below a lesson's card.
+
+use super::{LessonPlayer, Stage, wrap::width};
+use crate::base::{Localized, localized};
+use crate::learn::player::path::{CardBlock, LessonInput};
+
+/// The columns that a key takes in addition to its name and its label.
+const KEY_SPACING: usize = 4;
+/// The position in the row for the keys that matter most after Enter, which is always the first.
+const AFTER_ENTER: usize = 1;
+
+pub(super) struct KeyHint {
+    pub key: &'static str,
+    pub label: String,
+}
+
+impl LessonPlayer {
+    fn hint(&self, key: &'static str, label: Localized) -> KeyHint {
+        KeyHint { key, label: label.get(self.lang).into() }
+    }
+}
+
+/// Returns the keys that matter now, each with what it does.
+pub(super) fn key_hints(player: &LessonPlayer) -> Vec<KeyHint> {
+    if let Some(line) = player.typed_line() {
+        return console_hints(player, line);
+    }
+    let mut keys = button_hints(player);
+    for block in &player.card.blocks {
+        match block {
+            CardBlock::Choices { .. } => {
+                keys.insert(AFTER_ENTER, player.hint("↑ ↓", localized("choose", "选择")));
+            }
+            // The dial needs the key of the button that leads back.
+            CardBlock::Dial { .. } => {
+                keys[AFTER_ENTER] = player.hint("↑ ↓", localized("turn", "调节"))
+            }
+            CardBlock::Field { is_number: false, .. } => {
+                remove_back_key(&mut keys);
+                keys.push(player.hint("ctrl-u", localized("clear the key", "清空")));
+                return keys;
+            }
+            _ => {}
+        }
+    }
+    add_player_keys(player, &mut keys);
+    let (columns, _) = player.size;
+    fit(&mut keys, usize::from(columns));
+    keys
+}
+
+fn console_hints(player: &LessonPlayer, line: &str) -> Vec<KeyHint> {
+    let mut keys = if line.trim().is_empty() {
+        button_hints(player)
+    } else {
+        vec![player.hint(key_of(&LessonInput::Enter), localized("send", "发送"))]
+    };
+    remove_back_key(&mut keys);
+    keys.push(player.hint("tab", localized("complete", "补全")));
+    keys.push(player.hint("esc", localized("more keys", "其他按键")));
+    keys
+}
+
+fn key_of(input: &LessonInput) -> &'static str {
+    match input {
+        LessonInput::Back => "←",
+        LessonInput::Exercise => "ctrl-r",
+        LessonInput::Core => "ctrl-n",
+        LessonInput::Save => "ctrl-s",
+        _ => "enter",
+    }
+}
+
+/// While the learner types, the arrow does not lead back.
+fn remove_back_key(keys: &mut Vec<KeyHint>) {
+    keys.retain(|hint| hint.key != key_of(&LessonInput::Back));
+}
+
+fn button_hints(player: &LessonPlayer) -> Vec<KeyHint> {
+    let mut keys = Vec::new();
+    for button in &player.card.buttons {
+        keys.push(KeyHint { key: key_of(&button.input), label: button.label.clone() });
+    }
+    if player.has_next_page()
+        && let Some(enter) = keys.first_mut()
+    {
+        enter.label = localized("more", "下一页").get(player.lang).into();
+    }
+    keys
+}
+
+/// Adds the keys that do not belong to the card.
+fn add_player_keys(player: &LessonPlayer, keys: &mut Vec<KeyHint>) {
+    let card = &player.card;
+    if card.has_console {
+        keys.insert(AFTER_ENTER, player.hint(":", localized("type a command", "输入命令")));
+    }
+    if matches!(player.current_stage(), Stage::Watch | Stage::Known(_)) {
+        keys.push(player.hint(":", localized("command", "命令")));
+    }
+    if player.model.playing {
+        keys.insert(AFTER_ENTER, player.hint("space", localized("pause", "暂停")));
+    } else if card.has_console || player.path.clock().is_playing() {
+        keys.insert(AFTER_ENTER, player.hint("space", localized("play", "播放")));
+    }
+    if !card.cue.is_blind {
+        keys.push(player.hint("tab", localized("details", "详情")));
+    }
+    keys.push(player.hint("?", localized("help", "帮助")));
+    keys.push(player.hint("q", localized("leave", "离开")));
+}
+
+/// Drops keys from the end until the row fits. The first and the last one always stay.
+fn fit(keys: &mut Vec<KeyHint>, columns: usize) {
+    while row_width(keys) > columns && keys.len() > 2 {
+        keys.remove(keys.len() - 2);
+    }
+}
+
+fn row_width(keys: &[KeyHint]) -> usize {
+    keys.iter().map(|hint| width(hint.key) + width(&hint.label) + KEY_SPACING).sum()
+}

@@ -1,0 +1,541 @@
+//! A lesson in the terminal: the stage, and a panel below it with the card of the current stop.
+//!
+//! [`LessonPlayer`] walks a `player::path::LessonPath`, and keeps its [`Model`] at the path's
+//! clock. `input` decides whether a key is meant for the path or for the model, `panel` lays out
+//! the card, and `walk` plays a whole lesson to check its screens.
+
+mod hints;
+mod input;
+mod panel;
+pub mod progress;
+pub(crate) mod walk;
+pub mod wrap;
+
+pub use crate::learn::player::path::Reply;
+#[doc(hidden)]
+pub use crate::released::deprecated::tui::lesson::*;
+
+use std::collections::VecDeque;
+use std::path::Path;
+use std::sync::Arc;
+
+use ratatui::Frame;
+use ratatui::crossterm::event::{Event as TermEvent, KeyEventKind};
+
+use self::{panel::CardLayout, progress::Mark};
+use super::model::{Ask, Model, Msg, Overlay, REAL_TIME, update};
+use super::session::{Screen, ScreenRequest};
+use super::theme::{Ink, Theme};
+use super::view::{sanitize, too_small, view};
+use crate::base::{Dur, Error, Lang, SimTime, tr};
+use crate::check::Verdict;
+use crate::learn::player::path::{
+    Card, ExerciseAttempt, LessonClock, LessonInput, LessonPath, LessonRun, Stop,
+};
+use crate::scenario::lesson::exam::Change;
+use crate::scenario::lesson::goal::all_met;
+use crate::scenario::lesson::{recover, staging::Staging};
+use crate::scenario::{Lesson, Scenario, Source};
+use crate::support::files::create_if_absent;
+use crate::world::plan::Plan;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stage {
+    /// Introduces the lesson's topic.
+    Goal,
+    /// Shows a text, or plays the run up to the next stop.
+    Watch,
+    /// Waits for the learner's answer to a question.
+    Ask(usize),
+    /// Shows the correct answer.
+    Known(usize),
+    /// Lets the learner type keys, turn the dial or fix a script.
+    Free,
+    /// Lets the learner solve the exercise in a separate run.
+    Exercise,
+    /// Shows why the last check failed.
+    Advice,
+    /// The exercise is solved, and the run continues to show the effect.
+    Proof,
+    /// The end of the lesson.
+    Summary,
+}
+
+/// Minimum size of the terminal for a lesson.
+const SMALLEST: (u16, u16) = (80, 24);
+/// How long Enter is ignored after the run has reached a stop, because it was probably meant to
+/// skip the way there.
+const LOCK_TIME: Dur = Dur::ms(400);
+/// The width of the progress bar above the list of lessons.
+const BANNER_CELLS: usize = 16;
+
+/// A callback that saves progress for the named lesson. Errors are user-facing messages.
+pub type Keeper = Box<dyn Fn(&str, Mark) -> Result<(), String> + Send + Sync>;
+
+/// The state of a lesson. `stage`, `replies`, `typed`, `hints`, `verdicts`, `passed` and `changes`
+/// report the learner's progress to callers. The player never reads them, so changing them has no
+/// effect.
+pub struct LessonPlayer {
+    pub model: Model,
+    pub lang: Lang,
+    pub lesson: Arc<Lesson>,
+    /// Total number of lessons.
+    pub of: usize,
+    pub stage: Stage,
+    pub replies: Vec<Reply>,
+    /// The number or the key typed so far.
+    pub typed: String,
+    /// Number of hints given.
+    pub hints: usize,
+    /// The per-goal results of the exercise check that is shown.
+    pub verdicts: Vec<Verdict>,
+    pub size: (u16, u16),
+    /// The visible page of a text that is too long for the panel.
+    pub scroll: u16,
+    /// Whether the exercise is solved.
+    pub passed: bool,
+    /// The effects of the learner's actions in the exercise.
+    pub changes: Vec<Change>,
+    /// The callback that saves progress. If `None`, nothing is saved.
+    pub keeper: Option<Keeper>,
+    /// The error message, if progress could not be saved.
+    pub unkept: Option<String>,
+    name: String,
+    path: LessonPath,
+    card: Card,
+    layout: CardLayout,
+    /// The run that the model has.
+    run: LessonRun,
+    /// When that run's nodes first accept commands. `None` while it forms.
+    ready_at: Option<SimTime>,
+    motion: Motion,
+    /// Keys and pastes that wait for the model to reach the exercise's moment.
+    queued_input: VecDeque<TermEvent>,
+    /// Time left until Enter counts. See [`LOCK_TIME`].
+    locked_for: Dur,
+    /// The progress that was saved last.
+    saved_mark: Option<Mark>,
+    quit: bool,
+}
+
+/// How far the model has followed the path's clock.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Motion {
+    Due,
+    Seeking,
+    Playing,
+    Done,
+}
+
+impl LessonPlayer {
+    /// Starts a lesson. Returns `None` if the scenario isn't a lesson.
+    ///
+    /// A [`Scenario`] has no pointers, dial or bugs. A built-in lesson gets them here, and any
+    /// other lesson from [`super::library::Library::screen`].
+    pub fn new(
+        scenario: &Scenario,
+        seed: u64,
+        of: usize,
+        lang: Lang,
+        theme: Theme,
+        size: (u16, u16),
+    ) -> Option<LessonPlayer> {
+        let (staging, source) = recover::staging(scenario, None);
+        let mut player = LessonPlayer::start(scenario, staging, source, seed, lang, theme)?;
+        player.of = of;
+        player.update(Msg::resize(size));
+        Some(player)
+    }
+
+    pub(super) fn start(
+        scenario: &Scenario,
+        staging: Staging,
+        source: Option<Source>,
+        seed: u64,
+        lang: Lang,
+        theme: Theme,
+    ) -> Option<LessonPlayer> {
+        let lesson = scenario.lesson.clone()?;
+        let mut model =
+            lesson_model(scenario.plan.clone(), scenario.script.end, seed, theme, SMALLEST);
+        model.lang = lang;
+        model.lesson = Some(lesson.clone());
+        let mut player = LessonPlayer {
+            model,
+            lang,
+            lesson,
+            of: crate::scenario::library::count(),
+            stage: Stage::Goal,
+            replies: Vec::new(),
+            typed: String::new(),
+            hints: 0,
+            verdicts: Vec::new(),
+            size: SMALLEST,
+            scroll: 0,
+            passed: false,
+            changes: Vec::new(),
+            keeper: None,
+            unkept: None,
+            name: scenario.name.clone(),
+            path: LessonPath::new(scenario, staging, source, seed)?,
+            card: Card::default(),
+            layout: CardLayout::default(),
+            run: LessonRun::Lesson,
+            ready_at: None,
+            motion: Motion::Due,
+            queued_input: VecDeque::new(),
+            locked_for: Dur::ZERO,
+            saved_mark: None,
+            quit: false,
+        };
+        player.refresh();
+        Some(player)
+    }
+
+    /// Returns the number of correct answers.
+    pub fn score(&self) -> usize {
+        Mark::of(&self.path).right
+    }
+
+    pub(super) fn has_passed(&self) -> bool {
+        self.path.has_passed()
+    }
+
+    /// Saves the learner's progress in this lesson.
+    pub fn keep(&mut self) {
+        let mark = Mark::of(&self.path);
+        self.saved_mark = Some(mark);
+        self.unkept = self.keeper.as_ref().and_then(|keeper| keeper(&self.name, mark).err());
+    }
+
+    /// Returns the time since the deployment was formed.
+    pub fn now(&self) -> Dur {
+        Dur(self.model.relative(self.model.now()).max(0) as u64)
+    }
+
+    /// Whether the learner has left the lesson.
+    pub fn has_quit(&self) -> bool {
+        self.quit
+    }
+
+    /// Draws the whole screen.
+    pub fn draw(&self, frame: &mut Frame<'_>) {
+        let (width, height) = self.size;
+        let (columns, rows) = SMALLEST;
+        if width < columns || height < rows {
+            let needs = tr!(
+                self.lang,
+                "Lessons need {columns} x {rows}. Please enlarge it.",
+                "课程需要 {columns} x {rows}，请放大窗口。"
+            );
+            too_small(&self.model, frame, frame.area(), needs);
+            return;
+        }
+        view(&self.model, frame);
+        panel::draw(self, frame);
+        sanitize(frame.buffer_mut());
+    }
+
+    /// Handles a message, and updates the panel.
+    pub fn update(&mut self, msg: Msg) {
+        let is_input = matches!(msg, Msg::Term(_) | Msg::Line(_)) || self.model.waiting_lines() > 0;
+        match msg {
+            Msg::Term(TermEvent::Resize(w, h)) => self.size = (w, h),
+            Msg::Term(TermEvent::Key(key)) if key.kind == KeyEventKind::Release => {}
+            Msg::Term(input @ (TermEvent::Key(_) | TermEvent::Paste(_))) => {
+                self.queued_input.push_back(input)
+            }
+            Msg::Term(TermEvent::Mouse(mouse)) => self.handle_mouse(mouse),
+            Msg::Tick(passed) => {
+                if self.repeats_heartbeat() {
+                    self.model.cue.stopped_for += passed;
+                }
+                self.locked_for = Dur(self.locked_for.0.saturating_sub(passed.0));
+                update(&mut self.model, msg);
+            }
+            Msg::Work(_) if !self.model.is_working() && self.path.has_dial_work() => {
+                self.path.work_on_dial();
+                self.refresh();
+            }
+            msg => update(&mut self.model, msg),
+        }
+        self.follow_clock();
+        while !self.must_wait()
+            && let Some(input) = self.queued_input.pop_front()
+        {
+            match input {
+                TermEvent::Key(key) => self.handle_key(key),
+                TermEvent::Paste(text) => self.paste(&text),
+                _ => {}
+            }
+            self.follow_clock();
+            self.refresh();
+        }
+        if is_input {
+            self.refresh();
+        }
+        self.quit |= self.model.quit;
+    }
+
+    /// Returns whether keys have to wait, because what they do depends on the model's time.
+    fn must_wait(&self) -> bool {
+        let is_seeking = self.model.is_waiting() && !self.model.playing;
+        self.card.has_console && (is_seeking || self.model.waiting_lines() > 0)
+    }
+
+    /// Whether the lesson rests at a stop that is about the heartbeat.
+    fn repeats_heartbeat(&self) -> bool {
+        let is_reading = !self.model.playing && self.model.overlay == Overlay::None;
+        is_reading
+            && !self.model.is_still
+            && self.model.shows_stage()
+            && self.card.cue.heartbeat().is_some()
+    }
+
+    fn has_next_page(&self) -> bool {
+        usize::from(self.scroll) + 1 < self.layout.pages.len()
+    }
+
+    fn attempt(&self) -> ExerciseAttempt<'_> {
+        ExerciseAttempt { actions: self.model.timeline().actions(), now: self.now() }
+    }
+
+    /// Passes an input to the path.
+    fn press(&mut self, input: LessonInput) {
+        self.model.pick_packet(None);
+        let before = self.path.clock();
+        let stays = matches!(input, LessonInput::Highlight(_) | LessonInput::Type(_));
+        let now = self.now();
+        self.path.press(input, ExerciseAttempt { actions: self.model.timeline().actions(), now });
+        if self.path.is_finished() {
+            let next = self.path.next_lesson().map(ScreenRequest::Lesson);
+            self.model.navigation.request = next.or(Some(ScreenRequest::Finished));
+            self.quit = true;
+            return;
+        }
+        if !stays {
+            self.scroll = 0;
+            self.model.note = None;
+            self.model.show_stage(true);
+            // Outside the exercise, the learner may have left the stop's moment or changed the run.
+            if self.path.clock() != before || self.path.stop() != Stop::Exercise {
+                self.restart_motion();
+            }
+        }
+        self.refresh();
+        self.open_or_close_console();
+    }
+
+    fn open_or_close_console(&mut self) {
+        if self.card.has_console && self.model.overlay == Overlay::None {
+            self.model.overlay = Overlay::Asking(Ask::Console, String::new());
+            self.model.playing = false;
+        } else if !self.card.has_console && self.typed_line().is_some() {
+            self.model.overlay = Overlay::None;
+        }
+    }
+
+    /// Writes the result of an exam to a new file in the working directory.
+    fn save_report(&mut self) {
+        let Some(report) = &self.card.report else { return };
+        self.model.note = Some(match create_numbered(&report.stem, &report.text) {
+            Ok(file) => tr!(self.lang, "Saved as {file}", "已保存为 {file}"),
+            Err(why) => why.to_string_in(self.lang),
+        });
+    }
+
+    /// Returns the console's line, if the console is open.
+    fn typed_line(&self) -> Option<&str> {
+        match &self.model.overlay {
+            Overlay::Asking(Ask::Console, line) => Some(line),
+            _ => None,
+        }
+    }
+
+    /// Sends the model to the path's clock, in a new run if necessary.
+    fn restart_motion(&mut self) {
+        self.motion = Motion::Due;
+        let run = self.path.clock().run;
+        let is_changed = !self.model.timeline().actions().is_empty();
+        if run == self.run && (!is_changed || matches!(run, LessonRun::Exercise(_))) {
+            return;
+        }
+        let (plan, end) = self.path.plan();
+        let mut model = lesson_model(plan, end, self.model.seed, self.model.theme, self.size);
+        model.lang = self.lang;
+        model.lesson = Some(self.lesson.clone());
+        if run == LessonRun::Lesson {
+            model.source = self.path.source().cloned();
+        }
+        model.is_still = self.model.is_still;
+        self.model = model;
+        self.run = run;
+        self.ready_at = None;
+    }
+
+    /// Converts a time of the path's clock.
+    fn absolute_time(&self, since_formed: Dur) -> SimTime {
+        let formed = self.model.timeline().formed_at().unwrap_or_default();
+        (formed + since_formed).max(self.ready_at.unwrap_or_default())
+    }
+
+    fn follow_clock(&mut self) {
+        if self.model.is_forming() {
+            return;
+        }
+        self.ready_at.get_or_insert(self.model.now());
+        let clock: LessonClock = self.path.clock();
+        match self.motion {
+            Motion::Due => {
+                self.model.hold = None;
+                self.model.set_lesson_speed(None);
+                self.model.speed = REAL_TIME;
+                self.model.seek(self.absolute_time(clock.from));
+                self.motion = Motion::Seeking;
+            }
+            _ if self.model.is_waiting() => {}
+            Motion::Seeking if clock.is_playing() => {
+                self.model.hold = Some(self.absolute_time(clock.to));
+                self.model.set_lesson_speed(Some(clock.min_speed()));
+                self.model.speed = self.path.lesson_speed().unwrap_or(REAL_TIME);
+                self.model.play();
+                self.motion = Motion::Playing;
+            }
+            Motion::Playing if self.model.now() >= self.absolute_time(clock.to) => {
+                self.path.arrive();
+                self.locked_for = LOCK_TIME;
+                self.restart_motion();
+                self.refresh();
+                self.follow_clock();
+            }
+            Motion::Seeking => self.motion = Motion::Done,
+            Motion::Playing | Motion::Done => {}
+        }
+    }
+
+    fn current_stage(&self) -> Stage {
+        let path = &self.path;
+        match path.stop() {
+            Stop::Exercise if path.results().is_empty() => Stage::Exercise,
+            Stop::Exercise if all_met(path.results()) => Stage::Proof,
+            Stop::Exercise => Stage::Advice,
+            Stop::Dial | Stop::Bug(_) => Stage::Free,
+            _ if path.clock().is_playing() => Stage::Watch,
+            Stop::Goal => Stage::Goal,
+            Stop::Say(_) => Stage::Watch,
+            Stop::Ask(i) => Stage::Ask(i),
+            Stop::Answer(i) => Stage::Known(i),
+            Stop::Keys => Stage::Free,
+            Stop::Report | Stop::Summary | Stop::Notes | Stop::Commands => Stage::Summary,
+        }
+    }
+
+    /// Fills in the public fields that report the progress.
+    fn publish_progress(&mut self) {
+        self.stage = self.current_stage();
+        self.replies = self.path.replies().to_vec();
+        self.typed = self.path.typed().into();
+        self.hints = self.path.hints();
+        self.verdicts = self.path.results().iter().map(|met| met.verdict(self.lang)).collect();
+        self.changes = self.path.changes(self.lang);
+        self.passed = self.has_passed();
+    }
+
+    /// Saves the progress, and derives the card and the stage's cue from the path.
+    fn refresh(&mut self) {
+        self.publish_progress();
+        if self.current_stage() != Stage::Goal && self.saved_mark != Some(Mark::of(&self.path)) {
+            self.keep();
+        }
+        self.card = self.path.card(self.attempt(), self.lang);
+        if let Some(why) = &self.unkept
+            && matches!(self.current_stage(), Stage::Known(_) | Stage::Proof | Stage::Summary)
+        {
+            let unkept =
+                tr!(self.lang, "Your progress was not saved: {why}", "进度没有保存成功：{why}");
+            self.card.text(&unkept, Ink::Bad);
+        }
+        self.model.cue = self.card.cue.clone();
+        self.layout = CardLayout::of(self);
+        self.model.only_looked_at = self.is_view_only();
+        self.model.reserve_card_rows(self.layout.height);
+        update(&mut self.model, Msg::resize(self.size));
+    }
+
+    /// Returns whether the console may be opened. A question or a verdict cannot be tampered with.
+    fn takes_commands(&self) -> bool {
+        !matches!(self.current_stage(), Stage::Ask(_) | Stage::Advice | Stage::Proof)
+    }
+
+    /// Returns whether the learner may change the view, but not the time or the run.
+    fn is_view_only(&self) -> bool {
+        !matches!(self.current_stage(), Stage::Watch | Stage::Exercise)
+    }
+}
+
+/// Returns the heading of the list of lessons, with a progress bar.
+pub fn banner(done: usize, of: usize, lang: Lang) -> String {
+    let filled = (done * BANNER_CELLS).checked_div(of).unwrap_or(0);
+    let bar: String = (0..BANNER_CELLS).map(|i| if i < filled { '█' } else { '░' }).collect();
+    tr!(
+        lang,
+        " {bar} {done}/{of} lessons completed   pick a lesson or scenario",
+        " {bar} {done}/{of} 课已完成   请选择课程或场景"
+    )
+}
+
+impl Screen for LessonPlayer {
+    fn update(&mut self, msg: Msg) {
+        LessonPlayer::update(self, msg);
+    }
+
+    fn view(&self, frame: &mut Frame<'_>) {
+        self.draw(frame);
+    }
+
+    fn is_moving(&self) -> bool {
+        self.model.playing || self.locked_for > Dur::ZERO || self.repeats_heartbeat()
+    }
+
+    fn is_working(&self) -> bool {
+        self.model.is_working() || self.path.has_dial_work()
+    }
+
+    fn has_quit(&self) -> bool {
+        LessonPlayer::has_quit(self)
+    }
+
+    fn player(&mut self) -> Option<&mut Model> {
+        let is_open = !self.is_view_only() && !self.card.cue.is_blind;
+        is_open.then_some(&mut self.model)
+    }
+
+    fn theme(&self) -> Theme {
+        self.model.theme
+    }
+
+    fn lang(&self) -> Lang {
+        self.lang
+    }
+
+    fn take_request(&mut self) -> Option<ScreenRequest> {
+        self.model.navigation.request.take()
+    }
+}
+
+fn lesson_model(plan: Arc<Plan>, end: Dur, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
+    let mut model = Model::new(plan, seed, Some(end), theme, size).with_stage();
+    model.muted = true;
+    model
+}
+
+/// Creates `STEM.json` or, if that exists, `STEM-2.json` and so on. Returns its name.
+fn create_numbered(stem: &str, text: &str) -> Result<String, Error> {
+    let mut file = format!("{stem}.json");
+    let mut number = 1;
+    while !create_if_absent(Path::new(&file), text.as_bytes())? {
+        number += 1;
+        file = format!("{stem}-{number}.json");
+    }
+    Ok(file)
+}

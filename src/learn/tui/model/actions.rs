@@ -1,0 +1,244 @@
+//! Runs the user's console lines, and applies their changes to the run.
+
+use super::{Accounts, Ask, Model, Overlay, time::SeekGoal};
+use crate::base::{Dur, Error, Id, SimTime, error, text};
+use crate::learn::player::coach::Coach;
+use crate::learn::player::connection::PromptConnection;
+use crate::learn::player::{adviser, branches, transcript::transcript};
+use crate::learn::tui::{layout::areas, panel::Panel, stage, view, words::localized};
+use crate::scenario::console::{self, Request, checks, files, shell, steps};
+use crate::trace::HostId;
+use crate::world::{plan::Action, probe::view::Process};
+
+/// The run continues for at least this long after an action.
+const TIME_AFTER_ACTION: Dur = Dur::secs(5);
+
+impl Model {
+    /// Applies an action at the current time.
+    pub fn action(&mut self, action: Action) {
+        self.apply_actions(vec![action]);
+        self.derived.invalidate();
+    }
+
+    /// Runs a console line, and shows the reason if it is refused.
+    pub(super) fn run_line(&mut self, line: &str) {
+        if let Err(why) = self.try_run_line(line) {
+            self.show_error(&why);
+        }
+    }
+
+    /// Runs a console line. Requests for advice, coaching or files are answered without the parser.
+    pub(crate) fn try_run_line(&mut self, line: &str) -> Result<(), Error> {
+        if shell::is_blank(line) {
+            return Ok(());
+        }
+        self.follow_redirection();
+        self.history.add(line);
+        self.derived.invalidate();
+        if self.panel == Panel::Console || self.shows_stage() {
+            self.scroll = 0;
+        }
+        if adviser::is_request(line) {
+            self.ask_for_advice();
+        } else if Coach::understands(line) {
+            self.ask_coach(line)?;
+        } else if let Some(files) = files::list(line, self.timeline.world(), self.lang) {
+            self.print(line, files?);
+        } else {
+            self.run_at_prompt(line)?;
+        }
+        Ok(())
+    }
+
+    /// Runs a line that may name nodes. Those that it starts must exist before it can be parsed.
+    fn run_at_prompt(&mut self, line: &str) -> Result<(), Error> {
+        if let Some(greeting) = self.add_nodes_of(line)? {
+            self.note = Some(greeting);
+        }
+        let plan = &self.timeline.world().plan;
+        if let Some(connection) = PromptConnection::opened_by(line, plan) {
+            self.connect_prompt(connection);
+            return Ok(());
+        }
+        let node = self.prompt_node();
+        let request = self.connection.parse(line, self.timeline.world(), node)?;
+        self.run_request(request, line)
+    }
+
+    fn connect_prompt(&mut self, connection: PromptConnection) {
+        self.connection = connection;
+        self.select(connection.node);
+        if self.prompt_node() == connection.node {
+            self.note = Some(connection.greeting(&self.timeline.world().plan, self.lang));
+        } else {
+            self.notify(checks::not_running(self.node_name(connection.node)));
+        }
+    }
+
+    /// Carries out the request that was parsed from `line`.
+    fn run_request(&mut self, request: Request, line: &str) -> Result<(), Error> {
+        match request {
+            Request::Do(actions) => {
+                self.follow_command(&actions);
+                // The output of `--cluster` ends with its result.
+                self.playback.is_reply_due = !line.contains("--cluster");
+                self.apply_checked(actions)?;
+            }
+            Request::GoTo(time) => self.go_to(&time)?,
+            Request::When { .. } | Request::Slot(_) if self.cue.is_blind => {
+                return Err(error!("Here you have to ask the nodes.", "这里只能向节点查询。"));
+            }
+            Request::When { believer, about, opinion } => {
+                self.jump_to_opinion(believer, about, opinion)
+            }
+            Request::Slot(slot) => self.choose_slot(&slot)?,
+            Request::Save(file) => self.save(&file)?,
+            Request::Name(name) => self.futures[self.future].name = name,
+            Request::Steps => self.overlay = Overlay::Steps,
+            Request::Help => self.print(line, console::help(self.is_cluster(), self.lang)),
+        }
+        Ok(())
+    }
+
+    pub(super) fn show_error(&mut self, error: &Error) {
+        self.note = Some(error.to_string_in(self.lang));
+    }
+
+    /// In a lesson, moves the prompt to the node that a command goes to, as if redis-cli had
+    /// connected to it.
+    fn follow_command(&mut self, actions: &[Action]) {
+        if let [Action::Command { node, .. }] = actions
+            && self.lesson.is_some()
+            && let Some(index) = (0..self.nodes()).find(|&i| self.node_name(i) == node)
+        {
+            self.select(index);
+        }
+    }
+
+    /// Adds a built-in command and its output to the console, and scrolls to the command. They
+    /// replace earlier such output at the same moment.
+    fn print(&mut self, command: &str, mut lines: Vec<String>) {
+        lines.insert(0, command.trim().to_string());
+        self.show_panel(Panel::Console);
+        let now = self.now();
+        self.printed.retain(|(at, _)| *at != now);
+        self.printed.extend(lines.iter().map(|line| (now, line.clone())));
+        self.scroll = if self.shows_stage() {
+            stage::overflow(self)
+        } else {
+            view::console::overflow(&lines, areas(self).panel())
+        };
+    }
+
+    /// Applies the actions of a console line, and says why if some of them would do nothing.
+    fn apply_checked(&mut self, actions: Vec<Action>) -> Result<(), Error> {
+        let checked = checks::check_faults(self.timeline.world(), actions, self.lang)?;
+        if !checked.actions.is_empty() {
+            self.apply_actions(checked.actions);
+            self.wait_for_reply();
+        }
+        if !checked.needless.is_empty() {
+            self.note = Some(checked.needless.join(" "));
+        }
+        Ok(())
+    }
+
+    /// Applies actions at the current time, starting a new branch if needed. See
+    /// [`branches::needs_new_branch`].
+    pub(super) fn apply_actions(&mut self, actions: Vec<Action>) {
+        let Some(formed) = self.timeline.formed_at().filter(|t| *t <= self.now()) else {
+            self.notify(checks::NOT_FORMED);
+            return;
+        };
+        let Some(first) = actions.first() else { return };
+        self.playback.goal = SeekGoal::Nothing;
+        self.events.cursor = None;
+        self.stop_rehearsing();
+        self.stop_reading();
+        self.coach.close_review();
+        let now = self.now();
+        if branches::needs_new_branch(&self.timeline, now, &actions) {
+            self.fork(steps::branch_name(first, self.relative(now), self.lang));
+        }
+        for action in actions {
+            self.timeline.act(action);
+        }
+        let last = self.timeline.known_to();
+        self.window.extend_to(last.since(formed) + TIME_AFTER_ACTION);
+        self.accounts = Accounts::new(&self.timeline);
+        self.reset_derived();
+    }
+
+    /// Rewinds to just before the user's last action.
+    pub(super) fn undo(&mut self) {
+        let now = self.now();
+        let Some((at, action)) = self.timeline.actions().iter().rfind(|(at, _)| *at <= now) else {
+            self.notify(localized(
+                "There is nothing to undo before this moment.",
+                "在这之前没有可以撤销的操作。",
+            ));
+            return;
+        };
+        let action = steps::short_in(action, self.lang);
+        self.seek(SimTime(at.0 - 1));
+        self.notify(text!(
+            "Rewound to just before \"{action}\". Your next action starts a new branch.",
+            "回到“{action}”之前。你的下一次操作会开始新的分支。"
+        ));
+    }
+
+    /// Selects a slot, given its number or a key that hashes to it.
+    pub(super) fn choose_slot(&mut self, text: &str) -> Result<(), Error> {
+        let text = text.trim();
+        if text.is_empty() {
+            return Ok(());
+        }
+        let slot = console::parse_slot(text)?;
+        self.slot = slot;
+        if text.parse::<u64>().is_err() {
+            self.notify(text!("The key {text} is in slot {slot}.", "键 {text} 在槽 {slot}。"));
+        }
+        self.show_panel(Panel::Slot);
+        Ok(())
+    }
+
+    pub(super) fn kill_or_start(&mut self) {
+        let node = self.node_name(self.node).to_string();
+        let running = !self.process().is_down();
+        let action =
+            if running { Action::Kill { node } } else { Action::Start { node, wipe: false } };
+        self.apply_actions(vec![action]);
+    }
+
+    pub(super) fn pause_or_resume(&mut self) {
+        let node = self.node_name(self.node).to_string();
+        match self.process() {
+            Process::Paused => self.apply_actions(vec![Action::Resume { node }]),
+            Process::Up | Process::Busy => self.apply_actions(vec![Action::Pause { node }]),
+            _ => self.notify(checks::not_running(&node)),
+        }
+    }
+
+    fn process(&self) -> Process {
+        self.timeline.world().process(HostId::new(self.node))
+    }
+
+    /// Returns the console transcript up to the current time, including `help` output. The flag is
+    /// true for lines that the user typed.
+    pub fn transcript(&self) -> Vec<(SimTime, bool, String)> {
+        let mut out = transcript(&self.timeline, self.lang);
+        let printed = self.printed.iter().filter(|(at, _)| *at <= self.now());
+        out.extend(printed.map(|(at, l)| (*at, false, l.clone())));
+        out.sort_by_key(|(at, ..)| *at);
+        out
+    }
+
+    /// Opens the console with `line` prefilled.
+    pub(crate) fn open_console(&mut self, line: String) {
+        if !self.focus_prompt() {
+            self.show_panel(Panel::Console);
+        }
+        self.open_prompt(Ask::Console, line);
+        self.hold_for_overlay();
+    }
+}

@@ -1,0 +1,122 @@
+//! Starts branches of the run, switches between them, and compares their traces.
+
+use super::{Accounts, Model};
+use crate::base::{SimTime, text};
+use crate::learn::player::branches;
+use crate::learn::tui::words::{self, localized};
+use crate::trace::{Event, Fact};
+use crate::world::time_travel::Timeline;
+
+/// A branch of the run.
+#[derive(Default)]
+pub struct Future {
+    /// The branch name, which is empty for the original run.
+    pub name: String,
+    /// The branch's timeline. `None` for the current branch, whose timeline is held by the model.
+    pub timeline: Option<Timeline>,
+    /// When the branch diverged from its parent.
+    pub parted: Option<SimTime>,
+    /// The branch's write counts, outages and takeovers. `None` for the current branch, whose
+    /// figures are held by the model.
+    pub(super) accounts: Option<Accounts>,
+}
+
+impl Model {
+    /// Returns the display name of branch `i`.
+    pub fn future_name(&self, i: usize) -> &str {
+        match self.futures[i].name.as_str() {
+            "" => self.say(words::AS_WRITTEN),
+            name => name,
+        }
+    }
+
+    /// Starts a new branch at the current time, leaving the existing one unchanged.
+    pub(super) fn fork(&mut self, name: String) {
+        // Skip the notification while the cluster picture is visible, because it would hide the key
+        // hints.
+        if !self.shows_stage() {
+            self.notify(text!(
+                "New branch (X switches, | compares): {name}",
+                "新的分支（X 切换，| 并排比较）：{name}"
+            ));
+        }
+        let accounts = std::mem::replace(&mut self.accounts, Accounts::new(&self.timeline));
+        let parent = self.future;
+        let former = &mut self.futures[parent];
+        former.timeline = Some(self.timeline.clone());
+        former.accounts = Some(accounts);
+        let branch = Future { name, timeline: None, parted: Some(self.now()), accounts: None };
+        let dropped = branches::add(&mut self.futures, &mut self.future, branch);
+        let has_parent_moved = dropped.is_some_and(|dropped| dropped < parent);
+        self.other = Some(if has_parent_moved { parent - 1 } else { parent });
+    }
+
+    /// Switches to another branch, keeping the current time.
+    pub(super) fn switch_to(&mut self, i: usize) {
+        if i == self.future || i >= self.futures.len() {
+            self.notify(localized(
+                "There is no other branch yet. Change something first.",
+                "还没有别的分支。请先做点改变。",
+            ));
+            return;
+        }
+        let now = self.now();
+        let next = &mut self.futures[i];
+        let (Some(timeline), Some(accounts)) = (next.timeline.take(), next.accounts.take()) else {
+            return;
+        };
+        let former = &mut self.futures[self.future];
+        former.timeline = Some(std::mem::replace(&mut self.timeline, timeline));
+        former.accounts = Some(std::mem::replace(&mut self.accounts, accounts));
+        self.other = Some(self.future);
+        self.future = i;
+        self.drop_advice();
+        self.reset_derived();
+        self.seek(now);
+    }
+
+    pub(super) fn next_future(&mut self) {
+        self.switch_to((self.future + 1) % self.futures.len());
+    }
+}
+
+/// A row in the side-by-side view of two traces, holding the event's index in one or both of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Row {
+    Both(usize, usize),
+    Left(usize),
+    Right(usize),
+}
+
+/// Merges two traces by time, including only events for which `shown` returns true. Equal events
+/// share a row.
+pub fn merged(a: &[Event], b: &[Event], shown: impl Fn(&Event) -> bool) -> Vec<Row> {
+    let mut left = (0..a.len()).filter(|&i| shown(&a[i])).peekable();
+    let mut right = (0..b.len()).filter(|&j| shown(&b[j])).peekable();
+    let mut rows = Vec::new();
+    while let (Some(&i), Some(&j)) = (left.peek(), right.peek()) {
+        if a[i].at == b[j].at && a[i].host == b[j].host && is_same_fact(&a[i].fact, &b[j].fact) {
+            rows.push(Row::Both(i, j));
+            left.next();
+            right.next();
+        } else if a[i].at <= b[j].at {
+            rows.push(Row::Left(i));
+            left.next();
+        } else {
+            rows.push(Row::Right(j));
+            right.next();
+        }
+    }
+    rows.extend(left.map(Row::Left));
+    rows.extend(right.map(Row::Right));
+    rows
+}
+
+/// Returns whether two facts are equal. Commands are compared without their replies, because one of
+/// the traces may not have the reply yet.
+fn is_same_fact(a: &Fact, b: &Fact) -> bool {
+    match (a, b) {
+        (Fact::Command { text: a, .. }, Fact::Command { text: b, .. }) => a == b,
+        _ => a == b,
+    }
+}

@@ -1,0 +1,143 @@
+//! Connects the terminal to the challenges and the review of [`crate::learn::player::coach`].
+
+use ratatui::crossterm::event::{KeyCode, KeyEvent};
+
+use super::{Model, Overlay, time::SeekGoal};
+use crate::base::{Error, text};
+use crate::learn::player::coach::{
+    ChangedRun, Coach, CoachReply, Menu, WatchedRun, line_to_own_run,
+};
+use crate::learn::tui::keys;
+use crate::scenario::Source;
+
+/// What the coach makes of a key.
+enum CoachKey {
+    /// The key has its usual meaning.
+    Ignored,
+    Handled,
+    /// The key runs this console line.
+    Runs(String),
+    /// The user sets out to reach this goal.
+    Starts(String),
+}
+
+impl Model {
+    /// Offers the challenges of this scenario, and the review of its runs.
+    pub(crate) fn with_coach(mut self, source: &Source) -> Model {
+        self.coach = Coach::new(source);
+        self
+    }
+
+    pub(super) fn ask_coach(&mut self, line: &str) -> Result<(), Error> {
+        let run = WatchedRun { timeline: &self.timeline, accounts: &self.accounts };
+        let reply = self.coach.run_line(line, run, self.source.as_ref())?;
+        self.overlay = Overlay::None;
+        match reply {
+            CoachReply::ShowMenu => {}
+            CoachReply::Replay(changed) => self.begin_replay(*changed),
+            CoachReply::ReturnToOwnRun => self.return_to_own_run(),
+        }
+        self.hold_for_overlay();
+        Ok(())
+    }
+
+    /// Announces a challenge that has just been reached.
+    pub(super) fn let_coach_watch(&mut self) {
+        let run = WatchedRun { timeline: &self.timeline, accounts: &self.accounts };
+        if let Some(news) = self.coach.watch(run) {
+            self.notify(news);
+        }
+    }
+
+    /// Returns false if the key is not for the coach. Such a key closes the menu.
+    pub(super) fn coach_key(&mut self, key: KeyEvent) -> bool {
+        match self.coach_key_effect(key) {
+            CoachKey::Ignored => return false,
+            CoachKey::Handled => self.note = None,
+            CoachKey::Starts(goal) => self.notify(text!("Your goal: {goal}", "你的目标：{goal}")),
+            CoachKey::Runs(line) => {
+                self.note = None;
+                if let Err(why) = self.ask_coach(&line) {
+                    self.show_error(&why);
+                }
+            }
+        }
+        self.derived.invalidate();
+        true
+    }
+
+    fn coach_key_effect(&mut self, key: KeyEvent) -> CoachKey {
+        if let Some(line) = keys::line(key) {
+            return CoachKey::Runs(line.into());
+        }
+        match self.coach.menu(self.lang) {
+            Some(menu) => self.menu_key(key, menu),
+            None if key.code == KeyCode::Esc && self.esc_ends_replay() => {
+                CoachKey::Runs(line_to_own_run())
+            }
+            None => CoachKey::Ignored,
+        }
+    }
+
+    /// Moves in the menu, picks from it, or closes it.
+    fn menu_key(&mut self, key: KeyEvent, menu: Menu) -> CoachKey {
+        match key.code {
+            KeyCode::Enter if menu.has_goals => {
+                self.coach.close_menu();
+                return CoachKey::Starts(menu.rows[menu.chosen].text.clone());
+            }
+            KeyCode::Enter | KeyCode::Right => {
+                return menu.pick.map_or(CoachKey::Handled, |it| CoachKey::Runs(it.line));
+            }
+            KeyCode::Up => self.coach.choose(menu.chosen.saturating_sub(1)),
+            KeyCode::Down => self.coach.choose(menu.chosen + 1),
+            KeyCode::Char(digit @ '1'..='9') => self.coach.choose(digit as usize - '1' as usize),
+            KeyCode::Esc => self.coach.close_menu(),
+            _ => {
+                self.coach.close_menu();
+                return CoachKey::Ignored;
+            }
+        }
+        CoachKey::Handled
+    }
+
+    pub(crate) fn esc_ends_replay(&self) -> bool {
+        self.coach.is_replaying() && self.is_plain_stage() && self.overlay == Overlay::None
+    }
+
+    fn begin_replay(&mut self, ChangedRun { loaded, from, to }: ChangedRun) {
+        self.return_to_own_run();
+        let plan = loaded.scenario.plan;
+        let mut replay = Model::new(plan, self.seed, Some(to), self.theme, self.size).with_stage();
+        replay.source = Some(loaded.source);
+        while replay.is_forming() {
+            replay.work(u64::MAX);
+        }
+        let formed = replay.timeline.formed_at().unwrap_or_default();
+        replay.playback.goal = SeekGoal::At(replay.now().max(formed + from));
+        self.own_run = Some(Box::new(self.hand_over_to(replay)));
+    }
+
+    fn return_to_own_run(&mut self) {
+        if let Some(own_run) = self.own_run.take() {
+            self.hand_over_to(*own_run);
+        }
+    }
+
+    /// Puts another run on the screen, and returns the one that was there.
+    fn hand_over_to(&mut self, mut next: Model) -> Model {
+        next.coach = std::mem::take(&mut self.coach);
+        next.navigation = std::mem::take(&mut self.navigation);
+        next.history = std::mem::take(&mut self.history);
+        next.prompt = std::mem::take(&mut self.prompt);
+        next.lang = self.lang;
+        next.theme = self.theme;
+        next.size = self.size;
+        next.is_still = self.is_still;
+        while let Some(key) = self.playback.next_key() {
+            next.playback.queue_key(key);
+        }
+        next.derived.invalidate();
+        std::mem::replace(self, next)
+    }
+}

@@ -1,0 +1,65 @@
+//! The messages that the player receives, and their dispatch.
+
+use ratatui::crossterm::event::{Event as TermEvent, KeyCode, KeyEvent, KeyEventKind};
+
+use super::Model;
+use crate::base::Dur;
+
+/// An input to the player.
+#[derive(Clone, Debug)]
+pub enum Msg {
+    Term(TermEvent),
+    /// Wall-clock time has passed.
+    Tick(Dur),
+    /// Advance the simulation by roughly this many events.
+    Work(u64),
+    /// Bring derived state up to date before drawing.
+    Present,
+    /// Run a console line.
+    Line(String),
+}
+
+impl Msg {
+    pub(in crate::learn::tui) fn resize((columns, rows): (u16, u16)) -> Msg {
+        Msg::Term(TermEvent::Resize(columns, rows))
+    }
+}
+
+/// Updates the model in response to a message.
+pub fn update(m: &mut Model, msg: Msg) {
+    match msg {
+        Msg::Tick(passed) => m.tick(passed),
+        Msg::Work(events) => m.work(events),
+        Msg::Present => m.refresh_derived(),
+        Msg::Line(line) => m.run_line(&line),
+        Msg::Term(TermEvent::Key(key)) if key.kind != KeyEventKind::Release => {
+            if m.must_wait(key) {
+                m.playback.queue_key(key);
+                return;
+            }
+            m.handle_key(key);
+            m.hold_for_overlay();
+        }
+        Msg::Term(TermEvent::Mouse(mouse)) => {
+            m.handle_mouse(mouse);
+            m.hold_for_overlay();
+        }
+        Msg::Term(TermEvent::Resize(w, h)) => {
+            m.size = (w, h);
+            m.derived.invalidate();
+        }
+        Msg::Term(TermEvent::Paste(text)) => m.paste(&text),
+        Msg::Term(_) => {}
+    }
+}
+
+/// Simulates a key press. Used for screenshots and tests.
+pub fn press(m: &mut Model, c: char) {
+    let code = match c {
+        '\t' => KeyCode::Tab,
+        '\n' => KeyCode::Enter,
+        '\u{1b}' => KeyCode::Esc,
+        c => KeyCode::Char(c),
+    };
+    update(m, Msg::Term(TermEvent::Key(KeyEvent::from(code))));
+}

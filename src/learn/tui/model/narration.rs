@@ -1,0 +1,43 @@
+//! The scenario's narration, and the time that the user has had to read it.
+
+use super::Model;
+use crate::base::Dur;
+use crate::learn::player::narration;
+use crate::scenario::lesson::text::reading_time;
+
+/// The wall-clock playback time after which a note disappears.
+pub(super) const MIN_READING_TIME: Dur = Dur::secs(5);
+
+#[derive(Default)]
+pub(super) struct Narration {
+    text: Option<String>,
+    /// How long the text has been visible during playback.
+    pub(super) shown_for: Dur,
+}
+
+impl Model {
+    /// Returns the current narration, unless it is muted.
+    pub fn narration(&self) -> Option<&str> {
+        if self.muted { None } else { self.narration.text.as_deref() }
+    }
+
+    pub(super) fn update_narration(&mut self) {
+        let text = self.current_narration();
+        if self.narration.text != text {
+            self.narration = Narration { text, shown_for: Dur::ZERO };
+        }
+    }
+
+    fn current_narration(&self) -> Option<String> {
+        if self.coach.is_replaying() {
+            return None;
+        }
+        let (at, text) = narration::current(&self.timeline, &self.accounts)?;
+        Some(self.marked(at, self.translated(text).to_string()))
+    }
+
+    /// Returns the reading time that is left for the narration.
+    pub(super) fn reading_time_left(&self) -> Dur {
+        self.narration().map_or(Dur::ZERO, reading_time).saturating_sub(self.narration.shown_for)
+    }
+}

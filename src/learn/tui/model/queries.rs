@@ -1,0 +1,72 @@
+//! Questions about the run and the screen, which the view asks.
+
+use ratatui::layout::Rect;
+
+use super::Model;
+use crate::base::{Dur, SimTime};
+use crate::learn::player::text;
+use crate::trace::{Event, HostId};
+use crate::world::time_travel::Timeline;
+
+impl Model {
+    pub fn timeline(&self) -> &Timeline {
+        &self.timeline
+    }
+
+    pub fn now(&self) -> SimTime {
+        self.timeline.now()
+    }
+
+    /// Converts a time to microseconds since formation, or since the start if the cluster never
+    /// formed.
+    pub fn relative(&self, t: SimTime) -> i64 {
+        t.0 as i64 - self.timeline.formed_at().unwrap_or_default().0 as i64
+    }
+
+    pub fn record(&self) -> &[Event] {
+        self.timeline.record()
+    }
+
+    /// Returns the events up to the current moment.
+    pub(super) fn past(&self) -> &[Event] {
+        &self.record()[..self.record().partition_point(|e| e.at <= self.now())]
+    }
+
+    /// Returns the events within `span` before the current time, latest first.
+    pub(super) fn recent(&self, span: Dur) -> impl Iterator<Item = &Event> {
+        self.past().iter().rev().take_while(move |e| e.at + span > self.now())
+    }
+
+    pub(crate) fn is_cluster(&self) -> bool {
+        self.timeline.world().is_cluster()
+    }
+
+    pub fn nodes(&self) -> usize {
+        self.timeline.world().plan.nodes.len()
+    }
+
+    pub fn node_name(&self, i: usize) -> &str {
+        &self.timeline.world().plan.nodes[i].name
+    }
+
+    pub fn host_name(&self, host: HostId) -> &str {
+        self.timeline.world().names.host_name(host)
+    }
+
+    /// Returns the area of the screen without the reserved columns and rows.
+    pub fn area(&self) -> Rect {
+        let (width, height) = self.size;
+        let (right, below) = self.reserved;
+        Rect::new(0, 0, width.saturating_sub(right), height.saturating_sub(below))
+    }
+
+    /// Returns whether rows are reserved for a lesson's card, which has its own row of keys.
+    pub(crate) fn has_card_below(&self) -> bool {
+        let (_, rows) = self.reserved;
+        rows > 0
+    }
+
+    pub fn speed_text(&self) -> String {
+        text::speed(self.current_speed().into())
+    }
+}

@@ -1,0 +1,281 @@
+//! Navigation through a run: playback, seeking and bookmarks.
+
+use super::{Model, narration::MIN_READING_TIME, search::EventSearch};
+use crate::base::{Dur, Error, Id, SimTime, text};
+use crate::learn::player::stage::{look_ahead, rewind_to_short_phase};
+use crate::learn::player::text::parse_time;
+use crate::learn::tui::words::localized;
+use crate::scenario::console;
+use crate::world::probe::view::Process;
+use crate::world::{World, plan::Action};
+
+/// The seek or search that the simulation is currently working on.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum SeekGoal {
+    Nothing,
+    #[default]
+    Formed,
+    At(SimTime),
+    Find(EventSearch),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Towards {
+    Next,
+    Previous,
+}
+
+impl Model {
+    /// Returns whether the user is waiting for the simulation, for example during a seek or search.
+    pub fn is_waiting(&self) -> bool {
+        self.playback.goal != SeekGoal::Nothing
+    }
+
+    /// Returns whether there is any pending work, in the foreground or the background.
+    pub fn is_working(&self) -> bool {
+        self.is_waiting() || self.is_line_due() || self.has_background()
+    }
+
+    pub fn is_forming(&self) -> bool {
+        self.playback.goal == SeekGoal::Formed
+    }
+
+    /// Returns whether a seek or search is still in progress.
+    pub(super) fn is_seeking(&self) -> bool {
+        !self.playing
+            && self.playback.awaited.is_none()
+            && matches!(self.playback.goal, SeekGoal::At(_) | SeekGoal::Find(_))
+    }
+
+    pub(super) fn tick(&mut self, passed: Dur) {
+        self.expire_note(passed);
+        if !self.playing || self.is_waiting() {
+            return;
+        }
+        self.count_waiting(passed);
+        self.narration.shown_for += passed;
+        if self.playback.reading.holds_clock(passed) {
+            return;
+        }
+        self.playback.reading.played_from = Some(self.now());
+        let to = self.now() + self.playback.simulated(passed, self.current_speed());
+        let goal = match self.next_stop() {
+            Some(stop) => to.min(stop.max(self.now())),
+            None => to,
+        };
+        self.playback.goal = SeekGoal::At(goal);
+    }
+
+    /// Returns the time beyond which the run must not play.
+    fn next_stop(&self) -> Option<SimTime> {
+        if self.playback.awaited.is_some() {
+            // A command that was typed where playback had stopped must still finish.
+            return self.hold.filter(|hold| *hold > self.now());
+        }
+        self.hold.into_iter().chain(self.scenario_stop()).min()
+    }
+
+    /// Returns the time at which playback of a scenario must stop: just before the next narration
+    /// if the current one is still unread, otherwise at the end.
+    fn scenario_stop(&self) -> Option<SimTime> {
+        if !self.is_scripted() {
+            return None;
+        }
+        if self.reading_time_left() > Dur::ZERO
+            && let Some(at) = self.next_step(|action| matches!(action, Action::Say { .. }))
+        {
+            return Some(SimTime(at.0 - 1));
+        }
+        (self.end() > self.now()).then_some(self.end())
+    }
+
+    /// Returns whether this run has no scripted steps, so that nothing happens unless the user
+    /// acts.
+    pub(crate) fn is_sandbox(&self) -> bool {
+        // The plan's steps include the user's actions, so equal counts mean that there are no
+        // scripted steps.
+        let done = self.timeline.actions().iter().filter(|(at, _)| *at <= self.now()).count();
+        self.timeline.world().plan.steps.len() == done
+    }
+
+    /// Returns whether this is a scripted scenario, meant to be watched from start to finish.
+    fn is_scripted(&self) -> bool {
+        self.has_stage() && self.lesson.is_none() && !self.is_sandbox()
+    }
+
+    /// Pauses a scenario that has played to its end, and suggests what to do next.
+    fn pause_at_end(&mut self) {
+        if self.playing && self.is_scripted() && self.now() == self.end() {
+            self.playing = false;
+            self.notify(localized(
+                "The end. Press Home to watch it again, or go back and change something.",
+                "结束了。按 Home 重看一遍，也可以倒回去做点改变。",
+            ));
+        }
+    }
+
+    /// Hides the note after a few seconds of playback, because it covers the key hints in the
+    /// footer. Above the prompt, it stays until the next command.
+    fn expire_note(&mut self, passed: Dur) {
+        let covers_keys = self.note.is_some() && !self.prompt_has_focus();
+        if !covers_keys || !self.playing || self.playback.awaited.is_some() {
+            self.playback.restart_note();
+        } else if self.playback.show_note_for(passed) > MIN_READING_TIME {
+            self.note = None;
+        }
+    }
+
+    pub(super) fn work(&mut self, events: u64) {
+        self.advance(events);
+        self.run_waiting_line();
+        while !self.is_seeking()
+            && !self.is_finishing_command()
+            && !self.is_forming_for_prompt()
+            && let Some(key) = self.playback.next_key()
+        {
+            self.handle_key(key);
+            self.hold_for_overlay();
+        }
+    }
+
+    fn advance(&mut self, events: u64) {
+        let known = self.timeline.record().len();
+        match self.playback.goal {
+            SeekGoal::Nothing if self.has_background() => {
+                self.work_in_background(events);
+                return;
+            }
+            SeekGoal::Nothing => return,
+            SeekGoal::Formed => self.form(events),
+            SeekGoal::At(t) if self.playback.awaited.is_some() => self.run_until_reply(t, events),
+            SeekGoal::At(t) => self.run_towards(t, events),
+            SeekGoal::Find(search) => self.continue_search(search, events),
+        }
+        self.derived.invalidate();
+        if self.timeline.record().len() > known || !self.derived.knows_roles() {
+            self.read_trace();
+        }
+    }
+
+    fn run_towards(&mut self, t: SimTime, events: u64) {
+        let before = self.now();
+        if self.timeline.seek_at_most(t, events) {
+            self.playback.goal = SeekGoal::Nothing;
+        }
+        let is_automatic = self.playing && self.automatic_speed().is_some();
+        if is_automatic && !self.cue.is_blind && rewind_to_short_phase(&mut self.timeline, before) {
+            self.playback.goal = SeekGoal::Nothing;
+        }
+        if self.playback.goal == SeekGoal::Nothing && self.has_stage() {
+            look_ahead(&mut self.timeline);
+            self.pause_at_end();
+        }
+    }
+
+    fn form(&mut self, events: u64) {
+        let Some(formed) = self.timeline.form_at_most(events) else { return };
+        self.playback.goal = SeekGoal::Nothing;
+        self.rebuild_list();
+        if !formed {
+            self.notify(localized(
+                "This deployment did not form a cluster within 10 minutes.",
+                "这个部署在 10 分钟内没有组成集群。",
+            ));
+            return;
+        }
+        self.wait_for_processes();
+        if self.has_stage() && self.lesson.is_none() {
+            self.play();
+        }
+    }
+
+    /// Runs until all processes that start with the deployment are accepting connections, for at
+    /// most one second.
+    fn wait_for_processes(&mut self) {
+        const MAX_START: Dur = Dur::secs(1);
+        let formed = self.now();
+        while self.now() < formed + MAX_START && has_starting_node(self.timeline.world()) {
+            self.timeline.seek(self.now() + Dur::ms(10));
+        }
+    }
+
+    /// Starts seeking to `t`. Subsequent [`Msg::Work`](super::Msg::Work) messages do the actual
+    /// simulation.
+    pub fn seek(&mut self, t: SimTime) {
+        self.stop_reading();
+        self.playing = false;
+        self.playback.is_suspended = false;
+        self.playback.awaited = None;
+        self.events.cursor = None;
+        self.playback.goal = SeekGoal::At(t);
+    }
+
+    pub(super) fn skip(&mut self, ms: i64) {
+        let t = self.now().0.saturating_add_signed(ms * 1000);
+        self.seek(SimTime(t));
+    }
+
+    /// Seeks to event `i` and selects it.
+    pub(super) fn go_to_event(&mut self, i: usize) {
+        self.seek(self.record()[i].at);
+        self.events.cursor = Some(i);
+    }
+
+    pub(super) fn toggle_bookmark(&mut self) {
+        let now = self.now();
+        match self.bookmarks.binary_search(&now) {
+            Ok(i) => {
+                self.bookmarks.remove(i);
+                self.notify(localized("Bookmark removed.", "书签已删除。"));
+            }
+            Err(i) => {
+                self.bookmarks.insert(i, now);
+                self.notify(localized(
+                    "Bookmark set. Press ' or \" to go to the next or previous one.",
+                    "已设书签。用 ' 和 \" 在书签间跳转。",
+                ));
+            }
+        }
+    }
+
+    pub(super) fn go_to_bookmark(&mut self, towards: Towards) {
+        let now = self.now();
+        let mut all = self.bookmarks.iter();
+        let none =
+            localized("There is no bookmark. Press b to set one.", "那边没有书签。按 b 设一个。");
+        let nearest = match towards {
+            Towards::Next => all.find(|at| **at > now),
+            Towards::Previous => all.rfind(|at| **at < now),
+        };
+        match nearest {
+            Some(&t) => self.seek(t),
+            None => self.notify(none),
+        }
+    }
+
+    pub(super) fn go_to(&mut self, line: &str) -> Result<(), Error> {
+        let Ok(us) = parse_time(line) else {
+            self.playback.restart_note();
+            return Err(Error::new(console::not_a_time(line.trim())));
+        };
+        let zero = self.timeline.formed_at().unwrap_or_default();
+        let to = SimTime(zero.0.saturating_add_signed(us));
+        if to < self.now()
+            && let Some(time) = line.trim().strip_prefix('+')
+        {
+            self.notify(text!(
+                "Went back in time. To go forward instead, type `sleep {time}`.",
+                "时间倒回去了。想往后走，请输入 `sleep {time}`。"
+            ));
+        }
+        self.seek(to);
+        Ok(())
+    }
+}
+
+fn has_starting_node(world: &World) -> bool {
+    world.node_hosts().any(|host| {
+        world.plan.nodes[host.index()].start.is_by_itself()
+            && matches!(world.process(host), Process::Starting | Process::Stopped)
+    })
+}

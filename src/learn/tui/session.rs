@@ -1,0 +1,468 @@
+//! Navigation between screens.
+//!
+//! A [`Session`] is a stack of [`AnyScreen`]s. Leaving a screen returns to the one below, with its
+//! state intact. Lessons and scenarios come from a [`Catalog`]. Ctrl-P opens the command `palette`
+//! over any screen.
+
+#[doc(hidden)]
+pub use crate::released::deprecated::tui::session::*;
+
+use ratatui::Frame;
+use ratatui::crossterm::event::{
+    Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseEventKind,
+};
+
+use super::home::{Home, Offers};
+use super::keys::{self, Action, Key};
+use super::model::{Model, Msg, update};
+use super::palette::{CommandPalette, KeyResult, PaletteCommand};
+use super::picker::{Entry, List};
+use super::view::{palette, view};
+use super::{lesson::LessonPlayer, live::Live, theme::Theme};
+use crate::scenario::lesson::Lang;
+
+/// A full-screen view with its own state.
+pub(super) trait Screen {
+    fn update(&mut self, msg: Msg);
+    fn view(&self, frame: &mut Frame<'_>);
+    /// Whether the screen changes as time passes.
+    fn is_moving(&self) -> bool;
+    /// Whether there is pending work for [`Msg::Work`] to do.
+    fn is_working(&self) -> bool;
+    fn has_quit(&self) -> bool;
+    /// Returns the player, if it is currently accepting actions.
+    fn player(&mut self) -> Option<&mut Model>;
+    fn theme(&self) -> Theme;
+    fn lang(&self) -> Lang;
+    /// Takes the screen's pending request to the session, if any.
+    fn take_request(&mut self) -> Option<ScreenRequest> {
+        None
+    }
+}
+
+/// A screen's request to the session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ScreenRequest {
+    /// Open an entry of the catalog, by its index.
+    Open(usize),
+    /// Open the list of lessons and scenarios.
+    List,
+    /// Open the built-in lesson with this number.
+    Lesson(u32),
+    /// Leave the last lesson for the list.
+    Finished,
+    /// Show all screens in this language.
+    Language(Lang),
+    /// Exit the program.
+    Quit,
+}
+
+pub enum AnyScreen {
+    Home(Box<Home>),
+    /// The list of lessons and scenarios.
+    List(Box<List>),
+    /// The player, running a scenario.
+    Run(Box<Model>),
+    Lesson(Box<LessonPlayer>),
+    /// A run in another process.
+    Live(Box<Live>),
+}
+
+impl AnyScreen {
+    fn screen(&self) -> &dyn Screen {
+        match self {
+            AnyScreen::Home(s) => &s.model,
+            AnyScreen::List(s) => &**s,
+            AnyScreen::Run(s) => &**s,
+            AnyScreen::Lesson(s) => &**s,
+            AnyScreen::Live(s) => &**s,
+        }
+    }
+
+    fn set_lang(&mut self, lang: Lang) {
+        match self {
+            AnyScreen::Home(home) => home.model.lang = lang,
+            AnyScreen::List(list) => list.lang = lang,
+            AnyScreen::Run(model) => model.lang = lang,
+            AnyScreen::Lesson(player) => {
+                player.lang = lang;
+                player.model.lang = lang;
+            }
+            AnyScreen::Live(_) => {}
+        }
+    }
+
+    fn screen_mut(&mut self) -> &mut dyn Screen {
+        match self {
+            AnyScreen::Home(s) => &mut s.model,
+            AnyScreen::List(s) => &mut **s,
+            AnyScreen::Run(s) => &mut **s,
+            AnyScreen::Lesson(s) => &mut **s,
+            AnyScreen::Live(s) => &mut **s,
+        }
+    }
+}
+
+impl Screen for Model {
+    fn update(&mut self, msg: Msg) {
+        update(self, msg);
+    }
+
+    fn view(&self, frame: &mut Frame<'_>) {
+        view(self, frame);
+    }
+
+    fn is_moving(&self) -> bool {
+        self.playing
+    }
+
+    fn is_working(&self) -> bool {
+        Model::is_working(self)
+    }
+
+    fn has_quit(&self) -> bool {
+        self.quit
+    }
+
+    fn player(&mut self) -> Option<&mut Model> {
+        Some(self)
+    }
+
+    fn theme(&self) -> Theme {
+        self.theme
+    }
+
+    fn lang(&self) -> Lang {
+        self.lang
+    }
+
+    fn take_request(&mut self) -> Option<ScreenRequest> {
+        self.navigation.request.take()
+    }
+}
+
+/// A source of lessons and scenarios.
+pub trait Catalog {
+    /// Returns all entries with the learner's progress. Their order never changes.
+    fn entries(&self) -> Vec<Entry>;
+    /// Returns the screen for an entry, or `None` to end the session and leave it to the caller to
+    /// open the entry.
+    fn open(&self, entry: usize) -> Option<AnyScreen>;
+}
+
+/// An empty catalog.
+impl Catalog for () {
+    fn entries(&self) -> Vec<Entry> {
+        Vec::new()
+    }
+
+    fn open(&self, _: usize) -> Option<AnyScreen> {
+        None
+    }
+}
+
+/// A stack of screens.
+pub struct Session {
+    /// The screen stack, with the visible screen last. Never empty.
+    screens: Vec<AnyScreen>,
+    catalog: Box<dyn Catalog>,
+    palette: Option<CommandPalette>,
+    /// Size of the terminal in cells.
+    size: (u16, u16),
+    /// The entry that the user picked, if the caller has to open it after the session ends.
+    pub chosen: Option<usize>,
+    /// The error message, if the learner's progress could not be saved.
+    pub unkept: Option<String>,
+    chosen_lang: Option<Lang>,
+    quit: bool,
+}
+
+impl Session {
+    pub fn new(first: AnyScreen, catalog: Box<dyn Catalog>) -> Session {
+        let screens = vec![first];
+        let size = super::layout::SMALLEST;
+        Session {
+            screens,
+            catalog,
+            palette: None,
+            size,
+            chosen: None,
+            unkept: None,
+            chosen_lang: None,
+            quit: false,
+        }
+    }
+
+    /// Returns the bottom screen.
+    pub fn into_first(mut self) -> AnyScreen {
+        self.screens.swap_remove(0)
+    }
+
+    pub fn has_quit(&self) -> bool {
+        self.quit
+    }
+
+    pub fn is_moving(&self) -> bool {
+        self.top().is_moving()
+    }
+
+    pub fn is_working(&self) -> bool {
+        self.top().is_working()
+    }
+
+    fn top(&self) -> &dyn Screen {
+        self.screens.last().expect("never empty").screen()
+    }
+
+    fn top_mut(&mut self) -> &mut dyn Screen {
+        self.screens.last_mut().expect("never empty").screen_mut()
+    }
+
+    /// Returns the current screen if it is a lesson.
+    pub(super) fn lesson(&mut self) -> Option<&mut LessonPlayer> {
+        match self.screens.last_mut() {
+            Some(AnyScreen::Lesson(player)) => Some(player),
+            _ => None,
+        }
+    }
+
+    pub(super) fn theme(&self) -> Theme {
+        self.top().theme()
+    }
+
+    /// Draws the current screen and, if it is open, the command palette.
+    pub fn draw(&self, frame: &mut Frame<'_>) {
+        self.top().view(frame);
+        if let Some(palette) = &self.palette {
+            palette::draw(palette, self.theme(), frame);
+        }
+    }
+
+    /// Handles a message, then any request that the current screen has made to the session.
+    pub fn update(&mut self, mut msg: Msg) {
+        if let Msg::Term(Event::Resize(width, height)) = msg {
+            self.size = (width, height);
+        }
+        // Some terminals send Ctrl-H for Backspace.
+        if let Msg::Term(Event::Key(key)) = &mut msg
+            && (key.code, key.modifiers) == (KeyCode::Char('h'), KeyModifiers::CONTROL)
+        {
+            (key.code, key.modifiers) = (KeyCode::Backspace, KeyModifiers::NONE);
+        }
+        match &msg {
+            Msg::Term(Event::Key(key)) if key.kind == KeyEventKind::Release => {}
+            Msg::Term(event) if is_ctrl_c(event) => self.interrupt(),
+            Msg::Term(Event::Key(key)) if self.palette.is_some() => self.palette_key(*key),
+            Msg::Term(Event::Paste(text)) if self.palette.is_some() => {
+                for c in text.chars().filter(|c| !c.is_control()) {
+                    self.palette_key(KeyEvent::from(KeyCode::Char(c)));
+                }
+            }
+            Msg::Term(Event::Mouse(mouse)) if self.palette.is_some() => {
+                self.palette_mouse(mouse.kind)
+            }
+            Msg::Term(Event::Key(key)) if keys::action(*key) == Some(Action::Everything) => {
+                self.open_palette();
+            }
+            _ => {
+                self.top_mut().update(msg);
+                self.handle_request();
+            }
+        }
+    }
+
+    /// Cancels a command or, if there is none, quits.
+    fn interrupt(&mut self) {
+        let is_cancelled = match self.lesson() {
+            Some(lesson) => lesson.model.cancel_command(),
+            None => self.top_mut().player().is_some_and(Model::cancel_command),
+        };
+        self.quit |= !is_cancelled;
+    }
+
+    /// Fulfils the request of the current screen, if there is one.
+    fn handle_request(&mut self) {
+        match self.top_mut().take_request() {
+            Some(ScreenRequest::Open(entry)) => self.open(entry),
+            Some(ScreenRequest::List) => self.open_list(),
+            Some(ScreenRequest::Lesson(number)) => {
+                match self.catalog.entries().iter().position(|e| e.number == Some(number)) {
+                    Some(entry) => self.open(entry),
+                    None => self.leave(),
+                }
+            }
+            Some(ScreenRequest::Finished) => self.finish_lessons(),
+            Some(ScreenRequest::Language(lang)) => {
+                lang.make_current();
+                self.chosen_lang = Some(lang);
+                self.adjust_screen();
+            }
+            Some(ScreenRequest::Quit) => self.quit = true,
+            None if self.top().has_quit() => self.leave(),
+            None => {}
+        }
+    }
+
+    /// Closes the current screen and shows the previous one. Quits if there is none.
+    fn leave(&mut self) {
+        self.close_lesson();
+        if self.screens.len() == 1 {
+            self.quit = true;
+            return;
+        }
+        let left = self.screens.pop();
+        match self.screens.last_mut() {
+            Some(AnyScreen::Home(home)) => {
+                home.model.navigation.offers = Offers::new(&self.catalog.entries())
+            }
+            Some(AnyScreen::Run(model)) => {
+                model.navigation.offers = Offers::new(&self.catalog.entries())
+            }
+            Some(AnyScreen::List(list)) => {
+                list.refresh(self.catalog.entries());
+                if matches!(left, Some(AnyScreen::Lesson(player)) if player.has_passed()) {
+                    list.move_selection(1);
+                }
+            }
+            // The first screen is a lesson that the learner has finished.
+            Some(AnyScreen::Lesson(player)) if player.has_quit() => self.quit = true,
+            _ => {}
+        }
+        self.adjust_screen();
+    }
+
+    /// Closes a lesson that has no successor, and shows the list.
+    fn finish_lessons(&mut self) {
+        if self.screens.len() > 1 || self.catalog.entries().is_empty() {
+            self.leave();
+            return;
+        }
+        self.close_lesson();
+        self.open_list();
+    }
+
+    /// Saves the learner's progress if the current screen is a lesson.
+    fn close_lesson(&mut self) {
+        if let Some(player) = self.lesson() {
+            player.keep();
+            let unkept = player.unkept.clone();
+            self.unkept = unkept.or(self.unkept.take());
+        }
+    }
+
+    /// Saves the progress in all open lessons. Closes all screens except the first.
+    pub(super) fn close(&mut self) {
+        while self.screens.len() > 1 {
+            self.close_lesson();
+            self.screens.pop();
+        }
+        self.close_lesson();
+    }
+
+    /// Gives the current screen the size and the language of the session.
+    fn adjust_screen(&mut self) {
+        if let Some(lang) = self.chosen_lang
+            && let Some(screen) = self.screens.last_mut()
+        {
+            screen.set_lang(lang);
+        }
+        let resize = Msg::resize(self.size);
+        self.top_mut().update(resize);
+    }
+
+    /// Opens an entry of the catalog. Closing it returns to the list, and closing the list returns
+    /// to the first screen.
+    fn open(&mut self, entry: usize) {
+        let Some(screen) = self.catalog.open(entry) else {
+            self.chosen = Some(entry);
+            self.quit = true;
+            return;
+        };
+        self.close_lesson();
+        self.screens.truncate(1);
+        self.open_list();
+        if let Some(AnyScreen::List(list)) = self.screens.last_mut() {
+            list.choose(entry);
+        }
+        self.screens.push(screen);
+        self.adjust_screen();
+    }
+
+    fn open_list(&mut self) {
+        let entries = self.catalog.entries();
+        if entries.is_empty() {
+            return;
+        }
+        let list = List::new(entries, self.top().theme(), self.top().lang());
+        self.screens.push(AnyScreen::List(Box::new(list)));
+        self.adjust_screen();
+    }
+
+    fn open_palette(&mut self) {
+        let entries = self.catalog.entries();
+        let lang = self.top().lang();
+        let player = self.top_mut().player();
+        self.palette = Some(CommandPalette::new(player.as_deref(), &entries, lang));
+    }
+
+    fn palette_key(&mut self, key: KeyEvent) {
+        let Some(palette) = &mut self.palette else { return };
+        match palette.handle_key(key) {
+            KeyResult::Stay => return,
+            KeyResult::Close => self.palette = None,
+            KeyResult::Do(command) => {
+                self.palette = None;
+                self.run_command(command);
+            }
+        }
+        self.handle_request();
+    }
+
+    fn palette_mouse(&mut self, kind: MouseEventKind) {
+        match kind {
+            MouseEventKind::ScrollUp => self.palette_key(KeyEvent::from(KeyCode::Up)),
+            MouseEventKind::ScrollDown => self.palette_key(KeyEvent::from(KeyCode::Down)),
+            MouseEventKind::Down(_) => self.palette = None,
+            _ => {}
+        }
+    }
+
+    fn run_command(&mut self, command: PaletteCommand) {
+        let top = self.top_mut();
+        match command {
+            PaletteCommand::Press(Key(code, modifiers)) => {
+                let key = KeyEvent::new(code, modifiers);
+                match top.player().filter(|m| m.prompt_has_focus()) {
+                    Some(m) => {
+                        m.handle_shortcut(key);
+                        m.hold_for_overlay();
+                    }
+                    None => top.update(Msg::Term(Event::Key(key))),
+                }
+            }
+            PaletteCommand::Line(line) => top.update(Msg::Line(line)),
+            PaletteCommand::Show(panel) => {
+                if let Some(m) = top.player() {
+                    m.show_panel(panel);
+                }
+            }
+            PaletteCommand::Select(node) => {
+                if let Some(m) = top.player() {
+                    m.select(node);
+                }
+            }
+            PaletteCommand::Type(line) => {
+                if let Some(m) = top.player() {
+                    m.open_console(line);
+                }
+            }
+            PaletteCommand::Open(entry) => self.open(entry),
+            PaletteCommand::List => self.open_list(),
+        }
+    }
+}
+
+pub(super) fn is_ctrl_c(event: &Event) -> bool {
+    let Event::Key(key) = event else { return false };
+    key.code == KeyCode::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL)
+}

@@ -1,0 +1,56 @@
+//! Draws the row above the stage: the title, the score, the status and the clock.
+
+use ratatui::layout::Rect;
+
+use super::{StageCanvas, columns, span_columns};
+use crate::base::tr;
+use crate::learn::player::stage::{Span, StageFrame, format_clock};
+use crate::learn::tui::{model::Model, theme::Ink, view::shorten};
+
+/// How real time is written. The header shows only other speeds.
+const USUAL_SPEED: &str = "1x";
+
+pub(super) fn draw(m: &Model, stage: &StageFrame, canvas: &mut StageCanvas<'_>, area: Rect) {
+    let right = status_and_clock(m, stage);
+    let wide = span_columns(&right);
+    canvas.spans(area.right().saturating_sub(wide), area.y, &right);
+
+    let room = area.width.saturating_sub(wide + 2);
+    let title = fitting_title(m, room);
+    let mut end = canvas.text(area.x, area.y, &title, Ink::Strong);
+    // The latest branch is named after an action that the timeline shows.
+    if m.future + 1 < m.futures.len() && m.lesson.is_none() {
+        let branch = format!(" · {}", m.future_name(m.future));
+        if columns(&title) + columns(&branch) <= room {
+            end = canvas.text(end, area.y, &branch, Ink::Paused);
+        }
+    }
+    if let Some((reached, all)) = m.coach.score() {
+        let score = tr!(m.lang, " challenges {reached}/{all}", " 挑战 {reached}/{all}");
+        let spans = [Span::new("   ^G", Ink::Accent), Span::new(score, Ink::Text)];
+        if end + span_columns(&spans) <= area.x + room {
+            canvas.spans(end, area.y, &spans);
+        }
+    }
+}
+
+/// Returns the longest form of the title that fits, or else the beginning of the shortest.
+fn fitting_title(m: &Model, room: u16) -> String {
+    let titles = m.titles();
+    let best = titles.iter().find(|title| columns(title) <= room).or(titles.last());
+    shorten(best.map_or("", String::as_str), usize::from(room))
+}
+
+fn status_and_clock(m: &Model, stage: &StageFrame) -> Vec<Span> {
+    let mut spans = Vec::new();
+    for span in &stage.status {
+        spans.push(Span::new(format!("{}  ", span.text), span.ink));
+    }
+    let speed = m.speed_text();
+    if m.playing && speed != USUAL_SPEED {
+        spans.push(Span::new(format!("{speed} "), Ink::Accent));
+    }
+    spans.push(Span::new(if m.playing { "▶ " } else { "‖ " }, Ink::Accent));
+    spans.push(Span::new(format_clock(stage.timeline.now), Ink::Strong));
+    spans
+}

@@ -1,0 +1,60 @@
+//! The sentence with which the guide suggests what to try next.
+
+use crate::base::tr;
+use crate::learn::player::stage::Scene;
+use crate::learn::tui::model::Model;
+use crate::world::probe::view::Role;
+
+pub(super) fn invitation(m: &Model, scene: &Scene<'_>) -> Option<String> {
+    let _language = m.lang.enter();
+    let lesson = m.offer().and_then(|offer| offer.lesson.number);
+    if scene.is_stuck() {
+        let ask = if m.prompt_has_focus() {
+            tr!("Type “advise”", "输入“advise”")
+        } else {
+            tr!("Press H", "按 H ")
+        };
+        return Some(tr!("{ask} to see what to do.", "{ask}看看该怎么做。"));
+    }
+    if let Some(number) = lesson
+        && scene.lesson().is_some()
+    {
+        return Some(tr!(
+            "Press Enter to see why in lesson {number}.",
+            "按 Enter 到第 {number} 课看看为什么。"
+        ));
+    }
+    if !scene.situation().is_calm() {
+        return None;
+    }
+    let kill = how_to_kill(m)?;
+    let Some(number) = lesson else { return Some(tr!("{kill}.", "{kill}。")) };
+    let invitation = tr!(
+        "{kill}, or press Enter for lesson {number}.",
+        "{kill}，或按 Enter 学习第 {number} 课。"
+    );
+    if !m.is_sandbox() || !m.timeline().actions().is_empty() {
+        return Some(invitation);
+    }
+    Some(tr!(
+        "{invitation} For a browser, run “slotscope play --browser”.",
+        "{invitation}浏览器版：slotscope play --browser"
+    ))
+}
+
+fn how_to_kill(m: &Model) -> Option<String> {
+    if !m.prompt_has_focus() {
+        return Some(tr!("Select a master and press K to kill it", "选中一个主节点，按 K 杀死它"));
+    }
+    let is_master = |node: &usize| {
+        let node = &m.shot.nodes[*node];
+        node.role == Role::Master && !node.process.is_down() && (node.slots > 0 || !m.is_cluster())
+    };
+    let master = m.node_name([m.node].into_iter().chain(0..m.nodes()).find(is_master)?);
+    let kill = tr!("Type “kill {master}” to kill a master", "输入“kill {master}”杀死一个主节点");
+    let is_untouched = m.timeline().actions().is_empty();
+    if is_untouched && m.is_cluster() && m.sandbox_named("sentinel").is_some() {
+        return Some(tr!("{kill} or “sentinel” to try Sentinel", "{kill}，输入“sentinel”试试哨兵"));
+    }
+    Some(kill)
+}

@@ -1,0 +1,333 @@
+//! A branch of a run. It is simulated to the end in the background, and the user can seek to any
+//! time in the meantime.
+
+use std::sync::Arc;
+
+use crate::analysis::explain;
+use crate::analysis::explain::RunningPromotions;
+use crate::base::{Dur, Error, Lang, SimTime};
+use crate::learn::player::adviser::{Consultation, needs_time};
+use crate::learn::player::coach::WatchedRun;
+use crate::learn::player::stage::{self, rewind_to_short_phase};
+use crate::learn::player::{accounts::Accounts, failovers, narration};
+use crate::scenario::console::steps;
+use crate::trace::Level;
+use crate::world::plan::{Action, Plan};
+use crate::world::probe::view::Role;
+use crate::world::{probe::lanes::Lanes, time_travel::Timeline};
+
+/// Writes are counted ahead of the present in steps of this length.
+const COUNT_AHEAD: Dur = Dur::secs(2);
+/// The record reaches at least this far beyond the present.
+const LOOK_AHEAD: Dur = Dur::ms(300);
+/// The least and the most time between two checks of whether a command has finished.
+const COMMAND_STEP: Dur = Dur::ms(1);
+const CHECK_PERIOD: Dur = Dur::ms(20);
+
+pub struct Branch {
+    /// The name that the user has given the branch.
+    pub name: Option<String>,
+    /// When the branch diverged from its parent.
+    pub forked_at: Option<SimTime>,
+    /// The index of the parent branch.
+    pub parent: Option<usize>,
+    timelines: BranchTimelines,
+    lanes: Lanes,
+    promotions: RunningPromotions,
+    /// The roles of the nodes when the deployment was formed.
+    roles: Vec<Role>,
+    accounts: Accounts,
+}
+
+/// One timeline of a run, or two while its end is being simulated.
+struct BranchTimelines {
+    ahead: Timeline,
+    /// Handles the seeks until `ahead` has reached the end.
+    behind: Option<Timeline>,
+}
+
+impl BranchTimelines {
+    fn new(ahead: Timeline) -> BranchTimelines {
+        BranchTimelines { ahead, behind: None }
+    }
+
+    fn shown(&self) -> &Timeline {
+        self.behind.as_ref().unwrap_or(&self.ahead)
+    }
+
+    fn shown_mut(&mut self) -> &mut Timeline {
+        self.behind.as_mut().unwrap_or(&mut self.ahead)
+    }
+
+    /// Simulates towards `end`, and leaves the shown timeline where it is.
+    fn run_ahead(&mut self, end: SimTime, events: u64) {
+        self.behind.get_or_insert_with(|| self.ahead.clone());
+        self.ahead.seek_at_most(end, events);
+    }
+
+    fn record_beyond(&mut self, t: SimTime) {
+        if let Some(behind) = &mut self.behind
+            && behind.known_to() < t + LOOK_AHEAD
+        {
+            // Twice as far, so that the next frames need no such seek.
+            behind.seek(t + LOOK_AHEAD * 2);
+        }
+    }
+
+    fn keep_ahead(&mut self) {
+        self.behind = None;
+    }
+
+    fn keep_shown(&mut self) {
+        if let Some(behind) = self.behind.take() {
+            self.ahead = behind;
+        }
+    }
+}
+
+impl Branch {
+    pub fn new(plan: &Arc<Plan>, seed: u64) -> Branch {
+        let shows_writes = !plan.clients.is_empty() && plan.nodes.len() <= stage::MAX_NODES;
+        let level = if shows_writes { Level::Debug } else { Level::Notice };
+        Branch::of(Timeline::new(Arc::clone(plan), seed, level))
+    }
+
+    fn of(ahead: Timeline) -> Branch {
+        Branch {
+            name: None,
+            forked_at: None,
+            parent: None,
+            lanes: Lanes::new(&ahead.world().plan),
+            promotions: RunningPromotions::default(),
+            roles: Vec::new(),
+            accounts: Accounts::new(&ahead),
+            timelines: BranchTimelines::new(ahead),
+        }
+    }
+
+    /// Returns a copy that diverges from this branch at `t`.
+    pub fn fork(&self, t: SimTime) -> Branch {
+        Branch {
+            forked_at: Some(t),
+            roles: self.roles.clone(),
+            ..Branch::of(self.current_timeline().clone())
+        }
+    }
+
+    /// Continues with a plan that has additional late nodes.
+    pub fn add_nodes(&mut self, plan: &Arc<Plan>) {
+        self.timelines = BranchTimelines::new(self.current_timeline().with_plan(Arc::clone(plan)));
+        self.roles.resize(plan.nodes.len(), Role::Unknown);
+        self.restart_accounts();
+    }
+
+    /// Returns the name of the branch, which is empty for the original run.
+    pub fn name(&self, lang: Lang) -> String {
+        self.name.clone().or_else(|| self.default_name(lang)).unwrap_or_default()
+    }
+
+    fn default_name(&self, lang: Lang) -> Option<String> {
+        let forked_at = self.forked_at?;
+        let (_, action) = self.actions().iter().find(|(at, _)| *at > forked_at)?;
+        Some(steps::branch_name(action, self.relative(forked_at), lang))
+    }
+
+    /// Returns the timeline that is at the time of the last seek.
+    pub fn current_timeline(&self) -> &Timeline {
+        self.timelines.shown()
+    }
+
+    /// Returns the timeline that has been simulated furthest.
+    pub fn timeline(&self) -> &Timeline {
+        &self.timelines.ahead
+    }
+
+    pub fn lanes(&self) -> &Lanes {
+        &self.lanes
+    }
+
+    pub fn accounts(&self) -> &Accounts {
+        &self.accounts
+    }
+
+    pub fn actions(&self) -> &[(SimTime, Action)] {
+        self.timelines.ahead.actions()
+    }
+
+    pub fn is_cluster(&self) -> bool {
+        self.timelines.ahead.world().is_cluster()
+    }
+
+    pub fn is_formed(&self) -> bool {
+        self.timelines.ahead.formed_at().is_some()
+    }
+
+    pub fn formed_at(&self) -> SimTime {
+        self.timelines.ahead.formed_at().unwrap_or_default()
+    }
+
+    /// Converts a time to microseconds since the deployment was formed.
+    pub fn relative(&self, t: SimTime) -> i64 {
+        t.0 as i64 - self.formed_at().0 as i64
+    }
+
+    pub fn absolute(&self, relative: i64) -> SimTime {
+        SimTime(self.formed_at().0.saturating_add_signed(relative))
+    }
+
+    /// Returns the time up to which the run has been simulated.
+    pub fn simulated_to(&self) -> SimTime {
+        self.timelines.ahead.known_to()
+    }
+
+    pub fn is_simulated_to(&self, end: SimTime) -> bool {
+        self.is_formed() && self.simulated_to() >= end
+    }
+
+    /// Simulates about `events` more events, up to `end`. Once the run has reached `end`, spends
+    /// that budget on counting client writes instead.
+    pub fn work(&mut self, end: SimTime, events: u64) -> Result<(), Error> {
+        if !self.is_formed() {
+            return self.form(events);
+        }
+        if !self.is_simulated_to(end) {
+            self.timelines.run_ahead(end, events);
+        } else {
+            self.timelines.keep_ahead();
+            if !self.is_counted() {
+                self.accounts.go_on(&self.timelines.ahead, events);
+            }
+        }
+        failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.timelines.ahead);
+        Ok(())
+    }
+
+    /// Works on forming the deployment. Fails if it is clear that it never will be formed.
+    fn form(&mut self, events: u64) -> Result<(), Error> {
+        let Some(has_formed) = self.timelines.ahead.form_at_most(events) else { return Ok(()) };
+        let world = self.timelines.ahead.world();
+        if !has_formed {
+            return Err(Error::new(explain::waits_for(world).join("\n")));
+        }
+        self.roles = world.node_hosts().map(|node| world.view_role(node)).collect();
+        self.begin_lanes();
+        Ok(())
+    }
+
+    fn begin_lanes(&mut self) {
+        if let Some(formed) = self.timelines.ahead.formed_at() {
+            self.lanes.begin(&self.timelines.ahead, formed, &self.roles);
+        }
+    }
+
+    /// Returns whether the write counts have caught up with the simulation.
+    pub fn is_counted(&self) -> bool {
+        self.accounts.are_ready(&self.timelines.ahead)
+    }
+
+    pub fn seek(&mut self, t: SimTime) -> &Timeline {
+        let timeline = self.timelines.shown_mut();
+        timeline.seek(t);
+        timeline
+    }
+
+    /// Plays from `from` to `to`, or only until a vote begins. Returns the time that it reaches.
+    pub fn play(&mut self, from: SimTime, to: SimTime) -> SimTime {
+        let timeline = self.timelines.shown_mut();
+        timeline.seek(to);
+        rewind_to_short_phase(timeline, from);
+        timeline.now()
+    }
+
+    /// Seeks to `t`, and brings everything that the stage reads up to that time.
+    pub fn prepare(&mut self, t: SimTime) {
+        // The stage draws a message only if the record has its arrival.
+        self.timelines.record_beyond(t);
+        self.seek(t);
+        failovers::update_lanes(&mut self.lanes, &mut self.promotions, &self.timelines.ahead);
+        if self.accounts.clients() > 0 {
+            self.count_to(t);
+        }
+    }
+
+    /// Counts the writes at least up to `t`.
+    pub fn count_to(&mut self, t: SimTime) {
+        if self.accounts.counted_to() < t {
+            let to = SimTime(t.0.next_multiple_of(COUNT_AHEAD.0));
+            self.accounts.go_to(&self.timelines.ahead, to, u64::MAX);
+        }
+    }
+
+    /// Works on the protection of the shards at that moment. Returns whether more is to do.
+    pub fn judge_protection(&mut self, events: u64) -> bool {
+        let timeline = self.timelines.shown();
+        if self.accounts.is_protection_due(timeline) {
+            self.accounts.judge_protection(timeline, events);
+        }
+        self.accounts.is_protection_due(timeline)
+    }
+
+    /// Returns the moment for which the branch has been prepared.
+    pub fn moment(&self, lang: Lang, message_time: Dur) -> stage::RunMoment<'_> {
+        let timeline = self.current_timeline();
+        stage::RunMoment {
+            timeline,
+            lanes: &self.lanes,
+            accounts: &self.accounts,
+            lang,
+            message_time,
+        }
+    }
+
+    /// Like [`Branch::moment`], for the coach.
+    pub fn watched_run(&self) -> WatchedRun<'_> {
+        WatchedRun { timeline: self.current_timeline(), accounts: &self.accounts }
+    }
+
+    /// Returns the scenario's line for that moment.
+    pub fn narration(&self) -> Option<&str> {
+        narration::current(self.current_timeline(), &self.accounts).map(|(_, text)| text)
+    }
+
+    /// Applies actions at time `t` and discards everything simulated after that time.
+    pub fn act(&mut self, t: SimTime, actions: Vec<Action>) {
+        self.timelines.keep_shown();
+        let timeline = self.timelines.shown_mut();
+        timeline.seek(t);
+        for action in actions {
+            timeline.act(action);
+        }
+        self.restart_accounts();
+    }
+
+    fn restart_accounts(&mut self) {
+        self.lanes = Lanes::new(&self.timelines.ahead.world().plan);
+        self.promotions = RunningPromotions::default();
+        self.accounts = Accounts::new(&self.timelines.ahead);
+        self.begin_lanes();
+    }
+
+    /// Runs until the command that was just sent has finished, and with it any wait that follows in
+    /// the plan, but for at most `limit`. Returns the time that it reaches.
+    pub fn finish_command(&mut self, limit: Dur, mut advice: Option<Consultation>) -> SimTime {
+        let timeline = &mut self.timelines.ahead;
+        let end = timeline.now() + limit;
+        while timeline.now() < end && needs_time(&mut advice, timeline) {
+            // A check reads all events since the command, so it waits for news.
+            run_until_news(timeline, end.min(timeline.now() + CHECK_PERIOD));
+        }
+        timeline.now()
+    }
+}
+
+/// Runs until there is a new event or reply, or else until `latest`.
+fn run_until_news(timeline: &mut Timeline, latest: SimTime) {
+    let events = timeline.world().trace.events.len();
+    let replies = timeline.world().replies.len();
+    while timeline.now() < latest
+        && timeline.world().trace.events.len() == events
+        && timeline.world().replies.len() == replies
+    {
+        timeline.seek(timeline.now() + COMMAND_STEP);
+    }
+}

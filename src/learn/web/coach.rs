@@ -1,0 +1,69 @@
+//! Connects the page to the challenges and the review of [`crate::learn::player::coach`].
+
+use serde_json::{Value, json};
+
+use super::Session;
+use crate::base::{Error, SimTime};
+use crate::learn::player::coach::{ChangedRun, CoachReply};
+
+impl Session {
+    pub(super) fn ask_coach(&mut self, t: SimTime, line: &str) -> Result<Value, Error> {
+        let branch = &mut self.branches[self.current];
+        branch.prepare(t);
+        Ok(match self.coach.run_line(line, branch.watched_run(), Some(&self.source))? {
+            CoachReply::ShowMenu => json!({"menu": true}),
+            CoachReply::Replay(changed) => self.begin_replay(*changed),
+            CoachReply::ReturnToOwnRun => {
+                self.return_to_own_run();
+                json!({"own": self.info()})
+            }
+        })
+    }
+
+    fn begin_replay(&mut self, ChangedRun { loaded, from, to }: ChangedRun) -> Value {
+        self.return_to_own_run();
+        let mut replay = Session::new(loaded, Some(self.seed), self.lang);
+        replay.end = to;
+        self.own_run = Some(Box::new(self.hand_over_to(replay)));
+        json!({"replay": {"info": self.info(), "text": self.source.text, "t": from.0}})
+    }
+
+    fn return_to_own_run(&mut self) {
+        if let Some(own_run) = self.own_run.take() {
+            self.hand_over_to(*own_run);
+        }
+    }
+
+    /// Puts another run on the page, and returns the one that was there.
+    fn hand_over_to(&mut self, mut next: Session) -> Session {
+        next.coach = std::mem::take(&mut self.coach);
+        next.lang = self.lang;
+        std::mem::replace(self, next)
+    }
+
+    /// Returns the coach's part of a frame, for the moment that the branch has been prepared for.
+    pub(super) fn coach_frame(&mut self) -> Value {
+        let news = self.coach.watch(self.branches[self.current].watched_run());
+        json!({
+            "news": news.as_ref().map(|news| news.get(self.lang)),
+            "score": self.coach.score(),
+            "offersReview": self.coach.offers_review(),
+            "isReplaying": self.coach.is_replaying(),
+            "menu": self.coach.menu(self.lang),
+        })
+    }
+
+    /// Carries out what the reader does in the menu, or works on its reruns. Returns the menu.
+    pub(super) fn use_menu(&mut self, request: &Value) -> Value {
+        if let Some(row) = request["row"].as_u64() {
+            self.coach.choose(row as usize);
+        }
+        if let Some(events) = request["events"].as_u64() {
+            self.coach.work(events);
+        }
+        if request["close"] == true {
+            self.coach.close_menu();
+        }
+        json!(self.coach.menu(self.lang))
+    }
+}

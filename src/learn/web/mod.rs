@@ -1,0 +1,157 @@
+//! The engine behind the browser UI.
+//!
+//! The page itself is in the folder `page`. It only draws, and knows nothing about Redis. It gets
+//! all its data as JSON by sending requests to [`Session::ask`]; `page/types.d.ts` declares the
+//! requests and replies. They reach the session through a `Tab`, which lives in WebAssembly
+//! (`wasm`) or in the program (`browser`). [`page`] exports a run as a page that needs no engine.
+//!
+//! This module reads timelines and their probes, never the internal state of the world.
+
+mod branch;
+mod buttons;
+mod chart;
+mod coach;
+mod details;
+mod frame;
+mod info;
+mod lesson;
+#[cfg(not(target_family = "wasm"))]
+pub mod page;
+mod prompt;
+#[cfg(not(target_family = "wasm"))]
+pub(crate) mod recording;
+mod request;
+mod scenarios;
+mod tab;
+#[cfg(test)]
+mod tests;
+#[cfg(target_family = "wasm")]
+#[allow(unsafe_code)] // exported functions exchange texts through memory
+mod wasm;
+
+#[doc(hidden)]
+pub use crate::released::deprecated::web::*;
+pub use scenarios::{library, source};
+pub(crate) use tab::Tab;
+
+use std::sync::Arc;
+
+use serde_json::Value;
+
+use self::branch::Branch;
+use crate::base::{Dur, Error, Lang, SimTime};
+use crate::learn::player::adviser::Consultation;
+use crate::learn::player::coach::Coach;
+use crate::learn::player::connection::PromptConnection;
+use crate::learn::player::path::{self, LessonPath};
+use crate::scenario::lesson::{recover, staging::Staging};
+use crate::scenario::{self, Loaded, Scenario, Source};
+use crate::world::plan::Plan;
+
+/// One open run in the page, with its branches.
+pub struct Session {
+    scenario: Scenario,
+    staging: Staging,
+    source: Source,
+    lang: Lang,
+    seed: u64,
+    /// The scenario's plan or, in a lesson, the plan of `run`.
+    plan: Arc<Plan>,
+    /// The learner's way through the lesson, once it has been started.
+    path: Option<LessonPath>,
+    /// Which of the lesson's runs the branches belong to.
+    run: path::LessonRun,
+    /// Whether the page shows the key moment of the lesson instead of a stop.
+    is_key_moment: bool,
+    /// The length of the run, measured from the formation of the deployment.
+    end: Dur,
+    branches: Vec<Branch>,
+    /// The index of the branch that the page shows.
+    current: usize,
+    /// The advice that the page shows for the current branch.
+    consultation: Option<Consultation>,
+    connection: PromptConnection,
+    coach: Coach,
+    /// The reader's own run, while this session replays its faults with a change.
+    own_run: Option<Box<Session>>,
+}
+
+/// The result of [`Session::ask`]. The error is the text that the page shows.
+type Reply = Result<Value, String>;
+
+impl Session {
+    /// Opens a scenario.
+    ///
+    /// # Errors
+    /// Returns a user-facing message listing the scenario's errors, if there are any.
+    pub fn open(source: Source, seed: Option<u64>, lang: Lang) -> Result<Session, String> {
+        let (scenario, staging) = lang.scope(|| {
+            scenario::parse_staged(
+                &source.name,
+                &source.text,
+                &source.dir,
+                scenario::Directives::Known,
+            )
+            .map_err(|e| e.to_string())
+        })?;
+        Ok(Session::new(Loaded { scenario, staging, source }, seed, lang))
+    }
+
+    /// Opens an already parsed scenario.
+    pub fn of(scenario: Scenario, source: Source, seed: Option<u64>, lang: Lang) -> Session {
+        let (staging, _) = recover::staging(&scenario, Some(&source));
+        Session::new(Loaded { scenario, staging, source }, seed, lang)
+    }
+
+    pub(crate) fn new(loaded: Loaded, seed: Option<u64>, lang: Lang) -> Session {
+        let Loaded { scenario, staging, source } = loaded;
+        let plan = Arc::clone(&scenario.plan);
+        let end = scenario.script.end;
+        let seed = seed.unwrap_or(scenario.seed);
+        let branches = vec![Branch::new(&plan, seed)];
+        Session {
+            coach: Coach::new(&source),
+            own_run: None,
+            scenario,
+            staging,
+            source,
+            lang,
+            seed,
+            plan,
+            path: None,
+            run: path::LessonRun::Lesson,
+            is_key_moment: false,
+            end,
+            branches,
+            current: 0,
+            consultation: None,
+            connection: PromptConnection::default(),
+        }
+    }
+
+    /// Handles a request from the page.
+    ///
+    /// # Errors
+    /// Returns a user-facing error message.
+    pub fn ask(&mut self, request: &Value) -> Reply {
+        self.lang = request["lang"].as_str().and_then(Lang::of).unwrap_or(self.lang);
+        self.lang.scope(|| Ok(self.handle(request)?))
+    }
+
+    fn branch(&self) -> &Branch {
+        &self.branches[self.current]
+    }
+
+    fn branch_mut(&mut self) -> &mut Branch {
+        &mut self.branches[self.current]
+    }
+
+    fn end_time(&self) -> SimTime {
+        self.branch().formed_at() + self.end
+    }
+}
+
+/// Returns the error for an invalid request, which only a bug in the page can cause.
+fn misuse(what: &str) -> Error {
+    Error::new(what)
+}

@@ -1,0 +1,395 @@
+/** Requests of the page to the engine, and its replies. Times are microseconds since the deployment was formed. */
+
+type Micros = number;
+/** Index in `Info.nodes`. */
+type NodeIndex = number;
+
+/** The parameters and the reply of each request. */
+interface Requests {
+  open: [{ name?: string; text?: string; seed?: number; model?: number; set: string[] }, Info];
+  library: [{}, LibraryEntry[]];
+  /** The lessons that were finished, here or in the terminal. Only the program answers it. */
+  finished: [{}, string[]];
+  info: [{}, Info];
+  work: [{ events: number }, Work];
+  chart: [{}, Chart];
+  /** With `since`, the frame may be earlier than `t`, at the beginning of a vote. */
+  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: number; speed: Speed | null; packet?: PacketChoice | null; stoppedFor?: number }, Frame];
+  line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
+  /** Closes the advice. The line `advise` asks for it. */
+  dismiss: [{}, {}];
+  /** Highlights a row of the menu, spends events on its reruns, or closes it. */
+  menu: [{ row?: number; events?: number; close?: boolean }, Menu | null];
+  complete: [{ line: string }, { line: string; all: string[] }];
+  console: [{ t: Micros }, ConsoleLine[]];
+  panel: [{ panel: string; t: Micros; node: NodeIndex }, PanelLine[]];
+  /** The opinion of each node about each other one, or "". */
+  beliefs: [{ t: Micros }, string[][]];
+  branch: [{ branch: number }, Info];
+  totals: [{ t: Micros }, Totals[]];
+  save: [{}, { text: string; file: string; error?: string }];
+  outage: [{ t: Micros }, Totals];
+  teach: [{ t?: Micros; stop?: number; picture?: boolean; exercise?: boolean }, Move];
+  press: [{ input: Input | null; t: Micros }, Move];
+  digest: [{}, { digest: string; events: number; ok: boolean }];
+}
+
+type RequestOf<Kind extends keyof Requests> = { do: Kind; lang?: string } & Requests[Kind][0];
+type EngineRequest = { [Kind in keyof Requests]: RequestOf<Kind> }[keyof Requests];
+type EngineReply = Requests[keyof Requests][1] | { error: string };
+type Ask = <Kind extends keyof Requests>(question: RequestOf<Kind>) => Requests[Kind][1];
+
+/** The address of the program, or the compiled engine. */
+type EngineSource = string | WebAssembly.Module;
+
+/** The exports of the engine's WebAssembly module. */
+type EngineExports = { memory: WebAssembly.Memory; room(length: number): number; ask(): bigint };
+
+/** The effect of a line of the console. */
+interface LineResult {
+  info?: Info;
+  /** If the line has added a node: what to say about it, and the scenario that has it. */
+  added?: { note: string; text: string };
+  /** When the command has finished. */
+  done?: Micros;
+  go?: Micros;
+  slot?: number;
+  /** The node that the console is now connected to. */
+  select?: NodeIndex;
+  save?: string;
+  print?: string;
+  /** Whether the frames now have a menu. */
+  menu?: boolean;
+  /** A run with the same faults and one change has taken the place of the reader's own. */
+  replay?: { info: Info; text: string; t: Micros };
+  /** The reader's own run is back. */
+  own?: Info;
+  error?: string;
+}
+
+/** Whether the user typed the line, and its text. */
+type ConsoleLine = [boolean, string];
+
+interface Info {
+  name: string;
+  title: string;
+  lang: "en" | "zh";
+  seed: number;
+  /** Version of the engine's model. */
+  model: number;
+  /** Why the run may differ from the saved one. */
+  warning: string | null;
+  end: Micros;
+  cluster: boolean;
+  sentinels: boolean;
+  nodes: string[];
+  clients: string[];
+  settings: Record<string, number | null>;
+  /** Whether the scenario itself changes the deployment. */
+  hasFaults: boolean;
+  /** The title, if the scenario is a lesson. */
+  lesson: Phrase | null;
+  /** Whether the seed decides which exercise the learner gets. */
+  drawsIncident?: true;
+  /** The lesson's terms and their meanings. */
+  terms: [string, string][] | null;
+  /** The names of the built-in lessons, in order. */
+  lessons: string[];
+  /** Whether the lesson has been started. */
+  teaches: boolean;
+  exercise: boolean;
+  /** Whether the page shows only what the learner has asked a node. */
+  blind: boolean;
+  branches: { parted: Micros | null; parent: number | null }[];
+  /** Index of the current branch. */
+  current: number;
+  /** Panels that consist of text: name, title, description. */
+  panels: [string, string, string][];
+  /** The user's actions in the current branch, as lines of the console. */
+  actions: [Micros, string][];
+  error?: string;
+}
+
+interface Work { formed: boolean; known: Micros; done: boolean; counted: boolean; error?: string }
+
+/** A fraction of real time. */
+type Speed = [number, number];
+
+/** One moment of the run. */
+interface Frame {
+  t: Micros;
+  stage: Stage;
+  /** What the text points at, as the lesson writes it. Tests look for it on the screen. */
+  points: string[];
+  /** The speed that suits the moment, if it matters. */
+  speed: Speed | null;
+  /** The node that gets a command which names none. */
+  promptNode: NodeIndex;
+  /** The caption of a phase of a failover, which playback does not leave before it has been read. */
+  phase: { wording: string; reading_ms: number } | null;
+  card: Card | null;
+  /** What is going on. Empty in a lesson. */
+  guide: Span[];
+  situation: "calm" | "stuck" | "";
+  /** The name of the lesson about what has just happened. */
+  lesson: string | null;
+  /** Whether the page offers to rehearse remedies. */
+  hasTrouble: boolean;
+  /** Whether asking for this moment again will add to the frame. */
+  isUnfinished: boolean;
+  /** The advice that the reader has asked for, until it expires. */
+  advice: AdviceEntry[] | null;
+  coach: Coach;
+  /** The buttons of the selected node, with their lines for the console. */
+  actions: { label: string; line: string }[];
+}
+
+interface Coach {
+  /** Announces a challenge, in the first frame in which it is reached. */
+  news: string | null;
+  /** The number of challenges that are reached, and of all. */
+  score: [number, number] | null;
+  offersReview: boolean;
+  isReplaying: boolean;
+  menu: Menu | null;
+}
+
+/** The challenges, or the changes that would have helped. */
+interface Menu {
+  title: string;
+  intro: string;
+  /** Of the reruns, in thousandths. */
+  progress: number | null;
+  rows: { text: string; summary: string; is_ticked: boolean }[];
+  chosen: number;
+  /** The paragraphs about the chosen row, and what can be done with it. */
+  details: Span[];
+  pick: { label: string; line: string } | null;
+}
+
+/** A sentence of the advice, or a step of its plan. */
+interface AdviceEntry {
+  part: "sentence" | "finding" | "done" | "next" | "later";
+  text: string;
+  ink: Ink;
+  /** The line for the console that takes the next step. */
+  line: string | null;
+}
+
+// ---- the stage, which src/learn/player/stage/parts.rs documents --------------------------------------
+
+/** The name of a colour, such as `warn`, or `node2` for that of a shard. */
+type Ink = string;
+interface Span { text: string; ink: Ink }
+interface Phrase { forms: string[]; ink: Ink }
+
+interface Stage {
+  status: Span[];
+  maps: SlotMap[];
+  clients: Actor[];
+  shards: Actor[][];
+  sentinels: Actor[];
+  /** What a small screen shows in place of the cards, if there are many. */
+  table: Table | null;
+  wall: Wall | null;
+  mesh: { a: number; b: number; lit: boolean }[];
+  packets: Packet[];
+  arrows: Arrow[];
+  figures: Figure[];
+  timeline: Axis;
+  transcript: Exchange[];
+}
+
+interface SlotMap { title: string; ranges: SlotRange[]; marks: SlotMark[]; lit: boolean }
+interface SlotRange { first: number; last: number; fill: string; label: Phrase }
+interface SlotMark { slot: number; label: Phrase; lit: boolean }
+interface Wall { sides: number[][]; lit: boolean }
+
+interface Actor {
+  host: number;
+  name: string;
+  sign: string;
+  role: string;
+  address: string;
+  zone: string;
+  ink: Ink;
+  lines: Phrase[];
+  timer: number | null;
+  foot: Phrase | null;
+  mark: Phrase | null;
+  lit: boolean;
+}
+
+interface Table {
+  columns: { title: Phrase; has_wall: boolean; clients: number[] }[];
+  rows: { label: Phrase; cells: Group[][] }[];
+}
+interface Group { hosts: number[]; sign: string; ink: Ink; state: Phrase | null }
+
+interface PacketChoice { from: number; to: number; sent: number }
+interface Packet { choice: PacketChoice; label: string; way: number }
+
+interface Arrow {
+  from: number;
+  to: number;
+  kind: "traffic" | "replication" | "cut" | "message";
+  label: string;
+  ink: Ink;
+  broken: boolean;
+  way: number | null;
+  lit: boolean;
+}
+
+interface Figure { rows: FigureRow[]; shape: "rows" | "side-by-side" | "table"; lit: boolean }
+interface FigureRow { label: string; gauge: Gauge | null; text: Span[] }
+type Gauge =
+  | { bar: { length: number; texture: string; ink: Ink }[] }
+  | { meter: { count: number; needed: number; voters: number; ink: Ink } };
+
+interface Axis {
+  from: Micros;
+  to: Micros;
+  now: Micros;
+  step: Micros;
+  lane: Lane | null;
+  other_lanes: Lane[];
+  writes: Figure | null;
+  is_hidden: boolean;
+  marks: { at: Micros; label: Span }[];
+  lit: boolean;
+}
+
+interface Lane { title: Phrase; phases: PhaseSpan[] }
+interface PhaseSpan { name: string; from: Micros; to: Micros; took: string; is_over: boolean; ink: Ink; lit: boolean }
+
+interface Exchange { command: string; reply: (Span & { lit: boolean })[]; lit: boolean }
+
+// ---- lessons, which src/learn/player/path/card.rs documents ------------------------------------------
+
+type Input =
+  | "enter" | "back" | "skip" | "check" | "hint" | "solution" | "exercise" | "core" | "save"
+  | { highlight: number } | { choose: number } | { type: string } | { turn: number };
+
+interface Card {
+  heading: string;
+  progress: [number, number];
+  blocks: Block[];
+  buttons: { input: Input; label: string }[];
+  has_console: boolean;
+  /** The result of an exam, as a JSON file. */
+  report: { stem: string; text: string } | null;
+}
+
+interface Piece { text: string; is_code: boolean }
+type Block =
+  | { kind: "text"; pieces: Piece[]; ink: Ink }
+  | { kind: "aside"; pieces: Piece[] }
+  | { kind: "verdict"; ok: boolean; pieces: Piece[] }
+  | { kind: "code"; lines: Span[] }
+  | { kind: "choices"; choices: { pieces: Piece[]; has_failed: boolean }[]; highlighted: number }
+  | { kind: "field"; text: string; is_number: boolean; after: string }
+  | { kind: "dial"; label: string; values: string[]; chosen: number };
+type BlockOf<Kind> = Extract<Block, { kind: Kind }>;
+
+/** Where a lesson is after an input. If it has moved, the page plays from `from` to `to`. */
+interface Move {
+  info: Info;
+  isNewRun: boolean;
+  hasMoved: boolean;
+  from: Micros;
+  to: Micros;
+  leastSpeed: number;
+  /** The speed that the lesson sets. */
+  speed: Speed | null;
+  hasPassed: boolean;
+  isFinished: boolean;
+  /** The name of the next lesson. */
+  next: string | null;
+  /** Why the program could not save the progress. */
+  unsaved?: string;
+  error?: string;
+}
+
+/** Where playback stops, how fast it gets there, and what happens then. */
+interface Goal { to: Micros; leastSpeed: number; speed?: Speed | null; then?: () => void }
+
+// ---- details and comparisons -------------------------------------------------------------------
+
+interface RunEvent {
+  /** Index in the trace. `cause` refers to it. */
+  i: number;
+  t: Micros;
+  who: string;
+  text: string;
+  big: boolean;
+  cause: number | null;
+}
+
+/** An entry in the list of events. `more` is the number of similar events that it replaces. */
+type Headline = RunEvent & { more?: number };
+
+interface Chart {
+  known: Micros;
+  /** The states of each node, with the times at which they begin. */
+  lanes: [Micros, string][][];
+  events: RunEvent[];
+}
+
+interface Totals {
+  name: string;
+  writes: { acked: number; lost: number; refused: number } | null;
+  /** The longest outage so far, or null if there has been none. */
+  outage: Micros | null;
+  /** False while an outage is under way. */
+  isOver: boolean;
+  takeovers: { from: string; by: string }[];
+}
+
+/** An entry of the list of scenarios. `section` is a section of the textbook. */
+interface LibraryEntry {
+  name: string; group: string; isListed: boolean; title: string; lesson: number | null; section: string | null;
+  /** For a lesson of the core path, the line that explains its star. */
+  core: string | null;
+}
+
+/** The parts of an address. book/src/browser.md describes them. */
+interface Link {
+  name?: string;
+  text?: string;
+  seed?: number;
+  model?: number;
+  set: string[];
+  actions: [Micros, string][];
+  t: Micros;
+  as: string;
+  node: string;
+  lesson: boolean;
+  stop?: number;
+  /** The index of the value that the dial of a lesson is turned to. */
+  dial?: number;
+  picture?: boolean;
+  exercise: boolean;
+  /** Whether the scenario in the address cannot be read. */
+  broken?: boolean;
+}
+
+/** A line of a panel, in pieces of text with their ink. */
+type PanelLine = [string, string][];
+
+/** A recorded run that is part of the page. */
+interface Recording {
+  info: Info;
+  chart: Chart;
+  frames: Frame[];
+  /** The text of the scenario, unless it is a built-in one. */
+  text: string | null;
+}
+
+interface Window {
+  /** The engine from `src/learn/web/engine.sh`, compressed, in base64. */
+  SLOTSCOPE_ENGINE?: string;
+  /** Whether the page comes from `slotscope play --browser`. */
+  SLOTSCOPE_IS_SERVED?: boolean;
+  /** The run that opens by itself, in English and Chinese. It contains only the first frame. */
+  SLOTSCOPE_FIRST: Omit<Recording, "chart">[];
+}

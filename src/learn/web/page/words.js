@@ -1,0 +1,183 @@
+"use strict";
+// The page's own texts, in English and in Chinese. Texts about the run come from the engine, already in the right language.
+
+/** @type {Record<string, [string, string]>} */
+const WORDS = {
+  // The header and playback.
+  simulated: ["{0}, simulated", "模拟的 {0}"],
+  open: ["Lessons and scenarios", "课程与场景"],
+  share: ["Copy link", "复制链接"],
+  shared: ["Link to this moment copied", "已复制指向这一刻的链接"],
+  sharedHere: ["Link copied. It works on this computer, until the program ends.", "已复制链接。它只能在这台电脑上打开，程序结束后失效。"],
+  link: ["Link to this moment:", "这个链接指向这一刻："],
+  save: ["Save", "保存"],
+  saveWhat: ["Save this run as a scenario file for the terminal", "把这次运行保存为场景文件，可在终端里打开"],
+  theme: ["Light or dark theme", "浅色或深色"],
+  shut: ["Close", "关闭"],
+  play: ["Play", "播放"],
+  pause: ["Pause", "暂停"],
+  back: ["Previous event", "上一个事件"],
+  on: ["Next event", "下一个事件"],
+  time: ["Time", "时间"],
+  speed: ["Speed", "速度"],
+  automatic: ["auto", "自动"],
+  slow: ["{0}× slower", "放慢 {0} 倍"],
+  loading: ["Loading the engine…", "正在加载引擎……"],
+  forming: ["The nodes are starting…", "节点正在启动……"],
+
+  // The stage. Most of these are for screen readers.
+  stage: ["Deployment", "部署"],
+  timeline: ["Timeline", "时间线"],
+  slotMap: ["Slot map", "槽映射表"],
+  slot: ["slot {0}", "槽 {0}"],
+  slots: ["slots {0} to {1}", "槽 {0} 到 {1}"],
+  behindWall: ["Cut off from the others: {0}", "与其他节点断开：{0}"],
+  traffic: ["writes", "写入"],
+  replication: ["replication", "复制"],
+  cut: ["link", "连接"],
+  message: ["command", "命令"],
+  moreAbove: ["↑ scroll for more", "↑ 上面还有"],
+  broken: ["(nothing gets through)", "（不通）"],
+
+  // The guide, lessons and the list.
+  invite: ["Select a master and kill it.", "点一个主节点，杀死它试试。"],
+  isRecording: ["This is a recording. Press ▶ to play it.", "这是一段录像，点 ▶ 播放。"],
+  startLesson: ["Start lesson {0}", "开始第 {0} 课"],
+  lessonOnRun: ["Lesson {0} explains this", "第 {0} 课详解这个过程"],
+  thisLesson: ["Start this lesson", "开始这一课"],
+  trySentinel: ["Try Sentinel", "试试哨兵"],
+  firstSlot: ["hash slots from 0", "哈希槽 0"],
+  allLessons: ["All lessons", "全部课程"],
+  lesson: ["Lesson", "课程"],
+  terms: ["Terms in this lesson", "本课术语"],
+  yourNumber: ["Your guess", "你的预测"],
+  yourKey: ["Any key", "任意一个键"],
+  replayLink: ["copy a link that replays it", "复制回放链接"],
+  finished: ["finished", "已完成"],
+  find: ["Search", "搜索"],
+  nothing: ["No results.", "没有找到。"],
+  file: ["Open a scenario file…", "打开场景文件……"],
+
+  // Actions and comparisons.
+  look: ["Its view", "节点视图"],
+  advise: ["What should I do?", "该怎么做？"],
+  advice: ["Advice", "建议"],
+  rehearsing: ["Trying remedies…", "正在演练各种办法……"],
+  challenges: ["Challenges {0}/{1}", "挑战 {0}/{1}"],
+  review: ["What would have helped?", "怎样才能减少损失？"],
+  reruns: ["Progress of the reruns", "重跑的进度"],
+  ownRun: ["Back to your own run", "回到你自己的运行"],
+  console: ["Console", "控制台"],
+  consoleHint: ["a command for {0}, or help", "发给 {0} 的命令，或 help"],
+  history: ["All output", "全部输出"],
+  undo: ["Undo the last action", "撤销上一步操作"],
+  branches: ["Branches at {0}", "分支对比（截至 {0}）"],
+  original: ["original run", "原来的运行"],
+  failovers: ["failovers", "故障转移"],
+  replaced: ["{0} replaced {1}", "{0} 接替 {1}"],
+  outage: ["longest outage", "最长中断"],
+  acked: ["acknowledged writes", "已确认的写入"],
+  lost: ["of them lost", "其中丢失"],
+  refused: ["refused", "被拒绝"],
+  none: ["none", "无"],
+  endless: ["never ends", "没有恢复"],
+  nodeTimeout: ["node timeout", "节点超时"],
+  downAfter: ["down-after time", "主观下线时间"],
+  tried: ["Outage by {0}", "{0}对中断时间的影响"],
+  triedPrice: [
+    "The price of a short one: a master that only stalls for that long is replaced, too.",
+    "调短的代价：主节点只是卡顿了这么久，也会被换掉。",
+  ],
+  // Details.
+  details: ["Details", "详情"],
+  lanes: ["Nodes over time", "各节点的状态变化"],
+  nearer: ["Zoom in", "放大"],
+  wider: ["Zoom out", "缩小"],
+  events: ["Events", "事件"],
+  because: ["because", "因为"],
+  more: ["(and {0} similar events)", "（类似的还有 {0} 条）"],
+  beliefs: ["How each node (row) sees the others", "各节点（每行一个）的节点视图"],
+  panel: ["Report", "报告"],
+  is_ok: ["ok", "正常"],
+  is_pfail: ["suspected (PFAIL)", "疑似下线（PFAIL）"],
+  is_fail: ["failed (FAIL)", "已下线（FAIL）"],
+  sentinel_pfail: ["down for this sentinel (SDOWN)", "主观下线（SDOWN）"],
+  sentinel_fail: ["down by quorum (ODOWN)", "客观下线（ODOWN）"],
+  is_handshake: ["handshake", "正在握手"],
+  is_unknown: ["unknown", "未知"],
+  is_down: ["not running", "没有运行"],
+  is_starting: ["starting", "正在启动"],
+  is_paused: ["paused", "已暂停"],
+  is_busy: ["busy with a command", "正忙于一条命令"],
+  is_syncing: ["syncing with its master", "正在与主节点同步"],
+  is_refuses: ["refuses commands", "拒绝命令"],
+  is_master: ["master", "主节点"],
+  is_replica: ["replica", "从节点"],
+  is_sentinel: ["sentinel", "哨兵"],
+
+  // Errors.
+  noEngine: ["This page contains only a recording of the run. To change the run, open it with slotscope play --browser.", "这个页面只保存了当时的运行过程。想修改它，请用 slotscope play --browser 打开。"],
+  unformed: ["This cluster never finished forming.", "这个集群无法组建完成。"],
+  broke: ["The engine stopped because of a bug in Slotscope. Reload the page to continue.", "引擎停止了。这是 Slotscope 的缺陷。请重新加载页面。"],
+  ended: ["The program behind this page has ended. Start it again with slotscope play --browser.", "这个页面背后的程序已经结束。请用 slotscope play --browser 重新启动。"],
+  unsaved: ["Your progress was not saved: {0}", "进度没有保存成功：{0}"],
+  oldBrowser: ["This browser is too old to run the engine. Use a current version of Chrome, Edge, Firefox or Safari.", "这个浏览器太旧，无法运行引擎。请使用新版 Chrome、Edge、Firefox 或 Safari。"],
+  noEngineFile: ["engine.js is missing next to this page. Build it with src/learn/web/engine.sh, or run slotscope play --browser.", "页面旁边没有 engine.js。请用 src/learn/web/engine.sh 生成，或者运行 slotscope play --browser。"],
+  brokenLink: ["This link is damaged, so its scenario cannot be read. It may be incomplete. Copy the whole link again.", "这个链接已损坏，无法读出其中的场景，可能没有复制完整。请重新复制整个链接。"],
+  chooseFirst: ["Select a node first, with ↑ ↓ or a click.", "请先选择一个节点：按 ↑ ↓，或点击它。"],
+
+  // Help.
+  help: ["How to read this page", "怎么看这个页面"],
+  h_map: ["The bar at the top shows the 16,384 slots in the colours of their masters. Red stripes mean that the owner does not serve them.", "顶部的横条是 16384 个槽，颜色对应负责它们的主节点。红色条纹表示这些槽的主节点无法提供服务。"],
+  h_cards: ["A card with a filled title is a master, and its replicas are below it. A dashed card is down.", "标题为实色的卡片是主节点，它的从节点在下方。虚线卡片表示节点已宕机。"],
+  h_arrows: ["Arrows are writes, replication and messages. Nothing gets through an arrow with ✕.", "箭头表示写入、复制和消息。带 ✕ 的箭头不通。"],
+  h_wall: ["A red wall surrounds the hosts that a partition has cut off.", "红墙围住的是因网络分区而断开的主机。"],
+  h_table: ["A large deployment is a table, with a column for each zone. Shards in the same state share a row.", "大型部署显示为表格，每个可用区一列，状态相同的分片合为一行。"],
+  h_timeline: ["The timeline below the picture has a lane for each outage, the faults, and the writes, all to the same scale.", "图下方的时间线按同一比例显示每次中断、各个故障和写入。"],
+  h_try: ["Each change starts a new branch. The original run stays next to it, so you can compare them.", "你的每次操作都会产生一个新的分支。原来的运行会保留，可以互相对照。"],
+  keys: ["Keys", "按键"],
+  k_enter: ["in a lesson or a failover, continue; otherwise show the selected node's view", "在课程或故障转移中继续；否则显示选中节点的节点视图"],
+  k_down: ["next node or answer (or press 1 to 9)", "下一个节点或选项，也可以按 1 到 9"],
+  k_up: ["previous node or answer", "上一个节点或选项"],
+  k_next: ["next event; in a lesson, continue or turn the dial", "下一个事件；在课程里是继续或调大"],
+  k_last: ["previous event; in a lesson, go back or turn the dial", "上一个事件；在课程里是上一步或调小"],
+  k_play: ["play or pause", "播放或暂停"],
+  k_second: ["1 second forward; > 10 seconds", "前进 1 秒；> 前进 10 秒"],
+  k_secondBack: ["1 second back; < 10 seconds", "后退 1 秒；< 后退 10 秒"],
+  k_begin: ["go to the beginning", "开头"],
+  k_end: ["go to the end", "结尾"],
+  k_faster: ["faster", "加快"],
+  k_slower: ["slower", "放慢"],
+  k_go: ["go to a time", "跳到某个时间"],
+  k_view: ["show what the selected node believes, or the truth again", "显示选中节点眼中的样子，或回到实际情况"],
+  k_kill: ["kill or restart the selected node", "杀死选中的节点，或重新启动它"],
+  k_pause: ["pause or resume the selected node", "暂停选中的节点，或让它继续"],
+  k_console: ["type a command", "控制台"],
+  k_exercise: ["start the exercise of the lesson", "开始本课的练习"],
+  k_hint: ["try remedies; in an exercise, show a hint", "演练各种办法；在练习中显示提示"],
+  k_challenges: ["list the challenges of a sandbox", "列出沙盒的挑战"],
+  k_review: ["after an outage or a lost write, show what would have helped", "出现中断或丢失写入后，看看怎样才能减少损失"],
+  k_help: ["show this help", "本页"],
+};
+
+let lang = /^zh/i.test(navigator.language) ? 1 : 0;
+
+/** Returns a text in the current language, with its placeholders replaced. @param {string} key @param {...unknown} parts */
+function say(key, ...parts) {
+  return WORDS[key][lang].replace(/\{(\d)\}/g, (_, i) => String(parts[i]));
+}
+
+/** @param {Micros} t */
+function seconds(t, digits = 3) {
+  return `${(t / 1e6).toFixed(digits)} s`;
+}
+
+/** Formats a duration with two or three digits. @param {Micros} d */
+function about(d) {
+  if (d < 1e3) return `${Math.round(d)} µs`;
+  if (d < 1e6) return `${(d / 1e3).toFixed(d < 1e4 ? 1 : 0)} ms`;
+  return `${(d / 1e6).toFixed(d < 1e7 ? 2 : 1)} s`;
+}
+
+/** @param {number} n */
+const count = (n) => n.toLocaleString("en-US");

@@ -1,0 +1,159 @@
+//! Dispatches the page's requests, which `page/types.d.ts` declares.
+
+use serde_json::{Value, json};
+
+use super::frame::ViewOptions;
+use super::{Session, branch::Branch, chart, details, misuse};
+use crate::base::{Dur, Error, SimTime};
+use crate::learn::player::{coach::Coach, speed::Speed};
+use crate::scenario::console::save::{Run, try_text_of};
+use crate::scenario::{self, console, lesson::panel::Panel};
+use crate::trace::Level;
+use crate::world::plan::Action;
+
+/// The number of events that a request for work simulates, unless it names one.
+const DEFAULT_EVENTS: u64 = 10_000;
+
+impl Session {
+    pub(super) fn handle(&mut self, request: &Value) -> Result<Value, Error> {
+        let lang = self.lang;
+        let line = request["line"].as_str().unwrap_or_default();
+        let t = self.branch().absolute(request["t"].as_i64().unwrap_or(0));
+        let options = self.view_options(request)?;
+        let selected = options.selected.unwrap_or(0);
+        match request["do"].as_str().unwrap_or_default() {
+            "info" => Ok(self.info()),
+            "work" => self.work(request["events"].as_u64().unwrap_or(DEFAULT_EVENTS)),
+            "chart" if self.is_blind() => Ok(chart::blind(self.branch(), self.end_time())),
+            "chart" => Ok(chart::chart(self.branch(), self.end_time(), lang)),
+            "see" => Ok(self.see(request["since"].as_i64(), t, options)),
+            "panel" | "beliefs" | "totals" if self.is_blind() => Ok(json!([])),
+            "panel" => {
+                let panel = request["panel"].as_str().and_then(Panel::named);
+                let panel = panel.ok_or_else(|| misuse("no such panel"))?;
+                Ok(self.branch_mut().panel(t, panel, selected, lang))
+            }
+            "beliefs" => Ok(json!(details::beliefs(self.branch_mut().seek(t).world()))),
+            "totals" => Ok(self.branches.iter_mut().map(|b| b.totals(t, lang)).collect()),
+            "outage" => Ok(self.branch_mut().totals(t, lang)),
+            "line" => self.enter_line(t, line, selected),
+            "complete" => {
+                let all = console::completions(line, &self.plan);
+                Ok(json!({"line": console::complete(line, &self.plan), "all": all}))
+            }
+            "console" => Ok(self.branch_mut().transcript(t, lang)),
+            "dismiss" => {
+                self.consultation = None;
+                Ok(json!({}))
+            }
+            "menu" => Ok(self.use_menu(request)),
+            "branch" => Ok(self.switch_branch(request["branch"].as_u64().unwrap_or(0) as usize)),
+            "save" => self.save(),
+            "teach" => {
+                self.coach = Coach::default();
+                self.start_lesson(request)
+            }
+            "press" => self.press(&request["input"], t),
+            "digest" => Ok(self.digest()),
+            other => Err(misuse(&format!("unknown request: {other}"))),
+        }
+    }
+
+    fn view_options(&self, request: &Value) -> Result<ViewOptions, Error> {
+        let nodes = self.plan.nodes.len();
+        Ok(ViewOptions {
+            observer: host_index(&request["as"], nodes + self.plan.clients.len())?,
+            selected: host_index(&request["node"], nodes)?,
+            speed: speed(&request["speed"]),
+            stopped_for: Dur::ms(request["stoppedFor"].as_u64().unwrap_or(0)),
+            packet: serde_json::from_value(request["packet"].clone()).ok(),
+            skips_protection: false,
+        })
+    }
+
+    /// Returns the frame at `t`. If the page is playing from `since`, a vote may stop it earlier.
+    fn see(&mut self, since: Option<i64>, t: SimTime, options: ViewOptions) -> Value {
+        let branch = self.branch_mut();
+        let reached = match since {
+            Some(since) => branch.play(branch.absolute(since), t),
+            None => t,
+        };
+        json!(self.frame(reached, options))
+    }
+
+    fn switch_branch(&mut self, index: usize) -> Value {
+        self.coach.close_review();
+        self.consultation = None;
+        self.current = index.min(self.branches.len() - 1);
+        self.info()
+    }
+
+    /// Simulates about `events` events of the current branch or, once that is complete, of another
+    /// branch.
+    fn work(&mut self, events: u64) -> Result<Value, Error> {
+        let end = self.end_time();
+        let branch = self.branch_mut();
+        branch.work(end, events)?;
+        let formed = branch.is_formed();
+        let known = branch.relative(branch.simulated_to());
+        let done = branch.is_simulated_to(end);
+        let is_ready = |branch: &Branch| branch.is_simulated_to(end) && branch.is_counted();
+        if is_ready(branch)
+            && let Some(other) = self.branches.iter_mut().find(|branch| !is_ready(branch))
+        {
+            other.work(end, events)?;
+        }
+        let counted = self.branches.iter().all(is_ready);
+        Ok(json!({"formed": formed, "known": known, "done": done, "counted": counted}))
+    }
+
+    /// Serialises the current branch as a scenario file.
+    fn save(&self) -> Result<Value, Error> {
+        let branch = self.branch();
+        let mut actions: Vec<(Dur, Action)> = branch
+            .actions()
+            .iter()
+            .map(|(at, a)| (at.since(branch.formed_at()), a.clone()))
+            .collect();
+        actions.sort_by_key(|(at, _)| *at);
+        let run = Run {
+            source: &self.source,
+            named: &[],
+            seed: self.seed,
+            actions: &actions,
+            end: self.end,
+        };
+        // Inline any files that the scenario refers to, because they are not saved with it.
+        let has_files = scenario::named(&self.source).is_ok_and(|files| !files.is_empty());
+        let whole = if has_files { scenario::write(&self.scenario).ok() } else { None };
+        let text = whole.unwrap_or_else(|| self.source.text.clone());
+        let text =
+            try_text_of(&run, &text, &self.source.dir, scenario::Directives::Known, self.lang)?;
+        Ok(json!({"text": text, "file": format!("{}.toml", self.source.name)}))
+    }
+
+    /// Runs the scenario as the command line would. Returns the digest, the number of events, and
+    /// whether the run passed.
+    fn digest(&self) -> Value {
+        let outcome = self.scenario.run(self.seed, Level::Headline);
+        json!({
+            "digest": outcome.world.trace.digest.to_string(),
+            "events": outcome.world.dispatched(),
+            "ok": outcome.ok(),
+        })
+    }
+}
+
+/// Reads an optional index into `count` hosts.
+fn host_index(value: &Value, count: usize) -> Result<Option<usize>, Error> {
+    match value.as_u64() {
+        Some(host) if host >= count as u64 => Err(misuse("no such node")),
+        host => Ok(host.map(|host| host as usize)),
+    }
+}
+
+/// Reads an optional speed, which is a pair of simulated and real time.
+fn speed(value: &Value) -> Option<Speed> {
+    let [simulated, real, ..] = value.as_array()?.as_slice() else { return None };
+    Some(Speed::from((simulated.as_u64()?, real.as_u64()?)))
+}

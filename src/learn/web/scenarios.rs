@@ -1,0 +1,75 @@
+//! Finds the scenario that the page asks for, and lists the built-in ones.
+
+use serde_json::{Value, json};
+
+use crate::base::{Lang, tr};
+use crate::learn::player::words;
+use crate::scenario::console::steps;
+use crate::scenario::lesson::course;
+use crate::scenario::vary::{Setting, varied_text};
+use crate::scenario::{self, Scenario, Source};
+
+/// Loads the scenario named in or embedded in a request, and applies the request's settings. For a
+/// saved link, `model` is the model version at the time it was saved.
+///
+/// # Errors
+/// Fails if there is no scenario with that name, or a setting is invalid.
+pub fn source(request: &Value) -> Result<Source, String> {
+    let name = request["name"].as_str().unwrap_or("scenario");
+    let mut source = match request["text"].as_str() {
+        Some(text) => {
+            Source { name: name.into(), shown: name.into(), text: text.into(), dir: "".into() }
+        }
+        None => {
+            let path = scenario::library::find(name);
+            let path = path.ok_or_else(|| unknown_scenario(name, request))?;
+            scenario::source(path.as_ref()).map_err(|mistakes| mistakes.to_string())?
+        }
+    };
+    if let Some(model) = request["model"].as_u64() {
+        source.text = steps::with_key(&source.text, "model", &model.to_string());
+    }
+    let set = request["set"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let set: Vec<Setting> = set.map(str::parse).collect::<Result<_, _>>()?;
+    if !set.is_empty() {
+        source.text = varied_text(&source.name, &source.text, &set)?;
+    }
+    Ok(source)
+}
+
+fn unknown_scenario(name: &str, request: &Value) -> String {
+    let lang = request["lang"].as_str().and_then(Lang::of).unwrap_or_default();
+    match scenario::library::nearest(name) {
+        Some(near) => tr!(
+            lang,
+            "No scenario is named `{name}`. Did you mean `{near}`?",
+            "没有名为 `{name}` 的场景。你是想找 `{near}` 吗？"
+        ),
+        None => {
+            tr!(lang, "No scenario is named `{name}`.", "没有名为 `{name}` 的场景。")
+        }
+    }
+}
+
+/// Lists the built-in scenarios, lessons first.
+pub fn library(lang: Lang) -> Value {
+    let all = scenario::library::scenarios();
+    all.iter().map(|(path, scenario)| library_entry(path, scenario, lang)).collect()
+}
+
+fn library_entry(path: &str, scenario: &Scenario, lang: Lang) -> Value {
+    let name = scenario::library::inside(path);
+    let folder = name.split('/').next().unwrap_or_default();
+    let lesson = scenario.lesson.as_deref();
+    let section = lesson.map(|lesson| course::section_of(lesson.order));
+    let is_core = lesson.is_some_and(|lesson| course::is_core(lesson.order));
+    json!({
+        "name": name,
+        "group": section.or(words::folder(folder)).map_or(folder, |heading| heading.get(lang)),
+        "core": is_core.then(|| course::core_legend(lang)),
+        "isListed": words::is_listed(folder),
+        "title": lesson.map_or(scenario.title_in(lang), |lesson| lesson.title.get(lang)),
+        "lesson": lesson.map(|lesson| lesson.order),
+        "section": lesson.map(|lesson| &lesson.chapter),
+    })
+}

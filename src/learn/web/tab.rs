@@ -1,0 +1,68 @@
+//! What one tab of a browser talks to, in WebAssembly or in the program: the list of scenarios, and
+//! the run that is open.
+
+use serde_json::{Value, json};
+
+use super::{Reply, Session, library, misuse, source};
+use crate::base::{Dur, Lang, tr};
+use crate::learn::player::path::LessonPath;
+use crate::scenario::Source;
+
+/// A request runs to its time without a break, so that time must be near the known part of the run.
+const MAX_BEYOND_END: Dur = Dur::secs(600);
+
+#[derive(Default)]
+pub(crate) struct Tab {
+    /// The scenario that the user has named on the command line.
+    named: Option<Source>,
+    session: Option<Session>,
+}
+
+impl Tab {
+    pub fn of(named: Source) -> Tab {
+        Tab { named: Some(named), session: None }
+    }
+
+    /// Handles a request of the page. An error is a reply too.
+    pub fn ask(&mut self, request: &Value) -> Value {
+        let lang = request["lang"].as_str().and_then(Lang::of).unwrap_or_default();
+        let reply = lang.scope(|| self.reply(request, lang));
+        reply.unwrap_or_else(|error| json!({"error": error}))
+    }
+
+    /// Returns the name of the lesson that has been started, and the learner's way through it.
+    pub fn lesson(&self) -> Option<(&str, &LessonPath)> {
+        let session = self.session.as_ref()?;
+        Some((&session.scenario.name, session.path.as_ref()?))
+    }
+
+    fn reply(&mut self, request: &Value, lang: Lang) -> Reply {
+        match request["do"].as_str() {
+            Some("open") => {
+                let session = Session::open(self.source(request)?, request["seed"].as_u64(), lang)?;
+                Ok(self.session.insert(session).info())
+            }
+            Some("library") => Ok(library(lang)),
+            _ => {
+                let session = self.session.as_mut().ok_or_else(|| misuse("no run is open"))?;
+                let end = session.end;
+                if request["t"].as_u64().is_some_and(|t| Dur(t) > end + MAX_BEYOND_END) {
+                    return Err(tr!("The run ends at {end}.", "这次运行在 {end} 结束。"));
+                }
+                session.ask(request)
+            }
+        }
+    }
+
+    /// The page knows only the text of the named scenario, and not where its files are. Nodes that
+    /// the reader adds make that text longer.
+    fn source(&self, request: &Value) -> Result<Source, String> {
+        let source = source(request)?;
+        match (&self.named, request["text"].as_str()) {
+            (Some(named), Some(text)) if text.starts_with(named.text.trim_end()) => {
+                Ok(Source { text: source.text, ..named.clone() })
+            }
+            _ => Ok(source),
+        }
+    }
+}

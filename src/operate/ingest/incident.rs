@@ -1,0 +1,195 @@
+//! What the logs say about one outage: the milestones that runs have too, and what is uncertain.
+
+use std::collections::BTreeMap;
+
+use super::LogPeriod;
+use super::outage::{Outage, Sign, Stretch, UNKNOWN};
+use crate::analysis::explain::recap::Recap;
+use crate::base::{Dur, SimTime, tr};
+use crate::trace::phase::{Milestones, Phase, PhaseTime};
+
+/// A failover, a failed attempt, or another outage. All times, including those of the milestones,
+/// are log timestamps in microseconds.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Incident {
+    pub recap: Recap,
+    /// Whether the logs show which master failed.
+    pub is_master_known: bool,
+    /// A heading for an outage that is not the failure of one master.
+    pub title: Option<String>,
+    /// The evidence for the beginning.
+    pub sign: Option<Sign>,
+    /// See [`Outage::ended`].
+    pub ended: Option<u64>,
+    /// If the outage went on after the last milestone, the last time at which it was seen.
+    pub lasted_until: Option<u64>,
+    pub remarks: Vec<String>,
+    /// If the outage is not over, the command that settles it, and a warning.
+    pub advice: Vec<String>,
+    pub option: Option<FailoverOption>,
+    /// Whether the master may have been replaced, by a node without a log or after the logs end.
+    pub is_undecided: bool,
+    /// Whether the verdict has it too, as a problem.
+    pub is_data_loss: bool,
+}
+
+/// An option of CLUSTER FAILOVER.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum FailoverOption {
+    Force,
+    Takeover,
+}
+
+impl FailoverOption {
+    pub fn word(self) -> &'static str {
+        match self {
+            FailoverOption::Force => "FORCE",
+            FailoverOption::Takeover => "TAKEOVER",
+        }
+    }
+}
+
+impl Incident {
+    pub(super) fn new(master: Option<String>, began: Option<(u64, Sign)>) -> Incident {
+        let mut incident = Incident { is_master_known: master.is_some(), ..Incident::default() };
+        incident.recap.master = master.unwrap_or_else(|| tr!("{UNKNOWN}", "某个主节点"));
+        incident.recap.milestones.began = began.map(|(at, _)| SimTime(at));
+        incident.sign = began.map(|(_, sign)| sign);
+        incident
+    }
+
+    pub fn began(&self) -> Option<(u64, Sign)> {
+        self.recap.milestones.began.map(|at| at.0).zip(self.sign)
+    }
+
+    pub fn is_over(&self) -> bool {
+        self.recap.successor.is_some() || self.ended.is_some()
+    }
+
+    /// Returns the first and the last known time of the outage.
+    pub fn span(&self) -> (u64, u64) {
+        (self.first_time(), self.last_time())
+    }
+
+    pub(super) fn period(&self) -> LogPeriod {
+        LogPeriod { first: self.first_time(), last: self.last_time() }
+    }
+
+    pub(super) fn first_time(&self) -> u64 {
+        match self.recap.milestones.began {
+            Some(SimTime(began)) => began,
+            None => self.known_times().min().unwrap_or(0),
+        }
+    }
+
+    pub(super) fn last_time(&self) -> u64 {
+        self.known_times().max().unwrap_or(0)
+    }
+
+    fn known_times(&self) -> impl Iterator<Item = u64> {
+        milestone_times(&self.recap.milestones).chain(self.lasted_until)
+    }
+
+    /// Returns how long the outage was. `None` if the logs lack its beginning or its end.
+    pub fn length(&self) -> Option<Dur> {
+        let (first, last) = self.span();
+        (self.is_over() && self.sign.is_some()).then(|| Dur(last - first))
+    }
+
+    /// Returns the incident in the form that the library has.
+    pub(super) fn outage(&self) -> Outage {
+        let recap = &self.recap;
+        Outage {
+            master: recap.master.clone(),
+            title: self.title.clone(),
+            winner: recap.successor.clone(),
+            leader: recap.leader.clone(),
+            began: self.began(),
+            ended: self.ended,
+            phases: self.stretches(),
+            remarks: [self.remarks.clone(), self.advice.clone()].concat(),
+        }
+    }
+
+    /// Returns the phases, and then the time without a master that follows them.
+    fn stretches(&self) -> Vec<Stretch> {
+        // With an early beginning, the first phase is there even if its length is unknown.
+        let mut milestones = self.recap.milestones;
+        milestones.began.get_or_insert(SimTime::ZERO);
+        let mut stretches = Vec::new();
+        for PhaseTime { phase, from, to } in milestones.phases() {
+            let Some((name, usual)) = library_words(phase, milestones.by_sentinels) else {
+                continue;
+            };
+            let what = self.recap.reasons.get(&phase).map_or(usual, String::as_str).into();
+            stretches.push(Stretch { name, from: Some(from.0), to: to.0, what });
+        }
+        let began = self.began().map(|(at, _)| at);
+        let reached = stretches.last().map(|last| last.to).or(began);
+        if let Some(to) = self.lasted_until
+            && reached.is_none_or(|reached| reached < to)
+        {
+            let what = "until the slots are served again, or the logs end".into();
+            stretches.push(Stretch { name: "no master", from: reached, to, what });
+        }
+        if self.sign.is_none()
+            && let Some(first) = stretches.first_mut()
+        {
+            first.from = None;
+        }
+        stretches
+    }
+}
+
+/// Returns the times of the milestones up to the end of an outage.
+pub(super) fn milestone_times(reached: &Milestones) -> impl Iterator<Item = u64> + Clone {
+    let milestones = [
+        reached.began,
+        reached.suspected,
+        reached.failed,
+        reached.asked,
+        reached.elected,
+        reached.selected,
+        reached.instructed,
+        reached.promoted,
+        reached.writable,
+    ];
+    milestones.into_iter().flatten().map(|at| at.0)
+}
+
+/// Returns the last incident of each master, if the logs show no end to it.
+pub(crate) fn unresolved(incidents: &[Incident]) -> Vec<usize> {
+    let mut last = BTreeMap::new();
+    for (i, incident) in incidents.iter().enumerate() {
+        last.insert((&incident.recap.master, &incident.title), i);
+    }
+    let mut open: Vec<usize> = last.into_values().filter(|&i| !incidents[i].is_over()).collect();
+    open.sort_unstable();
+    open
+}
+
+/// Returns the name and description that a phase has in the library's results. `None` if they
+/// leave it out.
+pub(super) fn library_words(
+    phase: Phase,
+    by_sentinels: bool,
+) -> Option<(&'static str, &'static str)> {
+    let name = phase.name().en;
+    Some(match (phase, by_sentinels) {
+        (Phase::Silence, true) => {
+            (name, "until the first sentinel has waited down-after-milliseconds")
+        }
+        (Phase::Silence, false) => (name, "until the first node has waited cluster-node-timeout"),
+        (Phase::Agreement, true) => (name, "until the leader knows that a quorum agrees"),
+        (Phase::Agreement, false) => (name, "until a node knows that a majority agrees"),
+        (Phase::Detection, _) => ("until FAIL", "silence and agreement"),
+        (Phase::ElectionDelay | Phase::Start, true) => ("start", "until it starts a failover"),
+        (Phase::Votes, _) => (name, "until a majority has voted for it"),
+        (Phase::Selection, _) => ("choice", "until it has selected a replica"),
+        (Phase::Instruction, _) => ("order", "until it has told the replica to become a master"),
+        (Phase::Promotion, _) => (name, "until the replica's INFO shows that it is a master"),
+        (Phase::Reconfiguration, _) => ("re-pointing", "until the other replicas follow it"),
+        (Phase::Propagation, _) => return None,
+        _ => (name, ""),
+    })
+}

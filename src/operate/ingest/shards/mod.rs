@@ -1,0 +1,208 @@
+//! The verdict for a cluster. Logs do not mention slots, so a shard is a master together with the
+//! nodes that replaced it.
+//!
+//! `history` finds the shards, `marks` and `nodes` the state of each node, and `findings` words it.
+
+mod findings;
+mod history;
+mod marks;
+mod nodes;
+
+use std::collections::BTreeSet;
+
+use super::process::LoggedProcess;
+use super::servers::LoggedServers;
+use super::verdict::{Harm, LogVerdict, Quote, SignsOfHealth, latest};
+use crate::analysis::explain::gate::Gate;
+use crate::trace::HostId;
+use findings::{FailStates, LoggedNodeFault};
+use history::LoggedShard;
+use nodes::FinalNodes;
+
+pub(super) use history::{FailoverHistory, Succession};
+
+/// Returns the verdict, and the masters that are down without a known successor.
+pub(super) fn judge(
+    servers: LoggedServers<'_>,
+    history: &FailoverHistory,
+) -> (LogVerdict, BTreeSet<HostId>) {
+    let nodes = FinalNodes::new(servers, history);
+
+    let mut judge = ClusterJudge {
+        servers,
+        nodes: &nodes,
+        serving: Vec::new(),
+        lost: BTreeSet::new(),
+        verdict: LogVerdict::default(),
+    };
+    for shard in history.shards(servers, &nodes.failed).values() {
+        judge.judge_shard(shard);
+    }
+    for (&host, line) in &nodes.disputed {
+        judge.report(host, LoggedNodeFault::DisputedFail(line));
+    }
+    judge.judge_elections();
+    judge.judge_states();
+    judge.judge_replicas();
+    judge.verdict.health = judge.signs_of_health();
+    judge.verdict.running = judge.running_address();
+    (judge.verdict, judge.lost)
+}
+
+struct ClusterJudge<'a> {
+    servers: LoggedServers<'a>,
+    nodes: &'a FinalNodes<'a>,
+    /// The current master of each shard, unless it is lost.
+    serving: Vec<HostId>,
+    /// The masters that are down, and that no log shows a successor of.
+    lost: BTreeSet<HostId>,
+    verdict: LogVerdict,
+}
+
+impl<'a> ClusterJudge<'a> {
+    fn judge_shard(&mut self, shard: &LoggedShard<'_>) {
+        let winner = shard.winner();
+        let mut serving = Vec::new();
+        for &host in &shard.masters {
+            // A replaced master without a log may have stepped down long ago.
+            let is_still_master = self.servers.get(host).is_some() || winner == Some(host);
+            if is_still_master && self.nodes.downtime_evidence(host).is_none() {
+                serving.push(host);
+            }
+        }
+        let current = shard.current_master(&serving);
+        for &host in &shard.masters {
+            if Some(host) == current {
+                self.judge_master(host, winner);
+            } else if serving.contains(&host) {
+                self.report_not_stepped_down(host);
+            } else if let Some(fault) = self.nodes.absence(host) {
+                self.report(host, fault);
+            } else if let Some(line) = self.nodes.downtime_evidence(host) {
+                self.report(host, LoggedNodeFault::NotRejoined(line));
+            }
+        }
+    }
+
+    /// Judges the node that should serve a shard. If another is the `winner` of the last failover,
+    /// that one does not serve.
+    fn judge_master(&mut self, host: HostId, winner: Option<HostId>) {
+        if let Some(line) = self.nodes.loss_evidence(host) {
+            let problem = self.nodes.lost_master(host, line).problem();
+            self.verdict.problems.push(problem);
+            self.lost.insert(host);
+            return;
+        }
+        self.serving.push(host);
+        if winner.is_some_and(|winner| winner != host) {
+            self.report_not_stepped_down(host);
+        }
+        if let Some(node) = self.servers.get(host) {
+            self.verdict.problems.extend(node.disk_problem(self.servers.name(host)));
+        }
+    }
+
+    fn report_not_stepped_down(&mut self, host: HostId) {
+        let Some(node) = self.servers.get(host) else { return };
+        let state_line = node.run.state.as_ref().map(|state| &state.line);
+        if let Some(line) = state_line.or(node.role_line.as_ref()) {
+            self.report(host, LoggedNodeFault::NotSteppedDown(line));
+        }
+    }
+
+    fn report(&mut self, host: HostId, fault: LoggedNodeFault<'_>) {
+        self.verdict.problems.push(fault.problem(host, self.servers));
+    }
+
+    /// Adds the replicas that try to replace a master whose failure is not in the logs.
+    fn judge_elections(&mut self) {
+        for replica in &self.nodes.witnesses {
+            if let Some(election) = &replica.run.election
+                && replica.cluster.marks.is_empty()
+                && !replica.says_ok()
+            {
+                self.report(replica.host, LoggedNodeFault::UnexplainedElection(election));
+            }
+        }
+    }
+
+    /// Adds the nodes that report `cluster_state:fail`, unless a lost master explains that.
+    fn judge_states(&mut self) {
+        let failing: Vec<&Quote> =
+            self.nodes.witnesses.iter().filter_map(|n| n.says_fail()).collect();
+        let healthy = self.nodes.witnesses.iter().filter(|node| node.says_ok()).count();
+        if self.verdict.writes().standing().is_none()
+            && let Some(states) = self.fail_states(&failing, healthy)
+        {
+            self.verdict.problems.push(states.problem(self.servers));
+        }
+    }
+
+    /// Assesses the nodes that report `failing` states, while `healthy` ones do not.
+    fn fail_states(&self, failing: &[&'a Quote], healthy: usize) -> Option<FailStates<'a>> {
+        let first = *failing.iter().min_by_key(|line| line.clock)?;
+        // Without the log of a replica, a master that refuses writes may have been replaced.
+        let refusing = failing.iter().copied().find(|line| {
+            self.serving.contains(&line.host)
+                && self.servers.all().any(|node| self.servers.master_of(node) == Some(line.host))
+        });
+        let is_everywhere = healthy == 0 && failing.len() > 1;
+        let harm = if refusing.is_some() || is_everywhere { Harm::Outage } else { Harm::Doubt };
+        let gate = (self.lost.is_empty() && harm == Harm::Outage).then_some(Gate::Agreement);
+        let hosts = failing.iter().map(|line| line.host).collect();
+        Some(FailStates { hosts, harm, gate, evidence: refusing.unwrap_or(first) })
+    }
+
+    fn judge_replicas(&mut self) {
+        for node in self.servers.all().filter(|node| node.cluster.has_no_slots) {
+            if let Some(fault) = self.nodes.absence(node.host) {
+                self.report(node.host, fault);
+            } else if let Some(problem) = node.link_problem(self.servers.name(node.host)) {
+                self.verdict.problems.push(problem);
+            } else if let Some(fault) = self.without_working_master(node) {
+                self.report(node.host, fault);
+            }
+        }
+    }
+
+    fn without_working_master(&self, node: &'a LoggedProcess) -> Option<LoggedNodeFault<'a>> {
+        let line = node.role_line.as_ref()?;
+        let master = self.servers.master_of(node);
+        let follows_idle_node = master.is_some_and(|master| {
+            self.servers.get(master).is_some() && !self.serving.contains(&master)
+        });
+        if node.run.is_replica && !follows_idle_node {
+            return None;
+        }
+        let loss = master.and_then(|master| self.nodes.loss_evidence(master));
+        Some(LoggedNodeFault::NoWorkingMaster(loss.unwrap_or(line)))
+    }
+
+    fn signs_of_health(&self) -> SignsOfHealth {
+        let running = &self.nodes.witnesses;
+        // A master starts in the state `fail`, and does not log that.
+        let is_starting = |&host: &HostId| {
+            self.servers
+                .get(host)
+                .is_some_and(|it| it.run.started.is_some() && it.run.state.is_none())
+        };
+        let last_ok = latest(running.iter().filter_map(|node| node.ok_line()));
+        let is_one_isolated = self.servers.all().any(|node| node.run.is_isolated);
+        let all_say_ok = running.iter().all(|node| node.says_ok()) && !is_one_isolated;
+        let all_say_fail = running.iter().all(|node| node.says_fail().is_some());
+        SignsOfHealth {
+            master: if self.serving.iter().any(is_starting) { None } else { last_ok },
+            has_synced_replica: self.servers.all().any(|node| node.run.link.synced().is_some()),
+            has_agreement: running.len() > 1 && (all_say_ok || all_say_fail),
+        }
+    }
+
+    fn running_address(&self) -> Option<String> {
+        let mut hosts = self.serving.clone();
+        // If a majority is lost, a master that still says `ok` is one of the silent ones.
+        if self.nodes.is_cluster_down() {
+            hosts.retain(|&host| self.nodes.fail_state_line(host).is_some());
+        }
+        hosts.iter().find_map(|&host| self.servers.directory.address_of(host)).map(str::to_string)
+    }
+}

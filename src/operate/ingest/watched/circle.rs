@@ -1,0 +1,85 @@
+//! Detects a group without a master, because sentinels have told each server to follow another.
+
+use super::group::LoggedGroup;
+use crate::analysis::explain::gate::Gate;
+use crate::base::tr;
+use crate::operate::ingest::verdict::{Harm, LogProblem, Quote};
+use crate::operate::ingest::{incident::Incident, outage::Sign, servers::LoggedServers};
+use crate::trace::HostId;
+
+pub(super) struct ReplicationCircle<'a> {
+    group: &'a str,
+    links: Vec<OrderedLink<'a>>,
+    last_order: &'a Quote,
+    gate: Gate,
+}
+
+/// A sentinel's last order to a server.
+struct OrderedLink<'a> {
+    replica: &'a str,
+    master: &'a str,
+    by: HostId,
+}
+
+impl<'a> ReplicationCircle<'a> {
+    pub fn find(
+        name: &'a str,
+        group: &'a LoggedGroup,
+        servers: LoggedServers<'_>,
+    ) -> Option<ReplicationCircle<'a>> {
+        let last_order = &group.orders.values().max_by_key(|order| order.line.clock)?.line;
+        // An order may not have arrived, and the logs of the servers say so.
+        if servers.running().any(|server| !server.run.is_replica) {
+            return None;
+        }
+        let mut links = Vec::new();
+        for (replica, order) in &group.orders {
+            let master = order.follow.as_ref().filter(|at| group.orders.contains_key(*at))?;
+            links.push(OrderedLink { replica, master, by: order.line.host });
+        }
+        let gate = if group.views.is_down() { Gate::Clients } else { Gate::Suspicion };
+        Some(ReplicationCircle { group: name, links, last_order, gate })
+    }
+
+    /// Returns the outage, which lasts until the logs `end`.
+    pub fn incident(&self, servers: LoggedServers<'_>, end: u64) -> Incident {
+        let name = self.group;
+        Incident {
+            title: Some(tr!("{name} has no master", "{name} 没有主节点")),
+            remarks: self.links.iter().map(|link| link.describe(servers)).collect(),
+            lasted_until: Some(end),
+            ..Incident::new(Some(name.into()), Some((self.last_order.clock, Sign::Command)))
+        }
+    }
+
+    pub fn problem(&self) -> LogProblem {
+        let text = describe_circle(self.group, self.links.len());
+        LogProblem::new(Harm::Outage, text, self.last_order).at(self.gate)
+    }
+}
+
+impl OrderedLink<'_> {
+    fn describe(&self, servers: LoggedServers<'_>) -> String {
+        let OrderedLink { replica, master, .. } = self;
+        let by = servers.name(self.by);
+        tr!(
+            "{replica} follows {master}, which {by} considers the master",
+            "{replica} 在复制 {master}，因为 {by} 认为后者是主节点"
+        )
+    }
+}
+
+/// Says that this many servers of a group were told to replicate in a circle.
+fn describe_circle(name: &str, servers: usize) -> String {
+    if servers == 1 {
+        tr!(
+            "A sentinel has told the master of {name} to replicate itself.",
+            "有哨兵让 {name} 的主节点去复制它自己。"
+        )
+    } else {
+        tr!(
+            "The sentinels have told servers of {name} to follow each other.",
+            "哨兵让 {name} 的服务器互相跟随。"
+        )
+    }
+}

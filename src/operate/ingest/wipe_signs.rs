@@ -1,0 +1,90 @@
+//! Signs in a master's own log that data is lost, or may be.
+
+use super::data_history::{Discard, SentCopy};
+use super::process::LoggedProcess;
+use super::servers::LoggedServers;
+use super::verdict::{Harm, LogProblem, Quote};
+use crate::base::tr;
+use crate::support::report::counted;
+
+/// Returns the loss by a server that has become a master before it had any data.
+pub(super) fn early_promotion(servers: LoggedServers<'_>) -> Option<LogProblem> {
+    let line = servers.all().find_map(|server| server.data.early_promotion.as_ref())?;
+    let name = servers.name(line.host);
+    let text = tr!(
+        "{name} became a master before its first sync had finished, so it lacks the earlier data.",
+        "{name} 在首次同步完成之前就成为了主节点，所以它没有此前的数据。"
+    );
+    Some(LogProblem::new(Harm::LostData, text, line).because(tr!(
+        "Copy the files of the old master before it rejoins.",
+        "请在原主节点重新加入之前备份它的文件。"
+    )))
+}
+
+/// Returns the replication that the replicas of a master had to give up for its data.
+pub(super) fn discards(servers: LoggedServers<'_>, master: &LoggedProcess) -> Option<LogProblem> {
+    let Discard { bytes, line } = master.data.discards.iter().max_by_key(|it| it.bytes)?;
+    let name = servers.name(master.host);
+    let bytes = counted(*bytes, "byte", "字节");
+    let text = tr!(
+        "A replica had {bytes} of replication that its master {name} lacked.",
+        "有从节点比它的主节点 {name} 多出 {bytes}的复制数据。"
+    );
+    let problem = LogProblem { has_cause: true, ..LogProblem::new(Harm::Discarded, text, line) };
+    Some(problem.because(tr!(
+        "A full sync discards them: writes, or only pings.",
+        "全量同步会丢弃这部分数据，它们可能是写入，也可能只是 ping。"
+    )))
+}
+
+/// Returns the doubt about a master that may have started empty, if there is no other log.
+pub(super) fn suspect(servers: LoggedServers<'_>) -> Option<LogProblem> {
+    let [master] = servers.processes else { return None };
+    Some(PossibleWipe::find(master)?.problem(servers.name(master.host)))
+}
+
+/// A sign in a master's log that a replica may have lost its data.
+enum PossibleWipe<'a> {
+    RefusedHistory(&'a Quote),
+    CopiedEmptyStart(&'a SentCopy),
+}
+
+impl<'a> PossibleWipe<'a> {
+    fn find(master: &'a LoggedProcess) -> Option<PossibleWipe<'a>> {
+        if let Some(line) = &master.data.early_refusal {
+            return Some(PossibleWipe::RefusedHistory(line));
+        }
+        let start = master.data.empty_starts.first()?;
+        if start.is_restart || !start.refused_history {
+            return None;
+        }
+        start.copied_by.first().map(PossibleWipe::CopiedEmptyStart)
+    }
+
+    fn problem(self, name: &str) -> LogProblem {
+        match self {
+            PossibleWipe::RefusedHistory(line) => {
+                let text = tr!(
+                    "{name} started, and a replica with another history has to copy whatever it \
+                     loaded.",
+                    "{name} 刚刚启动，一个复制历史不同的从节点只能全量复制它加载的数据。"
+                );
+                LogProblem::new(Harm::Doubt, text, line).because(tr!(
+                    "The earlier lines of its log say why it started, and whether it loaded \
+                     any data.",
+                    "它为什么启动、是否加载了数据，请看更早的日志。"
+                ))
+            }
+            PossibleWipe::CopiedEmptyStart(SentCopy { replica, line }) => {
+                let text = tr!(
+                    "{name} started without data, and {replica} copied it.",
+                    "{name} 启动时没有数据，{replica} 随后复制了它。"
+                );
+                LogProblem::new(Harm::Doubt, text, line).because(tr!(
+                    "Unless that replica was new, its data is lost. Its log shows that.",
+                    "除非这个从节点是新加的，否则它的数据已经丢失。详情见它的日志。"
+                ))
+            }
+        }
+    }
+}

@@ -1,0 +1,241 @@
+//! The clues in the replies of one server to INFO and CLUSTER INFO.
+
+use super::{has_value, numbered};
+use crate::base::{Dur, tr};
+use crate::operate::what_if::evidence::{Address, Fields, Witness};
+use crate::operate::what_if::trouble::sentinel::record::number;
+use crate::operate::what_if::trouble::symptom::Symptom;
+use crate::operate::what_if::trouble::table::roughly;
+use crate::operate::what_if::trouble::way_out::cure_of_symptom;
+use crate::slot::SLOTS;
+use crate::support::report::{counted, sentence};
+
+/// Older servers count the time without a link from 1970 if they never had one.
+const NEVER_LINKED_SECONDS: i64 = 1_000_000_000;
+/// A replica acknowledges once a second.
+const LONG_LAG_SECONDS: i64 = 10;
+
+/// The worst that a reply to CLUSTER INFO shows.
+enum ClusterTrouble {
+    Alone,
+    NoMessages,
+    FailedSlots(i64),
+    SuspectedSlots(i64),
+    UnownedSlots(i64),
+    Down,
+}
+
+/// Why a replica is not connected to its master.
+enum LinkTrouble {
+    FullSync,
+    DownFor(Dur),
+    NeverUp,
+    Down,
+}
+
+/// What a master shows of its replicas.
+enum ReplicaTrouble {
+    NoneConnected,
+    FullSync(Address),
+    SilentFor(Address, Dur),
+    NothingAcknowledged(Address),
+}
+
+pub(super) fn clues(witness: &Witness) -> Vec<String> {
+    let info = &witness.fields;
+    let name = match (&witness.address, info.get("role").map(String::as_str)) {
+        (Some(address), _) => address.to_string(),
+        (None, Some("master")) => tr!("the master", "主节点"),
+        (None, Some(_)) => tr!("the replica", "从节点"),
+        (None, None) => tr!("this process", "这个进程"),
+    };
+    let mut clues = Vec::from_iter(refusal(&name, info));
+    clues.extend(cluster_trouble(info).map(|trouble| trouble.describe(&name)));
+    clues.extend(link_trouble(info).map(|trouble| trouble.describe(&name, info)));
+    clues.extend(replica_trouble(info).into_iter().map(|trouble| trouble.describe(&name)));
+    clues
+}
+
+fn refusal(name: &str, info: &Fields) -> Option<String> {
+    let cannot_save =
+        has_value(info, "rdb_last_bgsave_status", "err").then_some(Symptom::DiskError);
+    let symptom = Symptom::of(info).or(cannot_save)?;
+    let fact = symptom.describe(name, info)?;
+    Some(joined(&fact, &cure_of_symptom(symptom).unwrap_or_default()))
+}
+
+fn cluster_trouble(info: &Fields) -> Option<ClusterTrouble> {
+    let failed = number(info, "cluster_slots_fail").unwrap_or(0);
+    let suspected = number(info, "cluster_slots_pfail").unwrap_or(0);
+    // The reply may have lost its first lines.
+    let served = number(info, "cluster_slots_ok");
+    let sum = served.map(|served| served.saturating_add(failed).saturating_add(suspected));
+    let assigned = number(info, "cluster_slots_assigned").or(sum)?;
+    Some(if assigned == 0 && has_value(info, "cluster_known_nodes", "1") {
+        ClusterTrouble::Alone
+    } else if has_value(info, "cluster_stats_messages_received", "0") && suspected > 0 {
+        ClusterTrouble::NoMessages
+    } else if failed > 0 {
+        ClusterTrouble::FailedSlots(failed)
+    } else if suspected > 0 {
+        ClusterTrouble::SuspectedSlots(suspected)
+    } else if assigned < i64::from(SLOTS) {
+        ClusterTrouble::UnownedSlots(i64::from(SLOTS).saturating_sub(assigned))
+    } else if has_value(info, "cluster_state", "fail") {
+        ClusterTrouble::Down
+    } else {
+        return None;
+    })
+}
+
+fn link_trouble(info: &Fields) -> Option<LinkTrouble> {
+    if !has_value(info, "master_link_status", "down") {
+        return None;
+    }
+    if has_value(info, "master_sync_in_progress", "1") {
+        return Some(LinkTrouble::FullSync);
+    }
+    Some(match number(info, "master_link_down_since_seconds") {
+        Some(seconds @ 0..NEVER_LINKED_SECONDS) => {
+            LinkTrouble::DownFor(Dur::secs(seconds.unsigned_abs()))
+        }
+        Some(_) => LinkTrouble::NeverUp,
+        None => LinkTrouble::Down,
+    })
+}
+
+fn replica_trouble(info: &Fields) -> Vec<ReplicaTrouble> {
+    if has_value(info, "role", "master") && has_value(info, "connected_slaves", "0") {
+        return vec![ReplicaTrouble::NoneConnected];
+    }
+    let mut found = Vec::new();
+    let lines = numbered(info, "slave");
+    let has_writes = lines.iter().any(|line| number(line, "offset") > Some(0))
+        || number(info, "master_repl_offset") > Some(0);
+    for line in lines {
+        let Some(replica) = Address::of_record(&line) else { continue };
+        let lag = number(&line, "lag").unwrap_or(0);
+        if line.get("state").is_some_and(|state| state != "online") {
+            found.push(ReplicaTrouble::FullSync(replica));
+        } else if lag >= LONG_LAG_SECONDS {
+            let time = Dur::secs(lag.min(NEVER_LINKED_SECONDS).unsigned_abs());
+            found.push(ReplicaTrouble::SilentFor(replica, time));
+        } else if has_writes && number(&line, "offset") == Some(0) {
+            found.push(ReplicaTrouble::NothingAcknowledged(replica));
+        }
+    }
+    found
+}
+
+impl ClusterTrouble {
+    fn describe(self, name: &str) -> String {
+        let slots = |count: i64| counted(count.unsigned_abs(), "slot", "个槽");
+        let fact = match self {
+            ClusterTrouble::Alone => {
+                return sentence(&tr!(
+                    "{name} knows no other node and has no slots. It has never joined a \
+                     cluster, or it has lost its nodes.conf",
+                    "{name} 不认识其他节点，也没有槽。它要么从未加入集群，要么丢失了 nodes.conf"
+                ));
+            }
+            ClusterTrouble::NoMessages => tr!(
+                "{name} has heard from no other node since it started. Their addresses have \
+                 changed, or the bus port is blocked",
+                "{name} 启动以来没有收到任何其他节点的消息。要么它们的地址变了，要么总线端口不通"
+            ),
+            ClusterTrouble::FailedSlots(failed) => tr!(
+                "the masters of {} are marked as failed",
+                "{}的主节点被标记为故障",
+                slots(failed)
+            ),
+            ClusterTrouble::SuspectedSlots(count) => {
+                let slots = slots(count);
+                tr!("{name} cannot reach the masters of {slots}", "{name} 连不上 {slots}的主节点")
+            }
+            ClusterTrouble::UnownedSlots(count) => {
+                let slots = slots(count);
+                tr!("{name} knows no owner for {slots}", "{name} 不知道 {slots}归谁所有")
+            }
+            ClusterTrouble::Down => {
+                tr!("{name} considers the cluster down", "{name} 认为集群已下线")
+            }
+        };
+        joined(&fact, &tr!("CLUSTER NODES shows the details.", "详情请看 CLUSTER NODES。"))
+    }
+}
+
+impl LinkTrouble {
+    fn describe(self, name: &str, info: &Fields) -> String {
+        let parts = ["master_host", "master_port"].map(|field| info.get(field).cloned());
+        let master = Vec::from_iter(parts.into_iter().flatten()).join(":");
+        let fact = match self {
+            LinkTrouble::FullSync => {
+                tr!("{name} is in a full sync with {master}", "{name} 正在与 {master} 全量同步")
+            }
+            LinkTrouble::DownFor(time) => tr!(
+                "{name} has had no link to its master {master} for {}",
+                "{name} 与主节点 {master} 的连接已断开 {}",
+                roughly(time)
+            ),
+            LinkTrouble::NeverUp => tr!(
+                "{name} has had no link to its master {master} since it started",
+                "{name} 启动以来一直没有连上它的主节点 {master}"
+            ),
+            LinkTrouble::Down => {
+                tr!("{name} has no link to its master {master}", "{name} 没有连上主节点 {master}")
+            }
+        };
+        if matches!(self, LinkTrouble::FullSync) {
+            return joined(&fact, &if_sync_repeats());
+        }
+        let look = tr!(
+            "Its log says why, and `slotscope ingest LOG` reads it.",
+            "原因在它的日志里，可以用 `slotscope ingest LOG` 读取。"
+        );
+        joined(&fact, &look)
+    }
+}
+
+impl ReplicaTrouble {
+    fn describe(self, name: &str) -> String {
+        match self {
+            ReplicaTrouble::NoneConnected => {
+                let fact = tr!("no replica is connected to {name}", "没有从节点连着{name}");
+                let look = tr!(
+                    "If it should have one, look at INFO and the log of that replica.",
+                    "如果它本该有从节点，请查看那个从节点的 INFO 和日志。"
+                );
+                joined(&fact, &look)
+            }
+            ReplicaTrouble::FullSync(replica) => {
+                let fact = tr!("{replica} is in a full sync", "{replica} 正在进行全量同步");
+                joined(&fact, &if_sync_repeats())
+            }
+            ReplicaTrouble::SilentFor(replica, time) => {
+                let time = roughly(time);
+                sentence(&tr!(
+                    "{replica} has acknowledged nothing for {time}. It is loading, blocked or cut off",
+                    "{replica} 已有 {time} 没有确认任何数据。它可能在加载数据、被阻塞，或者被隔离了"
+                ))
+            }
+            ReplicaTrouble::NothingAcknowledged(replica) => {
+                let fact = tr!(
+                    "{replica} is online, but has acknowledged no write yet",
+                    "{replica} 已上线，但还没有确认任何写入"
+                );
+                joined(&fact, &if_sync_repeats())
+            }
+        }
+    }
+}
+
+fn joined(fact: &str, look: &str) -> String {
+    tr!("{} {look}", "{}{look}", sentence(fact))
+}
+
+fn if_sync_repeats() -> String {
+    tr!(
+        "If that never ends, give the logs of both sides to `slotscope ingest`.",
+        "如果同步总是完不成，请把双方的日志交给 `slotscope ingest`。"
+    )
+}

@@ -1,0 +1,130 @@
+//! Gives the servers the roles that they report, and the sentinels the masters that they name.
+
+use std::collections::BTreeSet;
+
+use super::facts::{GroupFact, add_fact};
+use super::record::is_replica;
+use super::roster::{MASTER, SentinelReplies, SentinelRoster};
+use super::{PASSWORD, SETTLED, followed};
+use crate::operate::what_if::trouble::deployment::Deployment;
+use crate::operate::what_if::trouble::node::PORT;
+use crate::world::plan::Action;
+
+pub(super) fn add(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
+    let named = add_named_masters(deployment, roster);
+    mark_contested(deployment, roster);
+    let servers = deployment.indices_where(|node| node.is_running() && !node.is_sentinel());
+    for server in servers.into_iter().rev() {
+        let is_unnamed = |server: usize| server != MASTER && server != named;
+        let upstream = followed(deployment, roster, server);
+        match deployment.nodes[server].field("role") {
+            Some("master") if is_unnamed(server) => add_second_master(deployment, roster, server),
+            Some("slave") if server == named || upstream.is_some_and(is_unnamed) => {
+                add_stray_replica(deployment, server, upstream);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Returns the server that a failover has promoted, or else the [`MASTER`].
+fn add_named_masters(deployment: &mut Deployment, roster: &SentinelRoster<'_>) -> usize {
+    let mut named = MASTER;
+    let mut masters = BTreeSet::from([MASTER]);
+    for (sentinel, view) in roster.replies() {
+        let master = roster.named_by(view).unwrap_or(MASTER);
+        let is_newer = view.epoch() > roster.oldest_view().epoch()
+            && !is_replica(view.master, roster.evidence);
+        masters.insert(master);
+        if master == MASTER || master == named {
+            continue;
+        }
+        if is_newer && named == MASTER {
+            named = master;
+            fail_over(deployment, sentinel, master);
+        } else {
+            // Without a newer epoch on either side, nothing corrects the sentinel.
+            monitor_instead(deployment, sentinel, master);
+        }
+    }
+    if masters.len() > 1 {
+        add_fact(deployment, GroupFact::DifferentMasters, &Vec::from_iter(masters));
+    }
+    named
+}
+
+fn fail_over(deployment: &mut Deployment, sentinel: usize, heir: usize) {
+    let priority = deployment.nodes[heir].spec.conf.replica_priority;
+    deployment.prepare(heir, "CONFIG SET replica-priority 1");
+    deployment.replay.consequences.push(group_command(deployment, sentinel, "FAILOVER", &[]));
+    let line = format!("CONFIG SET replica-priority {priority}");
+    deployment.send_last(heir, &line);
+    deployment.replay.age = deployment.replay.age.max(SETTLED);
+}
+
+fn monitor_instead(deployment: &mut Deployment, sentinel: usize, master: usize) {
+    let Some(conf) = &deployment.nodes[sentinel].spec.sentinel else { return };
+    let own = &conf.masters[0];
+    let ip = deployment.nodes[master].spec.address().to_string();
+    let port = PORT.to_string();
+    let quorum = own.quorum.to_string();
+    let down_after = own.down_after_ms.to_string();
+    let timeout = own.failover_timeout_ms.to_string();
+    let settings = [
+        "auth-pass",
+        PASSWORD,
+        "down-after-milliseconds",
+        &down_after,
+        "failover-timeout",
+        &timeout,
+    ];
+    deployment.replay.last_actions.extend([
+        group_command(deployment, sentinel, "REMOVE", &[]),
+        group_command(deployment, sentinel, "MONITOR", &[&ip, &port, &quorum]),
+        group_command(deployment, sentinel, "SET", &settings),
+    ]);
+}
+
+fn group_command(deployment: &Deployment, sentinel: usize, command: &str, rest: &[&str]) -> Action {
+    let group = deployment.group.as_deref().unwrap_or_default();
+    let words = [&["SENTINEL", command, group], rest].concat();
+    Action::Command {
+        node: deployment.simulated_name(sentinel),
+        words: words.into_iter().map(Into::into).collect(),
+    }
+}
+
+/// Marks the running masters that a sentinel with the newest configuration would demote.
+fn mark_contested(deployment: &mut Deployment, roster: &SentinelRoster<'_>) {
+    let newest = roster.views.iter().map(SentinelReplies::epoch).max().flatten();
+    let rivals = deployment.rivals();
+    for view in roster.views.iter().filter(|view| view.epoch() == newest) {
+        let master = roster.named_by(view);
+        for &rival in &rivals {
+            deployment.nodes[rival].faults.is_contested |= master != Some(rival);
+        }
+    }
+}
+
+fn add_second_master(deployment: &mut Deployment, roster: &SentinelRoster<'_>, server: usize) {
+    let promotion = deployment.command(server, "REPLICAOF NO ONE");
+    // Sentinels soon demote a second master, unless they have forgotten it.
+    if roster.records(server).next().is_some() {
+        deployment.replay.last_actions.push(promotion);
+    } else {
+        deployment.replay.consequences.push(promotion);
+    }
+    add_fact(deployment, GroupFact::SecondMaster, &[server]);
+}
+
+fn add_stray_replica(deployment: &mut Deployment, server: usize, upstream: Option<usize>) {
+    let Some(upstream) = upstream else {
+        add_fact(deployment, GroupFact::MonitoredReplica, &[server]);
+        return;
+    };
+    if !deployment.is_chained(server) {
+        add_fact(deployment, GroupFact::Follows(upstream), &[server]);
+    }
+    let line = format!("REPLICAOF {} {PORT}", deployment.nodes[upstream].spec.address());
+    deployment.send_last(server, &line);
+}

@@ -1,0 +1,19 @@
+//! Measures how closely the simulator matches real Redis, by comparing simulated runs with
+//! recordings or with live servers on the same machine.
+//!
+//! Start with [`mod@compare`] (the pass criteria and their rationale), then [`recording`] and
+//! [`report`].
+
+pub(crate) mod agreement;
+pub mod cluster;
+pub mod compare;
+pub mod recording;
+pub mod replication;
+pub mod report;
+#[doc(hidden)]
+pub mod script;
+pub mod sentinel;
+pub mod wall_clock;
+
+#[doc(hidden)]
+pub use crate::released::deprecated::fidelity::*;
