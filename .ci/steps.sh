@@ -159,8 +159,8 @@ step_plans() {
     for server in $(tr : ' ' <<<"$SLOTSCOPE_SERVERS"); do
         servers+=(--server "$(command -v "$server")")
     done
-    tests/engine/advice/real/judge.py --slotscope "$slotscope" "${servers[@]}" --seeds 1..12 --jobs 12 --least-healthy 50
-    tests/engine/advice/real/survey.py --slotscope "$slotscope" "${servers[@]}" --seeds 1..12 --jobs 12
+    tests/analysis/advice/real/judge.py --slotscope "$slotscope" "${servers[@]}" --seeds 1..12 --jobs 12 --least-healthy 50
+    tests/analysis/advice/real/survey.py --slotscope "$slotscope" "${servers[@]}" --seeds 1..12 --jobs 12
 }
 
 step_fuzz() {
@@ -257,7 +257,7 @@ step_browser() {
     install_node
     cargo build --locked
     SLOTSCOPE_ONLY='lesson 1|rehearsed|exam|dial|as in the terminal|paused|options|each tab|scenario file' \
-        tests/ui/page/run "$target/debug/slotscope"
+        tests/learn/page/run "$target/debug/slotscope"
 }
 
 step_page() {
@@ -266,8 +266,8 @@ step_page() {
     build_engine
     build_release
     [ -e "$scratch/book" ] || step_book
-    tests/ui/page/run "$slotscope"
-    tests/ui/page/run --wasm "$slotscope" "$scratch/book"
+    tests/learn/page/run "$slotscope"
+    tests/learn/page/run --wasm "$slotscope" "$scratch/book"
 }
 
 # The tables on the page about versions match the output of the program.
@@ -327,7 +327,7 @@ step_recordings() {
 # The gate has the pairs of three releases.
 step_upgrades() {
     install_older_servers
-    cargo test --locked --test main real::upgrades -- --ignored --nocapture | tee "$scratch/upgrades.log"
+    cargo test --locked --test main verify::upgrades -- --ignored --nocapture | tee "$scratch/upgrades.log"
     grep -q '2 passed' "$scratch/upgrades.log"
 }
 
@@ -337,7 +337,7 @@ step_chapter() {
     install_python redis
     build_release
     "$slotscope" install-shims "$scratch/programs"
-    PATH=$scratch/programs:$PATH SLOTSCOPE_UNIVERSE=$scratch/universe "$tools/python/bin/python" tests/real/chapter.py
+    PATH=$scratch/programs:$PATH SLOTSCOPE_UNIVERSE=$scratch/universe "$tools/python/bin/python" tests/verify/chapter.py
 }
 
 step_clients() {

@@ -1,10 +1,14 @@
-//! The integration tests, in one binary. They drive the program with a shell, signals and `/proc`.
+//! The integration tests, in one binary. Their folders follow those of `src`.
 
 #![cfg(target_os = "linux")]
 
+mod analysis;
 mod cli;
 mod engine;
-mod real;
+mod keys;
+mod lab;
+mod learn;
+mod operate;
 mod repository;
 mod support;
-mod ui;
+mod verify;

@@ -5,7 +5,7 @@ import { Linter } from "eslint";
 import globals from "globals";
 
 const PAGE = "src/learn/web/page";
-const PAGE_TESTS = "tests/ui/page";
+const PAGE_TESTS = "tests/learn/page";
 
 /** Returns the global names that a script declares, and those that it expects from elsewhere. */
 function analyse(file) {

@@ -1,7 +1,5 @@
-//! The library without the command line: simulated servers and their world, the checks of a run,
-//! and advice.
+//! The library without the command line: simulated servers, their world, and the checks of a run.
 
-pub(crate) mod advice;
-pub(crate) mod check;
-pub(crate) mod replies;
-pub(crate) mod world;
+mod check;
+mod replies;
+mod world;

@@ -5,7 +5,7 @@
 use crate::base::rng::mix;
 
 /// Version of the simulation model. Bump it whenever a change affects the results of runs.
-/// Otherwise `tests/cli/lab/model.rs` fails, and prints the command that bumps it.
+/// Otherwise `tests/lab/model.rs` fails, and prints the command that bumps it.
 pub const MODEL: u32 = 21;
 
 /// Number of events between two intermediate digests.

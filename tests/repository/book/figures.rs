@@ -2,8 +2,8 @@
 
 #![allow(clippy::disallowed_types)] // the figures have decimals
 
+use crate::learn::lessons::lessons;
 use crate::support::files::read;
-use crate::ui::lessons::lessons;
 
 const README: &str = "README.md";
 const RESULTS: &str = "book/src/internals/recordings.md";

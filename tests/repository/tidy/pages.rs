@@ -9,8 +9,8 @@ use slotscope::world::plan::Step;
 
 use super::source::doc;
 use super::{page, read};
+use crate::learn::lessons::{AnsweredLesson, answered_lessons, lessons};
 use crate::support::program::{output, program};
-use crate::ui::lessons::{AnsweredLesson, answered_lessons, lessons};
 
 /// Returns the first line of a generated page.
 fn generated_header(what: &str) -> String {

@@ -1,6 +1,6 @@
 //! The structures and constants of C on x86-64 Linux, under their names in C.
 //!
-//! The crate is compiled without cargo, so it cannot use the crate `libc`. `tests/real/preload`
+//! The crate is compiled without cargo, so it cannot use the crate `libc`. `tests/verify/preload`
 //! compares everything in this file with that crate.
 
 #![allow(non_camel_case_types, non_upper_case_globals)]

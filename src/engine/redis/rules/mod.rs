@@ -603,7 +603,7 @@ mod tests {
     const UNSEEN: &[(&str, &str)] = &[
         (
             "names.again",
-            "it depends on the network's host names, which `tests/cli/explain/names.md` lets vanish",
+            "it depends on the network's host names, which `tests/analysis/explain/names.md` lets vanish",
         ),
         ("link.no-delay", "no version turns it on"),
         (

@@ -1,0 +1,5 @@
+//! What Slotscope says about a run, and what it advises, checked against the simulated truth.
+
+mod advice;
+mod explain;
+mod truthful;

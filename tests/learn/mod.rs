@@ -1,0 +1,5 @@
+//! What learners see: the terminal and the lessons. The tests of the browser page are in `page`.
+
+pub(crate) mod lessons;
+mod play;
+pub(crate) mod tui;

@@ -1,4 +1,0 @@
-//! What learners see: the terminal and the lessons. The tests of the browser page are in `page`.
-
-pub(crate) mod lessons;
-pub(crate) mod tui;
