@@ -227,14 +227,15 @@ step_arm() {
 step_windows() {
     install_windows_tools
     build_release
-    tests/platforms/windows/run "$slotscope" "$target/systems"
+    # A folder of its own, because cargo would take the build script of its clone for this tree's.
+    tests/platforms/windows/run "$slotscope" "$target/windows"
 }
 
 step_macos() {
     local triple=aarch64-apple-darwin
     standard_library $triple
     # A check of types links nothing, so it can leave out the C libraries, which need Apple's SDK.
-    CARGO_TARGET_DIR=$target/systems cargo clippy --locked --target $triple \
+    CARGO_TARGET_DIR=$target/systems cargo clippy --locked --all-targets --target $triple \
         --config "target.$triple.lua.rustc-link-lib=[]" --config "target.$triple.mimalloc.rustc-link-lib=[]" -- -D warnings
 }
 

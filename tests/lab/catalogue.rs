@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::{Lab, unwrapped};
 use crate::support::{program::output, sweep};
+#[cfg(has_preload)]
 use crate::verify::virtual_time::server_of;
 
 #[derive(Deserialize)]
@@ -69,6 +70,7 @@ fn reviews_agree_with_common_knowledge() {
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
 }
 
+#[cfg(has_preload)]
 #[test]
 #[ignore = "needs Redis and Valkey, and is slow: .ci/run slow"]
 fn real_servers_agree_too() {
@@ -86,6 +88,7 @@ fn real_servers_agree_too() {
     }
 }
 
+#[cfg(has_preload)]
 #[test]
 #[ignore = "needs Redis, and is slow: .ci/run slow"]
 fn a_real_master_has_its_dump_even_if_it_has_just_synchronised() {

@@ -3,10 +3,8 @@
 use std::fs;
 use std::process::{Child, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
-
 use super::{Lab, QUICK, ROWS, json, unwrapped};
-use crate::support::program::output;
+use crate::support::program::{output, signal};
 
 /// Starts an experiment that never finishes, and waits until it has stored some trials.
 fn start_endless_experiment(lab: &Lab) -> Child {
@@ -23,7 +21,7 @@ fn start_endless_experiment(lab: &Lab) -> Child {
 fn an_interrupted_run_reports_its_progress() {
     let lab = Lab::new(&[QUICK]);
     let child = start_endless_experiment(&lab);
-    kill_process(Pid::from_child(&child), Signal::TERM).expect("it runs");
+    signal(&child, "-TERM");
     let stopped = child.wait_with_output().expect("it ends");
     assert_eq!(stopped.status.code(), Some(130));
 

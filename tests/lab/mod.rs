@@ -7,6 +7,7 @@ mod compare;
 mod ends;
 mod evidence;
 mod folder;
+#[cfg_attr(not(target_os = "linux"), path = "../support/needs_linux.rs")]
 mod interrupted;
 mod model;
 mod offered;

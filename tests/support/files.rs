@@ -1,7 +1,7 @@
 //! Lists and reads the files of the repository.
 
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 /// Returns the folder of the package.
 pub fn root() -> &'static Path {
@@ -35,4 +35,12 @@ fn files(below: &str) -> Vec<String> {
 /// Returns the files with this ending.
 pub fn files_ending(below: &str, ending: &str) -> Vec<String> {
     files(below).into_iter().filter(|f| f.ends_with(ending)).collect()
+}
+
+/// Makes a symbolic link. Windows lets few users do that.
+pub fn symlink(target: impl AsRef<Path>, link: impl AsRef<Path>) -> io::Result<()> {
+    #[cfg(unix)]
+    return std::os::unix::fs::symlink(target, link);
+    #[cfg(not(unix))]
+    return Err(io::ErrorKind::Unsupported.into());
 }

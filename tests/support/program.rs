@@ -2,7 +2,7 @@
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_slotscope");
 
@@ -88,7 +88,7 @@ pub fn in_inputs(folder: &str, args: &[&str]) -> Output {
 
 /// Sends Ctrl-C to a running command, once it handles it. SIGTERM is the last handler that it
 /// installs.
-pub fn interrupt(child: &mut std::process::Child) {
+pub fn interrupt(child: &mut Child) {
     let catches_it = |id: u32| {
         let status = std::fs::read_to_string(format!("/proc/{id}/status")).unwrap_or_default();
         let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:"));
@@ -100,6 +100,11 @@ pub fn interrupt(child: &mut std::process::Child) {
         assert!(child.try_wait().expect("a child").is_none(), "it ended by itself");
         std::thread::yield_now();
     }
-    let pid = rustix::process::Pid::from_child(child);
-    rustix::process::kill_process(pid, rustix::process::Signal::INT).expect("it runs");
+    signal(child, "-INT");
+}
+
+/// Sends a signal, such as `-TERM`.
+pub fn signal(child: &Child, name: &str) {
+    let sent = Command::new("kill").args([name, &child.id().to_string()]).status();
+    assert!(sent.expect("kill runs").success());
 }

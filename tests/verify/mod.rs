@@ -3,13 +3,13 @@
 
 mod command;
 pub(crate) mod differential;
-#[cfg(has_preload)]
+#[cfg_attr(not(has_preload), path = "../support/needs_linux.rs")]
 mod dumps;
 mod hunt;
-#[cfg(has_preload)]
+#[cfg_attr(not(has_preload), path = "../support/needs_linux.rs")]
 mod preload;
 pub(crate) mod recordings;
-#[cfg(has_preload)]
+#[cfg_attr(not(has_preload), path = "../support/needs_linux.rs")]
 mod upgrades;
-#[cfg(has_preload)]
+#[cfg_attr(not(has_preload), path = "../support/needs_linux.rs")]
 pub(crate) mod virtual_time;

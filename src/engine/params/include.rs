@@ -283,6 +283,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(windows, ignore = "needs Unix")]
     fn replaces_an_include_by_the_file() {
         let whole = follow(&[
             ("d/a.conf", "port 1\nINCLUDE \"x/b.conf\"\nport 4\ninclude /etc/redis/common.conf"),
@@ -317,6 +318,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(windows, ignore = "needs Unix")]
     fn reports_cycles_deep_nesting_and_missing_files() {
         let whole = follow(&[
             ("d/a.conf", "# a\ninclude b.conf\n"),

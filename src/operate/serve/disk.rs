@@ -263,6 +263,7 @@ mod tests {
     use crate::redis::request::request;
 
     #[test]
+    #[cfg_attr(windows, ignore = "needs Unix")]
     fn detects_folders_in_place_of_files() {
         let dir = tempfile::tempdir().expect("a folder");
         let file = dir.path().join("redis.conf");

@@ -273,6 +273,7 @@ mod tests {
     use crate::base::Dur;
 
     #[test]
+    #[cfg_attr(windows, ignore = "needs Unix")]
     fn holds_messages_back_in_one_direction_and_keeps_their_order() {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let mut proxy = Proxy::default();

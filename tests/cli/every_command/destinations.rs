@@ -1,11 +1,11 @@
 //! A command checks all its outputs before it runs or writes anything.
 
 use std::fs;
-use std::os::unix::fs::symlink;
 
 use tempfile::TempDir;
 
 use super::SMALL;
+use crate::support::files::symlink;
 use crate::support::program::{Output, output, program};
 
 const APP: &str = "client = [{ kind = 'app' }]";
@@ -39,6 +39,7 @@ fn assert_refused(line: &str, why: &str) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn two_outputs_cannot_share_a_path() {
     for line in [
         "run app.toml --trace a --svg a",
@@ -64,6 +65,7 @@ fn two_outputs_cannot_share_a_path() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn an_output_that_cannot_be_made_is_refused() {
     for line in [
         "run s.toml --log",
@@ -82,6 +84,7 @@ fn an_output_that_cannot_be_made_is_refused() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn an_output_that_the_scenario_cannot_give_is_refused() {
     assert_refused("run s.toml --trace a --svg b", "the scenario has no requests to draw");
     assert_refused("explain replay.toml --save a", "replay.toml: cannot be written");
@@ -90,6 +93,7 @@ fn an_output_that_the_scenario_cannot_give_is_refused() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn outputs_may_share_a_new_folder_or_be_discarded() {
     for (line, file) in [
         ("run s.toml --log d/logs --trace d/a", "d/a"),
@@ -105,6 +109,7 @@ fn outputs_may_share_a_new_folder_or_be_discarded() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_shard_says_that_it_draws_no_chart() {
     run(&folder(), "lab s.toml --trials 1 --out d --shard 1/2 --svg a")
         .has(&["writes no report, so --svg"]);

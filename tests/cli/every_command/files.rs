@@ -42,6 +42,7 @@ fn rejects_unwritable_paths_before_the_work() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_full_disk_keeps_the_files_of_the_last_run() {
     let dir = tempfile::tempdir().expect("a folder");
     scenario(dir.path(), "plan", SMALL);
@@ -75,6 +76,7 @@ fn a_full_disk_keeps_the_files_of_the_last_run() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_full_disk_leaves_no_empty_configuration() {
     let dir = tempfile::tempdir().expect("a folder");
     let long_password = "x".repeat(2000);

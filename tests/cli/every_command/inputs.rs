@@ -6,6 +6,7 @@ use std::process::Command;
 use tempfile::TempDir;
 
 use super::{SMALL, WITH_CONF};
+use crate::support::files::symlink;
 use crate::support::program::{output, program};
 
 /// Each command names one of its inputs as its last word.
@@ -84,9 +85,10 @@ fn a_file_on_standard_input_is_an_input() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_link_does_not_hide_an_input() {
     let folder = folder_with_inputs();
-    std::os::unix::fs::symlink("s.toml", folder.path().join("link")).expect("a link");
+    symlink("s.toml", folder.path().join("link")).expect("a link");
     assert_kept(&folder, &mut command(&folder, "run s.toml --trace link"));
     assert_kept(&folder, &mut command(&folder, "run link --trace s.toml"));
 }

@@ -8,10 +8,12 @@ mod errors;
 mod files;
 mod help;
 mod inputs;
+#[cfg_attr(not(target_os = "linux"), path = "../../support/needs_linux.rs")]
 mod interrupted;
 mod language;
 mod model;
 mod not_scenarios;
+#[cfg_attr(not(target_os = "linux"), path = "../../support/needs_linux.rs")]
 mod pipes;
 mod reports;
 mod stdout;

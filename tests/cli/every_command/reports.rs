@@ -8,7 +8,7 @@ use rayon::prelude::*;
 use slotscope::tui::lesson::wrap::width;
 
 use crate::support::english::english_in;
-use crate::support::files::files_ending;
+use crate::support::files::{files_ending, symlink};
 use crate::support::program::{Output, PROGRAM, optimised, output};
 
 const COLUMNS: usize = 80;
@@ -155,7 +155,7 @@ fn optimised_every_command_has_a_readable_report() {
     let folder = folder.path();
     let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures");
     for name in ["inputs", "oracle"] {
-        std::os::unix::fs::symlink(fixtures.join(name), folder.join(name)).expect("a link");
+        symlink(fixtures.join(name), folder.join(name)).expect("a link");
     }
     let keys: String = (0..9000).map(|i| format!("key:{i}\n{{tenant{}}}:{i}\n", i % 7)).collect();
     std::fs::write(folder.join("keys.txt"), keys).expect("a file");

@@ -50,6 +50,7 @@ fn printing(dir: &Path) -> impl Iterator<Item = Vec<String>> {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn every_command_fails_if_stdout_is_full() {
     let dir = tempfile::tempdir().expect("a folder");
     for words in printing(dir.path()) {
@@ -97,6 +98,7 @@ fn a_closed_stdout_does_not_change_the_exit_code() {
 const ESCAPES: &str = "a\\u001b]0;owned\\u0007\\u001b[2J\\u009b2J\\u202eb";
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn escapes_control_characters_in_scenarios() {
     let dir = tempfile::tempdir().expect("a folder");
     let path = dir.path().join("hostile\u{1b}[2J.toml");
@@ -160,6 +162,7 @@ do.command = {{ node = "n2", run = "ECHO '{ESCAPES}'" }}
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn quotes_suggested_commands_for_the_shell() {
     let dir = tempfile::tempdir().expect("a folder");
     let path = file(dir.path(), "my $(plan)", THREE);

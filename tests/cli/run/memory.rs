@@ -25,6 +25,7 @@ fn run_clients(settings: &str) -> Measured {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn unused_keys_and_commands_take_no_memory() {
     let small = run_clients("keys = 1, in-flight = 1");
     for settings in ["keys = 10000000", "keys = 10000000, spread = 'zipf'", "in-flight = 10000"] {
@@ -55,6 +56,7 @@ fn is_too_much_data(node: &str, times: u32) -> bool {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_estimate_of_data_counts_every_node_that_a_step_can_reach() {
     assert!(is_too_much_data("all masters", 1));
     assert!(is_too_much_data("any 3 nodes", 1));

@@ -5,7 +5,7 @@ mod addresses;
 mod after;
 mod clients;
 mod encodings;
-#[cfg(target_os = "linux")]
+#[cfg_attr(not(target_os = "linux"), path = "../../support/needs_linux.rs")]
 mod interrupted;
 mod layouts;
 mod memory;

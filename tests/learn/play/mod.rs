@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::Path;
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -241,6 +241,7 @@ fn a_bad_request_does_not_end_the_server() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn requests_read_only_the_files_of_the_named_scenario() {
     let dir = tempfile::tempdir().unwrap();
     let scenario = |conf: &str| {
@@ -299,9 +300,8 @@ fn requests_read_only_the_files_of_the_named_scenario() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_browser_gets_the_address_that_is_printed() {
-    use std::os::unix::fs::PermissionsExt as _;
-
     for (variable, arguments) in [
         ("./my browser", ""),
         ("'./my browser' --new-tab", "--new-tab "),
@@ -310,7 +310,7 @@ fn the_browser_gets_the_address_that_is_printed() {
         let dir = tempfile::tempdir().unwrap();
         let browser = dir.path().join("my browser");
         fs::write(&browser, "#!/bin/sh\necho \"$@\" >new && mv new address\n").unwrap();
-        fs::set_permissions(&browser, fs::Permissions::from_mode(0o755)).unwrap();
+        assert!(Command::new("chmod").arg("+x").arg(&browser).status().unwrap().success());
         let mut command = program(["play", "6", "--browser", "--seed", "7", "--lang", "zh"]);
         command.current_dir(&dir).env("BROWSER", variable).env("COLUMNS", "40");
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();

@@ -22,6 +22,7 @@ mod session;
 mod stage;
 mod story;
 mod styles;
+#[cfg_attr(not(target_os = "linux"), path = "../../support/needs_linux.rs")]
 mod terminal;
 mod vocabulary;
 

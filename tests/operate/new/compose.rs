@@ -234,6 +234,7 @@ fn follows_the_usual_forms_of_shell_scripts() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn names_missing_files() {
     let servers = "
 services:

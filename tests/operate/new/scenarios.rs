@@ -54,6 +54,7 @@ fn prints_a_scenario_by_any_of_its_names() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_copy_runs_like_the_original_and_replaces_nothing() {
     let dir = tempfile::tempdir().expect("a folder");
     let save = || run_in(dir.path(), "scenarios sentinel-failover --save mine");

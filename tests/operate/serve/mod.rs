@@ -5,11 +5,13 @@
 mod buffers;
 mod clock;
 mod control;
+#[cfg_attr(not(target_os = "linux"), path = "../../support/needs_linux.rs")]
 mod live;
 mod maintenance;
 mod ports;
+#[cfg_attr(not(target_os = "linux"), path = "../../support/needs_linux.rs")]
 mod programs;
-#[cfg(has_preload)]
+#[cfg_attr(not(has_preload), path = "../../support/needs_linux.rs")]
 mod real;
 
 use std::io::{BufRead, BufReader};
@@ -19,7 +21,7 @@ use std::time::{Duration, Instant};
 use redis::{Client, Connection, RedisResult, Value};
 use slotscope::fidelity::wall_clock::servers::Ports;
 
-use crate::support::program::{output, program};
+use crate::support::program::{output, program, signal};
 
 /// A served deployment, stopped on drop.
 struct Served {
@@ -208,17 +210,18 @@ fn a_read_from_a_replica_does_not_overtake_a_write_on_loopback() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn requests_of_two_clients_run_in_the_order_of_their_arrival() {
     let served = Served::start(&["--masters", "1"]);
     let mut first = served.connect(served.port).expect("it answers");
     let mut second = served.connect(served.port).expect("it answers");
     let count = redis::cmd("INCR").arg("a").get_packed_command();
     // Both requests are waiting when the program goes on.
-    programs::signal(&served.program, "-STOP");
+    signal(&served.program, "-STOP");
     for client in [&mut second, &mut first] {
         client.send_packed_command(&count).expect("it is sent");
     }
-    programs::signal(&served.program, "-CONT");
+    signal(&served.program, "-CONT");
     assert_eq!(
         [second.recv_response(), first.recv_response()],
         [Ok(Value::Int(1)), Ok(Value::Int(2))]

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use redis::{Client, Connection, RedisResult};
 use slotscope::fidelity::wall_clock::servers::Ports;
 
-use crate::support::program::slotscope;
+use crate::support::program::{signal, slotscope};
 
 /// A folder with the programs and their own deployment.
 struct Installation {
@@ -64,12 +64,6 @@ fn poll_until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
         assert!(begin.elapsed() < Duration::from_secs(60), "{what}");
         std::thread::sleep(Duration::from_millis(10));
     }
-}
-
-pub(super) fn signal(program: &Child, name: &str) {
-    let sent =
-        Command::new("kill").args([name, &program.id().to_string()]).status().expect("kill runs");
-    assert!(sent.success());
 }
 
 fn universe_of(dir: &Path) -> Option<u32> {

@@ -151,6 +151,7 @@ fn the_report_of_a_large_cluster_fits_one_screen() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn an_interrupted_run_prints_partial_results() {
     let nodes = cluster(6, 1);
     for (format, input, progress) in [

@@ -136,6 +136,7 @@ fn the_script_says_why_it_cannot_save_and_gets_around_a_refusal() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_copy_needs_every_part_of_its_files() {
     let library = include_str!("../../../src/analysis/advice/script/library.sh");
     let (functions, _) = library.split_once("\ncase ${1:-} in").expect("the end of the functions");

@@ -108,6 +108,7 @@ fn check_arguments(program: &mut clap::Command, words: &[String]) -> Result<(), 
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn commands_cannot_escape() {
     let count = |markdown| mistakes(&Page::parse(markdown)).len();
     for bad in [

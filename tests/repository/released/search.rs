@@ -90,6 +90,7 @@ fn assert_continues(version: &Path, last_seed: u32) {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_half_done_search_continues_and_keeps_its_finding() {
     for version in versions_with("half-hunt") {
         assert_continues(&version, search_of(&version).stored_seeds + 1);

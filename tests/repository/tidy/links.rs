@@ -61,6 +61,7 @@ fn is_valid_link(path: &str, link: &str) -> bool {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn links_between_pages_are_valid() {
     let mut mistakes = Vec::new();
     for path in book_pages() {

@@ -23,6 +23,7 @@ macro_rules! transcripts {
     ($($(#[$attribute:meta])* $name:ident),* $(,)?) => {$(
         #[test]
         $(#[$attribute])*
+        #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
         fn $name() {
             $crate::support::transcript::check(file!(), stringify!($name));
         }
@@ -110,6 +111,7 @@ pub fn located(path: &str, mut problems: Vec<(usize, String)>) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_page_fails_unless_it_tells_the_truth() {
     let problems = |markdown: &str| {
         let outcome = run(markdown, Path::new(PROGRAM));
@@ -132,6 +134,7 @@ fn a_page_fails_unless_it_tells_the_truth() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn blessing_changes_only_quoted_output() {
     let page = |quote: &str| format!("- Item\n\n  ```console\n  $ seq 3\n{quote}  $ true\n  ```\n");
     let outcome = run(&page("  0\n  ...\n"), Path::new(PROGRAM));

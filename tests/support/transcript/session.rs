@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::net::TcpListener;
-use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command as Process, Stdio};
 use std::sync::{Mutex, PoisonError};
@@ -10,7 +9,7 @@ use std::sync::{Mutex, PoisonError};
 use tempfile::TempDir;
 
 use super::page::{Block, Command, Page, calls};
-use super::root;
+use crate::support::files::{root, symlink};
 
 /// What is on the PATH beside the program.
 const SHELL_TOOLS: &str = "awk basename bash cat chmod cmp column cp cut diff dirname du env find \

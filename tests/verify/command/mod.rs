@@ -2,6 +2,7 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // real servers run on real time
 
+#[cfg_attr(not(target_os = "linux"), path = "../../support/needs_linux.rs")]
 mod interrupted;
 
 use std::ops::RangeInclusive;
@@ -39,6 +40,7 @@ do.kill = "n1"
 "#;
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn exports_valid_configuration_files() {
     let dir = tempfile::tempdir().expect("a folder");
     for (scenario, nodes, form) in [

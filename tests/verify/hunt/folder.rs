@@ -6,11 +6,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, kill_process};
 use slotscope::trace::MODEL;
 use tempfile::TempDir;
 
-use crate::support::program::{Output, output, program};
+use crate::support::program::{Output, output, program, signal};
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/hunt");
 
@@ -104,8 +103,8 @@ pub fn wait_until(child: &mut Child, condition: impl Fn() -> bool) {
 }
 
 /// Sends a signal to a running search, and returns its output.
-fn stop(child: Child, signal: Signal) -> Output {
-    kill_process(Pid::from_child(&child), signal).expect("it runs");
+fn stop(child: Child, name: &str) -> Output {
+    signal(&child, name);
     let out = child.wait_with_output().expect("it ends");
     let text = |bytes| String::from_utf8(bytes).expect("UTF-8");
     Output { code: out.status.code(), out: text(out.stdout), err: text(out.stderr) }
@@ -149,7 +148,7 @@ fn a_second_process_is_told_who_has_the_folder() {
     wait_until(&mut first, || !dir.saved_seeds().is_empty());
     let others = [endless, format!("{PAIR} --seeds 50..55")].map(|words| dir.hunt(&words));
     let owner = format!("process {} is writing it", first.id());
-    assert_eq!(stop(first, Signal::TERM).code, Some(130));
+    assert_eq!(stop(first, "-TERM").code, Some(130));
     for other in others {
         assert_eq!(other.code, Some(2), "{}", other.text());
         other.has(&[&owner]);
@@ -157,9 +156,10 @@ fn a_second_process_is_told_who_has_the_folder() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_stopped_search_keeps_its_finished_seeds() {
     let dir = Workdir::new();
-    for signal in [Signal::INT, Signal::TERM] {
+    for signal in ["-INT", "-TERM"] {
         let before = dir.saved_seeds().len();
         let mut child = dir.start("failover.toml --orders --threads 1 --for 1h");
         wait_until(&mut child, || dir.saved_seeds().len() >= before + 2);
@@ -173,11 +173,12 @@ fn a_stopped_search_keeps_its_finished_seeds() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_finding_is_mentioned_even_if_its_report_was_interrupted() {
     let dir = Workdir::new();
     let mut child = dir.start(&format!("{PAIR} --threads 1 --seeds 1..20"));
     wait_until(&mut child, || dir.saved_seeds().contains(&7));
-    let stopped = stop(child, Signal::INT);
+    let stopped = stop(child, "-INT");
     stopped.lacks(&["No invariant"]);
     // On a busy machine, the signal may arrive after the report is complete.
     if !stopped.out.contains("report.md") {

@@ -4,6 +4,7 @@
 
 mod comparison;
 mod folder;
+#[cfg_attr(not(target_os = "linux"), path = "../../support/needs_linux.rs")]
 mod interrupted;
 mod lost_time;
 

@@ -207,6 +207,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(windows, ignore = "needs Unix")]
     fn the_file_is_in_the_state_folder() {
         let of = |state: &str, home: &str| {
             let some = |t: &str| Some(t.to_string()).filter(|t| !t.is_empty());

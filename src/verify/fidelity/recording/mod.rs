@@ -448,6 +448,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(windows, ignore = "needs Unix")]
     fn rejects_a_huge_file_without_reading_it() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("huge.json");
