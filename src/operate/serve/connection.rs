@@ -10,6 +10,7 @@ use super::output::ReplyBuffer;
 use crate::base::SimTime;
 use crate::redis::{Message, pubsub::message_reply};
 use crate::resp::{ProtocolError, RequestReader, Value};
+use crate::support::platform::SHORT_READ_DRAINS_SOCKET;
 
 /// Maximum number of bytes per read. It decides how many replies can pile up between two writes.
 /// redis: server.h PROTO_IOBUF_LEN @7.0.15
@@ -104,7 +105,7 @@ impl Connection {
                 true
             }
             Ok(n) => {
-                if n < buffer.len() {
+                if n < buffer.len() && SHORT_READ_DRAINS_SOCKET {
                     self.read_state = ReadState::Drained;
                 }
                 self.has_buffered_input = true;

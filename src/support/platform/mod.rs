@@ -11,6 +11,10 @@ use std::{env, fmt, io};
 
 use crate::base::tr;
 
+/// Whether a socket reports new input after a read that did not fill its buffer. On Windows, it
+/// does so only after a read that would have blocked.
+pub const SHORT_READ_DRAINS_SOCKET: bool = cfg!(unix);
+
 /// Something that needs signals and a POSIX shell, and is therefore refused on Windows.
 #[derive(Clone, Copy, Debug)]
 pub enum UnixOnly {
