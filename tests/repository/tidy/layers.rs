@@ -13,8 +13,10 @@ const PURPOSES: [&str; 4] = ["learn", "lab", "keys", "operate"];
 const UNKNOWN_TO_VERIFY: [&str; 2] = ["learn", "keys"];
 /// Any module may re-export its old names. `old_names` checks that nothing else uses them.
 const OLD_NAMES: [&str; 2] = ["released", "deprecated"];
-/// What is in `src`, but is no module of the table.
-const OTHERS: [&str; 7] = [
+/// Rust exports a macro at the root of its crate.
+const ROOT_MACRO: &str = "id_type";
+/// The roots of the crates, and the crates that can import nothing.
+const OTHERS: [&str; 8] = [
     "src/build.rs",
     "src/engine/build.rs",
     "src/engine/lib.rs",
@@ -22,6 +24,7 @@ const OTHERS: [&str; 7] = [
     "src/lib.rs",
     "src/main.rs",
     "src/packages/",
+    "src/slot/",
 ];
 
 /// The names that lead from the root of a crate to a module or an item.
@@ -53,7 +56,8 @@ fn collect_mentions(code: TokenStream, module: &[String], found: &mut Vec<Mentio
         match token {
             TokenTree::Ident(word) if word == "crate" || word == "super" => {
                 let continues_path = matches!(before, [.., a, b] if are_colons(a, b));
-                if !continues_path {
+                let is_visibility = tokens.len() == 1;
+                if !continues_path && !is_visibility {
                     collect_paths(&tokens[i..], module.to_vec(), found);
                 }
             }
@@ -114,12 +118,11 @@ fn row_of(names: &[String], rows: &[Names]) -> Option<usize> {
 
 /// Returns the rule that forbids the module in row `from` to use a path.
 fn broken_rule(from: usize, path: &[String], rows: &[Names]) -> Option<&'static str> {
-    if path.get(..2).is_some_and(|start| start == OLD_NAMES) {
+    if path == [ROOT_MACRO] || path.get(..2).is_some_and(|start| start == OLD_NAMES) {
         return None;
     }
     let Some(to) = row_of(path, rows) else {
-        let is_released_path = rows.iter().any(|row| row.len() > 1 && row.last() == path.first());
-        return is_released_path.then_some("that path is for programs; begin with the folder");
+        return Some("use a path that begins with a folder or with a module of the engine");
     };
     let own = rows[from][0].as_str();
     let other = rows[to][0].as_str();
@@ -152,7 +155,6 @@ fn forbidden_imports(path: &str, code: &str, table: &[String]) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow: .ci/run long"]
 fn modules_import_only_what_the_map_allows() {
     let table = table();
     let mut mistakes = Vec::new();
@@ -192,7 +194,10 @@ fn finds_every_kind_of_import() {
         ("src/lab/mod.rs", "use crate::{base::Dur, learn::{tui::Model}};"),
         ("src/lab/mod.rs", "use crate::learn::{self as other};"),
         ("src/lab/mod.rs", "use super::learn::*;"),
+        ("src/lab/mod.rs", "use super::*;"),
+        ("src/lab/mod.rs", "use crate as root;"),
         ("src/lab/mod.rs", "use crate::tui::Model;"),
+        ("src/lab/mod.rs", "use crate::production::ingest;"),
         ("src/lab/mod.rs", "mod tests { use super::super::learn::tui; }"),
         ("src/lab/grid.rs", "use super::super::learn::tui;"),
         ("src/lab/grid.rs", "fn f() { assert!(crate::learn::tui::ok::<u8>()); }"),
