@@ -1,9 +1,8 @@
 //! The terminal interface, built on the Elm architecture. [`update`] changes a
 //! [`Model`], [`view`](view()) draws it, and `keys::KEYMAP` defines all key bindings.
 //!
-//! It reads the simulation through `world::probe` and the trace, never through protocol state. Only
-//! `run` reads the wall clock. Messages tell the model how much time has passed and how
-//! much work it may do before the next frame. Start with [`Msg`], then `layout`.
+//! Only `run` reads the wall clock. Messages tell the model how much time has passed and how much
+//! work it may do before the next frame. Start with [`Msg`], then `layout`.
 
 pub mod cast;
 #[doc(hidden)]

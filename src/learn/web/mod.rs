@@ -4,8 +4,6 @@
 //! all its data as JSON by sending requests to [`Session::ask`]; `page/types.d.ts` declares the
 //! requests and replies. They reach the session through a `Tab`, which lives in WebAssembly
 //! (`wasm`) or in the program (`browser`). [`page`] exports a run as a page that needs no engine.
-//!
-//! This module reads timelines and their probes, never the internal state of the world.
 
 mod branch;
 mod buttons;
