@@ -10,7 +10,7 @@ export const pageOnDisk = `file://${web}/index.html`;
 export const PHONE = { width: 390, height: 844 };
 export const only = new RegExp(process.env.SLOTSCOPE_ONLY ?? "");
 
-const files = readdirSync(`${web}/../../../scenarios/lessons`).filter((file) =>
+const files = readdirSync(`${web}/../../../../scenarios/lessons`).filter((file) =>
   file.endsWith(".toml"),
 );
 export const lessons = files.map((file) => file.replace(".toml", "")).sort();

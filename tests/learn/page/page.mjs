@@ -686,7 +686,7 @@ step("on a telephone, in the dark, in Chinese", async () => {
 
 step("the animation in the README plays a failover", async () => {
   const page = await browser.newPage();
-  await page.goto(`file://${web}/../../../book/src/images/failover.svg`);
+  await page.goto(`file://${web}/../../../../book/src/images/failover.svg`);
   await page.evaluate(() => document.documentElement.pauseAnimations());
   const wordsAt = async (second) => {
     await page.evaluate((t) => document.documentElement.setCurrentTime(t), second);
