@@ -6,7 +6,7 @@
 //! [`crate::check::invariant`] lists the invariants. `search` runs many seeds, `results` adds them
 //! up, and `store` keeps them in a folder. `upstream` knows the defects that have been reported.
 //! `duel` compares two versions or programs, and `planted` has the mistakes that measure it.
-//! `defect` and `replay` examine a finding, and `report` writes its bug report. Read
+//! `defect` and `replay` examine a finding, and `report` and `script` write its bug report. Read
 //! first: [`Hunt`], then [`swarm::FAULTS`].
 
 mod defect;
