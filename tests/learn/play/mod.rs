@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::support::program::{output, program};
+use crate::support::program::{PROGRAM, output, program};
 
 const WEBSOCKET: &str = "Upgrade: websocket\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
 
@@ -32,7 +32,9 @@ impl Server {
     /// Starts it in a folder, which also gets the progress.
     fn start(dir: &Path, words: &[&str]) -> Server {
         let mut command = program(["play", "--browser"]);
-        command.args(words).current_dir(dir).env("BROWSER", "true").env("XDG_STATE_HOME", dir);
+        command.args(words).current_dir(dir).env("XDG_STATE_HOME", dir);
+        // A command that every system has, so that no real browser opens.
+        command.env("BROWSER", format!("'{PROGRAM}' --version"));
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines().map(Result::unwrap);
         let address = lines.find(|line| line.starts_with("http://")).expect("an address");
