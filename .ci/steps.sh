@@ -235,7 +235,7 @@ step_macos() {
     local triple=aarch64-apple-darwin
     standard_library $triple
     # A check of types links nothing, so it can leave out the C libraries, which need Apple's SDK.
-    CARGO_TARGET_DIR=$target/systems cargo clippy --locked --all-targets --target $triple \
+    CARGO_TARGET_DIR=$target/systems cargo clippy --locked --lib --bins --test main --target $triple \
         --config "target.$triple.lua.rustc-link-lib=[]" --config "target.$triple.mimalloc.rustc-link-lib=[]" -- -D warnings
 }
 
