@@ -145,11 +145,14 @@ fn only_one_package_has_a_program() {
 fn every_ignored_test_names_the_step_that_runs_it() {
     let script = read(".ci/steps.sh");
     let mut mistakes = Vec::new();
-    for path in rust_files() {
+    let mut paths = rust_files();
+    // It stands in for tests that do run on Linux.
+    paths.retain(|path| path != "tests/support/needs_linux.rs");
+    for path in paths {
         for line in read(&path).lines().map(str::trim).filter(|line| line.starts_with("#[ignore")) {
             let step = line.trim_end_matches("\"]").split_once(": .ci/run ");
             let is_run = step.is_some_and(|(_, step)| script.contains(&format!("tests_of {step}")));
-            if !is_run && !line.contains("no check: ") && !line.contains("\"needs Linux\"") {
+            if !is_run && !line.contains("no check: ") {
                 mistakes.push(format!("{path}: {line}"));
             }
         }
