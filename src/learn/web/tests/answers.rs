@@ -101,6 +101,26 @@ fn faults_are_named_with_what_they_leave_unprotected() {
     insta::assert_snapshot!(answers(CLUSTER_SANDBOX, &stories, Lang::En));
 }
 
+#[track_caller]
+fn assert_answers(sandbox: &str, story: &str, wanted: &str) {
+    let answer = answer(sandbox, story, Lang::En);
+    assert!(answer.contains(wanted), "no {wanted:?} in\n{answer}");
+}
+
+#[test]
+fn a_refusal_names_the_role_only_if_that_is_its_cause() {
+    for (story, wanted) in [
+        ("n1> MOVE bar 1", "a cluster has only database 0"),
+        ("n1> CLUSTER NODES all", "n1 has refused the command: “wrong number of arguments"),
+        ("n1> CLUSTER SETSLOT 100 IMPORTING n2", "n1 has refused the command: “I'm already"),
+        ("n4> CLUSTER SETSLOT 100 STABLE", "n4, a replica of n1, has refused"),
+    ] {
+        assert_answers(CLUSTER_SANDBOX, story, wanted);
+    }
+    assert_answers(SENTINEL_SANDBOX, "s1> GET foo", "s1, a sentinel, has refused");
+    assert_answers(SENTINEL_SANDBOX, "n1> CLUSTER INFO", "cluster support disabled");
+}
+
 const UNDER_SENTINELS: [&str; 11] = [
     "n2> SET foo bar",
     "s1> SENTINEL REMOVE mymaster; s2> SENTINEL REMOVE mymaster; 2",

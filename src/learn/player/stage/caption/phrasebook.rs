@@ -36,9 +36,10 @@ pub(super) fn command(words: &[String], status: CommandStatus) -> Option<&'stati
     })
 }
 
-/// Looks up the first word of an error reply.
-pub(super) fn error(code: &str) -> Option<&'static Meaning> {
-    find(ERRORS, code)
+/// Looks up an error reply by its first words.
+pub(super) fn error(reply: &str) -> Option<&'static Meaning> {
+    let words = Vec::from_iter(reply.split(' ').take(MAX_TERM_WORDS));
+    (1..=words.len()).find_map(|count| find(ERRORS, &words[..count].join(" ")))
 }
 
 pub(super) fn setting(name: &str) -> Option<&'static Meaning> {
@@ -122,6 +123,10 @@ const ERRORS: &[Meaning] = meanings! {
     "INPROG" => "13-sentinel", localized(
         "INPROG: this sentinel is still busy with a failover.",
         "INPROG：这个哨兵的上一次故障转移还没有结束。"
+    );
+    "ERR SELECT is|ERR MOVE is|ERR SWAPDB is|ERR Copying to", localized(
+        "In this version, a cluster has only database 0.",
+        "在这个版本里，集群只有 0 号数据库。"
     );
 };
 

@@ -35,7 +35,10 @@ pub(super) enum ReplyFinding<'a> {
         one: Bytes,
         other: Bytes,
     },
-    Rejected(NodeRole),
+    /// The phrasebook has the reason.
+    Rejected,
+    RejectedForRole(NodeRole),
+    RejectedWithError(&'a str),
     AcceptableTo(BTreeSet<HostId>),
     Queued,
     /// It has run a command without keys, which has this summary in the help.
@@ -118,15 +121,22 @@ impl Scene<'_> {
         {
             return vec![ReplyFinding::DifferentSlots { one: one.clone(), other: other.clone() }];
         }
-        let role = self.role_in(&snapshot.before, node);
-        let mut findings = vec![ReplyFinding::Rejected(role)];
-        if let Some(takers) = snapshot.takers(reply.words())
-            && !takers.is_empty()
-            && !takers.contains(&host)
-        {
-            findings.push(ReplyFinding::AcceptableTo(takers.clone()));
+        if reply.meaning().is_some() && error_code(error) != "READONLY" {
+            return vec![ReplyFinding::Rejected];
         }
-        findings
+        let takers = snapshot.takers(reply.words());
+        let Some(takers) = takers.filter(|it| !it.is_empty() && !it.contains(&host)) else {
+            return vec![ReplyFinding::RejectedWithError(error)];
+        };
+        let role = self.role_in(&snapshot.before, node);
+        let has_same_role =
+            |taker: &HostId| snapshot.before.view_role(*taker) == snapshot.before.view_role(host);
+        let rejection = if takers.iter().any(has_same_role) {
+            ReplyFinding::RejectedWithError(error)
+        } else {
+            ReplyFinding::RejectedForRole(role)
+        };
+        vec![rejection, ReplyFinding::AcceptableTo(takers.clone())]
     }
 
     /// Returns the node that a MOVED or an ASK names.

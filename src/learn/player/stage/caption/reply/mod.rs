@@ -6,7 +6,7 @@ mod words;
 
 use super::phrasebook::{self, Meaning};
 use crate::base::{Bytes, Id};
-use crate::learn::player::stage::followed::{error_code, words_of};
+use crate::learn::player::stage::followed::words_of;
 use crate::learn::player::transcript::{CommandExchange, CommandStatus};
 use crate::redis::server::command::{self, CommandFlags};
 use crate::redis::tools::cli::{CommandLine, Operation};
@@ -66,7 +66,7 @@ impl Reply<'_> {
 
     /// Returns the meaning of the error or, unless it was refused, of the command.
     pub fn meaning(&self) -> Option<&'static Meaning> {
-        if self.was_refused() { phrasebook::error(error_code(self.error()?)) } else { self.topic() }
+        if self.was_refused() { phrasebook::error(self.error()?) } else { self.topic() }
     }
 
     /// Looks up the setting that the command names, or else the command.
@@ -102,7 +102,7 @@ impl Reply<'_> {
         let key = self.keys().into_iter().next()?;
         let has_tag = hash_tag(&key).len() < key.len();
         match self.exchange.redirects.first() {
-            Some(hop) => phrasebook::error(error_code(&hop.error))?.lesson,
+            Some(hop) => phrasebook::error(&hop.error)?.lesson,
             None if has_tag => Some("lessons/08-hash-tags"),
             None => Some("lessons/06-hash-slots"),
         }

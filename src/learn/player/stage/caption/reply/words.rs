@@ -49,7 +49,19 @@ impl Scene<'_> {
             ReplyFinding::DifferentSlots { one, other } => {
                 self.describe_different_slots(&one, &other, name)
             }
-            ReplyFinding::Rejected(role) => {
+            ReplyFinding::Rejected => {
+                tr!(self.lang, "{name} has refused the command.", "{name} 拒绝了这条命令。")
+            }
+            ReplyFinding::RejectedWithError(error) => {
+                let first_sentence = error.split(". ").next().unwrap_or(error);
+                let why = first_sentence.trim_start_matches("ERR ").trim_end_matches(['.', ' ']);
+                tr!(
+                    self.lang,
+                    "{name} has refused the command: “{why}”.",
+                    "{name} 拒绝了这条命令，理由是“{why}”。"
+                )
+            }
+            ReplyFinding::RejectedForRole(role) => {
                 let role = self.describe_role(role);
                 tr!(
                     self.lang,
