@@ -285,12 +285,14 @@ fn normalize(line: &str) -> Result<String, Error> {
     let mut line = if starts_with_verb && !has_keys { plain.trim() } else { line };
     if line.starts_with("redis-cli ") {
         line = typed::without_comment(line);
-        if let Some(pipe) = typed::pipe(line) {
-            return Err(error!(
-                "The console is not a shell. Leave out `{pipe}`.",
-                "控制台不是 shell，请去掉 `{pipe}`。"
-            ));
-        }
+    }
+    if let Some(pipe) = typed::pipe(line)
+        && (line.starts_with("redis-cli ") || shell::is_filter(pipe))
+    {
+        return Err(error!(
+            "The console is not a shell. Leave out `{pipe}`.",
+            "控制台不是 shell，请去掉 `{pipe}`。"
+        ));
     }
     Ok(line.into())
 }

@@ -31,6 +31,15 @@ const PROGRAMS: [&str; 20] = [
     "yum",
 ];
 
+const FILTERS: [&str; 9] = ["awk", "cut", "grep", "head", "less", "more", "sort", "tail", "wc"];
+
+/// Returns whether a text such as `| grep master` is meant for a shell. In a Redis command, `|` may
+/// also be a value.
+pub(super) fn is_filter(pipe: &str) -> bool {
+    let mut words = pipe.trim_start_matches('|').split_whitespace();
+    words.next().is_some_and(|program| FILTERS.contains(&program))
+}
+
 /// Removes a shell's prompt, `sudo`, and the folder of a Redis program from a line.
 pub(super) fn without_prefix(line: &str) -> &str {
     let line = line.trim().trim_start_matches("$ ").trim_start_matches("sudo ").trim_start();

@@ -136,6 +136,13 @@ fn a_line_of_a_conf_file_gets_its_command() {
 }
 
 #[test]
+fn a_pipe_into_a_filter_is_not_sent_to_the_node() {
+    let mut user = visitor();
+    user.enter("cluster nodes | grep master").sees("Leave out `| grep master`").sees_no("refused");
+    user.enter("rpush bar a | b").wait(0.3).sees("(integer) 3");
+}
+
+#[test]
 fn sleep_goes_forward_and_go_says_if_it_does_not() {
     visitor().enter("go 25").enter("sleep 10").sees("35.0 s").enter("go +6").sees("`sleep 6`");
 }
