@@ -121,6 +121,17 @@ fn a_refusal_names_the_role_only_if_that_is_its_cause() {
     assert_answers(SENTINEL_SANDBOX, "n1> CLUSTER INFO", "cluster support disabled");
 }
 
+#[test]
+fn a_skipped_step_is_named() {
+    for (story, wanted) in [
+        ("n6> CLUSTER FAILOVER TAKEOVER; 2", "TAKEOVER asks for no votes"),
+        ("n6> CLUSTER FAILOVER FORCE; 2", "FORCE does not wait for n3"),
+        ("n1> CLUSTER SETSLOT 100 MIGRATING n2; 1", "Slot 100 is MIGRATING on n1 but not IMP"),
+    ] {
+        assert_answers(CLUSTER_SANDBOX, story, wanted);
+    }
+}
+
 const UNDER_SENTINELS: [&str; 11] = [
     "n2> SET foo bar",
     "s1> SENTINEL REMOVE mymaster; s2> SENTINEL REMOVE mymaster; 2",

@@ -14,6 +14,11 @@ enum Background {
         master: HostId,
         count: u16,
     },
+    NotImporting {
+        slot: u16,
+        source: HostId,
+        target: HostId,
+    },
     LostElection {
         replica: usize,
     },
@@ -49,8 +54,19 @@ impl Scene<'_> {
                 let count = self.world.bus(master)?.owners.unowned();
                 (count > 0).then_some(Background::UnownedSlots { master, count })
             }
+            Reason::BrokenMigration => self.missing_import(master),
             _ => None,
         }
+    }
+
+    fn missing_import(&self, source: HostId) -> Option<Background> {
+        for (&slot, &id) in &self.world.bus(source)?.migrating_to {
+            let target = self.world.names.owner(id)?;
+            if !self.world.bus(target)?.importing_from.contains_key(&slot) {
+                return Some(Background::NotImporting { slot, source, target });
+            }
+        }
+        None
     }
 
     fn rest_of_pause(&self, master: HostId) -> Option<Dur> {
@@ -100,6 +116,16 @@ impl Scene<'_> {
                     self.lang,
                     "{master} knows no owner of {slots}, and waits until every slot has one.",
                     "在 {master} 看来有 {slots} 没有主节点，它要等所有槽都分配好。"
+                )
+            }
+            Background::NotImporting { slot, source, target } => {
+                let [source, target] = [source, target].map(|host| self.name(host.index()));
+                tr!(
+                    self.lang,
+                    "Slot {slot} is MIGRATING on {source} but not IMPORTING on {target}, which \
+                     turns away the clients that ASK sends there.",
+                    "槽 {slot} 在 {source} 上是 MIGRATING，在 {target} 上却不是 IMPORTING，\
+                     客户端按 ASK 找过去也会被拒绝。"
                 )
             }
             Background::LostElection { replica } => {

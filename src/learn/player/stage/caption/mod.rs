@@ -83,6 +83,7 @@ impl Scene<'_> {
         all.extend(self.further_trouble().map(plain));
         if self.has_recovered() {
             all.extend(self.stray_masters().map(plain));
+            all.extend(self.explain_shortcut().map(plain));
         }
         all.extend(self.what_to_watch().map(|text| Span::new(text, Ink::Voice)));
         all

@@ -6,6 +6,7 @@ use crate::base::{Id, localized, tr};
 use crate::learn::player::stage::Scene;
 use crate::learn::player::text::about;
 use crate::service::Reason;
+use crate::trace::{Fact, FailoverKind};
 
 /// What will end a time with two masters.
 enum Arbiter {
@@ -78,6 +79,31 @@ impl Scene<'_> {
             }
             None => tr!("{change}, with no outage.", "{change}，服务没有中断。"),
         })
+    }
+
+    /// Says what a failover with FORCE or TAKEOVER has skipped.
+    pub(super) fn explain_shortcut(&self) -> Option<String> {
+        let failover = self.failover()?;
+        let victim = self.name(failover.victim);
+        let kind = self.events_since(failover.began).iter().find_map(|event| match event.fact {
+            Fact::ElectionWon { kind, .. } if Some(event.host.index()) == failover.winner => {
+                Some(kind)
+            }
+            _ => None,
+        })?;
+        match kind {
+            FailoverKind::Takeover => Some(tr!(
+                self.lang,
+                "TAKEOVER asks for no votes and does not wait for {victim}, so it can lose writes.",
+                "TAKEOVER 不经过投票，也不等 {victim}，所以可能丢失写入。"
+            )),
+            FailoverKind::Forced => Some(tr!(
+                self.lang,
+                "FORCE does not wait for {victim}, so it can lose writes.",
+                "FORCE 不等 {victim}，所以可能丢失写入。"
+            )),
+            FailoverKind::Automatic | FailoverKind::Manual => None,
+        }
     }
 
     fn arbiter(&self) -> Arbiter {
