@@ -132,6 +132,14 @@ fn a_skipped_step_is_named() {
     }
 }
 
+#[test]
+fn the_lesson_follows_the_caption_and_not_the_last_command() {
+    assert_answers(CLUSTER_SANDBOX, "kill n3; CLUSTER INFO; 20", "lessons/18-");
+    assert_answers(CLUSTER_SANDBOX, "kill n3; 20; CLUSTER INFO", "lessons/09-");
+    assert_answers(CLUSTER_SANDBOX, "n6> CLUSTER FAILOVER TAKEOVER; 2", "lessons/12-");
+    assert_answers(SENTINEL_SANDBOX, "kill n1; n2> PING; 20", "lessons/13-");
+}
+
 const UNDER_SENTINELS: [&str; 11] = [
     "n2> SET foo bar",
     "s1> SENTINEL REMOVE mymaster; s2> SENTINEL REMOVE mymaster; 2",

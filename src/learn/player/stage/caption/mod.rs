@@ -40,9 +40,6 @@ impl Guide {
     pub const SENTENCES: usize = 2;
 }
 
-const CLUSTER_LESSON: &str = "lessons/18-automatic-failover";
-const SENTINEL_LESSON: &str = "lessons/13-sentinel";
-
 impl Scene<'_> {
     /// Returns the caption. `narration` is the scenario's own line, and `eyes` is the host whose
     /// beliefs the stage shows.
@@ -143,17 +140,28 @@ impl Scene<'_> {
         matches!(self.situation(), Situation::Recovered { .. } | Situation::Returned { .. })
     }
 
-    /// Returns the name of the lesson about what has just happened, once that is over.
+    /// Returns the name of the lesson about what the caption describes, once that is over.
     pub fn lesson(&self) -> Option<&'static str> {
         if !self.is_at_rest() {
             return None;
         }
-        let of_failover =
-            if self.world.plan.has_sentinels() { SENTINEL_LESSON } else { CLUSTER_LESSON };
+        if self.has_recovered() {
+            return self.lesson_on_loss().or(Some(self.lesson_on_failover()));
+        }
         let lesson = self.lesson_on_loss().or_else(|| self.lesson_on_action());
-        lesson
-            .or(self.has_recovered().then_some(of_failover))
-            .or_else(|| self.lesson_on_protection())
+        lesson.or_else(|| self.lesson_on_protection())
+    }
+
+    fn lesson_on_failover(&self) -> &'static str {
+        if self.world.plan.has_sentinels() {
+            "lessons/13-sentinel"
+        } else if self.stray_masters().is_some() {
+            "lessons/10-add-node"
+        } else if self.failover().is_some_and(|failover| failover.is_manual) {
+            "lessons/12-manual-failover"
+        } else {
+            "lessons/18-automatic-failover"
+        }
     }
 
     /// Whether a master is lost, and something stands in the way of a failover.
