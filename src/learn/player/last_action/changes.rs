@@ -31,11 +31,11 @@ pub(in crate::learn::player) enum Change {
     Role {
         node: HostId,
     },
-    /// `None` stands for no owner.
+    /// An empty set means that the slots had, or have, no owner.
     Slots {
         count: usize,
-        from: Option<HostId>,
-        to: Option<HostId>,
+        from: Hosts,
+        to: Hosts,
     },
     Migrating {
         node: HostId,
@@ -120,22 +120,24 @@ fn process_or_role(before: &World, after: &World, node: HostId) -> Option<Change
 fn slots(before: &World, after: &World) -> Vec<Change> {
     let old = before.view(Observer::Truth).slots;
     let new = after.view(Observer::Truth).slots;
-    let host = |owner: Option<usize>| owner.filter(|&it| it < after.plan.nodes.len());
-    let mut moved = BTreeMap::new();
+    let host =
+        |owner: Option<usize>| owner.filter(|&it| it < after.plan.nodes.len()).map(HostId::new);
+    // Slots that were claimed, given up or handed over make one change each.
+    let mut moved: BTreeMap<_, (usize, Hosts, Hosts)> = BTreeMap::new();
     for was in &old {
         let later = &new[new.partition_point(|run| run.last < was.first)..];
         for is in later.iter().take_while(|run| run.first <= was.last) {
-            if host(was.owner) != host(is.owner) {
-                let count = was.last.min(is.last) - was.first.max(is.first) + 1;
-                *moved.entry((host(was.owner), host(is.owner))).or_default() += usize::from(count);
+            let [giver, taker] = [was.owner, is.owner].map(host);
+            if giver != taker {
+                let kind = (giver.is_some(), taker.is_some());
+                let (count, from, to) = moved.entry(kind).or_default();
+                *count += usize::from(was.last.min(is.last) - was.first.max(is.first) + 1);
+                from.extend(giver);
+                to.extend(taker);
             }
         }
     }
-    let mut changes = Vec::new();
-    for ((from, to), count) in moved {
-        changes.push(Change::Slots { count, from: from.map(HostId::new), to: to.map(HostId::new) });
-    }
-    changes
+    moved.into_values().map(|(count, from, to)| Change::Slots { count, from, to }).collect()
 }
 
 fn open_slots(before: &World, after: &World, node: HostId) -> Option<Change> {

@@ -140,6 +140,14 @@ fn the_lesson_follows_the_caption_and_not_the_last_command() {
     assert_answers(SENTINEL_SANDBOX, "kill n1; n2> PING; 20", "lessons/13-");
 }
 
+#[test]
+#[ignore = "slow: .ci/run slow"]
+fn a_rebalance_counts_the_slots_of_all_masters() {
+    let story = "start n7; 1; redis-cli --cluster add-node n7 n1; 3; \
+                 redis-cli --cluster rebalance n1 --cluster-use-empty-masters; 1";
+    assert_answers(CLUSTER_SANDBOX, story, "n7 now owns 4,096 slots that n1, n2 and n3 had.");
+}
+
 const UNDER_SENTINELS: [&str; 11] = [
     "n2> SET foo bar",
     "s1> SENTINEL REMOVE mymaster; s2> SENTINEL REMOVE mymaster; 2",

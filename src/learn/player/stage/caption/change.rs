@@ -42,9 +42,7 @@ impl Scene<'_> {
             Change::Role { node } => {
                 tr!("{} has become {}.", "{} 成了{}。", name(node), role(node))
             }
-            Change::Slots { count, from, to } => {
-                describe_slots(*count, from.as_ref().map(name), to.as_ref().map(name))
-            }
+            Change::Slots { count, from, to } => self.describe_slots(*count, from, to),
             Change::Migrating { node, slot, peer } => {
                 let [node, peer] = [node, peer].map(name);
                 tr!(
@@ -81,6 +79,26 @@ impl Scene<'_> {
                 self.describe_setting(nodes, setting, differing)
             }
         }
+    }
+
+    fn describe_slots(
+        &self,
+        count: usize,
+        from: &BTreeSet<HostId>,
+        to: &BTreeSet<HostId>,
+    ) -> String {
+        let slots = counted(count, "slot", "个槽");
+        if to.is_empty() {
+            let from = self.with_verb(from, "has", "have");
+            return tr!("{from} given up {slots}.", "{from} 放弃了 {slots}。");
+        }
+        if from.is_empty() {
+            let to = self.with_verb(to, "has", "have");
+            return tr!("{to} taken {slots}.", "{to} 认领了 {slots}。");
+        }
+        let from = self.listed(from);
+        let to = self.with_verb(to, "now owns", "now own");
+        tr!("{to} {slots} that {from} had.", "{from} 的 {slots}现在归 {to}。")
     }
 
     fn describe_forgetting(&self, nodes: &BTreeSet<HostId>, by: &BTreeSet<HostId>) -> String {
@@ -149,19 +167,6 @@ impl Scene<'_> {
                 "a replica of an address at which no node is",
                 "从节点，但它的主节点地址上没有节点"
             ),
-        }
-    }
-}
-
-fn describe_slots(count: usize, from: Option<&str>, to: Option<&str>) -> String {
-    let slots = counted(count, "slot", "个槽");
-    match (from, to) {
-        (Some(from), Some(to)) => {
-            tr!("{to} now owns {slots} that {from} had.", "{from} 的 {slots}现在归 {to}。")
-        }
-        (Some(from), None) => tr!("{from} has given up {slots}.", "{from} 放弃了 {slots}。"),
-        (None, to) => {
-            tr!("{} has taken {slots}.", "{} 认领了 {slots}。", to.unwrap_or_default())
         }
     }
 }
