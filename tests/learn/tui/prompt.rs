@@ -91,6 +91,17 @@ fn tab_leads_to_the_overview_after_a_command() {
 }
 
 #[test]
+fn the_details_have_the_status_of_the_stage() {
+    for (line, status) in [("kill n1", "1 node down"), ("n4> cluster reset", "unprotected")] {
+        let mut user = visitor();
+        user.enter(line).enter("sleep 12").wait(0.2);
+        assert!(header(&user).contains(status), "{}", user.screen());
+        user.press(KeyCode::Tab).sees("Nodes and time");
+        assert!(header(&user).contains(status), "{}", user.screen());
+    }
+}
+
+#[test]
 fn a_paste_is_text() {
     let mut user = visitor();
     let value = "x".repeat(800);

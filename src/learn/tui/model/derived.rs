@@ -75,9 +75,7 @@ impl Model {
 
     /// In a lesson, the marks would give away the answers to its questions.
     fn wants_protection(&self) -> bool {
-        self.shows_stage()
-            && self.lesson.is_none()
-            && self.accounts.is_protection_due(&self.timeline)
+        self.has_stage() && self.lesson.is_none() && self.accounts.is_protection_due(&self.timeline)
     }
 
     pub(super) fn wants_accounts(&self) -> bool {

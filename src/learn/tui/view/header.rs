@@ -5,8 +5,8 @@ use ratatui::{Frame, layout::Rect};
 
 use super::{health_ink, put_line, shorten};
 use crate::base::tr;
-use crate::learn::tui::words::{self, localized};
-use crate::learn::tui::{model::Model, text::seconds, theme::Ink};
+use crate::learn::player::stage::MAX_NODES;
+use crate::learn::tui::{model::Model, text::seconds, theme::Ink, words};
 use crate::world::probe::view::{HealthLevel, Observer};
 
 /// Minimum width for showing microseconds and the name of the branch.
@@ -66,15 +66,9 @@ fn activity(m: &Model) -> Option<Span<'static>> {
 
 fn health(m: &Model, width: u16) -> Line<'static> {
     let health = &m.shot.health;
-    // Nodes take a while to notice a partition, so show it even if they still report a healthy
-    // cluster.
-    let (level, word) = if m.is_split() && health.level == HealthLevel::Healthy {
-        (HealthLevel::Degraded, localized("partitioned", "网络分区"))
-    } else {
-        (health.level, words::health(health.level))
-    };
+    let (level, word) = status(m);
     let (ink, dot) = health_ink(level);
-    let mut spans = vec![m.theme.span(format!("{dot} {}", m.say(word)), ink)];
+    let mut spans = vec![m.theme.span(format!("{dot} {word}"), ink)];
     if width >= WIDTH_FOR_SLOTS && !m.shot.slots.is_empty() {
         spans.push(m.theme.span(cluster_state(m), Ink::Text));
     }
@@ -84,6 +78,26 @@ fn health(m: &Model, width: u16) -> Line<'static> {
     }
     spans.push(Span::raw(" "));
     Line::from(spans)
+}
+
+/// Returns the stage's status if there is one, unless the details show a node's beliefs.
+fn status(m: &Model) -> (HealthLevel, String) {
+    if m.has_stage() && m.nodes() <= MAX_NODES && m.observer == Observer::Truth {
+        let status = m.stage(&m.scene()).status.remove(0);
+        let level = match status.ink {
+            Ink::Good => HealthLevel::Healthy,
+            Ink::Bad => HealthLevel::Unhealthy,
+            _ => HealthLevel::Degraded,
+        };
+        return (level, status.text);
+    }
+    let level = m.shot.health.level;
+    // Nodes take a while to notice a partition, so show it even if they still report a healthy
+    // cluster.
+    if m.is_split() && level == HealthLevel::Healthy {
+        return (HealthLevel::Degraded, tr!(m.lang, "partitioned", "网络分区"));
+    }
+    (level, m.say(words::health(level)).into())
 }
 
 fn cluster_state(m: &Model) -> String {
