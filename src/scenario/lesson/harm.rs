@@ -13,6 +13,7 @@ use crate::check::ledger::{Cause, ledger};
 use crate::check::recovery::RunLength;
 use crate::redis::data::keyspace::Object;
 use crate::redis::repl::LinkState;
+use crate::redis::sentinel::state::InstanceFlags;
 use crate::rerun::readiness::{Readiness, Victim, readiness};
 use crate::rerun::{Budget, Harm, HarmKind, OneByOne};
 use crate::service::{Account, Reason, Service};
@@ -33,6 +34,8 @@ const WRITES_IN_FLIGHT: u64 = 2;
 const TIME_TO_SETTLE: Dur = Dur::secs(15);
 /// The events that it may take to find out whether one master would be replaced.
 const EVENTS_PER_MASTER: u64 = 300_000;
+/// The default of `down-after-milliseconds`, which is never too long.
+const USUAL_DOWN_AFTER_MS: i64 = 30_000;
 
 /// The run of an exercise at its end.
 pub(super) struct EndedRun {
@@ -64,6 +67,7 @@ pub(super) enum NeedlessHarm {
     Downtime { down: Dur, needed: Dur },
     Unprotected(HostId),
     FewerReplicas { left: usize, possible: usize },
+    IdleSentinel(HostId),
 }
 
 /// Returns the first needless harm of an answer. `idle` is the run without any answer.
@@ -254,7 +258,45 @@ fn lost_protection(answer: &World, solution: &World) -> Option<NeedlessHarm> {
     }
     let left = replicas_in_sync(answer);
     let possible = replicas_in_sync(solution);
-    (left < possible).then_some(NeedlessHarm::FewerReplicas { left, possible })
+    if left < possible {
+        return Some(NeedlessHarm::FewerReplicas { left, possible });
+    }
+    let watching = watching_sentinels(answer, solution);
+    let possible = watching_sentinels(solution, solution);
+    let idle = *possible.difference(&watching).next()?;
+    (watching.len() < possible.len()).then_some(NeedlessHarm::IdleSentinel(idle))
+}
+
+/// Returns the sentinels that would notice the death of a master about as soon as the solution's.
+fn watching_sentinels(world: &World, solution: &World) -> BTreeSet<HostId> {
+    let mut longest_waits = BTreeMap::new();
+    for (_, sentinel) in solution.sentinels() {
+        for &id in &sentinel.group_order {
+            let wait = sentinel.master(id).down_after.saturating_mul(TOLERANCE as i64);
+            let name = &sentinel.groups[id].name;
+            let longest = longest_waits.entry(name).or_insert(USUAL_DOWN_AFTER_MS);
+            *longest = wait.max(*longest);
+        }
+    }
+    let mut watching = BTreeSet::new();
+    for (host, sentinel) in world.sentinels() {
+        // TILT ends by itself, unless something keeps triggering it.
+        let second_ago = world.hosts[host].clock.read(world.now()).ms() as i64 - 1000;
+        let stays_in_tilt = sentinel.tilt_start.is_some_and(|start| start > second_ago);
+        for &id in &sentinel.group_order {
+            let master = sentinel.master(id);
+            let server = world.host_at(master.addr).and_then(|host| world.server(host));
+            let longest = longest_waits.get(&sentinel.groups[id].name);
+            if server.is_some_and(|server| server.is_master())
+                && longest.is_some_and(|&longest| master.down_after <= longest)
+                && !master.has_any(InstanceFlags::S_DOWN)
+                && !stays_in_tilt
+            {
+                watching.insert(host);
+            }
+        }
+    }
+    watching
 }
 
 /// Returns the masters whose death would end the service or lose data.
@@ -331,6 +373,12 @@ impl NeedlessHarm {
                 lang,
                 "Your answer leaves fewer replicas in sync: {left} instead of {possible}.",
                 "你的做法让保持同步的从节点从 {possible} 个减少到 {left} 个。"
+            ),
+            NeedlessHarm::IdleSentinel(sentinel) => tr!(
+                lang,
+                "After your answer, {} no longer watches the master properly.",
+                "你的做法让 {} 无法再正常监控主节点。",
+                world.names.host_name(sentinel)
             ),
         }
     }

@@ -184,6 +184,23 @@ fn a_harmful_answer_is_told_what_it_has_harmed() {
 }
 
 #[test]
+fn a_sentinel_that_stops_watching_is_harm() {
+    let assignment = assignment(13);
+    for lines in [
+        "s3> SENTINEL REMOVE mymaster",
+        "s3> SENTINEL REMOVE mymaster; s3> SENTINEL MONITOR mymaster 127.0.0.1 9999 2",
+        "go 29; s3> SENTINEL REMOVE mymaster; s3> SENTINEL MONITOR other 127.0.0.1 6381 2",
+        "s3> SENTINEL SET mymaster down-after-milliseconds 3600000",
+        "go 29; s3> SENTINEL SET mymaster rename-command PING PONG",
+        "go 29; s3> SENTINEL DEBUG tilt-trigger 1",
+    ] {
+        let missed = missed(&assignment, &format!("solve; {lines}"));
+        assert!(missed.iter().any(|it| it.contains("s3 no longer watches")), "{lines}: {missed:?}");
+    }
+    assert_eq!(missed(&assignment, "solve; s3> SENTINEL RESET mymaster"), [""; 0]);
+}
+
+#[test]
 fn other_valid_answers_pass() {
     let timeout = |sentinel: &str, ms: u32| {
         format!("{sentinel}> SENTINEL SET mymaster down-after-milliseconds {ms}")
