@@ -381,6 +381,26 @@ step("a link leads into the middle of a lesson", async () => {
   await other.close();
 });
 
+step("a clicker moves through a lesson, even past a field", async () => {
+  const page = await open(`${home}#run=lessons/06-hash-slots&lesson=1`);
+  const stop = () => page.evaluate(() => view.frame.card.progress[0]);
+  const click = async (key) => {
+    await page.keyboard.press(key);
+    await drawn(page);
+  };
+  const first = await stop();
+  await click("PageDown");
+  assert.ok((await stop()) > first);
+  await click("PageUp");
+  assert.equal(await stop(), first);
+  const field = page.locator("#lesson input");
+  for (let i = 0; i < 40 && !(await field.count()); i++) await click("PageDown");
+  await field.focus();
+  await click("PageDown");
+  assert.equal(await field.count(), 0);
+  await page.close();
+});
+
 step("the dial changes the outage, and a link keeps it", async () => {
   const page = await open(`${home}#run=lessons/18-automatic-failover&lesson=1&stop=13`);
   const outage = async (page) => {

@@ -176,6 +176,26 @@ fn the_run_plays_to_the_next_stop_and_waits_there() {
 }
 
 #[test]
+fn a_clicker_leads_through_a_lesson() {
+    let mut learner = Learner::of(SMALL);
+    learner.press(KeyCode::PageDown).sees("First, code.").press(KeyCode::PageUp).sees("The goal.");
+    for _ in 0..80 {
+        if !learner.player.has_quit() {
+            learner.press(KeyCode::PageDown);
+        }
+    }
+    assert!(learner.player.has_quit(), "{}", learner.screen());
+}
+
+#[test]
+fn page_keys_scroll_a_long_reply_in_a_lesson() {
+    let mut learner = Learner::of(SMALL);
+    learner.type_in("LINFO\n").sees("# Server").press(KeyCode::PageDown).sees_no("# Server");
+    learner.press(KeyCode::PageUp).sees("# Server");
+    assert_eq!(learner.player.stage, Stage::Exercise);
+}
+
+#[test]
 fn a_long_way_takes_a_few_seconds() {
     let mut learner = Learner::of(&changed(&[
         ("end = \"6s\"", "end = \"60s\""),

@@ -10,6 +10,7 @@ use crate::base::Dur;
 use crate::learn::player::path::{CardBlock, LessonInput, Stop};
 use crate::learn::tui::keys::{self, Action, Group, KEYMAP};
 use crate::learn::tui::model::{Msg, Overlay, update};
+use crate::learn::tui::{panel::Panel, stage};
 
 impl LessonPlayer {
     pub(super) fn handle_key(&mut self, key: KeyEvent) {
@@ -19,6 +20,14 @@ impl LessonPlayer {
         }
         if key.code == KeyCode::Enter && self.typed_line().is_some_and(|it| it.trim().is_empty()) {
             self.enter();
+            return;
+        }
+        if key.code == KeyCode::PageDown && self.takes_page_keys() && !self.has_long_reply() {
+            self.enter();
+            return;
+        }
+        if key.code == KeyCode::PageUp && self.takes_page_keys() && !self.has_own_replies() {
+            self.back();
             return;
         }
         if self.model.overlay != Overlay::None {
@@ -42,6 +51,21 @@ impl LessonPlayer {
             return;
         }
         self.handle_shortcut(key);
+    }
+
+    /// Whether PgDn and PgUp, which presentation clickers send, may move through the lesson.
+    fn takes_page_keys(&self) -> bool {
+        let is_idle = self.model.overlay == Overlay::None || self.typed_line() == Some("");
+        is_idle && self.model.shows_stage()
+    }
+
+    fn has_own_replies(&self) -> bool {
+        let shows_console = self.typed_line().is_some() || self.model.panel == Panel::Console;
+        shows_console && !self.model.transcript().is_empty()
+    }
+
+    fn has_long_reply(&self) -> bool {
+        self.has_own_replies() && (self.model.scroll > 0 || stage::overflow(&self.model) > 0)
     }
 
     /// Pastes into the card's field, or else into the console.

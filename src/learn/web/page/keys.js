@@ -125,10 +125,23 @@ const shortcuts = () => (view.canRun ? [...ENGINE_KEYS, ...PLAYER_KEYS] : PLAYER
 /** @param {string} keys */
 const keysOf = (keys) => (keys === " " ? [keys] : keys.split(" "));
 
+/**
+ * Returns the lesson's input for a key of a presentation clicker, unless the console needs the key.
+ * @param {string} key @param {HTMLElement} target @returns {Input | null}
+ */
+function clickerInput(key, target) {
+  if (!view.formed || !view.frame.card) return null;
+  if (target.tagName === "PRE" || consoleInput.value) return null;
+  if (key === "PageDown") return "enter";
+  const wouldLoseAnswer = view.frame.card.has_console && view.info.actions.length > 0;
+  return key === "PageUp" && !wouldLoseAnswer ? "back" : null;
+}
+
 document.addEventListener("keydown", (event) => {
   const { key } = event;
   const target = /** @type {HTMLElement} */ (event.target);
-  const isTyping = /^(INPUT|SELECT)$/.test(target.tagName) && target !== scrub;
+  const clicked = clickerInput(key, target);
+  const isTyping = /^(INPUT|SELECT)$/.test(target.tagName) && target !== scrub && !clicked;
   const hasModifier = event.ctrlKey || event.metaKey || event.altKey;
   if (hasModifier || isTyping || !view.formed || document.querySelector("dialog[open]")) return;
   // These keys have their own function in a focused element.
@@ -138,6 +151,7 @@ document.addEventListener("keydown", (event) => {
   let action = shortcuts().find(([keys]) => keysOf(keys).includes(key))?.[2];
   if (/^[1-9]$/.test(key)) action = () => digitKey(Number(key) - 1);
   if (target === scrub && /^Arrow(Up|Down)$/.test(key)) action = jump(key === "ArrowUp" ? 1 : -1);
+  if (clicked) action = () => press(clicked);
   if (!action) return;
   event.preventDefault();
   action();
