@@ -39,7 +39,7 @@ impl VerbLine<'_> {
 
     fn actions(&self) -> Result<Vec<Action>, Error> {
         match self.verb {
-            "kill" => self.for_every_node(|node| Action::Kill { node }),
+            "kill" => self.kill(),
             "start" => self.for_every_node(|node| Action::Start { node, wipe: false }),
             "start-empty" => self.for_every_node(|node| Action::Start { node, wipe: true }),
             "restart" => self.for_every_node(|node| Action::Restart { node, wipe: false }),
@@ -52,6 +52,28 @@ impl VerbLine<'_> {
             "rm" => self.removals(),
             _ => Ok(vec![self.single_action()?]),
         }
+    }
+
+    /// Also accepts a signal, as the shell's `kill` does.
+    fn kill(&self) -> Result<Vec<Action>, Error> {
+        let (signal, arguments) = match self.arguments {
+            [option, signal, nodes @ ..] if option == "-s" => (signal.as_str(), nodes),
+            [option, nodes @ ..] if option.starts_with('-') => (&option[1..], nodes),
+            _ => return self.for_every_node(|node| Action::Kill { node }),
+        };
+        let action: fn(String) -> Action = match signal.to_uppercase().trim_start_matches("SIG") {
+            "KILL" | "9" => |node| Action::Kill { node },
+            "TERM" | "15" => |node| Action::Terminate { node },
+            "STOP" | "19" => |node| Action::Pause { node },
+            "CONT" | "18" => |node| Action::Resume { node },
+            _ => {
+                return Err(error!(
+                    "`kill` can send the signals KILL, TERM, STOP and CONT.",
+                    "`kill` 只能发送 KILL、TERM、STOP 和 CONT 信号。"
+                ));
+            }
+        };
+        VerbLine { arguments, ..*self }.for_every_node(action)
     }
 
     fn single_action(&self) -> Result<Action, Error> {

@@ -154,6 +154,26 @@ fn a_pipe_into_a_filter_is_not_sent_to_the_node() {
 }
 
 #[test]
+fn kill_takes_a_signal_as_in_a_shell() {
+    let mut model = super::play("@/cluster/sandbox.toml");
+    for (typed, meant) in [
+        ("kill -9 7000", "kill n1"),
+        ("sudo kill -KILL n3", "kill n3"),
+        ("kill -SIGTERM n4", "stop n4"),
+        ("kill -STOP 7001", "pause n2"),
+        ("kill -s cont n2", "resume n2"),
+    ] {
+        super::line(&mut model, typed);
+        assert_eq!(super::console_lines(&model).last().map(String::as_str), Some(meant));
+    }
+    visitor()
+        .enter("kill -HUP n1")
+        .sees("KILL, TERM, STOP and CONT")
+        .enter("kill -9")
+        .sees("Usage");
+}
+
+#[test]
 fn sleep_goes_forward_and_go_says_if_it_does_not() {
     visitor().enter("go 25").enter("sleep 10").sees("35.0 s").enter("go +6").sees("`sleep 6`");
 }
