@@ -1,6 +1,7 @@
 //! `redis-cli -c -p 7000` without a command: the console's prompt stands in for an interactive
 //! redis-cli.
 
+use super::stage::StageFrame;
 use super::text::seconds;
 use super::transcript::{CommandStatus, exchanges};
 use crate::base::{Address, Error, Id, Lang, SimTime, tr};
@@ -19,6 +20,8 @@ pub(crate) struct PromptConnection {
     follows_redirects: bool,
     /// When it sent a command whose redirections it has yet to follow.
     sent_at: Option<SimTime>,
+    /// When the command was sent whose reply `clear` has removed.
+    cleared: Option<SimTime>,
 }
 
 impl PromptConnection {
@@ -34,7 +37,8 @@ impl PromptConnection {
             return None;
         }
         let node = plan.nodes.iter().position(|node| node.listens_at(call.addr))?;
-        Some(PromptConnection { node, follows_redirects: call.follows_redirects, sent_at: None })
+        let follows_redirects = call.follows_redirects;
+        Some(PromptConnection { node, follows_redirects, ..PromptConnection::default() })
     }
 
     pub fn greeting(self, plan: &Plan, lang: Lang) -> String {
@@ -84,6 +88,17 @@ impl PromptConnection {
         Ok(Request::Do(vec![Action::RedisCli { words, answers: Vec::new() }]))
     }
 
+    /// Removes the user's replies from the stage, until the next command.
+    pub fn clear(&mut self, timeline: &Timeline) {
+        self.cleared = latest_typed_at(timeline);
+    }
+
+    pub fn hide_cleared(&self, timeline: &Timeline, stage: &mut StageFrame) {
+        if self.cleared.is_some() && self.cleared == latest_typed_at(timeline) {
+            stage.transcript.clear();
+        }
+    }
+
     /// Returns the node to which its latest command was redirected, once. redis-cli stays there.
     pub fn take_redirection(&mut self, timeline: &Timeline) -> Option<usize> {
         let sent_at = self.sent_at?;
@@ -95,6 +110,12 @@ impl PromptConnection {
         self.sent_at = None;
         Some(timeline.world().host_at(sent.redirects.last()?.to)?.index())
     }
+}
+
+/// Returns the time of the latest command, unless that is a step of the scenario.
+fn latest_typed_at(timeline: &Timeline) -> Option<SimTime> {
+    let latest = exchanges(timeline, Lang::En).pop()?;
+    latest.by_user.then_some(latest.at)
 }
 
 /// Returns this node or, while it is down, the first one of its kind that runs.

@@ -103,6 +103,7 @@ impl Session {
         };
         let mut stage = scene.stage(&cue);
         self.coach.hide_unneeded_zones(&mut stage);
+        self.connection.hide_cleared(branch.current_timeline(), &mut stage);
         let has_trouble = card.is_none() && scene.has_trouble();
         PageFrame {
             t: branch.relative(t),

@@ -64,6 +64,10 @@ impl Session {
         if Coach::understands(line) {
             return self.ask_coach(t, line);
         }
+        if line.trim() == "clear" {
+            self.connection.clear(self.branches[self.current].seek(t));
+            return Ok(json!({"print": ""}));
+        }
         if let Some(listing) = files::list(line, self.branch_mut().seek(t).world(), lang) {
             return Ok(json!({"print": listing?.join("\n")}));
         }

@@ -174,6 +174,13 @@ fn kill_takes_a_signal_as_in_a_shell() {
 }
 
 #[test]
+fn clear_removes_the_output() {
+    let mut user = visitor();
+    user.enter("help").sees("kill NODE...").enter("clear");
+    user.sees_no("kill NODE...").sees_no("Unknown command");
+}
+
+#[test]
 fn sleep_goes_forward_and_go_says_if_it_does_not() {
     visitor().enter("go 25").enter("sleep 10").sees("35.0 s").enter("go +6").sees("`sleep 6`");
 }

@@ -42,6 +42,9 @@ impl Model {
             self.ask_for_advice();
         } else if Coach::understands(line) {
             self.ask_coach(line)?;
+        } else if line.trim() == "clear" {
+            self.connection.clear(&self.timeline);
+            self.printed.clear();
         } else if let Some(files) = files::list(line, self.timeline.world(), self.lang) {
             self.print(line, files?);
         } else {

@@ -148,6 +148,16 @@ fn a_rebalance_counts_the_slots_of_all_masters() {
     assert_answers(CLUSTER_SANDBOX, story, "n7 now owns 4,096 slots that n1, n2 and n3 had.");
 }
 
+#[test]
+fn clear_removes_the_reply_until_the_next_command() {
+    let mut session = formed(CLUSTER_SANDBOX);
+    for (second, line, is_shown) in [(1, "PING", true), (3, "clear", false), (5, "TIME", true)] {
+        ask(&mut session, json!({"do": "line", "t": Dur::secs(second).0, "line": line}));
+        let frame = see(&mut session, Dur::secs(second + 1).0);
+        assert_eq!(!items(&frame["stage"]["transcript"]).is_empty(), is_shown, "{line}");
+    }
+}
+
 const UNDER_SENTINELS: [&str; 11] = [
     "n2> SET foo bar",
     "s1> SENTINEL REMOVE mymaster; s2> SENTINEL REMOVE mymaster; 2",
