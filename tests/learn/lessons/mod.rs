@@ -10,6 +10,7 @@ use slotscope::base::Dur;
 use slotscope::scenario::lesson::exam::Truth;
 use slotscope::scenario::lesson::{Answer, Lang};
 use slotscope::scenario::{Lesson, Scenario, library};
+use slotscope::slot::{SLOTS, crc16, key_slot};
 
 use crate::support::program::{output, program};
 use crate::support::sweep;
@@ -130,4 +131,23 @@ fn no_position_of_the_right_answer_dominates() {
     }
     let all: usize = counts.iter().sum();
     assert!(all >= 20 && counts.iter().all(|count| count * 100 <= all * 60), "{counts:?}");
+}
+
+#[test]
+fn lesson_6_has_the_true_shares_of_keys_that_move() {
+    let keys = Vec::from_iter((0..100_000).map(|i| format!("user:{i}").into_bytes()));
+    let percent = |moves: &dyn Fn(&[u8]) -> bool| {
+        let moved = keys.iter().filter(|key| moves(key)).count();
+        format!("{:.0}%", 100.0 * moved as f64 / keys.len() as f64)
+    };
+    let by_modulo = percent(&|key| crc16(key) % 3 != crc16(key) % 4);
+    // A rebalance takes the first slots of each of the three masters.
+    let taken = SLOTS / 4;
+    let by_slots = percent(&|key| key_slot(key) % SLOTS.div_ceil(3) < taken / 3);
+    let (_, scenario) = &lessons()[5];
+    let says = &lesson_of(scenario).says;
+    let say = says.iter().find(|say| say.text.en.contains("mod 3")).expect("the text");
+    for figure in [by_modulo, taken.to_string(), by_slots] {
+        assert!(say.text.en.contains(&figure) && say.text.zh.contains(&figure), "{figure}");
+    }
 }
