@@ -11,6 +11,8 @@ use slotscope::scenario::lesson::exam::Truth;
 use slotscope::scenario::lesson::{Answer, Lang};
 use slotscope::scenario::{Lesson, Scenario, library};
 use slotscope::slot::{SLOTS, crc16, key_slot};
+use slotscope::trace::{Fact, Level, sentinel::Kind};
+use slotscope::world::World;
 
 use crate::support::program::{output, program};
 use crate::support::sweep;
@@ -150,4 +152,32 @@ fn lesson_6_has_the_true_shares_of_keys_that_move() {
     for figure in [by_modulo, taken.to_string(), by_slots] {
         assert!(say.text.en.contains(&figure) && say.text.zh.contains(&figure), "{figure}");
     }
+}
+
+/// Returns how many replicas switch to the new master at the same time, and how long all take.
+fn switch_replicas(file: &str) -> (usize, Dur) {
+    let scenario = slotscope::scenario::load(file.as_ref()).expect("a scenario");
+    let mut world = World::new(scenario.plan, scenario.seed, Level::Notice);
+    world.run_for(Dur::secs(40));
+    let mut switching = 0;
+    let mut most = 0;
+    let mut times = Vec::new();
+    for event in &world.trace.events {
+        match &event.fact {
+            Fact::Sentinel(logged) if logged.event == Kind::ReconfSent => switching += 1,
+            Fact::Sentinel(logged) if logged.event == Kind::ReconfDone => switching -= 1,
+            _ => continue,
+        }
+        most = most.max(switching);
+        times.push(event.at);
+    }
+    (most, times[times.len() - 1].since(times[0]))
+}
+
+#[test]
+fn parallel_syncs_works_as_lesson_13_says() {
+    let (one, slow) = switch_replicas("@/sentinel/parallel-syncs-one.toml");
+    let (four, fast) = switch_replicas("@/sentinel/parallel-syncs-many.toml");
+    assert_eq!((one, four), (1, 4));
+    assert!(fast < slow, "{fast} against {slow}");
 }
