@@ -181,3 +181,12 @@ fn parallel_syncs_works_as_lesson_13_says() {
     assert_eq!((one, four), (1, 4));
     assert!(fast < slow, "{fast} against {slow}");
 }
+
+#[test]
+fn lessons_have_one_chinese_word_for_an_outage() {
+    for (name, scenario) in lessons() {
+        for say in lesson_of(&scenario).says.iter().filter(|say| say.text.en.contains("outage")) {
+            assert!(!say.text.zh.contains("停机"), "{name}: an outage is 中断: {}", say.text.zh);
+        }
+    }
+}

@@ -158,6 +158,12 @@ fn clear_removes_the_reply_until_the_next_command() {
     }
 }
 
+#[test]
+fn a_lone_suspicion_is_one_sentence_in_chinese() {
+    let answer = answer(CLUSTER_SANDBOX, "cut n1 from n2; 8", Lang::Zh);
+    assert!(answer.contains("（PFAIL），但持这种看法的主节点没有过半，写入仍能成功。"), "{answer}");
+}
+
 const UNDER_SENTINELS: [&str; 11] = [
     "n2> SET foo bar",
     "s1> SENTINEL REMOVE mymaster; s2> SENTINEL REMOVE mymaster; 2",

@@ -204,7 +204,7 @@ impl Scene<'_> {
                 tr!(
                     self.lang,
                     "{} {name} down (SDOWN), short of the quorum of {quorum}",
-                    "{} 认为 {name} 主观下线（SDOWN），还不到法定人数 {quorum}",
+                    "{} 认为 {name} 主观下线（SDOWN），但凑不够法定人数 {quorum}",
                     self.with_verb(&sentinels, "finds", "find")
                 )
             }
@@ -213,7 +213,7 @@ impl Scene<'_> {
                 tr!(
                     self.lang,
                     "{} {name} (PFAIL) without a majority",
-                    "{} 怀疑 {name}（PFAIL），还不到多数",
+                    "{} 怀疑 {name}（PFAIL），但持这种看法的主节点没有过半",
                     self.with_verb(&doubters, "suspects", "suspect")
                 )
             }

@@ -125,7 +125,7 @@ impl Scene<'_> {
             return Some(tr!(
                 self.lang,
                 "{fault}, but writes still succeed.",
-                "{fault}，但写入照常成功。"
+                "{fault}，写入仍能成功。"
             ));
         }
         Some(self.sentence(&fault))
