@@ -190,3 +190,17 @@ fn lessons_have_one_chinese_word_for_an_outage() {
         }
     }
 }
+
+#[test]
+fn what_belongs_to_a_node_takes_a_possessive() {
+    for (name, scenario) in lessons() {
+        for say in &lesson_of(&scenario).says {
+            for noun in ["delay", "keys", "map", "slots", "that", "those", "vote", "writes"] {
+                for owner in ["n1", "n2", "n3", "n4", "n7", "s1", "shop", "blog"] {
+                    let phrase = format!("{noun} of {owner}");
+                    assert!(!say.text.en.contains(&phrase), "{name}: {phrase}");
+                }
+            }
+        }
+    }
+}

@@ -370,7 +370,7 @@ fn replies_look_as_redis_cli_prints_them() {
 fn a_solved_exercise_shows_its_effect() {
     let mut learner = Learner::built_in("20");
     learner.type_in("LCONFIG SET min-replicas-to-write 1\nCONFIG SET min-replicas-max-lag 1\n\n\n");
-    learner.sees("✓ Lost writes of shop (at most 250): ").sees("without your changes");
+    learner.sees("✓ shop's lost writes (at most 250): ").sees("without your changes");
     let Change::Number { before, after, .. } = learner.player.changes[0] else {
         panic!("a number")
     };
