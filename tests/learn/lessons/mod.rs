@@ -136,6 +136,7 @@ fn no_position_of_the_right_answer_dominates() {
 }
 
 #[test]
+#[allow(clippy::disallowed_types)] // shares have decimals
 fn lesson_6_has_the_true_shares_of_keys_that_move() {
     let keys = Vec::from_iter((0..100_000).map(|i| format!("user:{i}").into_bytes()));
     let percent = |moves: &dyn Fn(&[u8]) -> bool| {
