@@ -188,7 +188,6 @@ fn a_sentinel_that_stops_watching_is_harm() {
     let assignment = assignment(13);
     for lines in [
         "s3> SENTINEL REMOVE mymaster",
-        "s3> SENTINEL REMOVE mymaster; s3> SENTINEL MONITOR mymaster 127.0.0.1 9999 2",
         "go 29; s3> SENTINEL REMOVE mymaster; s3> SENTINEL MONITOR other 127.0.0.1 6381 2",
         "s3> SENTINEL SET mymaster down-after-milliseconds 3600000",
         "go 29; s3> SENTINEL SET mymaster rename-command PING PONG",

@@ -85,10 +85,11 @@ impl Scene<'_> {
     pub(super) fn explain_shortcut(&self) -> Option<String> {
         let failover = self.failover()?;
         let victim = self.name(failover.victim);
-        let kind = self.events_since(failover.began).iter().find_map(|event| match event.fact {
-            Fact::ElectionWon { kind, .. } if Some(event.host.index()) == failover.winner => {
-                Some(kind)
-            }
+        let events = self.events_since(failover.began).iter();
+        let mut of_winner = events.filter(|event| Some(event.host.index()) == failover.winner);
+        let kind = of_winner.find_map(|event| match event.fact {
+            Fact::ElectionWon { kind, .. } => Some(kind),
+            Fact::TakingOver => Some(FailoverKind::Takeover),
             _ => None,
         })?;
         match kind {
